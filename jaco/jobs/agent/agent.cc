@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <utility>
 
@@ -9,10 +10,12 @@
 #include "jaco/base/error.h"
 #include "jaco/base/uuid.h"
 #include "jaco/env/draw_seed.h"
+#include "jaco/env/task_networks.h"
 #include "jaco/jobs/agent/agent_request_runner.h"
 #include "jaco/jobs/agent/alloc_table.h"
 #include "jaco/jobs/agent/input_fetcher.h"
 #include "jaco/jobs/agent/server_selector.h"
+#include "jaco/jobs/agent/service_source.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::agent {
@@ -33,6 +36,7 @@ constexpr Duration kRetryPauseMax = Seconds(2);
 // reports that the servers lost by restoring a backup.
 constexpr uint64_t kPollsPerList = 12;
 constexpr int kLookupsPerPoll = 5;
+constexpr Duration kDiskReadTimeout = Seconds(10);
 
 void MakeNewHost(env::Entropy& entropy, Identity& identity) {
   const uint64_t high = env::DrawSeed(entropy);
@@ -49,7 +53,7 @@ void MakeNewHost(env::Entropy& entropy, Identity& identity) {
 // Only one poll is in flight at a time, and its response reflects everything
 // committed before the poll was sent. Responses therefore never go back in
 // time, even if they come from different servers.
-class Agent::Impl {
+class Agent::Impl final : AgentServices {
  public:
   Impl(AgentOptions options, const AgentDeps& outside)
       : options_(std::move(options)),
@@ -59,7 +63,8 @@ class Agent::Impl {
         nonce_(env::DrawSeed(*outside.entropy)),
         started_at_(outside.clock->Now()),
         alloc_table_(context_, [this] { ReportSoon(kReportPause); }) {}
-  ~Impl() {
+  ~Impl() override {
+    outside_.networks->SetServiceSource(nullptr);
     outside_.loop->Cancel(poll_timer_);
     outside_.loop->Cancel(report_timer_);
   }
@@ -83,7 +88,10 @@ class Agent::Impl {
     });
   }
 
-  void SetFacts(jobs::HostFacts facts) { options_.facts = std::move(facts); }
+  void SetFacts(jobs::HostFacts facts) {
+    options_.facts = std::move(facts);
+    alloc_table_.OnFacts();
+  }
 
   const std::string& host_id() const { return identity_.host_id(); }
   bool IsIdle() const { return alloc_table_.IsEmpty(); }
@@ -97,6 +105,7 @@ class Agent::Impl {
     server_selector_.emplace(context_);
     agent_requests_.emplace(context_, &alloc_table_, &*server_selector_);
     fetcher_.emplace(context_, &inputs_, &alloc_table_, &*server_selector_);
+    outside_.networks->SetServiceSource(ServiceSourceOf(*server_selector_));
     alloc_table_.Restore(std::move(records));
     Poll();
   }
@@ -114,6 +123,33 @@ class Agent::Impl {
 
   void Log(LogLevel level, absl::string_view message) const {
     outside_.logger->Write(level, "agent", message);
+  }
+
+  // ---- Services for the allocations.
+
+  void OnInputsWanted() override { fetcher_->OnWanted(); }
+
+  const AllocRunner* FindRunner(const std::string& id) override {
+    return alloc_table_.Find(id);
+  }
+
+  // Sends one request at a time. Each allocation has at most one in the queue.
+  void ReadDisk(jobs::AgentRequest request, Servers::Done done) override {
+    disk_reads_.emplace_back(std::move(request), std::move(done));
+    if (disk_reads_.size() == 1) SendDiskRead();
+  }
+
+  void SendDiskRead() {
+    jobs::AgentCall call;
+    *call.mutable_disk_request() = disk_reads_.front().first;
+    server_selector_->Call(std::move(call), kDiskReadTimeout,
+                           [this](absl::StatusOr<jobs::Work> response) {
+                             Servers::Done done =
+                                 std::move(disk_reads_.front().second);
+                             disk_reads_.pop_front();
+                             if (!disk_reads_.empty()) SendDiskRead();
+                             done(std::move(response));
+                           });
   }
 
   // ---- Polls.
@@ -264,12 +300,13 @@ class Agent::Impl {
   const uint64_t nonce_;
   const Instant started_at_;
   jobs::Inputs inputs_;
-  const RunnerContext context_{options_,  outside_, files_,
-                               identity_, prng_,    inputs_};
+  const RunnerContext context_{options_, outside_, files_, identity_,
+                               prng_,    inputs_,  *this};
   AllocTable alloc_table_;
   std::optional<ServerSelector> server_selector_;
   std::optional<AgentRequestRunner> agent_requests_;
   std::optional<InputFetcher> fetcher_;
+  std::deque<std::pair<jobs::AgentRequest, Servers::Done>> disk_reads_;
 
   // The longest time that a poll may wait for changes. The initial value is
   // used until a server sends its own.

@@ -11,9 +11,6 @@ namespace jaco::agent {
 namespace {
 
 constexpr size_t kQueuedRequestsMax = 1'024;
-// The maximum number of requests handled at once. Three of the agent's calls
-// stay free for a poll, a report and a lookup.
-constexpr int kRunningRequestsMax = Servers::kCallsMax - 3;
 constexpr Duration kResultTimeout = Seconds(5);
 
 jobs::AgentRequestResult ResultOf(const jobs::AgentRequest& agent_request) {
@@ -31,7 +28,7 @@ void AgentRequestRunner::Add(jobs::AgentRequest agent_request) {
 }
 
 void AgentRequestRunner::RunNext() {
-  while (!waiting_.empty() && under_way_ < kRunningRequestsMax) {
+  while (!waiting_.empty() && under_way_ < Servers::kResultsMax) {
     const jobs::AgentRequest agent_request = std::move(waiting_.front());
     waiting_.pop_front();
     ++under_way_;
@@ -40,6 +37,9 @@ void AgentRequestRunner::RunNext() {
 }
 
 void AgentRequestRunner::Run(const jobs::AgentRequest& agent_request) {
+  if (agent_request.has_create_volume() || agent_request.has_delete_volume()) {
+    return ChangeVolume(agent_request);
+  }
   AllocRunner* runner = alloc_table_.Find(agent_request.allocation_id());
   absl::Status status =
       MakeError(ErrorCode::kValidationFailed,
@@ -52,6 +52,8 @@ void AgentRequestRunner::Run(const jobs::AgentRequest& agent_request) {
                      ": it has not started, or its files were deleted"));
   } else if (agent_request.has_log()) {
     return ReadLog(agent_request, *runner);
+  } else if (agent_request.has_disk()) {
+    return ReadDisk(agent_request);
   } else if (agent_request.has_restart()) {
     status = runner->Restart(agent_request.task());
   } else if (agent_request.has_signal()) {
@@ -89,6 +91,42 @@ void AgentRequestRunner::ReadLog(const jobs::AgentRequest& agent_request,
         }
         Answer(std::move(result), piece.status());
       });
+}
+
+void AgentRequestRunner::ReadDisk(const jobs::AgentRequest& agent_request) {
+  alloc_table_.ExportDisk(agent_request.allocation_id(), agent_request.disk(),
+                          [this, result = ResultOf(agent_request)](
+                              absl::StatusOr<env::DiskChunk> chunk) mutable {
+                            if (chunk.ok()) {
+                              result.set_data(std::move(chunk->bytes));
+                              result.set_offset(chunk->offset);
+                              result.set_finished(chunk->last);
+                            }
+                            Answer(std::move(result), chunk.status());
+                          });
+}
+
+// An allocation that the servers consider lost may still use a volume.
+void AgentRequestRunner::ChangeVolume(const jobs::AgentRequest& agent_request) {
+  env::TaskStorage& storage = *context_.outside.storage;
+  const bool creates = agent_request.has_create_volume();
+  const std::string& id = creates ? agent_request.create_volume().id()
+                                  : agent_request.delete_volume();
+  jobs::AgentRequestResult result = ResultOf(agent_request);
+  result.set_data(storage.VolumePath(id));
+  const auto answer = [this, result](const absl::Status& status) {
+    Answer(result, status);
+  };
+  if (creates) {
+    storage.MakeVolume(VolumeSpecOf(agent_request.create_volume()), answer);
+  } else if (alloc_table_.UsesVolume(id)) {
+    answer(MakeError(ErrorCode::kConflict,
+                     absl::StrCat("a task on ", context_.options.facts.name(),
+                                  " still uses volume ", id,
+                                  "; try again when it has stopped")));
+  } else {
+    storage.DeleteVolume(id, answer);
+  }
 }
 
 void AgentRequestRunner::Answer(jobs::AgentRequestResult result,

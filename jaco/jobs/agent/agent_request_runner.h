@@ -1,5 +1,5 @@
-// Handles client requests that are forwarded to the agent: log reads, restarts
-// and signals.
+// Handles client requests that are forwarded to the agent: log reads, restarts,
+// signals, disk reads, and the creation and deletion of volumes.
 
 #ifndef JACO_JOBS_AGENT_AGENT_REQUEST_RUNNER_H_
 #define JACO_JOBS_AGENT_AGENT_REQUEST_RUNNER_H_
@@ -30,6 +30,8 @@ class AgentRequestRunner {
   void Run(const jobs::AgentRequest& agent_request);
   void ReadLog(const jobs::AgentRequest& agent_request,
                const AllocRunner& runner);
+  void ReadDisk(const jobs::AgentRequest& agent_request);
+  void ChangeVolume(const jobs::AgentRequest& agent_request);
   void Answer(jobs::AgentRequestResult result, const absl::Status& status);
 
   const RunnerContext& context_;

@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
+#include "jaco/jobs/agent/lifecycle.h"
 #include "jaco/jobs/agent/task_spec.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
@@ -15,12 +16,16 @@
 namespace jaco::agent {
 namespace {
 
-bool IsDead(const TaskRecord& task) {
-  return task.state().phase() == jobs::TASK_PHASE_DEAD;
-}
+// How long a poststop task waits for the inputs of its templates. The
+// allocation's replacement waits for that task.
+constexpr Duration kPoststopInputTimeout = Seconds(60);
 
 bool Runs(const TaskRecord& task) {
   return task.state().phase() == jobs::TASK_PHASE_RUNNING;
+}
+
+bool HasStarted(const TaskRecord& task) {
+  return task.state().start_unix_ms() != 0;
 }
 
 bool HasFailed(const TaskRecord& task) { return task.state().failed(); }
@@ -51,6 +56,10 @@ bool AllocRunner::IsRunning(int task) const {
   return Runs(record_.tasks(task));
 }
 
+bool AllocRunner::IsDead(int task) const {
+  return record_.tasks(task).state().phase() == jobs::TASK_PHASE_DEAD;
+}
+
 Duration AllocRunner::stop_after() const {
   return Nanoseconds(group().stop_on_client_after_ns());
 }
@@ -60,6 +69,7 @@ Duration AllocRunner::stop_after() const {
 void AllocRunner::Restore(AllocationRecord record) {
   record_ = std::move(record);
   tasks_.resize(record_.tasks_size());
+  recorded_ = true;
   stopping_since_ = Now();
   for (int i = 0; i < record_.tasks_size(); ++i) {
     const TaskRecord& task = record_.tasks(i);
@@ -99,10 +109,13 @@ void AllocRunner::Assign(jobs::Assignment assignment) {
 }
 
 void AllocRunner::TakeAssignment() {
-  ListChecks();
-  for (int i = 0; i < record_.tasks_size(); ++i) {
-    tasks_[i].inputs = jobs::InputsOf(group().tasks(i));
+  if (!setup_.has_value()) {
+    setup_.emplace(context_, record_, static_cast<Listener&>(*this));
+    for (int i = 0; i < record_.tasks_size(); ++i) {
+      if (!IsDead(i)) MakeRenderer(i);
+    }
   }
+  ListChecks();
   if (version_ == assignment().version_index()) return;
   version_ = assignment().version_index();
   version_since_ = Now();
@@ -115,8 +128,9 @@ void AllocRunner::TakeAssignment() {
 void AllocRunner::Begin(jobs::Assignment assignment) {
   *record_.mutable_assignment() = std::move(assignment);
   record_.set_lost(record_.assignment().has_run());
-  tasks_.resize(group().tasks_size(), {.due = Now()});
+  tasks_.resize(group().tasks_size());
   for (int i = 0; i < group().tasks_size(); ++i) {
+    tasks_[i].due = Now();
     record_.add_tasks()->mutable_state()->set_name(group().tasks(i).name());
     if (record_.lost()) {
       TrackerFor(i).Note("Failed Restoring Task",
@@ -148,16 +162,8 @@ void AllocRunner::Abandon() {
 // ---- Tasks.
 
 void AllocRunner::Step() {
-  if (!record_.stopping() && !IsOver() && MustStop()) {
-    record_.set_stopping(true);
-    stopping_since_ = Now();
-    ++wanted_save_;
-  }
-  Instant next = Instant::Never();
-  for (int i = 0; i < record_.tasks_size(); ++i) {
-    if (IsDead(record_.tasks(i))) continue;
-    next = std::min(next, record_.stopping() ? StopTask(i) : StepTask(i));
-  }
+  FollowAddresses();
+  Instant next = StepTasks();
   if (!record_.stopping()) next = std::min(next, StepChecks());
   next = std::min(next, StepHealth());
   Save();
@@ -167,14 +173,24 @@ void AllocRunner::Step() {
   timer_ = loop.After(next - Now(), [this] { Step(); });
 }
 
-bool AllocRunner::MustStop() const {
-  if (assignment().stop() || abandoned_ || record_.lost()) return true;
-  for (int i = 0; i < record_.tasks_size(); ++i) {
-    const TaskRecord& task = record_.tasks(i);
-    if (HasFailed(task)) return true;
-    if (IsDead(task) && group().tasks(i).leader()) return true;
+// A task that dies may let others start or stop, so the pass is then repeated.
+Instant AllocRunner::StepTasks() {
+  for (;;) {
+    if (!record_.stopping() && !AreAllDead(record_) && MustStop()) {
+      record_.set_stopping(true);
+      stopping_since_ = Now();
+      ++wanted_save_;
+    }
+    ReleaseDeadTasks();
+    Instant next = Instant::Never();
+    bool has_died = false;
+    for (int i = 0; i < record_.tasks_size() && !has_died; ++i) {
+      if (IsDead(i)) continue;
+      next = std::min(next, IsStopping(i) ? StopTask(i) : StepTask(i));
+      has_died = IsDead(i);
+    }
+    if (!has_died) return next;
   }
-  return false;
 }
 
 // Returns true if there is no lease or enough of it remains to start a task. A
@@ -183,43 +199,75 @@ bool AllocRunner::HasLease() const {
   return stop_after() == Duration() || lease_ - Now() > stop_after() / 2;
 }
 
-// StepTask, StopTask and StepHealth return when they next need to run.
-Instant AllocRunner::StepTask(int task) {
+// The Step functions, BeginAttempt and StopTask return when they next need to
+// run.
+Instant AllocRunner::StepProcess(int task) {
   Live& live = tasks_[task];
-  TaskRecord& record = *record_.mutable_tasks(task);
-  if (live.followed) {
-    const Instant next = StepTemplates(task);
-    if (!live.restart_at.has_value()) return next;
-    if (Now() < *live.restart_at) return *live.restart_at;
-    if (!confirmed_) return Instant::Never();
-    live.restart_at.reset();
-    // Do not stop a task for a template change if it could not start again.
-    if (!live.unhealthy && !record.restart_asked() &&
-        !Render(task, /*starts=*/true)) {
-      JACO_RARE("agent: a template restart is called off");
-      live.restarts = false;
-      live.outdated = true;
-      changed_();
-      return Now();
-    }
-    context_.outside.processes->Stop(IdOf(task),
-                                     StopPolicyOf(group().tasks(task)));
+  const Instant next = StepTemplates(task);
+  if (!live.restart_at.has_value()) return next;
+  if (Now() < *live.restart_at) return *live.restart_at;
+  if (!confirmed_) return Instant::Never();
+  live.restart_at.reset();
+  // Do not stop a task for a template change if it could not start again.
+  if (!live.unhealthy && !record_.tasks(task).restart_asked() &&
+      !Render(task, /*starts=*/true)) {
+    JACO_RARE("agent: a template restart is called off");
+    live.restarts = false;
+    live.outdated = true;
+    changed_();
+    return Now();
+  }
+  context_.outside.processes->Stop(IdOf(task),
+                                   StopPolicyOf(group().tasks(task)));
+  return Instant::Never();
+}
+
+Instant AllocRunner::BeginAttempt(int task) {
+  Live& live = tasks_[task];
+  if (Now() < live.due) return live.due;
+  // Files without a record would never be deleted.
+  if (readdressing_ || !IsTurnOf(task) ||
+      (!recorded_ && setup_->WritesFiles()) || !setup_->Prepare(task)) {
     return Instant::Never();
   }
-  if (!confirmed_ || !HasLease()) return Instant::Never();
-  if (!record.begun()) {
-    if (Now() < live.due) return live.due;
-    live.spec = Render(task, /*starts=*/true);
-    // If a template error has failed the task, step again now to stop the other
-    // tasks.
-    if (!live.spec.has_value())
-      return IsDead(record) ? Now() : Instant::Never();
-    ClearTemplateError(task);
-    NoteRendered(task, live.spec->files);
-    record.set_attempt(record.attempt() + 1);
-    record.set_begun(true);
-    live.save = ++wanted_save_;
+  std::optional<RenderedTask> rendered = Render(task, /*starts=*/true);
+  if (!rendered.has_value()) return AwaitInputs(task);
+  live.give_up_at.reset();
+  ClearTemplateError(task);
+  TaskRecord& record = *record_.mutable_tasks(task);
+  record.clear_rendered();
+  for (const TaskOutput& output : rendered->outputs) {
+    record.add_rendered(output.Hash());
   }
+  auto spec = SpecOf(setup_->ContextOf(task), setup_->ResourcesOf(task),
+                     *std::move(rendered));
+  if (!spec.ok()) {
+    TrackerFor(task).Fail("Setup Failure", spec.status().message());
+    return Instant::Never();
+  }
+  live.spec = *std::move(spec);
+  record.set_attempt(record.attempt() + 1);
+  record.set_begun(true);
+  live.save = ++wanted_save_;
+  return Instant::Never();
+}
+
+Instant AllocRunner::AwaitInputs(int task) {
+  if (IsDead(task) || !IsPoststop(group().tasks(task))) return Instant::Never();
+  std::optional<Instant>& give_up_at = tasks_[task].give_up_at;
+  give_up_at = give_up_at.value_or(Now() + kPoststopInputTimeout);
+  if (Now() < *give_up_at) return *give_up_at;
+  TrackerFor(task).Fail(
+      "Template", absl::StrCat("Template failed: data is still missing after ",
+                               DurationText(kPoststopInputTimeout)));
+  return Instant::Never();
+}
+
+Instant AllocRunner::StepTask(int task) {
+  Live& live = tasks_[task];
+  if (live.followed) return StepProcess(task);
+  if (!confirmed_ || !HasLease()) return Instant::Never();
+  if (!record_.tasks(task).begun()) return BeginAttempt(task);
   if (done_save_ < live.save) return Instant::Never();
   env::ProcessSpec spec = *std::exchange(live.spec, std::nullopt);
   if (stop_after() > Duration()) spec.lease = lease_;
@@ -256,27 +304,25 @@ Instant AllocRunner::StopTask(int task) {
   const jobs::Task& wanted = group().tasks(task);
   const Instant due = stopping_since_ + DelayOf(task);
   if (Now() < due && !abandoned_ && !record_.lost()) return due;
+  if (IsSidecar(wanted) && !IsWorkDone()) return Instant::Never();
   const env::StopPolicy policy = StopPolicyOf(wanted);
-  if (std::any_of(record_.tasks().begin(), record_.tasks().end(), HasFailed)) {
+  if (!HasFailed(record_.tasks(task)) &&
+      std::any_of(record_.tasks().begin(), record_.tasks().end(), HasFailed)) {
     TrackerFor(task).Note("Sibling Task Failed", "Another task has failed");
   }
   TrackerFor(task).Note(
       "Killing",
-      absl::StrCat("Sent ", policy.signal, ". Waiting ",
-                   DurationText(policy.timeout), " before force killing"));
+      absl::StrCat(
+          "Sent ", policy.signal.empty() ? "the stop signal" : policy.signal,
+          ". Waiting ", DurationText(policy.timeout), " before force killing"));
   live.stop_sent = true;
   context_.outside.processes->Stop(IdOf(task), policy);
   return Instant::Never();
 }
 
 Instant AllocRunner::StepHealth() {
-  Instant since = Instant::Never();
-  if (!jobs::IsBatch(assignment().job().type()) &&
-      std::all_of(record_.tasks().begin(), record_.tasks().end(), Runs)) {
-    since = tasks_.front().running_since;
-    for (const Live& live : tasks_) since = std::max(since, live.running_since);
-    if (!assignment().ignores_checks()) since = std::max(since, PassingSince());
-  }
+  Instant since =
+      assignment().ignores_checks() ? SteadySince() : PassingSince();
   if (since != Instant::Never()) {
     since = since + Nanoseconds(assignment().min_healthy_time_ns());
   }
@@ -306,9 +352,12 @@ env::Processes::Observer AllocRunner::Follow(int task) {
   tasks_[task].stop_sent = false;
   return {.running =
               [this, task] {
-                if (IsRunning(task)) return;
-                TrackerFor(task).OnRunning();
-                tasks_[task].running_since = Now();
+                tasks_[task].has_run = true;
+                if (!IsRunning(task)) {
+                  TrackerFor(task).OnRunning();
+                  tasks_[task].running_since = Now();
+                  PassInitially(task);
+                }
                 Step();
               },
           .ended = [this,
@@ -322,18 +371,28 @@ void AllocRunner::OnEnded(int task, const env::ProcessEnd& end) {
   live.renew_at.reset();
   live.recycle_at.reset();
   live.restart_at.reset();
+  live.render_at.reset();
+  live.waits.clear();
+  live.has_run |= end.kind == env::ProcessEnd::Kind::kExited;
   ResetChecks(task);
-  if (end.kind == env::ProcessEnd::Kind::kLeaseOver && !record_.stopping()) {
+  const jobs::Task& spec = group().tasks(task);
+  if (end.kind == env::ProcessEnd::Kind::kLeaseOver && !IsStopping(task)) {
     JACO_RARE("agent: stop_on_client_after stops a task");
     record_.set_lost(true);
   }
   const std::optional<Duration> delay = TrackerFor(task).OnEnd(
-      end, group().tasks(task).restart(),
-      {.is_batch = jobs::IsBatch(assignment().job().type()),
-       .stopping = record_.stopping(),
+      end, RestartPolicyOf(task),
+      {.is_batch = IsMain(spec) ? jobs::IsBatch(assignment().job().type())
+                                : IsEphemeral(spec),
+       .stopping = IsStopping(task),
        .unhealthy = std::exchange(live.unhealthy, false)},
       context_.prng);
   live.due = Now() + delay.value_or(Duration());
+  if (delay.has_value() && spec.renders_on_restart()) {
+    record_.mutable_tasks(task)->clear_secrets();
+    setup_->ForgetSources(task);
+    MakeRenderer(task);
+  }
   Step();
 }
 
@@ -348,8 +407,9 @@ void AllocRunner::Save() {
   if (saving_ || done_save_ == wanted_save_) return;
   saving_ = true;
   context_.files.Save(record_,
-                      [this, save = wanted_save_](const absl::Status& status) {
-                        OnSaved(save, status);
+                      [this, alive = std::weak_ptr(alive_),
+                       save = wanted_save_](const absl::Status& status) {
+                        if (!alive.expired()) OnSaved(save, status);
                       });
 }
 
@@ -364,6 +424,7 @@ void AllocRunner::SaveAgain() {
 // may have a working disk.
 void AllocRunner::OnSaved(uint64_t save, const absl::Status& status) {
   saving_ = false;
+  recorded_ = true;
   const uint64_t before = std::exchange(done_save_, save);
   const bool was_unsaved = std::exchange(unsaved_, !status.ok());
   if (!status.ok()) {
@@ -390,7 +451,7 @@ void AllocRunner::OnSaved(uint64_t save, const absl::Status& status) {
 // ---- Queries and client requests.
 
 bool AllocRunner::IsOver() const {
-  return std::all_of(record_.tasks().begin(), record_.tasks().end(), IsDead);
+  return AreAllDead(record_) && setup_->IsIdle();
 }
 
 int64_t AllocRunner::ended_unix_ms() const {
@@ -409,16 +470,15 @@ jobs::Report AllocRunner::MakeReport() const {
   report.set_healthy(healthy_);
   *report.mutable_checks() = record_.checks();
   if (overdue_) report.set_overdue_version(version_);
-  bool succeeded =
-      std::all_of(tasks.begin(), tasks.end(),
-                  [](const auto& task) { return task.succeeded(); });
+  const bool succeeded = HasSucceeded();
   for (int i = 0; i < tasks.size(); ++i) {
     jobs::TaskState& state = *report.add_tasks() = tasks[i].state();
     if (tasks_[i].restarts) state.set_phase(jobs::TASK_PHASE_PENDING);
-    if (group().tasks(i).leader()) succeeded = tasks[i].succeeded();
   }
   if (!IsOver()) {
-    const bool runs = std::any_of(tasks.begin(), tasks.end(), Runs);
+    // Releasing the networks does not make the allocation pending again.
+    const bool runs = std::any_of(tasks.begin(), tasks.end(),
+                                  AreAllDead(record_) ? HasStarted : Runs);
     if (runs) report.set_status(jobs::CLIENT_STATUS_RUNNING);
   } else if (std::any_of(tasks.begin(), tasks.end(), HasFailed)) {
     report.set_status(jobs::CLIENT_STATUS_FAILED);
@@ -445,9 +505,9 @@ absl::StatusOr<std::vector<int>> AllocRunner::Running(
                      absl::StrCat("unknown task name \"", task, "\""));
   }
   std::vector<int> running;
-  for (int i = 0; i < record_.tasks_size() && !record_.stopping(); ++i) {
+  for (int i = 0; i < record_.tasks_size(); ++i) {
     if (!task.empty() && group().tasks(i).name() != task) continue;
-    if (IsRunning(i)) running.push_back(i);
+    if (IsRunning(i) && !IsStopping(i)) running.push_back(i);
   }
   if (!running.empty()) return running;
   return MakeError(ErrorCode::kConflict, "Task not running");

@@ -4,6 +4,7 @@
 #define JACO_JOBS_AGENT_ALLOC_RUNNER_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,37 +12,27 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "jaco/base/prng.h"
-#include "jaco/jobs/agent/agent_files.h"
-#include "jaco/jobs/agent/agent_options.h"
+#include "jaco/jobs/agent/change_delays.h"
 #include "jaco/jobs/agent/record.pb.h"
+#include "jaco/jobs/agent/runner_context.h"
+#include "jaco/jobs/agent/setup/alloc_setup.h"
 #include "jaco/jobs/agent/task_spec.h"
 #include "jaco/jobs/agent/task_state_tracker.h"
 
 namespace jaco::agent {
 
-// The state that all runners of an agent share.
-struct RunnerContext {
-  const AgentOptions& options;
-  const AgentDeps& outside;
-  AgentFiles& files;
-  const Identity& identity;
-  Prng& prng;
-  const jobs::Inputs& inputs;  // The values that the servers last sent.
-};
-
 // A process is started only after its attempt has been written to disk, and
 // after a server has confirmed to this agent process that the allocation should
 // run. Must be used on the event loop thread.
-class AllocRunner {
+class AllocRunner final : AllocSetup::Listener {
  public:
   // `changed` is called whenever the result of MakeReport changes. It must not
   // call back into this object.
   AllocRunner(const RunnerContext& context, absl::AnyInvocable<void()> changed)
       : context_(context), changed_(std::move(changed)) {}
-  // Destroy a runner only when it no longer monitors any process, or when the
-  // agent shuts down.
-  ~AllocRunner() { context_.outside.loop->Cancel(timer_); }
+  // Destroy a runner only when IsOver returns true, or when the agent shuts
+  // down.
+  ~AllocRunner() override { context_.outside.loop->Cancel(timer_); }
   AllocRunner(const AllocRunner&) = delete;
   AllocRunner& operator=(const AllocRunner&) = delete;
 
@@ -55,11 +46,12 @@ class AllocRunner {
   // Stops the allocation because the servers no longer assign it to this node.
   void Abandon();
 
-  // Returns the inputs that the templates read, or none if the allocation is
-  // stopping.
+  // Returns the inputs of the tasks that are neither dead nor stopping.
   jobs::InputNames WantedInputs() const;
   // Notifies the runner that the shared inputs have changed.
   void OnInputs();
+  // Notifies the runner that the node's facts have changed.
+  void OnFacts() { Step(); }
 
   // Retries writing the record if the last write failed.
   void SaveAgain();
@@ -75,10 +67,16 @@ class AllocRunner {
   jobs::Report MakeReport() const;
   // Returns the state of a task, or null if there is no such task.
   const jobs::TaskState* FindTask(const std::string& name) const;
-  // IsOver returns true if all tasks are dead. ended_unix_ms returns when the
-  // last task finished.
+  // IsOver returns true if all tasks are dead and their networks are released.
+  // ended_unix_ms returns when the last task finished.
   bool IsOver() const;
   int64_t ended_unix_ms() const;
+  // Returns true if the tasks of a batch job have done their work.
+  bool HasSucceeded() const;
+  // Returns true if the allocation has yet to get its predecessor's disk.
+  bool AwaitsDisk() const {
+    return !assignment().disk_sources().empty() && !record_.has_disk();
+  }
   bool is_confirmed() const { return confirmed_; }
   bool is_saving() const { return saving_; }
   // Returns true if the last attempt to write the record failed.
@@ -95,6 +93,12 @@ class AllocRunner {
     uint64_t save = 0;
     bool followed = false;
     bool stop_sent = false;
+    // True if this agent process has seen the task run. After a reboot, tasks
+    // therefore start in their original order.
+    bool has_run = false;
+    // When a poststop task stops waiting for the inputs of its templates.
+    std::optional<Instant> give_up_at = {};
+    std::unique_ptr<TaskRenderer> renderer = {};  // Null if the task is dead.
     // The process to start once the attempt has been saved.
     std::optional<env::ProcessSpec> spec = {};
     bool restarts = false;   // True if the task is being stopped for a restart.
@@ -108,17 +112,31 @@ class AllocRunner {
     std::optional<Instant> renew_at = {};
     std::optional<Instant> recycle_at = {};
     bool writing = false;
+    // When to render again because a template's `wait` ends, or to retry.
+    std::optional<Instant> render_at = {};
+    std::map<int, ChangeWait> waits = {};  // By the position of the template.
+    RestartDamper damper = {};
+  };
+  // The outputs that differ from what a running task has.
+  struct Changes {
+    std::vector<int> rewritten;  // Those that need no restart.
+    bool needs_restart = false;
+    int64_t signal_splay_ns = 0;
+    int64_t restart_splay_ns = 0;
+    RestartDamper::Change hashes;  // Of the outputs that restart the task.
   };
   // The in-memory part of a check's state.
   struct Watch {
     int service = 0;
     int check = 0;
-    int task = -1;  // The index of the checked task, or -1 for all tasks.
+    int task = -1;  // The index of the checked task, or -1 for the group.
     Instant due = {};
     Instant passing_since = {};
     // The time of the last failure that counted toward a restart.
     Instant counted_at = {};
     uint32_t failures = 0;
+    // The number of consecutive results that contradict the status.
+    uint32_t contrary = 0;
     uint64_t round = 0;  // Incremented when a checked task exits.
     bool asking = false;
     bool has_passed = false;  // True if the check has passed in this round.
@@ -132,15 +150,8 @@ class AllocRunner {
   env::Processes::Observer Follow(int task);
   void Begin(jobs::Assignment assignment);
   void TakeAssignment();
-  // Calls `use` with the allocation's `AllocContext` and returns the result.
-  template <typename Use>
-  auto WithAllocContext(Use use) const {
-    const std::string directory =
-        context_.outside.processes->DirectoryOf(assignment().id());
-    return use(AllocContext{assignment(), context_.options,
-                            context_.identity.host_id(), directory});
-  }
   bool IsRunning(int task) const;
+  bool IsDead(int task) const;
   // Restarts a task. Unless the task is unhealthy, it is first removed from the
   // service catalog for its shutdown_delay.
   void StopForRestart(int task, absl::string_view why);
@@ -149,8 +160,11 @@ class AllocRunner {
 
   // Does all work that is due and sets the timer for the next step.
   void Step();
-  bool MustStop() const;
+  Instant StepTasks();
   Instant StepTask(int task);
+  Instant StepProcess(int task);
+  Instant BeginAttempt(int task);
+  Instant AwaitInputs(int task);
   Instant StopTask(int task);
   Instant StepHealth();
   bool HasLease() const;
@@ -160,36 +174,70 @@ class AllocRunner {
   void OnSaved(uint64_t save, const absl::Status& status);
   absl::StatusOr<std::vector<int>> Running(const std::string& task) const;
 
+  // Defined in alloc_runner_lifecycle.cc.
+  bool MustStop() const;
+  // Returns true if the task must stop, or must not start any more.
+  bool IsStopping(int task) const;
+  // Returns true if the tasks that come before `task` let it start.
+  bool IsTurnOf(int task) const;
+  // Returns true if only sidecars and poststop tasks are not dead.
+  bool IsWorkDone() const;
+  // Returns since when the tasks have been in their intended states, or
+  // Instant::Never() if they are not.
+  Instant SteadySince() const;
+  jobs::RestartPolicy RestartPolicyOf(int task) const;
+  void FollowAddresses();
+  void ReleaseDeadTasks();
+  void OnSetupEvent(int task, absl::string_view type,
+                    absl::string_view message) override;
+  void OnSetupFailed(int task, absl::string_view type,
+                     const absl::Status& error) override;
+  void OnSetupStep() override;
+
   // Defined in alloc_runner_checks.cc.
   void ListChecks();
   const jobs::Check& CheckOf(const Watch& watch) const;
+  bool Covers(const Watch& watch, int task) const;
   // Returns the time since which all checked tasks have been running, or
   // Instant::Never() if one is not running.
   Instant RunningSince(const Watch& watch) const;
   Instant StepChecks();
   void Ask(size_t position);
   void OnAnswer(size_t position, const env::ProbeResult& result);
+  void SetCheckState(size_t position, jobs::CheckStatus status,
+                     const std::string& output);
+  void PassInitially(int task);
   void CountFailure(Watch& watch);
   void ResetChecks(int task);
+  // Like SteadySince, but the checks must be passing too.
   Instant PassingSince() const;
 
   // Defined in alloc_runner_templates.cc. `Render` returns nullopt if inputs
   // have not been fetched yet or rendering fails. With `starts`, it also
   // requires everything that a new process needs.
-  std::optional<env::ProcessSpec> Render(int task, bool starts);
+  std::optional<RenderedTask> Render(int task, bool starts);
+  void MakeRenderer(int task);
+  void StoreSecrets(int task);
   void RecordTemplateError(int task, const absl::Status& error);
   void ClearTemplateError(int task);
-  void NoteRendered(int task, const std::vector<env::TaskFile>& files);
+  Changes ChangesOf(int task, const std::vector<TaskOutput>& outputs);
+  Duration DampingOf(int task, const Changes& changes);
   Instant StepTemplates(int task);
   void FollowChanges(int task, bool renews, bool recycles);
-  Duration WaitForWave() const;
-  void Renew(int task, const std::vector<env::TaskFile>& files,
+  Duration WaitForWave(Duration after) const;
+  void Renew(int task, const std::vector<TaskOutput>& outputs,
              const std::vector<int>& changed);
+  void RunChangeScript(int task, const jobs::ChangeScript& script);
 
   const RunnerContext& context_;
   absl::AnyInvocable<void()> changed_;
   AllocationRecord record_;
   std::vector<Live> tasks_;
+  std::optional<AllocSetup> setup_;
+  // True while the tasks stop because the addresses of their ports changed.
+  bool readdressing_ = false;
+  // True once an attempt to write the record has finished.
+  bool recorded_ = false;
   bool confirmed_ = false;
   bool abandoned_ = false;
   bool healthy_ = false;
@@ -199,8 +247,8 @@ class AllocRunner {
   uint64_t version_ = 0;
   Instant version_since_;
   bool overdue_ = false;
-  // Guards the callbacks of checks and writes, which may run after the runner
-  // has been destroyed.
+  // Guards the callbacks of checks, writes and saves, which may run after the
+  // runner has been destroyed.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   Instant lease_;
   Instant stopping_since_;

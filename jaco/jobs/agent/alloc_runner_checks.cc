@@ -2,11 +2,13 @@
 // that restarting the agent does not take services out of the catalog.
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/rare.h"
 #include "jaco/jobs/agent/alloc_runner.h"
+#include "jaco/jobs/agent/lifecycle.h"
 
 namespace jaco::agent {
 namespace {
@@ -24,6 +26,13 @@ int PositionOf(const jobs::Group& group, const std::string& task) {
     if (group.tasks(i).name() == task) return i;
   }
   return -1;
+}
+
+int FirstMainTaskOf(const jobs::Group& group) {
+  for (int i = 0; i < group.tasks_size(); ++i) {
+    if (IsMain(group.tasks(i))) return i;
+  }
+  return 0;
 }
 
 }  // namespace
@@ -53,10 +62,15 @@ const jobs::Check& AllocRunner::CheckOf(const Watch& watch) const {
   return group().services(watch.service).checks(watch.check);
 }
 
+bool AllocRunner::Covers(const Watch& watch, int task) const {
+  return watch.task >= 0 ? watch.task == task
+                         : !IsEphemeral(group().tasks(task));
+}
+
 Instant AllocRunner::RunningSince(const Watch& watch) const {
   std::optional<Instant> since;
   for (int i = 0; i < record_.tasks_size(); ++i) {
-    if (watch.task >= 0 && watch.task != i) continue;
+    if (!Covers(watch, i)) continue;
     if (!IsRunning(i) || !tasks_[i].followed || tasks_[i].restarts)
       return Instant::Never();
     since = std::max(since.value_or(tasks_[i].running_since),
@@ -82,12 +96,11 @@ Instant AllocRunner::StepChecks() {
 void AllocRunner::Ask(size_t position) {
   Watch& watch = watches_[position];
   watch.asking = true;
-  const int task = std::max(watch.task, 0);
+  const int task = watch.task >= 0 ? watch.task : FirstMainTaskOf(group());
   context_.outside.processes->Ask(
-      IdOf(task), WithAllocContext([&](const AllocContext& context) {
-        return ProbeOf(context, group().tasks(task),
-                       group().services(watch.service), CheckOf(watch));
-      }),
+      IdOf(task),
+      ProbeOf(setup_->ContextOf(task), group().services(watch.service),
+              CheckOf(watch)),
       [this, alive = std::weak_ptr(alive_), position,
        round = watch.round](const env::ProbeResult& result) {
         if (alive.expired() || position >= watches_.size()) return;
@@ -106,13 +119,19 @@ void AllocRunner::OnAnswer(size_t position, const env::ProbeResult& result) {
   const jobs::Check& check = CheckOf(watch);
   watch.has_passed |= result.passed;
   Duration pause = Nanoseconds(check.interval_ns());
-  if (!watch.has_passed && Now() - since < kStartingTime) {
+  const jobs::CheckState& state = record_.checks(static_cast<int>(position));
+  const bool was_passing = state.status() == jobs::CHECK_STATUS_PASSING;
+  if (!watch.has_passed && !was_passing && Now() - since < kStartingTime) {
     pause = std::min(pause, check.type() == jobs::CHECK_TYPE_SCRIPT
                                 ? kStartingScriptInterval
                                 : kStartingInterval);
   }
   watch.due = Now() + pause;
-  jobs::CheckState& state = *record_.mutable_checks(static_cast<int>(position));
+  watch.contrary = result.passed == was_passing ? 0 : watch.contrary + 1;
+  const uint32_t needed = was_passing ? check.failures_before_critical()
+                                      : check.success_before_passing();
+  if (result.passed) watch.failures = 0;
+  if (watch.contrary > 0 && watch.contrary < needed) return;
   const auto status =
       result.passed ? jobs::CHECK_STATUS_PASSING : jobs::CHECK_STATUS_FAILING;
   // A check's output may contain a timestamp, so changes in output alone are
@@ -122,17 +141,33 @@ void AllocRunner::OnAnswer(size_t position, const env::ProbeResult& result) {
       !result.passed && output != state.output() &&
       WallMs() - state.unix_ms() >
           std::min(Now() - since, kStartingTime).milliseconds() / 2;
-  if (state.status() != status || says_more) {
-    state.set_status(status);
-    state.set_output(output);
-    state.set_unix_ms(WallMs());
-    watch.passing_since = Now();
-    Change();
-  }
-  if (result.passed) {
-    watch.failures = 0;
-  } else if (Now() - since >= Nanoseconds(check.restart_grace_ns())) {
+  if (state.status() != status || says_more)
+    SetCheckState(position, status, output);
+  if (!result.passed &&
+      Now() - since >= Nanoseconds(check.restart_grace_ns())) {
     CountFailure(watch);
+  }
+}
+
+void AllocRunner::SetCheckState(size_t position, jobs::CheckStatus status,
+                                const std::string& output) {
+  jobs::CheckState& state = *record_.mutable_checks(static_cast<int>(position));
+  state.set_status(status);
+  state.set_output(output);
+  state.set_unix_ms(WallMs());
+  watches_[position].passing_since = Now();
+  watches_[position].contrary = 0;
+  Change();
+}
+
+// Such a check first runs after its interval. It would otherwise fail at once
+// for a program that is still starting.
+void AllocRunner::PassInitially(int task) {
+  for (size_t i = 0; i < watches_.size(); ++i) {
+    Watch& watch = watches_[i];
+    if (!Covers(watch, task) || !CheckOf(watch).initially_passing()) continue;
+    SetCheckState(i, jobs::CHECK_STATUS_PASSING, "");
+    watch.due = Now() + Nanoseconds(CheckOf(watch).interval_ns());
   }
 }
 
@@ -147,7 +182,7 @@ void AllocRunner::CountFailure(Watch& watch) {
   watch.counted_at = Now();
   if (++watch.failures < check.restart_limit()) return;
   for (int i = 0; i < record_.tasks_size(); ++i) {
-    if (watch.task >= 0 && watch.task != i) continue;
+    if (!Covers(watch, i)) continue;
     JACO_RARE("agent: a check restarts a task");
     tasks_[i].unhealthy = true;
     StopForRestart(
@@ -158,10 +193,10 @@ void AllocRunner::CountFailure(Watch& watch) {
 void AllocRunner::ResetChecks(int task) {
   for (size_t i = 0; i < watches_.size(); ++i) {
     Watch& watch = watches_[i];
-    if (watch.task >= 0 && watch.task != task) continue;
+    if (!Covers(watch, task)) continue;
     ++watch.round;
     watch.due = Now();
-    watch.failures = 0;
+    watch.failures = watch.contrary = 0;
     watch.has_passed = false;
     // Keep a failing state visible, because it may explain why the task exited.
     jobs::CheckState& state = *record_.mutable_checks(static_cast<int>(i));
@@ -170,8 +205,13 @@ void AllocRunner::ResetChecks(int task) {
 }
 
 Instant AllocRunner::PassingSince() const {
-  Instant since = tasks_.front().running_since;
+  Instant since = SteadySince();
   for (size_t i = 0; i < watches_.size(); ++i) {
+    const int task = watches_[i].task;
+    if (CheckOf(watches_[i]).ignored_on_update() ||
+        (task >= 0 && IsEphemeral(group().tasks(task)))) {
+      continue;
+    }
     if (record_.checks(static_cast<int>(i)).status() !=
         jobs::CHECK_STATUS_PASSING) {
       return Instant::Never();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "jaco/base/uuid.h"
+#include "jaco/env/task_networks.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 
@@ -20,6 +21,9 @@ constexpr int kReportsPerCall = jobs::kChangesPerCommand / 4;
 bool IsUsable(const jobs::Assignment& assignment) {
   if (!IsUuid(assignment.id()) || assignment.job().groups_size() != 1) {
     return false;
+  }
+  for (const jobs::DiskSource& source : assignment.disk_sources()) {
+    if (!IsUuid(source.allocation_id())) return false;
   }
   const auto& tasks = assignment.job().groups(0).tasks();
   return !tasks.empty() &&
@@ -48,6 +52,11 @@ AllocTable::Entry& AllocTable::Add(const std::string& id) {
 }
 
 void AllocTable::Restore(std::vector<AllocationRecord> records) {
+  std::set<std::string> unfinished;
+  for (const AllocationRecord& record : records) {
+    if (!AreAllDead(record)) unfinished.insert(record.assignment().id());
+  }
+  context_.outside.networks->Sweep(std::move(unfinished));
   for (AllocationRecord& record : records) {
     Entry& entry = Add(record.assignment().id());
     entry.runner->Restore(std::move(record));
@@ -57,6 +66,7 @@ void AllocTable::Restore(std::vector<AllocationRecord> records) {
 void AllocTable::Describe(jobs::Poll* poll) const {
   for (const auto& [id, entry] : entries_) {
     if (entry.listed) poll->add_marks(entry.runner->assignment().mark());
+    if (IsCollectable(entry)) poll->add_ended(id);
     // No task can start while records cannot be saved, so refuse new tasks.
     // Otherwise this node would always be the emptiest, and would attract more
     // and more allocations.
@@ -80,7 +90,7 @@ void AllocTable::Take(jobs::Work& work, Instant asked) {
       continue;
     entry.runner->Confirm(asked);
   }
-  ForgetOldest();
+  CollectGarbage(work);
 }
 
 void AllocTable::TakeList(jobs::Work& work) {
@@ -108,6 +118,10 @@ void AllocTable::AbandonAll() {
   }
 }
 
+void AllocTable::OnFacts() {
+  for (auto& [id, entry] : entries_) entry.runner->OnFacts();
+}
+
 jobs::Reports AllocTable::NextReports() const {
   jobs::Reports reports;
   size_t bytes = 0;
@@ -130,26 +144,6 @@ void AllocTable::OnReported(const jobs::Reports& reports) {
         entry->second.revision == report.revision()) {
       entry->second.unreported = false;
     }
-  }
-}
-
-// Deletes the oldest finished allocations. Each record is deleted last, so that
-// no task files are left without a record.
-void AllocTable::ForgetOldest() {
-  std::set<std::pair<int64_t, std::string>> ended;
-  for (const auto& [id, entry] : entries_) {
-    if (entry.listed || entry.unreported || entry.runner->is_saving() ||
-        !entry.runner->IsOver()) {
-      continue;
-    }
-    ended.emplace(entry.runner->ended_unix_ms(), id);
-  }
-  while (ended.size() > context_.options.ended_kept) {
-    const std::string id = ended.extract(ended.begin()).value().second;
-    entries_.erase(id);
-    context_.outside.processes->Remove(id, [this, id] {
-      if (!entries_.contains(id)) context_.files.Remove(id);
-    });
   }
 }
 

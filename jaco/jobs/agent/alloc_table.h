@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "jaco/env/task_storage.h"
 #include "jaco/jobs/agent/alloc_runner.h"
 
 namespace jaco::agent {
@@ -26,14 +27,16 @@ class AllocTable {
 
   void Restore(std::vector<AllocationRecord> records);
 
-  // Fills in the poll's marks (the fingerprints of the assignments) and whether
-  // the node is empty. While a record cannot be written to disk, also disables
-  // the drivers in the poll's facts.
+  // Fills in the poll's marks (the fingerprints of the assignments), the
+  // finished allocations, and whether the node is empty. While a record cannot
+  // be written to disk, also disables the drivers in the poll's facts.
   void Describe(jobs::Poll* poll) const;
   // Applies the response to the poll last passed to `Describe`. `asked` is when
   // that poll was sent.
   void Take(jobs::Work& work, Instant asked);
   void AbandonAll();
+  // Notifies the allocations that the node's facts have changed.
+  void OnFacts();
 
   // Returns as many pending reports as fit in one call. The result is empty if
   // the servers are up to date.
@@ -48,6 +51,12 @@ class AllocTable {
   // Returns the allocation's runner, or null if it is not on this node.
   AllocRunner* Find(const std::string& id);
   bool IsEmpty() const;
+  // Returns true if an unfinished allocation uses the volume with this ID.
+  bool UsesVolume(const std::string& id) const;
+  // Reads from the archive of an allocation's disk, and keeps its files
+  // meanwhile. Fails with conflict if the caller should try again later.
+  void ExportDisk(const std::string& id, const jobs::DiskRead& read,
+                  env::TaskStorage::Result<env::DiskChunk> done);
   // Returns true if tasks are running that the last response did not list, for
   // example after the servers restored a backup. No new allocation starts until
   // those tasks have exited and another response has arrived.
@@ -61,17 +70,30 @@ class AllocTable {
     uint64_t revision = 0;
     bool listed = false;  // True if the last response listed the allocation.
     bool unreported = false;
+    bool exporting = false;
+    // When another node last read the disk, by the wall clock.
+    int64_t exported_unix_ms = 0;
   };
 
   Entry& Add(const std::string& id);
   uint64_t NextRevision();
   void TakeList(jobs::Work& work);
-  void ForgetOldest();
+
+  // Defined in alloc_table_disks.cc.
+  static bool IsCollectable(const Entry& entry);
+  int64_t WallMs() const;
+  bool IsAwaited(const std::string& id) const;
+  std::vector<std::string> Garbage() const;
+  void CollectGarbage(const jobs::Work& work);
+  void RelieveDisk();
+  void Remove(const std::string& id);
 
   const RunnerContext& context_;
   absl::AnyInvocable<void()> has_updates_;
   std::map<std::string, Entry> entries_;  // Keyed by allocation ID.
   uint32_t revisions_ = 0;
+  int removals_ = 0;  // The number of allocations being deleted.
+  bool measuring_ = false;
 };
 
 }  // namespace jaco::agent

@@ -101,6 +101,15 @@ std::optional<Duration> TaskStateTracker::OnEnd(
   return ByPolicy(policy, prng);
 }
 
+std::optional<Duration> TaskStateTracker::OnSetupFailure(
+    absl::string_view type, const absl::Status& error,
+    const jobs::RestartPolicy& policy, Prng& prng) {
+  Note(type, error.message());
+  if (!absl::IsInvalidArgument(error)) return ByPolicy(policy, prng);
+  Fail("Not Restarting", "Error was unrecoverable");
+  return std::nullopt;
+}
+
 void TaskStateTracker::NoteEnd(const env::ProcessEnd& end) {
   if (end.kind == Kind::kNoImage) {
     Note("Driver Failure", end.message);

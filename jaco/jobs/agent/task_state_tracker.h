@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
@@ -34,8 +35,8 @@ class TaskStateTracker {
   void Fail(absl::string_view type, absl::string_view message);
 
   struct Circumstances {
-    bool is_batch = false;
-    bool stopping = false;  // True if the allocation is stopping.
+    bool is_batch = false;  // True if exit status 0 completes the task.
+    bool stopping = false;  // True if the task must not start again.
     // True if the task was stopped because a check failed.
     bool unhealthy = false;
   };
@@ -44,6 +45,12 @@ class TaskStateTracker {
   std::optional<Duration> OnEnd(const env::ProcessEnd& end,
                                 const jobs::RestartPolicy& policy,
                                 Circumstances circumstances, Prng& prng);
+  // Does the same for an attempt that failed before it had a process. `type` is
+  // the event's type. An error with kInvalidArgument is not retried.
+  std::optional<Duration> OnSetupFailure(absl::string_view type,
+                                         const absl::Status& error,
+                                         const jobs::RestartPolicy& policy,
+                                         Prng& prng);
 
  private:
   void NoteEnd(const env::ProcessEnd& end);

@@ -27,9 +27,10 @@ TEST(TaskSpecTest, ExpandsOnlyKnownVariables) {
   AgentOptions options{.task_env = {"PATH=/bin"}};
   options.facts =
       Parsed<jobs::HostFacts>("name: 'h' address: '::1' datacenter: 'dc1'");
+  const TaskContext context{assignment, assignment.job().groups(0).tasks(0),
+                            options, "id", "/a"};
   const env::ProcessSpec spec =
-      *SpecOf({assignment, options, "id", "/a"},
-              assignment.job().groups(0).tasks(0), {}, /*starts=*/true);
+      *SpecOf(context, {}, {context.VariablesWithEnv()});
   EXPECT_EQ(spec.command, "/a/t/local/run");
   EXPECT_THAT(spec.args, ElementsAre("[::1]:80", "/x:/bin", "${NO:-dc1}",
                                      "${attr.none} ${"));

@@ -1,0 +1,45 @@
+// The state and services that all allocations of an agent share.
+
+#ifndef JACO_JOBS_AGENT_RUNNER_CONTEXT_H_
+#define JACO_JOBS_AGENT_RUNNER_CONTEXT_H_
+
+#include <string>
+
+#include "jaco/base/prng.h"
+#include "jaco/jobs/agent/agent_files.h"
+#include "jaco/jobs/agent/agent_options.h"
+#include "jaco/jobs/agent/record.pb.h"
+#include "jaco/jobs/agent/servers.h"
+#include "jaco/jobs/model/template.h"
+
+namespace jaco::agent {
+
+class AllocRunner;
+
+// What an allocation needs from the rest of the agent. No method calls back
+// before it returns.
+class AgentServices {
+ public:
+  virtual ~AgentServices() = default;
+
+  // Says that the result of AllocRunner::WantedInputs has changed.
+  virtual void OnInputsWanted() = 0;
+  // Sends a request for the disk of an allocation on another node.
+  virtual void ReadDisk(jobs::AgentRequest request, Servers::Done done) = 0;
+  // Returns null if the allocation is not on this node.
+  virtual const AllocRunner* FindRunner(const std::string& id) = 0;
+};
+
+struct RunnerContext {
+  const AgentOptions& options;
+  const AgentDeps& outside;
+  AgentFiles& files;
+  const Identity& identity;
+  Prng& prng;
+  const jobs::Inputs& inputs;  // The values that the servers last sent.
+  AgentServices& agent;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_RUNNER_CONTEXT_H_

@@ -1,0 +1,32 @@
+// Decides which networks the tasks of an allocation use.
+
+#ifndef JACO_JOBS_AGENT_SPEC_NETWORK_SPEC_H_
+#define JACO_JOBS_AGENT_SPEC_NETWORK_SPEC_H_
+
+#include <optional>
+
+#include "absl/status/status.h"
+#include "jaco/env/processes.h"
+#include "jaco/env/task_networks.h"
+#include "jaco/jobs/agent/spec/task_context.h"
+
+namespace jaco::agent {
+
+// Returns true if the group or any of its tasks needs env::TaskNetworks.
+bool UsesNetworks(const jobs::Group& group);
+// Returns the network that the group's tasks share, if there is one.
+std::optional<env::NetworkSpec> GroupNetworkOf(
+    const jobs::Assignment& assignment, const jobs::HostFacts& facts);
+// Returns the network that a task uses instead of the group's, if any.
+std::optional<env::NetworkSpec> OwnNetworkOf(const TaskContext& context);
+
+// Sets the host name, hosts file and resolver of a sandbox in `network`. Fails
+// if a setting is not a single word once its variables are replaced.
+absl::Status SetNameResolution(const TaskContext& context,
+                               const env::TaskNetwork& network,
+                               jobs::Variables& variables,
+                               env::Isolation& sandbox);
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_SPEC_NETWORK_SPEC_H_
