@@ -8,6 +8,7 @@
 #include "jaco/base/check.h"
 #include "jaco/env/processes.h"
 #include "jaco/jobs/agent/servers.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/sim/env/sim_clock.h"
 #include "jaco/sim/env/sim_computer.h"
 #include "jaco/sim/env/sim_disk.h"
@@ -53,7 +54,11 @@ struct AgentHost::Incarnation {
                                 : &processes,
                .servers = host.monitor_ != nullptr
                               ? static_cast<agent::Servers*>(host.monitor_)
-                              : &host.route_}) {
+                              : &host.route_,
+               .networks = &host.networks_,
+               .storage = &host.storage_}) {
+    host.networks_.OnAgentStart(clock, loop, Prng(prng.Next()));
+    host.storage_.OnAgentStart(loop, Prng(prng.Next()));
     if (host.monitor_ != nullptr)
       host.monitor_->OnAgentStart(clock, processes, host.route_, disk);
   }
@@ -77,9 +82,22 @@ AgentHost::AgentHost(World& world, ProcessObserver& processes,
       owner_(world.queue().NewOwner()),
       files_(StreamOfHost(world, number, 0)),
       supervisors_(world.queue(), processes),
+      networks_(supervisors_, processes, world.findings()),
+      storage_(supervisors_, processes, world.findings()),
       route_(world, polls,
              options_.of_server ? static_cast<NodeNumber>(number) : kWorld,
              StreamOfHost(world, number, 0)) {
+  supervisors_.set_hooks(
+      {.started =
+           [this](const env::ProcessId& id, const env::ProcessSpec& spec) {
+             networks_.OnProcessStart(id, spec);
+             storage_.OnProcessStart(id, spec);
+           },
+       .removed = [this](const std::string& id) { storage_.OnRemove(id); }});
+  // Every second host has a disk that a few allocations fill.
+  if (world.options().containers && number % 2 == 0) {
+    storage_.set_percent_per_allocation(25);
+  }
   MakeDirectory();
 }
 
@@ -121,10 +139,12 @@ void AgentHost::Stop(Outage outage) {
                 SimFileSystem::Fault::kIoError);
   if (outage == Outage::kAgent) return files_.Restart();
   supervisors_.LosePower();
+  networks_.LosePower();
   Prng prng = StreamOfHost(world_, number_, ++starts_);
   files_.Crash(prng);
   if (outage == Outage::kPower) return;
   supervisors_.Wipe();
+  storage_.Wipe();
   if (monitor_ != nullptr) monitor_->OnDiskLost();
   files_.Replace();
   MakeDirectory();
@@ -141,6 +161,21 @@ void AgentHost::FailDisk(uint64_t operations) {
   if (monitor_ != nullptr) monitor_->OnDiskFault();
   files_.FailAt(files_.operations() + operations,
                 SimFileSystem::Fault::kNoSpace);
+}
+
+void AgentHost::SetFacts(jobs::HostFacts facts) {
+  options_.facts = std::move(facts);
+  if (incarnation_ != nullptr) incarnation_->agent.SetFacts(options_.facts);
+}
+
+std::string AgentHost::LeakedNetwork(const jobs::JobTables& tables) const {
+  for (const auto& [id, network] : networks_.networks()) {
+    const jobs::Allocation* owner = tables.FindAllocation(id.allocation);
+    if (owner != nullptr && !jobs::IsFinished(*owner)) continue;
+    return absl::StrCat(options_.facts.name(), " keeps a network of ",
+                        id.allocation, ", which has finished");
+  }
+  return "";
 }
 
 void AgentHost::Heal() {

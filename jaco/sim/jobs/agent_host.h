@@ -9,8 +9,11 @@
 #include <string>
 
 #include "jaco/jobs/agent/agent.h"
+#include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/env/sim_file_system.h"
 #include "jaco/sim/jobs/agent/agent_monitor.h"
+#include "jaco/sim/jobs/agent/sim_networks.h"
+#include "jaco/sim/jobs/agent/sim_storage.h"
 #include "jaco/sim/jobs/agent_route.h"
 #include "jaco/sim/jobs/sim_processes.h"
 #include "jaco/sim/world.h"
@@ -45,10 +48,16 @@ class AgentHost {
   void FailDisk(uint64_t operations);
   // Clears all faults and starts the agent.
   void Heal();
+  const jobs::HostFacts& facts() const { return options_.facts; }
+  void SetFacts(jobs::HostFacts facts);
+  // Describes a network of a finished allocation, or returns an empty string.
+  std::string LeakedNetwork(const jobs::JobTables& tables) const;
 
   AgentRoute& route() { return route_; }
   SimFileSystem& files() { return files_; }
   Supervisors& supervisors() { return supervisors_; }
+  SimNetworks& networks() { return networks_; }
+  SimTaskStorage& storage() { return storage_; }
   // Returns the host ID, or an empty string if no agent has started.
   std::string host_id() const;
 
@@ -59,11 +68,13 @@ class AgentHost {
 
   World& world_;
   const uint32_t number_;
-  const agent::AgentOptions options_;
+  agent::AgentOptions options_;
   AgentMonitor* const monitor_;
   const EventOwner owner_;
   SimFileSystem files_;
   Supervisors supervisors_;
+  SimNetworks networks_;
+  SimTaskStorage storage_;
   AgentRoute route_;
   uint64_t starts_ = 0;
   bool disk_may_fail_ = false;

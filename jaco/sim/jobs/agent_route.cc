@@ -86,10 +86,11 @@ void AgentRoute::Arrive(uint64_t number, NodeNumber server,
   server::Server* asked = world_.node(server).server();
   if (asked == nullptr) return Answer(number, NoAnswer("nobody listens"));
   world_.trace().Note({EventKind::kCall, server},
-                      call.has_poll()      ? "poll"
-                      : call.has_reports() ? "reports"
-                      : call.has_lookup()  ? "lookup"
-                                           : "result");
+                      call.has_poll()           ? "poll"
+                      : call.has_reports()      ? "reports"
+                      : call.has_lookup()       ? "lookup"
+                      : call.has_disk_request() ? "disk"
+                                                : "result");
   auto serve = [this, number, asked, call = std::move(call)](
                    const absl::StatusOr<server::Caller>& caller) mutable {
     if (!caller.ok()) return Answer(number, caller.status());

@@ -19,6 +19,11 @@ std::string NameIn(const env::ProcessSpec& spec) {
   return "";
 }
 
+bool IsWorkTask(const jobs::Job& job, const jobs::Task& task) {
+  return RunsToCompletion(task) ||
+         (jobs::IsBatch(job.type()) && !task.lifecycle().sidecar());
+}
+
 }  // namespace
 
 void ProcessRules::Fail(absl::string_view invariant, const env::ProcessId& id,
@@ -50,8 +55,13 @@ void ProcessRules::OnStart(const env::ProcessId& id,
       .name = NameIn(spec),
       .host_id = allocation == nullptr ? "" : allocation->host_id(),
       .leased = spec.lease != Instant::Never(),
-      .is_work = allocation != nullptr &&
-                 jobs::IsBatch(tables_.VersionOf(*allocation).job().type())};
+      .is_work =
+          allocation != nullptr &&
+          IsWorkTask(tables_.VersionOf(*allocation).job(),
+                     *jobs::FindTask(tables_.GroupOf(*allocation), id.task))};
+  if (allocation != nullptr) {
+    allocations_.OnStart(*allocation, tables_.GroupOf(*allocation), id, spec);
+  }
   for (const auto& [other_task, other] : running_) {
     if (!lost && other.host_id == process.host_id &&
         rules_.WasLost(other_task.first)) {
@@ -82,9 +92,52 @@ void ProcessRules::OnStart(const env::ProcessId& id,
   }
 }
 
+// Data is lost if its node was down, if the servers have purged its allocation,
+// or if that allocation had no reason to keep it.
+std::string ProcessRules::PredecessorOf(
+    const jobs::Allocation& allocation) const {
+  bool migrates = false;
+  bool was_down = false;
+  for (const jobs::DiskSource& source : allocation.disk_sources()) {
+    const jobs::Allocation* row =
+        tables_.FindAllocation(source.allocation_id());
+    migrates |= source.host_id() != allocation.host_id();
+    was_down |= ever_down_.contains(source.host_id()) ||
+                tables_.FindHost(source.host_id()) == nullptr ||
+                rules_.WasLost(source.allocation_id());
+    if (row == nullptr || row->succeeded() || (migrates && was_down)) break;
+    const jobs::Group& group = tables_.GroupOf(*row);
+    if (!group.sticky_disk() && !group.migrate_disk()) break;
+    if (allocations_.HasRun(row->id())) return row->id();
+  }
+  return "";
+}
+
+void ProcessRules::OnFiles(const env::ProcessId& id,
+                           const AllocationFiles& files) {
+  const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
+  if (allocation == nullptr || rules_.WasLost(id.allocation)) return;
+  allocations_.OnFiles(tables_.GroupOf(*allocation), id, files,
+                       PredecessorOf(*allocation));
+}
+
+// An expired stop_on_client_after skips the poststop tasks of finished work.
+void ProcessRules::OnAllocation(const jobs::Allocation& allocation) const {
+  const jobs::Group& group = tables_.GroupOf(allocation);
+  if (allocation.status() != jobs::CLIENT_STATUS_COMPLETE ||
+      rules_.WasLost(allocation.id()) ||
+      (allocation.succeeded() && group.stop_on_client_after_ns() != 0)) {
+    return;
+  }
+  allocations_.OnComplete(group, allocation.id());
+}
+
 void ProcessRules::OnStop(const env::ProcessId& id) {
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
-  if (!IsStopUnexpected(id) || !jobs::IsLive(*allocation)) return;
+  if (!IsStopUnexpected(id)) return;
+  if (!jobs::IsLive(*allocation)) {
+    return allocations_.OnStop(tables_.GroupOf(*allocation), id);
+  }
   Fail("task_killed", id, "was stopped but should be running");
 }
 
@@ -96,14 +149,17 @@ bool ProcessRules::IsStopUnexpected(const env::ProcessId& id) const {
 void ProcessRules::OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) {
   const auto process = running_.extract({id.allocation, id.task});
   if (process.empty()) return;
+  allocations_.OnEnd(id, end);
   if (process.mapped().is_work && end.exit_code == 0 &&
       end.kind == env::ProcessEnd::Kind::kExited) {
     done_.insert(process.key());
   }
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
-  if (allocation != nullptr && tables_.GroupOf(*allocation).tasks_size() > 1) {
-    AllowStops(id.allocation);
-  }
+  if (allocation == nullptr) return;
+  const jobs::Group& group = tables_.GroupOf(*allocation);
+  const bool is_done_hook = done_.contains(process.key()) &&
+                            RunsToCompletion(*jobs::FindTask(group, id.task));
+  if (group.tasks_size() > 1 && !is_done_hook) AllowStops(id.allocation);
 }
 
 // The leader received the poll at some point between `sent` and `now`.
@@ -126,6 +182,7 @@ void ProcessRules::OnReady(const jobs::Host& host) {
 
 void ProcessRules::OnDown(const jobs::Host& host, Instant now,
                           Duration timeout) {
+  ever_down_.insert(host.id());
   Heartbeats& beats = heartbeats_[host.id()];
   const Duration silence = std::max(
       std::exchange(beats.longest_silence, Duration()), now - beats.last_sent);
@@ -141,6 +198,11 @@ std::string ProcessRules::Mismatch() const {
   for (const auto& [id, allocation] : tables_.allocations()) {
     if (jobs::IsFinished(allocation)) continue;
     for (const jobs::Task& task : tables_.GroupOf(allocation).tasks()) {
+      if (RunsToCompletion(task) && !running_.contains({id, task.name()}) &&
+          (done_.contains({id, task.name()}) ||
+           task.lifecycle().hook() == jobs::Lifecycle::HOOK_POSTSTOP)) {
+        continue;
+      }
       ++wanted;
       if (running_.contains({id, task.name()})) continue;
       return absl::StrCat(jobs::NameOf(allocation), " (", id,

@@ -13,6 +13,7 @@
 #include "jaco/env/processes.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/agent/allocation_rules.h"
 #include "jaco/sim/jobs/job_rules.h"
 
 namespace jaco::sim {
@@ -26,9 +27,15 @@ class ProcessRules {
   // All arguments must outlive this object.
   ProcessRules(const jobs::JobTables& tables, const JobRules& rules,
                Findings& findings)
-      : tables_(tables), rules_(rules), findings_(findings) {}
+      : tables_(tables),
+        rules_(rules),
+        findings_(findings),
+        allocations_(findings) {}
 
   void OnStart(const env::ProcessId& id, const env::ProcessSpec& spec);
+  void OnFiles(const env::ProcessId& id, const AllocationFiles& files);
+  // Checks an allocation whose row has changed.
+  void OnAllocation(const jobs::Allocation& allocation) const;
   void OnStop(const env::ProcessId& id);
   void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end);
   // Allows the agent to stop the allocation's processes on its own. Called when
@@ -68,12 +75,16 @@ class ProcessRules {
     Duration longest_silence;
   };
 
+  // Returns the allocation whose data `allocation` must have, if any.
+  std::string PredecessorOf(const jobs::Allocation& allocation) const;
   void Fail(absl::string_view invariant, const env::ProcessId& id,
             absl::string_view what);
 
   const jobs::JobTables& tables_;
   const JobRules& rules_;
   Findings& findings_;
+  AllocationRules allocations_;
+  std::set<std::string> ever_down_;  // Host IDs.
   std::map<Task, Process> running_;
   std::set<Task> done_;
   std::set<std::string> excused_;

@@ -26,6 +26,16 @@ Supervisors::Process* Supervisors::FindRunning(const env::ProcessId& id) {
   return it == processes_.end() || it->second.end ? nullptr : &it->second;
 }
 
+bool Supervisors::IsRunning(const std::string& allocation,
+                            const std::string& task) const {
+  for (auto it = processes_.lower_bound({allocation, task});
+       it != processes_.end() && it->first.allocation == allocation; ++it) {
+    if (!it->second.end && (task.empty() || it->first.task == task))
+      return true;
+  }
+  return false;
+}
+
 void Supervisors::Start(const env::ProcessId& id,
                         const env::ProcessSpec& spec) {
   const auto [it, added] = processes_.try_emplace(id);
@@ -37,6 +47,7 @@ void Supervisors::Start(const env::ProcessId& id,
         .message = "no such program"};
     return;
   }
+  if (hooks_.started != nullptr) hooks_.started(id, spec);
   it->second.obeys_after = conduct.obeys_after;
   it->second.stop_signal = conduct.stop_signal;
   it->second.policy = spec.stop;
@@ -244,6 +255,9 @@ void SimProcesses::Remove(absl::string_view allocation,
     std::erase_if(supervisors_.processes_, [&](const auto& process) {
       return process.first.allocation == allocation;
     });
+    if (supervisors_.hooks_.removed != nullptr) {
+      supervisors_.hooks_.removed(allocation);
+    }
     done();
   });
 }

@@ -28,6 +28,13 @@ struct ProgramBehavior {
   bool lacks_image = false;  // True if that is why it does not start.
 };
 
+// What the tasks of an allocation find in their directories.
+struct AllocationFiles {
+  std::string disk;  // The IDs of the allocations that have written to it.
+  // The contents of downloaded files, by task and path.
+  std::map<std::string, std::map<std::string, std::string>> artifacts = {};
+};
+
 // Observes all simulated processes and decides how programs behave.
 class ProcessObserver {
  public:
@@ -47,6 +54,12 @@ class ProcessObserver {
   virtual void OnSignal(const env::ProcessId& /*id*/) {}
   virtual std::string ProbeOutput(bool /*passed*/) { return ""; }
   virtual bool FailsWrite() { return false; }
+  // Returns true if an operation on a network or on task storage fails.
+  // `allocation` is the one that the failure may stop, or empty.
+  virtual bool FailsSetup(const std::string& /*allocation*/) { return false; }
+  // Called after OnStart if the process starts.
+  virtual void OnFiles(const env::ProcessId& /*id*/,
+                       const AllocationFiles& /*files*/) {}
 };
 
 // The supervisors of one host. They survive agent restarts, and their files
@@ -59,6 +72,16 @@ class Supervisors {
   ~Supervisors() { queue_.CancelAll(owner_); }
   Supervisors(const Supervisors&) = delete;
   Supervisors& operator=(const Supervisors&) = delete;
+
+  // Connects the processes to the host's other resources.
+  struct Hooks {
+    absl::AnyInvocable<void(const env::ProcessId&, const env::ProcessSpec&)>
+        started;
+    absl::AnyInvocable<void(const std::string& allocation)> removed;
+  };
+  void set_hooks(Hooks hooks) { hooks_ = std::move(hooks); }
+  // Returns true if the task has a process. An empty `task` means any task.
+  bool IsRunning(const std::string& allocation, const std::string& task) const;
 
   // Kills all processes, as a power failure does.
   void LosePower();
@@ -97,6 +120,7 @@ class Supervisors {
   ProcessObserver& witness_;
   const EventOwner owner_;
   std::map<env::ProcessId, Process> processes_;
+  Hooks hooks_;
   // Notifies the agent that a process has exited. Null while no agent runs.
   absl::AnyInvocable<void(const env::ProcessId&)> on_end_;
 };

@@ -191,8 +191,8 @@ void AgentMonitor::OnPollError(const absl::Status& error,
 }
 
 void AgentMonitor::OnRequest(const jobs::AgentRequest& request) {
-  // The agent reserves three calls, and queues the requests that have none.
-  const bool queued = ++session_.open_requests + 3 > kCallsMax;
+  // The agent queues the requests for which it has no free call.
+  const bool queued = ++session_.open_requests > kResultsMax;
   session_.requests[request.id()] = request;
   RunnerModel* runner = ForOutput(request.allocation_id());
   if (runner == nullptr || (queued && request.has_log())) return;

@@ -1,0 +1,315 @@
+// Tests lifecycle hooks, the setup of allocations, template options and garbage
+// collection, using real servers and agents.
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/testing/job_rig.h"
+#include "jaco/sim/jobs/testing/site.h"
+
+namespace jaco::sim {
+namespace {
+
+using jobs::testing::JobOf;
+using jobs::testing::Parsed;
+using ::testing::HasSubstr;
+
+// Adds a task that may restart twice.
+void AddScenarioTask(jobs::Job& job, const std::string& fields) {
+  jobs::Task task = JobOf("", 1).groups(0).tasks(0);
+  *task.mutable_restart() =
+      Parsed<jobs::RestartPolicy>("attempts: 2 interval_ns: 600000000000");
+  task.MergeFrom(Parsed<jobs::Task>(fields));
+  *job.mutable_groups(0)->add_tasks() = task;
+}
+
+jobs::Job ScenarioJob(const std::string& task, const std::string& group = "",
+                      const std::string& id = "web") {
+  jobs::Job job = JobOf(id, 1, group);
+  job.mutable_groups(0)->clear_tasks();
+  AddScenarioTask(job, task);
+  return job;
+}
+
+jobs::Job JobWithHooks(const std::string& group = "") {
+  jobs::Job job = ScenarioJob("", group);
+  for (const char* task :
+       {"name: 'side' lifecycle { hook: HOOK_PRESTART sidecar: true }",
+        "name: 'init' command: 'work' lifecycle { hook: HOOK_PRESTART }",
+        "name: 'warm' command: 'work' lifecycle { hook: HOOK_POSTSTART }",
+        "name: 'last' command: 'work' lifecycle { hook: HOOK_POSTSTOP }"}) {
+    AddScenarioTask(job, task);
+  }
+  return job;
+}
+
+constexpr char kBridgedGroup[] =
+    "network { mode: 'bridge' } ports { label: 'http' to: 80 } ";
+
+class AgentScenariosTest : public ::testing::Test, public Site {
+ protected:
+  AgentScenariosTest() {
+    for (auto& host : hosts) {
+      jobs::HostFacts facts = host->facts();
+      jobs::SetValue(jobs::kAgentLevel, "8", facts.mutable_attributes());
+      jobs::SetValue(jobs::kHasBridge, "true", facts.mutable_attributes());
+      host->SetFacts(facts);
+    }
+    Wait(3);
+  }
+
+  void Wait(int seconds) { Site::Run(Seconds(seconds)); }
+  void Deploy(const jobs::Job& job, int seconds = 4) {
+    Submit(job);
+    Wait(seconds);
+    EXPECT_TRUE(acknowledged);
+  }
+  void Command(const std::string& text) {
+    Leader().Get<server::Jobs>().Change(
+        server::Caller::Local(), Parsed<jobs::Command>(text),
+        [](const auto& outcome) { EXPECT_TRUE(outcome.ok()); });
+  }
+  const jobs::Allocation& Newest() {
+    const auto all = tables().AllocationsOf("web");
+    return *all.at(all.size() - 1);
+  }
+  std::string Events() { return Newest().tasks(0).ShortDebugString(); }
+  AgentHost& Host() { return *hosts[HostOf("web")]; }
+  // Returns the starts (+) and exits (-) of tasks since the last call.
+  std::string Log() { return std::exchange(log_, ""); }
+
+  ProgramBehavior OnStart(const env::ProcessId& id,
+                          const env::ProcessSpec& spec) override {
+    log_ += "+" + id.task;
+    spec_ = spec;
+    ProgramBehavior behavior = Site::OnStart(id, spec);
+    if (id.task == failing_task_) behavior.exit_code = 1;
+    return behavior;
+  }
+  void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) override {
+    log_ += "-" + id.task;
+    Site::OnEnd(id, end);
+  }
+  void OnWrite(const env::ProcessId&, const env::TaskFile& file) override {
+    log_ += "=" + file.bytes;
+  }
+  void OnFiles(const env::ProcessId&, const AllocationFiles& files) override {
+    disk_ = files.disk;
+  }
+  bool FailsSetup(const std::string&) override { return setup_failures_-- > 0; }
+
+  std::string log_;
+  env::ProcessSpec spec_;
+  std::string disk_;
+  std::string failing_task_;
+  int setup_failures_ = 0;
+};
+
+TEST_F(AgentScenariosTest, HooksRunInOrderAcrossAgentRestarts) {
+  Deploy(
+      JobWithHooks("services { name: 'web' port: '80' checks { name: 'c' "
+                   "interval_ns: 1000000000 timeout_ns: 1000000000 } }"));
+  EXPECT_EQ(Log(), "+side+init-init+t+warm-warm");
+  RestartAgents();
+  Wait(4);
+  EXPECT_TRUE(Newest().healthy());
+  EXPECT_EQ(Passing("web"), 1);
+  Command("job_stop { job_id: 'web' }");
+  Site::Run(Milliseconds(500));
+  EXPECT_EQ(Log(), "-t-side+last");
+  EXPECT_FALSE(jobs::IsFinished(Newest()));
+  RestartAgents();
+  Wait(2);
+  EXPECT_EQ(Log(), "-last");
+  EXPECT_EQ(Newest().status(), jobs::CLIENT_STATUS_COMPLETE);
+}
+
+TEST_F(AgentScenariosTest, FailedPrestartTaskSkipsAllButPoststop) {
+  failing_task_ = "init";
+  Deploy(JobWithHooks(), 5);
+  EXPECT_EQ(Log(), "+side+init-init+init-init+init-init-side+last-last");
+  EXPECT_EQ(Newest().status(), jobs::CLIENT_STATUS_FAILED);
+}
+
+TEST_F(AgentScenariosTest, BatchJobSucceedsAndStopsItsSidecar) {
+  jobs::Job job = JobWithHooks();
+  job.set_type(jobs::JOB_TYPE_BATCH);
+  job.mutable_groups(0)->mutable_tasks(0)->set_command("work");
+  Deploy(job);
+  EXPECT_EQ(Log(), "+side+init-init+t+warm-t-warm-side+last-last");
+  EXPECT_TRUE(Newest().succeeded());
+}
+
+TEST_F(AgentScenariosTest, RebootRestoresTheNetworkAndTheOrder) {
+  Deploy(JobWithHooks(kBridgedGroup));
+  const std::string address = Newest().tasks(0).address();
+  Host().Interrupt(AgentHost::Outage::kPower, Milliseconds(100));
+  Log();
+  Wait(3);
+  EXPECT_EQ(Log(), "+side+t");
+  EXPECT_NE(Newest().tasks(0).address(), address);
+  EXPECT_EQ(Host().networks().networks().size(), 1);
+  Command("job_stop { job_id: 'web' }");
+  Wait(2);
+  EXPECT_TRUE(Host().networks().networks().empty());
+}
+
+TEST_F(AgentScenariosTest, NewAddressIsPublished) {
+  Deploy(ScenarioJob("", kBridgedGroup));
+  jobs::HostFacts facts = Host().facts();
+  facts.set_address("10.9.9.9");
+  Host().SetFacts(facts);
+  Wait(4);
+  EXPECT_EQ(Log(), "+t-t+t");
+  EXPECT_THAT(spec_.env, ::testing::Contains("NOMAD_IP_http=10.9.9.9"));
+  EXPECT_EQ(
+      Host().networks().networks().at({Newest().id()}).ports.at(0).address,
+      "10.9.9.9");
+  EXPECT_EQ(tables().FindHost(Host().host_id())->facts().address(), "10.9.9.9");
+}
+
+TEST_F(AgentScenariosTest, FailedNetworkIsNamedAndNothingRuns) {
+  setup_failures_ = 1;
+  Deploy(JobWithHooks(kBridgedGroup), 2);
+  EXPECT_EQ(Log(), "");
+  EXPECT_EQ(Newest().status(), jobs::CLIENT_STATUS_FAILED);
+  EXPECT_THAT(Events(), HasSubstr("network: a port is in use"));
+}
+
+TEST_F(AgentScenariosTest, ResolverFindsServices) {
+  Deploy(ScenarioJob("", "services { name: 'web' port: '80' }"));
+  env::TaskNetworks::Services found;
+  Host().networks().service_source()(
+      {"web", "none"}, [&](const auto& services) { found = services.value(); });
+  Wait(1);
+  EXPECT_EQ(found.at("web").at(0).address, Host().facts().address());
+  EXPECT_TRUE(found.at("none").empty());
+}
+
+TEST_F(AgentScenariosTest, ArtifactIsRetriedAndServesAsATemplate) {
+  SetKey("1");
+  setup_failures_ = 1;
+  Deploy(ScenarioJob(
+      "artifacts { source: 'http://a/{{key`n`}}' destination: 'local/in' } "
+      "templates { source: 'local/in' destination: 'local/out' }"));
+  EXPECT_THAT(Events(), HasSubstr("checksum mismatch"));
+  EXPECT_EQ(spec_.files.at(0).bytes, "http://a/1");
+  setup_failures_ = 100;
+  RestartAgents();
+  SetKey("2");
+  Wait(5);
+  EXPECT_EQ(spec_.files.at(0).bytes, "http://a/2");
+}
+
+TEST_F(AgentScenariosTest, DiskSurvivesAnUpdateAndADrainOnFullNodes) {
+  for (auto& host : hosts) host->storage().set_percent_per_allocation(100);
+  constexpr char kGroup[] = "sticky_disk: true migrate_disk: true";
+  Deploy(ScenarioJob("", kGroup));
+  std::string expected = Newest().id();
+  Deploy(ScenarioJob("args: 'new'", kGroup));
+  EXPECT_EQ(disk_, expected);
+  expected += Newest().id();
+  Command(absl::StrCat("host_drain { enable: true host_id: '",
+                       Newest().host_id(), "' }"));
+  Wait(5);
+  EXPECT_THAT(Events(), HasSubstr("Copied the disk"));
+  EXPECT_EQ(disk_, expected);
+}
+
+TEST_F(AgentScenariosTest, FilesAreDeletedWhenTheDiskIsFullOrTheyArePurged) {
+  jobs::Job job = ScenarioJob("command: 'work'");
+  job.set_type(jobs::JOB_TYPE_SYSBATCH);
+  Deploy(job, 2);
+  hosts[0]->storage().set_percent_per_allocation(95);
+  hosts[1]->storage().set_percent_per_allocation(85);
+  Wait(2);
+  EXPECT_EQ(hosts[0]->storage().allocations(), 0);
+  EXPECT_EQ(hosts[1]->storage().allocations(), 1);
+  Command("job_stop { job_id: 'web' purge: true }");
+  Wait(1);
+  Leader().Get<server::Jobs>().CollectGarbage([](const absl::Status&) {});
+  Wait(4);
+  EXPECT_EQ(hosts[1]->storage().allocations(), 0);
+}
+
+TEST_F(AgentScenariosTest, TemplatesWaitOrRenderOnce) {
+  SetKey("0");
+  Deploy(ScenarioJob(
+      "templates { text: '{{key `n`}}' destination: 'local/a' once: true } "
+      "templates { text: '{{key `n`}}' destination: 'local/b' change_mode: "
+      "CHANGE_MODE_NOOP wait_min_ns: 4000000000 wait_max_ns: 7000000000 }"));
+  for (int i = 1; i <= 6; ++i) {
+    SetKey(absl::StrCat(i));
+    Wait(2);
+  }
+  Wait(4);
+  EXPECT_EQ(Log(), "+t=4=6");
+  Restart("web");
+  Wait(2);
+  EXPECT_EQ(spec_.files.at(0).bytes + spec_.files.at(1).bytes, "06");
+}
+
+TEST_F(AgentScenariosTest, ChangeScriptCanFailItsTask) {
+  SetKey("0");
+  Deploy(ScenarioJob(
+      "templates { text: '{{key `n`}}' destination: 'local/a' change_mode: "
+      "CHANGE_MODE_SCRIPT change_script { command: 'reload' timeout_ns: "
+      "1000000000 fail_on_error: true } }"));
+  SetKey("1");
+  Wait(2);
+  EXPECT_THAT(Events(), HasSubstr("reload succeeded"));
+  checks_pass = false;
+  SetKey("2");
+  Wait(2);
+  EXPECT_EQ(Log(), "+t=1=2-t");
+  EXPECT_EQ(Newest().status(), jobs::CLIENT_STATUS_FAILED);
+}
+
+TEST_F(AgentScenariosTest, CheckNeedsSeveralResultsToChange) {
+  checks_pass = false;
+  Deploy(
+      ScenarioJob(
+          "",
+          "services { name: 'web' port: '80' checks { name: 'c' interval_ns: "
+          "1000000000 timeout_ns: 1000000000 initially_passing: true "
+          "failures_before_critical: 3 success_before_passing: 4 "
+          "ignored_on_update: true } }"),
+      3);
+  EXPECT_EQ(Passing("web"), 1);
+  Wait(1);
+  EXPECT_EQ(Passing("web"), 0);
+  EXPECT_TRUE(Newest().healthy());
+  checks_pass = true;
+  Wait(3);
+  EXPECT_EQ(Passing("web"), 0);
+  Wait(2);
+  EXPECT_EQ(Passing("web"), 1);
+}
+
+// Each job is out of service for longer than the other needs to restart.
+TEST_F(AgentScenariosTest, JobsThatRestartForEachOtherSettle) {
+  for (const auto& [own, other] : {std::pair("a", "b"), std::pair("b", "a")}) {
+    Deploy(ScenarioJob(
+        absl::StrCat(
+            "templates { destination: 'local/x' text: '{{ len (service `",
+            other, "`) }}' }"),
+        absl::StrCat("services { name: '", own,
+                     "' port: '80' checks { name: 'c' interval_ns: 1000000000 "
+                     "timeout_ns: 1000000000 success_before_passing: 3 } }"),
+        own));
+  }
+  Wait(90);
+  EXPECT_GT(starts, 8);
+  Log();
+  Wait(60);
+  EXPECT_EQ(Log(), "");
+  EXPECT_EQ(Passing("a") + Passing("b"), 2);
+  EXPECT_EQ(spec_.files.at(0).bytes, "1");
+}
+
+}  // namespace
+}  // namespace jaco::sim

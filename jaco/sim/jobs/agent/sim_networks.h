@@ -1,0 +1,74 @@
+// A simulation of the network namespaces of one node's tasks.
+
+#ifndef JACO_SIM_JOBS_AGENT_SIM_NETWORKS_H_
+#define JACO_SIM_JOBS_AGENT_SIM_NETWORKS_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "jaco/base/prng.h"
+#include "jaco/env/clock.h"
+#include "jaco/env/event_loop.h"
+#include "jaco/env/task_networks.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/sim_processes.h"
+
+namespace jaco::sim {
+
+// Networks survive agent restarts. Misuse is reported as task_network.
+class SimNetworks final : public env::TaskNetworks {
+ public:
+  struct Network {
+    std::vector<env::PortMapping> ports;
+    env::TaskNetwork result;
+  };
+
+  // All arguments must outlive this object.
+  SimNetworks(Supervisors& supervisors, ProcessObserver& observer,
+              Findings& findings)
+      : supervisors_(supervisors), observer_(observer), findings_(findings) {}
+
+  // `loop` runs the calls of the current agent.
+  void OnAgentStart(const env::Clock& clock, env::EventLoop& loop, Prng prng);
+  void LosePower() { networks_.clear(); }
+  void OnProcessStart(const env::ProcessId& id, const env::ProcessSpec& spec);
+  const std::map<env::NetworkId, Network>& networks() const {
+    return networks_;
+  }
+  // Returns what the node's resolver would call to find services.
+  ServiceSource& service_source() { return source_; }
+
+  void Acquire(
+      const env::NetworkId& id, env::NetworkSpec spec,
+      absl::AnyInvocable<void(absl::StatusOr<env::TaskNetwork>)> done) override;
+  void Release(const env::NetworkId& id,
+               absl::AnyInvocable<void()> done) override;
+  void Sweep(std::set<std::string> kept) override;
+  void SetServiceSource(ServiceSource source) override;
+
+ private:
+  void Order(env::Task task);
+  absl::StatusOr<env::TaskNetwork> Create(const env::NetworkId& id,
+                                          const env::NetworkSpec& spec);
+  void RemoveIf(absl::FunctionRef<bool(const env::NetworkId&)> condition);
+  void Fail(const std::string& allocation, absl::string_view what);
+
+  Supervisors& supervisors_;
+  ProcessObserver& observer_;
+  Findings& findings_;
+  const env::Clock* clock_ = nullptr;
+  env::EventLoop* loop_ = nullptr;
+  Prng prng_{0};
+  Instant last_order_;
+  ServiceSource source_;
+  std::map<env::NetworkId, Network> networks_;
+  uint32_t created_ = 0;
+};
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_JOBS_AGENT_SIM_NETWORKS_H_
