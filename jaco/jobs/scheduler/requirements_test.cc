@@ -2,6 +2,7 @@
 // replace allocations or repeat work.
 
 #include <string>
+#include <utility>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"

@@ -1,6 +1,9 @@
 // Tests volumes, sticky disks and the warnings about data.
 
+#include <algorithm>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -228,6 +231,26 @@ TEST_F(VolumesTest, WarnsOnlyWhenDataIsLostOrLeft) {
   EXPECT_THAT(warnings(Docker("b", 3)), ElementsAre());
   EXPECT_THAT(warnings(WithTask(Docker("b", 2), "image: 'new'")),
               ElementsAre(HasSubstr("will be lost")));
+}
+
+TEST_F(VolumesTest, ASnapshotHasVolumesClaimsNamespacesAndPools) {
+  Do("namespace_put { name: 'team' }");
+  Do("pool_put { name: 'gpu' }");
+  Create("db", 2);
+  Launch(Requesting("a", 1, "source: 'db' sticky: true"));
+  std::vector<fsm::KeyValue> snapshot;
+  for (const fsm::SharedRow& row : rows.rows().Capture())
+    snapshot.push_back(*row);
+  std::sort(snapshot.begin(), snapshot.end());
+  JobRig loaded;
+  ASSERT_TRUE(loaded.rows.Load(std::move(snapshot)).ok());
+  JobRig restored;
+  restored.rows.ReplaceBy(loaded.rows);
+  EXPECT_TRUE(restored.tables.HasNamespace("team"));
+  EXPECT_TRUE(restored.tables.HasPool("gpu"));
+  EXPECT_EQ(restored.tables.index().data_on_host.at(HostId(2)), 2);
+  EXPECT_EQ(restored.tables.VolumesNamed("default", "db").at(HostId(2)),
+            &restored.tables.volumes().begin()->second);
 }
 
 TEST_F(VolumesTest, ANodeHasOneVolumeOfAName) {
