@@ -37,6 +37,7 @@
 #include "jaco/sim/jobs/outage_drill.h"
 #include "jaco/sim/jobs/process_rules.h"
 #include "jaco/sim/jobs/random_jobs.h"
+#include "jaco/sim/jobs/secrets/secret_workload.h"
 #include "jaco/sim/jobs/service_rules.h"
 #include "jaco/sim/jobs/sim_processes.h"
 #include "jaco/sim/swarm_options.h"
@@ -181,6 +182,10 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   }
 
   std::string WhyNotConverged() {
+    if (HasContainers(world_.options())) {
+      if (std::string why = secrets_.WhyNotConverged(); !why.empty())
+        return why;
+    }
     if (models_.has_value() && world_.now() >= next_repair_) {
       next_repair_ = world_.now() + Seconds(1);
       operator_.RepairKeys();
@@ -253,6 +258,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   void Do(const Operation& operation, bool is_fault) {
     if (file_operator_.has_value() && file_operator_->Skips(operation)) return;
     if (is_fault) return Strike(operation);
+    if (operation.what == "job-secret") return secrets_.Do(operation.draw);
     file_operator_.has_value() ? file_operator_->Do(operation)
                                : operator_.Do(operation);
   }
@@ -365,6 +371,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
                               conduct.starts ? " starts" : " cannot start"));
     if (conduct.starts) {
       processes_.OnStart(id, spec);
+      secrets_.rules().OnStart(id, spec);
       services_.OnStart(id, spec, world_.now());
       MaybeCrashAgent(AgentMoment::kStart, id.allocation);
     } else {
@@ -406,6 +413,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
 
   void OnWrite(const env::ProcessId& id, const env::TaskFile& file) override {
     services_.OnWrite(id, file);
+    secrets_.rules().OnWrite(id, file);
     MaybeCrashAgent(AgentMoment::kWrite, id.allocation);
   }
 
@@ -421,6 +429,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
                  absl::StrCat("task ", id.task, " exits with ", end.exit_code));
     processes_.OnEnd(id, end);
     services_.OnEnd(id);
+    secrets_.rules().OnEnd(id);
     if (end.kind == env::ProcessEnd::Kind::kExited)
       MaybeCrashAgent(AgentMoment::kExit, id.allocation);
   }
@@ -434,6 +443,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   Prng programs_;
   fsm::ClusterState state_ =
       fsm::NewClusterState(kStateLimits);  // Reflects all committed entries.
+  SecretWorkload secrets_{world_, state_};
   JobRules rules_;
   ProcessRules processes_;
   ServiceRules services_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/jobs/model/facts.h"
@@ -47,7 +48,8 @@ void ServiceRules::OnAllocation(const jobs::Allocation& allocation,
     ignored_checks_.insert(allocation.id());
   for (const jobs::Task& task : group.tasks()) {
     for (const jobs::Template& one : task.templates()) {
-      if (!IsFollowedTemplate(one.destination()))
+      if (!IsFollowedTemplate(one.destination()) &&
+          !absl::StrContains(one.text(), "nomadVar"))
         processes_.AllowStops(allocation.id());
     }
   }

@@ -58,7 +58,7 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
   const uint64_t with_volumes = options.containers ? 1 - with_files : 0;
   jobs = {"jobs",
           with_jobs,
-          Milliseconds(options.job_files ? 250 : 350),
+          Milliseconds(options.job_files || options.containers ? 250 : 350),
           {{"job-run", 40},
            {"job-stop", 6},
            {"job-evaluate", 2},
@@ -84,7 +84,8 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
            {"job-calendar", 6 * with_files},
            {"job-app-key", 20 * with_files},
            {"task-signal", 3 * with_files},
-           {"job-volume", 16 * with_volumes}}};
+           {"job-volume", 16 * with_volumes},
+           {"job-secret", 14 * with_volumes}}};
   mishaps = {"mishaps",
              with_jobs,
              Milliseconds(1500),

@@ -7,6 +7,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/sim/jobs/files/draw_from.h"
+#include "jaco/sim/jobs/secrets/secret_rules.h"
 
 namespace jaco::sim {
 namespace {
@@ -103,6 +104,9 @@ void DrawGroupFeatures(jobs::Group& group, Prng& prng) {
        {jobs::Lifecycle::HOOK_PRESTART, jobs::Lifecycle::HOOK_POSTSTART,
         jobs::Lifecycle::HOOK_POSTSTOP}) {
     if (prng.Chance(1, 5)) DrawHookTask(hook, group, prng);
+  }
+  for (jobs::Task& one : *group.mutable_tasks()) {
+    if (prng.Chance(1, 3)) AddSecrets(one, prng);
   }
   jobs::Task& task = *group.mutable_tasks(0);
   if (prng.Chance(1, 6)) task.set_cores(1);
