@@ -207,6 +207,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     }
     std::string unmet = UnmetGoal(tables());
     if (unmet.empty()) unmet = processes_.Mismatch();
+    for (const auto& host : hosts_) {
+      if (unmet.empty()) unmet = host->LeakedNetwork(tables());
+    }
     for (const AgentMonitor& monitor : monitors_) {
       if (unmet.empty()) unmet = monitor.StaleInput(operator_.keys());
     }
@@ -274,6 +277,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     for (const JobRowChange& change : changes) {
       const auto* allocation = change.After<jobs::Allocation>();
       if (allocation == nullptr) continue;
+      processes_.OnAllocation(*allocation);
       services_.OnAllocation(*allocation, world_.now());
       if (!jobs::IsLive(*allocation) && !jobs::IsFinished(*allocation))
         MaybeCrashAgent(AgentMoment::kStopOrder, allocation->id());
@@ -405,6 +409,17 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   std::string ProbeOutput(bool passed) override {
     if (!models_.has_value()) return "";
     return passed ? "ok" : "caf\u00e9 \xff";
+  }
+
+  bool FailsSetup(const std::string& allocation) override {
+    if (healed_ || !programs_.Chance(1, 16)) return false;
+    processes_.AllowStops(allocation);
+    return true;
+  }
+
+  void OnFiles(const env::ProcessId& id,
+               const AllocationFiles& files) override {
+    processes_.OnFiles(id, files);
   }
 
   bool FailsWrite() override {
