@@ -68,6 +68,7 @@ std::vector<jobs::Instance> PredictInstances(const jobs::Host& node,
     one.set_job_id(allocation.job_id());
     one.set_host_id(node.id());
     one.set_host_name(node.facts().name());
+    one.set_host_address(node.facts().address());
     one.set_datacenter(node.facts().datacenter());
     one.set_address(service.address().empty() ? node.facts().address()
                                               : expand(service.address()));
