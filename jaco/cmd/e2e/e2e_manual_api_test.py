@@ -10,7 +10,7 @@ import shutil
 import sys
 import unittest
 
-from e2e_host import Host, free_port, wait
+from e2e_host import Host, wait
 from manual_commands import ManualPage
 from manual_servers import PageTest
 
@@ -33,15 +33,17 @@ class ApiTest(PageTest):
     @unittest.skipUnless(shutil.which('etcdctl'), 'etcdctl is not installed')
     def test_every_command_of_etcds(self) -> None:
         page = ManualPage(ETCD)
-        address = f'127.0.0.1:{free_port()}'
-        host = self.host(1, etcd_listen=f'[http://{address}]')
+        path = os.path.join(self.desk, 'etcd.sock')
+        host = self.host(1, etcd_listen=f'[unix://{path}]')
         host.init()
-        here = self.on(host) | {'ETCDCTL_ENDPOINTS': address}
-        put, get, lock, curl, start = page.commands
+        here = self.on(host)
+        export, put, get, lock, curl, start = page.commands
+        page.do(export, lambda: here.update(ETCDCTL_ENDPOINTS='unix://' + path))
         self.assertIn('OK', page.run(put, here))
         self.assertIn('blue', page.run(get, here))
         self.assertIn('alone', page.run(lock, here))
-        self.assertIn('kvs', page.run(curl, here, {'127.0.0.1:2379': address}))
+        self.assertIn('kvs',
+                      page.run(curl, here, {'/run/jaco/etcd.sock': path}))
         page.do(start, lambda: None)  # Covered by e2e_etcd_test.
         page.check_all_run()
 
