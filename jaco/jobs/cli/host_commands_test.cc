@@ -30,7 +30,7 @@ class HostCommandsTest : public JobCliTest {
 };
 
 TEST_F(HostCommandsTest, TheLoadIsThatOfUnfinishedAllocations) {
-  On("GET /v1/allocations?resources=true&task_states=false",
+  On("GET /v1/allocations?resources=true&task_states=false&namespace=%2A",
      {List({Alloc("a", 0, 2, "running", kResources),
             Alloc("b", 1, 2, "pending", kResources),
             Alloc("c", 2, 1, "failed", kResources)})});

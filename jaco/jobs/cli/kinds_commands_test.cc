@@ -158,7 +158,8 @@ TEST_F(JobKindsTest, ANodeReportsWhyItCannotIsolate) {
            "'Drivers':{'exec':{'HealthDescription':'ISOLATION_UNAVAILABLE: no "
            "runc'},'raw_exec':{'Healthy':true}}");
   On(kHosts, {List({host})});
-  On("GET /v1/allocations?resources=true&task_states=false", {"[]"});
+  On("GET /v1/allocations?resources=true&task_states=false&namespace=%2A",
+     {"[]"});
   On("GET /v1/node/n1", {host});
   On("GET /v1/node/n1/allocations", {"[]"});
   EXPECT_EQ(Run({"node", "status"}), 0);

@@ -185,13 +185,7 @@ absl::Status JobService::CheckSupports(jobs::Job job) const {
     return absl::OkStatus();
   }
   jobs::DropWhatLevel7Ignores(job);
-  jobs::JobRegister request;
-  *request.mutable_job() = std::move(job);
-  const absl::Status status =
-      jobs::CheckRegister(tables(), request, state.feature_level());
-  return !status.ok() && CodeOf(status) == ErrorCode::kConfigMismatch
-             ? status
-             : absl::OkStatus();
+  return jobs::CheckJob(job, state.feature_level());
 }
 
 int64_t JobService::NextLaunch(const jobs::Job& job) const {
@@ -203,12 +197,7 @@ void JobService::Change(const Caller& caller, jobs::Command command,
   hold_.Run<jobs::Outcome>(
       [this, caller, request = std::move(command)](Reply<jobs::Outcome> done) {
         jobs::Command change = request;
-        absl::Status status =
-            CheckKnows(std::min(FeatureOf(change), fsm::Feature::kDeployments));
-        if (status.ok() && change.has_job_register()) {
-          status = CheckSupports(change.job_register().job());
-        }
-        status.Update(CheckKnows(FeatureOf(change)));
+        absl::Status status = CheckKnows(FeatureOf(change));
         status.Update(CheckChange(node_->state(), change));
         status.Update(
             AuthorizeJobCommand(node_->state(), access_, caller, change));
