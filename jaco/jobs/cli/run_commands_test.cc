@@ -73,6 +73,28 @@ TEST_F(JobRunTest, SaysWhereAllocationsWentAndWaitsForThem) {
             "web.g[0] (a1) on node-1 is running\n");
 }
 
+TEST_F(JobRunTest, NamesTheCauseOfTheTaskThatFailedFirst) {
+  for (const char* type :
+       {"Driver Failure", "Setup Failure", "Failed Artifact Download"}) {
+    On(kAllocs,
+       {"[]",
+        New("failed",
+            absl::StrCat("'TaskStates':{'a':{'State':'pending','Events':[{'"
+                         "Type':'Sibling Task "
+                         "Failed'}]},'t':{'Failed':true,'Events':[{'Type':'",
+                         type, "','DisplayMessage':'the cause'}]}}"))});
+    EXPECT_EQ(Run({"job", "run", file_}), 1);
+    EXPECT_THAT(out_.str(), HasSubstr("task \"t\" did not start: the cause"));
+  }
+}
+
+TEST_F(JobRunTest, ValidationAsksAServerThatResponds) {
+  On("PUT /v1/validate/job?namespace=%2A",
+     {"{'ValidationErrors':['upgrade all servers']}"});
+  EXPECT_EQ(Run({"job", "validate", file_}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("cannot run it: upgrade all servers"));
+}
+
 TEST_F(JobRunTest, VariablesComeFromThreePlaces) {
   const auto command = [&](std::vector<std::string> more) {
     more.insert(more.begin(), {"job", "run", "--detach"});

@@ -17,7 +17,11 @@ namespace {
 
 bool IsFailure(const Json& event) {
   const std::string type = event["Type"].Text();
-  if (type == "Template") return event["FailsTask"].IsTrue();
+  if (type == "Template" || type == "Task hook failed") {
+    return event["FailsTask"].IsTrue();
+  }
+  // The task that failed has the cause.
+  if (type == "Sibling Task Failed") return false;
   return type == "Terminated" || absl::StrContains(type, "Fail");
 }
 
@@ -29,7 +33,9 @@ std::string StoryOf(const Json& task) {
     const std::string type = event["Type"].Text();
     const std::string message = event["DisplayMessage"].Text();
     if (IsFailure(event)) {
-      cause = absl::StrCat(type == "Terminated" ? "ended" : "did not start",
+      cause = absl::StrCat(type == "Terminated"         ? "ended"
+                           : type == "Task hook failed" ? "failed"
+                                                        : "did not start",
                            ": ", message);
     }
     if (type == "Restart Signaled") cause.clear();
