@@ -154,7 +154,8 @@ class FetchTest(unittest.TestCase):
 
     def commit(self, repository: str, script: str) -> str:
         return shell(
-            f'git init -qb main {repository}; cd {repository}; {script};'
+            f'git -c init.defaultBranch=main init -q {repository};'
+            f'cd {repository}; {script};'
             'git add --ignore-removal .;'
             'git -c user.name=t -c user.email=t@test commit -qm change;'
             'git rev-parse HEAD', self.top)
@@ -269,7 +270,7 @@ class FetchTest(unittest.TestCase):
         url = 'http://unknown.test/f'
         self.files[url] = b'text'
         self.refuse('cannot resolve unknown.test', url)
-        self.fetch(url, http_proxy=URL)
+        self.fetch(url, http_proxy=URL + ':80')
 
     def test_link_local_servers_and_local_files_are_refused(self) -> None:
         for host in (LINK_LOCAL, f'[::ffff:{LINK_LOCAL}]', '0xa9fe0707',
