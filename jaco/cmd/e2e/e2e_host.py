@@ -185,7 +185,7 @@ class Host:
 
   @property
   def agent_dir(self):
-    return os.path.join(self.data, 'agent')
+    return self.settings.get('agent_dir') or os.path.join(self.data, 'agent')
 
   def kill_agent(self):
     if pid := agent_in(self.agent_dir):

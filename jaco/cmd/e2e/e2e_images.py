@@ -69,6 +69,7 @@ class Registry(http.server.ThreadingHTTPServer):
     def __init__(self, image: Image | None) -> None:
         super().__init__(('127.0.0.1', 0), RegistryHandler)
         self.image = image
+        self.missing = False  # If true, no name has a manifest.
         # The required Basic credentials in base64, or empty for none.
         self.credentials = ''
         self.asked: list[str] = []
@@ -105,6 +106,11 @@ class RegistryHandler(http.server.BaseHTTPRequestHandler):
             self.send_response(401)
             self.send_header('WWW-Authenticate', 'Basic realm="images"')
             return self.end_headers()
+        if self.server.missing and '/manifests/' in self.path:
+            self.send_response(404)
+            self.end_headers()
+            self.wfile.write(b'{"errors": [{"code": "MANIFEST_UNKNOWN"}]}')
+            return None
         name = self.path.rsplit('/', 1)[1]
         if '/manifests/' in self.path:
             name = image.manifest['digest']

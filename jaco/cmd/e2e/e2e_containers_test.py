@@ -1,0 +1,159 @@
+#!/usr/bin/env python3
+"""Tests docker tasks with ports, volumes, artifacts, secrets and sticky disks.
+
+    e2e_containers_test.py JACOD JACO
+"""
+
+import contextlib
+import hashlib
+import os
+import pathlib
+import subprocess
+from typing import List
+
+from e2e_cluster import JACOD
+from e2e_containers import ContainersTest, main, shell
+from e2e_host import wait
+from e2e_jobs import QUICK, check, fetch, job, served, task
+
+UPDATE = f'update {{\n{QUICK}}}\n'
+MOUNT = 'volume_mount {\nvolume = "data"\ndestination = "/data"\n}\n'
+VOLUME = 'volume "data" {\ntype = "host"\nsource = "data"\n}\n'
+
+
+def service(name: str, mode: str) -> str:
+  """Returns the HCL of a checked service on the container's port 80."""
+  return f'''
+    network {{
+      mode = "{mode}"
+      port "http" {{ to = 80 }}
+    }}
+    service {{
+      name     = "{name}"
+      port     = "http"
+      provider = "nomad"
+      {check('tcp')}
+    }}
+    {UPDATE}'''
+
+
+class DockerTest(ContainersTest):
+
+  def await_text(self, name: str, path: str, expected: str) -> None:
+    """Waits until the service `name` serves `expected` at `path`."""
+    def is_served() -> bool:
+      with contextlib.suppress(OSError):
+        return [fetch(one, path) for one in self.passing(name)] == [expected]
+      return False
+    wait(f'{expected!r} from {name}', is_served)
+
+  def application(self, version: int) -> str:
+    """Returns a job whose prestart task appends a line to a volume."""
+    script = b'#!/programs/sh\necho "$1 $PASSWORD" >>/data/history\n'
+    (self.files / 'migrate').write_bytes(script)
+    migrate = self.container('migrate', f'/local/migrate {version}', more=f'''
+      lifecycle {{ hook = "prestart" }}
+      artifact {{
+        source = "{self.url}/migrate"
+        options {{ checksum = "sha256:{hashlib.sha256(script).hexdigest()}" }}
+      }}''' + '''
+      template {
+        destination = "secrets/env"
+        env         = true
+        data        = <<EOT
+PASSWORD={{ with nomadVar "nomad/jobs/app" }}{{ .password }}{{ end }}
+EOT
+      }
+      ''' + MOUNT)
+    web = self.container(
+        'web', f'grep ^{version} /data/history; exec httpd -f -h /data',
+        more=MOUNT)
+    return job('app', service('app', 'bridge') + VOLUME + migrate + web)
+
+  def test_data_outlives_an_update_and_the_agent(self) -> None:
+    (self.files / 'data').mkdir()
+    self.begin(agent_host_volumes=f'[data={self.files}/data]')
+    self.jaco('var', 'put', 'nomad/jobs/app', 'password=sesame')
+    self.run_job(self.application(1))
+    self.await_text('app', '/history', '1 sesame')
+    self.assertEqual(
+        shell(f'grep -rls sesame {self.node.agent_dir} --exclude=web.stdout.* '
+              '|| true'), '')
+    self.node.kill_agent()
+    self.await_text('app', '/history', '1 sesame')
+    self.run_job(self.application(2))
+    self.await_text('app', '/history', '1 sesame\n2 sesame')
+
+    port = self.passing('app')[0]['Port']
+    self.run_job(job('client', self.container(
+        't', f'wget -qO- http://app.service.consul:{port}/history'),
+        'type = "batch"'))
+    wait('the client', lambda: '2 sesame' in self.log_of('client'))
+
+  def test_only_a_command_deletes_a_named_volume(self) -> None:
+    self.begin()
+    text = job('db', service('db', 'host') + self.container(
+        't', 'echo -n x >>/data/starts; exec httpd -f -h /data', '''
+        ports = ["http"]
+        mount {
+          type   = "volume"
+          source = "rows"
+          target = "/data"
+        }'''))
+    for starts in 'x', 'xx':
+      self.run_job(text)
+      self.await_text('db', '/starts', starts)
+      self.jaco('job', 'stop', '--purge', 'db')
+      wait('the task to stop', lambda: all(
+          one['ClientStatus'] == 'complete'
+          for one in self.get('/v1/allocations')))
+      self.jaco('system', 'gc')
+    self.jaco('volume', 'delete', 'rows')
+    wait('the deletion',
+         lambda: not os.listdir(f'{self.node.agent_dir}/volumes'))
+
+  def test_a_disk_follows_an_update_and_a_drain(self) -> None:
+    def counter(version: int) -> str:
+      return job('disk', service('disk', 'bridge') + '''
+        ephemeral_disk {
+          sticky  = true
+          migrate = true
+        }''' + self.container('t', f'''
+          cd /alloc/data
+          if [ ! -e /local/sum ]; then
+            head -c 3000000 /dev/urandom >big; md5sum big >/local/sum
+          fi
+          md5sum -c /local/sum; echo -n {version} >>/local/starts
+          exec httpd -f -h /local''', more='user = "1000"'))
+
+    self.begin(2)
+    self.run_job(counter(1))
+    first = self.running('disk')[0]['NodeName']
+    self.run_job(counter(2))
+    self.await_text('disk', '/starts', '12')
+    self.assertEqual(self.running('disk')[0]['NodeName'], first)
+    self.jaco('node', 'drain', '--enable', '--yes', first)
+    self.await_text('disk', '/starts', '122')
+    self.assertNotEqual(self.running('disk')[0]['NodeName'], first)
+
+  def test_a_node_notices_its_new_address(self) -> None:
+    def addresses() -> List[str]:
+      return [one['Address'] for one in self.passing('late')]
+
+    self.node = self.cluster(1)[0]
+    config = f'{self.node.root}/agent.yaml'
+    pathlib.Path(config).write_text(
+        f'unix_socket: {self.node.socket}\nagent_dir: {self.node.agent_dir}\n')
+    agent = self.enterContext(
+        subprocess.Popen([JACOD, '--agent', '--config', config]))
+    self.addCleanup(agent.terminate)
+    self.run_job(job('late', served('late', '') + task('exec sleep 600')),
+                 '--detach')
+    wait('the loopback address', lambda: addresses() == ['127.0.0.1'])
+    self.addCleanup(shell, 'ip link delete eth0')
+    shell('ip link add eth0 up type bridge; ip addr add 10.9.0.1/24 dev eth0')
+    wait('the new address', lambda: addresses() == ['10.9.0.1'])
+
+
+if __name__ == '__main__':
+  main()

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""Tests that a container that cannot start says why and leaves nothing behind.
+
+    e2e_start_failures_test.py JACOD JACO
+"""
+
+import os
+import socket
+
+from e2e_containers import ContainersTest, main, shell
+from e2e_host import wait
+from e2e_images import Image
+from e2e_jobs import job
+
+PORT = 8080
+GROUP = f'''
+  network {{
+    port "http" {{
+      static = {PORT}
+      to     = 80
+    }}
+  }}'''
+
+
+class StartFailuresTest(ContainersTest):
+
+  def leftovers(self) -> str:
+    """Returns the interfaces, rules, mounts and large files of tasks."""
+    directory = self.node.agent_dir
+    return shell(f'''ip -o link show type veth
+        nft list ruleset | grep -w {PORT} || true
+        grep -e {directory}/ -e '^nsfs /run/jaco' /proc/mounts || true
+        find {directory} -type f -size +500k 2>/dev/null || true''')
+
+  def expect_failure(self, cause: str, more: str = '') -> None:
+    text = job('bad', GROUP + self.container(
+        't', 'exec sleep 600', 'ports = ["http"]', more))
+    self.assertRegex(self.run_job(text, code=1), cause)
+    self.assertRegex(self.jaco('job', 'status', 'bad'), cause)
+    self.jaco('job', 'stop', 'bad')
+    try:
+      wait('the cleanup', lambda: not self.leftovers())
+    finally:
+      print(self.leftovers())
+
+  def test_a_missing_image(self) -> None:
+    self.registry.missing = True
+    self.begin()
+    self.expect_failure('busybox:1.*manifest unknown')
+
+  def test_a_taken_port(self) -> None:
+    self.begin()
+    with socket.create_server(('', PORT)):
+      self.expect_failure(f'{PORT}.* in use')
+
+  def test_a_bad_checksum(self) -> None:
+    (self.files / 'big').write_bytes(bytes(1 << 20))
+    self.begin()
+    self.expect_failure('/big: checksum mismatch', f'''artifact {{
+      source = "{self.url}/big?checksum=md5:{'0' * 32}"
+    }}''')
+
+  def test_a_full_disk(self) -> None:
+    disk = self.files / 'disk'
+    disk.mkdir()
+    shell(f'mount -t tmpfs -o size=4m,mode=755 none {disk}')
+    self.addCleanup(shell, f'umount --lazy {disk}')
+    self.registry.image = Image({'big': os.urandom(4 << 20).hex()})
+    self.begin(agent_dir=str(disk), agent_disk_mb=1000)
+    self.expect_failure('[Nn]o space left on device')
+
+
+if __name__ == '__main__':
+  main()
