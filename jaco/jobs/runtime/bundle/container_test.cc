@@ -176,7 +176,9 @@ TEST_F(ContainerTest, HasTheRequestedLimits) {
   EXPECT_EQ(Limit({"cpuset.cpus"}), absl::StrCat(cpu, "\n"));
   EXPECT_EQ(Limit({"pids.max"}), "50\n");
   EXPECT_EQ(Limit({"memory.max", "memory.limit_in_bytes"}), "134217728\n");
-  EXPECT_EQ(Limit({"memory.low", "memory.soft_limit_in_bytes"}), "67108864\n");
+  // Recent kernels discard the soft limit of cgroup v1.
+  EXPECT_THAT(OnHost("cat tasks/a1/web/bundle/config.json"),
+              HasSubstr(R"("reservation":67108864)"));
   EXPECT_THAT(Limit({"cpu.max", "cpu.cfs_quota_us"}),
               testing::StartsWith("50000"));
 }
