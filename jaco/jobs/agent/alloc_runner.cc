@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "jaco/base/error.h"
 #include "jaco/base/rare.h"
 #include "jaco/jobs/agent/lifecycle.h"
 #include "jaco/jobs/agent/task_spec.h"
@@ -448,7 +447,7 @@ void AllocRunner::OnSaved(uint64_t save, const absl::Status& status) {
   Step();
 }
 
-// ---- Queries and client requests.
+// ---- Queries.
 
 bool AllocRunner::IsOver() const {
   return AreAllDead(record_) && setup_->IsIdle();
@@ -489,52 +488,6 @@ jobs::Report AllocRunner::MakeReport() const {
     report.set_succeeded(succeeded);
   }
   return report;
-}
-
-const jobs::TaskState* AllocRunner::FindTask(const std::string& name) const {
-  for (const TaskRecord& task : record_.tasks()) {
-    if (task.state().name() == name) return &task.state();
-  }
-  return nullptr;
-}
-
-absl::StatusOr<std::vector<int>> AllocRunner::Running(
-    const std::string& task) const {
-  if (!task.empty() && FindTask(task) == nullptr) {
-    return MakeError(ErrorCode::kNotFound,
-                     absl::StrCat("unknown task name \"", task, "\""));
-  }
-  std::vector<int> running;
-  for (int i = 0; i < record_.tasks_size(); ++i) {
-    if (!task.empty() && group().tasks(i).name() != task) continue;
-    if (IsRunning(i) && !IsStopping(i)) running.push_back(i);
-  }
-  if (!running.empty()) return running;
-  return MakeError(ErrorCode::kConflict, "Task not running");
-}
-
-absl::Status AllocRunner::Restart(const std::string& task) {
-  const auto running = Running(task);
-  if (!running.ok()) return running.status();
-  for (const int i : *running) {
-    record_.mutable_tasks(i)->set_restart_asked(true);
-    StopForRestart(i, "User requested the task to restart");
-  }
-  Step();
-  return absl::OkStatus();
-}
-
-absl::Status AllocRunner::Signal(const std::string& task,
-                                 const std::string& signal) {
-  const auto running = Running(task);
-  if (!running.ok()) return running.status();
-  for (const int i : *running) {
-    TrackerFor(i).Note("Signaling",
-                       absl::StrCat("Task being sent signal ", signal));
-    context_.outside.processes->Signal(IdOf(i), signal);
-  }
-  Step();
-  return absl::OkStatus();
 }
 
 }  // namespace jaco::agent
