@@ -247,7 +247,7 @@ class FetchTest(unittest.TestCase):
         self.refuse('No space left on device', f'{URL}/big')
 
     def test_credentials_go_only_to_their_server(self) -> None:
-        error = self.attempt('http://u:secret@files.test/to/127.0.0.1/no?secret')
+        error = self.attempt('http://u:secret@files.test/to/127.0.0.1/x?secret')
         self.assertIn('HTTP status 404', error)
         self.assertNotIn('secret', error)
         self.assertEqual(
