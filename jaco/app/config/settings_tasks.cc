@@ -184,7 +184,7 @@ constexpr Setting kTaskSettings[] = {
      .parse = SetPercent<&AgentConfig::gc_disk_percent>,
      .fallback = "`80`",
      .help = "Disk usage above which the agent deletes the [files of finished "
-             "allocations](agents.md#garbage-collection), 1 to 100"},
+             "allocations](lifecycle.md#garbage-collection), 1 to 100"},
     {.key = "agent_gc_inode_percent",
      .parse = SetPercent<&AgentConfig::gc_inode_percent>,
      .fallback = "`70`",
