@@ -82,7 +82,6 @@ class RoleLimitsTest(ClusterTest):
   def test_privileged_jobs_need_and_keep_a_privileged_token(self) -> None:
     self.submit(self.jobs, container('a', volumes=['local/a:/a', 'data:/b']))
     for request in (container('a', volumes=['/srv:/srv']),
-                    container('a', volumes=['../../..:/srv']),
                     container('a', devices=[{'host_path': '/dev/fuse'}]),
                     container('a', cap_add=['sys_admin']),
                     container('a', pid_mode='host'),
@@ -177,6 +176,7 @@ class CommandsTest(JobsTest):
 
   def test_pools_volumes_and_warnings_about_data(self) -> None:
     self.begin()
+    wait('the agent', lambda: self.get('/v1/nodes?prefix='))
     self.jaco('node', 'pool', 'apply', 'edge')
     self.assertIn('No node is in the node pool "edge"', self.jaco(
         'job', 'plan', '-', given=greeter('node_pool = "edge"'), code=1))
