@@ -225,7 +225,9 @@ absl::StatusOr<Descriptor> TaskDirectory::Find(const std::string& path,
 // Skips files with several links, which may also be outside the allocation.
 bool TaskDirectory::GiveTree(const Descriptor& file, int depth) const {
   struct stat info = {};
-  if (fstat(file.get(), &info) != 0 || depth > kGiveDepthMax) return true;
+  if (!file.ok() || fstat(file.get(), &info) != 0 || depth > kGiveDepthMax) {
+    return true;
+  }
   const bool is_plain =
       S_ISDIR(info.st_mode) || (S_ISREG(info.st_mode) && info.st_nlink == 1);
   if (depth > 0 && is_plain && info.st_uid == 0 &&

@@ -116,7 +116,7 @@ void MakeOwnDirectories(int home, const TaskUser& user) {
       {"local", 0755}, {"secrets", 0700}, {"tmp", 0755}};
   for (const auto& [name, mode] : directories) {
     const Descriptor made = MakeDirectoryAt(home, name, mode);
-    if (user.uid != geteuid()) {
+    if (made.ok() && user.uid != geteuid()) {
       std::ignore = fchown(made.get(), user.uid, user.gid);
     }
   }

@@ -191,6 +191,11 @@ TEST_F(ContainerTest, MayHaveAnOpenInputOrATerminal) {
             "xterm\r\n");
 }
 
+TEST_F(ContainerTest, NeverRunsOnTheFilesOfTheHost) {
+  sandbox().image.clear();
+  EXPECT_EQ(Result(), "the image name is empty");
+}
+
 TEST_F(ContainerTest, LoadsAnArchiveFromItsDirectory) {
   sandbox().image = "127.0.0.1:1/loaded";
   docker().load = "i.tar";

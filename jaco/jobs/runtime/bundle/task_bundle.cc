@@ -175,6 +175,8 @@ class BundleMaker {
   }
 
   absl::Status UseHost() {
+    // Any job may be root in a container, and could then read the host's /etc.
+    if (docker_) return absl::InvalidArgumentError("the image name is empty");
     TaskRoot(launch_spec_, bundle_).Discard();
     mkdir(rootfs_.c_str(), 0755);
     for (const std::string path : kHostPrograms) {
