@@ -24,9 +24,11 @@ TEST(ServiceScenariosTest, ATemplateReadsKeysOnlyForThoseWhoMayReadAll) {
   one.set_destination("local/x");
   one.set_text("{{ key `x` }}");
   for (const char* role : {"shop", "root"}) {
-    site.Submit(job, {.identity = "alice",
-                      .rights = std::make_shared<server::Permissions>(
-                          server::Permissions{.key_roles = {role}})});
+    site.Submit(
+        job,
+        {.identity = "alice",
+         .rights = std::make_shared<server::Permissions>(server::Permissions{
+             .granted = server::kRunRawExec, .key_roles = {role}})});
     site.Run(Seconds(1));
     EXPECT_EQ(site.acknowledged, role == std::string("root"));
   }
