@@ -411,7 +411,7 @@ TEST(TemplateTest, OnlyKeysNeedACapabilityAndFilesStayInTheTask) {
   one.set_text("{{ if false }}{{ `a` | ls }}{{ end }}");
   EXPECT_TRUE(RequiredCapabilities(job).reads_keys());
   for (const char* path :
-       {"", "/etc/x", "local/../../x", "${HOME}/x", "local/"}) {
+       {"", "/etc/x", "local/../../x", "../other/x", "local/"}) {
     one.set_destination(path);
     EXPECT_THAT(ValidationErrorsOf(job),
                 ElementsAre(HasSubstr("inside the task")))
