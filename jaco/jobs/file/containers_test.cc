@@ -109,7 +109,7 @@ TEST(ContainersTest, RefusesByNameAndLine) {
            {InGroup("volume a { type = \"csi\" }"), "volume's type \"csi\""},
            {InTask("lifecycle { sidecar = true }"), "lifecycle needs a hook"},
            {InTask("vault { cluster = \"b\" }"), "vault's cluster \"b\""},
-           {"\n{\"ID\": \"team\\u001fj\"}", "Job ID or namespace contains"},
+           {"\njob j { id = \"team\\u001fj\" }", "Job ID or namespace contains"},
        }) {
     EXPECT_THAT(ErrorOf(file), StartsWith("f:2: " + wanted)) << file;
   }

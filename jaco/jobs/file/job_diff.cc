@@ -114,7 +114,7 @@ Outline OutlineOf(const std::string& name, const json::object& object) {
     const std::string key(member.key());
     const json::value& value = member.value();
     if (value.is_null() || key == "TaskGroups" || key == "Tasks") continue;
-    if (file::IsListed(key, kMapMembers)) {
+    if (value.is_structured() && file::IsListed(key, kMapMembers)) {
       OutlineMap(key, value, outline);
     } else if (value.is_array()) {
       OutlineList(key, value.get_array(), outline);
