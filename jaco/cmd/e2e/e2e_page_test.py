@@ -138,6 +138,11 @@ class PageTest(JobsTest):
                      self.passing('web')[0]['AllocID'])
     self.see('Checks', 'passing', '200 OK')
     self.picture('checks')
+    self.jaco('namespace', 'apply', 'dev')
+    self.run_job(web('d', count=1), '--namespace', 'dev')
+    self.follow('Jobs')
+    self.follow('web (dev)')
+    self.see('Job web (dev)', 'Deployment of version 0', '1 of 1')
 
   def test_jobs_keys_and_variables(self):
     node = self.server('node-1')
