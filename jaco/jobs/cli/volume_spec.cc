@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
 #include "jaco/hcl/hcl_tree.h"
@@ -121,8 +122,10 @@ class VolumeSpecReader {
 
 absl::StatusOr<std::string> VolumeSpecToJson(absl::string_view name,
                                              absl::string_view bytes) {
-  const auto text = jobs::file::TextOfFile(name, bytes);
+  auto text = jobs::file::TextOfFile(name, bytes);
   if (!text.ok()) return text.status();
+  // Nomad reads these files as HCL 1, in which "${" is plain text.
+  absl::StrReplaceAll({{"$${", "$${"}, {"${", "$${"}}, &*text);
   jobs::file::Source source(name, *text);
   const boost::json::object volume =
       VolumeSpecReader(&source).Read(jobs::file::ReadHcl(source));

@@ -115,13 +115,14 @@ TEST_F(JobRoutesTest, AbsentThingsAre404) {
 }
 
 TEST_F(JobRoutesTest, NothingIsIgnoredInSilence) {
-  for (const char* target : {"/v1/jobs?filter=a", "/v1/jobs?namespace=d.v",
-                             "/v1/nodes?filter=a", "/v1/job/web/action"}) {
+  for (const char* target :
+       {"/v1/jobs?filter=a", "/v1/nodes?filter=a", "/v1/job/web/action"}) {
     const Got got = Get(target);
     EXPECT_GE(got.status, 400) << target;
     EXPECT_THAT(got.body, HasSubstr("not supported yet"));
   }
   EXPECT_EQ(Put("/v1/jobs", Body(R"(,"Namespace":"d.v")")).status, 400);
+  EXPECT_EQ(Get("/v1/jobs?namespace=d.v").status, 400);
   EXPECT_EQ(Get("/v1/jobs?namespace=*&filter=").status, 200);
 }
 
