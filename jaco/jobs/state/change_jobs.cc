@@ -341,7 +341,8 @@ absl::Status Change::Revert(const JobRevert& request) {
                      "; enforcing version ", request.prior_number()));
   }
   Capabilities powers = request.powers();
-  if (!has_containers()) powers.set_raw_exec(true);
+  // A server below level 8 sets neither the command's powers nor this one.
+  if (!command_.has_powers()) powers.set_raw_exec(true);
   if (absl::Status may = CheckCapabilities(earlier->job(), powers); !may.ok()) {
     return may;
   }
