@@ -213,7 +213,7 @@ void VaultSession::Take(absl::StatusOr<VaultGrant> grant, Entry& entry) {
 
 // The last grant stays in use while Vault is unavailable. After a rejected
 // renewal, the task waits for the replacement without seeing an error.
-void VaultSession::TakeFailure(const absl::Status& error, Entry& entry) {
+void VaultSession::TakeFailure(const absl::Status& error, Entry& entry) const {
   entry.due =
       outside_.clock->Now() + kVaultPauseMin * (int64_t{1} << entry.failures);
   entry.failures = std::min(entry.failures + 1, kBackoffDoublingsMax);

@@ -64,7 +64,7 @@ class VaultSession {
   void OnLogin(const Response& response);
   void OnSecret(const jobs::InputName& name, const Response& response);
   void Take(absl::StatusOr<VaultGrant> grant, Entry& entry);
-  void TakeFailure(const absl::Status& error, Entry& entry);
+  void TakeFailure(const absl::Status& error, Entry& entry) const;
   void Schedule(Entry& entry);
   void Publish(Entry& entry) const;
   void Finish();
