@@ -151,7 +151,7 @@ TEST_F(RequirementsTest, OnlyAPrivilegedCallerReplacesAPrivilegedJob) {
   for (const std::string& error :
        {ErrorOfJob(JobOf("a", 1), plain),
         ErrorOf("job_stop { job_id: 'a' purge: true }" + plain),
-        ErrorOf("job_revert { job_id: 'a'" + plain + "}" + plain)}) {
+        ErrorOf("job_revert { job_id: 'a' }" + plain)}) {
     EXPECT_THAT(error, HasSubstr("cannot replace or stop"));
   }
   EXPECT_EQ(
