@@ -98,7 +98,7 @@ class JobsTest(ClusterTest):
     servers = self.form([self.with_agent(f'node-{number}', **settings)
                          for number in range(1, size + 1)])
     self.node = servers[0]
-    wait('all agents', lambda: len(self.get('/v1/nodes')) == size)
+    wait('all agents', lambda: len(self.get('/v1/nodes?prefix=')) == size)
     return servers
 
   def get(self, target: str) -> Any:
