@@ -39,7 +39,7 @@ class ContainersTest(JobsTest):
     servers = super().begin(
         size, agent_insecure_registries=f'[{self.registry.address}]',
         **settings)
-    node = self.get('/v1/node/' + self.get('/v1/nodes')[0]['ID'])
+    node = self.get('/v1/node/' + self.get('/v1/nodes?prefix=')[0]['ID'])
     if reason := node['Attributes'].get('unique.isolation_unavailable'):
       self.skipTest(reason)
     return servers

@@ -21,12 +21,15 @@ MOUNT = 'volume_mount {\nvolume = "data"\ndestination = "/data"\n}\n'
 VOLUME = 'volume "data" {\ntype = "host"\nsource = "data"\n}\n'
 
 
-def service(name: str, mode: str) -> str:
+def service(name: str, mode: str, port: str = '') -> str:
   """Returns the HCL of a checked service on the container's port 80."""
   return f'''
     network {{
       mode = "{mode}"
-      port "http" {{ to = 80 }}
+      port "http" {{
+        to = 80
+        {port}
+      }}
     }}
     service {{
       name     = "{name}"
@@ -90,6 +93,27 @@ EOT
         'type = "batch"'))
     wait('the client', lambda: '2 sesame' in self.log_of('client'))
 
+  def test_an_archive_provides_a_template_and_belongs_to_the_task(self) -> None:
+    (self.files / 'text').write_text('{{ env "NOMAD_IP_http" }}')
+    shell(f'cd {self.files}; tar czf site.tgz text')
+    shell('ip addr add 10.8.0.1 dev lo')
+    self.begin(agent_host_networks='[lan=10.8.0.0/24]')
+    group = service('site', 'bridge', 'host_network = "lan"')
+    self.run_job(job('site', group + self.container(
+        't', 'rm /alloc/site/text; exec httpd -f -h /local', more=f'''
+        user = "1000"
+        artifact {{
+          source      = "{self.url}/site.tgz"
+          destination = "${{NOMAD_ALLOC_DIR}}/site"
+          chown       = true
+        }}
+        template {{
+          source      = "${{NOMAD_ALLOC_DIR}}/site/text"
+          destination = "local/address"
+        }}''')))
+    self.await_text('site', '/address', '10.8.0.1')
+    self.assertEqual(self.passing('site')[0]['Address'], '10.8.0.1')
+
   def test_only_a_command_deletes_a_named_volume(self) -> None:
     self.begin()
     text = job('db', service('db', 'host') + self.container(
@@ -126,13 +150,13 @@ EOT
           md5sum -c /local/sum; echo -n {version} >>/local/starts
           exec httpd -f -h /local''', more='user = "1000"'))
 
-    self.begin(2)
+    self.begin(3)
     self.run_job(counter(1))
     first = self.running('disk')[0]['NodeName']
     self.run_job(counter(2))
     self.await_text('disk', '/starts', '12')
     self.assertEqual(self.running('disk')[0]['NodeName'], first)
-    self.jaco('node', 'drain', '--enable', '--yes', first)
+    self.jaco('node', 'drain', '--enable', first)
     self.await_text('disk', '/starts', '122')
     self.assertNotEqual(self.running('disk')[0]['NodeName'], first)
 

@@ -5,10 +5,13 @@
 """
 
 import os
+import re
 import socket
+import subprocess
 
+from e2e_cluster import JACO
 from e2e_containers import ContainersTest, main, shell
-from e2e_host import wait
+from e2e_host import Filler, wait
 from e2e_images import Image
 from e2e_jobs import job
 
@@ -30,12 +33,25 @@ class StartFailuresTest(ContainersTest):
     return shell(f'''ip -o link show type veth
         nft list ruleset | grep -w {PORT} || true
         grep -e {directory}/ -e '^nsfs /run/jaco' /proc/mounts || true
-        find {directory} -type f -size +500k 2>/dev/null || true''')
+        find {directory} -type f -size +500k ! -name filler 2>/dev/null || true''')
+
+  def run_until(self, cause: str, text: str) -> None:
+    """Waits for `job run` to print `cause` while it follows the deployment."""
+    source, output = self.files / 'job.hcl', self.files / 'output'
+    source.write_text(text)
+    with output.open('w') as file, subprocess.Popen(
+        [JACO, 'job', 'run', source, '--socket', self.node.socket],
+        stdout=file, stderr=file) as command:
+      try:
+        wait(cause, lambda: re.search(cause, output.read_text()))
+      finally:
+        command.terminate()
+        print(output.read_text())
 
   def expect_failure(self, cause: str, more: str = '') -> None:
     text = job('bad', GROUP + self.container(
         't', 'exec sleep 600', 'ports = ["http"]', more))
-    self.assertRegex(self.run_job(text, code=1), cause)
+    self.run_until(cause, text)
     self.assertRegex(self.jaco('job', 'status', 'bad'), cause)
     self.jaco('job', 'stop', 'bad')
     try:
@@ -60,13 +76,21 @@ class StartFailuresTest(ContainersTest):
       source = "{self.url}/big?checksum=md5:{'0' * 32}"
     }}''')
 
-  def test_a_full_disk(self) -> None:
+  def begin_on_small_disk(self) -> None:
     disk = self.files / 'disk'
     disk.mkdir()
     shell(f'mount -t tmpfs -o size=4m,mode=755 none {disk}')
     self.addCleanup(shell, f'umount --lazy {disk}')
-    self.registry.image = Image({'big': os.urandom(4 << 20).hex()})
     self.begin(agent_dir=str(disk), agent_disk_mb=1000)
+
+  def test_an_image_that_fills_the_disk(self) -> None:
+    self.registry.image = Image({'big': os.urandom(4 << 20).hex()})
+    self.begin_on_small_disk()
+    self.expect_failure('[Nn]o space left on device')
+
+  def test_a_disk_that_is_already_full(self) -> None:
+    self.begin_on_small_disk()
+    Filler(self.node.agent_dir).fill()
     self.expect_failure('[Nn]o space left on device')
 
 
