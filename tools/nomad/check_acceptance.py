@@ -14,10 +14,11 @@ import dataclasses
 import json
 import pathlib
 import re
-import socket
 import subprocess
 import sys
 from typing import Any, Optional
+
+import dev_servers
 
 _DRIVERS = ('docker', 'exec', 'podman', 'raw_exec')
 _JOB_BLOCK = re.compile(rb'^\s*job\s+\S+\s*\{', re.MULTILINE)
@@ -100,8 +101,7 @@ def main() -> None:
     parser.add_argument(name, type=pathlib.Path,
                         help=f'the path of the {name} program')
   options = parser.parse_args()
-  if [name for _, name in socket.if_nameindex()] != ['lo']:
-    parser.error('run this tool in a new network namespace')
+  dev_servers.require_own_network()
   paths = _job_files(options.directory)
   if not paths:
     parser.error(f'there are no job files in {options.directory}')
