@@ -69,6 +69,7 @@ inline constexpr Key kServiceKeys[] = {
     Harmless("tagged_addresses", Key::kAny, ""),
     Harmless("weights", Key::kAny, "1"),
     Only("cluster", Key::kText, "default"),
+    Only("Namespace", Key::kText, "default"),
     NotYet("connect"),
     NotYet("kind"),
 };

@@ -33,6 +33,7 @@ TEST(ServicesTest, JsonMayHaveNomadsDefaults) {
     "Tasks": [{"Name": "t",
       "Services": [{"Name": "j-t-t", "TaskName": "t", "AddressMode": "auto",
         "Provider": "consul", "Cluster": "default", "Meta": {},
+        "Namespace": "default",
         "OnUpdate": "require_healthy", "Weights": {"Passing": 1, "Warning": 1},
         "Checks": [{"Type": "tcp", "TaskName": "t", "Interval": 0,
           "OnUpdate": "require_healthy", "CheckRestart": {"Limit": 0}}]}],
