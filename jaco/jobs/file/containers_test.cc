@@ -62,6 +62,9 @@ TEST(ContainersTest, EqualMeaningGivesEqualBytes) {
                      "[\"/b:/b\"]")},
            {InGroup("network { port a { to = -1 } }\nnetwork { port b {} }"),
             InGroup("network { port = { b = {}, a = {} } }")},
+           {InDocker(R"(volumes = ["/a:/a:rshared"])"),
+            InDocker(R"(volumes = ["/a:/a:rslave"])")},
+           {InGroup("network { cni { args = { A = 1 } } }"), InGroup("")},
            {InTask("identity {}\nconsul {}"), InTask("")},
            {InTask(R"(template = { destination = "/local/a", uid = -1 })"),
             InTask(R"(template { destination = "local/a" })")},
@@ -106,10 +109,12 @@ TEST(ContainersTest, RefusesByNameAndLine) {
             "tmpfs_options needs the type tmpfs"},
            {InDocker("shm_size = \"9999999999g\""), "shm_size takes a size"},
            {InDocker("ports = [\"${meta.a}\"]"), "ports names"},
+           {InGroup("network { cni { args = { MAC = 1 } } }"), "the CNI arg"},
            {InGroup("volume a { type = \"csi\" }"), "volume's type \"csi\""},
            {InTask("lifecycle { sidecar = true }"), "lifecycle needs a hook"},
            {InTask("vault { cluster = \"b\" }"), "vault's cluster \"b\""},
-           {"\njob j { id = \"team\\u001fj\" }", "Job ID or namespace contains"},
+           {"\njob j { id = \"team\\u001fj\" }",
+            "Job ID or namespace contains"},
        }) {
     EXPECT_THAT(ErrorOf(file), StartsWith("f:2: " + wanted)) << file;
   }

@@ -173,7 +173,7 @@ TEST(JobFileTest, TheDriverIsNamedBeforeItsConfig) {
   EXPECT_EQ(ErrorOf(InTask("config { jar_path = \"a\" }\ndriver = \"java\"")),
             "f:3: driver \"java\" is not supported yet; it can be: docker, "
             "podman, exec, raw_exec");
-  EXPECT_THAT(ErrorOf(InGroup("network { cni {} }\nservice {}\n"
+  EXPECT_THAT(ErrorOf(InGroup("network { ip = 1 }\nservice {}\n"
                               "task t { driver = \"java\" }")),
               StartsWith("f:4: driver \"java\""));
 }

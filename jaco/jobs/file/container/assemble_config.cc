@@ -95,6 +95,19 @@ void FillContainerNetwork(const Setting& config, Container& container) {
   if (dns.ByteSizeLong() == 0) container.clear_dns();
 }
 
+// Shared propagation differs from slave propagation only for a container that
+// can mount something. Validation refuses it for such a container.
+void SimplifyPropagation(Container& container) {
+  if (container.privileged()) return;
+  for (const std::string& name : container.cap_add()) {
+    if (name == "ALL" || name == "SYS_ADMIN") return;
+  }
+  for (Mount& mount : *container.mutable_mounts()) {
+    if (mount.propagation() == "shared") mount.set_propagation("slave");
+    if (mount.propagation() == "rshared") mount.set_propagation("rslave");
+  }
+}
+
 // Collects the ports that a container publishes: those of the task's own
 // network block, of `ports` and of `port_map`.
 class PortPublisher {
@@ -168,6 +181,7 @@ void FillConfig(const Assembly& assembly, const Setting& config, Task& task,
   FillPrivileges(config, container);
   FillContainerNetwork(config, container);
   AddMounts(assembly, config, container.mutable_mounts());
+  SimplifyPropagation(container);
   if (IsContainer(task)) {
     *container.mutable_ports() =
         PortPublisher(assembly, task, group).Labels(config);

@@ -49,13 +49,24 @@ Repeated<Port> DeclaredPorts(const Assembly& assembly, const Setting& owner,
 // network of a group.
 void WarnOfNetworkSettings(const Assembly& assembly, const Setting& network) {
   for (const Setting& member : network.members) {
-    if (!IsListed(member.key, "mode, dns, hostname") || member.IsEmpty() ||
+    if (!IsListed(member.key, "mode, dns, hostname, cni") || member.IsEmpty() ||
         member.text == "host") {
       continue;
     }
     assembly.Warn(member, Quoted(member.key) +
                               " only has an effect in the "
                               "first network of a group");
+  }
+}
+
+// The plugins of bridge mode ignore the arguments that they do not know.
+void CheckCniArguments(const Assembly& assembly, const Setting& args) {
+  for (const auto& [name, value] : args.pairs) {
+    const std::string what = "the CNI argument " + Quoted(name);
+    if (IsListed(name, "IP, MAC")) {
+      assembly.Refuse(args, what + " is not supported yet");
+    }
+    assembly.Warn(args, what + " has no effect");
   }
 }
 
@@ -76,6 +87,7 @@ void FillNetwork(const Assembly& assembly, const Setting& given, Group& group) {
   for (const Setting* other : given.All("network")) {
     if (other != &first) WarnOfNetworkSettings(assembly, *other);
   }
+  CheckCniArguments(assembly, first.Block("cni").Block("args"));
   Network& network = *group.mutable_network();
   network.set_mode(first.TextUnless("mode", "host"));
   if (!network.mode().empty()) {

@@ -22,16 +22,18 @@ inline constexpr Key kDnsKeys[] = {
     Plain("options", Key::kTexts),
 };
 
+inline constexpr Key kCniKeys[] = {Plain("args", Key::kMap)};
+
 inline constexpr Key kNetworkKeys[] = {
     Choice("mode", "host, bridge, none", Key::kPartly),
     Nested("port", Key::kNamedBlocks, kPortKeys),
     Nested("ReservedPorts", Key::kNamedBlocks, kPortKeys),
     Nested("DynamicPorts", Key::kNamedBlocks, kPortKeys),
     Nested("dns", Key::kBlock, kDnsKeys, "DNS"),
+    Nested("cni", Key::kBlock, kCniKeys, "CNI"),
     Plain("hostname", Key::kText),
     Harmless("mbits", Key::kAny, ""),
     NotYet("cidr"),
-    NotYet("cni"),
     NotYet("device"),
     NotYet("ip"),
 };
