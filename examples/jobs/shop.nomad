@@ -26,9 +26,11 @@ locals {
 
 job "shop" {
   update {
-    max_parallel     = 1
-    min_healthy_time = "2s"
-    auto_revert      = true
+    max_parallel      = 1
+    min_healthy_time  = "2s"
+    healthy_deadline  = "2m"
+    progress_deadline = "3m"
+    auto_revert       = true
   }
 
   group "db" {

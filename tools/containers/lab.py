@@ -95,8 +95,12 @@ def open_lab(programs: Path) -> Iterator[Lab]:
     yield lab
   except (Failure, OSError) as error:
     print(f'FAILED: {error}\nThe logs are in {work}.', flush=True)
-    for allocation in lab.api('/v1/allocations'):
-      print(lab.jaco('alloc', 'status', allocation['ID']))
+    with contextlib.suppress(Failure, OSError):
+      for allocation in lab.api('/v1/allocations'):
+        print(lab.jaco('alloc', 'status', allocation['ID']))
+      # The cgroups of running tasks would outlast the namespaces.
+      for job in lab.api('/v1/jobs'):
+        lab.jaco('job', 'stop', job['ID'])
     sys.exit(1)
   for node in lab.nodes:
     node.power_off()

@@ -14,7 +14,8 @@ OCI = 'application/vnd.oci.image'
 # Like the usual PostgreSQL images, it starts as root and then changes user.
 POSTGRES_ENTRYPOINT = '''#!/bin/sh -e
 if [ "$(id -u)" = 0 ]; then
-  install -d -o postgres -m 700 "$PGDATA" /var/run/postgresql
+  mkdir -p "$PGDATA" /var/run/postgresql
+  chown postgres "$PGDATA" /var/run/postgresql
   exec /usr/bin/setpriv --reuid 999 --regid 999 --clear-groups "$0" "$@"
 fi
 if [ ! -e "$PGDATA/PG_VERSION" ]; then
@@ -64,7 +65,7 @@ class Layer:
     """Copies a program and the shared libraries that it needs."""
     shutil.copy(program, self.place(path or program))
     needed = subprocess.run(['ldd', program], capture_output=True, text=True)
-    for library in re.findall(r'(/\S+) \(', needed.stdout):
+    for library in re.findall(r'/\S+', needed.stdout):
       shutil.copy(library, self.place(library))
 
 
@@ -111,6 +112,8 @@ class Layout:
 def base_layer(root: Path) -> Layer:
   layer = Layer(root)
   layer.add_program('/bin/busybox')
+  # This also adds the dynamic loader, which ldd does not list for Traefik.
+  layer.add_program('/usr/bin/setpriv')
   for name in set(output('/bin/busybox', '--list').split()) - {'busybox'}:
     layer.place(f'/bin/{name}').symlink_to('busybox')
   layer.write('/etc/passwd', 'root:x:0:0::/:/bin/sh\n'
@@ -124,7 +127,6 @@ def postgres_layer(root: Path, postgres: Path) -> Layer:
   for name in ('bin/postgres', 'bin/initdb', 'lib/plpgsql.so',
                'lib/dict_snowball.so'):
     layer.add_program(postgres / name)
-  layer.add_program('/usr/bin/setpriv')
   for tree in (f'/usr/share/postgresql/{postgres.name}',
                '/usr/share/zoneinfo/Etc'):
     shutil.copytree(tree, layer.place(tree), ignore_dangling_symlinks=True)
