@@ -5,15 +5,17 @@
 """
 
 import pathlib
+import socket
 from typing import List
 
 from e2e_cluster import main
 from e2e_host import wait
-from e2e_jobs import QUICK, JobsTest, job, task
+from e2e_jobs import HTTPD, QUICK, JobsTest, job, task
 
 NOTE = 'note() { echo "$1" >>"$NOMAD_ALLOC_DIR/data/notes"; }; '
 SERVE = (NOTE + 'trap "note $NOMAD_TASK_NAME-stops; exit" TERM; '
          'note $NOMAD_TASK_NAME; sleep 600 & wait')
+ONCE = 'restart { attempts = 0 }\nreschedule { attempts = 0 }\n'
 UPDATE = f'update {{\n{QUICK}}}\n'
 
 
@@ -50,11 +52,19 @@ class LifecycleTest(JobsTest):
   def test_a_failed_prestart_task_is_named(self) -> None:
     self.begin()
     said = self.run_job(job(
-        'app', 'restart { attempts = 0 }\nreschedule { attempts = 0 }' +
-        task(SERVE) + hook('init', 'prestart', 'exit 7'), 'type = "batch"'),
-        '--wait', code=1)
+        'app', ONCE + task(SERVE) + hook('init', 'prestart', 'exit 7'),
+        'type = "batch"'), '--wait', code=1)
     self.assertRegex(said, 'init.*7')
     self.assertEqual(self.notes(), [])
+
+  def test_a_taken_port_is_named(self) -> None:
+    self.begin()
+    with socket.create_server(('127.0.0.1', 0)) as other:
+      port = other.getsockname()[1]
+      network = f'network {{\nport "http" {{ static = {port} }}\n}}'
+      said = self.run_job(job('app', ONCE + network + task(HTTPD),
+                              'type = "batch"'), '--wait', code=1)
+    self.assertIn(f':{port}) was already in use', said)
 
   def test_a_change_script_sees_the_new_file(self) -> None:
     self.begin()

@@ -27,6 +27,8 @@ bool HasStarted(const TaskRecord& task) {
   return task.state().start_unix_ms() != 0;
 }
 
+bool HasBegun(const TaskRecord& task) { return task.begun(); }
+
 bool HasFailed(const TaskRecord& task) { return task.state().failed(); }
 
 // Clamps an interval to [0, max], because the wall clock may have been changed
@@ -246,6 +248,11 @@ Instant AllocRunner::BeginAttempt(int task) {
   }
   live.spec = *std::move(spec);
   record.set_attempt(record.attempt() + 1);
+  if (live.spec->network_namespace.empty() &&
+      std::none_of(record_.tasks().begin(), record_.tasks().end(), HasBegun)) {
+    ports_.Start(*context_.outside.processes, IdOf(task),
+                 setup_->ContextOf(task), [this] { Step(); });
+  }
   record.set_begun(true);
   live.save = ++wanted_save_;
   return Instant::Never();
@@ -267,7 +274,7 @@ Instant AllocRunner::StepTask(int task) {
   if (live.followed) return StepProcess(task);
   if (!confirmed_ || !HasLease()) return Instant::Never();
   if (!record_.tasks(task).begun()) return BeginAttempt(task);
-  if (done_save_ < live.save) return Instant::Never();
+  if (done_save_ < live.save || ports_.is_running()) return Instant::Never();
   env::ProcessSpec spec = *std::exchange(live.spec, std::nullopt);
   if (stop_after() > Duration()) spec.lease = lease_;
   context_.outside.processes->Start(IdOf(task), std::move(spec), Follow(task));
@@ -384,7 +391,8 @@ void AllocRunner::OnEnded(int task, const env::ProcessEnd& end) {
       {.is_batch = IsMain(spec) ? jobs::IsBatch(assignment().job().type())
                                 : IsEphemeral(spec),
        .stopping = IsStopping(task),
-       .unhealthy = std::exchange(live.unhealthy, false)},
+       .unhealthy = std::exchange(live.unhealthy, false),
+       .port_conflict = ports_.conflict()},
       context_.prng);
   live.due = Now() + delay.value_or(Duration());
   if (delay.has_value() && spec.renders_on_restart()) {

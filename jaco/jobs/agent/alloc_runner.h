@@ -16,6 +16,7 @@
 #include "jaco/jobs/agent/record.pb.h"
 #include "jaco/jobs/agent/runner_context.h"
 #include "jaco/jobs/agent/setup/alloc_setup.h"
+#include "jaco/jobs/agent/setup/port_check.h"
 #include "jaco/jobs/agent/task_spec.h"
 #include "jaco/jobs/agent/task_state_tracker.h"
 
@@ -234,6 +235,7 @@ class AllocRunner final : AllocSetup::Listener {
   AllocationRecord record_;
   std::vector<Live> tasks_;
   std::optional<AllocSetup> setup_;
+  PortCheck ports_;
   // True while the tasks stop because the addresses of their ports changed.
   bool readdressing_ = false;
   // True once an attempt to write the record has finished.

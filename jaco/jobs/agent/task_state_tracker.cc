@@ -85,7 +85,7 @@ std::optional<Duration> TaskStateTracker::OnEnd(
     Fail("Not Restarting", "Error was unrecoverable");
     return std::nullopt;
   }
-  NoteEnd(end);
+  NoteEnd(end, circumstances.port_conflict);
   record_.set_succeeded(circumstances.is_batch && end.kind == Kind::kExited &&
                         end.exit_code == 0);
   if (record_.succeeded() || circumstances.stopping ||
@@ -110,7 +110,8 @@ std::optional<Duration> TaskStateTracker::OnSetupFailure(
   return std::nullopt;
 }
 
-void TaskStateTracker::NoteEnd(const env::ProcessEnd& end) {
+void TaskStateTracker::NoteEnd(const env::ProcessEnd& end,
+                               absl::string_view port_conflict) {
   if (end.kind == Kind::kNoImage) {
     Note("Driver Failure", end.message);
     return;
@@ -125,6 +126,10 @@ void TaskStateTracker::NoteEnd(const env::ProcessEnd& end) {
   std::string message = absl::StrCat("Exit Code: ", end.exit_code);
   if (end.signal != 0) absl::StrAppend(&message, ", Signal: ", end.signal);
   if (end.oom_killed) message += ", Exit Message: \"OOM Killed\"";
+  if (end.kind == Kind::kExited && end.exit_code != 0 &&
+      !port_conflict.empty()) {
+    absl::StrAppend(&message, "; ", port_conflict);
+  }
   jobs::TaskEvent& event = Note("Terminated", message);
   event.set_oom_killed(end.oom_killed);
   event.set_exit_code(end.exit_code);

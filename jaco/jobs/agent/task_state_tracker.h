@@ -39,6 +39,8 @@ class TaskStateTracker {
     bool stopping = false;  // True if the task must not start again.
     // True if the task was stopped because a check failed.
     bool unhealthy = false;
+    // Added to the event if the task exits with an error.
+    absl::string_view port_conflict = {};
   };
   // Records that the process has exited. Returns the delay until the next
   // attempt, or nullopt if the task is dead.
@@ -53,7 +55,7 @@ class TaskStateTracker {
                                          Prng& prng);
 
  private:
-  void NoteEnd(const env::ProcessEnd& end);
+  void NoteEnd(const env::ProcessEnd& end, absl::string_view port_conflict);
   std::optional<Duration> ByPolicy(const jobs::RestartPolicy& policy,
                                    Prng& prng);
   Duration RestartIn(Duration delay);

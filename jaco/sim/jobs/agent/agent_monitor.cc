@@ -6,6 +6,7 @@
 #include "absl/time/time.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/jobs/agent/setup/port_check.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/sim/jobs/agent/launch_model.h"
 #include "jaco/sim/jobs/agent/template_model.h"
@@ -320,6 +321,10 @@ void AgentMonitor::Write(const env::ProcessId& id,
 
 void AgentMonitor::Ask(const env::ProcessId& id, env::Probe probe,
                        absl::AnyInvocable<void(env::ProbeResult)> done) {
+  // Before it starts a process, the agent looks for ports that are in use.
+  if (probe.timeout == agent::PortCheck::kTimeout &&
+      !session_.processes.contains(id))
+    return processes_->Ask(id, std::move(probe), std::move(done));
   if (RunnerModel* runner = ForOutput(id.allocation))
     runner->OnProbe(id.task, probe);
   const Duration timeout = probe.timeout;
