@@ -96,7 +96,8 @@ class VaultTest(JobsTest):
 
   def submit(self, name: str, template: str, vault: str = '') -> None:
     """Runs a task that prints its template at each start and on SIGHUP."""
-    script = ('show() { cat secrets/out; echo; }; trap show HUP; show; '
+    script = ('show() { cp secrets/vault_token local/; cat secrets/out; echo; '
+              '}; trap show HUP; show; '
               'while :; do sleep 1 & wait $!; done')
     self.run_job(job(name, task(script, f'''
         vault {{\n{vault}\n}}
@@ -111,10 +112,12 @@ class VaultTest(JobsTest):
     return self.log_of(name)[number]
 
   def token_of(self, name: str) -> str:
+    """Returns the task's copy of its token. Only the task sees secrets/."""
+    self.line(name, 0)
     wait(f'{name} runs', lambda: self.running(name))
     return pathlib.Path(self.node.agent_dir, 'alloc',
                         self.running(name)[0]['ID'],
-                        't/secrets/vault_token').read_text('ascii')
+                        't/local/vault_token').read_text('ascii')
 
   def wait_for_status(self, name: str, text: str) -> None:
     wait(text, lambda: text in self.node.jaco('job', 'status', name).stdout)
@@ -179,7 +182,7 @@ class LeasesTest(VaultTest):
     self.assertEqual(len(self.log_of('web')), 1)
     self.assertTrue(self.vault('sys/leases/lookup', lease_id=lease)['ttl'])
     for path in pathlib.Path(self.node.root).rglob('*'):
-      if path.is_file() and path.parent.name != 'secrets':
+      if path.is_file() and path.parent.name != 'local':
         for secret in token, 'hunter2':
           self.assertFalse(secret.encode() in path.read_bytes(), path)
     self.vault('auth/token/revoke', token=token)
