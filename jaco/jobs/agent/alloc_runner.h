@@ -72,8 +72,6 @@ class AllocRunner final : AllocSetup::Listener {
   // ended_unix_ms returns when the last task finished.
   bool IsOver() const;
   int64_t ended_unix_ms() const;
-  // Returns true if the tasks of a batch job have done their work.
-  bool HasSucceeded() const;
   // Returns true if the allocation has yet to get its predecessor's disk.
   bool AwaitsDisk() const {
     return !assignment().disk_sources().empty() && !record_.has_disk();
@@ -186,6 +184,8 @@ class AllocRunner final : AllocSetup::Listener {
   // Returns since when the tasks have been in their intended states, or
   // Instant::Never() if they are not.
   Instant SteadySince() const;
+  // Returns true if the tasks of a batch job have done their work.
+  bool HasSucceeded() const;
   jobs::RestartPolicy RestartPolicyOf(int task) const;
   void FollowAddresses();
   void ReleaseDeadTasks();

@@ -54,16 +54,16 @@ std::vector<std::string> AllocTable::Garbage() const {
   }
   std::set<std::pair<int64_t, std::string>> ended;
   for (const auto& [id, entry] : entries_) {
-    if (!IsCollectable(entry) || IsAwaited(id)) continue;
+    if (!IsCollectable(entry)) continue;
     const jobs::Group& group = entry.runner->assignment().job().groups(0);
     const int64_t used_ms =
         std::max(entry.runner->ended_unix_ms(), entry.exported_unix_ms);
     if ((group.sticky_disk() || group.migrate_disk()) &&
-        !entry.runner->HasSucceeded() && !taken_over.contains(id) &&
+        !taken_over.contains(id) &&
         WallMs() - used_ms < kStickyDiskGrace.milliseconds()) {
       continue;
     }
-    ended.emplace(used_ms, id);
+    if (!IsAwaited(id)) ended.emplace(used_ms, id);
   }
   std::vector<std::string> ids;
   ids.reserve(ended.size());

@@ -105,7 +105,7 @@ std::string ProcessRules::PredecessorOf(
     was_down |= ever_down_.contains(source.host_id()) ||
                 tables_.FindHost(source.host_id()) == nullptr ||
                 rules_.WasLost(source.allocation_id());
-    if (row == nullptr || row->succeeded() || (migrates && was_down)) break;
+    if (row == nullptr || (migrates && was_down)) break;
     const jobs::Group& group = tables_.GroupOf(*row);
     if (!group.sticky_disk() && !group.migrate_disk()) break;
     if (allocations_.HasRun(row->id())) return row->id();
