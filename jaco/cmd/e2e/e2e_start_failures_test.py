@@ -33,7 +33,7 @@ class StartFailuresTest(ContainersTest):
     return shell(f'''ip -o link show type veth
         nft list ruleset | grep -w {PORT} || true
         grep -e {directory}/ -e '^nsfs /run/jaco' /proc/mounts || true
-        find {directory} -type f -size +500k ! -name filler 2>/dev/null || true''')
+        find {directory} -type f -size +500k ! -name filler || true''')
 
   def run_until(self, cause: str, text: str) -> None:
     """Waits for `job run` to print `cause` while it follows the deployment."""

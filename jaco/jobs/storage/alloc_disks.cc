@@ -15,6 +15,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/storage/file_tree.h"
+#include "jaco/jobs/storage/storage_options.h"
 #include "jaco/jobs/storage/watched_tool.h"
 
 namespace jaco::env {
@@ -150,13 +151,14 @@ absl::Status AllocDisks::Pack(const std::string& allocation,
     return absl::NotFoundError(
         absl::StrCat("allocation ", allocation, " has no disk on this node"));
   }
-  const std::string draft = root_ + "/scratch/export";
+  const std::string draft = root_ + kScratchDirectory + "/export";
   const absl::Cleanup remove_draft = [&] { unlink(draft.c_str()); };
   std::vector<std::string> arguments = {"-cf", draft, "--zstd",
                                         "--one-file-system"};
   for (const AllocPath& part : parts)
     arguments.push_back("./" + absl::StrJoin(part, "/"));
-  absl::Status status = Tar(FilesOf(allocation), std::move(arguments));
+  absl::Status status = MakePrivateDirectory(root_ + kScratchDirectory);
+  if (status.ok()) status = Tar(FilesOf(allocation), std::move(arguments));
   if (status.ok()) status = MakePrivateDirectory(RecordsOf(allocation));
   if (!status.ok()) return status;
   const std::string archive = RecordsOf(allocation) + kExportFile;
@@ -169,9 +171,9 @@ absl::Status AllocDisks::Pack(const std::string& allocation,
 }
 
 absl::Status AllocDisks::Unpack(const std::string& allocation) const {
-  const std::string draft = root_ + "/scratch/import";
+  const std::string draft = root_ + kScratchDirectory + "/import";
   const absl::Cleanup remove_draft = [&] { RemoveTree(draft); };
-  const auto top = MakeAllocPath(draft, {});
+  const auto top = MakeAllocPath(root_ + kScratchDirectory, {"import"});
   if (!top.ok()) return top.status();
   absl::Status status =
       Tar(draft, {"-xpf", RecordsOf(allocation) + kImportFile});

@@ -212,7 +212,10 @@ class PosixTaskStorage final : public TaskStorage {
                         const std::string& task, const ArtifactSpec& artifact,
                         const FetchFlags& flags) const {
     if (!IsPlainName(allocation)) return InvalidAllocation();
-    Staging staging(absl::StrCat(options_.root, "/scratch/", getpid(), "-", id),
+    const std::string scratch = options_.root + kScratchDirectory;
+    const absl::Status made = MakePrivateDirectory(scratch);
+    if (!made.ok()) return made;
+    Staging staging(absl::StrCat(scratch, "/", getpid(), "-", id),
                     options_.artifacts, &flags.cancelled);
     return FetchArtifact(DirectoryOf(allocation), task, artifact, staging);
   }
@@ -248,12 +251,8 @@ absl::StatusOr<std::unique_ptr<TaskStorage>> OpenPosixTaskStorage(
     return ErrnoStatus("find", options.root, errno);
   }
   options.root = real;
-  const std::string scratch = options.root + "/scratch";
-  const absl::Status made = MakePrivateDirectory(scratch);
-  if (!made.ok()) return made;
-  for (const std::string& name : NamesInPath(scratch)) {
-    RemoveTree(absl::StrCat(scratch, "/", name));
-  }
+  // It is created on first use, so that the agent can start on a full disk.
+  RemoveTree(options.root + kScratchDirectory);
   return std::make_unique<PosixTaskStorage>(std::move(options), loop);
 }
 

@@ -37,7 +37,7 @@ class TaskStorageTest : public testing::Test {
   }
   void TearDown() override {
     storage_.reset();
-    EXPECT_EQ(Shell("ls -A scratch; cat outside/*"), "x\n");
+    EXPECT_EQ(Shell("find . -path './scratch/*'; cat outside/*"), "x\n");
     RemoveTree(root_);
   }
 

@@ -8,6 +8,9 @@
 
 namespace jaco::env {
 
+// The directory for temporary files, below StorageOptions::root.
+inline constexpr char kScratchDirectory[] = "/scratch";
+
 // The limits for one artifact. The download and the unpacked files both count.
 struct ArtifactLimits {
   uint64_t bytes_max = uint64_t{100} << 30;
