@@ -273,7 +273,8 @@ class RuncConfigWriter {
         {"maskedPaths", masked},
         {"readonlyPaths", WordsOf(masks ? kReadOnlyPaths : "")}};
     if (privileges_.seccomp != Privileges::Seccomp::kNone) {
-      settings["seccomp"] = SeccompProfile(privileges_);
+      settings["seccomp"] =
+          SeccompProfile(privileges_, /*allows_x32=*/!isolation_.docker);
     }
     return settings;
   }

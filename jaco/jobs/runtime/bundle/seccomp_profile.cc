@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "jaco/jobs/runtime/bundle/json_arrays.h"
 
 namespace jaco::env {
@@ -232,10 +233,13 @@ boost::json::array DenyListRules() {
 
 }  // namespace
 
-boost::json::object SeccompProfile(const Privileges& privileges) {
+boost::json::object SeccompProfile(const Privileges& privileges,
+                                   bool allows_x32) {
+  const absl::string_view architectures =
+      absl::StripSuffix(kArchitectures, allows_x32 ? "" : " SCMP_ARCH_X32");
   const bool denies = privileges.seccomp == Privileges::Seccomp::kDenyList;
   return {{"defaultAction", denies ? "SCMP_ACT_ALLOW" : "SCMP_ACT_ERRNO"},
-          {"architectures", WordsOf(kArchitectures)},
+          {"architectures", WordsOf(architectures)},
           {"syscalls", denies ? DenyListRules() : AllowListRules(privileges)}};
 }
 

@@ -9,8 +9,10 @@ namespace jaco::env {
 
 // Returns the `linux.seccomp` object of runc's configuration. The allow list
 // has no call that Docker's default profile denies to a container with the same
-// capabilities.
-boost::json::object SeccompProfile(const Privileges& privileges);
+// capabilities. Without the x32 ABI, which Debian disables, runc compiles the
+// filter in about half the time.
+boost::json::object SeccompProfile(const Privileges& privileges,
+                                   bool allows_x32);
 
 }  // namespace jaco::env
 
