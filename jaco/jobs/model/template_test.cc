@@ -40,7 +40,8 @@ absl::StatusOr<std::string> TryRender(const std::string& text,
       "}");
   inputs[{Input::KIND_SERVICE, "gone"}];
   inputs[{Input::KIND_SERVICE, "far"}] =
-      Parsed<Input>(R"(instances { job_id: 'ops\037j' healthy: true })");
+      Parsed<Input>(R"(instances { job_id: 'ops\037j' healthy: true )"
+                    "meta { key: 'a' value: 'b' } }");
   inputs[{Input::KIND_SERVICES, "default"}] =
       Parsed<Input>("instances { name: 'db' } instances { name: 'gone' }");
   // tools/nomad/check_templates.py creates the same variable.
@@ -248,6 +249,9 @@ TEST(TemplateTest, ReadsComputedNamesAndSecrets) {
       Rendered("{{ range services }}{{ service .Name `any` | len }}{{ end }}"),
       "30");
   EXPECT_EQ(Rendered("{{ (secret (print `kv/` `a`)).Data.n }}"), "12345678");
+  EXPECT_EQ(Rendered("{{ range service `far` }}{{ .ServiceMeta.a }}{{ "
+                     ".ServiceMeta.none }}{{ end }}"),
+            "b");
   EXPECT_EQ(Rendered("{{ with node }}{{ .Node.Node }}{{ end }}"), "h");
   EXPECT_EQ(Rendered("{{ len (nomadService `far`) }}{{ range service `far` }}"
                      "{{ .Namespace }}/{{ .JobID }}{{ end }}"),

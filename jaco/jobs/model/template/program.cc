@@ -109,6 +109,7 @@ class Checker {
   }
 
   void CheckField(const std::string& name) {
+    may_have_maps_ |= full_ && name == "ServiceMeta";
     if (!field_error_.empty() || IsAmong(name, kBasicFields)) return;
     if (full_ && IsAmong(name, kMoreFields)) return;
     field_error_ = absl::StrCat("line ", line_, ": unknown field .", name,
