@@ -49,9 +49,11 @@ class VaultTest(JobsTest):
     self.begin(vault_address=f'https://127.0.0.1:{self.port}',
                vault_ca_file=self.ca_file)
     self.api = f'http://127.0.0.1:{self.node.port}'
+    authority = pathlib.Path(self.node.data, 'node/ca.crt')
     self.vault('sys/auth/jwt-nomad', type='jwt')
     self.vault('auth/jwt-nomad/config', default_role='jobs',
-               jwks_url=self.api + '/.well-known/jwks.json')
+               jwks_url=f'https://{self.node.api}/.well-known/jwks.json',
+               jwks_ca_pem=authority.read_text('ascii'))
     accessor = self.vault('sys/auth/jwt-nomad')['accessor']
     self.vault('sys/policy/jobs', policy=_POLICY % accessor)
     self.add_role('jobs', token_period=_TTL_SECONDS)
