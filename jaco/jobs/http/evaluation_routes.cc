@@ -18,13 +18,30 @@ std::optional<std::string> EvaluationRow(const jobs::JobTables& tables,
   return EncodeEvaluation(tables, *evaluation, /*with_related=*/false);
 }
 
-// Lists a job's evaluations, oldest first.
-OpenList EvaluationsOfJob(const std::string& job_id) {
-  return [job_id](const jobs::JobTables& tables, const ListRange& range) {
+// Adds the IDs of a job's evaluations, oldest first.
+void AddEvaluationsOf(const jobs::JobTables& tables, const std::string& job_key,
+                      std::vector<std::string>& ids) {
+  for (const auto& [key, evaluation] : tables.IndexOfJob(job_key).evaluations) {
+    ids.push_back(evaluation->id());
+  }
+}
+
+OpenList EvaluationsOfJob(const std::string& job_key) {
+  return [job_key](const jobs::JobTables& tables, const ListRange& range) {
     std::vector<std::string> ids;
-    for (const auto& [key, evaluation] :
-         tables.IndexOfJob(job_id).evaluations) {
-      ids.push_back(evaluation->id());
+    AddEvaluationsOf(tables, job_key, ids);
+    return CursorOver(std::move(ids), range);
+  };
+}
+
+// Lists the evaluations of the jobs with this ID in all namespaces.
+OpenList EvaluationsOfJobsNamed(const std::string& id) {
+  return [id](const jobs::JobTables& tables, const ListRange& range) {
+    std::vector<std::string> ids;
+    AddEvaluationsOf(tables, id, ids);
+    for (const auto& [name, row] : tables.namespaces()) {
+      if (name == jobs::kDefaultNamespace) continue;
+      AddEvaluationsOf(tables, jobs::JobKey(name, id), ids);
     }
     return CursorOver(std::move(ids), range);
   };
@@ -34,12 +51,10 @@ void ListEvaluations(RouteCall call) {
   const std::string job_id = call.query.First("job").value_or("");
   const std::string status = call.query.First("status").value_or("");
   const NamespaceFilter filter(call, server::kReadJobs);
-  const bool of_one_job =
-      !job_id.empty() && filter.requested() != server::kAllNamespaces;
   AnswerList(
       std::move(call), {Topic::kEvaluation},
-      of_one_job ? EvaluationsOfJob(jobs::JobKey(filter.requested(), job_id))
-                 : WholeTable(&jobs::JobTables::evaluations),
+      job_id.empty() ? WholeTable(&jobs::JobTables::evaluations)
+                     : EvaluationsOfJobsNamed(job_id),
       EvaluationRow,
       [filter, job_id, status](const jobs::JobTables& tables,
                                const std::string& id) {
