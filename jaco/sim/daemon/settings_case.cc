@@ -151,7 +151,8 @@ class SettingsCaseBuilder {
       texts.push_back(Quote(sample.text));
       values.push_back(sample.value);
     }
-    if (key == "node_meta") {
+    if (key == "node_meta" || key == "agent_host_volumes" ||
+        key == "agent_host_networks") {
       std::ranges::sort(values);
       case_.RefuseIf(std::ranges::adjacent_find(values) != values.end(), place);
     }
