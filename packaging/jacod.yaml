@@ -125,10 +125,10 @@
 # List of addresses on which to serve etcd clients. Each is `https://HOST:PORT`,
 # `http://HOST:PORT` on loopback, or a Unix socket: `unix:///PATH`, or
 # `unixs:///PATH` with TLS.
-#etcd_listen: [http://127.0.0.1:2379]   # example
+#etcd_listen: [unix:///run/jaco/etcd.sock]   # example
 
 # List of additional addresses like those in `etcd_listen`, but without gRPC.
-#etcd_http_listen: [http://127.0.0.1:2382]   # example
+#etcd_http_listen: [unix:///run/jaco/etcd-http.sock]   # example
 
 # List of addresses that serve only `/metrics`, `/health`, `/livez`, `/readyz`
 # and `/version`. `http://` is allowed on any address.
@@ -270,8 +270,8 @@
 # host. If disabled, the node runs only isolated tasks.
 #agent_raw_exec: true
 
-# Whether to enable the `exec` driver, which runs tasks in a sandbox, if the
-# host supports it.
+# Whether to enable the `exec`, `docker` and `podman` drivers, which run tasks
+# in a sandbox, if the host supports it.
 #agent_exec: true
 
 # Whether an isolated task is limited to its `cpu` even when CPUs are idle.
@@ -328,3 +328,87 @@
 
 # DNS domain of service names, as in `web.service.jaco`.
 #dns_domain: jaco
+
+# Node pool of this node. The node runs only jobs that name this pool or `all`.
+#node_pool: default
+
+# Whether containers may mount any path of this node. Such jobs also need a
+# privileged token.
+#agent_allow_host_paths: false
+
+# Whether containers may be privileged, or use devices, extra capabilities or
+# the node's namespaces. Such jobs also need a privileged token.
+#agent_allow_privileged: false
+
+# Whether `exec` tasks get the more permissive seccomp profile of earlier
+# releases.
+#agent_legacy_seccomp: false
+
+# Whether a task's `secrets/` directory is on disk, as in earlier releases,
+# instead of in memory.
+#agent_secrets_on_disk: false
+
+# List of up to 64 static host volumes, each as `NAME=PATH`, or `NAME=PATH:ro`
+# if it is read-only.
+#agent_host_volumes: [data=/srv/data, certs=/etc/ssl/certs:ro]   # example
+
+# Directory that holds dynamic and named volumes. Only root should have access
+# to it. If you change it, move the existing volumes.
+#agent_volume_dir: /srv/jaco-volumes   # example
+
+# Disk usage above which the agent deletes the files of finished allocations, 1
+# to 100.
+#agent_gc_disk_percent: 80
+
+# Inode usage above which the agent deletes the files of finished allocations, 1
+# to 100.
+#agent_gc_inode_percent: 70
+
+# Maximum size of one artifact, in MiB. Both the download and the unpacked files
+# count.
+#agent_artifact_mb: 102400
+
+# Maximum time to download and unpack one artifact, `1s` to `24h`.
+#agent_artifact_timeout: 30m
+
+# List of up to 64 networks that a port can select with `host_network`, each as
+# `NAME=INTERFACE` or `NAME=CIDR`.
+#agent_host_networks: [public=eth0, private=10.0.0.0/24]   # example
+
+# IPv4 subnet of the bridge network, from /16 to /29.
+#agent_bridge_subnet: 172.26.64.0/20   # example
+
+# Directories with the CNI plugins, separated by colons.
+#agent_cni_path: /usr/lib/cni:/opt/cni/bin:/usr/libexec/cni
+
+# List of the IP addresses of DNS servers that resolve names other than services
+# for tasks.
+#agent_dns_servers: [10.0.0.2]   # example
+
+# URL of the Vault server for tasks with a `vault` block. Such tasks run only on
+# nodes that set it.
+#vault_address: https://vault.lan:8200   # example
+
+# File with the CA certificates that verify Vault.
+#vault_ca_file: /etc/jaco/vault-ca.crt   # example
+
+# Mount path of the JWT auth method with which tasks log in to Vault.
+#vault_auth_path: jwt-nomad
+
+# Whether every token that may submit jobs may use `raw_exec`. Set this and the
+# other `allow_` settings alike on all servers.
+#allow_jobs_raw_exec: false
+
+# Whether tokens with roles or policies may submit jobs while an etcd port needs
+# no authentication. `--dev` sets it.
+#allow_jobs_open_etcd: false
+
+# Whether an unprivileged token may replace or purge a job that needs
+# privileges.
+#allow_privileged_overwrite: false
+
+# Whether unprivileged operator tokens may issue join tokens and set passwords.
+#allow_operator_join: false
+
+# Whether the role `read-only` includes the items of variables.
+#allow_read_only_secrets: false
