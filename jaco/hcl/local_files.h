@@ -1,4 +1,5 @@
-// The file system as file() and its relatives see it.
+// The file system as file() and its relatives see it, and the randomness of
+// uuidv4().
 
 #ifndef JACO_HCL_LOCAL_FILES_H_
 #define JACO_HCL_LOCAL_FILES_H_
@@ -34,6 +35,7 @@ class LocalFiles {
       const std::string& path) const = 0;
   virtual absl::StatusOr<std::string> WorkingDirectory() const = 0;
   virtual absl::StatusOr<std::string> HomeDirectory() const = 0;
+  virtual std::string RandomUuid() const = 0;
 };
 
 }  // namespace jaco::jobs::file::hcl

@@ -17,6 +17,7 @@
 #include "jaco/hcl/eval/values.h"
 #include "jaco/hcl/functions/function.h"
 #include "jaco/hcl/go_text.h"
+#include "jaco/hcl/local_files.h"
 #include "re2/re2.h"
 
 namespace jaco::jobs::file::hcl {
@@ -170,6 +171,13 @@ Value Uuidv5(Call& call) {
   return TextValue(uuid);
 }
 
+Value Uuidv4(Call& call) {
+  if (call.files != nullptr) return TextValue(call.files->RandomUuid());
+  return call.Refuse(
+      "only the command line generates random values; pass the value in a "
+      "variable");
+}
+
 }  // namespace
 
 absl::Span<const Function> EncodingFunctions() {
@@ -184,6 +192,7 @@ absl::Span<const Function> EncodingFunctions() {
       {"sha256", "s", Digest},
       {"sha512", "s", Digest},
       {"urlencode", "s", Urlencode},
+      {"uuidv4", "", Uuidv4},
       {"uuidv5", "ss", Uuidv5},
   };
   return kFunctions;

@@ -29,7 +29,7 @@ std::vector<absl::Span<const Function>> Library() {
 }
 
 Value UnknownFunction(const Call& call) {
-  if (call.name == "uuidv4" || call.name == "bcrypt") {
+  if (call.name == "bcrypt") {
     return call.Refuse(
         "not supported, because its result is random; pass the value in a "
         "variable");

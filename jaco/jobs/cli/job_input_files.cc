@@ -1,10 +1,13 @@
 #include "jaco/jobs/cli/job_input_files.h"
 
+#include <cstdint>
 #include <filesystem>
+#include <random>
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/uuid.h"
 #include "jaco/cli/io/input_file.h"
 
 namespace jaco::cmd {
@@ -56,6 +59,12 @@ absl::StatusOr<std::string> JobInputFiles::WorkingDirectory() const {
 absl::StatusOr<std::string> JobInputFiles::HomeDirectory() const {
   if (home_.empty()) return UnusableJobInput("~", "$HOME is not set");
   return home_;
+}
+
+std::string JobInputFiles::RandomUuid() const {
+  std::random_device device;
+  std::uniform_int_distribution<uint64_t> bits;
+  return UuidOf(bits(device), bits(device));
 }
 
 }  // namespace jaco::cmd

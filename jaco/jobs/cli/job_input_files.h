@@ -25,6 +25,7 @@ class JobInputFiles : public jobs::file::hcl::LocalFiles {
       const std::string& path) const override;
   absl::StatusOr<std::string> WorkingDirectory() const override;
   absl::StatusOr<std::string> HomeDirectory() const override;
+  std::string RandomUuid() const override;
 
  private:
   std::string home_;

@@ -51,6 +51,11 @@ TEST_F(JobInputFilesTest, ReadsFilesUnchanged) {
             (std::filesystem::current_path() / "b").string());
 }
 
+TEST_F(JobInputFilesTest, GeneratesUuids) {
+  EXPECT_EQ(Evaluate("uuidv4()").size(), 36);
+  EXPECT_EQ(Evaluate("uuidv4() == uuidv4()"), "false");
+}
+
 TEST_F(JobInputFilesTest, ReportsUnusableFiles) {
   for (const char* call :
        {R"(file("~/x"))", R"(file("~/d"))", R"(file("~/d/b.bin"))",
