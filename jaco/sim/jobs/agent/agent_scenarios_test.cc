@@ -220,6 +220,22 @@ TEST_F(AgentScenariosTest, DiskSurvivesAnUpdateAndADrainOnFullNodes) {
   EXPECT_EQ(disk_, expected);
 }
 
+TEST_F(AgentScenariosTest, DiskSurvivesAFailedPoststopTask) {
+  for (auto& host : hosts) host->storage().set_percent_per_allocation(100);
+  jobs::Job job = ScenarioJob(
+      "command: 'work'",
+      "sticky_disk: true migrate_disk: true reschedule { attempts: 1 "
+      "interval_ns: 600000000000 delay_ns: 5000000000 }");
+  job.set_type(jobs::JOB_TYPE_BATCH);
+  AddScenarioTask(
+      job, "name: 'last' command: 'work' lifecycle { hook: HOOK_POSTSTOP }");
+  failing_task_ = "last";
+  Deploy(job);
+  const std::string first = Newest().id();
+  Wait(8);
+  EXPECT_EQ(disk_, first + Newest().id());
+}
+
 TEST_F(AgentScenariosTest, FilesAreDeletedWhenTheDiskIsFullOrTheyArePurged) {
   jobs::Job job = ScenarioJob("command: 'work'");
   job.set_type(jobs::JOB_TYPE_SYSBATCH);
