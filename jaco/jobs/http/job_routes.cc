@@ -231,7 +231,7 @@ void ListJobs(RouteCall call) {
 // `encode` builds the response body from the tables and the job named in the
 // path.
 template <typename Encode>
-void ShowOfJob(RouteCall call, absl::string_view absent, Encode encode) {
+void ShowOfJob(RouteCall call, absl::string_view absent, const Encode& encode) {
   const std::string id = call.argument;
   AnswerRead(
       std::move(call), {Topic::kJob, id},
