@@ -168,7 +168,7 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
       lookup->keys.push_back(std::move(input));
     } else if (!lookup->IsFull()) {
       per_task ? UpdateTaskInput(node_, *host, input)
-               : UpdateCatalogInput(tables, input);
+               : UpdateCatalogInput(tables, *host, input);
       if (input.mark() != known.mark()) lookup->Add(std::move(input));
     }
   }

@@ -15,13 +15,22 @@
 namespace jaco::server {
 namespace {
 
-void UpdateInstances(const jobs::JobTables& tables, jobs::Input& input) {
+// An agent below level 8 runs only jobs of the default namespace, and would mix
+// the instances of all others into their templates.
+void UpdateInstances(const jobs::JobTables& tables, const jobs::Host& host,
+                     jobs::Input& input) {
+  const bool knows_namespaces =
+      jobs::FindValue(host.facts().attributes(), jobs::kAgentLevel) != nullptr;
   const auto& services = tables.index().services;
   const auto service = services.find(input.name());
-  if (!ChangeMark(input, service == services.end() ? 0 : service->second.mark))
-    return;
-  for (jobs::Instance& instance : jobs::InstancesOf(tables, input.name()))
-    *input.add_instances() = std::move(instance);
+  const uint64_t mark = service == services.end() ? 0 : service->second.mark;
+  // The marks differ, so that an upgraded agent gets the other instances.
+  if (!ChangeMark(input, knows_namespaces ? mark : ~mark)) return;
+  for (jobs::Instance& instance : jobs::InstancesOf(tables, input.name())) {
+    if (knows_namespaces ||
+        jobs::NamespaceOf(instance.job_id()) == jobs::kDefaultNamespace)
+      *input.add_instances() = std::move(instance);
+  }
 }
 
 void UpdateServiceList(const jobs::JobTables& tables, jobs::Input& input) {
@@ -64,9 +73,10 @@ void UpdateNodeList(const jobs::JobTables& tables, jobs::Input& input) {
 
 }  // namespace
 
-void UpdateCatalogInput(const jobs::JobTables& tables, jobs::Input& input) {
+void UpdateCatalogInput(const jobs::JobTables& tables, const jobs::Host& host,
+                        jobs::Input& input) {
   if (input.kind() == jobs::Input::KIND_SERVICE)
-    return UpdateInstances(tables, input);
+    return UpdateInstances(tables, host, input);
   if (input.kind() == jobs::Input::KIND_SERVICES)
     return UpdateServiceList(tables, input);
   UpdateNodeList(tables, input);

@@ -10,7 +10,8 @@ namespace jaco::server {
 
 // Sets the mark and the data of `input`, unless its mark is current. Its kind
 // must be KIND_SERVICE, KIND_SERVICES or KIND_NODES.
-void UpdateCatalogInput(const jobs::JobTables& tables, jobs::Input& input);
+void UpdateCatalogInput(const jobs::JobTables& tables, const jobs::Host& host,
+                        jobs::Input& input);
 
 }  // namespace jaco::server
 
