@@ -58,8 +58,8 @@ class RecordTest(ClusterTest):
       watch.kill()
       node.command('var', 'put', 'a', 'b=the value')
       node.ask(self.operator, 'PUT', '/v1/jobs', job('a', 'echo a'))
-      node.ask(node.token('root', '--allow-privileged'), 'PUT', '/v1/user/ann',
-               {'password': 'the value'})
+      root = node.token(f'root-{os.urandom(4).hex()}', '--allow-privileged')
+      node.ask(root, 'PUT', '/v1/user/ann', {'password': 'the value'})
       for target in ('/metrics', '/v1/cluster/overview', '/v1/agent/monitor'):
         self.assertEqual(node.ask(self.operator, 'GET', target).status, 200)
       node.command('api', 'GET', '/v1/operator/keyring/keys')
