@@ -10,14 +10,18 @@ constexpr char kHiddenText[] = "(hidden)";
 
 // These return true if there was something to hide.
 
-bool HideUserInfo(std::string& url) {
-  const size_t scheme_end = url.find("://");
-  if (scheme_end == std::string::npos) return false;
-  const size_t begin = scheme_end + 3;
-  const size_t at = url.rfind('@', url.find('/', begin));
-  if (at == std::string::npos || at < begin) return false;
-  url.replace(begin, at - begin, kHiddenText);
-  return true;
+bool HideUserInfo(std::string& text) {
+  bool hidden = false;
+  // The query of a source may contain the URL of a checksum file.
+  for (size_t scheme_end = text.find("://"); scheme_end != std::string::npos;
+       scheme_end = text.find("://", scheme_end + 1)) {
+    const size_t begin = scheme_end + 3;
+    const size_t at = text.rfind('@', text.find('/', begin));
+    if (at == std::string::npos || at < begin) continue;
+    text.replace(begin, at - begin, kHiddenText);
+    hidden = true;
+  }
+  return hidden;
 }
 
 bool HideKeyParameter(std::string& url) {
@@ -34,6 +38,7 @@ bool HideCredentials(jobs::Artifact& artifact) {
     header.set_value(kHiddenText);
   }
   for (jobs::Pair& option : *artifact.mutable_options()) {
+    hidden |= HideUserInfo(*option.mutable_value());
     if (option.key() != "sshkey") continue;
     option.set_value(kHiddenText);
     hidden = true;

@@ -136,6 +136,8 @@ TEST_F(NamespaceRoutesTest, OnlySubmittersSeeCredentials) {
       "submission { source: 'hunter2' } job { groups { name: 'g' tasks { name: "
       "'t' driver: 'docker' container { registry_user: 'u' registry_password: "
       "'hunter2' } artifacts { source: 'https://u:hunter2@a/b?sshkey=hunter2' "
+      "options { key: 'checksum' value: 'file:https://u:hunter2@a/sums' } } "
+      "artifacts { source: 'https://a/b?checksum=file:https://u:hunter2@a/c' "
       "headers { key: 'X' value: 'hunter2' } } } } }");
   EXPECT_THAT(Get("/v1/job/shop?namespace=dev").body, HasSubstr("hunter2"));
   caller_.read_only = true;
