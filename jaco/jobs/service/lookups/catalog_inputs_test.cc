@@ -17,7 +17,11 @@ TEST(CatalogInputsTest, AnOlderAgentGetsOnlyTheDefaultNamespace) {
   job.set_id(jobs::JobKey("team", "a"));
   rig.Register(job);
   rig.Settle();
-  rig.Obey();
+  for (const auto& [id, one] : rig.tables.allocations()) {
+    rig.Report(one,
+               "status: CLIENT_STATUS_RUNNING "
+               "tasks { name: 't' phase: TASK_PHASE_RUNNING }");
+  }
   jobs::Host host;
   auto input =
       jobs::testing::Parsed<jobs::Input>("kind: KIND_SERVICE name: 'db'");
