@@ -53,11 +53,17 @@ bool NeedsKeeper(const Isolation& isolation) {
   return !isolation.host_pid && (!isolation.docker || isolation.docker->init);
 }
 
-// Returns an input that stays open and never has data.
-Descriptor OpenIdleInput() {
+// Returns a pipe that has no writer.
+Descriptor OpenEmptyInput() {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return {};
-  const Descriptor reader(ends[0]), writer(ends[1]);
+  close(ends[1]);
+  return Descriptor(ends[0]);
+}
+
+// Returns an input that stays open and never has data.
+Descriptor OpenIdleInput() {
+  const Descriptor reader = OpenEmptyInput();
   return Descriptor(open(SharedPathOf(reader).c_str(), O_RDWR | O_CLOEXEC));
 }
 
@@ -160,13 +166,19 @@ bool Sandbox::HasRunOutOfMemory() const {
 // script gets its own brand (see task_remains.h) to identify them.
 void Sandbox::ForkScriptWithin(int channel) const {
   const uint64_t brand = NewBrand();
-  const auto start = [&](const ProcessSpec& script, int out) {
+  const auto start = [&](const ProcessSpec& script,
+                         int out) -> absl::StatusOr<pid_t> {
     TakeBrand(brand);
     // Hide from the host the mount that runc makes of its own binary. Otherwise
     // systemd would log a line to the journal for every script check.
     EnterMountNamespace().IgnoreError();
+    // Unlike `runc run`, `runc exec` would pass on the host's /dev/null, whose
+    // owner and mode the container's root could then change.
+    const Descriptor input = OpenEmptyInput();
+    if (!input.ok()) return ErrnoStatus("make", "its input", errno);
     return RunDetached(BundlePath(launch_spec_), "exec",
-                       CommandWithin(launch_spec_, script), {-1, out, out});
+                       CommandWithin(launch_spec_, script),
+                       {input.get(), out, out});
   };
   const auto sweep = [&] {
     for (int i = 0; i < kSweepsMax && !cgroups_.empty() &&

@@ -191,6 +191,11 @@ TEST_F(ContainerTest, MayHaveAnOpenInputOrATerminal) {
             "xterm\r\n");
 }
 
+TEST_F(ContainerTest, TheInputOfAScriptIsNotADeviceOfTheHost) {
+  BeginWaiting();
+  EXPECT_EQ(Ask(Script("cat; stat -Lc %F /dev/stdin")).output, "fifo");
+}
+
 TEST_F(ContainerTest, NeverRunsOnTheFilesOfTheHost) {
   sandbox().image.clear();
   EXPECT_EQ(Result(), "the image name is empty");
@@ -222,6 +227,16 @@ TEST_F(ContainerTest, OnlyVolumesKeepChangesAndEmptyOnesAreFilled) {
   EXPECT_EQ(ResultOf(script), "image new image\n");
   EXPECT_EQ(OnHost("cd volumes; ls -A; stat -c %u:%a v v/f"),
             "v\n33:750\n33:644\n");
+}
+
+TEST_F(ContainerTest, AReaderDoesNotFillAVolume) {
+  OnHost("mkdir -pm 700 volumes/v; layer base base 'mkdir n; touch n/f'");
+  sandbox().mounts = {{.kind = MountKind::kVolume,
+                       .source = root_ + "/volumes/v",
+                       .target = "/n",
+                       .read_only = true,
+                       .fills_from_image = true}};
+  EXPECT_EQ(ResultOf("ls /n; stat -c %a /n"), "700\n");
 }
 
 TEST_F(ContainerTest, AFullDiskLeavesAVolumeEmpty) {

@@ -166,7 +166,9 @@ absl::Status PrepareMount(const std::string& rootfs, TaskMount& mount) {
     return CannotMount(
         mount, "only host paths can be mounted in /dev, /proc and /sys");
   }
-  if (!mount.fills_from_image || mount.kind != MountKind::kVolume) {
+  // The token of a reader may lack permission to write to the volume.
+  if (!mount.fills_from_image || mount.read_only ||
+      mount.kind != MountKind::kVolume) {
     return absl::OkStatus();
   }
   const absl::Status filled = FillVolume(rootfs, mount);
