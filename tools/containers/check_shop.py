@@ -133,7 +133,7 @@ def check(lab: Lab, traefik: Path) -> None:
 def main() -> None:
   parser = option_parser(__doc__)
   parser.add_argument('--traefik', type=Path, required=True,
-                      help='the program, as printed by fetch-traefik')
+                      help='the program, as printed by tools/fetch-program')
   options = parser.parse_args()
   with open_lab(options.programs) as lab:
     check(lab, options.traefik.resolve())
