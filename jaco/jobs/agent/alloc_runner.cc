@@ -185,10 +185,12 @@ Instant AllocRunner::StepTasks() {
     ReleaseDeadTasks();
     Instant next = Instant::Never();
     bool has_died = false;
-    for (int i = 0; i < record_.tasks_size() && !has_died; ++i) {
+    for (int i = 0; i < record_.tasks_size(); ++i) {
       if (IsDead(i)) continue;
       next = std::min(next, IsStopping(i) ? StopTask(i) : StepTask(i));
-      has_died = IsDead(i);
+      if (!IsDead(i)) continue;
+      setup_->Release(i);
+      has_died = true;
     }
     if (!has_died) return next;
   }

@@ -43,10 +43,10 @@ bool AllocRunner::IsTurnOf(int task) const {
   const jobs::Task& own = group().tasks(task);
   if (IsPrestart(own)) return true;
   for (int i = 0; i < record_.tasks_size(); ++i) {
-    if (IsDead(i)) continue;
+    if (record_.tasks(i).succeeded()) continue;
     const jobs::Task& other = group().tasks(i);
     if (IsPoststop(own)) {
-      if (!IsPoststop(other)) return false;
+      if (!IsPoststop(other) && !IsDead(i)) return false;
     } else if (IsPrestart(other) || (IsMain(other) && !IsMain(own))) {
       if (IsEphemeral(other) || !tasks_[i].has_run) return false;
     }

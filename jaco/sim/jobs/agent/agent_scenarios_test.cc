@@ -269,6 +269,17 @@ TEST_F(AgentScenariosTest, TemplatesWaitOrRenderOnce) {
   EXPECT_EQ(spec_.files.at(0).bytes + spec_.files.at(1).bytes, "06");
 }
 
+TEST_F(AgentScenariosTest, EveryTaskReportsItsTemplateError) {
+  SetKey("x");
+  const std::string broken =
+      "templates { text: '{{key `n` | parseInt}}' destination: 'local/a' }";
+  jobs::Job job = ScenarioJob(broken);
+  AddScenarioTask(job, "name: 'u' " + broken);
+  Deploy(job, 1);
+  EXPECT_TRUE(Newest().tasks(0).failed());
+  EXPECT_TRUE(Newest().tasks(1).failed());
+}
+
 TEST_F(AgentScenariosTest, ChangeScriptCanFailItsTask) {
   SetKey("0");
   Deploy(ScenarioJob(
