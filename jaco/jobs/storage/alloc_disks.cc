@@ -153,7 +153,9 @@ absl::Status AllocDisks::Pack(const std::string& allocation,
   }
   const std::string draft = root_ + kScratchDirectory + "/export";
   const absl::Cleanup remove_draft = [&] { unlink(draft.c_str()); };
+  // bsdtar would normalize UTF-8 names, which renames and even merges files.
   std::vector<std::string> arguments = {"-cf", draft, "--zstd",
+                                        "--options=hdrcharset=BINARY",
                                         "--one-file-system"};
   for (const AllocPath& part : parts)
     arguments.push_back("./" + absl::StrJoin(part, "/"));

@@ -124,6 +124,15 @@ TEST_F(TaskStorageTest, TakingOverCanBeRepeated) {
   }
 }
 
+TEST_F(TaskStorageTest, MigrationKeepsTheBytesOfNames) {
+  // One accented letter: decomposed, precomposed and in Latin-1.
+  Shell(
+      "cd alloc/a/t/local; echo 1 >e\xcc\x81; echo 2 >\xc3\xa9; echo 3 >\xe9");
+  Migrate();
+  EXPECT_EQ(Shell("cd alloc/b/t/local; cat e\xcc\x81 \xc3\xa9 \xe9"),
+            "1\n2\n3\n");
+}
+
 TEST_F(TaskStorageTest, MigrationKeepsOwnersButNotPrivileges) {
   const bool is_root = geteuid() == 0;
   if (is_root) Shell("cd alloc/a/t/local; chown 70:71 f; mknod null c 1 3");
