@@ -23,6 +23,8 @@ class GitClone {
  public:
   GitClone(const ArtifactSource* source, Staging* staging)
       : source_(source), staging_(staging) {
+    // In unpatched versions of git, a submodule can plant a hook.
+    Configure("core.hooksPath", "/dev/null");
     Configure("http.followRedirects", "false");
     Configure("http.lowSpeedLimit", "1");
     Configure("http.lowSpeedTime", "120");
