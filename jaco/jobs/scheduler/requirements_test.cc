@@ -126,7 +126,8 @@ TEST_F(RequirementsTest, TasksThatNeverOverlapShareResources) {
 TEST_F(RequirementsTest, OnlyWhatATaskSeesReplacesIt) {
   const Job job = JobOf("a", 1);
   const std::pair<Job, bool> cases[] = {
-      {JobOf("a", 1, "sticky_disk: true scaling { max: 3 }"), false},
+      {JobOf("a", 1, "scaling { max: 3 }"), false},
+      {JobOf("a", 1, "sticky_disk: true"), true},
       {WithTask(job, "actions {} container { force_pull: true }"), false},
       {JobOf("a", 1, "network { mode: 'bridge' }"), true},
       {JobOf("a", 1, "volumes { name: 'v' }"), true},
