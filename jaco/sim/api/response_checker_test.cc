@@ -239,7 +239,11 @@ TEST_F(ResponseCheckerTest, AnEmptySuccessSatisfiesNoModel) {
         "api_write");
     EXPECT_EQ(Violated(DrawJobRead({history_, 4}, prng_), 4, 5, empty),
               "api_read");
-    EXPECT_EQ(Violated(DrawBadRequest(prng_), 4, 5, empty), "api_errors");
+    // As in Nomad, forcing an unknown server to leave succeeds.
+    const CallPlan bad = DrawBadRequest(prng_);
+    const bool succeeds =
+        bad.request.target == "/v1/agent/force-leave?node=missing.global";
+    EXPECT_EQ(Violated(bad, 4, 5, empty), succeeds ? "" : "api_errors");
     EXPECT_EQ(Violated(DrawClusterRead(true, prng_), 4, 5, empty),
               "api_status");
     EXPECT_EQ(Violated(metrics.Draw(1, prng_), 4, 5, empty), "api_status");
