@@ -1,10 +1,8 @@
 #include "jaco/jobs/storage/file_tree.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -42,18 +40,6 @@ absl::StatusOr<Descriptor> Descend(const std::string& top,
     }
   }
   return at;
-}
-
-absl::Status MergeEntry(int from, int to, const std::string& name) {
-  if (const Descriptor source = OpenDirectoryAt(from, name); source.ok()) {
-    const Descriptor target = OpenDirectoryAt(to, name);
-    if (target.ok()) return MergeTree(source.get(), target.get());
-    unlinkat(to, name.c_str(), 0);
-  }
-  if (renameat(from, name.c_str(), to, name.c_str()) == 0) {
-    return absl::OkStatus();
-  }
-  return ErrnoStatus("store", name, errno);
 }
 
 }  // namespace
@@ -110,14 +96,6 @@ absl::Status WalkTree(int directory,
         return ErrnoStatus("open", name, errno);
       if (below.ok()) status = WalkTree(below.get(), visit, depth + 1);
     }
-    if (!status.ok()) return status;
-  }
-  return absl::OkStatus();
-}
-
-absl::Status MergeTree(int from, int to) {
-  for (const std::string& name : NamesIn(from)) {
-    const absl::Status status = MergeEntry(from, to, name);
     if (!status.ok()) return status;
   }
   return absl::OkStatus();

@@ -47,10 +47,6 @@ absl::Status WalkTree(int directory,
                       absl::FunctionRef<absl::Status(const TreeEntry&)> visit,
                       size_t depth = 0);
 
-// Moves the entries of the directory `from` into `to`. Directories are merged,
-// and other files of the same name are replaced.
-absl::Status MergeTree(int from, int to);
-
 }  // namespace jaco::env
 
 #endif  // JACO_JOBS_STORAGE_FILE_TREE_H_

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
@@ -107,6 +108,14 @@ absl::Status StageArtifact(const ArtifactSource& source, Staging& staging) {
   return status.ok() ? UnpackDownload(source, staging) : status;
 }
 
+// The agent records an artifact as fetched, and does not fetch it again after a
+// power failure.
+absl::Status SyncArtifact(const std::string& allocation_dir) {
+  const Descriptor top = OpenDirectoryAt(AT_FDCWD, allocation_dir);
+  if (top.ok() && syncfs(top.get()) == 0) return absl::OkStatus();
+  return ErrnoStatus("sync", allocation_dir, errno);
+}
+
 }  // namespace
 
 absl::Status FetchArtifact(const std::string& allocation_dir,
@@ -124,6 +133,7 @@ absl::Status FetchArtifact(const std::string& allocation_dir,
     status = InstallArtifact(staging.path() + "/" + kStagedTree,
                              source->subdirectory, *target);
   }
+  if (status.ok()) status = SyncArtifact(allocation_dir);
   if (status.ok()) return status;
   // The query is left out, because it may hold a token.
   return {status.code(),

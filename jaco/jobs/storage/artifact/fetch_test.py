@@ -194,6 +194,17 @@ class FetchTest(unittest.TestCase):
         self.assertEqual(self.listing(), [
             'bin/a 755 0', 'bin/b 777 0', 'bin/ä 600 0', 'd 600 0'])
 
+    def test_what_an_earlier_version_left_is_set_aside(self) -> None:
+        for mode in 'any', 'file', 'any':
+            self.fetch(f'{URL}/f', 'local/a', mode)
+        self.files['/a.tar'] = tar(symlink('a', 'b'))
+        self.fetch(f'{URL}/a.tar')
+        self.files['/a.tar'] = tar({'name': 'local'})
+        self.assertIn('Is a directory', self.attempt(f'{URL}/a.tar', '/'))
+        self.assertEqual(self.listing(), [
+            'a 777 0', 'a.replaced-1/f 644 0', 'a.replaced-2 644 0',
+            'a.replaced-3/f 644 0'])
+
     def test_archives_cannot_escape(self) -> None:
         cases: list[tuple[str, list[dict[str, Any]]]] = [
             ("'..'", [{'name': 'good'}, {'name': '../../bad'}]),

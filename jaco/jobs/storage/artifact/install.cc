@@ -18,6 +18,10 @@
 namespace jaco::env {
 namespace {
 
+// The length of the paths of local/, alloc/data and their siblings, which must
+// stay where they are.
+constexpr size_t kFixedPathLength = 2;
+
 // Returns true if the link climbs at most `levels` directories. A ".." after a
 // name is refused, because that name may be another link.
 bool LinkStaysWithin(const TreeEntry& entry, size_t levels) {
@@ -111,6 +115,64 @@ absl::StatusOr<Descriptor> OpenMatching(
   return at;
 }
 
+// Renames an entry that is in an artifact's way. On a sticky disk it would fail
+// every later allocation, but it may hold the task's data.
+bool SetAside(int parent, const std::string& name) {
+  for (int number = 1;; ++number) {
+    const std::string aside = absl::StrCat(name, ".replaced-", number);
+    if (renameat2(parent, name.c_str(), parent, aside.c_str(),
+                  RENAME_NOREPLACE) == 0) {
+      return true;
+    }
+    if (errno != EEXIST) return false;
+  }
+}
+
+// Here and in MergeTree, `length` is that of the AllocPath of `to`.
+absl::Status StoreEntry(int from, const std::string& name, int to,
+                        const std::string& new_name, size_t length) {
+  const auto store = [&] {
+    return renameat(from, name.c_str(), to, new_name.c_str()) == 0;
+  };
+  if (store()) return absl::OkStatus();
+  if (errno == EISDIR && length >= kFixedPathLength && SetAside(to, new_name) &&
+      store()) {
+    return absl::OkStatus();
+  }
+  return ErrnoStatus("store", new_name, errno);
+}
+
+// Moves the entries of `from` into `to`. Directories are merged, and other
+// files of the same name are replaced.
+absl::Status MergeTree(int from, int to, size_t length) {
+  for (const std::string& name : NamesIn(from)) {
+    const Descriptor source = OpenDirectoryAt(from, name);
+    const Descriptor target = OpenDirectoryAt(to, name);
+    if (source.ok() && !target.ok()) unlinkat(to, name.c_str(), 0);
+    const absl::Status status =
+        source.ok() && target.ok()
+            ? MergeTree(source.get(), target.get(), length + 1)
+            : StoreEntry(from, name, to, name, length);
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
+// Creates the directory `target.path`, even if a regular file has that name.
+absl::StatusOr<Descriptor> MakeDestination(const ArtifactTarget& target) {
+  const AllocPath& path = target.path;
+  const auto parent = OpenAllocPath(target.allocation_dir,
+                                    AllocPath(path.begin(), path.end() - 1));
+  struct stat info = {};
+  if (parent.ok() &&
+      fstatat(parent->get(), path.back().c_str(), &info, AT_SYMLINK_NOFOLLOW) ==
+          0 &&
+      S_ISREG(info.st_mode) && !SetAside(parent->get(), path.back())) {
+    return ErrnoStatus("rename", path.back(), errno);
+  }
+  return MakeAllocPath(target.allocation_dir, path);
+}
+
 absl::Status InstallFile(int from, const std::string& pattern,
                          ArtifactTarget target) {
   const auto name = OnlyMatch(from, pattern);
@@ -125,12 +187,9 @@ absl::Status InstallFile(int from, const std::string& pattern,
   if (!adopted.ok()) return adopted;
   const std::string new_name = target.path.back();
   target.path.pop_back();
-  const auto to = MakeAllocPath(target.allocation_dir, target.path);
+  const auto to = MakeDestination(target);
   if (!to.ok()) return to.status();
-  if (renameat(from, name->c_str(), to->get(), new_name.c_str()) != 0) {
-    return ErrnoStatus("store", new_name, errno);
-  }
-  return absl::OkStatus();
+  return StoreEntry(from, *name, to->get(), new_name, target.path.size());
 }
 
 }  // namespace
@@ -148,8 +207,9 @@ absl::Status InstallArtifact(const std::string& tree,
   if (target.is_file) return InstallFile(from->get(), file_pattern, target);
   const absl::Status adopted = AdoptTree(from->get(), target.path.size() - 1);
   if (!adopted.ok()) return adopted;
-  const auto to = MakeAllocPath(target.allocation_dir, target.path);
-  return to.ok() ? MergeTree(from->get(), to->get()) : to.status();
+  const auto to = MakeDestination(target);
+  if (!to.ok()) return to.status();
+  return MergeTree(from->get(), to->get(), target.path.size());
 }
 
 }  // namespace jaco::env
