@@ -188,6 +188,11 @@ absl::Status TaskDirectory::WriteOne(const TaskFile& file) const {
   }
   const auto parent = OpenParent(names, /*creates=*/true);
   if (!parent.ok()) return AboutTaskPath("write", file.path, parent.status());
+  // A mount of a missing file creates an empty directory, which a sticky disk
+  // passes on to the corrected job. Shorter paths include local/ itself.
+  if (names.size() > 2) {
+    unlinkat(parent->get(), names.back().c_str(), AT_REMOVEDIR);
+  }
   if (Replace(parent->get(), names.back(), file)) return absl::OkStatus();
   return ErrnoStatus("write", file.path, errno);
 }
