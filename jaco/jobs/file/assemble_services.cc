@@ -7,9 +7,11 @@
 #include <set>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/file/assembly.h"
 #include "jaco/jobs/model/facts.h"
@@ -216,6 +218,29 @@ void NameChecks(Service& service) {
   }
 }
 
+// The servers expand a service's variables, and never see rendered templates.
+void WarnOfTemplateVariables(const Assembly& assembly, const Setting& given,
+                             const Task& task, const Service& service) {
+  if (absl::c_none_of(task.templates(),
+                      [](const Template& one) { return one.is_env(); }))
+    return;
+  std::string text = absl::StrCat(service.name(), service.address(),
+                                  absl::StrJoin(service.tags(), ""),
+                                  absl::StrJoin(service.canary_tags(), ""));
+  for (const Pair& pair : service.meta()) text += pair.value();
+  for (size_t open = text.find("${"); open != text.npos;) {
+    const size_t close = text.find('}', open);
+    const std::string name = text.substr(open + 2, close - open - 2);
+    open = text.find("${", close);
+    if (name.starts_with("NOMAD_") || name.find_first_of(".[") != name.npos ||
+        FindValue(task.env(), name) != nullptr)
+      continue;
+    assembly.Warn(given, "services do not see the variables of templates, so " +
+                             Quoted(name) + " is not expanded");
+    return;
+  }
+}
+
 }  // namespace
 
 void AddServices(const Assembly& assembly, const Setting& owner,
@@ -243,6 +268,8 @@ void AddServices(const Assembly& assembly, const Setting& owner,
     CopyPairs(given->Block("canary_meta"), service.mutable_canary_meta());
     AddChecks(assembly, *given, task, service);
     NameChecks(service);
+    if (task != nullptr)
+      WarnOfTemplateVariables(assembly, *given, *task, service);
   }
 }
 

@@ -126,6 +126,11 @@ TEST(ContainersTest, KeysWithoutEffectGetAWarning) {
            {InDocker("logging { type = \"journald\" }"), "\"logging\" has no"},
            {InTask("resources { network { mode = \"bridge\" } }"), "\"mode\""},
            {InTask("kill_timeout = \"1h\""), "kill_timeout is reduced"},
+           {InTask(
+                R"(service { tags = ["${A}${NOMAD_DC}${node.class}", "${B}"] }
+                      env { A = "a" }
+                      template = { destination = "e", env = true })"),
+            "services do not see the variables of templates, so \"B\""},
        }) {
     EXPECT_THAT(WarningsOf(file), ElementsAre(StartsWith("f:2: " + wanted)));
   }

@@ -150,6 +150,13 @@ TEST_F(CatalogRoutesTest, NamesAndMetaMayContainVariables) {
               testing::ElementsAre("c"));
 }
 
+TEST_F(CatalogRoutesTest, ATasksServiceSeesItsEnv) {
+  ServeInTest(R"(services { name: '${APP}' task: 'u' tags: 'host=${APP}' }
+      tasks { name: 'u' env { key: 'APP' value: 'db${NOMAD_ALLOC_INDEX}' } })");
+  EXPECT_EQ(Get("/v1/service/db3?namespace=test").At("/0/Tags"),
+            R"(["host=db3"])");
+}
+
 TEST_F(CatalogRoutesTest, AddressesFollowTheModeAndTheHostNetwork) {
   PutRow(*jobs_.rows.FindHost(jobs_.rows.FindAllocation("sick")->host_id()),
          "facts { networks { name: 'vpn' address: '10.8.0.1' } }");

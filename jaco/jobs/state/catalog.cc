@@ -71,10 +71,15 @@ void SetEndpoint(const Service& service, const Group& group,
                         : port.to());
 }
 
-Variables::Place PlaceOfServices(const Allocation& allocation,
-                                 const Host& host) {
-  return {host.id(), host.facts(), allocation.id(), allocation.slot(),
-          allocation.ports()};
+Variables VariablesOfService(const Service& service, const Job& job,
+                             const Group& group, const Allocation& allocation,
+                             const Host& host) {
+  const Task* const task = FindTask(group, service.task());
+  Variables variables({host.id(), host.facts(), allocation.id(),
+                       allocation.slot(), allocation.ports()},
+                      job, group, task);
+  if (task != nullptr) variables.Add(task->env());
+  return variables;
 }
 
 bool HasVariableName(const Service& service) {
@@ -125,8 +130,8 @@ Instance InstanceOf(const Job& job, const Group& group, int position,
   const auto filled = [&](const std::string& text) {
     if (text.find("${") == text.npos) return text;
     if (!variables.has_value()) {
-      variables.emplace(PlaceOfServices(allocation, host), job, group,
-                        FindTask(group, service.task()));
+      variables.emplace(
+          VariablesOfService(service, job, group, allocation, host));
     }
     return variables->Replace(text);
   };
@@ -176,8 +181,8 @@ void NameServices(const JobTables& tables, const Job& job, const Group& group,
   for (const Service& service : group.services()) {
     std::string name = service.name();
     if (has_variables && HasVariableName(service)) {
-      Variables variables(PlaceOfServices(allocation, *host), job, group,
-                          FindTask(group, service.task()));
+      Variables variables =
+          VariablesOfService(service, job, group, allocation, *host);
       name = AsDnsLabel(variables.Replace(name));
     }
     if (has_variables) allocation.add_service_names(name);

@@ -83,6 +83,7 @@ TaskVariables::TaskVariables(const jobs::Host& node,
                              const jobs::Task* task)
     : node_(node) {
   AddCommon(allocation, job, group, task);
+  if (task != nullptr) AddBlock(task->env(), /*is_meta=*/false);
 }
 
 // The values of one block do not see each other.
