@@ -113,6 +113,8 @@ void AddAttributes(const Machine& machine, jobs::HostFacts* facts) {
   set("cpu.frequency", CoreMhz(machine));
   set("cpu.numcores", facts->cores());
   set("cpu.totalcompute", facts->capacity().cpu_mhz());
+  set("cpu.usablecompute", facts->capacity().cpu_mhz());
+  set("cpu.reservablecores", facts->cores());
   set("memory.totalbytes", machine.facts.memory_bytes);
   set("unique.hostname", machine.host_name);
   set("unique.network.ip-address", facts->address());
@@ -134,6 +136,8 @@ void AddFeatures(const AgentConfig& agent, const Machine& machine,
   const std::pair<absl::string_view, bool> features[] = {
       {jobs::kAllowsHostPaths, agent.allow_host_paths},
       {jobs::kAllowsPrivileged, agent.allow_privileged},
+      {"driver.docker.volumes.enabled", agent.allow_host_paths},
+      {"driver.docker.privileged.enabled", agent.allow_privileged},
       {jobs::kHasBridge, machine.bridge.ok()},
       {jobs::kHasVault, !agent.vault_address.empty()}};
   for (const auto& [key, is_present] : features) {

@@ -41,6 +41,7 @@ TEST(AgentFactsTest, DetectsUnconfiguredResources) {
   EXPECT_EQ(Attribute(facts, "os.name"), "debian");
   EXPECT_EQ(Attribute(facts, "os.version"), "12");
   EXPECT_EQ(Attribute(facts, "cpu.arch"), "amd64");
+  EXPECT_EQ(Attribute(facts, "cpu.usablecompute"), "9600");
   EXPECT_EQ(Attribute(facts, "cpu.modelname"), "Fast");
   EXPECT_EQ(Attribute(facts, "driver.raw_exec"), "1");
   EXPECT_EQ(*jobs::FindValue(facts.meta(), "rack"), "r=1");
@@ -88,6 +89,8 @@ agent_host_networks: [a=eth0, b=10.0.0.0/24, c=10.0.1.0/24, d=eth1]
   EXPECT_EQ(Attribute(facts, "driver.docker"), "1");
   EXPECT_EQ(Attribute(facts, jobs::kAllowsHostPaths), "true");
   EXPECT_EQ(Attribute(facts, jobs::kAllowsPrivileged), "none");
+  EXPECT_EQ(Attribute(facts, "driver.docker.volumes.enabled"), "true");
+  EXPECT_EQ(Attribute(facts, "driver.docker.privileged.enabled"), "none");
   EXPECT_EQ(Attribute(facts, jobs::kHasVault), "none");
   ASSERT_EQ(facts.volumes_size(), 1);
   EXPECT_EQ(facts.volumes(0).path(), "/etc/ssl");
