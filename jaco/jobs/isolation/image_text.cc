@@ -31,7 +31,10 @@ bool IsReference(absl::string_view text) {
 }
 
 absl::StatusOr<ImageName> InRegistry(absl::string_view text) {
-  const absl::string_view whole = absl::StripPrefix(text, "docker://");
+  // Nomad's podman driver accepts the first prefix, and its docker driver the
+  // second.
+  const absl::string_view whole =
+      absl::StripPrefix(absl::StripPrefix(text, "docker://"), "https://");
   if (whole.empty() || !absl::ascii_isalnum(whole[0]) || !IsReference(whole) ||
       absl::StrContains(whole, ":/")) {
     return BadImageName(text,

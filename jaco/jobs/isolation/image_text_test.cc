@@ -31,6 +31,7 @@ TEST(ImageTextTest, NamesAreOfRegistriesOrOfFiles) {
   EXPECT_EQ(Parts("a/b"), "docker docker.io a/b latest");
   EXPECT_EQ(Parts("docker://Host:5000/x"),
             "docker host:5000 Host:5000/x latest");
+  EXPECT_EQ(Parts("https://a.b/x:1"), "docker a.b a.b/x:1");
   EXPECT_EQ(Parts("a.b/x:1@sha256:0f"), "docker a.b a.b/x@sha256:0f");
   EXPECT_EQ(Parts("docker-archive:a b.tar:x:1"), "docker-archive a b.tar x:1");
   for (const char* text : {"", "dir:/etc", "oci:", "-x", "a b", "http://a/b"}) {
