@@ -26,6 +26,10 @@ std::string VariableName(absl::string_view prefix, absl::string_view key) {
   return name;
 }
 
+absl::string_view FamilyPrefixOf(absl::string_view address) {
+  return absl::StrContains(address, ':') ? "NOMAD_IPv6_" : "NOMAD_IPv4_";
+}
+
 }  // namespace
 
 uint32_t CpuLimitOf(const Task& task, const HostFacts& facts) {
@@ -110,11 +114,13 @@ void Variables::AddPorts(const Place& place, const Group& group,
     for (const Pair& own : owner.own_ports()) {
       const Port* port = by_label[own.value()];
       if (port == nullptr) continue;
+      const std::string address = AddressOf(*port, facts_);
       if (task != nullptr && task->name() == owner.name()) {
         AddPort(own.key(), *port);
+        values_[VariableName(FamilyPrefixOf(address), own.key())] = address;
       } else {
         AddEndpoint("NOMAD_", absl::StrCat(owner.name(), "_", own.key()),
-                    AddressOf(*port, facts_), port->number());
+                    address, port->number());
       }
     }
   }

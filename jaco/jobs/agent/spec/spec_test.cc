@@ -65,6 +65,15 @@ TEST_F(ContainerSpecTest, Environment) {
   EXPECT_EQ(spec->network_namespace, "/netns/1");
 }
 
+TEST_F(ContainerSpecTest, ATasksOwnPortHasAnAddressFamily) {
+  const TaskContext context = With("own_ports { key: 'web' value: 'http' }");
+  EXPECT_THAT(Spec(context)->env,
+              ::testing::Contains("NOMAD_IPv4_web=10.0.0.1"));
+  options_.facts.set_address("fd00::1");
+  EXPECT_THAT(Spec(context)->env,
+              ::testing::Contains("NOMAD_IPv6_web=fd00::1"));
+}
+
 TEST_F(ContainerSpecTest, PathsStayInTheirDirectories) {
   for (const auto& [driver, path, expected] :
        {std::tuple("docker", "./local//a/../b", "local/b"),
