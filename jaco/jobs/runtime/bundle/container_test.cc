@@ -159,6 +159,10 @@ TEST_F(ContainerTest, HasItsOwnNamesAndSysctls) {
   EXPECT_THAT(Result(), HasSubstr("is not NAME:ADDRESS"));
 }
 
+TEST_F(ContainerTest, HasAMountTable) {
+  EXPECT_THAT(ResultOf("cat /etc/mtab"), HasSubstr(" /proc proc "));
+}
+
 TEST_F(ContainerTest, HasTheRequestedLimits) {
   host_.requested_cap_core_mhz = 1000;
   Reopen();

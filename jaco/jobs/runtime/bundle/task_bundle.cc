@@ -216,8 +216,15 @@ class BundleMaker {
     // An image built for root expects to write anywhere in its own file system.
     status = root.Finish(has_own_user_ ? std::optional(container_.account.uid)
                                        : std::nullopt);
+    if (status.ok() && docker_) LinkMountTable();
     if (!status.ok() || docker_) return status;
     return root.CopyTmp(HomeOf(launch_spec_) + "/tmp");
+  }
+
+  // Many images lack /etc/mtab, because Docker provides it.
+  void LinkMountTable() const {
+    const Descriptor etc = MakeInRoot(rootfs_, "etc", /*is_directory=*/true);
+    if (etc.ok()) std::ignore = symlinkat("/proc/mounts", etc.get(), "mtab");
   }
 
   // Reads the image's configuration and chooses the user. An image can make
