@@ -105,6 +105,12 @@ class ConsoleTest(unittest.TestCase):
     self.assertEqual(code, 0, errors)
     self.assertIn('options servers=5 ', said)
 
+  def test_the_seed_of_a_walk_takes_any_number_of_servers(self) -> None:
+    for option in (['--servers', '3'], ['--set', 'servers=3']):
+      code, said, _ = run('run', '--seed', '24', '--seconds', '1', *option)
+      self.assertEqual(code, 0, said)
+      self.assertIn('options servers=3 ', said)
+
   def test_an_interrupted_hunt_says_so(self) -> None:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
       with subprocess.Popen(

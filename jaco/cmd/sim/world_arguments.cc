@@ -151,6 +151,13 @@ void WorldArguments::WarnIfUnfair(uint64_t seed) const {
 
 SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   SwarmOptions options = program_.subject.DrawOptions(seed);
+  const bool sets_servers =
+      servers_.has_value() ||
+      std::any_of(set_.begin(), set_.end(), [](const std::string& text) {
+        return absl::StartsWith(text, "servers=");
+      });
+  // In a walk, each initial server would start a cluster of its own.
+  if (options.walk && sets_servers) options = DrawSwarmOptions(seed);
   if (walk_) program_.subject.MakeWalk(seed, options);
   if (with_jobs_) MakeJobs(seed, options);
   options.servers = servers_.value_or(options.servers);
