@@ -86,6 +86,18 @@ TEST_F(RequirementsTest, JobsStayInTheirPool) {
   EXPECT_THAT(ErrorOf("pool_put { name: 'all' }"), HasSubstr("not allowed"));
 }
 
+TEST_F(RequirementsTest, ANodeOfAnotherPoolGetsNoJobsBeforeTheUpgrade) {
+  for (const int number : {1, 2}) {
+    Command command = RegisterHostCommand(number);
+    HostFacts* facts = command.mutable_host_register()->mutable_facts();
+    facts->set_node_pool(number == 1 ? "gpu" : "");
+    DropLevel8Facts(facts);
+    Do(command);
+  }
+  Launch(JobOf("a", 2));
+  EXPECT_EQ(Layout("a"), "h2 h2");
+}
+
 TEST_F(RequirementsTest, ANamespaceExistsAsLongAsItsJobsRun) {
   Job job = JobOf("a", 0);
   job.set_id(JobKey("team", "a"));

@@ -120,6 +120,8 @@ absl::Status CheckRegister(const JobTables& tables,
 }
 
 void DropLevel8Facts(HostFacts* facts) {
+  // Without its pool, the node would receive the jobs of the default pool.
+  if (PoolOf(*facts) != kDefaultPool) WithdrawDrivers(facts);
   facts->clear_node_pool();
   facts->clear_volumes();
   facts->clear_networks();
