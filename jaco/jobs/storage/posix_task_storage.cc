@@ -132,13 +132,13 @@ class PosixTaskStorage final : public TaskStorage {
 
   void MakeVolume(VolumeSpec volume, Done done) override {
     Run(volume_pool_, std::move(done), [this, volume = std::move(volume)] {
-      return MakeVolumeDir(options_.volume_dir, volume);
+      return MakeVolumeDir(options_, volume);
     });
   }
 
   void DeleteVolume(const std::string& id, Done done) override {
     Run(volume_pool_, std::move(done),
-        [this, id] { return DeleteVolumeDir(options_.volume_dir, id); });
+        [this, id] { return DeleteVolumeDir(options_, id); });
   }
 
   void TakeOver(const std::string& from, const std::string& to,

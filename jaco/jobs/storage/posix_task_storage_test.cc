@@ -117,6 +117,18 @@ TEST_F(TaskStorageTest, KeepsAVolumeUntilItIsDeleted) {
   EXPECT_EQ(Shell("ls -A volumes"), "");
 }
 
+TEST_F(TaskStorageTest, AMissingVolumeIsNotReplacedByAnEmptyOne) {
+  const VolumeSpec volume = {"v", 0770};
+  ASSERT_TRUE(Call(&TaskStorage::MakeVolume, volume).ok());
+  Shell("mv volumes unmounted");
+  EXPECT_THAT(Call(&TaskStorage::MakeVolume, volume).ToString(),
+              HasSubstr("volumes/v is missing"));
+  Shell("mv unmounted volumes");
+  EXPECT_TRUE(Call(&TaskStorage::MakeVolume, volume).ok());
+  EXPECT_TRUE(Call(&TaskStorage::DeleteVolume, "v").ok());
+  EXPECT_TRUE(Call(&TaskStorage::MakeVolume, volume).ok());
+}
+
 TEST_F(TaskStorageTest, TakingOverCanBeRepeated) {
   for (int i = 0; i < 2; ++i) {
     EXPECT_EQ(Call(&TaskStorage::TakeOver, "a", "b", tasks_), absl::OkStatus());

@@ -15,6 +15,9 @@
 namespace jaco::env {
 namespace {
 
+// Holds an empty directory for each volume that this node has had.
+constexpr char kKnownVolumes[] = "/known-volumes";
+
 // Names that begin with a dot are reserved for unfinished operations.
 absl::Status CheckVolumeId(const std::string& id) {
   if (IsPlainName(id) && id[0] != '.') return absl::OkStatus();
@@ -27,16 +30,12 @@ bool SyncDirectory(const std::string& path) {
   return directory.ok() && fsync(directory.get()) == 0;
 }
 
-}  // namespace
-
-absl::Status MakeVolumeDir(const std::string& parent,
-                           const VolumeSpec& volume) {
+absl::Status CreateVolumeDir(const std::string& parent,
+                             const VolumeSpec& volume) {
   const std::string path = absl::StrCat(parent, "/", volume.id);
   const std::string draft = parent + "/.new";
-  absl::Status status = CheckVolumeId(volume.id);
-  if (!status.ok() || access(path.c_str(), F_OK) == 0) return status;
   // The parent is private, because containers may leave setuid files below it.
-  status = MakePrivateDirectory(parent);
+  absl::Status status = MakePrivateDirectory(parent);
   if (status.ok()) status = MakePrivateDirectory(draft);
   if (!status.ok()) return status;
   if ((geteuid() == 0 && chown(draft.c_str(), volume.uid, volume.gid) != 0) ||
@@ -48,11 +47,35 @@ absl::Status MakeVolumeDir(const std::string& parent,
   return absl::OkStatus();
 }
 
-absl::Status DeleteVolumeDir(const std::string& parent, const std::string& id) {
+}  // namespace
+
+absl::Status MakeVolumeDir(const StorageOptions& options,
+                           const VolumeSpec& volume) {
+  absl::Status status = CheckVolumeId(volume.id);
+  if (!status.ok()) return status;
+  const std::string path = absl::StrCat(options.volume_dir, "/", volume.id);
+  const std::string known = options.root + kKnownVolumes;
+  const std::string mark = absl::StrCat(known, "/", volume.id);
+  if (access(path.c_str(), F_OK) != 0) {
+    if (access(mark.c_str(), F_OK) == 0) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          path, " is missing; mount its disk, or create it to start empty"));
+    }
+    status = CreateVolumeDir(options.volume_dir, volume);
+  }
+  if (status.ok()) status = MakePrivateDirectory(known);
+  return status.ok() ? MakePrivateDirectory(mark) : status;
+}
+
+absl::Status DeleteVolumeDir(const StorageOptions& options,
+                             const std::string& id) {
   if (const absl::Status valid = CheckVolumeId(id); !valid.ok()) return valid;
+  const std::string& parent = options.volume_dir;
   const std::string path = absl::StrCat(parent, "/", id);
   const std::string deleted = absl::StrCat(parent, "/.deleted-", id);
-  bool is_gone = RemoveTree(deleted);
+  bool is_gone =
+      RemoveTree(absl::StrCat(options.root, kKnownVolumes, "/", id)) &&
+      RemoveTree(deleted);
   if (is_gone) {
     is_gone = rename(path.c_str(), deleted.c_str()) == 0
                   ? SyncDirectory(parent) && RemoveTree(deleted)

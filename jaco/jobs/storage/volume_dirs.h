@@ -1,5 +1,5 @@
-// Creates and deletes the directories of volumes in `parent`. The calls block
-// and must not overlap. After a crash, a volume is either complete or absent.
+// Creates and deletes the directories of volumes. The calls block and
+// must not overlap. After a crash, a volume is either complete or absent.
 
 #ifndef JACO_JOBS_STORAGE_VOLUME_DIRS_H_
 #define JACO_JOBS_STORAGE_VOLUME_DIRS_H_
@@ -8,11 +8,16 @@
 
 #include "absl/status/status.h"
 #include "jaco/env/task_storage.h"
+#include "jaco/jobs/storage/storage_options.h"
 
 namespace jaco::env {
 
-absl::Status MakeVolumeDir(const std::string& parent, const VolumeSpec& volume);
-absl::Status DeleteVolumeDir(const std::string& parent, const std::string& id);
+// Fails if this node has had the volume and its directory is missing, so that
+// an unmounted disk does not look like an empty volume.
+absl::Status MakeVolumeDir(const StorageOptions& options,
+                           const VolumeSpec& volume);
+absl::Status DeleteVolumeDir(const StorageOptions& options,
+                             const std::string& id);
 
 }  // namespace jaco::env
 
