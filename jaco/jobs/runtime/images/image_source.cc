@@ -1,6 +1,6 @@
 #include "jaco/jobs/runtime/images/image_source.h"
 
-#include <openssl/sha.h>
+#include <sodium.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 
@@ -28,11 +28,12 @@ namespace {
 constexpr char kRefreshTimeout[] = "--command-timeout=10s";
 
 // Uses SHA-256, because a hash collision would let one job choose the image of
-// another.
+// another. OpenSSL would spend 2 ms of each start on loading its providers.
 std::string ImageKeyOf(const std::string& identity) {
-  unsigned char digest[SHA256_DIGEST_LENGTH];
-  SHA256(reinterpret_cast<const unsigned char*>(identity.data()),
-         identity.size(), digest);
+  unsigned char digest[crypto_hash_sha256_BYTES];
+  crypto_hash_sha256(digest,
+                     reinterpret_cast<const unsigned char*>(identity.data()),
+                     identity.size());
   return absl::BytesToHexString(
       {reinterpret_cast<char*>(digest), sizeof(digest)});
 }
