@@ -22,6 +22,8 @@ import sys
 import time
 from typing import Callable, List, Set
 
+import task_cpu
+
 sys.path.insert(
     0, os.path.join(os.path.dirname(__file__), '../../jaco/cmd/e2e'))
 import e2e_host  # noqa: E402
@@ -62,15 +64,6 @@ def memory_mib(processes: Set[pathlib.Path]) -> float:
   return sum(
       int((process / 'smaps_rollup').read_text().split('Pss:')[1].split()[0])
       for process in processes) / 1024
-
-
-def cpu_seconds(processes: Set[pathlib.Path]) -> float:
-  """Returns the CPU time of the processes and their finished children."""
-  ticks = 0
-  for process in processes:
-    fields = (process / 'stat').read_text().rsplit(')', 1)[1].split()
-    ticks += sum(map(int, fields[11:15]))
-  return ticks / os.sysconf('SC_CLK_TCK')
 
 
 class Bench(e2e_jobs.JobsTest):
@@ -156,7 +149,8 @@ class Bench(e2e_jobs.JobsTest):
                        processes: Callable[[], Set[pathlib.Path]]) -> bool:
     def cpu() -> float:
       # The command lines are children of this process.
-      return cpu_seconds(processes()) + sum(os.times()[2:4])
+      return (sum(map(task_cpu.cpu_seconds_of, processes())) +
+              sum(os.times()[2:4]))
 
     disk, memory, first = disk_mib(files), memory_mib(processes()), cpu()
     seconds = self.seconds_to_start(start, name, count, WAITER)

@@ -36,18 +36,26 @@ class Cost(NamedTuple):
   idle_minute: float
 
 
+def cpu_seconds_of(process: pathlib.Path) -> float:
+  """Returns the CPU time of a process and its finished children."""
+  fields = (process / 'stat').read_text().rsplit(')', 1)[1].split()
+  # /proc rounds down to ticks, which would hide much of a supervisor's time.
+  clock = ~int(process.name) << 3 | 2  # As from clock_getcpuclockid(3).
+  return (time.clock_gettime(clock) +
+          sum(map(int, fields[13:15])) / os.sysconf('SC_CLK_TCK'))
+
+
 def cpu_ms() -> float:
   """Returns the CPU time of all other processes.
 
   This process adopts orphans and never reaps them, so their time stays visible.
   """
-  ticks = 0
+  seconds = 0.0
   for process in pathlib.Path('/proc').glob('[0-9]*'):
     with contextlib.suppress(OSError):
-      fields = (process / 'stat').read_text().rsplit(')', 1)[1].split()
       if process.name != '1':
-        ticks += sum(map(int, fields[11:15]))
-  return 1000 * ticks / os.sysconf('SC_CLK_TCK')
+        seconds += cpu_seconds_of(process)
+  return 1000 * seconds
 
 
 def sleepers(count: int, marks: str) -> dict[str, object]:
