@@ -115,7 +115,7 @@ def main() -> int:
     with dev_servers.jaco_server(options.jacod) as api:
       jaco = measure('jaco', api, options.tasks)
     ratios.append([ours / theirs for ours, theirs in zip(jaco, nomad)])
-  start, idle = map(statistics.median, zip(*ratios))
+  start, idle = (statistics.median(column) for column in zip(*ratios))
   print(f'median ratio of jaco to Nomad: start {start:.2f}, idle {idle:.2f}')
   return int(max(start, idle) >= RATIO_MAX)
 
