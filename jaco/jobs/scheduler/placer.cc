@@ -113,19 +113,43 @@ bool Placer::MayStay(const GroupIndex::Entry& entry) {
 std::optional<Placer::Choice> Placer::Place(const Hints& hints) {
   slot_ = hints.slot;
   if (hints.only != nullptr) return TryOnly(hints);
-  if (std::exchange(pinned_, false) || volumes_depend_on_slot_) RestartSearch();
+  if (std::exchange(pinned_, false)) RestartSearch();
   const Allocation* previous =
       hints.predecessors.empty() ? nullptr : hints.predecessors.back();
   const bool leaves =
       previous != nullptr && IsLive(*previous) && Leave(*previous);
-  std::optional<Choice> choice = Search(hints);
+  std::optional<Choice> choice =
+      volumes_depend_on_slot_ ? SearchForSlot(hints) : Search(hints);
   if (leaves && !choice.has_value()) Return(*previous);
   if (volumes_depend_on_slot_ && !choice.has_value())
     first_failure_ = Reasons();
   return choice;
 }
 
+std::optional<Placer::Choice> Placer::SearchForSlot(const Hints& hints) {
+  RestartSearch();
+  const std::optional<SlotHosts::Ids> tied = slot_hosts_.Of(slot_);
+  // A predecessor that leaves can make room under distinct_property.
+  const bool is_like_others =
+      !tied.has_value() && (preferences_.empty() || hints.predecessors.empty());
+  walks_ = is_like_others ? !untied_slots_fail_ : !tied.has_value();
+  for (const std::string& id : tied.value_or(SlotHosts::Ids())) {
+    const HostIndex& host = round_.tables().IndexOfHost(id);
+    if (host.host != nullptr && IsSchedulable(*host.host)) LookAt(host);
+  }
+  std::optional<Choice> choice = Search(hints);
+  if (!choice.has_value() && !walks_ && !first_failure_.has_value()) {
+    // The reasons must account for every node.
+    RestartSearch();
+    choice = Search(hints);
+  }
+  untied_slots_fail_ =
+      !choice.has_value() && (untied_slots_fail_ || is_like_others);
+  return choice;
+}
+
 void Placer::RestartSearch() {
+  walks_ = true;
   walk_.reset();
   candidates_.clear();
   full_.clear();
@@ -289,14 +313,19 @@ bool Placer::Admits(const HostIndex& host) {
 }
 
 bool Placer::LookAtNextHost() {
+  if (!walks_) return false;
   if (!walk_.has_value()) walk_.emplace(round_);
   const HostIndex* host = walk_->Next();
   if (host == nullptr) return false;
-  if (shunned_.contains(host->host->id()) || !Admits(*host)) return true;
-  const Preferences::Profile profile = preferences_.ProfileOf(*host->host);
-  preferences_.Know(profile);
-  candidates_[profile].insert(CandidateOf(*host));
+  LookAt(*host);
   return true;
+}
+
+void Placer::LookAt(const HostIndex& host) {
+  if (shunned_.contains(host.host->id()) || !Admits(host)) return;
+  const Preferences::Profile profile = preferences_.ProfileOf(*host.host);
+  preferences_.Know(profile);
+  candidates_[profile].insert(CandidateOf(host));
 }
 
 void Placer::OfferEviction(const HostIndex& host) {

@@ -18,6 +18,7 @@
 #include "jaco/jobs/scheduler/preemption.h"
 #include "jaco/jobs/scheduler/preferences.h"
 #include "jaco/jobs/scheduler/round.h"
+#include "jaco/jobs/scheduler/slot_hosts.h"
 
 namespace jaco::jobs {
 
@@ -121,6 +122,8 @@ class Placer {
   void RestartSearch();
   VolumeFit VolumesOn(const Host& host) const;
   std::optional<Choice> Search(const Hints& hints);
+  // Like `Search`, for a group whose volumes depend on the slot.
+  std::optional<Choice> SearchForSlot(const Hints& hints);
   std::optional<Choice> TryOnly(const Hints& hints);
   std::optional<Choice> TryNamesakesHost(const HostIndex& host,
                                          const Hints& hints);
@@ -135,6 +138,7 @@ class Placer {
   std::optional<Pick> FirstCandidate(const HostIndex* avoided);
   std::optional<Pick> FindBest(const HostIndex* avoided);
   bool LookAtNextHost();
+  void LookAt(const HostIndex& host);
   // Returns the resource that the node lacks. If it lacks none, fills in
   // the ports and volumes of `choice` and returns an empty string. What the
   // `leaving` allocations use counts as free.
@@ -160,6 +164,11 @@ class Placer {
   bool pinned_ = false;
   // The reasons for the first failure, if each slot has its own.
   std::optional<Unplaced> first_failure_;
+  SlotHosts slot_hosts_{round_, job_, group_};
+  bool walks_ = true;  // False if the search has all its candidates.
+  // True if no node had room for a slot that volumes do not tie to a node, and
+  // nothing has been placed since.
+  bool untied_slots_fail_ = false;
   JobUse& use_;
   Occupancy placed_;  // The group's placements in this plan.
   Preferences preferences_;

@@ -1,6 +1,7 @@
 // Tests volumes, sticky disks and the warnings about data.
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -96,6 +97,26 @@ TEST_F(VolumesTest, EachSlotFindsItsOwnVolume) {
   Create("db[1]", 2);
   Settle();
   EXPECT_EQ(Layout("a"), "h2 h2 h1");
+}
+
+TEST_F(VolumesTest, SlotsDoNotEachSearchAllNodes) {
+  constexpr int kSize = 40;  // The number of nodes, and of slots.
+  for (int host = 3; host <= kSize; ++host) {
+    AddHostWith("volumes { name: 'own[" + std::to_string(host - 1) + "]' }");
+  }
+  const std::pair<Job, int> cases[] = {
+      {Requesting("a", kSize, "source: 'own' per_alloc: true"), kSize - 2},
+      {Requesting("b", kSize, "source: 'none' per_alloc: true"), 0},
+      {Requesting("c", kSize, "source: 'none' sticky: true"), 0},
+      {WithTask(Mounting("d", kSize, "d${NOMAD_ALLOC_INDEX}"),
+                "resources { memory_mb: 1000000 }"),
+       0}};
+  for (const auto& [job, placed] : cases) {
+    Register(job);
+    Round round(tables, /*seed=*/1, /*changes=*/1000);
+    EXPECT_EQ(Schedule(job.id(), {}, &round).placements_size(), placed);
+    EXPECT_LE(round.effort(), uint64_t{3} * kSize) << job.id();
+  }
 }
 
 TEST_F(VolumesTest, ASingleWriterAllowsReadersAndItsOwnReplacement) {
