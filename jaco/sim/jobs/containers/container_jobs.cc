@@ -148,6 +148,7 @@ void AddContainerFacts(uint32_t number, jobs::HostFacts& facts, Prng& prng) {
   }
   facts.set_cores(static_cast<uint32_t>(prng.Between(2, 6)));
   if (!has()) facts.set_node_pool(kEdgePool);
+  facts.set_node_class(facts.node_pool());
   for (const std::string name : {"certs", "shared"}) {
     if (!has()) continue;
     jobs::StaticVolume& volume = *facts.add_volumes();

@@ -95,8 +95,9 @@ bool SupportsGroup(const jobs::Job& job, const jobs::Group& group,
     const std::string* value = jobs::FindValue(facts.attributes(), name);
     return value == nullptr || *value == "false";
   };
-  if (job.node_pool() != "all" && job.node_pool() != facts.node_pool())
-    return false;
+  // The class repeats the pool, which rows do not have before an upgrade.
+  const std::string pool = facts.node_class() == "edge" ? "edge" : "";
+  if (job.node_pool() != "all" && job.node_pool() != pool) return false;
   for (const jobs::Port& port : group.ports()) {
     if (!port.host_network().empty() && facts.networks().empty()) return false;
   }
