@@ -153,7 +153,7 @@ class CommandsTest(JobsTest):
     self.jaco('namespace', 'apply', 'dev', '--meta', 'a=b')
     self.assertRegex(self.jaco('namespace', 'list'), 'dev +Tests +a=b')
     self.run_job(greeter('namespace = "dev"\nregion = "eu"'))
-    self.assertIn('No jobs', self.jaco('job', 'status'))
+    self.assertIn('No jobs in this namespace', self.jaco('job', 'status'))
     self.assertIn('in dev', self.jaco('job', 'logs', 'web', '--namespace=*'))
     self.run_job(greeter())
     self.assertIn('several namespaces',

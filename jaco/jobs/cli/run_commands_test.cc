@@ -355,8 +355,8 @@ TEST_F(JobRunTest, OnlyReadsTakeTheBeginningOfAnId) {
   On("GET /v1/job/web/summary", {"{}"});
   EXPECT_EQ(Run({"job", "status", "we"}), 0) << err_.str();
   EXPECT_EQ(Run({"job", "stop", "we"}), 1);
-  EXPECT_THAT(err_.str(),
-              HasSubstr("no job \"we\"; these jobs have that prefix:\n  web"));
+  EXPECT_THAT(err_.str(), HasSubstr("no job \"we\" in this namespace; these "
+                                    "jobs have that prefix:\n  web"));
 }
 
 TEST_F(JobRunTest, StatusSaysFirstWhatIsWrong) {

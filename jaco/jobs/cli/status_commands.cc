@@ -59,8 +59,13 @@ int ListJobs(JobClient& client) {
   if (!client.wants_table())
     return client.session().PrintBody(jobs->Serialize());
   std::vector<Json> shown = jobs->Items();
-  if (shown.empty())
-    return client.Say("No jobs. `jaco job run FILE` starts one.\n");
+  if (shown.empty()) {
+    return client.Say(
+        client.spans_namespaces()
+            ? "No jobs. `jaco job run FILE` starts one.\n"
+            : "No jobs in this namespace. `jaco job run FILE` starts one, and "
+              "--namespace '*' lists the jobs of all namespaces.\n");
+  }
   std::set<std::string> ids;
   for (const Json& job : shown) ids.insert(job["ID"].Text());
   const size_t ended = std::erase_if(shown, [&](const Json& job) {

@@ -196,7 +196,8 @@ std::optional<Json> JobClient::FindJob(const std::string& id, bool by_prefix) {
     return std::nullopt;
   }
   Fail(ErrorCode::kNotFound,
-       absl::StrCat("there is no job \"", id, "\"; ",
+       absl::StrCat("there is no job \"", id,
+                    spans_namespaces() ? "\"; " : "\" in this namespace; ",
                     found.empty()
                         ? "`jaco job status` lists the jobs"
                         : "these jobs have that prefix:" + Choices(found)));
