@@ -109,7 +109,7 @@ TEST_F(VolumesTest, SlotsDoNotEachSearchAllNodes) {
       {Requesting("b", kSize, "source: 'none' per_alloc: true"), 0},
       {Requesting("c", kSize, "source: 'none' sticky: true"), 0},
       {WithTask(Mounting("d", kSize, "d${NOMAD_ALLOC_INDEX}"),
-                "resources { memory_mb: 1000000 }"),
+                "memory_mb: 1000000"),
        0}};
   for (const auto& [job, placed] : cases) {
     Register(job);
