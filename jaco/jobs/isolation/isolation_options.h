@@ -21,7 +21,7 @@ struct IsolationOptions {
   // certificates.
   std::vector<std::string> insecure_registries;
   std::string registry_auth_file;  // If empty, no credentials are sent.
-  bool allow_host_paths = false;  // Whether tasks may mount the host's files.
+  bool allow_host_paths = false;   // Whether tasks may mount the host's files.
   // Whether tasks may be privileged, or have devices, extra capabilities, the
   // host's PID, IPC or UTS namespace, or a weaker security profile.
   bool allow_privileged = false;
