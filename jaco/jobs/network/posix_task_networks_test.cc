@@ -215,6 +215,20 @@ TEST_F(TaskNetworksTest, LoopbackPortsStayOnTheNode) {
   EXPECT_EQ(SeenAs(web, {"127.0.0.1", 80}, kNode), "unreachable");
 }
 
+TEST_F(TaskNetworksTest, ATaskCanSendOnlyFromItsOwnAddresses) {
+  const std::string web = Acquire({"a"});
+  const std::string other = Acquire({"b"});
+  const Endpoint server = {"172.26.64.2", 80};
+  EXPECT_EQ(SeenAs(other, server, web), "172.26.64.3");
+  ShellIn(other, "ip address add 172.26.64.9/20 dev eth0");
+  EXPECT_EQ(SeenAs(web, {"172.26.64.9", 80}, other), "unreachable");
+  EXPECT_THAT(ShellIn(web, "ip neighbour show 172.26.64.9"),
+              Not(HasSubstr("lladdr")));
+  ShellIn(other, "ip link set eth0 address 02:00:00:00:00:09");
+  EXPECT_EQ(SeenAs(other, server, web), "unreachable");
+  EXPECT_THAT(ShellIn(kNode, "bridge fdb"), Not(HasSubstr(":00:00:09")));
+}
+
 TEST_F(TaskNetworksTest, AUdpClientReachesTheReplacement) {
   if (FindNetworkTool("conntrack").empty()) GTEST_SKIP() << "no conntrack";
   Acquire({"keeps-the-bridge"});
@@ -317,6 +331,10 @@ TEST_F(TaskNetworksTest, RulesReturnAfterAFirewallReload) {
   EXPECT_EQ(SeenAs(kPeer, {kNodeAddress, 8080}, web), "unreachable");
   EXPECT_TRUE(table.Repair().ok());
   EXPECT_EQ(SeenAs(kPeer, {kNodeAddress, 8080}, web), "192.0.2.2");
+  ShellIn(kNode, "iptables -F; iptables -A FORWARD -j REJECT");
+  EXPECT_TRUE(table.Repair().ok());
+  EXPECT_EQ(SeenAs(kPeer, {kNodeAddress, 8080}, web), "192.0.2.2");
+  ShellIn(kNode, "iptables -D FORWARD -j REJECT");
   EXPECT_TRUE(table.Release({"a"}).ok());
   EXPECT_EQ(ShellIn(kNode, "iptables -S FORWARD"), "-P FORWARD DROP\n");
 }

@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
 #include "jaco/base/hash.h"
 #include "jaco/env/posix/descriptor.h"
@@ -54,14 +55,6 @@ int UplinkMtu() {
   return mtu;
 }
 
-// Derives the MAC address from the IP address, so that ARP caches stay correct
-// when an address is reused.
-std::string MacOf(uint32_t address) {
-  return absl::StrFormat("02:6a:%02x:%02x:%02x:%02x", address >> 24,
-                         address >> 16 & 255, address >> 8 & 255,
-                         address & 255);
-}
-
 // The plugin lists the bridge, the node's end and the namespace's end.
 absl::StatusOr<std::string> LinkInCniResult(const std::string& text) {
   boost::json::error_code error;
@@ -73,11 +66,26 @@ absl::StatusOr<std::string> LinkInCniResult(const std::string& text) {
   return std::string(name->get_string().c_str());
 }
 
-bool RunForwardRule(const char* verb, const char* side,
-                    const std::string& bridge) {
-  return RunNetworkTool({{"iptables", "-w", verb, "FORWARD", side, bridge, "-j",
-                          "ACCEPT"}})
-      .ok();
+// `change` is an iptables command with its chain and position.
+void ChangeForwardRule(std::vector<std::string> change, const char* side,
+                       const std::string& bridge) {
+  change.insert(change.begin(), {"iptables", "-w"});
+  change.insert(change.end(), {side, bridge, "-j", "ACCEPT"});
+  RunNetworkTool({change}).IgnoreError();
+}
+
+// Returns the position at which the listed chain refuses all remaining packets,
+// or 0 if it accepts them. The listing's first line is the policy.
+size_t PositionOfFinalDrop(const std::string& chain) {
+  const std::vector<absl::string_view> lines =
+      absl::StrSplit(chain, '\n', absl::SkipEmpty());
+  for (size_t i = 1; i < lines.size(); ++i) {
+    if (lines[i] == "-A FORWARD -j DROP" ||
+        absl::StartsWith(lines[i], "-A FORWARD -j REJECT ")) {
+      return i;
+    }
+  }
+  return absl::StrContains(chain, "-P FORWARD DROP") ? lines.size() : 0;
 }
 
 std::string IptablesForwardChain() {
@@ -120,9 +128,13 @@ absl::Status Bridge::Create() {
 void Bridge::Remove() {
   subnet_.reset();
   if (!HasLink(name_)) return;
-  RunNetworkTool({{"nft", "delete", "table", "ip", name_}}).IgnoreError();
+  for (const char* family : {"ip", "bridge"}) {
+    RunNetworkTool({{"nft", "delete", "table", family, name_}}).IgnoreError();
+  }
   if (absl::StrContains(IptablesForwardChain(), name_)) {
-    for (const char* side : {"-i", "-o"}) RunForwardRule("-D", side, name_);
+    for (const char* side : {"-i", "-o"}) {
+      ChangeForwardRule({"-D", "FORWARD"}, side, name_);
+    }
   }
   DeleteLink(name_);
 }
@@ -141,18 +153,22 @@ absl::Status Bridge::WriteRules(const NetworkRecords& records) const {
 }
 
 bool Bridge::HasRules() const {
-  return absl::StrContains(
-      RunNetworkTool({{"nft", "list", "chain", "ip", name_, "output"}})
-          .value_or(""),
-      "jump");
+  const auto has_jump = [this](const char* family) {
+    return absl::StrContains(
+        RunNetworkTool({{"nft", "list", "chain", family, name_, "prerouting"}})
+            .value_or(""),
+        "jump");
+  };
+  return has_jump("ip") && has_jump("bridge");
 }
 
 void Bridge::PassIptables() const {
   const std::string chain = IptablesForwardChain();
-  if (!absl::StrContains(chain, "-P FORWARD DROP")) return;
+  const size_t position = PositionOfFinalDrop(chain);
+  if (position == 0) return;
   for (const char* side : {"-i", "-o"}) {
     if (absl::StrContains(chain, absl::StrCat(side, " ", name_))) continue;
-    RunForwardRule("-A", side, name_);
+    ChangeForwardRule({"-I", "FORWARD", absl::StrCat(position)}, side, name_);
   }
 }
 

@@ -150,6 +150,7 @@ absl::Status NetworkTable::CreateNamespace(NetworkRecord& record) {
   record.address = *address;
   const auto link = bridge_.Connect(path, *address);
   record.link = link.value_or("");
+  rules_are_stale_ = true;
   return link.status();
 }
 

@@ -1,6 +1,7 @@
 #include "jaco/jobs/network/bridge/nft_rules.h"
 
 #include <map>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -52,6 +53,52 @@ table ip $BRIDGE {
 }
 )";
 
+// A container with NET_RAW could otherwise pose as the gateway or as another
+// task, and receive its traffic.
+constexpr absl::string_view kNftSenderScript = R"(table bridge $BRIDGE
+flush table bridge $BRIDGE
+table bridge $BRIDGE {
+  chain senders {
+  }
+  chain prerouting {
+    type filter hook prerouting priority -300
+    jump senders
+  }
+  # Frames for link-local groups skip prerouting, but the bridge learns their
+  # source.
+  chain input {
+    type filter hook input priority -300
+    ether daddr & ff:ff:ff:ff:ff:f0 == 01:80:c2:00:00:00 jump senders
+  }
+}
+)";
+
+// These rules are separate, because nft does not accept an empty set.
+constexpr absl::string_view kNftSenderRules = R"(table bridge $BRIDGE {
+  chain senders {
+    iifname . ether saddr . ip saddr { $SENDERS } accept
+    iifname . ether saddr . arp saddr ip { $SENDERS } accept
+    iifname { $LINKS } drop
+  }
+}
+)";
+
+std::string SenderRulesOf(const std::string& bridge,
+                          const NetworkRecords& records) {
+  std::vector<std::string> links, senders;
+  for (const auto& [id, record] : records) {
+    if (record.link.empty()) continue;
+    links.push_back(absl::StrCat("\"", record.link, "\""));
+    senders.push_back(absl::StrCat(links.back(), " . ", MacOf(record.address),
+                                   " . ", Ipv4Text(record.address)));
+  }
+  return absl::StrReplaceAll(
+      absl::StrCat(kNftSenderScript, links.empty() ? "" : kNftSenderRules),
+      {{"$BRIDGE", bridge},
+       {"$LINKS", absl::StrJoin(links, ", ")},
+       {"$SENDERS", absl::StrJoin(senders, ", ")}});
+}
+
 std::string NftEndpoint(uint32_t address, uint16_t port) {
   return absl::StrCat(Ipv4Text(address), " . ", port);
 }
@@ -74,12 +121,13 @@ std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,
       }
     }
   }
-  return absl::StrReplaceAll(
+  const std::string ip_rules = absl::StrReplaceAll(
       kNftScript,
       {{"$BRIDGE", bridge},
        {"$SUBNET", subnet.Cidr(subnet.first)},
        {"$GATEWAY", Ipv4Text(gateway)},
        {"$PORTS", absl::StrJoin(targets, ", ", absl::PairFormatter(" : "))}});
+  return ip_rules + SenderRulesOf(bridge, records);
 }
 
 }  // namespace jaco::env

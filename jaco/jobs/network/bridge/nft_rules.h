@@ -15,7 +15,7 @@ namespace jaco::env {
 inline constexpr uint16_t kResolverPort = 653;
 
 // Returns an nftables script that atomically replaces all rules of a bridge.
-// They are in a table with the bridge's name. No text of a job enters it.
+// They are in two tables with the bridge's name. No text of a job enters it.
 std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,
                        const NetworkRecords& records);
 

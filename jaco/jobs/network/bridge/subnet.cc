@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 
 namespace jaco::env {
@@ -43,6 +44,12 @@ std::optional<uint32_t> ParseIpv4(absl::string_view text) {
     return std::nullopt;
   }
   return ntohl(address.s_addr);
+}
+
+std::string MacOf(uint32_t address) {
+  return absl::StrFormat("02:6a:%02x:%02x:%02x:%02x", address >> 24,
+                         address >> 16 & 255, address >> 8 & 255,
+                         address & 255);
 }
 
 std::string Ipv4Text(uint32_t address) {

@@ -15,6 +15,10 @@ namespace jaco::env {
 std::optional<uint32_t> ParseIpv4(absl::string_view text);
 std::string Ipv4Text(uint32_t address);
 
+// Returns the MAC address of the interface that has `address`. Deriving it
+// keeps ARP caches correct when an address is reused.
+std::string MacOf(uint32_t address);
+
 struct Subnet {
   uint64_t size() const { return uint64_t{1} << (32 - bits); }
   uint32_t gateway() const { return first + 1; }
