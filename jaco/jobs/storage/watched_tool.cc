@@ -14,6 +14,7 @@
 
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 
 #include "absl/strings/match.h"
@@ -94,6 +95,11 @@ absl::StatusOr<pid_t> StartTool(const ToolCall& call, const int (&files)[3]) {
   if (!program.ok()) return program.status();
   std::vector<std::string> variables = WithFetchVariables(call.variables);
   variables.push_back(absl::StrCat("PATH=", kSystemPath));
+  // curl and git read this one variable only in lower case.
+  const char* const proxy = getenv("HTTP_PROXY");
+  if (proxy != nullptr && getenv("http_proxy") == nullptr) {
+    variables.push_back(absl::StrCat("http_proxy=", proxy));
+  }
   variables.emplace_back("LC_ALL=C.UTF-8");
   const std::vector<char*> argv = PointersTo(call.arguments);
   const std::vector<char*> envp = PointersTo(variables);

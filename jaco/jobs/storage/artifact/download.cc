@@ -55,7 +55,8 @@ std::string CurlOption(absl::string_view name, absl::string_view value) {
       absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}}), "\"\n");
 }
 
-// Makes one request. Returns the status code, a space and any redirect's URL.
+// Makes one request. Returns three lines: the status code, any redirect's URL
+// and any content encoding.
 absl::StatusOr<std::string> RequestOnce(const ArtifactSource& source,
                                         const HttpUrl& url,
                                         const std::string& name,
@@ -72,9 +73,19 @@ absl::StatusOr<std::string> RequestOnce(const ArtifactSource& source,
       {.arguments = {"curl", "--disable", "--silent", "--show-error",
                      "--globoff", "--proto", "=http,https", "--connect-timeout",
                      "30", "--speed-time", "120", "--output", name,
-                     "--write-out", "%{http_code} %{redirect_url}", "--config",
-                     "-"},
+                     "--write-out",
+                     "%{http_code}\n%{redirect_url}\n%header{content-encoding}",
+                     "--config", "-"},
        .input = options});
+}
+
+// Object stores send a file with the encoding that it was stored with, even if
+// the client has not asked for it. curl's --compressed would fail on the
+// invalid encodings that such files often have.
+absl::Status DecodeGzip(const std::string& name, Staging& staging) {
+  const auto moved = staging.Run({.arguments = {"mv", name, name + ".gz"}});
+  if (!moved.ok()) return moved.status();
+  return staging.Run({.arguments = {"gzip", "-d", name + ".gz"}}).status();
 }
 
 }  // namespace
@@ -109,7 +120,10 @@ std::vector<std::string> HeadersFor(const ArtifactSource& source,
     headers = source.headers;
     if (credentials.empty()) credentials = source.url.credentials;
   }
-  if (!credentials.empty()) {
+  const auto authorizes = [](const std::string& header) {
+    return absl::StartsWithIgnoreCase(header, "Authorization:");
+  };
+  if (!credentials.empty() && absl::c_none_of(headers, authorizes)) {
     headers.push_back("Authorization: Basic " +
                       absl::Base64Escape(credentials));
   }
@@ -121,14 +135,24 @@ absl::StatusOr<HttpUrl> Download(const ArtifactSource& source, HttpUrl url,
   for (int i = 0; i <= kRedirectsMax; ++i) {
     const auto output = RequestOnce(source, url, name, staging);
     if (!output.ok()) return output.status();
-    const std::pair<std::string, std::string> response =
-        absl::StrSplit(*output, absl::MaxSplits(' ', 1));
-    if (absl::StartsWith(response.first, "2")) return url;
-    if (response.second.empty()) {
-      return absl::UnavailableError(absl::StrCat(
-          url.host, " responded with HTTP status ", response.first));
+    std::vector<std::string> lines = absl::StrSplit(*output, '\n');
+    lines.resize(3);
+    const std::string& code = lines[0];
+    const std::string& location = lines[1];
+    if (absl::StartsWith(code, "2")) {
+      // Some servers report an archive's own compression as its encoding.
+      const bool decodes = source.kind == ArtifactSource::Kind::kFile &&
+                           absl::EqualsIgnoreCase(lines[2], "gzip");
+      const absl::Status status =
+          decodes ? DecodeGzip(name, staging) : absl::OkStatus();
+      if (!status.ok()) return status;
+      return url;
     }
-    auto next = ParseHttpUrl(response.second);
+    if (location.empty()) {
+      return absl::UnavailableError(
+          absl::StrCat(url.host, " responded with HTTP status ", code));
+    }
+    auto next = ParseHttpUrl(location);
     if (!next.ok()) {
       return absl::InvalidArgumentError(
           absl::StrCat("invalid redirect: ", next.status().message()));

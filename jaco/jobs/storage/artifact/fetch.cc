@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
@@ -51,8 +52,8 @@ absl::StatusOr<ArtifactChecksum> ExpectedChecksum(const ArtifactSource& source,
     return absl::Status(status.code(),
                         absl::StrCat("checksum file: ", status.message()));
   }
-  const auto checksum = FindChecksum(ReadOrEmpty(staging.path() + "/checksums"),
-                                     source.remote_name);
+  const auto checksum =
+      FindChecksum(ReadOrEmpty(staging.path() + "/checksums"), source.url.path);
   if (checksum) return *checksum;
   return absl::NotFoundError(
       absl::StrCat("the checksum file does not list ", source.remote_name));
@@ -72,12 +73,34 @@ absl::Status VerifyDownload(const ArtifactSource& source, Staging& staging) {
                                           expected->hex, ", got ", actual));
 }
 
+// bsdcat copies a file that is not compressed, such as a server's error page,
+// and bsdtar takes an empty file for an archive.
+absl::Status CheckFormat(ArtifactSource::Kind kind, const Staging& staging) {
+  // These begin gzip, bzip2, xz, zstd, and the output of pzstd.
+  constexpr absl::string_view kMagics[] = {"\x1f\x8b", "BZh", "\3757zX",
+                                           "\x28\xb5\x2f\xfd", "P*M\x18"};
+  if (kind == ArtifactSource::Kind::kFile) return absl::OkStatus();
+  const Descriptor file =
+      OpenRegularAt(AT_FDCWD, staging.path() + "/" + kDownloadName, O_RDONLY);
+  const std::string head = ReadRest(file.get(), 4);
+  if (head.empty()) return absl::DataLossError("the download is empty");
+  if (kind == ArtifactSource::Kind::kArchive) return absl::OkStatus();
+  for (const absl::string_view magic : kMagics) {
+    if (absl::StartsWith(head, magic)) return absl::OkStatus();
+  }
+  return absl::DataLossError(
+      "the download is not compressed: set the option archive to false to keep "
+      "it as it is");
+}
+
 // Turns the download into the contents of kStagedTree.
 absl::Status UnpackDownload(const ArtifactSource& source, Staging& staging) {
   if (source.kind == ArtifactSource::Kind::kArchive) {
     // bsdtar refuses entries that contain ".." or pass through a symlink.
+    // Without a passphrase, it would keep prompting for that of a zip file.
     return staging
-        .Run({.arguments = {"bsdtar", "-xf", kDownloadName, "-C", kStagedTree}})
+        .Run({.arguments = {"bsdtar", "-xf", kDownloadName, "-C", kStagedTree,
+                            "--passphrase", "none"}})
         .status();
   }
   const auto tree = OpenAllocPath(staging.path(), {kStagedTree});
@@ -105,6 +128,7 @@ absl::Status StageArtifact(const ArtifactSource& source, Staging& staging) {
     return CloneRepository(source, staging);
   status = Download(source, source.url, kDownloadName, staging).status();
   if (status.ok()) status = VerifyDownload(source, staging);
+  if (status.ok()) status = CheckFormat(source.kind, staging);
   return status.ok() ? UnpackDownload(source, staging) : status;
 }
 

@@ -4,10 +4,12 @@
     fetch_test.py FETCH_ARTIFACT
 """
 
+import bz2
 import gzip
 import hashlib
 import http.server
 import io
+import lzma
 import os
 import pathlib
 import ssl
@@ -74,6 +76,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.redirect(path if path == '/loop' else 'file://' + PROGRAM)
         elif path == '/stall':
             self.rfile.read()
+        elif path == '/encoded':
+            self.wfile.write(b'HTTP/1.0 200 OK\r\nContent-Encoding: gzip\r\n'
+                             b'\r\n' + gzip.compress(b'text'))
         elif '.git/' in path:
             self.serve_git(path, query)
         elif path in self.server.files:
@@ -180,6 +185,22 @@ class FetchTest(unittest.TestCase):
             shell('cat empty z ../../alloc/data/f', self.local), 'ztext')
         self.assertEqual(self.server.client_uids, {65529})
 
+    def test_encodings_and_compressions_are_removed(self) -> None:
+        self.files |= {'/b.bz2': bz2.compress(b'b'),
+                       '/x.xz': lzma.compress(b'x')}
+        for name in 'b.bz2', 'encoded', 'x.xz':
+            self.fetch(f'{URL}/{name}')
+        self.assertEqual(shell('cat *', self.local), 'btextx')
+
+    def test_what_cannot_be_unpacked_is_refused(self) -> None:
+        shell('echo 1 >f; bsdtar --options zip:encryption --passphrase p '
+              '-acf p.zip f', self.top)
+        self.files |= {'/page.gz': b'<html>', '/empty.tgz': b'',
+                       '/p.zip': (self.top / 'p.zip').read_bytes()}
+        self.refuse('is not compressed', f'{URL}/page.gz')
+        self.refuse('is empty', f'{URL}/empty.tgz')
+        self.refuse('bsdtar: f: ', f'{URL}/p.zip')
+
     def test_archives_are_merged_into_the_destination(self) -> None:
         self.files['/a.tar.xz'] = tar(
             {'name': 'v1/bin/a', 'mode': 0o4777, 'uid': 7},
@@ -240,7 +261,7 @@ class FetchTest(unittest.TestCase):
                     f'{URL}/f?checksum=md5:{"0" * 32}')
         for name in 'md5', 'sha1', 'sha256', 'sha512':
             digest = hashlib.new(name, b'text').hexdigest()
-            self.fetch(f'{URL}/f?checksum={name}:{digest.upper()}')
+            self.fetch(f'{URL}/f?checksum={name.upper()}:{digest.upper()}')
 
     def test_limits(self) -> None:
         self.files |= {
@@ -282,6 +303,7 @@ class FetchTest(unittest.TestCase):
         self.files[url] = b'text'
         self.refuse('cannot resolve unknown.test', url)
         self.fetch(url, http_proxy=URL + ':80')
+        self.fetch(url, HTTP_PROXY=URL + ':80')
 
     def test_link_local_servers_and_local_files_are_refused(self) -> None:
         for host in (LINK_LOCAL, f'[::ffff:{LINK_LOCAL}]', '0xa9fe0707',

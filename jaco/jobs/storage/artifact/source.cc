@@ -1,5 +1,6 @@
 #include "jaco/jobs/storage/artifact/source.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -35,12 +36,12 @@ std::string DecodedOrRaw(absl::string_view text) {
 
 // Parses ALGORITHM:HEX or HEX.
 std::optional<ArtifactChecksum> ParseChecksum(absl::string_view text) {
+  const std::string lower = absl::AsciiStrToLower(text);
   for (const auto& [algorithm, digits] : kChecksumDigits) {
     const absl::string_view hex =
-        absl::StripPrefix(text, absl::StrCat(algorithm, ":"));
+        absl::StripPrefix(lower, absl::StrCat(algorithm, ":"));
     if (hex.size() == digits && absl::c_all_of(hex, absl::ascii_isxdigit)) {
-      return ArtifactChecksum{std::string(algorithm),
-                              absl::AsciiStrToLower(hex)};
+      return ArtifactChecksum{std::string(algorithm), std::string(hex)};
     }
   }
   return std::nullopt;
@@ -92,8 +93,11 @@ SourceOptions TakeOptions(const ArtifactSpec& spec, ArtifactSource* source) {
   std::vector<std::string> fields =
       absl::StrSplit(source->url.query, '&', absl::SkipEmpty());
   for (const auto& [key, value] : spec.options) {
-    fields.push_back(
-        absl::StrCat(net::PercentEncode(key), "=", net::PercentEncode(value)));
+    const std::string prefix = net::PercentEncode(key) + "=";
+    std::erase_if(fields, [&](const std::string& field) {
+      return field.starts_with(prefix);
+    });
+    fields.push_back(prefix + net::PercentEncode(value));
   }
   SourceOptions options;
   std::vector<std::string> others;
@@ -190,9 +194,24 @@ absl::Status SetHeaders(const ArtifactSpec& spec, ArtifactSource* source) {
       return absl::InvalidArgumentError(
           absl::StrCat("invalid character in the header \"", name, "\""));
     }
-    source->headers.push_back(absl::StrCat(name, ": ", value));
+    // curl omits a header that has nothing after its colon.
+    source->headers.push_back(
+        absl::StrCat(name, value.empty() ? ";" : ": ", value));
   }
   return absl::OkStatus();
+}
+
+// Returns 0 if the file names differ. The rank grows with each directory that
+// the paths share, and is higher if `listed` names no other directory.
+size_t RankOfListedPath(absl::string_view listed, absl::string_view path) {
+  const std::vector<absl::string_view> names =
+      absl::StrSplit(absl::StripPrefix(listed, "./"), '/');
+  const std::vector<absl::string_view> wanted = absl::StrSplit(path, '/');
+  const auto end = std::mismatch(names.rbegin(), names.rend(), wanted.rbegin(),
+                                 wanted.rend())
+                       .first;
+  return 2 * static_cast<size_t>(end - names.rbegin()) +
+         (end == names.rend() ? 1 : 0);
 }
 
 }  // namespace
@@ -214,18 +233,23 @@ absl::StatusOr<ArtifactSource> ParseArtifactSource(const ArtifactSpec& spec) {
 }
 
 std::optional<ArtifactChecksum> FindChecksum(absl::string_view list,
-                                             absl::string_view name) {
+                                             absl::string_view url_path) {
+  const std::string path = DecodedOrRaw(url_path);
+  std::optional<ArtifactChecksum> best;
+  size_t best_rank = 0;
   for (const absl::string_view line : absl::StrSplit(list, '\n')) {
     std::vector<absl::string_view> words =
         absl::StrSplit(line, absl::ByAnyChar(" \t\r*()="), absl::SkipEmpty());
-    if (words.size() == 1) words.push_back(name);
-    if (words.empty() || words[1].substr(words[1].rfind('/') + 1) != name) {
-      continue;
-    }
-    auto checksum = ParseChecksum(words.size() == 2 ? words[0] : words[2]);
-    if (checksum) return checksum;
+    if (words.empty()) continue;
+    const size_t rank =
+        words.size() == 1 ? 1 : RankOfListedPath(words[1], path);
+    const auto checksum =
+        ParseChecksum(words.size() <= 2 ? words[0] : words[2]);
+    if (!checksum || rank <= best_rank) continue;
+    best = checksum;
+    best_rank = rank;
   }
-  return std::nullopt;
+  return best;
 }
 
 }  // namespace jaco::env

@@ -24,7 +24,7 @@ struct ArtifactSource {
   enum class Kind { kFile, kCompressedFile, kArchive, kGit };
   Kind kind = Kind::kFile;
   HttpUrl url;                       // Without the options below.
-  std::vector<std::string> headers;  // NAME: VALUE
+  std::vector<std::string> headers;  // In curl's syntax.
   bool insecure = false;
   std::string remote_name;  // The last component of the URL's path.
   std::string file_name;    // The name of a single file once it is stored.
@@ -39,10 +39,11 @@ struct ArtifactSource {
 // Fails with kInvalidArgument.
 absl::StatusOr<ArtifactSource> ParseArtifactSource(const ArtifactSpec& spec);
 
-// Returns the checksum of the file `name` from a list in the GNU or BSD format
-// of sha256sum. A line with only a checksum applies to any name.
+// Returns the checksum of the file at `url_path` from a list in the GNU or BSD
+// format of sha256sum. Among files of the same name, the directories decide. A
+// line with only a checksum applies to any name.
 std::optional<ArtifactChecksum> FindChecksum(absl::string_view list,
-                                             absl::string_view name);
+                                             absl::string_view url_path);
 
 }  // namespace jaco::env
 

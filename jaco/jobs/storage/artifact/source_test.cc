@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/jobs/storage/artifact/download.h"
 
 namespace jaco::env {
 namespace {
@@ -35,7 +36,7 @@ TEST(ArtifactSourceTest, ReadsNomadsForms) {
   for (const auto& [source, expected] : cases) {
     EXPECT_EQ(DescribeSource({source}), expected);
   }
-  EXPECT_EQ(DescribeSource({.source = "http://a/b?filename=c",
+  EXPECT_EQ(DescribeSource({.source = "http://a/b?filename=c&x=1",
                             .options = {{"filename", "d"}, {"x", "&"}}}),
             "file http://a/b?x=%26 d|");
 }
@@ -67,6 +68,15 @@ TEST(ArtifactSourceTest, NamesWhatItRefuses) {
       testing::HasSubstr("invalid character"));
 }
 
+TEST(ArtifactSourceTest, SendsEmptyHeadersAndOnlyOneAuthorization) {
+  const auto source =
+      ParseArtifactSource({.source = "http://u:p@a/b",
+                           .headers = {{"A", ""}, {"authorization", "t"}}});
+  ASSERT_TRUE(source.ok());
+  EXPECT_THAT(HeadersFor(*source, source->url),
+              testing::ElementsAre("A;", "authorization: t"));
+}
+
 TEST(ArtifactSourceTest, FindsAChecksumInAList) {
   const std::string a(32, 'a'), b(64, 'b');
   const std::string list = a + " *./a\r\n\nSHA256 (b) = " + b;
@@ -74,6 +84,10 @@ TEST(ArtifactSourceTest, FindsAChecksumInAList) {
   EXPECT_EQ(FindChecksum(list, "b")->algorithm, "sha256");
   EXPECT_FALSE(FindChecksum(list, "c"));
   EXPECT_EQ(FindChecksum(b, "c")->hex, b);
+  const std::string builds = a + " amd64/app\n" + b + " ./arm64/app\n";
+  EXPECT_EQ(FindChecksum(builds, "/v1/amd64/app")->hex, a);
+  EXPECT_EQ(FindChecksum(builds, "/v1/arm64/app")->hex, b);
+  EXPECT_EQ(FindChecksum(builds + b + " app", "/v1/app")->hex, b);
 }
 
 TEST(ArtifactSourceTest, RecognizesMetadataAddresses) {
