@@ -153,6 +153,24 @@ TEST_F(TaskSecretsTest, RereadsAVersionedSecret) {
   }
 }
 
+TEST_F(TaskSecretsTest, ReadsAPathAsNomadDoes) {
+  responses_["sys/internal/ui/mounts/child/kv/a%20b"] = {
+      200, R"({"data":{"path":"own/child/kv/","options":{"version":"2"}}})"};
+  responses_["child/kv/data/a%20b?q=%2F"] = {200, R"({"data":{"n":1}})"};
+  EXPECT_EQ(Rendered("{{ (secret ` /child/kv//a%20b?q=%2F`).Data.n }}"),
+            "token1 1");
+}
+
+TEST_F(TaskSecretsTest, KeepsAnAppRoleSecretIdForMostOfItsLifetime) {
+  responses_["id"] = {200,
+                      R"({"data":{"secret_id":"s","secret_id_ttl":1000}})"};
+  EXPECT_EQ(Rendered("{{ (secret `id` ``).Data.secret_id }}"), "token1 s");
+  loop_.Advance(Seconds(840));
+  EXPECT_EQ(calls_["id"], 1);
+  loop_.Advance(Seconds(20));
+  EXPECT_EQ(calls_["id"], 2);
+}
+
 TEST_F(TaskSecretsTest, WritesOnlyCompleteArgumentsAndHidesThem) {
   constexpr char kText[] =
       "{{ secret `w` (print `a=` (keyOrDefault `k` ``)) }}";

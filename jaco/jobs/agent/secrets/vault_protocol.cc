@@ -58,7 +58,11 @@ struct SecretName {
   explicit SecretName(absl::string_view name) {
     const std::vector<absl::string_view> parts = absl::StrSplit(name, '\0');
     const TextPair target = absl::StrSplit(parts[0], absl::MaxSplits('?', 1));
-    path = target.first;
+    // Vault responds to an empty component with a redirect.
+    path =
+        absl::StrJoin(absl::StrSplit(absl::StripAsciiWhitespace(target.first),
+                                     '/', absl::SkipEmpty()),
+                      "/");
     query = target.second;
     writes = parts.size() > 1;
     for (size_t i = 1; i < parts.size(); ++i) {
@@ -69,7 +73,7 @@ struct SecretName {
     }
   }
 
-  absl::string_view path;
+  std::string path;
   absl::string_view query;
   bool writes = false;
   std::map<absl::string_view, absl::string_view> arguments;
@@ -87,10 +91,23 @@ std::string EncodeExcept(absl::string_view kept, absl::string_view text) {
   return encoded;
 }
 
-// `mount` ends with a slash.
+// The name of a read is a URL's path and query, so it may already have escapes.
+std::string EncodeSecretPath(const jobs::InputName& secret,
+                             absl::string_view path) {
+  const bool reads = secret.first == jobs::Input::KIND_SECRET &&
+                     !absl::StrContains(secret.second, '\0');
+  return EncodeExcept(reads ? "/%" : "/", path);
+}
+
+// `mount` ends with a slash. For an engine in a child namespace, it also begins
+// with the task's own namespace, which `path` lacks.
 std::string VersionedPath(absl::string_view path, absl::string_view mount,
                           bool lists) {
   const std::string whole = absl::StrCat(path, "/");
+  while (!absl::StartsWith(whole, mount) &&
+         absl::StrContains(absl::StripSuffix(mount, "/"), '/')) {
+    mount.remove_prefix(mount.find('/') + 1);
+  }
   absl::string_view rest = whole;
   if (!absl::ConsumePrefix(&rest, mount) || absl::StartsWith(rest, "data/") ||
       absl::StartsWith(rest, "metadata/") || absl::StartsWith(rest, "subkeys/"))
@@ -119,7 +136,8 @@ absl::Status RefusalOf(int status, const JsonTree& json,
                                         : absl::UnavailableError(message);
 }
 
-// Certificates and static roles state their lifetime in the data.
+// Certificates, static roles and AppRole secret IDs state their lifetime in the
+// data.
 int64_t LifetimeOf(const JsonTree& lease, const JsonTree& data,
                    int64_t now_unix_seconds) {
   const int64_t expiration = SecondsIn(data, "expiration");
@@ -128,6 +146,9 @@ int64_t LifetimeOf(const JsonTree& lease, const JsonTree& data,
     return expiration - now_unix_seconds;
   if (!MemberOf(data, "last_vault_rotation").text.empty())
     return std::max<int64_t>(SecondsIn(data, "ttl"), 1);
+  const int64_t secret_id_ttl = SecondsIn(data, "secret_id_ttl");
+  if (secret_id_ttl > 0 && !MemberOf(data, "secret_id").text.empty())
+    return secret_id_ttl;
   return SecondsIn(lease, "lease_duration");
 }
 
@@ -164,7 +185,7 @@ env::VaultRequest RenewalRequest(const VaultGrant& grant) {
 
 env::VaultRequest MountRequest(const jobs::InputName& secret) {
   return {"GET", "sys/internal/ui/mounts/" +
-                     EncodeVaultPath(SecretName(secret.second).path)};
+                     EncodeSecretPath(secret, SecretName(secret.second).path)};
 }
 
 env::VaultRequest SecretRequest(const jobs::InputName& secret,
@@ -175,12 +196,13 @@ env::VaultRequest SecretRequest(const jobs::InputName& secret,
   const JsonTree& engine = MemberOf(json, "data");
   const bool versioned =
       MemberOf(MemberOf(engine, "options"), "version").text == "2";
-  std::string path = EncodeVaultPath(
+  std::string path = EncodeSecretPath(
+      secret,
       versioned ? VersionedPath(name.path, MemberOf(engine, "path").text, lists)
-                : std::string(name.path));
+                : name.path);
   if (lists) return {"GET", path + "?list=true"};
   if (!name.query.empty())
-    absl::StrAppend(&path, "?", EncodeExcept("=&", name.query));
+    absl::StrAppend(&path, "?", EncodeExcept("=&%+", name.query));
   if (!name.writes) return {"GET", path};
   const auto member = [](std::string* out, const auto& argument) {
     absl::StrAppend(out, GoJsonString(argument.first), ":",
