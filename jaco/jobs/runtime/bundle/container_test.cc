@@ -159,7 +159,8 @@ TEST_F(ContainerTest, HasItsOwnNamesAndSysctls) {
   EXPECT_THAT(Result(), HasSubstr("is not NAME:ADDRESS"));
 }
 
-TEST_F(ContainerTest, HasAMountTable) {
+TEST_F(ContainerTest, HasAMountTableButNoInterruptCounters) {
+  EXPECT_EQ(ResultOf("wc -c </proc/interrupts"), "0\n");
   EXPECT_THAT(ResultOf("cat /etc/mtab"), HasSubstr(" /proc proc "));
 }
 

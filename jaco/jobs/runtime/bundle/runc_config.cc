@@ -55,6 +55,17 @@ bool CanLimitSwap() {
          });
 }
 
+// Adds the counters from which a container could infer what other tasks
+// compute. runc skips the paths that do not exist.
+void MaskCpuCounters(json::array& masked) {
+  masked.emplace_back("/proc/interrupts");
+  const int64_t cpus = sysconf(_SC_NPROCESSORS_CONF);
+  for (int64_t cpu = 0; cpu < cpus; ++cpu) {
+    masked.emplace_back(
+        absl::StrCat("/sys/devices/system/cpu/cpu", cpu, "/thermal_throttle"));
+  }
+}
+
 json::array CapabilityNames(const std::set<std::string>& capabilities) {
   json::array names;
   for (const std::string& name : capabilities) {
@@ -255,6 +266,7 @@ class RuncConfigWriter {
   json::object Linux() const {
     const bool masks = privileges_.masks_system_paths;
     json::array masked = WordsOf(masks ? kMaskedPaths : "");
+    if (masks && isolation_.docker) MaskCpuCounters(masked);
     for (const std::string& path : container_.hidden) masked.emplace_back(path);
     // runc refuses a sysctl that is not confined to the task's namespaces.
     json::object sysctls;
