@@ -234,6 +234,18 @@ TEST_F(ContainerTest, OnlyVolumesKeepChangesAndEmptyOnesAreFilled) {
             "v\n33:750\n33:644\n");
 }
 
+TEST_F(ContainerTest, AnInterruptedFillIsCompleted) {
+  OnHost(
+      "mkdir -p volumes/v volumes/.fill-v/ready; cd volumes; echo kept >v/a;"
+      "cd .fill-v/ready; echo staged >a; echo staged >b");
+  sandbox().mounts = {{.kind = MountKind::kVolume,
+                       .source = root_ + "/volumes/v",
+                       .target = "/n",
+                       .fills_from_image = true}};
+  EXPECT_EQ(ResultOf("cat /n/*"), "kept\nstaged\n");
+  EXPECT_EQ(OnHost("ls -A volumes"), "v\n");
+}
+
 TEST_F(ContainerTest, AReaderDoesNotFillAVolume) {
   OnHost("mkdir -pm 700 volumes/v; layer base base 'mkdir n; touch n/f'");
   sandbox().mounts = {{.kind = MountKind::kVolume,
