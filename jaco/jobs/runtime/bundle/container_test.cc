@@ -71,7 +71,7 @@ TEST_F(ContainerTest, RunsAsProcessOneWithTheUserOfItsImage) {
   docker().group_add = {"55"};
   EXPECT_EQ(ResultOf(script), "1 33 44 55\n");
   docker().init = true;
-  EXPECT_EQ(ResultOf("test $$ -gt 1 && echo child"), "child\n");
+  EXPECT_EQ(ResultOf("test $$ -gt 1 && echo child >/proc/1/fd/1"), "child\n");
 }
 
 TEST_F(ContainerTest, ACommandReplacesTheArgumentsButNotTheEntrypoint) {
