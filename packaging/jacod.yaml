@@ -385,6 +385,10 @@
 # for tasks.
 #agent_dns_servers: [10.0.0.2]   # example
 
+# List of the namespaces whose services the agent offers without a token through
+# Consul's catalog API at 127.0.0.1:8500.
+#agent_consul_catalog: [default]   # example
+
 # URL of the Vault server for tasks with a `vault` block. Such tasks run only on
 # nodes that set it.
 #vault_address: https://vault.lan:8200   # example

@@ -60,6 +60,7 @@ struct AgentConfig {
   std::string bridge_subnet;
   std::string cni_path = "/usr/lib/cni:/opt/cni/bin:/usr/libexec/cni";
   std::vector<std::string> dns_servers;
+  std::vector<std::string> consul_catalog;
   std::string vault_address;
   std::string vault_ca_file;
   std::string vault_auth_path = "jwt-nomad";

@@ -139,6 +139,7 @@ void AddFeatures(const AgentConfig& agent, const Machine& machine,
       {"driver.docker.volumes.enabled", agent.allow_host_paths},
       {"driver.docker.privileged.enabled", agent.allow_privileged},
       {jobs::kHasBridge, machine.bridge.ok()},
+      {jobs::kHasConsulCatalog, !agent.consul_catalog.empty()},
       {jobs::kHasVault, !agent.vault_address.empty()}};
   for (const auto& [key, is_present] : features) {
     if (is_present) SetAttribute(key, "true", facts);

@@ -288,6 +288,7 @@ std::string AgentListsText(const AgentConfig& agent) {
       {"agent_insecure_registries", agent.insecure_registries},
       {"agent_host_volumes", HostVolumeItems(agent)},
       {"agent_host_networks", PairItems(agent.host_networks)},
+      {"agent_consul_catalog", agent.consul_catalog},
       {"agent_dns_servers", agent.dns_servers}};
   std::string text;
   for (const auto& [key, items] : lists) {

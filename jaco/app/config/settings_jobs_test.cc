@@ -61,6 +61,7 @@ agent_host_networks: [a=eth0, b=10.0.0.0/8]
 agent_bridge_subnet: 10.9.0.0/24
 agent_cni_path: /cni
 agent_dns_servers: [10.0.0.2]
+agent_consul_catalog: [shop, '*']
 vault_address: https://vault:8200
 vault_ca_file: /vault.crt
 vault_auth_path: jwt

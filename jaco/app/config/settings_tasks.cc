@@ -104,6 +104,15 @@ absl::Status AddDnsServer(const std::string& value, Config* config) {
   return absl::OkStatus();
 }
 
+absl::Status AddCatalogNamespace(const std::string& value, Config* config) {
+  // The setting looks like a switch, but these words would select nothing.
+  const bool is_boolean = value == "true" || value == "false";
+  if (is_boolean || (value != "*" && !IsWordWith("-", value)))
+    return NotA(value, "a namespace such as default, or \"*\"");
+  config->agent.consul_catalog.push_back(value);
+  return absl::OkStatus();
+}
+
 template <int64_t AgentConfig::*kField>
 absl::Status SetPercent(const std::string& value, Config* config) {
   return ParseNumber(value, 1, 100, &(config->agent.*kField));
@@ -222,6 +231,13 @@ constexpr Setting kTaskSettings[] = {
      .example = "[10.0.0.2]",
      .help = "List of the IP addresses of DNS servers that resolve names other "
              "than services for tasks"},
+    {.key = "agent_consul_catalog",
+     .parse = AddCatalogNamespace,
+     .list = true,
+     .example = "[default]",
+     .help = "List of the namespaces whose services the agent offers without a "
+             "token through [Consul's catalog "
+             "API](services.md#programs-that-expect-consul) at 127.0.0.1:8500"},
     {.key = "vault_address",
      .parse = SetVaultAddress,
      .example = "https://vault.lan:8200",

@@ -23,6 +23,7 @@
 #include "jaco/cmd/daemon/agent_dir.h"
 #include "jaco/cmd/daemon/agent_facts.h"
 #include "jaco/cmd/daemon/agent_launcher.h"
+#include "jaco/cmd/daemon/catalog_api.h"
 #include "jaco/cmd/daemon/facts_monitor.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_disk.h"
@@ -215,6 +216,8 @@ class AgentProgram {
     result_ = status;
     if (!status.ok()) return loop_.Stop();
     has_started_ = true;
+    if (!config_.agent.consul_catalog.empty())
+      catalog_.emplace(config_, &*agent_, &loop_, &logger_);
     Log(absl::StrCat("jacod ", kVersion, " is the agent of node ",
                      config_.node_name, " (", agent_->host_id(), ") at ",
                      options_.facts.address(), ", files in ", directory_));
@@ -276,6 +279,7 @@ class AgentProgram {
   std::optional<FactsMonitor> monitor_;
   net::AgentLink link_{config_.unix_socket, &env::CheckSocketPath, &loop_};
   std::optional<agent::Agent> agent_;
+  std::optional<CatalogApi> catalog_;
 };
 
 }  // namespace

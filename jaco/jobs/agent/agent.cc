@@ -93,6 +93,7 @@ class Agent::Impl final : AgentServices {
     alloc_table_.OnFacts();
   }
 
+  ServerSelector& server_selector() { return *server_selector_; }
   const std::string& host_id() const { return identity_.host_id(); }
   bool IsIdle() const { return alloc_table_.IsEmpty(); }
   Instant last_answer() const {
@@ -334,6 +335,12 @@ void Agent::Start(absl::AnyInvocable<void(absl::Status)> started) {
 
 void Agent::SetFacts(jobs::HostFacts facts) {
   impl_->SetFacts(std::move(facts));
+}
+
+void Agent::LookUp(jobs::Lookup lookup, Duration timeout, Servers::Done done) {
+  jobs::AgentCall call;
+  *call.mutable_lookup() = std::move(lookup);
+  impl_->server_selector().Call(std::move(call), timeout, std::move(done));
 }
 
 const std::string& Agent::host_id() const { return impl_->host_id(); }

@@ -34,6 +34,10 @@ class Agent {
   // address has changed, the tasks that were given the old one are restarted.
   void SetFacts(jobs::HostFacts facts);
 
+  // Sends `lookup` to a server. The agent must have started, and only one such
+  // call may be in progress.
+  void LookUp(jobs::Lookup lookup, Duration timeout, Servers::Done done);
+
   // Returns the node ID, which is empty until the agent has started.
   const std::string& host_id() const;
   // Returns true if no task is running or waiting to start.

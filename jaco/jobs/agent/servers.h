@@ -22,10 +22,10 @@ struct Destination {
 class Servers {
  public:
   // The maximum number of calls that an agent has in flight.
-  static constexpr int kCallsMax = 8;
+  static constexpr int kCallsMax = 9;
   // How many of those may be results of client requests. The others are a poll,
-  // a report, a lookup for templates, a lookup for DNS and a disk read.
-  static constexpr int kResultsMax = kCallsMax - 5;
+  // a report, a disk read, and lookups for templates, DNS and the catalog.
+  static constexpr int kResultsMax = kCallsMax - 6;
 
   using Done = absl::AnyInvocable<void(absl::StatusOr<jobs::Work>)>;
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/http/consul/consul_format.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/model/job_key.h"
@@ -67,38 +68,14 @@ std::map<std::string, TagsByService> TagsOf(const jobs::JobTables& tables,
   return tags;
 }
 
-json::object ServiceMetaValue(const jobs::Instance& instance) {
-  json::object meta;
-  for (const jobs::Pair& pair : instance.meta())
-    meta[pair.key()] = pair.value();
-  return meta;
-}
-
-json::object ConsulsCheck(const jobs::Instance& instance, json::string_view id,
-                          json::string_view name, bool passes,
-                          json::string_view output) {
-  return {{"Node", instance.host_name()},
-          {"CheckID", id},
-          {"Name", name},
-          {"Status", passes ? "passing" : "critical"},
-          {"Output", output},
-          {"ServiceID", instance.id()},
-          {"ServiceName", instance.name()},
-          {"ServiceTags", TextsValue(instance.tags())}};
-}
-
-// Consul's clients decide health from checks alone, so the first check reports
-// the instance's overall health.
 json::array ConsulsChecks(const jobs::JobTables& tables,
                           const jobs::Allocation& allocation,
                           const jobs::Instance& instance) {
   json::array checks;
-  checks.push_back(ConsulsCheck(instance, "service:" + instance.id(),
-                                "Tasks run and checks pass", instance.healthy(),
-                                ""));
+  checks.push_back(ConsulOverallCheck(instance));
   for (const json::value& check :
        ChecksValue(tables, allocation, static_cast<int>(instance.position()))) {
-    checks.push_back(ConsulsCheck(
+    checks.push_back(ConsulCheck(
         instance, check.at("ID").as_string(), check.at("Check").as_string(),
         check.at("Status") == "success", check.at("Output").as_string()));
   }
@@ -173,24 +150,12 @@ std::string EncodeCatalog(const jobs::JobTables& tables,
 std::string EncodeHealth(const jobs::JobTables& tables,
                          const jobs::Allocation& allocation,
                          const jobs::Instance& instance) {
-  const jobs::Host& host = *tables.FindHost(instance.host_id());
-  return json::serialize(json::object{
-      {"Node", json::object{{"ID", host.id()},
-                            {"Node", instance.host_name()},
-                            {"Address", host.facts().address()},
-                            {"Datacenter", instance.datacenter()},
-                            {"Meta", json::object()}}},
-      {"Service",
-       json::object{{"ID", instance.id()},
-                    {"Service", instance.name()},
-                    {"Tags", TextsValue(instance.tags())},
-                    {"Address", instance.address()},
-                    {"Port", instance.port()},
-                    {"Meta", ServiceMetaValue(instance)},
-                    {"Weights", json::object{{"Passing", 1}, {"Warning", 1}}},
-                    {"CreateIndex", allocation.create_index()},
-                    {"ModifyIndex", allocation.modify_index()}}},
-      {"Checks", ConsulsChecks(tables, allocation, instance)}});
+  json::object entry =
+      ConsulHealthEntry(instance, ConsulsChecks(tables, allocation, instance));
+  json::object& service = entry["Service"].as_object();
+  service["CreateIndex"] = allocation.create_index();
+  service["ModifyIndex"] = allocation.modify_index();
+  return json::serialize(entry);
 }
 
 std::string EncodeHealthChecks(const jobs::JobTables& tables,

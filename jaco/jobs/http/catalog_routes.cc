@@ -15,6 +15,7 @@
 #include "jaco/base/error.h"
 #include "jaco/base/hash.h"
 #include "jaco/jobs/http/catalog_json.h"
+#include "jaco/jobs/http/consul/consul_format.h"
 #include "jaco/jobs/http/requests_json.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_lists.h"
@@ -44,31 +45,13 @@ struct Wanted {
   std::vector<std::string> tags = {};
 };
 
-// Returns the tags that the query requires. The only supported filter
-// expression is the one that Traefik sends: Tags contains "TAG".
-std::vector<std::string> WantedTags(const RouteCall& call,
-                                    absl::Status* status) {
-  std::vector<std::string> tags = call.query.All("tag");
-  const std::string filter = call.query.First("filter").value_or("");
-  absl::string_view tag = filter;
-  if (absl::ConsumePrefix(&tag, "Tags contains \"") &&
-      absl::ConsumeSuffix(&tag, "\"") &&
-      tag.find_first_of("\"\\") == tag.npos) {
-    tags.emplace_back(tag);
-  } else if (!filter.empty()) {
-    status->Update(NotSupportedYet(
-        absl::StrCat("the `filter` ", QuotedForMessage(filter))));
-  }
-  return tags;
-}
-
 Wanted WantedOf(const RouteCall& call, const NamespaceFilter& namespaces,
                 absl::Status* status) {
   return {.namespaces = namespaces,
           .name = call.argument,
           .passing = FlagOf(call, "passing", status),
           .datacenter = call.query.First("dc").value_or(""),
-          .tags = WantedTags(call, status)};
+          .tags = WantedTags(call.query, status)};
 }
 
 // Encodes an instance, or returns an empty string to omit it.
@@ -196,10 +179,8 @@ Answer WithConsulsHeaders(Answer answer) {
 
 template <Handler kHandler>
 void AsConsul(RouteCall call) {
-  for (const char* name : {"near", "node-meta", "ns", "partition", "peer"}) {
-    if (call.query.First(name).value_or("").empty()) continue;
-    return call.answer.Fail(NotSupportedYet(absl::StrCat("`", name, "`")));
-  }
+  const absl::Status status = CheckConsulQuery(call.query);
+  if (!status.ok()) return call.answer.Fail(status);
   call.answer = WithConsulsHeaders(std::move(call.answer));
   kHandler(std::move(call));
 }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/jobs/http/consul/consul_warning.h"
 #include "jaco/jobs/http/deployment_json.h"
 #include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/http/job_json.h"
@@ -81,6 +82,8 @@ std::optional<JobRequest> ValidJobOf(RouteCall& call) {
           "effect until all servers are upgraded and the job is submitted "
           "again");
     }
+    auto warning = ConsulWarning(jobs->tables(), request->registration.job());
+    if (warning) request->warnings.push_back(*std::move(warning));
     return *std::move(request);
   }
   FailAsServer(call.answer, MakeError(ErrorCode::kValidationFailed,

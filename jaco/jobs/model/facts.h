@@ -42,6 +42,8 @@ inline constexpr absl::string_view kAllowsPrivileged = "jaco.allow_privileged";
 inline constexpr absl::string_view kHasBridge = "jaco.bridge";
 // A node attribute that is "true" if the agent has the address of a Vault.
 inline constexpr absl::string_view kHasVault = "jaco.vault";
+// A node attribute that is "true" if the agent serves Consul's catalog API.
+inline constexpr absl::string_view kHasConsulCatalog = "jaco.consul_catalog";
 
 inline constexpr absl::string_view kDefaultPool = "default";
 inline constexpr absl::string_view kAllPools = "all";

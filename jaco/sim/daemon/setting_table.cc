@@ -241,6 +241,7 @@ struct SettingRowBuilder {
         "/usr/lib/cni:/opt/cni/bin:/usr/libexec/cni");
     Add("agent_dns_servers", "10.0.0.2|fd00::2|!dns|!10.0.0.2:53",
         agent.dns_servers);
+    Add("agent_consul_catalog", "default|a-b|!a_b|!true", agent.consul_catalog);
     Add("vault_address", "https://v:8200|http://v/>http://v|!v:1|!http://v/a",
         agent.vault_address);
     Add("vault_ca_file", kPath, agent.vault_ca_file);

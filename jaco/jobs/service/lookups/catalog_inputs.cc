@@ -1,5 +1,6 @@
 #include "jaco/jobs/service/lookups/catalog_inputs.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -14,6 +15,15 @@
 
 namespace jaco::server {
 namespace {
+
+constexpr size_t kNodeCatalogBytesMax = 8 << 20;
+
+uint64_t MarkOfServices(const jobs::JobTables& tables) {
+  uint64_t mark = 0;
+  for (const auto& [name, service] : tables.index().services)
+    mark = Murmur3(name, {service.mark, mark}).low;
+  return mark;
+}
 
 // An agent below level 8 runs only jobs of the default namespace, and would mix
 // the instances of all others into their templates.
@@ -34,10 +44,7 @@ void UpdateInstances(const jobs::JobTables& tables, const jobs::Host& host,
 }
 
 void UpdateServiceList(const jobs::JobTables& tables, jobs::Input& input) {
-  uint64_t mark = 0;
-  for (const auto& [name, service] : tables.index().services)
-    mark = Murmur3(name, {service.mark, mark}).low;
-  if (!ChangeMark(input, mark)) return;
+  if (!ChangeMark(input, MarkOfServices(tables))) return;
   std::map<std::string, std::set<std::string>> tags_by_name;
   for (const auto& [name, service] : tables.index().services) {
     for (const jobs::Instance& one : jobs::InstancesOf(tables, name)) {
@@ -80,6 +87,25 @@ void UpdateCatalogInput(const jobs::JobTables& tables, const jobs::Host& host,
   if (input.kind() == jobs::Input::KIND_SERVICES)
     return UpdateServiceList(tables, input);
   UpdateNodeList(tables, input);
+}
+
+void AddNodeCatalog(const jobs::JobTables& tables, const jobs::Lookup& lookup,
+                    jobs::Work& work) {
+  const std::set<absl::string_view> wanted(lookup.catalog_namespaces().begin(),
+                                           lookup.catalog_namespaces().end());
+  jobs::Input input;
+  input.set_mark(lookup.catalog_mark());
+  if (wanted.empty() || !ChangeMark(input, MarkOfServices(tables))) return;
+  for (const auto& [name, service] : tables.index().services) {
+    for (jobs::Instance& one : jobs::InstancesOf(tables, name)) {
+      if (wanted.contains("*") ||
+          wanted.contains(jobs::NamespaceOf(one.job_id())))
+        *input.add_instances() = std::move(one);
+    }
+  }
+  input.set_too_large(input.ByteSizeLong() > kNodeCatalogBytesMax);
+  if (input.too_large()) input.clear_instances();
+  *work.add_inputs() = std::move(input);
 }
 
 }  // namespace jaco::server

@@ -13,6 +13,10 @@ namespace jaco::server {
 void UpdateCatalogInput(const jobs::JobTables& tables, const jobs::Host& host,
                         jobs::Input& input);
 
+// Adds the catalog that `lookup` requests to `work`, if it has changed.
+void AddNodeCatalog(const jobs::JobTables& tables, const jobs::Lookup& lookup,
+                    jobs::Work& work);
+
 }  // namespace jaco::server
 
 #endif  // JACO_JOBS_SERVICE_LOOKUPS_CATALOG_INPUTS_H_
