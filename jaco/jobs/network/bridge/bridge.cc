@@ -104,6 +104,14 @@ void Bridge::Adopt() {
   }
 }
 
+absl::StatusOr<Subnet> Bridge::ExpectedSubnet() const {
+  const std::vector<NodeRoute> routes = ReadNodeRoutes();
+  for (const NodeRoute& route : routes) {
+    if (route.interface == name_) return route.destination;
+  }
+  return ChooseSubnet(options_.subnet, routes);
+}
+
 absl::Status Bridge::Create() {
   // The lock keeps two agents from choosing the same subnet.
   const auto lock = LockDirectory(options_.run_directory, LOCK_EX);
