@@ -21,6 +21,8 @@ class Bridge {
   const std::string& name() const { return name_; }
   // Returns nullopt while there is no bridge.
   const std::optional<Subnet>& subnet() const { return subnet_; }
+  // Returns the subnet that the bridge has on the node, or else would get now.
+  absl::StatusOr<Subnet> ExpectedSubnet() const;
 
   // Takes over the bridge of an earlier agent, if there is one.
   void Adopt();
