@@ -75,7 +75,7 @@ absl::Status DeleteVolumeDir(const StorageOptions& options,
   const std::string deleted = absl::StrCat(parent, "/.deleted-", id);
   bool is_gone =
       RemoveTree(absl::StrCat(options.root, kKnownVolumes, "/", id)) &&
-      RemoveTree(deleted);
+      RemoveTree(absl::StrCat(parent, "/.fill-", id)) && RemoveTree(deleted);
   if (is_gone) {
     is_gone = rename(path.c_str(), deleted.c_str()) == 0
                   ? SyncDirectory(parent) && RemoveTree(deleted)

@@ -25,6 +25,7 @@ namespace {
 using MountKind = TaskMount::Kind;
 
 constexpr const char* kSystemDirectories[] = {"/dev", "/proc", "/sys"};
+constexpr char kReadyFiles[] = "/ready";
 
 absl::Status CannotMount(const TaskMount& mount, absl::string_view reason) {
   return absl::FailedPreconditionError(
@@ -43,11 +44,38 @@ absl::Status MakeSystemDirectories(const std::string& rootfs) {
   return absl::OkStatus();
 }
 
-// Moves the files in `from` to `volume`, once they are durable.
+// Copies the image's files to `stage`, and gives the volume their owner. The
+// copy gets the name kReadyFiles once it is durable.
+absl::Status StageImageFiles(const std::string& rootfs, const TaskMount& mount,
+                             const std::string& stage, int volume) {
+  struct stat info = {};
+  if (fstat(FindInRoot(rootfs, mount.target).get(), &info) != 0 ||
+      !S_ISDIR(info.st_mode)) {
+    return absl::OkStatus();
+  }
+  const std::string files = stage + "/files";
+  for (const char* left : {"/draft", "/files"}) RemoveTree(stage + left);
+  const absl::Status copied =
+      CopyOutOfRoot(rootfs, mount.target, stage + "/draft", files);
+  if (!copied.ok()) return copied;
+  if (fchown(volume, info.st_uid, info.st_gid) != 0 ||
+      fchmod(volume, info.st_mode & 07777) != 0) {
+    return ErrnoStatus("change the owner of", mount.source, errno);
+  }
+  if (access(files.c_str(), F_OK) != 0) return absl::OkStatus();
+  const Descriptor parent = OpenDirectoryAt(AT_FDCWD, stage);
+  if (syncfs(parent.get()) != 0 ||
+      rename(files.c_str(), (stage + kReadyFiles).c_str()) != 0 ||
+      fsync(parent.get()) != 0) {
+    return ErrnoStatus("sync", files, errno);
+  }
+  return absl::OkStatus();
+}
+
+// Moves the files in `from` to `volume`, except those that it already has.
 absl::Status MoveIntoVolume(const std::string& from, int volume) {
   const Descriptor files = OpenDirectoryAt(AT_FDCWD, from);
-  if (!files.ok()) return absl::OkStatus();
-  if (syncfs(files.get()) != 0) return ErrnoStatus("sync", from, errno);
+  if (!files.ok()) return ErrnoStatus("open", from, errno);
   for (const std::string& name : NamesIn(files.get())) {
     if (renameat2(files.get(), name.c_str(), volume, name.c_str(),
                   RENAME_NOREPLACE) != 0 &&
@@ -55,36 +83,30 @@ absl::Status MoveIntoVolume(const std::string& from, int volume) {
       return ErrnoStatus("fill the volume with", name, errno);
     }
   }
-  return absl::OkStatus();
+  return fsync(volume) == 0 ? absl::OkStatus()
+                            : ErrnoStatus("sync", "the volume", errno);
 }
 
 // Fills an empty volume from the image. The copy is made beside the volume,
-// where no task can interfere, so a failed copy leaves the volume empty.
+// where no task can interfere, so a failed copy leaves the volume empty. If
+// moving the copy is interrupted, the next call moves the rest.
 absl::Status FillVolume(const std::string& rootfs, const TaskMount& mount) {
   const Descriptor volume = OpenDirectoryAt(AT_FDCWD, mount.source);
-  struct stat info = {};
-  if (!volume.ok() || !NamesIn(volume.get()).empty() ||
-      fstat(FindInRoot(rootfs, mount.target).get(), &info) != 0 ||
-      !S_ISDIR(info.st_mode)) {
-    return absl::OkStatus();
-  }
   std::string stage = mount.source;
   stage.insert(stage.rfind('/') + 1, ".fill-");
+  const std::string ready = stage + kReadyFiles;
+  const auto is_empty = [&] { return NamesIn(volume.get()).empty(); };
+  const auto is_staged = [&] { return access(ready.c_str(), F_OK) == 0; };
+  if (!volume.ok() || (!is_empty() && !is_staged())) return absl::OkStatus();
   const auto lock = LockDirectory(stage, LOCK_EX);
   if (!lock.ok()) return lock.status();
   absl::Status status;
   // Another task may have filled the volume while this one waited.
-  if (NamesIn(volume.get()).empty()) {
-    for (const char* left : {"/draft", "/files"}) RemoveTree(stage + left);
-    status =
-        CopyOutOfRoot(rootfs, mount.target, stage + "/draft", stage + "/files");
-    if (status.ok() && (fchown(volume.get(), info.st_uid, info.st_gid) != 0 ||
-                        fchmod(volume.get(), info.st_mode & 07777) != 0)) {
-      status = ErrnoStatus("change the owner of", mount.source, errno);
-    }
-    if (status.ok()) status = MoveIntoVolume(stage + "/files", volume.get());
+  if (is_empty() && !is_staged()) {
+    status = StageImageFiles(rootfs, mount, stage, volume.get());
   }
-  RemoveTree(stage);
+  if (status.ok() && is_staged()) status = MoveIntoVolume(ready, volume.get());
+  if (status.ok() || !is_staged()) RemoveTree(stage);
   return status;
 }
 
