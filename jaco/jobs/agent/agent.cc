@@ -134,6 +134,10 @@ class Agent::Impl final : AgentServices {
     return alloc_table_.Find(id);
   }
 
+  const AllocRunner* FindStoppingWriter(const std::string& volume_id) override {
+    return alloc_table_.FindStoppingWriter(volume_id);
+  }
+
   // Sends one request at a time. Each allocation has at most one in the queue.
   void ReadDisk(jobs::AgentRequest request, Servers::Done done) override {
     disk_reads_.emplace_back(std::move(request), std::move(done));

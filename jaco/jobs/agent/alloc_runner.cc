@@ -18,6 +18,7 @@ namespace {
 // How long a poststop task waits for the inputs of its templates. The
 // allocation's replacement waits for that task.
 constexpr Duration kPoststopInputTimeout = Seconds(60);
+constexpr Duration kVolumeWaitPause = Milliseconds(250);
 
 bool Runs(const TaskRecord& task) {
   return task.state().phase() == jobs::TASK_PHASE_RUNNING;
@@ -228,6 +229,7 @@ Instant AllocRunner::StepProcess(int task) {
 Instant AllocRunner::BeginAttempt(int task) {
   Live& live = tasks_[task];
   if (Now() < live.due) return live.due;
+  if (AwaitsVolume()) return Now() + kVolumeWaitPause;
   // Files without a record would never be deleted.
   if (readdressing_ || !IsTurnOf(task) ||
       (!recorded_ && setup_->WritesFiles()) || !setup_->Prepare(task)) {

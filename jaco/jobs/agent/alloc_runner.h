@@ -77,6 +77,7 @@ class AllocRunner final : AllocSetup::Listener {
     return !assignment().disk_sources().empty() && !record_.has_disk();
   }
   bool is_confirmed() const { return confirmed_; }
+  bool is_stopping() const { return record_.stopping(); }
   bool is_saving() const { return saving_; }
   // Returns true if the last attempt to write the record failed.
   bool is_unsaved() const { return unsaved_; }
@@ -179,6 +180,9 @@ class AllocRunner final : AllocSetup::Listener {
   bool IsStopping(int task) const;
   // Returns true if the tasks that come before `task` let it start.
   bool IsTurnOf(int task) const;
+  // Returns true if the allocation must not start yet, because another one
+  // that writes to one of its named volumes is still stopping.
+  bool AwaitsVolume();
   // Returns true if only sidecars and poststop tasks are not dead.
   bool IsWorkDone() const;
   // Returns since when the tasks have been in their intended states, or
@@ -238,6 +242,7 @@ class AllocRunner final : AllocSetup::Listener {
   PortCheck ports_;
   // True while the tasks stop because the addresses of their ports changed.
   bool readdressing_ = false;
+  std::string awaited_writer_;  // The last allocation that AwaitsVolume found.
   // True once an attempt to write the record has finished.
   bool recorded_ = false;
   bool confirmed_ = false;

@@ -54,6 +54,29 @@ bool AllocRunner::IsTurnOf(int task) const {
   return true;
 }
 
+// The servers order only allocations of the same name, so they do not cover a
+// group or a job that was renamed.
+bool AllocRunner::AwaitsVolume() {
+  if (record_.stopping() ||
+      absl::c_any_of(record_.tasks(),
+                     [](const TaskRecord& one) { return one.attempt() > 0; })) {
+    return false;
+  }
+  for (const jobs::VolumeBinding& volume : assignment().volumes()) {
+    if (volume.mount_source().empty() || volume.read_only()) continue;
+    const AllocRunner* writer = context_.agent.FindStoppingWriter(volume.id());
+    if (writer == nullptr) continue;
+    if (awaited_writer_ != writer->assignment().id()) {
+      awaited_writer_ = writer->assignment().id();
+      OnSetupEvent(AllocSetup::kGroup, "Task Setup",
+                   absl::StrCat("Waiting for allocation ", awaited_writer_,
+                                " to stop writing to volume ", volume.name()));
+    }
+    return true;
+  }
+  return false;
+}
+
 bool AllocRunner::IsWorkDone() const {
   for (int i = 0; i < record_.tasks_size(); ++i) {
     const jobs::Task& task = group().tasks(i);

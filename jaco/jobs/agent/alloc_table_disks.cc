@@ -131,6 +131,18 @@ bool AllocTable::UsesVolume(const std::string& id) const {
   });
 }
 
+const AllocRunner* AllocTable::FindStoppingWriter(
+    const std::string& volume_id) const {
+  for (const auto& [id, entry] : entries_) {
+    const AllocRunner& runner = *entry.runner;
+    if (!runner.is_stopping() || runner.IsOver()) continue;
+    for (const jobs::VolumeBinding& one : runner.assignment().volumes()) {
+      if (one.id() == volume_id && !one.read_only()) return &runner;
+    }
+  }
+  return nullptr;
+}
+
 void AllocTable::ExportDisk(const std::string& id, const jobs::DiskRead& read,
                             env::TaskStorage::Result<env::DiskChunk> done) {
   Entry& entry = entries_.at(id);

@@ -28,6 +28,9 @@ class AgentServices {
   virtual void ReadDisk(jobs::AgentRequest request, Servers::Done done) = 0;
   // Returns null if the allocation is not on this node.
   virtual const AllocRunner* FindRunner(const std::string& id) = 0;
+  // Returns a stopping allocation that can still write to the volume, or null.
+  virtual const AllocRunner* FindStoppingWriter(
+      const std::string& volume_id) = 0;
 };
 
 struct RunnerContext {

@@ -32,6 +32,20 @@ void CheckVolumeRequest(const Job& job, const Group& group,
       what, "per_alloc cannot be used with canaries, sticky or a system job");
 }
 
+// A service's canary runs beside the allocation that it replaces.
+void CheckCanaryVolumes(const Job& job, const Group& group,
+                        ValidationContext& in) {
+  if (job.type() != JOB_TYPE_SERVICE || group.update().canaries() == 0) return;
+  for (const Task& task : group.tasks()) {
+    for (const Mount& mount : task.container().mounts()) {
+      in.Want(mount.kind() != Mount::KIND_VOLUME || mount.read_only(),
+              "A canary and the old version would both write to volume \"",
+              mount.source(),
+              "\"; remove canary, or share the volume with a volume block");
+    }
+  }
+}
+
 void CheckVolumeLimits(const Group& group, ValidationContext& in) {
   int volumes = group.volumes_size();
   bool has_own = false;
@@ -167,6 +181,7 @@ void CheckSetup(const Job& job, const Group& group,
   inspection.CheckWord("hostname", group.network().hostname());
   CheckDns(group.network().dns(), inspection);
   CheckVolumeLimits(group, inspection);
+  CheckCanaryVolumes(job, group, inspection);
   absl::string_view previous;
   for (const VolumeRequest& volume : group.volumes()) {
     inspection.Want(previous < volume.name(),

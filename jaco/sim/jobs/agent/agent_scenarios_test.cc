@@ -8,6 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/sim/jobs/testing/site.h"
 
@@ -57,6 +58,7 @@ class AgentScenariosTest : public ::testing::Test, public Site {
       jobs::HostFacts facts = host->facts();
       jobs::SetValue(jobs::kAgentLevel, "8", facts.mutable_attributes());
       jobs::SetValue(jobs::kHasBridge, "true", facts.mutable_attributes());
+      jobs::SetValue("driver.docker", "1", facts.mutable_attributes());
       host->SetFacts(facts);
     }
     Wait(3);
@@ -88,6 +90,7 @@ class AgentScenariosTest : public ::testing::Test, public Site {
     spec_ = spec;
     ProgramBehavior behavior = Site::OnStart(id, spec);
     if (id.task == failing_task_) behavior.exit_code = 1;
+    if (spec.command == "slow") behavior.obeys_after = Seconds(3);
     return behavior;
   }
   void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) override {
@@ -315,6 +318,29 @@ TEST_F(AgentScenariosTest, CheckNeedsSeveralResultsToChange) {
   EXPECT_EQ(Passing("web"), 0);
   Wait(2);
   EXPECT_EQ(Passing("web"), 1);
+}
+
+TEST_F(AgentScenariosTest, OldAndNewVersionsNeverShareANamedVolume) {
+  jobs::Job job = ScenarioJob(
+      "driver: 'docker' image: 'db' command: 'slow' kill_timeout_ns: "
+      "5000000000 "
+      "container { network_mode: 'host' "
+      "mounts { kind: KIND_VOLUME source: 'data' target: '/d' } }");
+  jobs::Group& group = *job.mutable_groups(0);
+  Deploy(job);
+  group.mutable_tasks(0)->add_args("updated");
+  Deploy(job, 6);
+  Command(absl::StrCat("allocation_stop { id: '", Newest().id(), "' }"));
+  Wait(6);
+  group.set_name("renamed");
+  Deploy(job, 6);
+  EXPECT_THAT(Events(), HasSubstr("to stop writing to volume data"));
+  Command("job_stop { job_id: 'web' purge: true }");
+  job.set_id("other");
+  Deploy(job, 6);
+  EXPECT_EQ(Log(), "+t-t+t-t+t-t+t-t+t");
+  group.mutable_update()->set_canaries(1);
+  EXPECT_THAT(jobs::ValidateJob(job).message(), HasSubstr("would both write"));
 }
 
 // Each job is out of service for longer than the other needs to restart.

@@ -127,6 +127,12 @@ void DrawSystemDeployment(jobs::Rolling& update, Prng& prng) {
 void ResolveFeatureConflicts(jobs::Job& job) {
   for (jobs::Group& group : *job.mutable_groups()) {
     if (group.tasks(0).cores() > 0) group.mutable_tasks(0)->set_cpu_mhz(0);
+    if (group.update().canaries() > 0 && group.tasks(0).has_container()) {
+      for (jobs::Mount& mount :
+           *group.mutable_tasks(0)->mutable_container()->mutable_mounts()) {
+        if (mount.kind() == jobs::Mount::KIND_VOLUME) mount.set_read_only(true);
+      }
+    }
     for (jobs::VolumeRequest& request : *group.mutable_volumes()) {
       if (request.per_alloc() &&
           (jobs::IsOnEveryHost(job.type()) || group.update().canaries() > 0)) {
