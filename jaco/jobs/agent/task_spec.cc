@@ -27,7 +27,9 @@ void SetProbeTarget(const TaskContext& context, const jobs::Service& service,
                     const jobs::Check& check, env::Probe& probe) {
   const std::string& label =
       check.port().empty() ? service.port() : check.port();
-  const bool inside = !check.address_mode().empty() && !context.address.empty();
+  const bool inherits = check.address_mode() == "auto";
+  const bool inside =
+      !inherits && !check.address_mode().empty() && !context.address.empty();
   jobs::Port port;
   port.set_number(jobs::PortOf(label, context.assignment.ports()));
   for (const jobs::Port& one : context.assignment.ports()) {
@@ -37,6 +39,10 @@ void SetProbeTarget(const TaskContext& context, const jobs::Service& service,
       inside ? context.address : jobs::AddressOf(port, context.options.facts);
   probe.port =
       static_cast<uint16_t>(inside ? jobs::InnerPortOf(port) : port.number());
+  if (inherits && !service.address().empty()) {
+    // Templates must not choose where the agent connects.
+    probe.address = context.VariablesWithEnv().Replace(service.address());
+  }
 }
 
 }  // namespace

@@ -193,6 +193,10 @@ void AddChecks(const Assembly& assembly, const Setting& of_service,
     FillTls(assembly, *given, check);
     FillStatusRules(assembly, *given, on_update, check);
     check.set_address_mode(AddressModeOf(*given));
+    if (!service.address().empty() && check.type() != CHECK_TYPE_SCRIPT &&
+        given->TextUnless("address_mode", "auto").empty()) {
+      check.set_address_mode("auto");
+    }
     check.set_port(GroupPortLabel(task, given->Text("port")));
     if (check.port() == service.port()) check.clear_port();
     check.set_task(given->Text("task", usual_task));

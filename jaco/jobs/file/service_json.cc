@@ -29,7 +29,15 @@ json::value JsonOfCheckRestart(const Check& check) {
       .Done();
 }
 
-json::object JsonOfCheck(const Check& check) {
+// In a job file, a check without a mode inherits the service's address.
+std::string WrittenAddressMode(const Service& service, const Check& check) {
+  if (check.address_mode() == "auto") return "";
+  const bool could_inherit =
+      !service.address().empty() && check.type() != CHECK_TYPE_SCRIPT;
+  return TextOr(check.address_mode(), could_inherit ? "host" : "");
+}
+
+json::object JsonOfCheck(const Service& service, const Check& check) {
   const bool is_grpc = check.type() == CHECK_TYPE_GRPC;
   return Members()
       .Add("Name", check.name())
@@ -49,7 +57,7 @@ json::object JsonOfCheck(const Check& check) {
       .Add("TaskName", check.task())
       .Add("CheckRestart", JsonOfCheckRestart(check))
       .Add("OnUpdate", check.ignored_on_update() ? "ignore" : "require_healthy")
-      .IfSet("AddressMode", check.address_mode())
+      .IfSet("AddressMode", WrittenAddressMode(service, check))
       .IfSet("InitialStatus", check.initially_passing() ? "passing" : "")
       .IfSet("SuccessBeforePassing", check.success_before_passing())
       .IfSet("FailuresBeforeCritical", check.failures_before_critical())
@@ -62,6 +70,9 @@ json::object JsonOfCheck(const Check& check) {
 }
 
 json::object JsonOfService(const Service& service) {
+  const auto json_of_check = [&service](const Check& check) {
+    return JsonOfCheck(service, check);
+  };
   return Members()
       .Add("Name", service.name())
       .Add("TaskName", service.task())
@@ -70,7 +81,7 @@ json::object JsonOfService(const Service& service) {
       .Add("AddressMode", TextOr(service.address_mode(), "auto"))
       .Add("Tags", JsonOfTexts(service.tags()))
       .Add("CanaryTags", JsonOfTexts(service.canary_tags()))
-      .Add("Checks", JsonOfEach(service.checks(), JsonOfCheck))
+      .Add("Checks", JsonOfEach(service.checks(), json_of_check))
       .Add("Provider", "nomad")
       .Add("OnUpdate", "require_healthy")
       .Nulls({"Connect"})

@@ -28,6 +28,17 @@ TEST(ServicesTest, EveryKeyReachesItsField) {
   }
 }
 
+TEST(ServicesTest, ACheckInheritsTheAddressUnlessItHasAMode) {
+  const auto with = [](const std::string& mode) {
+    return Read(
+        InGroup("service {\naddress = \"a\"\ncheck {\ntype = \"tcp\"\n" + mode +
+                "\n}\n}"));
+  };
+  EXPECT_THAT(with(""), ::testing::HasSubstr("address_mode: \"auto\""));
+  EXPECT_THAT(with("address_mode = \"host\""),
+              ::testing::Not(::testing::HasSubstr("address_mode")));
+}
+
 TEST(ServicesTest, JsonMayHaveNomadsDefaults) {
   const std::string filled = R"({"ID": "j", "TaskGroups": [{"Name": "t",
     "Tasks": [{"Name": "t",

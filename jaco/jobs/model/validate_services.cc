@@ -40,7 +40,7 @@ void CheckOne(const Group& group, const Service& service, const Check& check,
   in.CheckName("its name", check.name());
   in.CheckWord("tls_server_name", check.tls_server_name());
   in.CheckName("grpc_service", check.grpc_service());
-  in.CheckChoice("address_mode", check.address_mode(), "alloc, driver");
+  in.CheckChoice("address_mode", check.address_mode(), "auto, alloc, driver");
   in.CheckTime("interval", check.interval_ns());
   in.CheckTime("timeout", check.timeout_ns(), kCheckTimeoutMax);
   in.CheckTime("grace", check.restart_grace_ns());

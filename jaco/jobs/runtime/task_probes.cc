@@ -4,8 +4,10 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cerrno>
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/host_port.h"
+#include "jaco/base/ip_address.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/jobs/isolation/http_redirect.h"
@@ -76,12 +79,12 @@ std::optional<std::string> RequestOf(const Probe& probe) {
 }
 
 // Starts a non-blocking connect. Sets errno on failure.
-Descriptor Dial(const Probe& probe) {
+Descriptor Dial(const std::string& address, uint16_t port) {
   const addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
                           .ai_socktype = SOCK_STREAM};
   addrinfo* found = nullptr;
-  if (getaddrinfo(probe.address.c_str(), absl::StrCat(probe.port).c_str(),
-                  &hints, &found) != 0) {
+  if (getaddrinfo(address.c_str(), absl::StrCat(port).c_str(), &hints,
+                  &found) != 0) {
     errno = EINVAL;
     return {};
   }
@@ -121,9 +124,9 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
       request_ = RequestOf(probe_).value_or("");
       if (request_.empty()) return FailSoon("its request has a line break");
     }
-    Descriptor connection = Dial(probe_);
-    if (!connection.ok()) return FailSoon(NoConnection(errno));
-    Take(std::move(connection), Socket::wait_write, &PendingProbe::OnConnected);
+    if (IpBytes(probe_.address).empty()) return Resolve();
+    addresses_ = {probe_.address};
+    DialNext(0);
   }
 
   Descriptor OrderScript() {
@@ -147,6 +150,43 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
  private:
   using Socket = boost::asio::posix::stream_descriptor;
   using Step = void (PendingProbe::*)();
+  using Resolver = boost::asio::ip::tcp::resolver;
+
+  void Resolve() {
+    resolver_.emplace(all_.loop_->io_context());
+    resolver_->async_resolve(
+        probe_.address, "0", Resolver::numeric_service,
+        [weak = weak_from_this()](boost::system::error_code error,
+                                  const Resolver::results_type& found) {
+          if (const auto self = weak.lock()) self->OnResolved(error, found);
+        });
+  }
+
+  void OnResolved(boost::system::error_code error,
+                  const Resolver::results_type& found) {
+    if (error) {
+      return End({false, absl::StrCat("cannot resolve ", probe_.address, ": ",
+                                      error.message())});
+    }
+    for (const auto& entry : found) {
+      addresses_.push_back(entry.endpoint().address().to_string());
+    }
+    DialNext(EHOSTUNREACH);
+  }
+
+  // Connects to the next address, or fails with `error` if none is left.
+  void DialNext(int error) {
+    while (!addresses_.empty()) {
+      Descriptor connection = Dial(addresses_.front(), probe_.port);
+      error = errno;
+      addresses_.pop_front();
+      if (!connection.ok()) continue;
+      socket_ = Socket(all_.loop_->io_context());
+      return Take(std::move(connection), Socket::wait_write,
+                  &PendingProbe::OnConnected);
+    }
+    FailSoon(NoConnection(error));
+  }
 
   void Take(Descriptor file, Socket::wait_type event, Step step) {
     boost::system::error_code error;
@@ -171,7 +211,7 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
     int error = 0;
     socklen_t size = sizeof(error);
     getsockopt(socket_.native_handle(), SOL_SOCKET, SO_ERROR, &error, &size);
-    if (error != 0) return End({false, NoConnection(error)});
+    if (error != 0) return DialNext(error);
     if (probe_.kind == Probe::Kind::kTcp) {
       return End({true, "connected to " + peer_});
     }
@@ -301,6 +341,8 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
   Socket socket_;
   TimerId timer_;
   std::string peer_;
+  std::optional<Resolver> resolver_;
+  std::deque<std::string> addresses_;  // Those that have not been tried.
   std::optional<ProbeTls> tls_;
   std::optional<GrpcHealthCall> grpc_;
   std::string request_, answer_;  // In plaintext.

@@ -183,7 +183,10 @@ TEST_F(TaskProbesTest, TcpPassesWhenPortIsOpen) {
   EXPECT_THAT(Ask(probe_).output, HasSubstr("refused"));
   listen(listener_.get(), 1);
   EXPECT_TRUE(Ask(probe_).passed);
-  probe_.address = "no address";
+  probe_.address = "localhost";
+  EXPECT_TRUE(Ask(probe_).passed);
+  // The C library rejects this name without asking a server.
+  probe_.address = "no..address";
   EXPECT_FALSE(Ask(probe_).passed);
 }
 

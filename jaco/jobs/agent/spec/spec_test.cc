@@ -153,8 +153,12 @@ TEST_F(ContainerSpecTest, CheckAddresses) {
        {std::tuple("port: 'http'", "10.0.0.1:20000"),
         {"port: 'admin'", "10.8.0.1:81"},
         {"port: 'http' address_mode: 'alloc'", "172.26.0.2:80"},
+        {"port: 'http' address_mode: 'auto'", "db-0.test:20000"},
         {"port: '90' address_mode: 'driver'", "172.26.0.2:90"}}) {
-    const env::Probe probe = ProbeOf(With(""), {}, Parsed<jobs::Check>(check));
+    const env::Probe probe = ProbeOf(
+        With(""),
+        Parsed<jobs::Service>("address: 'db-${NOMAD_ALLOC_INDEX}.test'"),
+        Parsed<jobs::Check>(check));
     EXPECT_EQ(absl::StrCat(probe.address, ":", probe.port), expected);
   }
 }

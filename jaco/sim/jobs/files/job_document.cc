@@ -461,6 +461,7 @@ class JobDocumentBuilder {
                      check.port().empty() ? service.port() : check.port()),
              service.port());
     Optional(TextKey("task/TaskName", check.task()));
+    if (!service.address().empty()) Add(TextKey("address_mode", "host"));
     Optional(TimeKey("interval", check.interval_ns()), 10 * kSecondNs);
     Optional(TimeKey("timeout", check.timeout_ns()), 2 * kSecondNs);
     Optional(TextKey("path", check.path()));
