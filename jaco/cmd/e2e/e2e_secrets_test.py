@@ -10,7 +10,7 @@ from typing import Any, List
 
 from e2e_cluster import main
 from e2e_host import wait
-from e2e_jobs import JobsTest, job, task
+from e2e_jobs import JobsTest, check, job, task
 
 
 def printing(template: str) -> str:
@@ -58,6 +58,22 @@ class SecretsTest(JobsTest):
     child = self.node.ask(self.operator, 'PUT', '/v1/job/report/dispatch',
                           {}).body['DispatchedJobID']
     wait('the output', lambda: self.log_of(child) == ['found node-1'])
+
+  def test_a_check_sees_the_variables_of_templates(self) -> None:
+    self.jaco('var', 'put', 'nomad/jobs/db', 'pw=one')
+    script = check('script', 'command = "sh"\n'
+                   'args = ["-c", "echo $0 >>local/seen", "${PW}"]')
+    self.run_job(job('db', task(
+        'touch local/seen; exec tail -n +1 -f local/seen',
+        f'env {{ PW = "default" }}\nservice {{\n{script}\n}}\n'
+        'template {\ndestination = "secrets/env"\nenv = true\n'
+        'data = "PW={{ (nomadVar `nomad/jobs/db`).pw }}"\n}')), '--detach')
+    wait('a check', lambda: self.log_of('db'))
+    before = len(self.log_of('db'))
+    self.node.kill_agent()
+    wait('checks by the next agent',
+         lambda: len(self.log_of('db')) > before + 10)
+    self.assertEqual(set(self.log_of('db')), {'one'})
 
   def test_namespaces_have_separate_variables(self) -> None:
     path, team = 'nomad/jobs/db', '--namespace=team'

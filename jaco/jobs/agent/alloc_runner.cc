@@ -240,6 +240,7 @@ Instant AllocRunner::BeginAttempt(int task) {
   live.give_up_at.reset();
   ClearTemplateError(task);
   TaskRecord& record = *record_.mutable_tasks(task);
+  ChooseCheckVariables(task, *rendered);
   record.clear_rendered();
   for (const TaskOutput& output : rendered->outputs) {
     record.add_rendered(output.Hash());

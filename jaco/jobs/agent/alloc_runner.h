@@ -116,6 +116,9 @@ class AllocRunner final : AllocSetup::Listener {
     std::optional<Instant> render_at = {};
     std::map<int, ChangeWait> waits = {};  // By the position of the template.
     RestartDamper damper = {};
+    // The values of the record's `check_variables`. A restarted agent lacks
+    // them until it has rendered the templates.
+    std::optional<jobs::Variables::Values> check_variables = {};
   };
   // The outputs that differ from what a running task has.
   struct Changes {
@@ -206,6 +209,12 @@ class AllocRunner final : AllocSetup::Listener {
   // Returns the time since which all checked tasks have been running, or
   // Instant::Never() if one is not running.
   Instant RunningSince(const Watch& watch) const;
+  // Returns the task whose variables and sandbox the check uses.
+  int TaskOf(const Watch& watch) const;
+  // The first is for a new attempt, and the second for a restored one.
+  void ChooseCheckVariables(int task, const RenderedTask& rendered);
+  void KeepCheckVariables(int task, const RenderedTask& rendered);
+  bool LacksVariables(const Watch& watch) const;
   Instant StepChecks();
   void Ask(size_t position);
   void OnAnswer(size_t position, const env::ProbeResult& result);

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -79,11 +81,49 @@ Instant AllocRunner::RunningSince(const Watch& watch) const {
   return since.value_or(Instant::Never());
 }
 
+int AllocRunner::TaskOf(const Watch& watch) const {
+  return watch.task >= 0 ? watch.task : FirstMainTaskOf(group());
+}
+
+void AllocRunner::ChooseCheckVariables(int task, const RenderedTask& rendered) {
+  std::set<std::string> used;
+  for (const Watch& watch : watches_) {
+    if (TaskOf(watch) == task) used.merge(VariablesIn(CheckOf(watch)));
+  }
+  TaskRecord& record = *record_.mutable_tasks(task);
+  record.clear_check_variables();
+  for (const std::string& name : used) {
+    if (rendered.from_templates.contains(name))
+      record.add_check_variables(name);
+  }
+  KeepCheckVariables(task, rendered);
+}
+
+void AllocRunner::KeepCheckVariables(int task, const RenderedTask& rendered) {
+  jobs::Variables::Values& values = tasks_[task].check_variables.emplace();
+  for (const std::string& name : record_.tasks(task).check_variables()) {
+    const auto found = rendered.from_templates.find(name);
+    if (found != rendered.from_templates.end()) values.insert(*found);
+  }
+}
+
+// Without its variables, a check would fail and could restart a healthy task.
+bool AllocRunner::LacksVariables(const Watch& watch) const {
+  const int task = TaskOf(watch);
+  return !tasks_[task].check_variables.has_value() &&
+         std::ranges::any_of(
+             record_.tasks(task).check_variables(),
+             [&](const std::string& name) {
+               return VariablesIn(CheckOf(watch)).contains(name);
+             });
+}
+
 Instant AllocRunner::StepChecks() {
   Instant next = Instant::Never();
   for (size_t i = 0; i < watches_.size(); ++i) {
     const Watch& watch = watches_[i];
     if (watch.asking || RunningSince(watch) == Instant::Never()) continue;
+    if (LacksVariables(watch)) continue;
     if (watch.due <= Now()) {
       Ask(i);
     } else {
@@ -96,11 +136,12 @@ Instant AllocRunner::StepChecks() {
 void AllocRunner::Ask(size_t position) {
   Watch& watch = watches_[position];
   watch.asking = true;
-  const int task = watch.task >= 0 ? watch.task : FirstMainTaskOf(group());
+  const int task = TaskOf(watch);
   context_.outside.processes->Ask(
       IdOf(task),
       ProbeOf(setup_->ContextOf(task), group().services(watch.service),
-              CheckOf(watch)),
+              CheckOf(watch),
+              tasks_[task].check_variables.value_or(jobs::Variables::Values())),
       [this, alive = std::weak_ptr(alive_), position,
        round = watch.round](const env::ProbeResult& result) {
         if (alive.expired() || position >= watches_.size()) return;

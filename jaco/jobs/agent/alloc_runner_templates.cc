@@ -178,7 +178,9 @@ Duration AllocRunner::DampingOf(int task, const Changes& changes) {
 void AllocRunner::FollowChanges(int task, bool renews, bool recycles) {
   Live& live = tasks_[task];
   const std::optional<RenderedTask> rendered = Render(task, /*starts=*/false);
-  if (!rendered.has_value() || live.inputs.empty()) return;
+  if (!rendered.has_value()) return;
+  if (!live.check_variables.has_value()) KeepCheckVariables(task, *rendered);
+  if (live.inputs.empty()) return;
   const Changes changes = ChangesOf(task, rendered->outputs);
   if (live.damper.CancelUnless(changes.hashes)) live.recycle_at.reset();
   if (changes.rewritten.empty() && !changes.needs_restart) {

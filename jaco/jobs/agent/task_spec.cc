@@ -4,7 +4,11 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/requirements.h"
 
@@ -12,8 +16,7 @@ namespace jaco::agent {
 namespace {
 
 template <typename Script>
-env::Probe ScriptProbeOf(const TaskContext& context, const Script& script) {
-  jobs::Variables variables = context.VariablesWithEnv();
+env::Probe ScriptProbeOf(const Script& script, jobs::Variables& variables) {
   env::Probe probe;
   probe.kind = env::Probe::Kind::kScript;
   probe.timeout = Nanoseconds(script.timeout_ns());
@@ -118,16 +121,33 @@ env::VolumeSpec VolumeSpecOf(const jobs::VolumeBinding& volume) {
   return spec;
 }
 
+std::set<std::string> VariablesIn(const jobs::Check& check) {
+  std::string text =
+      absl::StrCat(check.path(), check.tls_server_name(), check.grpc_service(),
+                   check.command(), absl::StrJoin(check.args(), ""));
+  for (const jobs::Pair& header : check.headers()) text += header.value();
+  std::set<std::string> names;
+  for (absl::string_view name : absl::StrSplit(text, '}')) {
+    const size_t open = name.rfind("${");
+    if (open == name.npos) continue;
+    name = absl::StripAsciiWhitespace(name.substr(open + 2));
+    names.emplace(absl::StripSuffix(absl::StripPrefix(name, "env[\""), "\"]"));
+  }
+  return names;
+}
+
 env::Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
-                   const jobs::Check& check) {
+                   const jobs::Check& check,
+                   jobs::Variables::Values from_templates) {
+  jobs::Variables variables = context.VariablesWithEnv();
+  variables.Add(std::move(from_templates));
   if (check.type() == jobs::CHECK_TYPE_SCRIPT) {
-    return ScriptProbeOf(context, check);
+    return ScriptProbeOf(check, variables);
   }
   env::Probe probe;
   probe.timeout = Nanoseconds(check.timeout_ns());
   SetProbeTarget(context, service, check, probe);
   if (check.type() == jobs::CHECK_TYPE_TCP) return probe;
-  jobs::Variables variables = context.VariablesWithEnv();
   probe.tls = check.tls();
   probe.tls_skip_verify = check.tls_skip_verify();
   probe.tls_server_name = variables.Replace(check.tls_server_name());
@@ -146,7 +166,8 @@ env::Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
 
 env::Probe ProbeOf(const TaskContext& context,
                    const jobs::ChangeScript& script) {
-  return ScriptProbeOf(context, script);
+  jobs::Variables variables = context.VariablesWithEnv();
+  return ScriptProbeOf(script, variables);
 }
 
 }  // namespace jaco::agent

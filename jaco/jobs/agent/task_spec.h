@@ -3,6 +3,9 @@
 #ifndef JACO_JOBS_AGENT_TASK_SPEC_H_
 #define JACO_JOBS_AGENT_TASK_SPEC_H_
 
+#include <set>
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "jaco/env/processes.h"
 #include "jaco/env/task_storage.h"
@@ -26,9 +29,13 @@ absl::StatusOr<env::ArtifactSpec> ArtifactSpecOf(
 
 env::VolumeSpec VolumeSpecOf(const jobs::VolumeBinding& volume);
 
+// Returns the names of the environment variables that a check refers to.
+std::set<std::string> VariablesIn(const jobs::Check& check);
+
 // These return the probe for a check or a change script that runs in the task.
 env::Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
-                   const jobs::Check& check);
+                   const jobs::Check& check,
+                   jobs::Variables::Values from_templates = {});
 env::Probe ProbeOf(const TaskContext& context,
                    const jobs::ChangeScript& script);
 

@@ -31,6 +31,7 @@ struct TaskOutput {
 struct RenderedTask {
   jobs::Variables variables;
   std::vector<TaskOutput> outputs = {};  // The templates, and then the tokens.
+  jobs::Variables::Values from_templates = {};  // A part of `variables`.
 };
 
 // Texts by the position of their template in the task.

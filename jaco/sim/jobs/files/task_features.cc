@@ -117,7 +117,8 @@ void ChangeCheckField(const FeatureTarget& in, uint32_t field,
       check.clear_headers();
       for (const char* header : {"Host", "X-Index"}) {
         if (in.Coin()) continue;
-        check.add_args(in.Coin() ? "${MODE}" : DrawShortVariable(in));
+        // The model of checks knows no variables that templates set.
+        check.add_args(in.Coin() ? "${PROGRAM}" : DrawShortVariable(in));
         jobs::SetValue(header, *check.args().rbegin(), check.mutable_headers());
       }
       return;
