@@ -55,7 +55,8 @@ void AgentRequestRunner::Run(const jobs::AgentRequest& agent_request) {
   } else if (agent_request.has_disk()) {
     return ReadDisk(agent_request);
   } else if (agent_request.has_restart()) {
-    status = runner->Restart(agent_request.task());
+    status = agent_request.all_tasks() ? runner->RestartAll()
+                                       : runner->Restart(agent_request.task());
   } else if (agent_request.has_signal()) {
     status = runner->Signal(agent_request.task(), agent_request.signal());
   }

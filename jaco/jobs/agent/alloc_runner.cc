@@ -165,6 +165,7 @@ void AllocRunner::Abandon() {
 
 void AllocRunner::Step() {
   FollowAddresses();
+  FollowRestartOfAll();
   Instant next = StepTasks();
   if (!record_.stopping()) next = std::min(next, StepChecks());
   next = std::min(next, StepHealth());
@@ -231,7 +232,7 @@ Instant AllocRunner::BeginAttempt(int task) {
   if (Now() < live.due) return live.due;
   if (AwaitsVolume()) return Now() + kVolumeWaitPause;
   // Files without a record would never be deleted.
-  if (readdressing_ || !IsTurnOf(task) ||
+  if (readdressing_ || record_.restarts_all() || !IsTurnOf(task) ||
       (!recorded_ && setup_->WritesFiles()) || !setup_->Prepare(task)) {
     return Instant::Never();
   }

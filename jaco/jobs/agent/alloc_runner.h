@@ -62,6 +62,9 @@ class AllocRunner final : AllocSetup::Listener {
   // running.
   absl::Status Restart(const std::string& task);
   absl::Status Signal(const std::string& task, const std::string& signal);
+  // Stops all tasks, and starts them again in order, including the completed
+  // hooks. Returns conflict if the allocation is stopping or over.
+  absl::Status RestartAll();
 
   const jobs::Assignment& assignment() const { return record_.assignment(); }
   // Returns a status report. The caller sets its revision.
@@ -194,6 +197,9 @@ class AllocRunner final : AllocSetup::Listener {
   // Returns true if the tasks of a batch job have done their work.
   bool HasSucceeded() const;
   jobs::RestartPolicy RestartPolicyOf(int task) const;
+  // Restarts the running tasks. Returns true once no task has a process.
+  bool StopAllForRestart(absl::string_view why);
+  void FollowRestartOfAll();
   void FollowAddresses();
   void ReleaseDeadTasks();
   void OnSetupEvent(int task, absl::string_view type,

@@ -115,6 +115,33 @@ jobs::RestartPolicy AllocRunner::RestartPolicyOf(int task) const {
   return policy;
 }
 
+bool AllocRunner::StopAllForRestart(absl::string_view why) {
+  bool has_processes = false;
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    has_processes |= record_.tasks(i).begun();
+    if (!IsRunning(i) || record_.tasks(i).restart_asked()) continue;
+    record_.mutable_tasks(i)->set_restart_asked(true);
+    StopForRestart(i, why);
+  }
+  return !has_processes;
+}
+
+void AllocRunner::FollowRestartOfAll() {
+  if (!record_.restarts_all()) return;
+  if (record_.stopping() || MustStop()) return record_.clear_restarts_all();
+  if (!StopAllForRestart("User requested all tasks to restart")) return;
+  record_.clear_restarts_all();
+  ++wanted_save_;
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    tasks_[i].has_run = false;
+    if (!IsDead(i) || IsMain(group().tasks(i))) continue;
+    TrackerFor(i).Repeat();
+    setup_->Reset(i);
+    MakeRenderer(i);
+    context_.agent.OnInputsWanted();
+  }
+}
+
 // Variables and port mappings contain the node's addresses. When those change,
 // all tasks stop, and start again in new networks.
 void AllocRunner::FollowAddresses() {
@@ -127,15 +154,10 @@ void AllocRunner::FollowAddresses() {
   readdressing_ = record_.addresses() != addresses && !record_.stopping() &&
                   !AreAllDead(record_);
   if (!readdressing_) return;
-  bool has_processes = false;
-  for (int i = 0; i < record_.tasks_size(); ++i) {
-    has_processes |= record_.tasks(i).begun();
-    if (!IsRunning(i) || record_.tasks(i).restart_asked()) continue;
+  if (!StopAllForRestart("The node's address has changed")) {
     JACO_RARE("agent: a new address restarts a task");
-    record_.mutable_tasks(i)->set_restart_asked(true);
-    StopForRestart(i, "The node's address has changed");
+    return;
   }
-  if (has_processes) return;
   setup_->ReleaseAll();
   if (!setup_->IsIdle()) return;
   for (Live& live : tasks_) live.has_run = false;

@@ -42,6 +42,16 @@ absl::Status AllocRunner::Restart(const std::string& task) {
   return absl::OkStatus();
 }
 
+absl::Status AllocRunner::RestartAll() {
+  if (record_.stopping() || MustStop()) {
+    return MakeError(ErrorCode::kConflict, "Task not running");
+  }
+  record_.set_restarts_all(true);
+  ++wanted_save_;
+  Step();
+  return absl::OkStatus();
+}
+
 absl::Status AllocRunner::Signal(const std::string& task,
                                  const std::string& signal) {
   const auto running = Running(task);

@@ -70,6 +70,12 @@ void TaskStateTracker::Fail(absl::string_view type, absl::string_view message) {
   Die();
 }
 
+void TaskStateTracker::Repeat() {
+  record_.clear_succeeded();
+  record_.mutable_state()->clear_finish_unix_ms();
+  RestartIn(Duration());
+}
+
 std::optional<Duration> TaskStateTracker::OnEnd(
     const env::ProcessEnd& end, const jobs::RestartPolicy& policy,
     Circumstances circumstances, Prng& prng) {

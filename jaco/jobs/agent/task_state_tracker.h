@@ -33,6 +33,8 @@ class TaskStateTracker {
   // Marks the task as dead, so that it is not started again.
   void Die();
   void Fail(absl::string_view type, absl::string_view message);
+  // Makes a completed task pending again.
+  void Repeat();
 
   struct Circumstances {
     bool is_batch = false;  // True if exit status 0 completes the task.

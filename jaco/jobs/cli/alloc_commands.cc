@@ -22,6 +22,7 @@ struct AllocOptions {
   std::string task;
   std::string signal;
   bool detach = false;
+  bool all_tasks = false;
 };
 
 int StopAllocation(JobClient& client, const AllocOptions& options) {
@@ -60,7 +61,8 @@ int SendAgentRequest(JobClient& client, const AllocOptions& options,
 int RestartAllocation(JobClient& client, const AllocOptions& options) {
   return SendAgentRequest(
       client, options, "/restart",
-      absl::StrCat(R"({"TaskName":)", JsonString(options.task), "}"),
+      absl::StrCat(R"({"TaskName":)", JsonString(options.task),
+                   options.all_tasks ? R"(,"AllTasks":true})" : "}"),
       "Restarting ");
 }
 
@@ -90,7 +92,9 @@ void AddAllocCommands(CommandLine& line) {
                 "Restart the tasks of an allocation in place",
                 "alloc restart 90fc1dfe", with(RestartAllocation))
       .Required("id", &options->id, kIdHelp)
-      .Option("task", &options->task, kTaskHelp);
+      .Option("task", &options->task, kTaskHelp)
+      .Flag("--all-tasks", &options->all_tasks,
+            "Also repeat the completed prestart and poststart tasks");
   AddNamespaced(line, "alloc signal",
                 "Send a signal to the tasks of an allocation",
                 "alloc signal 90fc1dfe --signal SIGHUP", with(SignalAllocation))

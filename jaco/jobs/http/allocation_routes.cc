@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/base/error.h"
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/http/allocation_json.h"
 #include "jaco/jobs/http/catalog_json.h"
@@ -86,24 +87,27 @@ void SendAgentRequest(RouteCall call,
           }));
 }
 
-bool HasTaskThatRunsOnce(const jobs::JobTables& tables, const std::string& id) {
+bool HasLifecycleTask(const jobs::JobTables& tables, const std::string& id) {
   const jobs::Allocation* const row = tables.FindAllocation(id);
   return row != nullptr &&
          std::ranges::any_of(
              tables.GroupOf(*row).tasks(), [](const jobs::Task& task) {
-               return task.lifecycle().hook() != jobs::Lifecycle::HOOK_NONE &&
-                      !task.lifecycle().sidecar();
+               return task.lifecycle().hook() != jobs::Lifecycle::HOOK_NONE;
              });
 }
 
 void RestartTasks(RouteCall call) {
-  if (RestartsAllTasks(call.body) &&
-      HasTaskThatRunsOnce(call.Get<server::Jobs>().tables(), call.argument)) {
-    return call.answer.Fail(
-        NotSupportedYet("restarting finished lifecycle tasks (AllTasks)"));
-  }
-
   auto agent_request = DecodeRestartRequest(call.body);
+  // Without hooks, the tasks need not wait for each other.
+  if (agent_request.ok() && RestartsAllTasks(call.body) &&
+      HasLifecycleTask(call.Get<server::Jobs>().tables(), call.argument)) {
+    if (!agent_request->task().empty()) {
+      return call.answer.Fail(
+          MakeError(ErrorCode::kValidationFailed,
+                    "name a task or restart all tasks, but not both"));
+    }
+    agent_request->set_all_tasks(true);
+  }
   SendAgentRequest(std::move(call), std::move(agent_request));
 }
 

@@ -228,6 +228,11 @@ void AllocSetup::Release(int task) {
   }
 }
 
+void AllocSetup::Reset(int task) {
+  Progress& progress = tasks_[task];
+  if (std::exchange(progress.released, false)) progress.network.reset();
+}
+
 void AllocSetup::ReleaseAll() {
   if (transfer_ != nullptr) transfer_->Cancel();
   if (IsBusy() || !may_have_networks_) return;

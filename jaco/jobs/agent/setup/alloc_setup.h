@@ -62,6 +62,8 @@ class AllocSetup {
 
   // Cancels the steps of a dead task, and releases its own network.
   void Release(int task);
+  // Lets a dead task be prepared again.
+  void Reset(int task);
   // Cancels the steps of the group, and releases all networks. No process may
   // be running. Call it after each step until IsIdle returns true.
   void ReleaseAll();

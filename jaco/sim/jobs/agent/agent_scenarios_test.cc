@@ -79,6 +79,12 @@ class AgentScenariosTest : public ::testing::Test, public Site {
     const auto all = tables().AllocationsOf("web");
     return *all.at(all.size() - 1);
   }
+  void SendToAgent(const std::string& text) {
+    auto request = Parsed<jobs::AgentRequest>(text);
+    request.set_allocation_id(tables().AllocationsOf("web").at(0)->id());
+    Leader().Get<server::Jobs>().Send(
+        request, [](const auto& result) { EXPECT_TRUE(result.ok()); });
+  }
   std::string Events() { return Newest().tasks(0).ShortDebugString(); }
   AgentHost& Host() { return *hosts[HostOf("web")]; }
   // Returns the starts (+) and exits (-) of tasks since the last call.
@@ -341,6 +347,26 @@ TEST_F(AgentScenariosTest, OldAndNewVersionsNeverShareANamedVolume) {
   EXPECT_EQ(Log(), "+t-t+t-t+t-t+t-t+t");
   group.mutable_update()->set_canaries(1);
   EXPECT_THAT(jobs::ValidateJob(job).message(), HasSubstr("would both write"));
+}
+
+TEST_F(AgentScenariosTest, OnlyARestartOfAllTasksRepeatsHooks) {
+  jobs::Job job = JobWithHooks(kBridgedGroup);
+  job.mutable_groups(0)->mutable_tasks(0)->set_command("slow");
+  job.mutable_groups(0)->mutable_tasks(0)->set_kill_timeout_ns(
+      Seconds(5).nanoseconds());
+  Deploy(job);
+  Log();
+  Restart("web");
+  Wait(5);
+  EXPECT_EQ(Log(), "-side+side-t+t");
+  for (const bool restarts_agent : {false, true}) {
+    SendToAgent("restart: true all_tasks: true");
+    Wait(1);
+    if (restarts_agent) RestartAgents();
+    Wait(8);
+    EXPECT_EQ(Log(), "-side-t+side+init-init+t+warm-warm");
+    EXPECT_TRUE(Newest().healthy());
+  }
 }
 
 // Each job is out of service for longer than the other needs to restart.
