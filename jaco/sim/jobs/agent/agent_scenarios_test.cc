@@ -1,12 +1,15 @@
 // Tests lifecycle hooks, the setup of allocations, template options and garbage
 // collection, using real servers and agents.
 
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/base/error.h"
+#include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/testing/job_rig.h"
@@ -367,6 +370,120 @@ TEST_F(AgentScenariosTest, OnlyARestartOfAllTasksRepeatsHooks) {
     EXPECT_EQ(Log(), "-side-t+side+init-init+t+warm-warm");
     EXPECT_TRUE(Newest().healthy());
   }
+}
+
+TEST_F(AgentScenariosTest, ReplacementWaitsForAPoststopTask) {
+  jobs::Job job = ScenarioJob("");
+  AddScenarioTask(job, "name: 'last' lifecycle { hook: HOOK_POSTSTOP }");
+  Deploy(job);
+  Deploy(ScenarioJob("args: 'new'"), 10);
+  EXPECT_EQ(Log(), "+t-t+last");
+  SendToAgent("task: 'last' signal: 'SIGHUP'");
+  Wait(1);
+  EXPECT_EQ(signals, 1);
+}
+
+TEST_F(AgentScenariosTest, RenderTemplatesRefreshesFilesOnRestart) {
+  SetKey("0");
+  Deploy(ScenarioJob(
+      "renders_on_restart: true "
+      "templates { text: '{{key `n`}}' destination: 'local/a' once: true }"));
+  SetKey("1");
+  Wait(3);
+  EXPECT_EQ(Log(), "+t");
+  Restart("web");
+  Wait(3);
+  EXPECT_EQ(spec_.files.at(0).bytes, "1");
+}
+
+TEST_F(AgentScenariosTest, UnhealthyAllocationsMigrateOneAtATime) {
+  const auto drain = [this](int host, bool enable) {
+    Command(absl::StrCat(
+        "host_drain { mark_eligible: true enable: ", enable ? "true" : "false",
+        " host_id: '", hosts[host]->host_id(), "' }"));
+    Wait(5);
+  };
+  checks_pass = false;
+  jobs::Job job = ScenarioJob(
+      "",
+      "migrate { max_parallel: 1 } services { name: 'web' port: '80' "
+      "checks { name: 'c' interval_ns: 1000000000 timeout_ns: 1000000000 } }");
+  job.mutable_groups(0)->set_count(2);
+  drain(1, true);
+  Deploy(job);
+  drain(1, false);
+  drain(0, true);
+  EXPECT_EQ(Log(), "+t+t-t+t");
+  checks_pass = true;
+  Wait(5);
+  EXPECT_EQ(Log(), "-t+t");
+}
+
+// The test plays the agents of two more nodes. Only "owner" can run the job.
+TEST_F(AgentScenariosTest, ANodeGetsOnlyItsOwnSecretsAndDisks) {
+  const auto call_as = [this](const std::string& name, jobs::AgentCall call) {
+    if (call.host_id().empty()) call.set_host_id(UuidOf(0, name.size()));
+    call.set_secret(name + std::string(64, 's'));
+    const auto response = std::make_shared<absl::StatusOr<jobs::Work>>();
+    Leader().Get<server::Jobs>().Serve(
+        server::Caller::Local(), std::move(call),
+        [response](absl::StatusOr<jobs::Work> work) {
+          *response = std::move(work);
+        });
+    Site::Run(Milliseconds(100));
+    return *response;
+  };
+  const auto poll = [&] {
+    for (const std::string name : {"owner", "stranger"}) {
+      auto call =
+          Parsed<jobs::AgentCall>("poll { start_count: 1 empty: true }");
+      jobs::HostFacts& facts = *call.mutable_poll()->mutable_facts();
+      facts = hosts[0]->facts();
+      facts.set_name(name);
+      if (name != "owner") jobs::WithdrawDrivers(&facts);
+      EXPECT_TRUE(call_as(name, call).ok());
+    }
+  };
+  Deploy(ScenarioJob("identities { file: true }",
+                     "sticky_disk: true migrate_disk: true"));
+  const std::string previous = Newest().id();
+  poll();
+  for (const size_t host : {1 - HostOf("web"), HostOf("web")}) {
+    Command(absl::StrCat("host_drain { enable: true host_id: '",
+                         hosts[host]->host_id(), "' }"));
+  }
+  for (int i = 0; i < 10; ++i) poll();
+
+  jobs::AgentCall lookup;
+  // Knowing the other node's ID does not help.
+  lookup.set_host_id(Newest().host_id());
+  for (const auto& [kind, name] :
+       {std::pair(jobs::Input::KIND_VARIABLE, "nomad/jobs/web"),
+        {jobs::Input::KIND_VARIABLES, ""},
+        {jobs::Input::KIND_IDENTITY, ""},
+        {jobs::Input::KIND_STATE_KEY, ""}}) {
+    jobs::Input& input = *lookup.mutable_lookup()->add_known();
+    input.set_kind(kind);
+    input.set_name(absl::StrCat(Newest().id(), "/t/", name));
+  }
+  EXPECT_EQ(call_as("owner", lookup).value().inputs_size(), 4);
+  EXPECT_EQ(call_as("stranger", lookup).value().inputs_size(), 0);
+  EXPECT_EQ(CodeOf(call_as("unknown", lookup).status()),
+            ErrorCode::kPermissionDenied);
+
+  poll();
+  auto read = Parsed<jobs::AgentCall>("disk_request { disk { bytes_max: 4 } }");
+  read.set_host_id(Newest().host_id());
+  read.mutable_disk_request()->set_allocation_id(previous);
+  EXPECT_EQ(call_as("owner", read).value().result().data(),
+            previous.substr(0, 4));
+  for (const char* name : {"stranger", "unknown"}) {
+    EXPECT_EQ(CodeOf(call_as(name, read).status()),
+              ErrorCode::kPermissionDenied);
+  }
+  read.mutable_disk_request()->mutable_log();
+  EXPECT_EQ(CodeOf(call_as("owner", read).status()),
+            ErrorCode::kPermissionDenied);
 }
 
 // Each job is out of service for longer than the other needs to restart.
