@@ -14,7 +14,6 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/service/job_log.h"
-#include "jaco/jobs/service/lookups/catalog_inputs.h"
 #include "jaco/jobs/service/lookups/task_inputs.h"
 #include "jaco/jobs/state/catalog.h"
 
@@ -151,7 +150,12 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
         MakeError(ErrorCode::kPermissionDenied,
                   "this server does not know a node with this ID and secret"));
   }
-  const jobs::InputAccess access = AccessOn(*host);
+  // This visits all of the node's allocations, so skip it where possible.
+  const bool needs_access = std::ranges::any_of(
+      call.lookup().known(),
+      [](const Input& known) { return !jobs::IsPerTask(known.kind()); });
+  const jobs::InputAccess access =
+      needs_access ? AccessOn(*host) : jobs::InputAccess();
   jobs::InputNames seen;
   auto lookup =
       std::make_unique<PendingLookup>(PendingLookup{.reply = std::move(reply)});
@@ -169,7 +173,7 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
       lookup->keys.push_back(std::move(input));
     } else if (!lookup->IsFull()) {
       per_task ? UpdateTaskInput(node_, *host, input)
-               : UpdateCatalogInput(tables, *host, input);
+               : catalog_.Update(tables, *host, input);
       if (input.mark() != known.mark()) lookup->Add(std::move(input));
     }
   }

@@ -11,6 +11,7 @@
 
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/model/template.h"
+#include "jaco/jobs/service/lookups/catalog_inputs.h"
 #include "jaco/kv/service/kv_service.h"
 #include "jaco/server/node_handle.h"
 
@@ -40,6 +41,7 @@ class Lookups {
 
   NodeHandle* const node_;
   KvService* const keys_;
+  CatalogInputs catalog_;
   // Caches the inputs of recently requested groups. The key has both the
   // version's index and its submit time, because an index alone can be reused
   // after a backup is restored.

@@ -43,22 +43,6 @@ void UpdateInstances(const jobs::JobTables& tables, const jobs::Host& host,
   }
 }
 
-void UpdateServiceList(const jobs::JobTables& tables, jobs::Input& input) {
-  if (!ChangeMark(input, MarkOfServices(tables))) return;
-  std::map<std::string, std::set<std::string>> tags_by_name;
-  for (const auto& [name, service] : tables.index().services) {
-    for (const jobs::Instance& one : jobs::InstancesOf(tables, name)) {
-      if (jobs::NamespaceOf(one.job_id()) != input.name()) continue;
-      tags_by_name[name].insert(one.tags().begin(), one.tags().end());
-    }
-  }
-  for (const auto& [name, tags] : tags_by_name) {
-    jobs::Instance& entry = *input.add_instances();
-    entry.set_name(name);
-    entry.mutable_tags()->Add(tags.begin(), tags.end());
-  }
-}
-
 void UpdateNodeList(const jobs::JobTables& tables, jobs::Input& input) {
   uint64_t mark = 0;
   for (const auto& [id, host] : tables.hosts())
@@ -80,8 +64,37 @@ void UpdateNodeList(const jobs::JobTables& tables, jobs::Input& input) {
 
 }  // namespace
 
-void UpdateCatalogInput(const jobs::JobTables& tables, const jobs::Host& host,
-                        jobs::Input& input) {
+const CatalogInputs::ServiceTags& CatalogInputs::TagsOf(
+    const jobs::JobTables& tables, const std::string& name, uint64_t mark) {
+  const auto [entry, is_new] = tags_.try_emplace(name);
+  ServiceTags& tags = entry->second;
+  if (!is_new && tags.mark == mark) return tags;
+  tags = {mark, {}};
+  for (const jobs::Instance& one : jobs::InstancesOf(tables, name)) {
+    tags.by_namespace[std::string(jobs::NamespaceOf(one.job_id()))].insert(
+        one.tags().begin(), one.tags().end());
+  }
+  return tags;
+}
+
+void CatalogInputs::UpdateServiceList(const jobs::JobTables& tables,
+                                      jobs::Input& input) {
+  const auto& services = tables.index().services;
+  if (!ChangeMark(input, MarkOfServices(tables))) return;
+  std::erase_if(tags_,
+                [&](const auto& one) { return !services.contains(one.first); });
+  for (const auto& [name, service] : services) {
+    const auto& all = TagsOf(tables, name, service.mark).by_namespace;
+    const auto tags = all.find(input.name());
+    if (tags == all.end()) continue;
+    jobs::Instance& entry = *input.add_instances();
+    entry.set_name(name);
+    entry.mutable_tags()->Add(tags->second.begin(), tags->second.end());
+  }
+}
+
+void CatalogInputs::Update(const jobs::JobTables& tables,
+                           const jobs::Host& host, jobs::Input& input) {
   if (input.kind() == jobs::Input::KIND_SERVICE)
     return UpdateInstances(tables, host, input);
   if (input.kind() == jobs::Input::KIND_SERVICES)

@@ -1,5 +1,7 @@
 #include "jaco/jobs/service/lookups/catalog_inputs.h"
 
+#include <string>
+
 #include "gtest/gtest.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
@@ -25,14 +27,39 @@ TEST(CatalogInputsTest, AnOlderAgentGetsOnlyTheDefaultNamespace) {
   jobs::Host host;
   auto input =
       jobs::testing::Parsed<jobs::Input>("kind: KIND_SERVICE name: 'db'");
-  UpdateCatalogInput(rig.tables, host, input);
+  CatalogInputs().Update(rig.tables, host, input);
   ASSERT_EQ(input.instances_size(), 1);
   EXPECT_EQ(input.instances(0).job_id(), "a");
   input.clear_instances();
   jobs::SetValue(jobs::kAgentLevel, "8",
                  host.mutable_facts()->mutable_attributes());
-  UpdateCatalogInput(rig.tables, host, input);
+  CatalogInputs().Update(rig.tables, host, input);
   EXPECT_EQ(input.instances_size(), 2);
+}
+
+TEST(CatalogInputsTest, TheListOfServicesFollowsChanges) {
+  jobs::testing::JobRig rig;
+  rig.AddHostWith("");
+  CatalogInputs catalog;
+  const auto list = [&](const std::string& name_space) {
+    auto input = jobs::testing::Parsed<jobs::Input>("kind: KIND_SERVICES");
+    input.set_name(name_space);
+    catalog.Update(rig.tables, {}, input);
+    return input.instances().empty() ? "" : input.instances(0).tags(0);
+  };
+  for (const std::string tag : {"old", "new"}) {
+    rig.Register(jobs::testing::JobOf(
+        "a", 1, "services { name: 'db' tags: '" + tag + "' }"));
+    rig.Settle();
+    rig.Report(rig.Newest("a"),
+               "status: CLIENT_STATUS_RUNNING "
+               "tasks { name: 't' phase: TASK_PHASE_RUNNING }");
+    EXPECT_EQ(list("default"), tag);
+    EXPECT_EQ(list("team"), "");
+  }
+  rig.Do("job_stop { job_id: 'a' }");
+  rig.Settle();
+  EXPECT_EQ(list("default"), "");
 }
 
 }  // namespace
