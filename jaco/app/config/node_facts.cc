@@ -131,6 +131,9 @@ void AddFeatures(const AgentConfig& agent, const Machine& machine,
   }
   SetAttribute(jobs::kIsolationUnavailable, machine.isolation.message(), facts);
   SetAttribute("unique.bridge_unavailable", machine.bridge.message(), facts);
+  if (machine.bridge.ok()) {
+    SetAttribute("driver.docker.bridge_ip", machine.bridge_address, facts);
+  }
   SetAttribute(jobs::kAgentLevel, static_cast<int>(fsm::Feature::kContainers),
                facts);
   const std::pair<absl::string_view, bool> features[] = {

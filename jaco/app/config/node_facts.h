@@ -28,6 +28,7 @@ struct Machine {
   // MeasureMachine does not set these fields.
   absl::Status isolation;
   absl::Status bridge;
+  std::string bridge_address = {};
 };
 
 // Returns the node attributes and capacity that the agent reports to the

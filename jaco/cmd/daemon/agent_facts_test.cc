@@ -117,6 +117,16 @@ TEST(AgentFactsTest, ChangesTheAddressOnlyWhenNecessary) {
   }
 }
 
+TEST(AgentFactsTest, NamesTheAddressOfAUsableBridge) {
+  Machine machine = Small();
+  machine.bridge_address = "172.26.64.1";
+  EXPECT_EQ(Attribute(FactsWith("", machine), "driver.docker.bridge_ip"),
+            "172.26.64.1");
+  machine.bridge = absl::UnavailableError("no nftables");
+  EXPECT_EQ(Attribute(FactsWith("", machine), "driver.docker.bridge_ip"),
+            "none");
+}
+
 TEST(AgentFactsTest, IgnoresFluctuations) {
   Machine measured = Small();
   measured.facts.storage_bytes -= 1 << 30;

@@ -48,6 +48,7 @@ FactsMonitor::FactsMonitor(
       changed_(std::move(changed)) {
   machine_.isolation = TestIsolation(parts_, tasks_);
   machine_.bridge = env::CheckBridgeSupport(NetworkOf(*parts_.config));
+  machine_.bridge_address = env::BridgeAddress(NetworkOf(*parts_.config));
   facts_ = FactsOf(*parts_.config, machine_);
   LogLimitations();
   parts_.loop->After(kFactsInterval, [this] { Refresh(); });
@@ -85,6 +86,7 @@ void FactsMonitor::Refresh() {
       [machine, retries, parts = parts_, tasks = tasks_](env::FileSystem&) {
         *machine =
             Remeasured(*machine, MeasureMachine(*parts.host, tasks.root));
+        machine->bridge_address = env::BridgeAddress(NetworkOf(*parts.config));
         if (retries) RetryMissingFeatures(parts, tasks, machine.get());
         return absl::OkStatus();
       },

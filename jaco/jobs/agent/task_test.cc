@@ -21,6 +21,7 @@ TEST(TaskSpecTest, ExpandsOnlyKnownVariables) {
     job { id: "web" meta { key: "a" value: "job" } groups { name: "g" tasks {
       name: "t" command: "${NOMAD_TASK_DIR}/run"
       meta { key: "a" value: "${node.unique.name}" }
+      meta { key: "b.c-d" value: "1" }
       env { key: "PATH" value: "/x:${PATH}" }
       args: ["${ NOMAD_ADDR_my-port }", "${env[\"PATH\"]}", "${NO:-${NOMAD_DC}}",
              "${attr.none} ${"] } } })");
@@ -34,10 +35,11 @@ TEST(TaskSpecTest, ExpandsOnlyKnownVariables) {
   EXPECT_EQ(spec.command, "/a/t/local/run");
   EXPECT_THAT(spec.args, ElementsAre("[::1]:80", "/x:/bin", "${NO:-dc1}",
                                      "${attr.none} ${"));
-  EXPECT_THAT(spec.env, IsSupersetOf({"NOMAD_META_a=h", "NOMAD_META_A=h",
-                                      "NOMAD_ALLOC_NAME=web.g[2]",
-                                      "NOMAD_PORT_my_port=80",
-                                      "NOMAD_SHORT_ALLOC_ID=01234567"}));
+  EXPECT_THAT(
+      spec.env,
+      IsSupersetOf({"NOMAD_META_a=h", "NOMAD_META_A=h", "NOMAD_META_b.c_d=1",
+                    "NOMAD_META_B_C_D=1", "NOMAD_ALLOC_NAME=web.g[2]",
+                    "NOMAD_PORT_my_port=80", "NOMAD_SHORT_ALLOC_ID=01234567"}));
 }
 
 class TaskStateTrackerTest : public ::testing::Test {

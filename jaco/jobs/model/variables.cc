@@ -18,10 +18,12 @@ namespace {
 constexpr size_t kReplacedBytesMax = 4 << 20;
 constexpr size_t kShortIdBytes = 8;
 
-std::string VariableName(absl::string_view prefix, absl::string_view key) {
+std::string VariableName(absl::string_view prefix, absl::string_view key,
+                         char kept = '_') {
   std::string name = absl::StrCat(prefix, key);
   for (char& c : name) {
-    if (!absl::ascii_isalnum(static_cast<unsigned char>(c))) c = '_';
+    if (c != kept && !absl::ascii_isalnum(static_cast<unsigned char>(c)))
+      c = '_';
   }
   return name;
 }
@@ -129,8 +131,12 @@ void Variables::AddPorts(const Place& place, const Group& group,
 void Variables::AddMeta(const Pairs& meta) {
   Values added;
   for (const Pair& pair : meta) {
-    const std::string name = VariableName("NOMAD_META_", pair.key());
-    added[name] = added[absl::AsciiStrToUpper(name)] = Replace(pair.value());
+    const std::string value = Replace(pair.value());
+    // Nomad keeps dots, but a shell can only read the name without them.
+    for (const char kept : {'_', '.'}) {
+      const std::string name = VariableName("NOMAD_META_", pair.key(), kept);
+      added[name] = added[absl::AsciiStrToUpper(name)] = value;
+    }
   }
   Add(std::move(added));
 }

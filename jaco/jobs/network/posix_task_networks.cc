@@ -20,6 +20,7 @@
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/jobs/dns/transport/dns_listener.h"
+#include "jaco/jobs/network/bridge/bridge.h"
 #include "jaco/jobs/network/bridge/network_table.h"
 #include "jaco/jobs/network/bridge/network_tool.h"
 #include "jaco/jobs/network/bridge/nft_rules.h"
@@ -236,6 +237,11 @@ absl::Status CheckBridgeSupport(const NetworkOptions& options) {
                               "; install containernetworking-plugins"));
   }
   return ChooseSubnet(options.subnet, {}).status();
+}
+
+std::string BridgeAddress(const NetworkOptions& options) {
+  const auto subnet = Bridge(options).ExpectedSubnet();
+  return subnet.ok() ? Ipv4Text(subnet->gateway()) : "";
 }
 
 std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,

@@ -2,6 +2,7 @@
 #define JACO_JOBS_NETWORK_POSIX_TASK_NETWORKS_H_
 
 #include <memory>
+#include <string>
 
 #include "absl/status/status.h"
 #include "jaco/base/logger.h"
@@ -15,6 +16,10 @@ class PosixEventLoop;
 // Returns the reason why this node cannot create bridge networks, such as a
 // missing program, or OK. Changes nothing on the node.
 absl::Status CheckBridgeSupport(const NetworkOptions& options);
+
+// Returns the node's address on its bridge, or the address that it would get
+// if the bridge were created now. Returns an empty string if no subnet is free.
+std::string BridgeAddress(const NetworkOptions& options);
 
 // Returns a `TaskNetworks` that uses CNI plugins and nftables. It leaves the
 // node's network alone until a task needs the bridge. Mode kHost works even if

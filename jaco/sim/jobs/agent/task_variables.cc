@@ -94,7 +94,12 @@ void TaskVariables::AddBlock(
     const std::string name =
         is_meta ? "NOMAD_META_" + Underscored(pair.key()) : pair.key();
     Set(name, pair.value());
-    if (is_meta) Set(absl::AsciiStrToUpper(name), pair.value());
+    if (!is_meta) continue;
+    const std::string dotted =
+        "NOMAD_META_" + absl::StrReplaceAll(pair.key(), {{"-", "_"}});
+    Set(dotted, pair.value());
+    Set(absl::AsciiStrToUpper(name), pair.value());
+    Set(absl::AsciiStrToUpper(dotted), pair.value());
   }
 }
 
