@@ -50,7 +50,8 @@ void AwaitSupervisorExit(int supervisor) {
 }
 
 bool NeedsKeeper(const Isolation& isolation) {
-  return !isolation.host_pid && (!isolation.docker || isolation.docker->init);
+  return !isolation.host_pid && !RunsUnderTini(isolation) &&
+         (!isolation.docker || isolation.docker->init);
 }
 
 // Returns a pipe that has no writer.

@@ -6,9 +6,10 @@
 // kernel then kills everything in the namespace. runc sets up the rest of the
 // sandbox and exits, and the task becomes a child of the supervisor.
 //
-// A Docker container without `init` is its own init process, and a task may
-// also use the host's PID namespace. The supervisor then has a guard instead, a
-// child that kills the task's cgroups if the supervisor dies.
+// A Docker container has its own init process, unless it sets `init` on a node
+// without tini, and a task may also use the host's PID namespace. The
+// supervisor then has a guard instead, a child that kills the task's cgroups if
+// the supervisor dies.
 
 #ifndef JACO_JOBS_RUNTIME_SANDBOX_H_
 #define JACO_JOBS_RUNTIME_SANDBOX_H_

@@ -44,6 +44,8 @@ constexpr uint32_t kOwnUids = 0x0800'0000;
 constexpr char kOwnUserName[] = "jaco-task";
 constexpr size_t kBundleFileBytesMax = 4 << 20;
 constexpr size_t kImageVolumesMax = 64;
+constexpr char kTiniOnNode[] = "/usr/bin/tini-static";
+constexpr char kTiniInTask[] = "/sbin/docker-init";
 
 constexpr std::pair<const char*, mode_t> kOwnDirectories[] = {
     {"local", 0755}, {"secrets", 0700}, {"tmp", 01777}};
@@ -134,6 +136,10 @@ class BundleMaker {
 
  private:
   bool has_image() const { return !isolation_.image.empty(); }
+
+  bool uses_tini() const {
+    return container_.keeper == 0 && RunsUnderTini(isolation_);
+  }
 
   static void MakeEmpty(const std::string& path) {
     RemoveTree(path);
@@ -363,6 +369,7 @@ class BundleMaker {
     const TaskDirectory home(
         AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
         launch_spec_.id.task);
+    if (uses_tini()) Bind(kTiniOnNode, kTiniInTask);
     if (isolation_.host_ipc) Bind("/dev/shm", "/dev/shm", /*read_only=*/false);
     mounts_.insert(mounts_.end(), isolation_.mounts.begin(),
                    isolation_.mounts.end());
@@ -399,6 +406,7 @@ class BundleMaker {
       return absl::InvalidArgumentError(
           "neither the task nor its image has a command");
     }
+    if (uses_tini()) command.insert(command.begin(), {kTiniInTask, "--"});
     return absl::OkStatus();
   }
 
@@ -454,6 +462,11 @@ std::string BundlePath(const LaunchSpec& launch_spec) {
   return ControlPath(launch_spec.root, launch_spec.id.allocation,
                      launch_spec.id.task) +
          "/bundle";
+}
+
+bool RunsUnderTini(const Isolation& isolation) {
+  return isolation.docker && isolation.docker->init && !isolation.host_pid &&
+         access(kTiniOnNode, X_OK) == 0;
 }
 
 absl::StatusOr<ImageConfig> MakeBundle(const LaunchSpec& launch_spec,

@@ -26,6 +26,9 @@ namespace jaco::env {
 
 std::string BundlePath(const LaunchSpec& launch_spec);
 
+// Returns true if the task asks for an init process and the node has tini.
+bool RunsUnderTini(const Isolation& isolation);
+
 // Creates the bundle and the task's directories and files, and writes runc's
 // configuration to `config_path`. Returns the image's configuration, or
 // kUnavailable if the image may become available. Blocks. The mounts exist only
