@@ -9,6 +9,7 @@
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
 #include "jaco/jobs/agent/alloc_table.h"
+#include "jaco/jobs/model/disk_chunk.h"
 
 namespace jaco::agent {
 namespace {
@@ -154,7 +155,7 @@ void AllocTable::ExportDisk(const std::string& id, const jobs::DiskRead& read,
   entry.exporting = true;
   context_.outside.storage->Export(
       id, TaskNamesOf(entry.runner->assignment()), read.offset(),
-      std::min(read.bytes_max(), kDiskChunkBytes),
+      std::min(read.bytes_max(), jobs::kDiskChunkBytesMax),
       [this, &entry,
        done = std::move(done)](absl::StatusOr<env::DiskChunk> chunk) mutable {
         entry.exporting = false;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/uuid.h"
+#include "jaco/jobs/model/disk_chunk.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/requirements.h"
@@ -95,7 +96,8 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
       call.lookup().known_size() <= jobs::kLookupInputsMax &&
       reports.size() <= jobs::kChangesPerCommand / 2 &&
       std::all_of(reports.begin(), reports.end(), jobs::IsWellFormed) &&
-      call.result().data().size() <= jobs::kLogReadBytesMax &&
+      call.result().data().size() <=
+          std::max(jobs::kLogReadBytesMax, jobs::kDiskChunkBytesMax) &&
       call.result().error().size() <= jobs::kEventBytesMax;
   return within_limits ? absl::OkStatus()
                        : Invalid("the agent's request exceeds the size limits");

@@ -1,5 +1,6 @@
 #include "jaco/jobs/agent/setup/disk_transfer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -15,6 +16,9 @@ constexpr Duration kTransferRetryPause = Milliseconds(500);
 // A source is given up after this long without progress. The time includes
 // stopping its tasks and writing the archive.
 constexpr Duration kTransferStallMax = Seconds(15 * 60);
+// Each chunk costs several round trips, but must reach the leader before its
+// request times out. Chunks grow while they take less than this.
+constexpr Duration kChunkTimeWanted = Seconds(1);
 
 }  // namespace
 
@@ -53,7 +57,7 @@ void DiskTransfer::Continue() {
   jobs::AgentRequest request;
   request.set_allocation_id(SourceId());
   request.mutable_disk()->set_offset(offset_);
-  request.mutable_disk()->set_bytes_max(kDiskChunkBytes);
+  request.mutable_disk()->set_bytes_max(chunk_bytes_);
   context_.agent.ReadDisk(std::move(request),
                           [this](absl::StatusOr<jobs::Work> response) {
                             OnChunk(std::move(response));
@@ -99,6 +103,10 @@ void DiskTransfer::TakeOver() {
 }
 
 void DiskTransfer::OnChunk(absl::StatusOr<jobs::Work> response) {
+  const bool is_fast =
+      context_.outside.clock->Now() - last_progress_ < kChunkTimeWanted;
+  chunk_bytes_ = std::clamp(is_fast ? chunk_bytes_ * 2 : chunk_bytes_ / 2,
+                            jobs::kDiskChunkBytesMin, jobs::kDiskChunkBytesMax);
   if (!response.ok()) {
     const absl::Status& error = response.status();
     return CodeOf(error) == ErrorCode::kNotFound ? SkipSource(error.message())

@@ -12,10 +12,9 @@
 #include "absl/status/statusor.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/agent/runner_context.h"
+#include "jaco/jobs/model/disk_chunk.h"
 
 namespace jaco::agent {
-
-inline constexpr uint32_t kDiskChunkBytes = 256 << 10;
 
 std::vector<std::string> TaskNamesOf(const jobs::Assignment& assignment);
 
@@ -54,6 +53,7 @@ class DiskTransfer {
   Done done_;
   size_t source_ = 0;
   uint64_t offset_ = 0;
+  uint32_t chunk_bytes_ = jobs::kDiskChunkBytesMin;
   Instant last_progress_;
   bool cancelled_ = false;
   env::TimerId timer_ = 0;
