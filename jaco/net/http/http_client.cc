@@ -362,7 +362,10 @@ class TlsChannel final : public Channel {
     if (http2) {
       static constexpr unsigned char kProtocols[] = {2, 'h', '2'};
       SSL_CTX_set_alpn_protos(context_.get(), kProtocols, sizeof(kProtocols));
-      // Many releases of etcd 3.4 and 3.5 do not have TLS 1.3.
+    }
+    if (http2 || !remote.any_host) {
+      // Many releases of etcd 3.4 and 3.5 do not have TLS 1.3, and neither do
+      // some proxies in front of Vault. jaco's own servers insist on it.
       SSL_CTX_set_min_proto_version(context_.get(), TLS1_2_VERSION);
     }
     if (remote.host_authorities) {
