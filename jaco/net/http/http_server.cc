@@ -155,6 +155,8 @@ class HttpServer::Impl final : public std::enable_shared_from_this<Impl> {
                                  asio::ip::tcp>) {
       from.authenticate = listener->authenticate;
       error_code error;
+      // Otherwise the last TLS record of a response waits for a delayed ACK.
+      socket.set_option(asio::ip::tcp::no_delay(true), error);
       const auto remote = socket.remote_endpoint(error);
       if (!error) from.address = SourceOf(remote.address().to_string());
       if (listener->tls != nullptr) {
