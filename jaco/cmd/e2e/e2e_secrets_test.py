@@ -6,6 +6,10 @@
 
 import base64
 import json
+import socket
+import ssl
+import subprocess
+import tempfile
 from typing import Any, List
 
 from e2e_cluster import main
@@ -121,6 +125,28 @@ class SecretsTest(JobsTest):
       self.assertEqual(decoded(token, 0)['kid'] in self.key_ids(), is_published)
     wait('the new key', lambda: decoded(self.log_of('web')[-1], 0)['kid'] ==
          self.key_ids()[-1])
+
+
+class VaultTlsTest(JobsTest):
+
+  def test_the_agent_logs_in_over_tls_1_2(self) -> None:
+    directory = self.enterContext(tempfile.TemporaryDirectory())
+    certificate, key = directory + '/crt', directory + '/key'
+    subprocess.run(
+        ['openssl', 'req', '-x509', '-newkey', 'ed25519', '-nodes', '-subj',
+         '/CN=vault', '-addext', 'subjectAltName=IP:127.0.0.1',
+         '-out', certificate, '-keyout', key], check=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.maximum_version = ssl.TLSVersion.TLSv1_2
+    tls.load_cert_chain(certificate, key)
+    vault = self.enterContext(tls.wrap_socket(
+        socket.create_server(('127.0.0.1', 0)), server_side=True))
+    vault.settimeout(60)
+    self.begin(vault_address=f'https://127.0.0.1:{vault.getsockname()[1]}',
+               vault_ca_file=certificate)
+    self.run_job(job('web', task('true', 'vault {}')), '--detach')
+    with vault.accept()[0] as connection:
+      self.assertIn(b'/v1/auth/jwt-nomad/login', connection.recv(4096))
 
 
 if __name__ == '__main__':

@@ -349,7 +349,8 @@ TEST_F(AgentScenariosTest, OldAndNewVersionsNeverShareANamedVolume) {
   Deploy(job, 6);
   EXPECT_EQ(Log(), "+t-t+t-t+t-t+t-t+t");
   group.mutable_update()->set_canaries(1);
-  EXPECT_THAT(jobs::ValidateJob(job).message(), HasSubstr("would both write"));
+  EXPECT_THAT(jobs::DescribeProblems(jobs::ValidationErrorsOf(job)),
+              HasSubstr("would both write"));
 }
 
 TEST_F(AgentScenariosTest, OnlyARestartOfAllTasksRepeatsHooks) {
