@@ -40,6 +40,10 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
     checked.set_port(service.port());
     checked.set_address_mode(service.address_mode());
     *checked.mutable_checks() = service.checks();
+    for (const Check& check : service.checks()) {
+      if (check.address_mode() == "auto")
+        checked.set_address(service.address());
+    }
   }
   for (Task& task : *kept.mutable_tasks()) {
     task.clear_constraints();

@@ -487,6 +487,17 @@ TEST_F(AgentScenariosTest, ANodeGetsOnlyItsOwnSecretsAndDisks) {
             ErrorCode::kPermissionDenied);
 }
 
+TEST_F(AgentScenariosTest, ChangingACheckedAddressReplacesTheAllocation) {
+  for (const std::string address : {"a.test", "b.test"}) {
+    Deploy(ScenarioJob(
+        "",
+        "services { name: 'web' port: '80' address: '" + address +
+            "' checks { name: 'c' address_mode: 'auto' interval_ns: 1000000000 "
+            "timeout_ns: 1000000000 } }"));
+  }
+  EXPECT_EQ(Log(), "+t-t+t");
+}
+
 // Each job is out of service for longer than the other needs to restart.
 TEST_F(AgentScenariosTest, JobsThatRestartForEachOtherSettle) {
   for (const auto& [own, other] : {std::pair("a", "b"), std::pair("b", "a")}) {
