@@ -88,6 +88,9 @@ std::vector<const Instance*> NearestInstances(const Input& service,
 std::set<std::string> HealthWatchedBy(const Template& one) {
   auto program = tmpl::Compile(one, one.text());
   if (!program.ok()) return {};
+  for (const std::string& query : one.any_health_queries()) {
+    program->health_watched.erase(query);
+  }
   return std::move(program->health_watched);
 }
 
@@ -161,9 +164,12 @@ absl::StatusOr<std::string> Render(const Template& one, absl::string_view text,
   if (!program.ok()) return program.status();
   // Jobs from before feature level 8 may use the outermost dot as a string.
   const bool is_basic = tmpl::Compile(text, tmpl::Dialect::kBasic).ok();
+  RenderContext own = context;
+  own.any_health_queries.insert(one.any_health_queries().begin(),
+                                one.any_health_queries().end());
   return tmpl::Execute(*program,
                        is_basic ? tmpl::Value::View("") : tmpl::Value(),
-                       one.error_on_missing_key(), context);
+                       one.error_on_missing_key(), own);
 }
 
 absl::StatusOr<Variables::Values> ReadEnvironment(absl::string_view text) {

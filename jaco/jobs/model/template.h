@@ -93,6 +93,8 @@ struct RenderContext {
   absl::FunctionRef<const Input*(const InputName&)> find;
   const Variables& variables;
   absl::string_view name_space;  // The job's namespace.
+  // `Render` takes these from the template.
+  std::set<std::string> any_health_queries = {};
 };
 
 // Renders `text` with the delimiters and options of `one`. Returns

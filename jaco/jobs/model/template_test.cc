@@ -170,7 +170,7 @@ TEST(TemplateTest, WhatOlderServersRejectNeedsLevel8) {
         "{{ with 1 }}{{ else with 2 }}{{ end }}", "{{ define `a` }}{{ end }}",
         "{{ nomadService 1 `a` `b` }}", "{{ key (env `X`) }}", "{{ .Status }}",
         "{{ service `a` `any` }}", "{{ service `a|passing,warning` }}",
-        "{{ nomadVar `a` }}"}) {
+        "{{ nomadVar `a` }}", "{{ service `a_b` }}"}) {
     EXPECT_THAT(RegisterAtLevel(7, text).ToString(),
                 HasSubstr("needs feature level 8"))
         << text;
@@ -294,6 +294,9 @@ TEST(TemplateTest, ListsServices) {
       "main+v2");
   EXPECT_EQ(Rendered(R"({{ range service "gone" }}x{{ else }}down{{ end }})"),
             "down");
+  EXPECT_EQ(*TryRender("{{ service `db` | len }}",
+                       Parsed<Template>("any_health_queries: 'db'")),
+            "3");
 }
 
 TEST(TemplateTest, HasBranchesVariablesAndComments) {

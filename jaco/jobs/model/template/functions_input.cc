@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/unicode.h"
 #include "jaco/jobs/model/limits.h"
@@ -55,6 +56,14 @@ std::string DescribeInput(const InputName& name) {
   return kind == Input::KIND_NODES ? "nodes" : text;
 }
 
+ServiceQuery ServiceQueryIn(const RenderContext& context,
+                            absl::string_view text) {
+  ServiceQuery query(text);
+  query.any |= context.any_health_queries.contains(
+      std::string(absl::StripSuffix(text, "|passing")));
+  return query;
+}
+
 }  // namespace
 
 absl::Span<const Function> InputFunctions() { return kInputFunctions; }
@@ -89,7 +98,9 @@ absl::StatusOr<InputName> InputOf(Input::Kind kind, const std::string& query) {
     return InputName(kind, query + '/');
   if (kind != Input::KIND_SERVICE) return InputName(kind, query);
   const absl::string_view name = ServiceQuery(query).name;
-  if (IsServiceName(name)) return InputName(kind, std::string(name));
+  // Consul also has names with underscores, which no job can register.
+  if (IsServiceName(absl::StrReplaceAll(name, {{"_", "x"}})))
+    return InputName(kind, std::string(name));
   return absl::InvalidArgumentError(
       "takes NAME or TAG.NAME, optionally followed by |any to include "
       "unhealthy instances");
@@ -156,7 +167,7 @@ Value InputReader::Convert(const Function& function, const std::string& query,
     case Input::KIND_PREFIX:
       return EntryList(heap_, input, name == "tree" || name == "safeTree");
     case Input::KIND_SERVICE:
-      return InstanceList(heap_, input, ServiceQuery(query),
+      return InstanceList(heap_, input, ServiceQueryIn(context_, query),
                           context_.name_space, name == "nomadService");
     case Input::KIND_SERVICES:
       return ServiceList(heap_, input);

@@ -152,6 +152,8 @@ class Checker {
         full_ ? QueryOf(kind, literals) : std::string(literals[0].text);
     const absl::StatusOr<InputName> input = InputOf(kind, query);
     if (!input.ok()) return Fail(call.text, " ", input.status().message());
+    if (!full_ && kind == Input::KIND_SERVICE && !IsServiceName(input->second))
+      return Fail(call.text, " takes a name without underscores");
     program_.access.names.insert(*input);
     if (kind == Input::KIND_SERVICE && !ServiceQuery(query).any)
       program_.health_watched.emplace(absl::StripSuffix(query, "|passing"));
