@@ -39,6 +39,10 @@ struct NetworkSpec {
   Mode mode = Mode::kBridge;
   std::vector<PortMapping> ports = {};    // Only used with kBridge.
   std::string job_namespace = "default";  // Its services are resolved first.
+  // Namespaces on the bridge with the same name and job namespace resolve each
+  // other's aliases, which are in lower case.
+  std::string name = {};
+  std::vector<std::string> aliases = {};
 };
 
 // The contents of a resolv.conf file.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -22,6 +23,7 @@ using NetworkMode = env::NetworkSpec::Mode;
 
 // The length of the host name that Docker gives a container.
 constexpr size_t kDefaultHostnameBytes = 12;
+constexpr size_t kAliasBytesMax = 253;  // The limit of DNS.
 
 std::optional<NetworkMode> NetworkModeNamed(absl::string_view name) {
   if (name.empty()) return std::nullopt;
@@ -100,6 +102,23 @@ std::string HostnameOf(const TaskContext& context, bool has_namespace) {
       .substr(0, kDefaultHostnameBytes);
 }
 
+// Nomad names a container TASK-ALLOCATION, and Docker resolves that name too.
+void JoinNamedNetwork(const TaskContext& context, env::NetworkSpec& spec) {
+  const jobs::Container& container = context.task.container();
+  if (container.network_name().empty()) return;
+  jobs::Variables variables = context.VariablesWithEnv();
+  spec.name = container.network_name();
+  spec.aliases = ReplaceEach(container.network_aliases(), variables);
+  spec.aliases.push_back(
+      variables.Replace(HostnameOf(context, /*has_namespace=*/true)));
+  spec.aliases.push_back(
+      absl::StrCat(context.task.name(), "-", context.assignment.id()));
+  std::erase_if(spec.aliases, [](const std::string& alias) {
+    return alias.empty() || alias.size() > kAliasBytesMax;
+  });
+  for (std::string& alias : spec.aliases) absl::AsciiStrToLower(&alias);
+}
+
 void SetHosts(const env::TaskNetwork& network, env::Isolation& sandbox) {
   for (std::string& entry : sandbox.extra_hosts) {
     absl::string_view name = entry;
@@ -158,6 +177,7 @@ std::optional<env::NetworkSpec> OwnNetworkOf(const TaskContext& context) {
       context.group().network().mode() == "bridge") {
     return std::nullopt;
   }
+  if (spec.has_value()) JoinNamedNetwork(context, *spec);
   return spec;
 }
 

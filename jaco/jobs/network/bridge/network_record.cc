@@ -42,6 +42,12 @@ std::string EncodeNetworkRecord(const NetworkRecord& record) {
       "\t", absl::CEscape(record.spec.job_namespace), "\t",
       absl::CEscape(record.link), "\t", static_cast<int>(record.spec.mode),
       "\t", record.inode, "\t", record.address);
+  if (!record.spec.name.empty()) {
+    absl::StrAppend(&text, "\t", absl::CEscape(record.spec.name));
+    for (const std::string& alias : record.spec.aliases) {
+      absl::StrAppend(&text, "\t", absl::CEscape(alias));
+    }
+  }
   for (const PortMapping& port : record.spec.ports) {
     absl::StrAppend(&text, "\n", absl::CEscape(port.label), "\t", port.address,
                     "\t", port.port, "\t", port.to);
@@ -63,6 +69,10 @@ std::optional<NetworkRecord> DecodeNetworkRecord(absl::string_view text) {
     return std::nullopt;
   }
   record.spec.job_namespace = fields[2];
+  if (fields.size() > 7) {
+    record.spec.name = fields[7];
+    record.spec.aliases.assign(fields.begin() + 8, fields.end());
+  }
   record.spec.mode = static_cast<NetworkSpec::Mode>(mode);
   for (size_t i = 1; i < lines.size(); ++i) {
     const auto port = DecodePortMapping(lines[i]);

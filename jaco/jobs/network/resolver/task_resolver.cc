@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
 namespace jaco::env {
@@ -45,6 +46,28 @@ absl::string_view NearestNamespace(const ServiceCache::Instances& all,
   return "";
 }
 
+// Returns the response if the query names a container in the client's named
+// network, and otherwise an empty string.
+std::string AnswerAlias(const ResolverClients& clients,
+                        const net::DnsRequest& request,
+                        const net::DnsQuery& query) {
+  const auto network = clients.networks.find(request.client);
+  if (network == clients.networks.end()) return "";
+  const auto found = clients.aliases.find(
+      {network->second, absl::StrJoin(net::DnsLabels(query.name), ".")});
+  if (found == clients.aliases.end()) return "";
+  net::DnsAnswer answer;
+  for (const uint32_t address : found->second) {
+    if (query.type != ns_t_a && query.type != ns_t_any) break;
+    answer.answers.push_back(
+        {"", ns_t_a,
+         net::DnsNumber(static_cast<uint16_t>(address >> 16)) +
+             net::DnsNumber(static_cast<uint16_t>(address))});
+  }
+  return WithRecursionAvailable(
+      net::WriteDnsAnswer(query, answer, request.over_tcp));
+}
+
 }  // namespace
 
 TaskResolver::TaskResolver(std::string domain, ServiceCache* cache,
@@ -59,6 +82,8 @@ void TaskResolver::Answer(net::DnsRequest request, net::DnsReply reply) {
   if (!query) return reply("");
   if (query->error != ns_r_noerror)
     return reply(DnsFailure(*query, query->error));
+  std::string of_alias = AnswerAlias(clients_, request, *query);
+  if (!of_alias.empty()) return reply(std::move(of_alias));
   const Zone zone = ZoneOf(net::DnsLabels(query->name));
   if (!zone.domain.empty()) {
     return AnswerService(zone, std::move(request), std::move(reply));

@@ -22,6 +22,11 @@ struct ResolverClients {
   std::map<std::string, std::string> namespaces = {};
   // The ports that are published on loopback, and therefore also at `gateway`.
   std::set<std::pair<std::string, uint16_t>> loopback_ports = {};
+  // The named network of each address that has one.
+  std::map<std::string, std::string> networks = {};
+  // The addresses for each pair of a named network and an alias.
+  std::map<std::pair<std::string, std::string>, std::set<uint32_t>> aliases =
+      {};
 };
 
 // Answers tasks' queries for services, and passes all others on. It does no

@@ -74,6 +74,16 @@ class TaskResolverTest : public testing::Test, public Clock {
                          Prng(1)};
 };
 
+TEST_F(TaskResolverTest, ResolvesAliasesOnlyWithinANamedNetwork) {
+  resolver_.set_clients({.networks = {{"10.1.0.2", "a"}, {"10.1.0.3", "b"}},
+                         .aliases = {{{"a", "db"}, {0x0a010004, 0x0a010005}}}});
+  EXPECT_EQ(Ask("DB", ns_t_a, "10.1.0.2"), "10.1.0.4 10.1.0.5");
+  EXPECT_EQ(Ask("db", ns_t_aaaa, "10.1.0.2"), "");
+  EXPECT_EQ(forwarded_, 0);
+  Ask("db", ns_t_a, "10.1.0.3");
+  EXPECT_EQ(forwarded_, 1);
+}
+
 TEST_F(TaskResolverTest, ResolvesServicesInBothDomains) {
   EXPECT_EQ(Ask("web.service.jaco.test"), "10.0.0.1 10.0.0.2");
   EXPECT_EQ(Ask("a.WEB.service.consul"), "10.0.0.1");
