@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/mounts.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -45,6 +46,13 @@ const char* WhyDiskIsLost(const Successor& next) {
              : nullptr;
 }
 
+bool HasImageButNoShare(const Task& task) {
+  return !task.image().empty() &&
+         absl::c_none_of(task.container().mounts(), [](const Mount& mount) {
+           return mount.kind() == Mount::KIND_FILE_SYSTEM && !mount.read_only();
+         });
+}
+
 void WarnAboutData(const JobTables& tables, const Allocation& allocation,
                    const Successor& next, std::set<std::string>& warnings) {
   const Group& group = tables.GroupOf(allocation);
@@ -65,9 +73,14 @@ void WarnAboutData(const JobTables& tables, const Allocation& allocation,
     warn("leaves the data of its sticky disk behind on node ", node,
          ", where it will be discarded: ", WhyDiskIsLost(next));
   }
-  if (!KeepsData(group) && absl::c_any_of(group.tasks(), [](const Task& task) {
-        return !task.image().empty();
-      })) {
+  for (const Task& task : group.tasks()) {
+    for (const Mount& mount : task.container().mounts()) {
+      if (!LooksLikeNamedVolume(task, mount)) continue;
+      warn("loses the data in ", mount.target(), ", because \"", mount.source(),
+           "\" is a directory of the allocation and not a named volume");
+    }
+  }
+  if (!KeepsData(group) && absl::c_any_of(group.tasks(), HasImageButNoShare)) {
     warn(
         "has no volume or sticky disk, so any data that its containers wrote "
         "will be lost");

@@ -252,6 +252,12 @@ TEST_F(VolumesTest, WarnsOnlyWhenDataIsLostOrLeft) {
   EXPECT_THAT(warnings(Docker("b", 3)), ElementsAre());
   EXPECT_THAT(warnings(WithTask(Docker("b", 2), "image: 'new'")),
               ElementsAre(HasSubstr("will be lost")));
+  const Job mistaken = WithTask(Mounting("c", 1, "other"),
+                                "container { mounts { source: 'db' target: "
+                                "'/x' creates_source: true } }");
+  Launch(mistaken);
+  EXPECT_THAT(warnings(WithTask(mistaken, "args: '2'")),
+              ElementsAre(HasSubstr("loses the data in /x")));
 }
 
 TEST_F(VolumesTest, ASnapshotHasVolumesClaimsNamespacesAndPools) {
