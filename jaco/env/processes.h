@@ -56,6 +56,7 @@ struct TaskMount {
     kHostPath,  // `source` is an absolute path. The node must allow this.
     kVolume,    // `source` is the absolute path of one of the node's volumes.
     kTmpfs,
+    kFileSystem,  // `source` is a network share. The node must allow this.
   };
   Kind kind = Kind::kOwnFile;
   std::string source = {};
@@ -67,6 +68,9 @@ struct TaskMount {
   bool fills_from_image = false;
   uint64_t tmpfs_bytes = 0;  // 0 means no limit but the task's memory.
   uint32_t tmpfs_mode = 0;   // 0 means 01777.
+  // The type and the options of a kFileSystem. An option may be a password.
+  std::string file_system = {};
+  std::vector<std::string> options = {};
 };
 
 struct TaskDevice {
@@ -100,6 +104,11 @@ struct DockerOptions {
   std::string registry_password = {};
   bool auth_soft_fail = false;
   std::string load = {};
+  bool host_cgroups = false;
+  uint32_t oom_score_adj = 0;
+  std::string cpuset = {};
+  uint64_t memory_reservation_bytes = 0;
+  uint64_t memory_and_swap_bytes = 0;
 };
 
 // The sandbox of a process: namespaces and resource limits. Without `docker`,
@@ -166,7 +175,7 @@ struct Probe {
   };
   Kind kind = Kind::kTcp;
   Duration timeout;
-  std::string address;  // A numeric IP address.
+  std::string address;  // An IP address, or a name that the node resolves.
   uint16_t port = 0;
   std::string method;
   std::string path;

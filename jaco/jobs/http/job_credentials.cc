@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <string>
 
+#include "jaco/jobs/model/mounts.h"
+
 namespace jaco::net {
 namespace {
 
@@ -48,6 +50,17 @@ bool HideCredentials(jobs::Artifact& artifact) {
   return hidden;
 }
 
+bool HideCredentials(jobs::Container& container) {
+  bool hidden = !container.registry_password().empty();
+  if (hidden) container.set_registry_password(kHiddenText);
+  for (jobs::Mount& mount : *container.mutable_mounts()) {
+    if (!jobs::MayHavePassword(mount.file_system_options())) continue;
+    mount.set_file_system_options(kHiddenText);
+    hidden = true;
+  }
+  return hidden;
+}
+
 bool HideCredentials(jobs::Job& job) {
   bool hidden = false;
   for (jobs::Group& group : *job.mutable_groups()) {
@@ -55,9 +68,8 @@ bool HideCredentials(jobs::Job& job) {
       for (jobs::Artifact& artifact : *task.mutable_artifacts()) {
         hidden |= HideCredentials(artifact);
       }
-      if (task.container().registry_password().empty()) continue;
-      task.mutable_container()->set_registry_password(kHiddenText);
-      hidden = true;
+      if (!task.has_container()) continue;
+      hidden |= HideCredentials(*task.mutable_container());
     }
   }
   return hidden;

@@ -96,6 +96,10 @@ class PrivilegeChooser {
     if (isolation_.host_pid) Need("the host's PID namespace");
     if (isolation_.host_ipc) Need("the host's IPC namespace");
     for (const TaskMount& mount : isolation_.mounts) {
+      if (mount.kind == TaskMount::Kind::kFileSystem &&
+          !host_.allow_host_paths) {
+        Forbid("the network share " + mount.source, "agent_allow_host_paths");
+      }
       if (mount.kind == TaskMount::Kind::kHostPath && !host_.allow_host_paths) {
         Forbid("the host path " + mount.source, "agent_allow_host_paths");
       }
@@ -132,6 +136,7 @@ class PrivilegeChooser {
   void ApplyDocker(const DockerOptions& docker) {
     result_.no_new_privileges = false;
     if (docker.host_uts) Need("the host's UTS namespace");
+    if (docker.host_cgroups) Need("the host's cgroup namespace");
     if (!docker.devices.empty()) Need("devices");
     for (const std::string& option : docker.security_options) Apply(option);
     for (const auto& [name, value] : docker.ulimits) AddLimit(name, value);

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "jaco/jobs/agent/spec/network_spec.h"
 #include "jaco/jobs/model/requirements.h"
@@ -62,6 +63,22 @@ absl::Status SetBindSource(const TaskContext& context,
   return absl::OkStatus();
 }
 
+// The options are split first, so that a variable's value cannot add any.
+absl::Status SetShare(const jobs::Mount& written, jobs::Variables& variables,
+                      env::TaskMount& mount) {
+  mount.kind = MountKind::kFileSystem;
+  mount.file_system = written.file_system();
+  mount.source = variables.Replace(written.source());
+  for (const absl::string_view option :
+       absl::StrSplit(written.file_system_options(), ',', absl::SkipEmpty())) {
+    mount.options.push_back(variables.Replace(option));
+  }
+  if (ParentStepsIn(absl::StrReplaceAll(mount.source, {{"\\", "/"}})) == 0)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the share \"", written.source(), "\" leads out of its directory"));
+}
+
 absl::Status AddMounts(const TaskContext& context,
                        const TaskResources& resources,
                        jobs::Variables& variables,
@@ -83,6 +100,8 @@ absl::Status AddMounts(const TaskContext& context,
                          .tmpfs_mode = one.tmpfs_mode()};
     if (one.kind() == jobs::Mount::KIND_BIND) {
       status.Update(SetBindSource(context, one.source(), variables, mount));
+    } else if (one.kind() == jobs::Mount::KIND_FILE_SYSTEM) {
+      status.Update(SetShare(one, variables, mount));
     } else if (one.kind() == jobs::Mount::KIND_VOLUME) {
       mount.fills_from_image = !one.no_copy();
       status.Update(SetVolumeSource(resources, "", one.source(), mount));
@@ -115,7 +134,12 @@ env::DockerOptions DockerOptionsOf(const jobs::Container& container,
       .registry_user = variables.Replace(container.registry_user()),
       .registry_password = variables.Replace(container.registry_password()),
       .auth_soft_fail = container.auth_soft_fail(),
-      .load = variables.Replace(container.load())};
+      .load = variables.Replace(container.load()),
+      .host_cgroups = container.host_cgroups(),
+      .oom_score_adj = container.oom_score_adj(),
+      .cpuset = container.cpuset(),
+      .memory_reservation_bytes = container.memory_reservation_bytes(),
+      .memory_and_swap_bytes = container.memory_and_swap_bytes()};
   for (const jobs::Device& device : container.devices()) {
     options.devices.push_back({variables.Replace(device.host_path()),
                                variables.Replace(device.container_path()),
