@@ -139,6 +139,7 @@ void AddTask(const Assembly& assembly, const Setting& given,
   task.set_payload_file(given.Block("dispatch_payload").Text("file"));
   FillSetup(assembly, given, vault, task);
   AddServices(assembly, given, &task, group);
+  CompleteTask(assembly, given, group);
 }
 
 void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
@@ -162,6 +163,7 @@ void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
   for (const Setting* task : given.All("task")) {
     AddTask(assembly, *task, restart, vault, group);
   }
+  EnsureMainTask(assembly, given, group);
 }
 
 void FillNames(const Assembly& assembly, const Setting& given, Job& job) {

@@ -109,6 +109,12 @@ void AddMounts(const Assembly& assembly, const Setting& config,
 void FillSetup(const Assembly& assembly, const Setting& given,
                const Setting* outer_vault, Task& task);
 
+// Derives the settings of the group's last task that depend on several blocks.
+void CompleteTask(const Assembly& assembly, const Setting& given, Group& group);
+// Turns the poststart tasks of a group without a main task into main tasks.
+void EnsureMainTask(const Assembly& assembly, const Setting& given,
+                    Group& group);
+
 // Returns a path relative to the task's directory, without redundant parts or a
 // leading variable for a directory. As in Nomad, "/" is the task's directory.
 std::string DestinationPath(const std::string& written);

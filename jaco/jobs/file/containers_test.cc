@@ -18,6 +18,34 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 using ::testing::StartsWith;
 
+std::string WithVolumeOptions(const std::string& options) {
+  return InDocker("mount { volume_options { driver_config { options = {" +
+                  options + "} } }\ntarget = \"/a\"\n}");
+}
+
+TEST(ContainersTest, AShareNeedsHostAccessAndKeepsItsPasswordOutOfDiffs) {
+  const std::string file = WithVolumeOptions(
+      R"(type = "cifs", device = "//h/a", o = "password=sesame")");
+  EXPECT_THAT(Read(file), HasSubstr(R"(KIND_FILE_SYSTEM source: "//h/a")"));
+  const Job job = JobOf(file);
+  EXPECT_THAT(ValidationErrorsOf(job), IsEmpty());
+  EXPECT_TRUE(RequiredCapabilities(job).host_access());
+  const std::string diff = boost::json::serialize(JobDiff(nullptr, &job));
+  EXPECT_THAT(diff, HasSubstr("cifs"));
+  EXPECT_THAT(diff, Not(HasSubstr("sesame")));
+}
+
+TEST(ContainersTest, ATemplateMayWatchAServiceOfItsOwnGroup) {
+  const std::string file = InGroup(R"(service { name = "db" }
+    task t {
+      driver = "docker"
+      config { image = "i" }
+      template = { destination = "a", data = "{{ nomadService `db` }}" }
+    })");
+  EXPECT_THAT(Read(file), HasSubstr(R"(any_health_queries: "db")"));
+  EXPECT_THAT(ValidationErrorsOf(JobOf(file)), IsEmpty());
+}
+
 TEST(ContainersTest, EveryKeyReachesItsField) {
   const std::string job =
       absl::StrReplaceAll(Read(Sample("containers.nomad")), {{"\"", "'"}});
@@ -65,6 +93,11 @@ TEST(ContainersTest, EqualMeaningGivesEqualBytes) {
            {InDocker(R"(volumes = ["/a:/a:rshared"])"),
             InDocker(R"(volumes = ["/a:/a:rslave"])")},
            {InGroup("network { cni { args = { A = 1 } } }"), InGroup("")},
+           {WithVolumeOptions(R"(type = "none", device = "/b", o = "bind")"),
+            InDocker(
+                R"(mount = { type = "bind", source = "/b", target = "/a" })")},
+           {InGroup(R"(task t { lifecycle { hook = "poststart" } })"),
+            InGroup("task t {}")},
            {InTask("identity {}\nconsul {}"), InTask("")},
            {InTask(R"(template = { destination = "/local/a", uid = -1 })"),
             InTask(R"(template { destination = "local/a" })")},
@@ -82,6 +115,13 @@ TEST(ContainersTest, EqualMeaningGivesEqualBytes) {
 TEST(ContainersTest, Defaults) {
   for (const auto& [file, wanted] : Cases{
            {InTask("driver = \"docker\"\nkill_signal = \"SIGINT\""), "SIGINT"},
+           {InDocker("network_mode = \"lan\""), "${meta.network.lan}"},
+           {InDocker("network_aliases = [1]"), "network_aliases: \"1\""},
+           {InDocker("cgroupns = \"host\""), "host_cgroups: true"},
+           {InDocker("cpuset_cpus = \"0-1\""), "cpuset: \"0-1\""},
+           {InDocker("oom_score_adj = 5"), "oom_score_adj: 5"},
+           {InDocker("memory_swap = \"1k\""), "swap_bytes: 1024"},
+           {InDocker("memory_reservation = \"1k\""), "reservation_bytes: 1024"},
            {InTask("artifact {}"), R"(destination: "local/")"},
            {InTask(
                 R"(artifact = { source = "http://h/a?b/c", mode = "file" })"),
@@ -101,7 +141,9 @@ TEST(ContainersTest, RefusesByNameAndLine) {
   for (const auto& [file, wanted] : Cases{
            {InTask("config { volumes = [] }"), "unknown key \"volumes\""},
            {InDocker("runtime = \"nvidia\""), "config's runtime \"nvidia\""},
-           {InDocker("network_mode = \"lan\""), "network_mode \"lan\" is not"},
+           {InDocker("network_mode = \"task:a\""),
+            "network_mode \"task:a\" is"},
+           {WithVolumeOptions("size = 1"), "the volume option \"size\""},
            {InDocker("logging { type = \"gelf\" }"), "logging's type \"gelf\""},
            {InDocker("volumes = [\"/a\"]"), "volumes takes SOURCE:TARGET"},
            {InDocker("volumes = [\"a:/a:U\"]"), "the mount option \"U\""},
@@ -125,6 +167,8 @@ TEST(ContainersTest, KeysWithoutEffectGetAWarning) {
            {InDocker("ports = [\"a\"]"), "ports names \"a\", which no network"},
            {InDocker("logging { type = \"journald\" }"), "\"logging\" has no"},
            {InTask("resources { network { mode = \"bridge\" } }"), "\"mode\""},
+           {InDocker(R"(volumes = ["db:/a", "local:/b", "c:/c:ro"])"),
+            "\"db\" is a directory that is deleted"},
            {InTask("kill_timeout = \"1h\""), "kill_timeout is reduced"},
            {InTask(
                 R"(service { tags = ["${A}${NOMAD_DC}${node.class}", "${B}"] }

@@ -14,6 +14,7 @@
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/file/settings.h"
 #include "jaco/jobs/model/dry_run_result.h"
+#include "jaco/jobs/model/mounts.h"
 
 namespace jaco::jobs {
 namespace {
@@ -60,7 +61,10 @@ constexpr ItemKind kItemKinds[] = {
     {"VolumeMounts", "VolumeMount", "Destination"},
     {"auth", "auth", nullptr},
     {"devices", "devices", "container_path"},
+    {"driver_config", "driver_config", "name"},
     {"mount", "mount", "target"},
+    {"options", "options", nullptr},
+    {"volume_options", "volume_options", nullptr},
 };
 
 // The members whose keys are chosen by the user.
@@ -118,7 +122,8 @@ Outline OutlineOf(const std::string& name, const json::object& object) {
       OutlineMap(key, value, outline);
     } else if (value.is_array()) {
       OutlineList(key, value.get_array(), outline);
-    } else if (key == "password") {
+    } else if (key == "password" ||
+               (key == "o" && MayHavePassword(FieldText(value)))) {
       outline.fields[key] = "<redacted>";  // Plans often end up in build logs.
     } else if (key == "Volumes") {
       for (const auto& volume : value.get_object()) {

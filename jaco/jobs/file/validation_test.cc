@@ -44,6 +44,12 @@ TEST(ValidationTest, NamesTheProblem) {
            {InDocker(R"(ulimit { nofile = "1:2:3" })"), "SOFT:HARD"},
            {InDocker(R"(dns_servers = ["a\nb"])"), "A DNS setting"},
            {InDocker(R"(extra_hosts = ["a"])"), "NAME:ADDRESS"},
+           {InDocker("network_aliases = [1]"), "needs a network's name"},
+           {InDocker(R"(network_mode = "a b")"), "A network's name"},
+           {InDocker("oom_score_adj = 1001"), "oom_score_adj"},
+           {InDocker(R"(cpuset_cpus = "all")"), "cpuset_cpus"},
+           {InDocker(R"(memory_swap = "1m")"), "memory_swap"},
+           {InDocker(R"(memory_reservation = "1g")"), "memory_reservation"},
            {InDocker(R"(load = "../a")"), "inside local/"},
            {InTask("driver = \"raw_exec\"\nconfig = { command = 1, pid_mode = "
                    "\"host\" }"),

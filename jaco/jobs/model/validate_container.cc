@@ -1,5 +1,6 @@
 // Validates the settings of a container.
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -12,6 +13,9 @@
 
 namespace jaco::jobs {
 namespace {
+
+constexpr int kNetworkAliasesMax = 16;
+constexpr uint32_t kOomScoreMax = 1000;
 
 constexpr absl::string_view kLinuxCapabilities =
     "ALL, AUDIT_CONTROL, AUDIT_READ, AUDIT_WRITE, BLOCK_SUSPEND, BPF, "
@@ -41,6 +45,11 @@ void CheckMount(const Mount& mount, ValidationContext& in) {
                 !IsHostPath(source),
             "The mount source ", source,
             " is not inside the allocation's directory; use an absolute path");
+  } else if (mount.kind() == Mount::KIND_FILE_SYSTEM) {
+    in.CheckPath("The device of a volume", source);
+    in.Want(!mount.file_system().empty(), "A volume with options needs a type");
+    in.CheckChoice("Volume type", mount.file_system(), "nfs, nfs4, cifs, smb3");
+    in.CheckText("A volume option", mount.file_system_options());
   } else if (mount.kind() == Mount::KIND_VOLUME) {
     const std::string name =
         absl::StrReplaceAll(source, {{"${NOMAD_ALLOC_INDEX}", "999"}});
@@ -101,6 +110,45 @@ void CheckContainerNetwork(const Group& group, const Container& container,
   }
 }
 
+void CheckNamedNetwork(const Group& group, const Container& container,
+                       ValidationContext& in) {
+  if (container.network_name().empty()) {
+    return in.Want(container.network_aliases().empty(),
+                   "network_aliases needs a network's name in network_mode");
+  }
+  in.Want(IsPlainName(container.network_name(), "-_."),
+          "A network's name must consist of letters, digits, dashes, "
+          "underscores and dots");
+  in.Want(
+      group.network().mode() != "bridge",
+      "A task cannot join a named network if its group has the mode bridge");
+  in.CheckCount("network aliases", container.network_aliases_size(),
+                kNetworkAliasesMax);
+  for (const std::string& alias : container.network_aliases()) {
+    in.CheckName("A network alias", alias);
+  }
+}
+
+void CheckContainerLimits(const Task& task, ValidationContext& in) {
+  const Container& container = task.container();
+  in.Want(container.oom_score_adj() <= kOomScoreMax,
+          "oom_score_adj cannot be greater than ", kOomScoreMax);
+  in.Want(
+      container.cpuset().find_first_not_of("0123456789,-") == std::string::npos,
+      "cpuset_cpus must be a list such as 0-2,5");
+  in.Want(container.cpuset().empty() || task.cores() == 0,
+          "A task can have cpuset_cpus or cores, not both");
+  const uint64_t limit =
+      uint64_t{std::max({task.memory_mb(), task.memory_max_mb(),
+                         container.memory_hard_limit_mb()})}
+      << 20;
+  in.Want(container.memory_reservation_bytes() <= limit,
+          "memory_reservation cannot be greater than the memory limit");
+  const uint64_t total = container.memory_and_swap_bytes();
+  in.Want(total == 0 || total >= limit,
+          "memory_swap includes the memory limit and cannot be less");
+}
+
 void CheckContainerProcess(const Container& container, ValidationContext& in) {
   for (const std::string& word : container.entrypoint()) {
     in.CheckText("entrypoint", word);
@@ -155,6 +203,8 @@ void CheckContainer(const Group& group, const Task& task,
   inspection.Want(FitsDriver(task), "config has a key that the ", task.driver(),
                   " driver does not support");
   CheckContainerNetwork(group, container, inspection);
+  CheckNamedNetwork(group, container, inspection);
+  CheckContainerLimits(task, inspection);
   CheckContainerProcess(container, inspection);
   inspection.CheckCount("mounts", container.mounts_size(), kMountsMax);
   for (const Mount& mount : container.mounts()) CheckMount(mount, inspection);

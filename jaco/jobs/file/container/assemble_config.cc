@@ -60,11 +60,20 @@ void FillProcess(const Setting& config, Container& container) {
   container.set_interactive(config.Flag("interactive"));
   container.set_tty(config.Flag("tty"));
   container.set_read_only_root(config.Flag("readonly_rootfs"));
+}
+
+void FillLimits(const Setting& config, Container& container) {
   container.set_shm_bytes(
       static_cast<uint64_t>(config.Block("shm_size").number));
   container.set_cpu_hard_limit(config.Flag("cpu_hard_limit"));
   container.set_memory_hard_limit_mb(config.Count("memory_hard_limit"));
   container.set_pids_limit(config.Count("pids_limit"));
+  container.set_cpuset(config.Text("cpuset_cpus"));
+  container.set_oom_score_adj(config.Count("oom_score_adj"));
+  container.set_memory_reservation_bytes(
+      static_cast<uint64_t>(config.Block("memory_reservation").number));
+  container.set_memory_and_swap_bytes(
+      static_cast<uint64_t>(config.Block("memory_swap").number));
 }
 
 void FillPrivileges(const Setting& config, Container& container) {
@@ -81,11 +90,27 @@ void FillPrivileges(const Setting& config, Container& container) {
   container.set_host_ipc(config.Text("ipc_mode") == "host");
   container.set_host_pid(config.Text("pid_mode") == "host");
   container.set_host_uts(config.Text("uts_mode") == "host");
+  container.set_host_cgroups(config.Text("cgroupns") == "host");
+}
+
+void FillNetworkMode(const Assembly& assembly, const Setting& given,
+                     Container& container) {
+  const std::string& mode = given.text;
+  if (mode.empty() || IsListed(mode, "bridge, host, none")) {
+    return container.set_network_mode(mode);
+  }
+  if (mode.find(':') != mode.npos || IsListed(mode, "slirp4netns, pasta")) {
+    assembly.Refuse(given, "network_mode " + Quoted(mode) +
+                               " is not supported yet; it can be bridge, host, "
+                               "none or a network's name");
+  }
+  container.set_network_mode("bridge");
+  if (mode != "default") container.set_network_name(mode);
 }
 
 void FillContainerNetwork(const Setting& config, Container& container) {
-  const std::string mode = config.Text("network_mode");
-  container.set_network_mode(mode == "default" ? "bridge" : mode);
+  CopyTexts(config.Block("network_aliases"),
+            container.mutable_network_aliases());
   container.set_hostname(config.Text("hostname"));
   CopyTexts(config.Block("extra_hosts"), container.mutable_extra_hosts());
   Dns& dns = *container.mutable_dns();
@@ -178,6 +203,8 @@ void FillConfig(const Assembly& assembly, const Setting& config, Task& task,
   Container container;
   FillImage(config, container);
   FillProcess(config, container);
+  FillLimits(config, container);
+  FillNetworkMode(assembly, config.Block("network_mode"), container);
   FillPrivileges(config, container);
   FillContainerNetwork(config, container);
   AddMounts(assembly, config, container.mutable_mounts());

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,7 +25,9 @@ bool ApplyMountOption(absl::string_view option, Mount& mount) {
   if (option == "ro" || option == "rw") {
     mount.set_read_only(option == "ro");
   } else if (mount.kind() == Mount::KIND_TMPFS) {
-    if (!absl::ConsumePrefix(&option, "size=")) return false;
+    if (!absl::ConsumePrefix(&option, "size=")) {
+      return IsListed(option, "nodev, noexec, nosuid, mode=1777");  // Defaults.
+    }
     mount.set_tmpfs_bytes(
         static_cast<uint64_t>(ParseBytes(option).value_or(0)));
     return mount.tmpfs_bytes() > 0;
@@ -35,7 +39,7 @@ bool ApplyMountOption(absl::string_view option, Mount& mount) {
     SetPropagation(option, mount);
   } else {
     // These are the default, or only concern SELinux and Docker Desktop.
-    return IsListed(option, "rbind, z, Z, cached, consistent, delegated");
+    return IsListed(option, "bind, rbind, z, Z, cached, consistent, delegated");
   }
   return true;
 }
@@ -74,6 +78,34 @@ Mount MountOfVolume(const Assembly& assembly, const Setting& list,
   return mount;
 }
 
+// With options, Docker's local volume driver mounts a share or a directory.
+void ApplyDriverOptions(const Assembly& assembly, const Setting& given,
+                        Mount& mount) {
+  for (const auto& [name, value] : given.pairs) {
+    if (IsListed(name, "type, device, o")) continue;
+    assembly.Refuse(given, "the volume option " + Quoted(name) +
+                               " is not supported; it can be: type, device, o");
+  }
+  std::map<std::string, std::string> options = given.pairs;
+  mount.set_source(options["device"]);
+  mount.clear_no_copy();
+  const std::set<absl::string_view> flags = absl::StrSplit(options["o"], ',');
+  if (!flags.contains("bind") && !flags.contains("rbind")) {
+    mount.set_kind(Mount::KIND_FILE_SYSTEM);
+    mount.set_file_system(options["type"]);
+    mount.set_file_system_options(options["o"]);
+    return;
+  }
+  if (!mount.source().starts_with("/")) {
+    assembly.Refuse(given,
+                    "the device of a bind mount must be an absolute path");
+  }
+  const bool read_only = mount.read_only();
+  mount.set_kind(Mount::KIND_BIND);
+  ApplyMountOptions(assembly, given, options["o"], mount);
+  if (read_only) mount.set_read_only(true);
+}
+
 Mount MountOfBlock(const Assembly& assembly, const Setting& given) {
   const std::string type = given.Text("type", "volume");
   for (const Setting& member : given.members) {
@@ -97,6 +129,9 @@ Mount MountOfBlock(const Assembly& assembly, const Setting& given) {
   const Setting& tmpfs = given.Block("tmpfs_options");
   mount.set_tmpfs_bytes(static_cast<uint64_t>(tmpfs.Block("size").number));
   mount.set_tmpfs_mode(tmpfs.Count("mode"));
+  const Setting& options =
+      given.Block("volume_options").Block("driver_config").Block("options");
+  if (!options.pairs.empty()) ApplyDriverOptions(assembly, options, mount);
   return mount;
 }
 

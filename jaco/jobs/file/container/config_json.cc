@@ -32,11 +32,25 @@ std::string VolumeText(const Mount& mount) {
   return text;
 }
 
+json::object JsonOfVolumeDriver(const Mount& mount) {
+  Members options;
+  options.Add("type", mount.file_system())
+      .Add("device", mount.source())
+      .IfSet("o", mount.file_system_options());
+  return Members()
+      .Add("name", "local")
+      .Add("options", ConfigBlock(options.Done()))
+      .Done();
+}
+
 json::object JsonOfMount(const Mount& mount) {
   Members bind;
   bind.IfSet("propagation", mount.propagation());
   Members volume;
   volume.IfSet("no_copy", mount.no_copy());
+  if (mount.kind() == Mount::KIND_FILE_SYSTEM) {
+    volume.Add("driver_config", ConfigBlock(JsonOfVolumeDriver(mount)));
+  }
   Members tmpfs;
   tmpfs.IfSet("size", mount.tmpfs_bytes()).IfSet("mode", mount.tmpfs_mode());
   return Members()
@@ -84,6 +98,10 @@ void WriteProcess(const Container& container, Members& config) {
       .IfSet("shm_size", container.shm_bytes())
       .IfSet("cpu_hard_limit", container.cpu_hard_limit())
       .IfSet("memory_hard_limit", container.memory_hard_limit_mb())
+      .IfSet("memory_reservation", container.memory_reservation_bytes())
+      .IfSet("memory_swap", container.memory_and_swap_bytes())
+      .IfSet("cpuset_cpus", container.cpuset())
+      .IfSet("oom_score_adj", container.oom_score_adj())
       .IfSet("pids_limit", container.pids_limit());
 }
 
@@ -99,13 +117,16 @@ void WritePrivileges(const Container& container, Members& config) {
       .IfSet("security_opt", JsonOfTexts(container.security_options()))
       .IfSet("sysctl", ConfigBlock(JsonOfPairs(container.sysctls())))
       .IfSet("ulimit", ConfigBlock(JsonOfPairs(container.ulimits())))
+      .IfSet("cgroupns", container.host_cgroups() ? "host" : "")
       .IfSet("ipc_mode", container.host_ipc() ? "host" : "")
       .IfSet("pid_mode", container.host_pid() ? "host" : "")
       .IfSet("uts_mode", container.host_uts() ? "host" : "");
 }
 
 void WriteContainerNetwork(const Container& container, Members& config) {
-  config.IfSet("network_mode", container.network_mode())
+  const std::string& name = container.network_name();
+  config.IfSet("network_mode", name.empty() ? container.network_mode() : name)
+      .IfSet("network_aliases", JsonOfTexts(container.network_aliases()))
       .IfSet("ports", JsonOfTexts(container.ports()))
       .IfSet("hostname", container.hostname())
       .IfSet("extra_hosts", JsonOfTexts(container.extra_hosts()))

@@ -1,0 +1,98 @@
+// Derives the settings of a task that depend on several blocks.
+
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/file/assembly.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mounts.h"
+#include "jaco/jobs/model/template.h"
+
+namespace jaco::jobs::file {
+namespace {
+
+bool SelectsServiceOf(const Group& group, const ServiceQuery& query) {
+  return absl::c_any_of(group.services(), [&query](const Service& own) {
+    return own.task().empty() && own.name() == query.name &&
+           (query.tag.empty() || absl::c_linear_search(own.tags(), query.tag));
+  });
+}
+
+// In Nomad, a group's service stays listed while one of its tasks restarts.
+// Here it becomes unhealthy, which would restart that task again.
+void IgnoreHealthOfOwnGroup(const Group& group, Template& one) {
+  if (one.change_mode() != CHANGE_MODE_RESTART || one.once() ||
+      group.services().empty() || group.services_size() > kServicesMax ||
+      one.text().size() > kJobBytesMax) {
+    return;
+  }
+  for (const std::string& query : HealthWatchedBy(one)) {
+    if (SelectsServiceOf(group, ServiceQuery(query))) {
+      one.add_any_health_queries(query);
+    }
+  }
+}
+
+// A job does not say whether its network is a bridge, an overlay or a macvlan,
+// so the operator must confirm that a node's bridge can stand in for it.
+void RequireNamedNetwork(const Assembly& assembly, const Setting& mode,
+                         Task& task) {
+  const std::string key = "network." + task.container().network_name();
+  const std::string attribute = "${meta." + key + "}";
+  for (const Constraint& one : task.constraints()) {
+    if (one.left() == attribute) return;
+  }
+  Constraint& constraint = *task.add_constraints();
+  constraint.set_left(attribute);
+  constraint.set_operand("=");
+  constraint.set_right("bridge");
+  assembly.Warn(mode, absl::StrCat("a named network is part of the node's "
+                                   "bridge; the task runs only on nodes with ",
+                                   Quoted(key + "=bridge"), " in node_meta"));
+}
+
+}  // namespace
+
+void CompleteTask(const Assembly& assembly, const Setting& given,
+                  Group& group) {
+  Task& task = *group.mutable_tasks()->rbegin();
+  // Validation refuses a task beyond these limits, which bound the work here.
+  if (task.templates_size() > kTemplatesMax ||
+      task.container().mounts_size() > kMountsMax) {
+    return;
+  }
+  for (Template& one : *task.mutable_templates()) {
+    IgnoreHealthOfOwnGroup(group, one);
+  }
+  const Setting& config = given.Block("config");
+  if (!task.container().network_name().empty()) {
+    RequireNamedNetwork(assembly, config.Block("network_mode"), task);
+  }
+  for (const Mount& mount : task.container().mounts()) {
+    if (!LooksLikeNamedVolume(task, mount)) continue;
+    assembly.Warn(config.Block("volumes"),
+                  Quoted(mount.source()) +
+                      " is a directory that is deleted with the allocation; "
+                      "for a named volume, set volume_driver = \"local\"");
+  }
+}
+
+void EnsureMainTask(const Assembly& assembly, const Setting& given,
+                    Group& group) {
+  if (!absl::c_all_of(group.tasks(),
+                      [](const Task& task) { return task.has_lifecycle(); })) {
+    return;
+  }
+  for (Task& task : *group.mutable_tasks()) {
+    if (task.lifecycle().hook() != Lifecycle::HOOK_POSTSTART ||
+        task.lifecycle().sidecar()) {
+      continue;
+    }
+    task.clear_lifecycle();
+    assembly.Warn(given, "the group has no main task, so the poststart task " +
+                             Quoted(task.name()) + " becomes one");
+  }
+}
+
+}  // namespace jaco::jobs::file
