@@ -174,12 +174,14 @@ TEST_F(ContainerTest, HasTheRequestedLimits) {
               .shm_bytes = 1 << 20,
               .pids_limit = 50,
               .cpu_hard_limit = true,
-              .read_only_root = true};
+              .read_only_root = true,
+              .oom_score_adj = 900};
   BeginWaiting(
       "touch /f || echo $(ulimit -Sn; ulimit -Hn; grep shm /proc/mounts)");
   EXPECT_THAT(Output(), testing::ContainsRegex("^100 200 .*size=1024k"));
   EXPECT_EQ(Limit({"cpuset.cpus"}), absl::StrCat(cpu, "\n"));
   EXPECT_EQ(Limit({"pids.max"}), "50\n");
+  EXPECT_EQ(Ask(Script("cat /proc/1/oom_score_adj")).output, "900");
   EXPECT_EQ(Limit({"memory.max", "memory.limit_in_bytes"}), "134217728\n");
   // Recent kernels discard the soft limit of cgroup v1.
   EXPECT_THAT(OnHost("cat tasks/a1/web/bundle/config.json"),
@@ -277,6 +279,11 @@ TEST_F(ContainerTest, MountsHostPathsAndTmpfs) {
        .propagation = "rslave",
        .creates_source = true},
       {.kind = MountKind::kTmpfs, .target = "/t", .tmpfs_mode = 0711},
+      {.kind = MountKind::kFileSystem,
+       .source = "share",
+       .target = "/share",
+       .file_system = "tmpfs",
+       .options = {"ro", "noatime", "mode=705"}},
       {.kind = MountKind::kTmpfs, .target = "/dev/shm", .tmpfs_mode = 0750},
       {MountKind::kHostPath, root_ + "/images", "/dev/images"}};
   BeginWaiting();
@@ -284,6 +291,9 @@ TEST_F(ContainerTest, MountsHostPathsAndTmpfs) {
   EXPECT_EQ(
       Ask(Script("stat -c %a /t /dev/shm /t/host/late; ls /dev/images")).output,
       "711\n750\n701\nall");
+  EXPECT_THAT(
+      Ask(Script("grep ^share /proc/mounts")).output,
+      testing::ContainsRegex("/share tmpfs ro,nosuid,nodev,noatime.*mode=705"));
   EXPECT_THAT(Ask(Script("touch /t/host/f")).output, HasSubstr("Read-only"));
 }
 

@@ -111,12 +111,16 @@ class RuncConfigWriter {
         docker_(isolation_.docker.value_or(DockerOptions())) {}
 
   json::object Config() const {
+    json::object process = Process();
+    if (docker_.oom_score_adj != 0) {
+      process["oomScoreAdj"] = docker_.oom_score_adj;
+    }
     const bool is_read_only =
         isolation_.image.empty() || docker_.read_only_root;
     return {{"ociVersion", "1.0.2"},
             {"root", {{"path", "rootfs"}, {"readonly", is_read_only}}},
             {"hostname", docker_.host_uts ? "" : isolation_.hostname},
-            {"process", Process()},
+            {"process", process},
             {"mounts", Mounts()},
             {"linux", Linux()}};
   }
@@ -190,6 +194,7 @@ class RuncConfigWriter {
     const uint32_t mhz = isolation_.cpu_mhz;
     json::object cpu = {{"shares", std::clamp(mhz, kSharesMin, kSharesMax)},
                         {"cpus", absl::StrJoin(isolation_.cores, ",")}};
+    if (!docker_.cpuset.empty()) cpu["cpus"] = docker_.cpuset;
     if (container_.core_mhz != 0 && mhz != 0) {
       cpu["period"] = kQuotaPeriodMicroseconds;
       cpu["quota"] =
@@ -207,8 +212,14 @@ class RuncConfigWriter {
     if (limit == 0) return memory;
     memory["limit"] = limit;
     if (limit > reserved) memory["reservation"] = reserved;
+    if (docker_.memory_reservation_bytes != 0) {
+      memory["reservation"] = docker_.memory_reservation_bytes;
+    }
     // This limit covers memory plus swap.
-    if (CanLimitSwap()) memory["swap"] = limit;
+    if (CanLimitSwap()) {
+      memory["swap"] =
+          std::max(static_cast<uint64_t>(limit), docker_.memory_and_swap_bytes);
+    }
     return memory;
   }
 
@@ -251,7 +262,7 @@ class RuncConfigWriter {
     add("mount", "");
     if (!isolation_.host_ipc) add("ipc", "");
     if (!docker_.host_uts) add("uts", "");
-    if (HasCgroupsV2()) add("cgroup", "");
+    if (HasCgroupsV2() && !docker_.host_cgroups) add("cgroup", "");
     if (container_.keeper != 0) {
       add("pid", absl::StrCat("/proc/", container_.keeper, "/ns/pid"));
     } else if (!isolation_.host_pid) {
