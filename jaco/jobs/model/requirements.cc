@@ -128,6 +128,7 @@ std::string FirstPrivilegeOf(const Task& task) {
   if (container.host_pid()) return "pid_mode host";
   if (container.host_ipc()) return "ipc_mode host";
   if (container.host_uts()) return "uts_mode host";
+  if (container.host_cgroups()) return "cgroupns host";
   if (!container.devices().empty()) {
     return "the device " + container.devices(0).host_path();
   }
@@ -198,6 +199,10 @@ bool IsHostPath(absl::string_view source) {
 HostAccess HostAccessOf(const Task& task) {
   HostAccess access{.privileges = FirstPrivilegeOf(task)};
   for (const Mount& mount : task.container().mounts()) {
+    if (mount.kind() == Mount::KIND_FILE_SYSTEM) {
+      access.paths = "the network share " + mount.source();
+      break;
+    }
     if (mount.kind() == Mount::KIND_BIND && IsHostPath(mount.source())) {
       access.paths = "the host path " + mount.source();
       break;

@@ -64,6 +64,14 @@ ResolverClients ClientsOf(const NetworkTable& table) {
   for (const auto& [id, record] : table.records()) {
     if (record.address == 0) continue;
     clients.namespaces[Ipv4Text(record.address)] = record.spec.job_namespace;
+    if (!record.spec.name.empty()) {
+      const std::string network =
+          record.spec.job_namespace + "/" + record.spec.name;
+      clients.networks[Ipv4Text(record.address)] = network;
+      for (const std::string& alias : record.spec.aliases) {
+        clients.aliases[{network, alias}].insert(record.address);
+      }
+    }
     for (const PortMapping& port : record.spec.ports) {
       if (IsOnLoopback(port))
         clients.loopback_ports.emplace(port.address, port.port);

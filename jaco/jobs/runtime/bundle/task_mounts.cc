@@ -17,6 +17,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/isolation/image_root.h"
 #include "jaco/jobs/isolation/mounts.h"
+#include "jaco/jobs/isolation/network_share.h"
 #include "jaco/jobs/isolation/store_files.h"
 
 namespace jaco::env {
@@ -130,6 +131,9 @@ absl::StatusOr<Descriptor> NewMountFor(const TaskDirectory& home,
   if (mount.kind != MountKind::kHostPath) {
     attributes |= MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
   }
+  if (mount.kind == MountKind::kFileSystem) {
+    return NewShareMount(mount, attributes);
+  }
   Descriptor tree;
   if (mount.kind == MountKind::kTmpfs) {
     tree = NewTmpfs(mount.tmpfs_bytes, mount.tmpfs_mode,
@@ -182,7 +186,8 @@ absl::Status PrepareMount(const std::string& rootfs, TaskMount& mount) {
                                     " is not supported"));
   }
   const bool is_shm =
-      mount.target == "/dev/shm" && mount.kind != MountKind::kOwnFile;
+      mount.target == "/dev/shm" &&
+      (mount.kind == MountKind::kVolume || mount.kind == MountKind::kTmpfs);
   if (IsSystemTarget(mount.target) && mount.kind != MountKind::kHostPath &&
       !is_shm) {
     return CannotMount(
