@@ -93,6 +93,17 @@ EOT
         'type = "batch"'))
     wait('the client', lambda: '2 sesame' in self.log_of('client'))
 
+  def test_a_named_network_resolves_after_an_agent_restart(self) -> None:
+    self.begin(node_meta='[network.shop=bridge]')
+    mode = 'network_mode = "shop"\n'
+    self.run_job(job('web', UPDATE + self.container(
+        't', 'echo found >/local/a; exec httpd -f -h /local',
+        mode + 'network_aliases = ["Front"]')))
+    self.node.kill_agent()
+    self.run_job(job('client', self.container(
+        't', 'wget -qO- http://front/a', mode), 'type = "batch"'))
+    wait('the client', lambda: 'found' in self.log_of('client'))
+
   def test_an_archive_provides_a_template_and_belongs_to_the_task(self) -> None:
     (self.files / 'text').write_text('{{ env "NOMAD_IP_http" }}')
     shell(f'cd {self.files}; tar czf site.tgz text')
