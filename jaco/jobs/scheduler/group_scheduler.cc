@@ -29,6 +29,9 @@ struct Vacancy {
   bool counted = false;
 
   bool is_canary() const { return key >= kCanaryKeyBase && key < kHostKeyBase; }
+  bool is_unhealthy_migration() const {
+    return counted && cause == CAUSE_MIGRATION;
+  }
 };
 
 // Returns true if the allocation is probably serving clients. Only a few such
@@ -67,7 +70,9 @@ class GroupScheduler {
       if (Fill(vacancy) || vacancy.cause != CAUSE_MISSING) ++unsteady_;
     }
     for (const Vacancy& vacancy : paced_) {
-      if (IsItsTurn(vacancy) && Fill(vacancy) && !vacancy.counted) ++unsteady_;
+      if (!IsItsTurn(vacancy) || !Fill(vacancy)) continue;
+      if (!vacancy.counted) ++unsteady_;
+      if (vacancy.is_unhealthy_migration()) --unhealthy_to_migrate_;
     }
     if (unsteady_ == 0 && paced_.empty() && urgent_.empty()) Rebalance();
     if (IsOnEveryHost(type_) && rollout_.active() != nullptr) ReportTotal();
@@ -302,6 +307,7 @@ class GroupScheduler {
     vacancy.counted = waits && IsCurrent(allocation) && !allocation.healthy();
     if (vacancy.counted) ++unsteady_;
     vacancy.cause = cause;
+    if (vacancy.is_unhealthy_migration()) ++unhealthy_to_migrate_;
     (waits ? paced_ : urgent_).push_back(vacancy);
   }
 
@@ -348,7 +354,10 @@ class GroupScheduler {
         (updates ? group_.update() : group_.migrate()).max_parallel();
     const bool spreads = !IsCurrent(*vacancy.previous.allocation) &&
                          VersionFor(vacancy) == &version_;
-    return max == 0 || unsteady_ + (spreads ? given_up_ : 0) < max;
+    // Unhealthy allocations would otherwise wait for themselves and each other.
+    const uint32_t exempt =
+        vacancy.is_unhealthy_migration() ? unhealthy_to_migrate_ : 0;
+    return max == 0 || unsteady_ - exempt + (spreads ? given_up_ : 0) < max;
   }
 
   // Returns the placer for `version`, or null if the plan can take no more. The
@@ -481,6 +490,8 @@ class GroupScheduler {
   std::vector<GroupIndex::Entry> movable_;
   // The number of slots whose allocation is not healthy yet.
   uint32_t unsteady_ = 0;
+  // How many of those have yet to leave a draining node.
+  uint32_t unhealthy_to_migrate_ = 0;
   // The number of slots that have no reschedule attempts left.
   uint32_t given_up_ = 0;
   // True if the deployment has marked an allocation unhealthy.

@@ -233,12 +233,19 @@ class PlanChecker {
             one.verdict() != jobs::VERDICT_HEALTHY);
   }
 
+  bool MigratesUnhealthy(const GroupSlot& slot) const {
+    return slot.need == GroupSlot::kPlace && slot.paced &&
+           slot.cause == jobs::CAUSE_MIGRATION && IsUnavailable(slot);
+  }
+
   void CheckPace() {
+    uint32_t unhealthy_to_migrate = 0;
     uint32_t unavailable = 0;
     uint32_t given_up = 0;
     bool has_unhealthy = false;
     for (const GroupSlot& slot : slots_) {
       if (IsUnavailable(slot)) ++unavailable;
+      if (MigratesUnhealthy(slot)) ++unhealthy_to_migrate;
       if (!IsCurrent(slot) || slot.need == GroupSlot::kNothing) continue;
       if (slot.need == GroupSlot::kGivenUp && !slot.canary) ++given_up;
       if (slot.need == GroupSlot::kPlace && slot.cause == jobs::CAUSE_MISSING)
@@ -260,7 +267,7 @@ class PlanChecker {
         const uint32_t limit =
             (updates ? group_->update() : group_->migrate()).max_parallel();
         const uint32_t busy =
-            unavailable +
+            unavailable - (MigratesUnhealthy(slot) ? unhealthy_to_migrate : 0) +
             (!IsCurrent(slot) && slot.version == version_ ? given_up : 0);
         if ((updates && has_unhealthy) || (limit != 0 && busy >= limit)) {
           if (filled)
@@ -269,6 +276,7 @@ class PlanChecker {
           continue;
         }
         if (filled && !IsUnavailable(slot)) ++unavailable;
+        if (filled && MigratesUnhealthy(slot)) --unhealthy_to_migrate;
       }
       if (!filled && IsBlocked(slot)) unplaced.push_back(&slot);
     }
