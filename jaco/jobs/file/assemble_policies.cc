@@ -90,19 +90,11 @@ Rolling UpdateOfSystem(const Layers& given) {
   Rolling update = UpdateOf(given);
   if (given.Number("healthy_deadline", 0) == 0 &&
       given.Number("progress_deadline", 0) == 0 && !update.auto_revert() &&
-      update.health_check() != HEALTH_CHECK_MANUAL) {
+      update.canaries() == 0 && update.health_check() != HEALTH_CHECK_MANUAL) {
     update.clear_healthy_deadline_ns();
     update.clear_progress_deadline_ns();
   }
   return update;
-}
-
-void CheckUpdateOfSystem(const Assembly& assembly, const Setting& update) {
-  for (const char* key : {"canary", "auto_promote"}) {
-    if (!update.Flag(key)) continue;
-    assembly.Refuse(update.Block(key),
-                    "canaries of a system job are not supported yet");
-  }
 }
 
 // Returns true if meta enables rebalancing. This alternative exists because
@@ -130,9 +122,7 @@ RestartPolicy RestartOf(JobType type, const Layers& given) {
 void CheckPolicies(const Assembly& assembly, const Setting& owner) {
   const JobType type = assembly.job.type();
   if (type == JOB_TYPE_SERVICE) return;
-  if (type == JOB_TYPE_SYSTEM) {
-    CheckUpdateOfSystem(assembly, owner.Block("update"));
-  } else {
+  if (type != JOB_TYPE_SYSTEM) {
     RefuseRolling(assembly, owner.Find("update"));
   }
   RefuseRolling(assembly, owner.Find("migrate"));

@@ -148,6 +148,11 @@ inline PlacementKey PlacementKeyOf(const Allocation& allocation) {
   return (allocation.canary() ? kCanaryKeyBase : 0) | allocation.slot();
 }
 
+// Returns true for a canary that runs beside the allocation with its name.
+inline bool IsServiceCanary(const Allocation& allocation) {
+  return allocation.canary() && allocation.host_seat() == 0;
+}
+
 // Returns Nomad's name for the status, such as "running" or "successful".
 const char* StatusName(DeploymentStatus status);
 inline bool IsActive(const Deployment& deployment) {

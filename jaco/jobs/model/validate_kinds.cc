@@ -87,8 +87,6 @@ void CheckKind(const Job& job, const Group& group,
   inspection.Want(
       !IsBatch(job.type()) || group.update().healthy_deadline_ns() == 0,
       "Only service and system jobs have deployments");
-  inspection.Want(is_service || group.update().canaries() == 0,
-                  "Only a service has canaries");
   inspection.Want(is_service || !group.rebalance(),
                   "Only a service is rebalanced");
   inspection.Want(job.type() != JOB_TYPE_SYSTEM || group.count() <= 1,

@@ -10,29 +10,13 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/scheduler/reschedule.h"
+#include "jaco/jobs/scheduler/system_deployment.h"
+#include "jaco/jobs/scheduler/vacancy.h"
 #include "jaco/jobs/state/rollout.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
 namespace {
-
-// A `PlacementKey` that needs a new allocation.
-struct Vacancy {
-  PlacementKey key = 0;
-  uint32_t slot = 0;
-  Cause cause = CAUSE_MISSING;
-  // The newest allocation with this `PlacementKey`, if any.
-  GroupIndex::Entry previous = {};
-  const HostIndex* host = nullptr;  // Only set for jobs that run on every node.
-  Duration delay = {};
-  // True if `previous` already counts against max_parallel.
-  bool counted = false;
-
-  bool is_canary() const { return key >= kCanaryKeyBase && key < kHostKeyBase; }
-  bool is_unhealthy_migration() const {
-    return counted && cause == CAUSE_MIGRATION;
-  }
-};
 
 // Returns true if the allocation is probably serving clients. Only a few such
 // allocations are replaced at a time.
@@ -75,7 +59,10 @@ class GroupScheduler {
       if (vacancy.is_unhealthy_migration()) --unhealthy_to_migrate_;
     }
     if (unsteady_ == 0 && paced_.empty() && urgent_.empty()) Rebalance();
-    if (IsOnEveryHost(type_) && rollout_.active() != nullptr) ReportTotal();
+    if (!doubted_) {
+      system_.PlaceCanaries([this](const Vacancy& vacancy) { Fill(vacancy); });
+    }
+    system_.ReportTotals(tables_, builder_.plan);
     if (unplaced_ > 0) {
       Unplaced unplaced = failed_placer_->Reasons();
       unplaced.set_count(unplaced_);
@@ -101,9 +88,13 @@ class GroupScheduler {
     for (auto it = Placements().lower_bound({kCanaryKeyBase, 0});
          it != Placements().end(); ++it) {
       const Allocation& canary = *it->second.allocation;
-      if (IsLive(canary) && IsCurrent(canary) &&
-          canary.verdict() == VERDICT_HEALTHY &&
-          canary.slot() < group_.count() && !canary.held() &&
+      // The canary of a system job is in its slot already.
+      const bool is_ready = canary.host_seat() != 0
+                                ? canary.canary()
+                                : canary.verdict() == VERDICT_HEALTHY &&
+                                      canary.slot() < group_.count() &&
+                                      !canary.held();
+      if (IsLive(canary) && IsCurrent(canary) && is_ready &&
           builder_.HasRoom()) {
         builder_.plan.add_adoptions(canary.id());
         builder_.round->CountChanges(2);
@@ -111,19 +102,6 @@ class GroupScheduler {
     }
     if (builder_.plan.adoptions_size() > before) builder_.plan.set_more(true);
     return builder_.plan.more();
-  }
-
-  // Tells a system job's deployment how many allocations to wait for. A group
-  // may run nowhere, but a version that runs nowhere must not succeed.
-  void ReportTotal() {
-    const bool runs = tables_.IndexOfJob(version_.job().id())
-                          .live_by_version.contains(version_.index());
-    const uint32_t total = std::max(expected_, runs ? 0U : 1U);
-    if (FindGroup(*rollout_.active(), group_.name())->desired_total() == total)
-      return;
-    DesiredTotal& entry = *builder_.plan.add_totals();
-    entry.set_group(group_.name());
-    entry.set_total(total);
   }
 
   // ---- Deciding what each slot needs.
@@ -147,10 +125,10 @@ class GroupScheduler {
       Reconcile({key, newest.allocation->slot(), CAUSE_MISSING, newest}, done);
     }
     for (; next < slots; ++next) Lacks({next, next});
+    if (IsOnEveryHost(type_)) return ReconcileHosts();
     for (uint32_t slot = 0; slot < rollout_.canaries(); ++slot) {
       if (IsVacant(kCanaryKeyBase | slot)) Lacks({kCanaryKeyBase | slot, slot});
     }
-    if (IsOnEveryHost(type_)) ReconcileHosts();
   }
 
   bool IsVacant(PlacementKey key) const {
@@ -226,7 +204,7 @@ class GroupScheduler {
     if (VersionFor(vacancy) == nullptr) return;
     ++(vacancy.is_canary() ? counts_.canary : counts_.place);
     urgent_.push_back(vacancy);
-    if (vacancy.cause == CAUSE_MISSING) ++expected_;
+    system_.CountVacancy(vacancy);
   }
 
   // Returns true if the job's allocations must leave this node now. During a
@@ -263,8 +241,8 @@ class GroupScheduler {
       if (key.host == nullptr) return Replace(key, CAUSE_MIGRATION);
       return builder_.Stop(allocation, STOP_REASON_MIGRATION);
     }
-    ++expected_;
     if (IsCurrent(allocation)) {
+      system_.CountCurrent(allocation);
       ++counts_.ignore;
       if (Rebalances() && IsMisplaced(entry))
         return Replace(key, CAUSE_REBALANCE);
@@ -272,13 +250,14 @@ class GroupScheduler {
     } else if (Differs(allocation) || !placer_.MayStay(entry)) {
       ++counts_.destructive;
       const bool closed = key.host != nullptr && !IsOpen(*key.host);
-      if (closed) --expected_;
+      system_.CountOutdated(key, !closed);
       const bool stays = rollout_.is_held_back() || closed;
       if (!stays) return Replace(key, CAUSE_UPDATE);
       // An allocation that a drain has replaced with the fallback version
       // counts against max_parallel until it is healthy, like any other.
       if (allocation.cause() != CAUSE_MIGRATION || key.host != nullptr) return;
     } else {
+      system_.CountCurrent(allocation);
       ++counts_.in_place;
       if (builder_.HasRoom()) {
         builder_.plan.add_updates(allocation.id());
@@ -314,7 +293,7 @@ class GroupScheduler {
   void ReconcileFailed(Vacancy vacancy) {
     const Allocation& failed = *vacancy.previous.allocation;
     NoteVerdict(failed);
-    ++expected_;
+    system_.CountCurrent(failed);
     const std::optional<Duration> delay =
         builder_.occasion.force_reschedule
             ? Duration()
@@ -401,11 +380,12 @@ class GroupScheduler {
     if (const std::optional<Placer::Choice> choice = placer->Place(hints)) {
       used_placer_ = placer;
       Add(vacancy, *choice);
+      system_.CountPlaced(vacancy);
       return true;
     }
     ++unplaced_;
     failed_placer_ = placer;
-    if (vacancy.cause == CAUSE_MISSING) --expected_;
+    system_.CountUnplaced(vacancy);
     if (vacancy.cause == CAUSE_MIGRATION &&
         IsForced(*vacancy.previous.host->host)) {
       builder_.Stop(*previous, STOP_REASON_MIGRATION);
@@ -459,7 +439,7 @@ class GroupScheduler {
     placement.mutable_ports()->Add(choice.ports.begin(), choice.ports.end());
     placement.set_cause(vacancy.cause);
     placement.set_delay_ns(vacancy.delay.nanoseconds());
-    placement.set_canary(vacancy.is_canary());
+    placement.set_canary(vacancy.is_canary() || system_.awaits_promotion());
     placement.set_falls_back(VersionFor(vacancy) != &version_);
     if (builder_.has_patterns)
       placement.set_matched_index(choice.host->host->modify_index());
@@ -480,6 +460,7 @@ class GroupScheduler {
   PlanBuilder& builder_;
   const JobTables& tables_;
   const Rollout rollout_;
+  SystemDeployment system_{version_, group_, rollout_};
   Placer placer_;
   std::optional<Placer> fallback_placer_;
   const Placer* used_placer_ = nullptr;
@@ -497,41 +478,10 @@ class GroupScheduler {
   // True if the deployment has marked an allocation unhealthy.
   bool doubted_ = false;
   uint32_t unplaced_ = 0;
-  // The number of slots that should come to run this version.
-  uint32_t expected_ = 0;
   GroupDryRunResult counts_;
 };
 
 }  // namespace
-
-bool PlanBuilder::HasRoom() {
-  if (round->IsFull()) plan.set_more(true);
-  return !plan.more();
-}
-
-void PlanBuilder::Stop(const Allocation& allocation, StopReason reason) {
-  if (!HasRoom()) return;
-  jobs::Stop& stop = *plan.add_stops();
-  stop.set_id(allocation.id());
-  stop.set_reason(reason);
-  round->CountChanges(1);
-}
-
-// Adds a placement failure to the plan. Details are trimmed beyond a size
-// limit, because they are stored in the Raft log and in every evaluation of the
-// job.
-void PlanBuilder::AddUnplaced(Unplaced unplaced) {
-  constexpr size_t kDetailedBytesMax = 8 << 10;
-  if (unplaced_bytes > kDetailedBytesMax) {
-    for (auto* tallies :
-         {unplaced.mutable_datacenters(), unplaced.mutable_constraints(),
-          unplaced.mutable_exhausted()}) {
-      if (tallies->size() > 1) tallies->DeleteSubrange(1, tallies->size() - 1);
-    }
-  }
-  unplaced_bytes += unplaced.ByteSizeLong();
-  *plan.add_unplaced() = std::move(unplaced);
-}
 
 GroupDryRunResult ScheduleGroup(const JobVersion& version, int position,
                                 PlanBuilder& builder) {

@@ -34,6 +34,38 @@ class RequirementsTest : public ::testing::Test, public testing::JobRig {
     job.set_type(JOB_TYPE_SYSTEM);
     return job;
   }
+  // Starts an update of a system job on four nodes, and returns the new job.
+  Job UpdateWithCanaries(uint32_t percent) {
+    AddHosts(4);
+    Job job = SystemJob();
+    job.mutable_groups(0)->set_sticky_disk(true);
+    job.mutable_groups(0)->mutable_update()->set_canaries(percent);
+    job.mutable_groups(0)->mutable_update()->set_max_parallel(3);
+    Launch(job);
+    Obey();
+    job = WithTask(job, "args: '2'");
+    Register(job);
+    return job;
+  }
+  // Runs the scheduler and the agents. Returns each node's job version, with a
+  // "c" for a canary.
+  std::string SettledVersions() {
+    for (int i = 0; i < 3; ++i) {
+      Settle();
+      Obey();
+    }
+    std::string text;
+    for (const Allocation* one : tables.AllocationsOf("a")) {
+      if (!IsLive(*one)) continue;
+      absl::StrAppend(&text, tables.VersionOf(*one).number(),
+                      one->canary() ? "c " : " ");
+    }
+    return text;
+  }
+  void Steer(const std::string& change) {
+    Do("deployment_change { id: '" + DeploymentOf("a").id() + "' " + change +
+       " }");
+  }
 };
 
 TEST_F(RequirementsTest, ExplainsWhatANodeLacks) {
@@ -239,6 +271,40 @@ TEST_F(RequirementsTest, ASystemDeploymentFollowsTheNodes) {
   Obey();
   Settle();
   EXPECT_EQ(DeploymentOf("a").status(), DEPLOYMENT_STATUS_SUCCESSFUL);
+}
+
+TEST_F(RequirementsTest, SystemCanariesReplaceAPercentageOfTheAllocations) {
+  Job job = UpdateWithCanaries(30);
+  EXPECT_EQ(SettledVersions(), "1c 1c 0 0 ");
+  EXPECT_EQ(DeploymentOf("a").groups(0).desired_canaries(), 2);
+  EXPECT_EQ(tables.AllocationsOf("a")[1]->disk_sources_size(), 1);
+  job.set_priority(60);
+  Register(job);
+  EXPECT_EQ(SettledVersions(), "2c 2c 0 0 ");
+  Steer("promote {}");
+  EXPECT_EQ(SettledVersions(), "2 2 2 2 ");
+  EXPECT_EQ(DeploymentOf("a").status(), DEPLOYMENT_STATUS_SUCCESSFUL);
+}
+
+TEST_F(RequirementsTest, SystemCanariesObeyPausesAndMaxParallel) {
+  UpdateWithCanaries(100);
+  const Command stale = PlanFor(**tables.index().due.begin());
+  Steer("pause: true");
+  Do(stale);
+  EXPECT_EQ(SettledVersions(), "0 0 0 0 ");
+  Steer("pause: false");
+  EXPECT_EQ(SettledVersions(), "1c 1c 1c 0 ");
+  Steer("fail: true");
+  EXPECT_EQ(SettledVersions(), "2 2 2 2 ");
+}
+
+TEST_F(RequirementsTest, SystemCanariesFollowTheNodes) {
+  UpdateWithCanaries(1);
+  EXPECT_EQ(SettledVersions(), "1c 0 0 0 ");
+  Do("expiries { silent_hosts: '" + HostId(1) + "' }");
+  EXPECT_EQ(SettledVersions(), "1c 0 0 ");
+  AddHosts(1);
+  EXPECT_EQ(SettledVersions(), "1c 0 0 1c ");
 }
 
 TEST_F(RequirementsTest, AFailedSystemDeploymentReverts) {

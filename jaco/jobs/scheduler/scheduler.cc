@@ -9,6 +9,7 @@
 #include "jaco/jobs/scheduler/data_warnings.h"
 #include "jaco/jobs/scheduler/group_scheduler.h"
 #include "jaco/jobs/scheduler/placer.h"
+#include "jaco/jobs/scheduler/system_deployment.h"
 
 namespace jaco::jobs {
 namespace {
@@ -94,6 +95,9 @@ DryRunResult DryRun(const JobTables& tables, const Job& job,
     if (unchanged || IsParent(job)) break;
     GroupDryRunResult& counts = dry_run.groups[group.name()];
     counts.canary = counts.destructive > 0 ? group.update().canaries() : 0;
+    if (IsOnEveryHost(job.type())) {
+      counts.canary = SystemCanaryCount(group.update(), counts.destructive);
+    }
   }
   dry_run.unplaced.assign(builder.plan.unplaced().begin(),
                           builder.plan.unplaced().end());

@@ -58,6 +58,17 @@ void SetCanariesAndFallback(const JobTables& tables, const JobVersion& version,
   if (differs(*fallback)) stage.set_fallback_index(fallback->index());
 }
 
+// Returns true if `version` replaces a live allocation of a system job's group.
+bool ReplacesAny(const JobTables& tables, const JobVersion& version,
+                 const std::string& group) {
+  const auto& live = tables.IndexOfGroup(version.job().id(), group).live;
+  return std::any_of(live.begin(), live.end(), [&](const auto& entry) {
+    return entry.first >= version.job_create_index() &&
+           NeedsReplacing(tables.FindVersion(entry.first)->job(), version.job(),
+                          group);
+  });
+}
+
 GroupDeployment* StageOf(Deployment& deployment, const std::string& name) {
   return const_cast<GroupDeployment*>(FindGroup(deployment, name));
 }
@@ -128,9 +139,12 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
     stage.set_name(group.name());
     *stage.mutable_update() = update;
     stage.set_desired_total(group.count());
-    // A system job has neither, and its plans set the total.
+    // A system job has no fallback, and its plans correct both counts.
     if (!IsOnEveryHost(version.job().type())) {
       SetCanariesAndFallback(tables_, version, proven, stage);
+    } else if (!proven && update.canaries() > 0 &&
+               ReplacesAny(tables_, version, group.name())) {
+      stage.set_desired_canaries(1);
     }
     NoteProgress(stage);
   }
@@ -153,6 +167,7 @@ void Change::SetTotal(const JobVersion& version, const DesiredTotal& total) {
       *StageOf(*MutableDeployment(active->id()), total.group());
   if (!NeedsProgress(stage)) NoteProgress(stage);
   stage.set_desired_total(total.total());
+  if (AwaitsPromotion(stage)) stage.set_desired_canaries(total.canaries());
 }
 
 void Change::CancelDeployment(const std::string& job_id,

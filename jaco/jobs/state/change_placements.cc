@@ -141,6 +141,11 @@ StopReason ReasonFor(Cause cause) {
 const JobVersion* VersionFor(const Placement& placement, const Rollout& rollout,
                              const JobVersion& current,
                              const Predecessors& predecessors) {
+  if (IsOnEveryHost(current.job().type()) && rollout.canaries() > 0) {
+    const bool waits = placement.cause() == CAUSE_UPDATE &&
+                       rollout.active()->status() == DEPLOYMENT_STATUS_PAUSED;
+    return placement.canary() && !waits ? &current : nullptr;
+  }
   if (placement.canary()) {
     return placement.slot() < rollout.canaries() ? &current : nullptr;
   }
@@ -191,7 +196,7 @@ uint64_t Change::NewSerial() { return index() << kSerialBits | ++made_; }
 
 bool Change::Update(const std::string& id, const JobVersion& version) {
   const Allocation* known = tables_.FindAllocation(id);
-  if (known == nullptr || !IsLive(*known) || known->canary() ||
+  if (known == nullptr || !IsLive(*known) || IsServiceCanary(*known) ||
       known->job_id() != version.job().id()) {
     return false;
   }
@@ -208,7 +213,9 @@ bool Change::Update(const std::string& id, const JobVersion& version) {
   }
   allocation.set_order_index(index());
   NameServices(tables_, version.job(), *group, allocation);
-  JoinDeployment(allocation, Rollout(tables_, version, group->name()).active());
+  const Rollout rollout(tables_, version, group->name());
+  if (rollout.canaries() == 0) allocation.clear_canary();
+  JoinDeployment(allocation, rollout.active());
   Save(std::move(allocation));
   return true;
 }
@@ -218,12 +225,18 @@ bool Change::Update(const std::string& id, const JobVersion& version) {
 bool Change::Adopt(const std::string& id, const JobVersion& version) {
   const Allocation* known = tables_.FindAllocation(id);
   if (known == nullptr || !IsLive(*known) || !known->canary() ||
-      known->held() || known->version_index() != version.index() ||
+      (known->held() && IsServiceCanary(*known)) ||
+      known->version_index() != version.index() ||
       known->slot() >= tables_.GroupOf(*known).count() ||
       !Rollout(tables_, version, known->group()).is_promoted()) {
     return false;
   }
   Allocation canary = *known;
+  canary.set_canary(false);
+  if (!IsServiceCanary(*known)) {
+    Save(std::move(canary));
+    return true;
+  }
   const Predecessors predecessors =
       tables_.AllocationsIn(canary.job_id(), canary.group(), canary.slot());
   if (!predecessors.empty()) {
@@ -240,7 +253,6 @@ bool Change::Adopt(const std::string& id, const JobVersion& version) {
       Save(replaced);
     }
   }
-  canary.set_canary(false);
   canary.set_serial(NewSerial());
   Save(std::move(canary));
   return true;

@@ -28,7 +28,7 @@ bool NeverReachedAgent(const Allocation& allocation) {
 void InheritDisk(const JobTables& tables, const Allocation& previous,
                  Allocation& next) {
   const Group& group = tables.GroupOf(next);
-  if (!HasStickyDisk(group) || next.canary() ||
+  if (!HasStickyDisk(group) || IsServiceCanary(next) ||
       previous.version_index() < tables.VersionOf(next).job_create_index()) {
     return;
   }
@@ -52,7 +52,7 @@ void InheritDisk(const JobTables& tables, const Allocation& previous,
 bool LeadsToData(const JobTables& tables, const JobVersion& current,
                  const Allocation& allocation) {
   const Group* group = FindGroup(current.job(), allocation.group());
-  if (group == nullptr || allocation.canary() || !KeepsData(*group) ||
+  if (group == nullptr || IsServiceCanary(allocation) || !KeepsData(*group) ||
       allocation.version_index() < current.job_create_index()) {
     return false;
   }
