@@ -96,6 +96,12 @@ bool OwnsPattern(const Owner& owner) {
   return false;
 }
 
+bool TaskHasPattern(const Task& task) {
+  return OwnsPattern(task) ||
+         std::any_of(task.devices().begin(), task.devices().end(),
+                     OwnsPattern<DeviceRequest>);
+}
+
 template <typename Owner>
 void BlankPatterns(Owner& owner) {
   const auto blank = [](Constraint& one) {
@@ -179,13 +185,15 @@ int LimitOf(const Constraint& constraint) {
 }
 
 bool Holds(const Constraint& constraint, const Host& host) {
-  const absl::string_view operand = constraint.operand();
+  return HoldsBetween(constraint.operand(), SideOn(constraint.left(), host),
+                      SideOn(constraint.right(), host));
+}
+
+bool HoldsBetween(absl::string_view operand, Side left, Side right) {
   if (operand == kDistinctHosts) return true;
-  const Side left = SideOn(constraint.left(), host);
   if (operand == "is_set" || operand == kDistinctProperty)
     return left.has_value();
   if (operand == "is_not_set") return !left.has_value();
-  const Side right = SideOn(constraint.right(), host);
   if (operand == "!=" || operand == "not") return left != right;
   if (!left.has_value() || !right.has_value()) return false;
   if (absl::StartsWith(operand, "set_contains")) {
@@ -208,7 +216,7 @@ bool HasPatterns(const Job& job) {
   for (const Group& group : job.groups()) {
     if (OwnsPattern(group) ||
         std::any_of(group.tasks().begin(), group.tasks().end(),
-                    OwnsPattern<Task>)) {
+                    TaskHasPattern)) {
       return true;
     }
   }
@@ -219,7 +227,10 @@ Job WithoutPatterns(Job job) {
   BlankPatterns(job);
   for (Group& group : *job.mutable_groups()) {
     BlankPatterns(group);
-    for (Task& task : *group.mutable_tasks()) BlankPatterns(task);
+    for (Task& task : *group.mutable_tasks()) {
+      BlankPatterns(task);
+      for (DeviceRequest& one : *task.mutable_devices()) BlankPatterns(one);
+    }
   }
   return job;
 }

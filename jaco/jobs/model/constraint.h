@@ -48,6 +48,11 @@ int LimitOf(const Constraint& constraint);
 // and kDistinctProperty holds if the node has the attribute.
 bool Holds(const Constraint& constraint, const Host& host);
 
+// Like `Holds`, for two values. A missing value is nullopt.
+bool HoldsBetween(absl::string_view operand,
+                  std::optional<absl::string_view> left,
+                  std::optional<absl::string_view> right);
+
 // Returns true if a constraint or affinity of the job has a regular expression.
 bool HasPatterns(const Job& job);
 // Returns the job with a variable in place of each regular expression, so that

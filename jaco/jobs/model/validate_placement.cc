@@ -1,14 +1,17 @@
 // Validates constraints, affinities and spreads.
 
 #include <set>
+#include <type_traits>
 
 #include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validation_context.h"
 
 namespace jaco::jobs {
 namespace {
 
 constexpr int kConditionsMax = 64;
+constexpr int kDeviceRequestsMax = 16;
 constexpr int kPatternsMax = 32;
 constexpr int kSpreadsMax = 8;
 constexpr int kWeightMax = 100;
@@ -45,8 +48,38 @@ void CheckConditions(const Job& job, const Owner& owner,
     in.Want(affinity.weight() != 0, "Affinity weight cannot be zero");
     in.Want(affinity.weight() >= -kWeightMax && affinity.weight() <= kWeightMax,
             "Affinity weight must be within the range [-100,100]");
-    in.Want(!IsOnEveryHost(job.type()),
+    in.Want(!IsOnEveryHost(job.type()) || std::is_same_v<Owner, DeviceRequest>,
             "System jobs may not have an affinity block");
+  }
+}
+
+void CheckDeviceCondition(const Constraint& condition, ValidationContext& in) {
+  in.Want(!condition.operand().starts_with("distinct_"), condition.operand(),
+          " is not allowed in a device block");
+  for (const std::string& side : {condition.left(), condition.right()}) {
+    // "${}" is the placeholder of WithoutPatterns.
+    in.Want(!side.starts_with("${") || side.starts_with("${device.attr.") ||
+                IsInList(side,
+                         "${device.vendor}, ${device.type}, ${device.model}, "
+                         "${device.ids}, ${}"),
+            "A device has no property ", side.substr(0, kNameBytesMax),
+            "; use device.vendor, device.type, device.model, device.ids or "
+            "device.attr.NAME");
+  }
+}
+
+void CheckDeviceRequest(const Job& job, const DeviceRequest& request,
+                        ValidationContext& in) {
+  in.Want(!request.name().empty(),
+          "A device needs a name: TYPE, VENDOR/TYPE or VENDOR/TYPE/MODEL");
+  in.CheckName("Device name", request.name());
+  in.Want(request.count() > 0, "The count of a device must be at least 1");
+  CheckConditions(job, request, in);
+  for (const Constraint& one : request.constraints()) {
+    CheckDeviceCondition(one, in);
+  }
+  for (const Affinity& one : request.affinities()) {
+    CheckDeviceCondition(one.condition(), in);
   }
 }
 
@@ -103,6 +136,13 @@ void CheckPlacement(const Job& job, const Group& group,
 void CheckPlacement(const Job& job, const Task& task,
                     ValidationContext& inspection) {
   CheckConditions(job, task, inspection);
+  inspection.Want(task.devices().empty() || IsContainer(task),
+                  "A device block needs the driver docker or podman");
+  inspection.CheckCount("device blocks", task.devices_size(),
+                        kDeviceRequestsMax);
+  for (const DeviceRequest& request : task.devices()) {
+    CheckDeviceRequest(job, request, inspection);
+  }
   for (const Constraint& constraint : task.constraints()) {
     inspection.Want(constraint.operand() != kDistinctProperty,
                     "distinct_property is only allowed in a job or a group");

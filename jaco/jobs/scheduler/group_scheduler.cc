@@ -437,6 +437,8 @@ class GroupScheduler {
     placement.set_slot(vacancy.slot);
     placement.set_host_id(choice.host->host->id());
     placement.mutable_ports()->Add(choice.ports.begin(), choice.ports.end());
+    placement.mutable_devices()->Add(choice.devices.begin(),
+                                     choice.devices.end());
     placement.set_cause(vacancy.cause);
     placement.set_delay_ns(vacancy.delay.nanoseconds());
     placement.set_canary(vacancy.is_canary() || system_.awaits_promotion());

@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 
@@ -167,6 +168,11 @@ VolumeFit Placer::VolumesOn(const Host& host) const {
 
 std::string Placer::Unmet(const Host& host) const {
   std::string unmet = FirstUnmet(job_, group_, host);
+  if (unmet.empty() && WantsDevices(group_)) {
+    const DeviceRequest* missing =
+        ChooseDevices(group_, host.facts(), {}).unmet;
+    if (missing != nullptr) return "missing devices: " + Describe(*missing);
+  }
   return unmet.empty() ? VolumesOn(host).unmet : unmet;
 }
 
@@ -388,6 +394,10 @@ std::string Placer::Fit(absl::Span<const Allocation* const> leaving,
       !lack.empty()) {
     return std::string(lack);
   }
+  DeviceChoice chosen =
+      ChooseDevices(group_, host.host->facts(), capacity.TakenDevices(group_));
+  if (chosen.unmet != nullptr) return "devices: " + Describe(*chosen.unmet);
+  choice.devices = std::move(chosen.devices);
   const auto is_free = [&](uint32_t port) {
     return capacity.IsFree(port) &&
            !round_.IsTakenOnMachine(host, port, leaving);
@@ -425,7 +435,7 @@ std::optional<uint32_t> Placer::FreePort(
 }
 
 void Placer::Take(const Choice& choice) {
-  round_.Promise(*choice.host, resources_, choice.ports);
+  round_.Promise(*choice.host, resources_, choice.ports, choice.devices);
   pinned_ = round_.PromiseVolumes(*choice.host, job_, choice.volumes);
   ++placed_[choice.host];
   ++OfGroup()[choice.host];

@@ -52,6 +52,7 @@ class Placer {
     // See `victims` in `Placement`.
     std::vector<const Allocation*> victims = {};
     std::vector<VolumeBinding> volumes = {};
+    std::vector<DeviceGroup> devices = {};
   };
   struct Hints {
     // The earlier allocations with the same name.
@@ -70,8 +71,8 @@ class Placer {
   // version. An allocation that exceeds a distinct_* limit is removed from the
   // counts, so that the remaining allocations can stay.
   bool MayStay(const GroupIndex::Entry& entry);
-  // Returns the constraint, feature or volume that rules out the node, or an
-  // empty string.
+  // Returns the constraint, feature, device or volume that rules out the node,
+  // or an empty string.
   std::string Unmet(const Host& host) const;
   // Returns true if the node meets the job's datacenters and constraints. Also
   // records the result for `Reasons`.
@@ -140,8 +141,8 @@ class Placer {
   bool LookAtNextHost();
   void LookAt(const HostIndex& host);
   // Returns the resource that the node lacks. If it lacks none, fills in
-  // the ports and volumes of `choice` and returns an empty string. What the
-  // `leaving` allocations use counts as free.
+  // the ports, volumes and devices of `choice` and returns an empty string.
+  // What the `leaving` allocations use counts as free.
   std::string Fit(absl::Span<const Allocation* const> leaving, Choice& choice);
   std::optional<uint32_t> FreePort(absl::FunctionRef<bool(uint32_t)> is_free,
                                    const std::vector<uint32_t>& taken);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <tuple>
 
+#include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
@@ -59,6 +60,9 @@ std::optional<Eviction> EvictionOn(
     }
     const FreeCapacity capacity(host, round.ReservationOf(host), gone);
     return capacity.Lacks(wanted).empty() &&
+           ChooseDevices(group, host.host->facts(),
+                         capacity.TakenDevices(group))
+                   .unmet == nullptr &&
            std::all_of(group.ports().begin(), group.ports().end(),
                        [&](const Port& port) {
                          return port.number() == 0 ||

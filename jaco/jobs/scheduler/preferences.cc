@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 
@@ -38,7 +39,12 @@ Preferences::Preferences(const JobTables& tables, const Job& job,
   };
   add_affinities(job);
   add_affinities(group);
-  for (const Task& task : group.tasks()) add_affinities(task);
+  for (const Task& task : group.tasks()) {
+    add_affinities(task);
+    for (const DeviceRequest& request : task.devices()) {
+      if (!request.affinities().empty()) devices_.push_back(&request);
+    }
+  }
   for (const auto* spreads : {&job.spreads(), &group.spreads()}) {
     for (const Spread& one : *spreads) {
       AddRule({.attribute = &one.attribute(), .spread = &one}, tables, false);
@@ -77,6 +83,12 @@ Preferences::Profile Preferences::ProfileOf(const Host& host) const {
     weights += std::abs(affinity->weight());
     if (Holds(affinity->condition(), host))
       profile.affinity += affinity->weight();
+  }
+  for (const DeviceRequest* request : devices_) {
+    for (const Affinity& one : request->affinities()) {
+      weights += std::abs(one.weight());
+    }
+    profile.affinity += BestDeviceAffinity(*request, host.facts());
   }
   if (weights > 0) profile.affinity = profile.affinity * kWhole / weights;
   for (const Rule& rule : rules_)

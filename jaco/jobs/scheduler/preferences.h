@@ -50,7 +50,9 @@ class Preferences {
   Preferences(const JobTables& tables, const Job& job, const Group& group,
               JobCounts* of_job);
 
-  bool empty() const { return affinities_.empty() && rules_.empty(); }
+  bool empty() const {
+    return affinities_.empty() && devices_.empty() && rules_.empty();
+  }
   Profile ProfileOf(const Host& host) const;
   // Records that a node with this profile could run the group. An even spread
   // is computed over the attribute values recorded here.
@@ -83,6 +85,7 @@ class Preferences {
   const Job& job_;
   const Group& group_;
   std::vector<const Affinity*> affinities_;
+  std::vector<const DeviceRequest*> devices_;  // Those with affinities.
   std::vector<Rule> rules_;
   JobCounts& of_job_;
   AttributeCounts of_group_;

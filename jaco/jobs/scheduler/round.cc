@@ -51,13 +51,16 @@ HostRank Round::RankOf(const HostIndex& host) const {
 }
 
 void Round::Promise(const HostIndex& host, const Resources& resources,
-                    absl::Span<const uint32_t> ports) {
+                    absl::Span<const uint32_t> ports,
+                    absl::Span<const DeviceGroup> devices) {
   touched_ranks_.erase(RankOf(host));
   const size_t number = touched_.size();
   Reservation& promised = touched_.try_emplace(&host, Touched{.number = number})
                               .first->second.promised;
   promised.usage.Add(ResourcesOn(host.host->facts(), resources));
   promised.ports.insert(ports.begin(), ports.end());
+  promised.devices.insert(promised.devices.end(), devices.begin(),
+                          devices.end());
   touched_ranks_.insert(RankOf(host));
 }
 

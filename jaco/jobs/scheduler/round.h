@@ -51,7 +51,8 @@ class Round {
   const Reservation* ReservationOf(const HostIndex& host) const;
   HostRank RankOf(const HostIndex& host) const;
   void Promise(const HostIndex& host, const Resources& resources,
-               absl::Span<const uint32_t> ports);
+               absl::Span<const uint32_t> ports,
+               absl::Span<const DeviceGroup> devices);
   // Adds the volumes of a placement for `job`, after `Promise`. Returns true if
   // one of them is new, which ties later placements to the node.
   bool PromiseVolumes(const HostIndex& host, const Job& job,

@@ -43,6 +43,7 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   *assignment->mutable_ports() = allocation.ports();
   *assignment->mutable_volumes() = allocation.volumes();
   *assignment->mutable_cores() = allocation.cores();
+  *assignment->mutable_devices() = allocation.devices();
   *assignment->mutable_disk_sources() = allocation.disk_sources();
   assignment->set_stop(allocation.stop() != jobs::STOP_REASON_NONE);
   const bool on_trial = !allocation.deployment_id().empty() &&

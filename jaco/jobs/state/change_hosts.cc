@@ -125,6 +125,7 @@ void DropLevel8Facts(HostFacts* facts) {
   facts->clear_node_pool();
   facts->clear_volumes();
   facts->clear_networks();
+  facts->clear_devices();
   if (facts->has_capacity()) facts->mutable_capacity()->clear_cores();
 }
 

@@ -9,6 +9,7 @@
 
 #include "jaco/base/rare.h"
 #include "jaco/base/uuid.h"
+#include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/catalog.h"
@@ -64,7 +65,8 @@ bool HostAllows(const Placement& placement, const HostIndex& host,
       return false;
     }
   }
-  return true;
+  return AreDevicesAvailable(group, host.host->facts(), placement.devices(),
+                             capacity.TakenDevices(group));
 }
 
 // Sets the volumes and cores of `next`. Returns false if a volume is no longer
@@ -185,6 +187,7 @@ void InitAllocation(const Placement& placement, const JobVersion& version,
     next.mutable_ports(i)->set_host_network(
         HostNetworkOn(group.ports(i), host));
   }
+  *next.mutable_devices() = placement.devices();
   next.set_host_id(placement.host_id());
   next.set_cause(placement.cause());
   next.set_previous_id(placement.previous_id());

@@ -78,7 +78,10 @@ std::string MissingSupport(const Group& group, const Task& task,
     return "missing bridge network" + (has_reason ? ": " + *why : "");
   }
   if (task.has_vault() && lacks(kHasVault)) return "missing Vault address";
-  if (!task.has_container() && task.volume_mounts().empty()) return "";
+  if (!task.has_container() && task.volume_mounts().empty() &&
+      task.devices().empty()) {
+    return "";
+  }
   const HostAccess access = HostAccessOf(task);
   if (!access.paths.empty() && lacks(kAllowsHostPaths)) {
     return absl::StrCat("task \"", task.name(),
@@ -235,6 +238,21 @@ std::vector<uint32_t> FreeCapacity::FreeCores(uint32_t count) const {
   }
   absl::c_reverse(cores);
   return cores;
+}
+
+InstanceSet FreeCapacity::TakenDevices(const Group& group) const {
+  InstanceSet taken;
+  if (!WantsDevices(group)) return taken;
+  const auto add = [&taken](const auto& devices) {
+    for (const DeviceGroup& one : devices) {
+      taken.insert(one.instances().begin(), one.instances().end());
+    }
+  };
+  if (promised_ != nullptr) add(promised_->devices);
+  for (const auto& [serial, other] : host_.unfinished) {
+    if (!absl::c_linear_search(leaving_, other)) add(other->devices());
+  }
+  return taken;
 }
 
 }  // namespace jaco::jobs

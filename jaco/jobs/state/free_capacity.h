@@ -12,6 +12,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::jobs {
@@ -25,8 +26,9 @@ inline constexpr char kAgentTooOld[] = "a newer agent: upgrade this one";
 
 // Returns the text of the first job, group or task constraint that the node
 // does not meet, one of the three reasons above, or what else the node lacks.
-// Returns an empty string if the node qualifies. Volumes are not considered,
-// and neither are regular expressions if `matches_patterns` is false.
+// Returns an empty string if the node qualifies. Volumes and devices are not
+// considered, and neither are regular expressions if `matches_patterns` is
+// false.
 std::string FirstUnmet(const Job& job, const Group& group, const Host& host,
                        bool matches_patterns = true);
 
@@ -57,6 +59,7 @@ struct Reservation {
   Usage usage;
   std::set<uint32_t> ports;
   std::vector<VolumeBinding> volumes;
+  std::vector<DeviceGroup> devices;
 };
 
 // The free capacity of a node for one new allocation. An allocation keeps its
@@ -79,6 +82,8 @@ class FreeCapacity {
   // Returns `count` cores that no allocation has reserved. `Lacks` must have
   // accepted that many.
   std::vector<uint32_t> FreeCores(uint32_t count) const;
+  // Returns the device instances that an allocation of `group` cannot have.
+  InstanceSet TakenDevices(const Group& group) const;
 
  private:
   const HostIndex& host_;
