@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "jaco/env/processes.h"
+#include "jaco/jobs/isolation/cdi/cdi_spec.h"
 #include "jaco/jobs/isolation/host_devices.h"
 #include "jaco/jobs/isolation/image_text.h"
 #include "jaco/jobs/isolation/privileges.h"
@@ -22,6 +23,7 @@ struct Container {
   Account account;
   Privileges privileges;
   HostDevices devices;
+  std::vector<CdiHook> hooks;
   std::vector<TaskMount> system_mounts;  // See MountIntoRoot.
   std::vector<std::string> hidden;
   Isolation isolation;
