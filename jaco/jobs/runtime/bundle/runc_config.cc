@@ -102,6 +102,19 @@ json::object DeviceNumbers(const struct stat& info) {
           {"minor", minor(info.st_rdev)}};
 }
 
+json::object HookEntries(const std::vector<CdiHook>& hooks) {
+  json::object stages;
+  for (const CdiHook& hook : hooks) {
+    json::object entry = {{"path", hook.path},
+                          {"args", ArrayOf(hook.args)},
+                          {"env", ArrayOf(hook.env)}};
+    if (hook.timeout_seconds) entry["timeout"] = *hook.timeout_seconds;
+    stages.emplace(hook.stage, json::array());
+    stages[hook.stage].get_array().push_back(entry);
+  }
+  return stages;
+}
+
 class RuncConfigWriter {
  public:
   explicit RuncConfigWriter(const Container& container)
@@ -122,6 +135,7 @@ class RuncConfigWriter {
             {"hostname", docker_.host_uts ? "" : isolation_.hostname},
             {"process", process},
             {"mounts", Mounts()},
+            {"hooks", HookEntries(container_.hooks)},
             {"linux", Linux()}};
   }
 
@@ -230,7 +244,8 @@ class RuncConfigWriter {
       json::object rule = DeviceNumbers(device.info);
       rule["allow"] = true;
       rule["access"] = device.permissions;
-      if (!docker_.privileged) rules.push_back(rule);
+      if (docker_.privileged || device.permissions.empty()) continue;
+      rules.push_back(rule);
     }
     const uint64_t pids =
         docker_.pids_limit == 0 ? kProcessesMax : docker_.pids_limit;
