@@ -75,6 +75,7 @@ class Agent::Impl final : AgentServices {
       if (!content.ok()) return started(content.status());
       identity_ = std::move(content->identity);
       for (const std::string& id : content->damaged) GiveUp(id);
+      for (const std::string& id : content->discarded) DeleteFilesOf(id);
       if (identity_.host_id().empty()) {
         MakeNewHost(*outside_.entropy, identity_);
       }
@@ -117,6 +118,10 @@ class Agent::Impl final : AgentServices {
     Log(LogLevel::kError,
         absl::StrCat("the record of allocation ", id,
                      " is corrupt; stopping its tasks and deleting its files"));
+    DeleteFilesOf(id);
+  }
+
+  void DeleteFilesOf(const std::string& id) {
     outside_.processes->Remove(id, [this, id] {
       if (alloc_table_.Find(id) == nullptr) files_.Remove(id);
     });

@@ -61,7 +61,10 @@ absl::Status ReadRecord(env::FileSystem& fs, const std::string& directory,
   if (status.ok()) content->records.push_back(std::move(record));
   if (!absl::IsDataLoss(status)) return status;
   const std::string id(absl::StripSuffix(name, kRecordSuffix));
-  if (IsUuid(id)) content->damaged.push_back(id);
+  if (!IsUuid(id)) return absl::OkStatus();
+  const bool is_empty =
+      fs.FileSize(absl::StrCat(directory, "/", name)).value_or(1) == 0;
+  (is_empty ? content->discarded : content->damaged).push_back(id);
   return absl::OkStatus();
 }
 
@@ -136,6 +139,18 @@ void AgentFiles::Save(const AllocationRecord& record, env::Disk::Done done) {
        name = absl::StrCat(record.assignment().id(), kRecordSuffix),
        bytes = Sealed(record)](env::FileSystem& fs) {
         return storage::ReplaceFile(fs, directory, name, bytes);
+      },
+      std::move(done));
+}
+
+void AgentFiles::Discard(const std::string& allocation_id,
+                         env::Disk::Done done) {
+  disk_->Submit(
+      env::Lane::kApply,
+      [path = absl::StrCat(directory_, "/", allocation_id, kRecordSuffix)](
+          env::FileSystem& fs) -> absl::Status {
+        const auto file = fs.Open(path, env::OpenMode::kCreateTruncate);
+        return file.ok() ? (*file)->Sync() : file.status();
       },
       std::move(done));
 }

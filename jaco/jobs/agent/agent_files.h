@@ -23,6 +23,8 @@ class AgentFiles {
     std::vector<AllocationRecord> records;
     // The IDs of allocations whose record is corrupt.
     std::vector<std::string> damaged;
+    // The IDs of allocations whose deletion was interrupted.
+    std::vector<std::string> discarded;
   };
 
   // `disk` must outlive this object.
@@ -35,6 +37,9 @@ class AgentFiles {
   // not start, and so could not stop its tasks.
   void Save(const Identity& identity, env::Disk::Done done);
   void Save(const AllocationRecord& record, env::Disk::Done done);
+  // Empties a record, which marks the allocation as being deleted and needs no
+  // disk space.
+  void Discard(const std::string& allocation_id, env::Disk::Done done);
   void Remove(const std::string& allocation_id);
 
  private:

@@ -73,6 +73,7 @@ class AllocTable {
     bool listed = false;  // True if the last response listed the allocation.
     bool unreported = false;
     bool exporting = false;
+    bool discarding = false;  // True while the record is being emptied.
     // When another node last read the disk, by the wall clock.
     int64_t exported_unix_ms = 0;
   };
@@ -89,6 +90,7 @@ class AllocTable {
   void CollectGarbage(const jobs::Work& work);
   void RelieveDisk();
   void Remove(const std::string& id);
+  void DeleteFiles(const std::string& id);
 
   const RunnerContext& context_;
   absl::AnyInvocable<void()> has_updates_;

@@ -31,7 +31,8 @@ int64_t AllocTable::WallMs() const {
 bool AllocTable::IsCollectable(const Entry& entry) {
   const AllocRunner& runner = *entry.runner;
   return !entry.listed && !entry.unreported && !entry.exporting &&
-         runner.IsOver() && (!runner.is_saving() || runner.is_unsaved());
+         !entry.discarding && runner.IsOver() &&
+         (!runner.is_saving() || runner.is_unsaved());
 }
 
 bool AllocTable::IsAwaited(const std::string& id) const {
@@ -112,8 +113,22 @@ void AllocTable::RelieveDisk() {
       });
 }
 
-// The record is deleted last, so that no task files are left without a record.
+// The record is emptied first. Otherwise, after a crash, the agent would serve
+// what is left of the logs and the disk as if it were complete. A failure to
+// empty the record must not keep a full disk from being freed.
 void AllocTable::Remove(const std::string& id) {
+  entries_.at(id).discarding = true;
+  ++removals_;
+  context_.files.Discard(id, [this, id](const absl::Status& /*emptied*/) {
+    --removals_;
+    Entry& entry = entries_.at(id);
+    entry.discarding = false;
+    if (IsCollectable(entry) && !IsAwaited(id)) DeleteFiles(id);
+  });
+}
+
+// The record is deleted last, so that no task files are left without a record.
+void AllocTable::DeleteFiles(const std::string& id) {
   entries_.erase(id);
   ++removals_;
   context_.outside.processes->Remove(id, [this, id] {

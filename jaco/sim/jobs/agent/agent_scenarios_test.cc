@@ -264,6 +264,28 @@ TEST_F(AgentScenariosTest, FilesAreDeletedWhenTheDiskIsFullOrTheyArePurged) {
   EXPECT_EQ(hosts[1]->storage().allocations(), 0);
 }
 
+TEST_F(AgentScenariosTest, DeletedLogIsNotServedAsEmptyAfterACrash) {
+  jobs::Job job = ScenarioJob("command: 'work'");
+  job.set_type(jobs::JOB_TYPE_BATCH);
+  Deploy(job, 2);
+  AgentHost& host = Host();
+  host.storage().set_percent_per_allocation(95);
+  const Instant deadline = world.now() + Seconds(5);
+  while (host.storage().allocations() > 0) {
+    ASSERT_TRUE(world.Step() && world.now() < deadline);
+  }
+  host.Interrupt(AgentHost::Outage::kPower, Milliseconds(100));
+  Wait(2);
+  auto request = Parsed<jobs::AgentRequest>("task: 't' log { bytes_max: 99 }");
+  request.set_allocation_id(Newest().id());
+  std::string error;
+  Leader().Get<server::Jobs>().Send(
+      request, [&](const auto& result) { error = result.status().ToString(); });
+  Wait(1);
+  EXPECT_THAT(error, HasSubstr("its files were deleted"));
+  EXPECT_FALSE(*host.files().Exists("/agent/" + Newest().id() + ".allocation"));
+}
+
 TEST_F(AgentScenariosTest, TemplatesWaitOrRenderOnce) {
   SetKey("0");
   Deploy(ScenarioJob(
