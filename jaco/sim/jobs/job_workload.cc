@@ -275,6 +275,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       CheckVolumeRules(tables(), changes, operator_.deletions(),
                        world_.findings());
     for (const JobRowChange& change : changes) {
+      if (change.Is<jobs::Host>() && change.removes())
+        processes_.OnPurged(std::string(change.id()));
       const auto* allocation = change.After<jobs::Allocation>();
       if (allocation == nullptr) continue;
       processes_.OnAllocation(*allocation);

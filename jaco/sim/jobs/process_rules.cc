@@ -92,8 +92,8 @@ void ProcessRules::OnStart(const env::ProcessId& id,
   }
 }
 
-// Data is lost if its node was down, if the servers have purged its allocation,
-// or if that allocation had no reason to keep it.
+// Data is lost if its node was down or purged, if the servers have purged its
+// allocation, or if that allocation had no reason to keep it.
 std::string ProcessRules::PredecessorOf(
     const jobs::Allocation& allocation) const {
   bool migrates = false;

@@ -56,6 +56,8 @@ class ProcessRules {
   // Checks that a host marked down has missed heartbeats for at least
   // `timeout`.
   void OnDown(const jobs::Host& host, Instant now, Duration timeout);
+  // Records that a host was purged, which puts its disks out of reach.
+  void OnPurged(const std::string& host_id) { ever_down_.insert(host_id); }
 
   // Returns how the running processes differ from the tasks of unfinished
   // allocations, or an empty string if they match.
