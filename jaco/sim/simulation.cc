@@ -507,6 +507,11 @@ Scenario ClusterSubject::Draw(uint64_t seed,
 }
 
 absl::Status ClusterSubject::Check(const Scenario& scenario) const {
+  if (scenario.options.job_files && scenario.options.upgrade_from > 0) {
+    return absl::InvalidArgumentError(
+        "job_files cannot be combined with upgrade_from, because the job "
+        "models describe only the newest feature level");
+  }
   return CheckOperations(scenario.operations,
                          ClusterClientKinds(scenario.options).All());
 }

@@ -151,11 +151,12 @@ void WorldArguments::WarnIfUnfair(uint64_t seed) const {
 
 SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   SwarmOptions options = program_.subject.DrawOptions(seed);
-  const bool sets_servers =
-      servers_.has_value() ||
-      std::any_of(set_.begin(), set_.end(), [](const std::string& text) {
-        return absl::StartsWith(text, "servers=");
-      });
+  const auto sets = [this](absl::string_view prefix) {
+    return std::ranges::any_of(set_, [prefix](const std::string& text) {
+      return absl::StartsWith(text, prefix);
+    });
+  };
+  const bool sets_servers = servers_.has_value() || sets("servers=");
   // In a walk, each initial server would start a cluster of its own.
   if (options.walk && sets_servers) options = DrawSwarmOptions(seed);
   if (walk_) program_.subject.MakeWalk(seed, options);
@@ -171,6 +172,10 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
     ApplySetting(text, options, program_.subject.custom_options())
         .IgnoreError();
   }
+  // These two exclude each other, so the one that the seed chose gives way.
+  if (options.job_files && !sets("upgrade_from=")) options.upgrade_from = 0;
+  if (options.upgrade_from > 0 && !sets("job_files="))
+    options.job_files = false;
   options.spares = std::min(options.spares, kNodesMax - options.servers);
   return options;
 }
