@@ -2,6 +2,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::sim {
@@ -69,6 +70,9 @@ void AllocationRules::CheckOrder(const jobs::Group& group,
                                  const env::ProcessId& id) {
   const History& history = histories_[id.allocation];
   const TaskStage own = StageOfTask(*jobs::FindTask(group, id.task));
+  if (own == TaskStage::kPrestart) JACO_RARE("tasks: a prestart task starts");
+  if (own == TaskStage::kPoststart) JACO_RARE("tasks: a poststart task starts");
+  if (own == TaskStage::kPoststop) JACO_RARE("tasks: a poststop task starts");
   for (const jobs::Task& other : group.tasks()) {
     const TaskStage stage = StageOfTask(other);
     const std::string& name = other.name();
@@ -99,6 +103,8 @@ void AllocationRules::CheckVolumes(const jobs::Allocation& allocation,
     if (request.read_only())
       Fail("task_volume", id, "can write to a read-only volume");
     const bool exclusive = request.access_mode() == "single-node-single-writer";
+    JACO_RARE("tasks: a task writes to a volume");
+    if (exclusive) JACO_RARE("tasks: a task is a volume's single writer");
     for (const auto& [other, writer] : writers_) {
       if (other.allocation == id.allocation || writer.path != mount.source ||
           writer.host_id != allocation.host_id() ||

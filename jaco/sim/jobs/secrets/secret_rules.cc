@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/model/job_key.h"
 
 namespace jaco::sim {
@@ -78,6 +79,7 @@ void SecretRules::CheckLines(const env::ProcessId& id, Reader& reader) {
     const std::vector<std::string> words = absl::StrSplit(line, ' ');
     if (!absl::c_linear_search(reader.own, words[0]))
       return Fail(id, absl::StrCat("another task's variable: ", line));
+    JACO_RARE("tasks: a task gets a variable");
     uint64_t index = 0;
     if (!absl::SimpleAtoi(words.back(), &index) ||
         std::exchange(reader.indexes[words[0]], index) > index)
@@ -88,6 +90,7 @@ void SecretRules::CheckLines(const env::ProcessId& id, Reader& reader) {
 void SecretRules::CheckIdentity(const env::ProcessId& id,
                                 const std::string& jwt) {
   const std::vector<absl::string_view> parts = absl::StrSplit(jwt, '.');
+  JACO_RARE("tasks: a task gets a workload identity");
   std::string claims;
   if (parts.size() != 3 || !absl::WebSafeBase64Unescape(parts[1], &claims) ||
       !absl::StrContains(claims, id.allocation) ||
