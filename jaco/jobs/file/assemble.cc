@@ -164,6 +164,7 @@ void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
     AddTask(assembly, *task, restart, vault, group);
   }
   EnsureMainTask(assembly, given, group);
+  WarnOfUnpublishedPorts(assembly, given, group);
 }
 
 void FillNames(const Assembly& assembly, const Setting& given, Job& job) {

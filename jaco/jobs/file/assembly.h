@@ -114,6 +114,9 @@ void CompleteTask(const Assembly& assembly, const Setting& given, Group& group);
 // Turns the poststart tasks of a group without a main task into main tasks.
 void EnsureMainTask(const Assembly& assembly, const Setting& given,
                     Group& group);
+// Warns about services that nothing can reach, because `ports` is missing.
+void WarnOfUnpublishedPorts(const Assembly& assembly, const Setting& given,
+                            const Group& group);
 
 // Returns a path relative to the task's directory, without redundant parts or a
 // leading variable for a directory. As in Nomad, "/" is the task's directory.

@@ -178,6 +178,20 @@ TEST(JobFileTest, TheDriverIsNamedBeforeItsConfig) {
               StartsWith("f:4: driver \"java\""));
 }
 
+TEST(JobFileTest, AServiceOnAnUnpublishedPortGetsAWarning) {
+  const auto warnings = [](const char* network, const char* config) {
+    return WarningsOf(InGroup(absl::StrCat(
+        "service { port = \"http\" }\nnetwork {\nport http {}\n", network,
+        "\n}\ntask t {\ndriver = \"docker\"\nconfig {\nimage = \"i\"\n", config,
+        "\n}\n}")));
+  };
+  EXPECT_THAT(warnings("", ""),
+              ElementsAre(HasSubstr("add \"http\" to ports")));
+  EXPECT_THAT(warnings("", "ports = [\"http\"]"), IsEmpty());
+  EXPECT_THAT(warnings("", "network_mode = \"host\""), IsEmpty());
+  EXPECT_THAT(warnings("mode = \"bridge\"", ""), IsEmpty());
+}
+
 TEST(JobFileTest, AnAttributeWithoutBracesGetsAWarning) {
   const auto read =
       ReadJobFile("f", InJob("constraint { attribute = \"meta.rack\" }\n"

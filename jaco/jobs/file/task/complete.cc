@@ -7,6 +7,7 @@
 #include "jaco/jobs/file/assembly.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mounts.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/template.h"
 
 namespace jaco::jobs::file {
@@ -52,6 +53,24 @@ void RequireNamedNetwork(const Assembly& assembly, const Setting& mode,
                                    Quoted(key + "=bridge"), " in node_meta"));
 }
 
+// Returns true if connections to the node's port `label` can reach the task.
+bool CanReceiveOn(const Task& task, const std::string& label) {
+  return !IsContainer(task) || task.container().network_mode() == "host" ||
+         absl::c_linear_search(task.container().ports(), label);
+}
+
+bool HasUnpublishedPort(const Group& group, const Service& service) {
+  const std::string& label = service.port();
+  return service.address().empty() &&
+         (service.address_mode().empty() || service.address_mode() == "host") &&
+         absl::c_any_of(
+             group.ports(),
+             [&label](const Port& port) { return port.label() == label; }) &&
+         absl::c_none_of(group.tasks(), [&label](const Task& task) {
+           return CanReceiveOn(task, label);
+         });
+}
+
 }  // namespace
 
 void CompleteTask(const Assembly& assembly, const Setting& given,
@@ -75,6 +94,22 @@ void CompleteTask(const Assembly& assembly, const Setting& given,
                   Quoted(mount.source()) +
                       " is a directory that is deleted with the allocation; "
                       "for a named volume, set volume_driver = \"local\"");
+  }
+}
+
+void WarnOfUnpublishedPorts(const Assembly& assembly, const Setting& given,
+                            const Group& group) {
+  if (!group.network().mode().empty() || group.tasks().empty() ||
+      group.services_size() > kServicesMax) {
+    return;
+  }
+  for (const Service& service : group.services()) {
+    if (!HasUnpublishedPort(group, service)) continue;
+    assembly.Warn(
+        given,
+        absl::StrCat("no container publishes the port of the service ",
+                     Quoted(service.name()), "; add ", Quoted(service.port()),
+                     " to ports in a task's config"));
   }
 }
 
