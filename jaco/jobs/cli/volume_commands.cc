@@ -119,6 +119,8 @@ int CreateVolume(JobClient& client, const VolumeOptions& options) {
   const auto answer = client.PutOnce("/v1/volume/host/create",
                                      absl::StrCat(R"({"Volume":)", *spec, "}"));
   if (!answer) return 1;
+  const std::string warning = (*answer)["Warnings"].Text();
+  if (!warning.empty()) client.session().Tell(Line("Warning: ", warning));
   const Json volume = (*answer)["Volume"];
   if (!client.wants_table())
     return client.session().PrintBody(volume.Serialize());

@@ -144,6 +144,19 @@ absl::StatusOr<std::string> HostForVolume(const jobs::JobTables& tables,
   return volume.host_id().empty() ? known->host_id() : volume.host_id();
 }
 
+// As in Nomad, submitting a specification twice creates two volumes. The result
+// needs no escapes in JSON.
+const char* SameNameWarning(const jobs::JobTables& tables,
+                            const jobs::Volume& volume) {
+  if (volume.create_index() != volume.modify_index() ||
+      tables.VolumesNamed(volume.name_space(), volume.name()).size() < 2) {
+    return "";
+  }
+  return "another node already has a volume of this name. The new volume is "
+         "empty, and a job can be placed on either. To update a volume "
+         "instead, set its id in the specification";
+}
+
 void CreateVolume(RouteCall call) {
   auto spec = DecodeVolumeSpec(call.body);
   std::string name_space = spec.ok() ? spec->volume.name_space() : "";
@@ -166,7 +179,9 @@ void CreateVolume(RouteCall call) {
         jobs, caller, spec.volume,
         std::move(answer).Then<jobs::Volume>([&jobs](const jobs::Volume& row) {
           return Changed(row.modify_index(),
-                         absl::StrCat(R"({"Warnings":"","Volume":)",
+                         absl::StrCat(R"({"Warnings":")",
+                                      SameNameWarning(jobs.tables(), row),
+                                      R"(","Volume":)",
                                       EncodeVolume(jobs.tables(), row,
                                                    /*with_allocations=*/false),
                                       "}"));
