@@ -62,7 +62,7 @@ class StartFailuresTest(ContainersTest):
   def test_a_missing_image(self) -> None:
     self.registry.missing = True
     self.begin()
-    self.expect_failure('busybox:1.*manifest unknown')
+    self.expect_failure('no such image or tag.*busybox:1.*manifest unknown')
 
   def test_a_taken_port(self) -> None:
     self.begin()

@@ -112,6 +112,16 @@ absl::Status UseTaskCredentials(const DockerOptions& docker,
   return absl::OkStatus();
 }
 
+// Maps parts of skopeo's errors to what they mean for a user.
+constexpr std::pair<const char*, const char*> kPullHints[] = {
+    {"manifest unknown", "the registry has no such image or tag"},
+    {"HTTP response to HTTPS client",
+     "a registry without TLS must be in agent_insecure_registries"},
+    {"does not look like a TLS handshake",
+     "a registry without TLS must be in agent_insecure_registries"},
+    {"signed by unknown authority",
+     "the node does not trust the registry's CA"}};
+
 }  // namespace
 
 absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
@@ -170,6 +180,10 @@ absl::Status CopyImage(const ImageSource& source,
   }
   arguments.insert(arguments.end(), destination.begin(), destination.end());
   absl::Status status = RunTool(arguments).status();
+  for (const auto& [text, hint] : kPullHints) {
+    if (absl::StrContains(status.message(), text))
+      return {status.code(), absl::StrCat(hint, ": ", status.message())};
+  }
   if (absl::StartsWith(source.arguments.back(), "oci-archive:") &&
       absl::StrContains(status.message(), "index.json: no such file")) {
     return absl::InvalidArgumentError(
