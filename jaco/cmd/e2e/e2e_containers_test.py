@@ -6,15 +6,18 @@
 
 import contextlib
 import hashlib
+import json
 import os
 import pathlib
 import subprocess
+import urllib.request
 from typing import List
 
-from e2e_cluster import JACOD
+from e2e_cluster import JACO, JACOD
 from e2e_containers import ContainersTest, main, shell
 from e2e_host import wait
 from e2e_jobs import QUICK, check, fetch, job, served, task
+from manual_commands import ManualPage
 
 UPDATE = f'update {{\n{QUICK}}}\n'
 MOUNT = 'volume_mount {\nvolume = "data"\ndestination = "/data"\n}\n'
@@ -170,6 +173,48 @@ EOT
     self.jaco('node', 'drain', '--enable', first)
     self.await_text('disk', '/starts', '122')
     self.assertNotEqual(self.running('disk')[0]['NodeName'], first)
+
+  def test_the_commands_of_the_manual(self) -> None:
+    def follow(name: str, *skipped: str) -> str:
+      page = ManualPage(f'docs/manual/{name}.md')
+      environment = {'PATH': f'{os.path.dirname(JACO)}:{os.defpath}',
+                     'JACO_SOCKET': self.node.socket}
+      return ''.join(
+          page.run(command, environment, directory=str(self.files))
+          for command in page.commands if not command.startswith(skipped))
+
+    servers = self.begin(2)
+    (self.files / 'password.txt').write_text('sesame\n')
+    (self.files / 'web.nomad').write_text(job(
+        'web', UPDATE + self.container('t', 'exec sleep 600 # consul:8500')))
+    self.assertIn('set agent_consul_catalog', follow('namespaces'))
+    follow('secrets', 'vault')
+    self.assertNotIn('Warning', follow('volumes'))
+    self.assertIn('Warning: another node', follow('volumes'))
+    # The runbook promises this way into a container.
+    root, = (path for server in servers for path in
+             pathlib.Path(server.agent_dir).glob('tasks/*/t/bundle/runc'))
+    self.assertIn('NOMAD_NAMESPACE=shop',
+                  shell(f'runc --root {root} exec task env'))
+    self.jaco('job', 'stop', 'web', '--namespace', 'shop')
+
+  def test_a_node_serves_the_catalog_of_its_namespaces(self) -> None:
+    def catalog() -> object:
+      with contextlib.suppress(OSError), urllib.request.urlopen(
+          'http://127.0.0.1:8500/v1/catalog/services', timeout=20) as response:
+        return json.load(response)
+      return None
+
+    self.begin(agent_consul_catalog='[default]')
+    self.jaco('namespace', 'apply', 'hidden')
+    for name in 'hidden', 'default':
+      text = job(name, service(name, 'bridge') +
+                 self.container('t', 'exec httpd -f # consul:8500'))
+      self.assertNotIn('Consul', self.run_job(text, '--namespace', name))
+    wait('the service', lambda: catalog() == {'default': []})
+    self.jaco('job', 'stop', 'default')
+    wait('an empty catalog', lambda: catalog() == {})
+    self.jaco('job', 'stop', 'hidden', '--namespace', 'hidden')
 
   def test_a_node_notices_its_new_address(self) -> None:
     def addresses() -> List[str]:

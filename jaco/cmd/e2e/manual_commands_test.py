@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests command extraction, and the manual's links and command names.
+"""Tests command extraction, and the manual's links, commands and jobs.
 
     manual_commands_test.py JACO PAGE...
 """
@@ -113,6 +113,62 @@ class MentionsTest(unittest.TestCase):
         for option in mention.split()[1:]:
             if option.startswith('--') and option.strip('-'):
                 self.assertIn(option.split('=')[0], done.stdout)
+
+
+# A valid job. A snippet replaces the comment that lists its first word.
+JOB = """job "j" {
+  # group periodic parameterized update
+  group "g" {
+    # task network disconnect ephemeral_disk
+    task "main" {
+      driver = "docker"
+      config { image = "i" }
+      # artifact dispatch_payload identity resources template vault
+    }
+  }
+}
+"""
+# The first words of policies and volume specifications.
+NOT_JOBS = ('namespace', 'parameters')
+
+
+def job_around(snippet: str) -> str:
+    """Returns a whole job file that contains `snippet`."""
+    if re.search(r'^job "', snippet, re.MULTILINE):
+        return snippet
+    word = snippet.split()[0]
+    if word == 'mount':
+        return job_around('config {\nimage = "i"\n%s}' % snippet)
+    if word == 'config':
+        return JOB.replace('config { image = "i" }', snippet)
+    body = '\ndriver = "docker"\nconfig { image = "i" }\n'
+    snippet = snippet.replace('# ...', body).replace('{ ... }', '{%s}' % body)
+    snippet = snippet.replace('  ...\n', 'task "t" {%s}\n' % body)
+    if word in ('periodic', 'parameterized'):
+        snippet = snippet.replace('\n}\n', '\n}\ntype = "batch"\n', 1)
+    job = JOB
+    for part in snippet.split('# and in a task:'):
+        place = re.search(rf'#.* {part.split()[0]}\b.*', JOB)
+        assert place, f'JOB has no place for {part}'
+        job = job.replace(place[0], part)
+    return job
+
+
+class JobSnippetsTest(unittest.TestCase):
+
+    def test_every_snippet_is_valid(self) -> None:
+        snippets = [
+            (path, snippet) for path in PAGES
+            for snippet in re.findall(r'```hcl\n(.*?)```',
+                                      ManualPage(path).text, re.DOTALL)
+            if not snippet.startswith(NOT_JOBS)]
+        self.assertTrue(snippets)
+        for path, snippet in snippets:
+            with self.subTest(path=path, snippet=snippet):
+                done = subprocess.run(
+                    [JACO, 'job', 'validate', '-'], input=job_around(snippet),
+                    capture_output=True, text=True, timeout=60, check=False)
+                self.assertEqual(done.returncode, 0, done.stderr)
 
 
 if __name__ == '__main__':
