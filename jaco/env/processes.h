@@ -74,7 +74,7 @@ struct TaskMount {
 };
 
 struct TaskDevice {
-  std::string host_path;
+  std::string host_path;  // Or a CDI name, such as "nvidia.com/gpu=0".
   std::string container_path = {};  // Empty means `host_path`.
   std::string permissions = {};     // Empty means "rwm".
 };

@@ -225,6 +225,8 @@ Machine Remeasured(const Machine& known, Machine measured) {
   measured.cpu_khz_max = known.cpu_khz_max;
   measured.isolation = known.isolation;
   measured.bridge = known.bridge;
+  measured.devices = known.devices;
+  measured.device_errors = known.device_errors;
   return measured;
 }
 
@@ -251,6 +253,7 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
   AddFeatures(agent, machine, &facts);
   SetAttribute("unique.storage.volume_dir", VolumeDirectoryOf(config), &facts);
   AddStaticVolumes(agent, &facts);
+  *facts.mutable_devices() = machine.devices;
   AddHostNetworks(agent, machine, previous, &facts);
   for (const auto& [key, value] : agent.meta) {
     jobs::SetValue(key, value, facts.mutable_meta());

@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "jaco/app/config/config.h"
 #include "jaco/env/host.h"
+#include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/rows.pb.h"
 
 namespace jaco::cmd {
@@ -29,6 +31,9 @@ struct Machine {
   absl::Status isolation;
   absl::Status bridge;
   std::string bridge_address = {};
+  // MeasureMachine does not look for devices either.
+  jobs::DeviceGroups devices;
+  std::vector<std::string> device_errors;
 };
 
 // Returns the node attributes and capacity that the agent reports to the

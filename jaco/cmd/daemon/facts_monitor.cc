@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/cmd/daemon/agent_facts.h"
+#include "jaco/cmd/daemon/node_devices.h"
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/network/posix_task_networks.h"
 #include "jaco/jobs/runtime/isolation_trial.h"
@@ -37,6 +38,12 @@ void RetryMissingFeatures(const FactsMonitor::Parts& parts,
   }
 }
 
+void LogDeviceErrors(const Machine& machine, Logger* logger) {
+  for (const std::string& error : machine.device_errors) {
+    logger->Write(LogLevel::kWarning, "agent", "devices: " + error);
+  }
+}
+
 }  // namespace
 
 FactsMonitor::FactsMonitor(
@@ -49,6 +56,8 @@ FactsMonitor::FactsMonitor(
   machine_.isolation = TestIsolation(parts_, tasks_);
   machine_.bridge = env::CheckBridgeSupport(NetworkOf(*parts_.config));
   machine_.bridge_address = env::BridgeAddress(NetworkOf(*parts_.config));
+  FindNodeDevices(&machine_);
+  LogDeviceErrors(machine_, parts_.logger);
   facts_ = FactsOf(*parts_.config, machine_);
   LogLimitations();
   parts_.loop->After(kFactsInterval, [this] { Refresh(); });
@@ -88,6 +97,7 @@ void FactsMonitor::Refresh() {
             Remeasured(*machine, MeasureMachine(*parts.host, tasks.root));
         machine->bridge_address = env::BridgeAddress(NetworkOf(*parts.config));
         if (retries) RetryMissingFeatures(parts, tasks, machine.get());
+        if (retries) FindNodeDevices(machine.get());
         return absl::OkStatus();
       },
       [this, machine](const absl::Status&) { Update(std::move(*machine)); });
@@ -95,6 +105,9 @@ void FactsMonitor::Refresh() {
 
 void FactsMonitor::Update(Machine machine) {
   parts_.loop->After(kFactsInterval, [this] { Refresh(); });
+  if (machine.device_errors != machine_.device_errors) {
+    LogDeviceErrors(machine, parts_.logger);
+  }
   machine_ = std::move(machine);
   jobs::HostFacts facts = FactsOf(*parts_.config, machine_, facts_);
   if (facts.SerializeAsString() == facts_.SerializeAsString()) return;

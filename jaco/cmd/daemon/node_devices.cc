@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <string>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -67,15 +69,16 @@ jobs::DeviceGroup DeviceGroupOf(const std::string& name,
 
 }  // namespace
 
-NodeDevices FindNodeDevices() {
+void FindNodeDevices(Machine* machine) {
   const env::CdiRegistry registry;
-  NodeDevices found{.errors = registry.errors()};
+  machine->devices.Clear();
+  machine->device_errors = registry.errors();
   const std::vector<std::string> names = registry.Instances();
   std::map<std::string, DeviceProperties> queried;
   if (std::ranges::any_of(names, [](const std::string& name) {
         return name.starts_with(kNvidiaGpuPrefix);
       })) {
-    queried = QueryNvidiaGpus(found.errors);
+    queried = QueryNvidiaGpus(machine->device_errors);
   }
   std::map<std::string, jobs::DeviceGroup> groups;
   size_t bytes = 0;
@@ -86,15 +89,15 @@ NodeDevices FindNodeDevices() {
     const std::string key = group.SerializeAsString();
     bytes += name.size() + (groups.contains(key) ? 0 : key.size());
     if (bytes > kDeviceFactsBytesMax) {
-      found.errors.push_back(name +
-                             " and later devices are not offered, because the "
-                             "names and attributes exceed 8 KiB");
+      machine->device_errors.push_back(
+          name +
+          " and later devices are not offered, because the "
+          "names and attributes exceed 8 KiB");
       break;
     }
     groups.try_emplace(key, group).first->second.add_instances(name);
   }
-  for (const auto& [key, group] : groups) *found.groups.Add() = group;
-  return found;
+  for (const auto& [key, group] : groups) *machine->devices.Add() = group;
 }
 
 }  // namespace jaco::cmd

@@ -1,20 +1,13 @@
 #ifndef JACO_CMD_DAEMON_NODE_DEVICES_H_
 #define JACO_CMD_DAEMON_NODE_DEVICES_H_
 
-#include <string>
-#include <vector>
-
-#include "jaco/jobs/model/devices.h"
+#include "jaco/app/config/node_facts.h"
 
 namespace jaco::cmd {
 
-struct NodeDevices {
-  jobs::DeviceGroups groups;
-  std::vector<std::string> errors;  // Why devices or attributes are missing.
-};
-
-// Finds the devices that this host can reserve for tasks. This call blocks.
-NodeDevices FindNodeDevices();
+// Sets the devices that this host can reserve for tasks, and the reasons why
+// devices or their attributes are missing. This call blocks.
+void FindNodeDevices(Machine* machine);
 
 }  // namespace jaco::cmd
 

@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "jaco/jobs/agent/spec/network_spec.h"
+#include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/requirements.h"
 
 namespace jaco::agent {
@@ -181,6 +182,12 @@ absl::StatusOr<env::Isolation> SandboxOf(const TaskContext& context,
       .user_key = UserKeyOf(context)};
   if (jobs::IsContainer(task)) {
     sandbox.docker = DockerOptionsOf(container, variables);
+    for (const jobs::DeviceGroup* reserved : jobs::DevicesOfTask(
+             context.group(), task, context.assignment.devices())) {
+      for (const std::string& name : reserved->instances()) {
+        sandbox.docker->devices.push_back({name});
+      }
+    }
   }
   absl::Status status =
       AddMounts(context, resources, variables, sandbox.mounts);

@@ -20,7 +20,6 @@
 #include "jaco/base/hash.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
-#include "jaco/jobs/isolation/host_devices.h"
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/isolation/image_root.h"
@@ -29,6 +28,7 @@
 #include "jaco/jobs/isolation/privileges.h"
 #include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/bundle/runc_config.h"
+#include "jaco/jobs/runtime/bundle/task_devices.h"
 #include "jaco/jobs/runtime/bundle/task_mounts.h"
 #include "jaco/jobs/runtime/bundle/task_root.h"
 #include "jaco/jobs/runtime/task_inputs.h"
@@ -127,6 +127,7 @@ class BundleMaker {
     if (status.ok()) status = BindNetworkFiles();
     if (status.ok()) status = BindDirectories();
     if (status.ok()) status = ChooseEnvironment();
+    if (status.ok() && docker_) status = AddTaskDevices(container_, mounts_);
     if (status.ok()) status = WriteAndMount();
     if (status.ok()) status = ChooseCommand();
     if (status.ok()) status = WriteConfig(config_path);
@@ -275,9 +276,7 @@ class BundleMaker {
       if (!account.ok()) return account.status();
       container_.account.groups.push_back(account->gid);
     }
-    const auto devices = FindHostDevices(*docker_);
-    if (devices.ok()) container_.devices = *devices;
-    return devices.status();
+    return absl::OkStatus();
   }
 
   std::string Hostname() const {
