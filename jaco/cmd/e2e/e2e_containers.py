@@ -45,7 +45,7 @@ class ContainersTest(JobsTest):
     return servers
 
   def container(self, name: str, script: str, config: str = '',
-                more: str = '') -> str:
+                more: str = '', resources: str = '') -> str:
     """Returns the HCL of a docker task."""
     return f'''
       task "{name}" {{
@@ -59,6 +59,7 @@ class ContainersTest(JobsTest):
         resources {{
           cpu    = 100
           memory = 32
+          {resources}
         }}
         {more}
       }}'''

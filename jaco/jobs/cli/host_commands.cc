@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_devices.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 
@@ -165,6 +166,7 @@ int ShowHost(JobClient& client, const std::string& name) {
   return client.Say(
       absl::StrCat(FormatHostHead(*host, LoadsOf(*all)[id]),
                    Section("Allocations", FormatAllocations(*all, absl::Now())),
+                   Section("Devices", FormatHostDevices(*host, *all)),
                    Section("Volumes", FormatHostVolumes(*host)),
                    Section("Host networks", FormatHostNetworks(*host)),
                    Section("Events", FormatHostEvents(*host)),

@@ -15,6 +15,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
+#include "jaco/jobs/cli/output/command_devices.h"
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
@@ -282,6 +283,7 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
   if (!checks) return 1;
   std::string text = FormatAllocationHead(*one) +
                      Section("Ports", FormatPorts(*one)) +
+                     Section("Devices", FormatAllocatedDevices(*one)) +
                      Section("Volumes", FormatMountedVolumes(*one)) +
                      Section("Checks", FormatChecks(*checks));
   for (const auto& [name, task] : (*one)["TaskStates"].Members()) {

@@ -107,7 +107,7 @@ void AddConstraints(const Assembly& assembly, const Setting& owner,
 void AddAffinities(const Assembly& assembly, const Setting& owner,
                    Repeated<Affinity>* affinities) {
   for (const Setting* given : owner.All("affinity")) {
-    if (!CanPrefer(assembly, *given)) continue;
+    if (owner.key != "device" && !CanPrefer(assembly, *given)) continue;
     Affinity& affinity = *affinities->Add();
     *affinity.mutable_condition() = ConditionOf(assembly, *given);
     affinity.set_weight(

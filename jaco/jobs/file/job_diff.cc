@@ -50,6 +50,7 @@ constexpr ItemKind kItemKinds[] = {
     {"Artifacts", "Artifact", "RelativeDest"},
     {"Checks", "Check", "Name"},
     {"Constraints", "Constraint", nullptr},
+    {"Devices", "Device", "Name"},
     {"DynamicPorts", "Dynamic Port", nullptr},
     {"Identities", "Identity", "Name"},
     {"Networks", "Network", "Mode"},

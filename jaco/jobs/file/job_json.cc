@@ -130,6 +130,15 @@ json::object JsonOfUpdate(const Rolling& rolling) {
   return update;
 }
 
+json::object JsonOfDeviceRequest(const DeviceRequest& request) {
+  return Members()
+      .Add("Name", request.name())
+      .Add("Count", int64_t{request.count()})
+      .Add("Constraints", JsonOfEach(request.constraints(), JsonOfConstraint))
+      .Add("Affinities", JsonOfEach(request.affinities(), JsonOfAffinity))
+      .Done();
+}
+
 json::object JsonOfResources(const Group& group, const Task& task) {
   const int64_t max_mb = task.memory_max_mb();
   return Members()
@@ -141,7 +150,8 @@ json::object JsonOfResources(const Group& group, const Task& task) {
       .Add("IOPS", 0)
       .Add("SecretsMB", int64_t{task.secrets_mb()})
       .Add("Networks", file::JsonOfNetworks(group, task))
-      .Nulls({"Devices", "NUMA"})
+      .Add("Devices", JsonOfEach(task.devices(), JsonOfDeviceRequest))
+      .Nulls({"NUMA"})
       .Done();
 }
 

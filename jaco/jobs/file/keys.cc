@@ -98,6 +98,13 @@ constexpr Key kRescheduleKeys[] = {
     Plain("unlimited", Key::kBool),
 };
 
+constexpr Key kDeviceRequestKeys[] = {
+    Plain("Name", Key::kText),
+    Plain("count", Key::kCount),
+    Nested("constraint", Key::kBlocks, kConstraintKeys, "Constraints"),
+    Nested("affinity", Key::kBlocks, kAffinityKeys, "Affinities"),
+};
+
 constexpr Key kResourcesKeys[] = {
     Plain("cpu", Key::kCount, "CPU"),
     Plain("memory", Key::kCount, "MemoryMB"),
@@ -107,7 +114,7 @@ constexpr Key kResourcesKeys[] = {
     Nested("network", Key::kBlocks, kNetworkKeys, "Networks"),
     Harmless("disk", Key::kAny, "", "DiskMB"),
     Harmless("iops", Key::kAny, ""),
-    NotYet("device", "Devices"),
+    Nested("device", Key::kNamedBlocks, kDeviceRequestKeys, "Devices"),
     NotYet("numa"),
 };
 

@@ -110,10 +110,26 @@ TEST(KindsTest, EqualMeaningGivesEqualBytes) {
   }
 }
 
+TEST(KindsTest, SystemJobsHaveCanariesAndDeviceAffinities) {
+  const std::string job = Read(InJob(R"(
+    type = "system"
+    update { canary = 30 }
+    task t {
+      resources {
+        device "nvidia/gpu" {
+          affinity = { attribute = "${device.model}", value = "T4" }
+        }
+      }
+    })"));
+  for (const char* part :
+       {"canaries: 30", "healthy_deadline_ns", "${device.model}",
+        "name: \"nvidia/gpu\" count: 1 affinities"}) {
+    EXPECT_THAT(job, HasSubstr(part));
+  }
+}
+
 TEST(KindsTest, RefusesByNameAndLine) {
   for (const auto& [file, wanted] : Cases{
-           {OfType("system", "update { canary = 1 }"),
-            "canaries of a system job are not supported"},
            {OfType("system", "migrate {}"),
             "Job type \"system\" does not allow migrate"},
            {OfType("system", "reschedule {}"),

@@ -69,6 +69,8 @@ TEST(ValidationTest, NamesTheProblem) {
             "undefined volume a"},
            {ExecJob(R"(identity { name = "../a" })"), "Identity name"},
            {ExecJob(R"(lifecycle { hook = "prestart" })"), "needs a main task"},
+           {ExecJob("resources {\ndevice gpu {}\n}"),
+            "needs the driver docker"},
            {ExecJob("resources = { cpu = 1, cores = 1 }"), "not both"},
            {ExecJob("resources { memory_max = 20 }"), "memory_max"},
            {ExecJob("action a {}"), "needs a command"},
@@ -130,6 +132,21 @@ TEST(RequirementsTest, OlderFilesRunAtLevel7) {
             Read(ExecJob("service {}", "", "type = \"system\"")));
 }
 
+TEST(ValidationTest, DeviceRequests) {
+  const auto with = [](absl::string_view keys) {
+    return JobOf(
+        InTask(absl::StrCat("driver = \"docker\"\nconfig { image = \"i\" }\n",
+                            "resources {\ndevice gpu {\n", keys, "\n}\n}")));
+  };
+  EXPECT_TRUE(RequiredCapabilities(with("")).host_access());
+  for (const auto& [keys, wanted] : Cases{
+           {"count = 0", "at least 1"},
+           {"constraint { distinct_hosts = true }", "not allowed in a device"},
+           {R"(constraint { attribute = "${meta.a}" })", "no property"}}) {
+    EXPECT_THAT(ValidationErrorsOf(with(keys)), ElementsAre(HasSubstr(wanted)));
+  }
+}
+
 TEST(RequirementsTest, HostAccess) {
   const auto needs = [](const char* config) {
     return RequiredCapabilities(JobOf(InDocker(config))).host_access();
@@ -137,7 +154,7 @@ TEST(RequirementsTest, HostAccess) {
   for (const char* config :
        {"privileged = true", R"(pid_mode = "host")", R"(ipc_mode = "host")",
         R"(uts_mode = "host")", R"(devices = ["/dev/a"])",
-        R"(cap_add = ["all"])",
+        R"(runtime = "nvidia")", R"(cap_add = ["all"])",
         "cap_add = [\"net_raw\"]\nnetwork_mode = \"host\"",
         R"(security_opt = ["seccomp:unconfined"])", "ulimit { rtprio = 1 }",
         R"(volumes = ["/a:/a"])", R"(volumes = ["${meta.a}:/a"])",

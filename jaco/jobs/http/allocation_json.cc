@@ -5,7 +5,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/http/device_json.h"
 #include "jaco/jobs/http/values_json.h"
+#include "jaco/jobs/model/devices.h"
 
 namespace jaco::net {
 namespace {
@@ -235,6 +237,12 @@ json::object AllocatedValue(const jobs::JobTables& tables,
     of_task["Memory"] = json::object{{"MemoryMB", task.memory_mb()},
                                      {"MemoryMaxMB", task.memory_max_mb()}};
     of_task["Networks"] = nullptr;
+    if (task.devices().empty()) continue;
+    json::array& devices = of_task["Devices"].emplace_array();
+    for (const auto* one :
+         jobs::DevicesOfTask(group, task, allocation.devices())) {
+      devices.push_back(AllocatedDeviceValue(*one));
+    }
   }
   json::array ports;
   for (const jobs::Port& port : allocation.ports()) {

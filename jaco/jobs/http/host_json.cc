@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
+#include "jaco/jobs/http/device_json.h"
 #include "jaco/jobs/http/server_host.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/http/volume_json.h"
@@ -80,6 +81,11 @@ void AddResources(const jobs::HostFacts& facts, json::object& node) {
   all["Cpu"].get_object()["TotalCpuCores"] = facts.cores();
   all["Networks"].emplace_array().push_back(
       json::object{{"Mode", "host"}, {"IP", facts.address()}, {"MBits", 0}});
+  json::array devices;
+  for (const jobs::DeviceGroup& group : facts.devices()) {
+    devices.push_back(NodeDeviceValue(group));
+  }
+  if (!devices.empty()) all["Devices"] = std::move(devices);
   all["MinDynamicPort"] = jobs::kDynamicPortMin;
   all["MaxDynamicPort"] = jobs::kDynamicPortMax;
   node["NodeResources"] = std::move(all);

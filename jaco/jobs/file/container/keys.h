@@ -132,7 +132,7 @@ inline constexpr Key kContainerKeys[] = {
     Harmless("cpu_cfs_period", Key::kAny, ""),
     Harmless("healthchecks", Key::kAny, ""),
     Only("apparmor_profile", Key::kText, "unconfined"),
-    Only("runtime", Key::kText, "runc, crun"),
+    Choice("runtime", "runc, crun, nvidia", Key::kPartly),
     Only("socket", Key::kText, "default"),
     Only("userns", Key::kText, "host"),
     Only("userns_mode", Key::kText, "host"),

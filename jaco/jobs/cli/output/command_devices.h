@@ -1,0 +1,18 @@
+// Formats tables of devices. A table without devices is an empty string.
+
+#ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_DEVICES_H_
+#define JACO_JOBS_CLI_OUTPUT_COMMAND_DEVICES_H_
+
+#include <string>
+
+#include "jaco/cli/command_answer.h"
+
+namespace jaco::cmd {
+
+// Lists a node's devices, and which of its `allocations` have reserved them.
+std::string FormatHostDevices(const Json& host, const Json& allocations);
+std::string FormatAllocatedDevices(const Json& allocation);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_DEVICES_H_
