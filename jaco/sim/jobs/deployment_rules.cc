@@ -113,9 +113,18 @@ void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
 void DeploymentRules::OnPlaced(const jobs::JobTables& tables,
                                const Allocation& placed) {
   const jobs::JobVersion* current = tables.FindCurrent(placed.job_id());
-  if (current == nullptr || placed.canary()) return;
+  if (current == nullptr || jobs::IsServiceCanary(placed)) return;
   const GroupDeployment* stage = HeldBack(tables, *current, placed.group());
   if (stage == nullptr) return;
+  if (placed.canary()) {
+    const auto all = tables.AllocationsOf(placed.job_id());
+    const auto count = std::ranges::count_if(all, [&](const Allocation* one) {
+      return one->canary() && jobs::IsLive(*one) &&
+             one->group() == placed.group() &&
+             one->version_index() == placed.version_index();
+    });
+    if (count <= stage->desired_canaries()) return;
+  }
   const Allocation* previous = tables.FindAllocation(placed.previous_id());
   const bool gains_a_slot =
       placed.version_index() == current->index() &&

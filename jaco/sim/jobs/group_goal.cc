@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -66,11 +68,13 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
   const SlotOnNode at{job, group, need.slot, host};
   if (!OffersVolumes(tables, at)) return false;
   jobs::Resources sum = PredictResources(group, host);
+  std::set<std::string> devices;
   for (const auto& [id, other] : tables.allocations()) {
     if (other.host_id() != host.id() || jobs::IsFinished(other)) continue;
     if (&other == gone) continue;
     if (AreRivalWriters(tables, at, SlotOf(tables, other))) return false;
     if (preempts && jobs::MayPreempt(tables, job, other)) continue;
+    devices.merge(DeviceNamesOf(other));
     sum.set_cores(sum.cores() + other.resources().cores());
     sum.set_disk_mb(sum.disk_mb() + other.resources().disk_mb());
     sum.set_cpu_mhz(sum.cpu_mhz() + other.resources().cpu_mhz());
@@ -81,7 +85,8 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
       }
     }
   }
-  return sum.cores() <= host.facts().cores() &&
+  return OffersDevices(group, host.facts().devices(), devices) &&
+         sum.cores() <= host.facts().cores() &&
          sum.disk_mb() <= host.facts().capacity().disk_mb() &&
          sum.cpu_mhz() <= host.facts().capacity().cpu_mhz() &&
          sum.memory_mb() <= host.facts().capacity().memory_mb();
@@ -199,7 +204,8 @@ class GroupGoal {
       const jobs::ReschedulePolicy& policy =
           tables_.GroupOf(*newest).reschedule();
       if (!PredictRescheduleDelay(policy, *newest).has_value()) {
-        given_up_ += IsCurrent(*newest) && !newest->canary() ? 1 : 0;
+        given_up_ +=
+            IsCurrent(*newest) && !jobs::IsServiceCanary(*newest) ? 1 : 0;
         return;
       }
       ++waiting_;
@@ -212,11 +218,24 @@ class GroupGoal {
                 one.verdict() == jobs::VERDICT_UNHEALTHY;
   }
 
+  bool LacksSystemCanaries() const {
+    if (version_.job().type() != jobs::JOB_TYPE_SYSTEM || active_ == nullptr ||
+        active_->status() != jobs::DEPLOYMENT_STATUS_RUNNING)
+      return false;
+    return absl::c_count_if(tables_.AllocationsOf(version_.job().id()),
+                            [this](const Allocation* one) {
+                              return one->canary() && IsCurrent(*one) &&
+                                     one->group() == group_.name() &&
+                                     one->stop() == jobs::STOP_REASON_NONE;
+                            }) < held_back_->desired_canaries();
+  }
+
   void LookAtLive(const Allocation& live, Need need) {
     NoteVerdict(live);
     need.leaving = &live;
     if (tables_.FindHost(live.host_id())->has_drain() ||
-        (!IsCurrent(live) && held_back_ == nullptr)) {
+        (!IsCurrent(live) &&
+         (held_back_ == nullptr || LacksSystemCanaries()))) {
       return needs_.push_back(need);
     }
     if (active_ != nullptr && IsCurrent(live) &&

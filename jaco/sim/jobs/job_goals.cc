@@ -34,7 +34,11 @@ std::string UnmetOfAllocation(const jobs::JobTables& tables,
     const bool is_on_trial = stage != nullptr && !stage->promoted() &&
                              allocation.version_index() == version->index() &&
                              jobs::IsActive(*tables.FindDeployment(*version));
-    if (!is_on_trial)
+    // A system job's canary runs until it is promoted or replaced.
+    const bool remains = allocation.host_seat() != 0 &&
+                         (allocation.version_index() != version->index() ||
+                          (stage != nullptr && !stage->promoted()));
+    if (!is_on_trial && !remains)
       return say("is a canary that is neither promoted nor stopped");
   } else if (group == nullptr || allocation.slot() >= group->count() ||
              allocation.version_index() < version->job_create_index()) {

@@ -162,7 +162,7 @@ void JobRules::OnPlaced(const jobs::JobTables& tables,
                      *host)) {
     Fail("job_placement", placed, "is on a host that its version rules out");
   }
-  if (placed.canary()) canaries_.insert(placed.id());
+  if (jobs::IsServiceCanary(placed)) canaries_.insert(placed.id());
   CheckVictims(tables, placed);
   if (placed.cause() == jobs::CAUSE_REBALANCE) OnRebalanced(tables, placed);
   if (!open_evaluations_.contains(placed.evaluation_id())) {

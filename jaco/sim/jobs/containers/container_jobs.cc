@@ -70,6 +70,11 @@ void DrawDockerTask(jobs::Group& group, Prng& prng) {
   task.set_image("registry.test/app:1");
   jobs::Container& container = *task.mutable_container();
   container.set_privileged(prng.Chance(1, 12));
+  if (prng.Chance(1, 4)) {
+    jobs::DeviceRequest& request = *task.add_devices();
+    request.set_name(DrawWord({"gpu", "acme/gpu", "acme/gpu/large"}, prng));
+    request.set_count(prng.Chance(1, 4) ? 2 : 1);
+  }
   if (prng.Chance(1, 5)) return container.set_network_mode("host");
   if (prng.Chance(1, 2)) group.mutable_network()->set_mode("bridge");
   for (jobs::Port& port : *group.mutable_ports()) {
@@ -122,6 +127,20 @@ void DrawSystemDeployment(jobs::Rolling& update, Prng& prng) {
   update.set_healthy_deadline_ns(Seconds(3).nanoseconds());
   update.set_progress_deadline_ns(Seconds(5).nanoseconds());
   update.set_auto_revert(prng.Chance(1, 2));
+  if (prng.Chance(1, 2)) return;
+  update.set_canaries(static_cast<uint32_t>(prng.Between(1, 100)));
+  update.set_auto_promote(prng.Chance(1, 2));
+}
+
+void DrawDeviceGroup(const std::string& model, jobs::HostFacts& facts,
+                     Prng& prng) {
+  jobs::DeviceGroup& group = *facts.add_devices();
+  group.set_vendor("acme");
+  group.set_type("gpu");
+  group.set_model(model);
+  for (auto i = prng.Between(1, 3); i > 0; --i) {
+    group.add_instances(absl::StrCat("acme.test/gpu=", model, i));
+  }
 }
 
 void ResolveFeatureConflicts(jobs::Job& job) {
@@ -153,6 +172,9 @@ void AddContainerFacts(uint32_t number, jobs::HostFacts& facts, Prng& prng) {
     jobs::SetValue(name, has() ? "true" : "false", facts.mutable_attributes());
   }
   facts.set_cores(static_cast<uint32_t>(prng.Between(2, 6)));
+  for (const char* model : {"small", "large"}) {
+    if (has()) DrawDeviceGroup(model, facts, prng);
+  }
   if (!has()) facts.set_node_pool(kEdgePool);
   facts.set_node_class(facts.node_pool());
   for (const std::string name : {"certs", "shared"}) {

@@ -102,6 +102,10 @@ bool SupportsGroup(const jobs::Job& job, const jobs::Group& group,
     if (!port.host_network().empty() && facts.networks().empty()) return false;
   }
   if (group.tasks(0).driver() != "docker") return true;
+  if (!group.tasks(0).devices().empty() &&
+      (lacks(jobs::kAllowsPrivileged) ||
+       !OffersDevices(group, facts.devices())))
+    return false;
   const jobs::Container& container = group.tasks(0).container();
   for (const jobs::Mount& mount : container.mounts()) {
     if (mount.source().starts_with('/') && lacks(jobs::kAllowsHostPaths))
@@ -128,6 +132,29 @@ bool AreRivalWriters(const jobs::JobTables& tables, const SlotOnNode& a,
     }
   }
   return false;
+}
+
+bool OffersDevices(
+    const jobs::Group& group,
+    const google::protobuf::RepeatedPtrField<jobs::DeviceGroup>& devices,
+    const std::set<std::string>& taken) {
+  if (group.tasks(0).devices().empty()) return true;
+  const jobs::DeviceRequest& request = group.tasks(0).devices(0);
+  for (const jobs::DeviceGroup& one : devices) {
+    if (request.name().ends_with("/large") && one.model() != "large") continue;
+    uint32_t free = 0;
+    for (const std::string& name : one.instances())
+      free += taken.contains(name) ? 0 : 1;
+    if (free >= request.count()) return true;
+  }
+  return false;
+}
+
+std::set<std::string> DeviceNamesOf(const jobs::Allocation& one) {
+  std::set<std::string> names;
+  for (const jobs::DeviceGroup& group : one.devices())
+    names.insert(group.instances().begin(), group.instances().end());
+  return names;
 }
 
 jobs::Resources PredictResources(const jobs::Group& group,

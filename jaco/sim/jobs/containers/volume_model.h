@@ -6,6 +6,7 @@
 #define JACO_SIM_JOBS_CONTAINERS_VOLUME_MODEL_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,13 @@ bool OffersVolumes(const jobs::JobTables& tables, const SlotOnNode& at);
 // itself.
 bool AreRivalWriters(const jobs::JobTables& tables, const SlotOnNode& a,
                      const SlotOnNode& b);
+
+// Returns true if `devices` has what the group requests, apart from `taken`.
+bool OffersDevices(
+    const jobs::Group& group,
+    const google::protobuf::RepeatedPtrField<jobs::DeviceGroup>& devices,
+    const std::set<std::string>& taken = {});
+std::set<std::string> DeviceNamesOf(const jobs::Allocation& one);
 
 jobs::Resources PredictResources(const jobs::Group& group,
                                  const jobs::Host& host);

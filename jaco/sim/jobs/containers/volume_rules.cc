@@ -33,6 +33,8 @@ struct VolumeChecker {
     if (!error.empty() ||
         one.cores_size() != static_cast<int>(one.resources().cores()))
       Fail("job_fit", one, "has the wrong resources or cores: " + error);
+    if (!OffersDevices(at.group, one.devices()))
+      Fail("job_fit", one, "lacks the devices that it requests");
     const std::vector<VolumeUse> uses = VolumeUsesOf(tables, at);
     if (!OffersVolumes(tables, at) || std::ssize(uses) != one.volumes_size())
       return Fail("volume_placement", one, "is not on the node of its volumes");
@@ -67,7 +69,7 @@ struct VolumeChecker {
     if (owner == nullptr || !HasStartedTask(*owner)) return;
     const jobs::Group& group = tables.GroupOf(one);
     const bool inherits =
-        group.sticky_disk() && !one.canary() &&
+        group.sticky_disk() && (!one.canary() || one.host_seat() != 0) &&
         (group.migrate_disk() || owner->host_id() == one.host_id()) &&
         owner->version_index() >= tables.VersionOf(one).job_create_index();
     if (inherits != TakesDiskOf(one, owner->id()))
@@ -92,6 +94,11 @@ struct VolumeChecker {
       if ((one.held() || other.held()) &&
           (!ShouldRun(one) || !ShouldRun(other)))
         continue;
+      for (const std::string& name : DeviceNamesOf(one)) {
+        if (DeviceNamesOf(other).contains(name))
+          Fail("job_fit", one,
+               absl::StrCat("shares ", name, " with ", AllocationLabel(other)));
+      }
       if (AreRivalWriters(tables, SlotOf(tables, one), SlotOf(tables, other)))
         Fail("volume_writer", one, "writes beside " + AllocationLabel(other));
       for (const uint32_t core : one.cores()) {

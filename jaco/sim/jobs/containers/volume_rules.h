@@ -1,4 +1,4 @@
-// Checks the invariants of volumes, sticky disks and reserved cores.
+// Checks the invariants of volumes, sticky disks, reserved cores and devices.
 
 #ifndef JACO_SIM_JOBS_CONTAINERS_VOLUME_RULES_H_
 #define JACO_SIM_JOBS_CONTAINERS_VOLUME_RULES_H_

@@ -44,6 +44,15 @@ TEST_F(VolumeRulesTest, SecondWriter) {
   EXPECT_EQ(Violated(), "volume_writer");
 }
 
+TEST_F(VolumeRulesTest, SecondUserOfADevice) {
+  jobs::Allocation first = Newest("a");
+  for (jobs::Allocation* one : {&first, &second_}) {
+    one->add_devices()->add_instances("acme.test/gpu=0");
+    tables.Put(*one);
+  }
+  EXPECT_EQ(Violated(), "job_fit");
+}
+
 TEST_F(VolumeRulesTest, AwayFromItsVolume) {
   second_.set_host_id(HostId(2));
   tables.Put(second_);
