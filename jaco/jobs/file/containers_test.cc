@@ -140,7 +140,7 @@ TEST(ContainersTest, Defaults) {
 TEST(ContainersTest, RefusesByNameAndLine) {
   for (const auto& [file, wanted] : Cases{
            {InTask("config { volumes = [] }"), "unknown key \"volumes\""},
-           {InDocker("runtime = \"nvidia\""), "config's runtime \"nvidia\""},
+           {InDocker("runtime = \"runsc\""), "runtime \"runsc\""},
            {InDocker("network_mode = \"task:a\""),
             "network_mode \"task:a\" is"},
            {WithVolumeOptions("size = 1"), "the volume option \"size\""},

@@ -85,6 +85,7 @@ std::string OwnerOf(const Setting& block) {
 
 bool LacksBraces(absl::string_view attribute) {
   return absl::StartsWith(attribute, "attr.") ||
+         absl::StartsWith(attribute, "device.") ||
          absl::StartsWith(attribute, "meta.") ||
          absl::StartsWith(attribute, "node.");
 }

@@ -28,11 +28,15 @@ constexpr std::pair<absl::string_view, uint64_t> kUnitPrefixes[] = {
     {"Mi", 1ULL << 20},
     {"Gi", 1ULL << 30},
     {"Ti", 1ULL << 40},
+    {"Pi", 1ULL << 50},
+    {"Ei", 1ULL << 60},
     {"k", 1'000},
     {"K", 1'000},
     {"M", 1'000'000},
     {"G", 1'000'000'000},
     {"T", 1'000'000'000'000},
+    {"P", 1'000'000'000'000'000},
+    {"E", 1'000'000'000'000'000'000},
     {"", 1}};
 
 struct DeviceQuantity {
@@ -49,8 +53,10 @@ DeviceQuantity ParseDeviceQuantity(absl::string_view text) {
   digits.second.resize(6, '0');
   uint64_t millionths = 0;
   if (!absl::SimpleAtoi(digits.first + digits.second, &millionths)) return {};
+  text = absl::StripAsciiWhitespace(text.substr(end));
+  if (text == "mW") return {millionths / 1'000, "W"};
   for (const auto& [prefix, factor] : kUnitPrefixes) {
-    absl::string_view unit = absl::StripAsciiWhitespace(text.substr(end));
+    absl::string_view unit = text;
     if (absl::ConsumePrefix(&unit, prefix) &&
         (unit == "B" || unit == "B/s" || unit == "Hz" || unit == "W")) {
       return {absl::uint128(millionths) * factor, unit};

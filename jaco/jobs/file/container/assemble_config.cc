@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -33,6 +34,10 @@ Repeated<std::string> CapabilityNames(const Setting& list) {
 Device DeviceOf(const Setting& given) {
   std::vector<std::string> parts =
       absl::StrSplit(given.text, absl::MaxSplits(':', 2));
+  // A CDI name, such as nvidia.com/gpu=0:1, may contain colons.
+  if (!given.text.starts_with("/") && absl::StrContains(given.text, '=')) {
+    parts = {given.text};
+  }
   parts.resize(3);
   if (parts[2].empty() && !parts[1].starts_with("/")) parts[2].swap(parts[1]);
   Device device;
