@@ -119,11 +119,11 @@ std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
   std::set<std::string> warnings;
   for (const Stop& stop : plan.stops()) {
     const Allocation& stopped = *tables.FindAllocation(stop.id());
-    if (!stopped.canary()) WarnAboutData(tables, stopped, {}, warnings);
+    if (!IsServiceCanary(stopped)) WarnAboutData(tables, stopped, {}, warnings);
   }
   for (const Placement& placement : plan.placements()) {
     const Allocation* previous = tables.FindAllocation(placement.previous_id());
-    if (previous == nullptr || previous->canary() ||
+    if (previous == nullptr || IsServiceCanary(*previous) ||
         tables.FindHost(previous->host_id()) == nullptr ||
         (!IsLive(*previous) && !KeepsData(tables.GroupOf(*previous)))) {
       continue;
@@ -132,7 +132,8 @@ std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
     WarnAboutData(tables, *previous,
                   {.group = &group,
                    .moves = placement.host_id() != previous->host_id(),
-                   .is_canary = placement.cause() == CAUSE_UPDATE &&
+                   .is_canary = previous->host_seat() == 0 &&
+                                placement.cause() == CAUSE_UPDATE &&
                                 placement.slot() < group.update().canaries()},
                   warnings);
   }

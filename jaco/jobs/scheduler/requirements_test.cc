@@ -44,6 +44,8 @@ class RequirementsTest : public ::testing::Test, public testing::JobRig {
     Launch(job);
     Obey();
     job = WithTask(job, "args: '2'");
+    EXPECT_THAT(DryRun(tables, job, now_ms, feature_level).warnings,
+                ElementsAre());
     Register(job);
     return job;
   }
