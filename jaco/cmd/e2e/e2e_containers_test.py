@@ -22,6 +22,28 @@ from manual_commands import ManualPage
 UPDATE = f'update {{\n{QUICK}}}\n'
 MOUNT = 'volume_mount {\nvolume = "data"\ndestination = "/data"\n}\n'
 VOLUME = 'volume "data" {\ntype = "host"\nsource = "data"\n}\n'
+# The hook finds the container's root as NVIDIA's hooks do.
+CDI_HOOK = """#!/usr/bin/python3
+import json, os, sys
+os.chdir(json.load(sys.stdin)['bundle'])
+root = json.load(open('config.json'))['root']['path']
+open(root + '/hooked', 'w').write(os.environ.get('NOMAD_JOB_ID', 'hooked'))
+"""
+CDI_SPEC = """cdiVersion: 0.7.0
+kind: acme.test/card
+containerEdits:
+  env: [CARD=present]
+  hooks: [{hookName: createContainer, path: /run/cdi/hook}]
+  mounts:
+  - {hostPath: /run/cdi/hook, containerPath: /driver, options: [ro, nodev]}
+devices:
+- name: small
+  annotations: {model: S, memory: 512 MiB}
+  containerEdits: {deviceNodes: [{path: /dev/card0, hostPath: /dev/null}]}
+- name: large
+  annotations: {model: L, memory: 2048 MiB}
+  containerEdits: {deviceNodes: [{path: /dev/card1, hostPath: /dev/zero}]}
+"""
 
 
 def service(name: str, mode: str, port: str = '') -> str:
@@ -52,6 +74,37 @@ class DockerTest(ContainersTest):
         return [fetch(one, path) for one in self.passing(name)] == [expected]
       return False
     wait(f'{expected!r} from {name}', is_served)
+
+  def test_a_device_goes_to_one_container(self) -> None:
+    os.mkdir('/run/cdi')
+    self.addCleanup(shell, 'rm -r /run/cdi')
+    pathlib.Path('/run/cdi/acme.yaml').write_text(CDI_SPEC)
+    pathlib.Path('/run/cdi/hook').write_text(CDI_HOOK)
+    os.chmod('/run/cdi/hook', 0o755)
+    self.begin(agent_allow_privileged='true')
+    user = self.container(
+        't', 'grep "/driver tmpfs ro" /proc/mounts; : </dev/card1; '
+        'echo /dev/card* $CARD $(cat /hooked) >/local/seen; '
+        'exec httpd -f -h /local', resources='''
+        device "acme/card" {
+          constraint {
+            attribute = "${device.attr.memory}"
+            operator  = ">"
+            value     = "1 GiB"
+          }
+        }''')
+    self.run_job(job('first', service('first', 'bridge') + user))
+    self.await_text('first', '/seen', '/dev/card1 present hooked')
+    first = self.running('first')[0]
+    self.assertRegex(self.jaco('alloc', 'status', first['ID']),
+                     'acme/card/L +large +t')
+    self.assertRegex(self.jaco('node', 'status', first['NodeID']),
+                     f'large +{first["ID"][:8]} +memory=2048 MiB')
+    self.run_job(job('next', service('next', 'bridge') + user), '--detach')
+    wait('the reason', lambda: 'devices: 1 of acme/card with' in self.jaco(
+        'job', 'status', 'next'))
+    self.jaco('job', 'stop', 'first')
+    self.await_text('next', '/seen', '/dev/card1 present hooked')
 
   def application(self, version: int) -> str:
     """Returns a job whose prestart task appends a line to a volume."""

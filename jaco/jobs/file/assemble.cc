@@ -127,6 +127,7 @@ void AddTask(const Assembly& assembly, const Setting& given,
   AddConstraints(assembly, given, task.mutable_constraints());
   AddAffinities(assembly, given, task.mutable_affinities());
   FillResources(given.Block("resources"), task);
+  AddDevices(assembly, given, task);
   const Layers restart{&given.Block("restart"), &group_restart,
                        &assembly.restart};
   *task.mutable_restart() = RestartOf(assembly.job.type(), restart);

@@ -104,6 +104,8 @@ void FillConfig(const Assembly& assembly, const Setting& config, Task& task,
                 Group& group);
 void AddMounts(const Assembly& assembly, const Setting& config,
                Repeated<Mount>* mounts);
+// Adds the devices of the task `given`, once its `env` is set.
+void AddDevices(const Assembly& assembly, const Setting& given, Task& task);
 // Sets a task's lifecycle, volume mounts, artifacts, templates, tokens and
 // actions. `outer_vault` is the block of the group or job, or null.
 void FillSetup(const Assembly& assembly, const Setting& given,
