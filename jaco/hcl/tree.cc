@@ -159,6 +159,7 @@ Value Source::Copy(const Value& value, int line, int depth) {
              .text = value.text,
              .name = value.name,
              .typing = value.typing};
+  if (!value.block) copy.label = value.label;
   copy.items.reserve(value.items.size());
   for (const Value& item : value.items) {
     copy.items.push_back(Copy(item, line, depth + 1));

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "jaco/hcl/compose_yaml.h"
 #include "jaco/hcl/data_tree.h"
 
 namespace jaco::jobs::file {
@@ -22,10 +23,10 @@ namespace {
 // cycles and the expanded size of aliases. Events after an error are ignored.
 class YamlEvents : public YAML::EventHandler {
  public:
-  YamlEvents(Source& source, void (*resolve)(Value&))
-      : source_(source), resolve_(resolve) {}
+  YamlEvents(Source& source, void (*resolve)(Value&), bool compose)
+      : source_(source), resolve_(resolve), compose_(compose) {}
 
-  Value TakeRoot() { return std::move(root_); }
+  std::vector<Value> TakeRoots() { return std::move(roots_); }
   int last_line() const { return last_line_; }
 
   void OnDocumentStart(const YAML::Mark&) override {}
@@ -49,8 +50,10 @@ class YamlEvents : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag,
                 YAML::anchor_t anchor, const std::string& text) override {
     Value value{.kind = Value::kText, .line = mark.line + 1, .text = text};
-    if (tag != "tag:yaml.org,2002:str") CheckTag(tag, value.line);
+    if (tag != "tag:yaml.org,2002:str")
+      value.label = MergeTagOf(tag, value.line);
     if (tag == "?") ReadPlain(value);
+    if (tag == "tag:yaml.org,2002:null") value = {.line = value.line};
     Add(std::move(value), anchor);
   }
 
@@ -76,9 +79,18 @@ class YamlEvents : public YAML::EventHandler {
     std::vector<Value> merged;  // The maps given for the << key.
   };
 
-  void CheckTag(const std::string& tag, int line) {
-    if (tag.empty() || tag == "?" || tag == "!") return;
+  std::optional<std::string> MergeTagOf(const std::string& tag, int line) {
+    if (tag.empty() || tag == "?" || tag == "!") return std::nullopt;
+    if (compose_) {
+      if (tag == kResetTag || tag == kOverrideTag) return tag;
+      for (const char* type :
+           {"bool", "float", "int", "map", "merge", "null", "seq"}) {
+        if (tag == absl::StrCat("tag:yaml.org,2002:", type))
+          return std::nullopt;
+      }
+    }
     source_.Fail(line, "the tag ", Quoted(tag), " is not supported");
+    return std::nullopt;
   }
 
   void ReadPlain(Value& value) {
@@ -99,9 +111,9 @@ class YamlEvents : public YAML::EventHandler {
 
   void Begin(Value::Kind kind, int line, const std::string& tag,
              YAML::anchor_t anchor) {
-    CheckTag(tag, line);
+    Value value{.kind = kind, .line = line, .label = MergeTagOf(tag, line)};
     if (!source_.Allows(line, static_cast<int>(open_.size()))) return;
-    open_.push_back({.value = {.kind = kind, .line = line}, .anchor = anchor});
+    open_.push_back({.value = std::move(value), .anchor = anchor});
   }
 
   void End() {
@@ -124,7 +136,7 @@ class YamlEvents : public YAML::EventHandler {
     if (!source_.Spend(value.line, kValueBytes + value.text.size())) return;
     last_line_ = std::max(last_line_, value.line);
     if (anchor != YAML::NullAnchor) anchored_[anchor] = source_.Copy(value, 0);
-    if (open_.empty()) return SetRoot(std::move(value));
+    if (open_.empty()) return AddRoot(std::move(value));
     Open& parent = open_.back();
     if (parent.value.kind == Value::kList) {
       parent.value.items.push_back(std::move(value));
@@ -152,38 +164,38 @@ class YamlEvents : public YAML::EventHandler {
     }
   }
 
-  void SetRoot(Value value) {
+  void AddRoot(Value value) {
     if (value.kind == Value::kNull) return;
-    if (root_.kind != Value::kNull) {
+    if (!compose_ && !roots_.empty()) {
       source_.Fail(value.line, "a file can have only one YAML document");
     }
-    root_ = std::move(value);
+    roots_.push_back(std::move(value));
   }
 
   Source& source_;
   void (*resolve_)(Value&);
+  const bool compose_;
   std::vector<Open> open_;
   std::map<YAML::anchor_t, Value> anchored_;
-  Value root_{.line = 1};
+  std::vector<Value> roots_;
   int last_line_ = 1;
 };
 
-}  // namespace
-
-Value ReadYaml(Source& source) { return ReadYamlWith(source, nullptr); }
-
-Value ReadYamlWith(Source& source, void (*resolve)(Value&)) {
+std::vector<Value> ReadYamlDocuments(Source& source, void (*resolve)(Value&),
+                                     bool compose) {
   // yaml-cpp reads a stray comma as an endless series of empty documents.
-  constexpr int kDocumentsMax = 4;
+  const int documents_max = compose ? 100 : 3;
   // Append an end-of-document marker. Without it, yaml-cpp lets an unclosed
   // quote swallow all remaining lines.
   std::istringstream stream(absl::StrCat(
       source.text(), absl::EndsWith(source.text(), "\n") ? "...\n" : ""));
-  YamlEvents events(source, resolve);
+  YamlEvents events(source, resolve, compose);
   try {
     YAML::Parser parser(stream);
     for (int i = 1; source.ok() && parser.HandleNextDocument(events); ++i) {
-      if (i == kDocumentsMax) source.Fail(0, "unexpected text after the job");
+      if (i <= documents_max) continue;
+      source.Fail(0, compose ? "a stray comma, or more than 100 YAML documents"
+                             : "unexpected text after the job");
     }
   } catch (const YAML::Exception& error) {
     if (error.msg == YAML::ErrorMsg::DOC_IN_SCALAR ||
@@ -192,7 +204,21 @@ Value ReadYamlWith(Source& source, void (*resolve)(Value&)) {
     }
     source.Fail(error.mark.line + 1, "invalid YAML: ", Quoted(error.msg));
   }
-  return events.TakeRoot();
+  return events.TakeRoots();
+}
+
+}  // namespace
+
+Value ReadYaml(Source& source) { return ReadYamlWith(source, nullptr); }
+
+Value ReadYamlWith(Source& source, void (*resolve)(Value&)) {
+  std::vector<Value> roots =
+      ReadYamlDocuments(source, resolve, /*compose=*/false);
+  return roots.empty() ? Value{.line = 1} : std::move(roots.back());
+}
+
+std::vector<Value> ReadComposeYaml(Source& source) {
+  return ReadYamlDocuments(source, nullptr, /*compose=*/true);
 }
 
 }  // namespace jaco::jobs::file
