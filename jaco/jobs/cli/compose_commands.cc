@@ -1,5 +1,7 @@
 #include "jaco/jobs/cli/compose_commands.h"
 
+#include <unistd.h>
+
 #include <boost/json/serialize.hpp>
 #include <memory>
 #include <set>
@@ -7,8 +9,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/input_file.h"
+#include "jaco/jobs/cli/job_input_files.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_plan.h"
 #include "jaco/jobs/cli/output/command_problems.h"
@@ -20,25 +24,50 @@
 namespace jaco::cmd {
 namespace {
 
-constexpr char kUsualOverlay[] = "jaco.yaml";
-
 struct ComposeOptions {
   std::string overlay;
   std::string overlay_by_flag;
   std::string compose;
+  jobs::compose::ProjectOptions project;
   std::string deployment;
   bool dry_run = false;
   bool wait = false;
 };
 
-// Reads the compose file and overlay, and prints any warnings.
-std::optional<jobs::ComposedJob> LoadCompose(JobClient& client,
-                                             const std::string& overlay,
-                                             const std::string& compose) {
-  auto composed = jobs::ReadCompose(
-      {overlay, compose, [&](const std::string& path) {
-         return ReadInput(path, jobs::kSubmissionBytesMax, client.world().in);
-       }});
+jobs::compose::Workstation WorkstationOf(const CliWorld& world) {
+  jobs::compose::Workstation workstation{
+      .read =
+          [in = world.in](const std::string& path) {
+            return ReadInput(path, jobs::kSubmissionBytesMax, in);
+          },
+      .working_directory = JobInputFiles("").WorkingDirectory().value_or("/"),
+      .home_directory = world.environment("HOME").value_or("")};
+  // CliWorld cannot tell an empty variable from an unset one, as ${A-b} must.
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::pair<std::string, std::string> variable =
+        absl::StrSplit(*entry, absl::MaxSplits('=', 1));
+    workstation.environment.insert(variable);
+  }
+  return workstation;
+}
+
+jobs::ComposeFiles ComposeFilesOf(JobClient& client,
+                                  const ComposeOptions& options) {
+  jobs::ComposeFiles files{.overlay = options.overlay + options.overlay_by_flag,
+                           .project = options.project,
+                           .workstation = WorkstationOf(client.world())};
+  if (options.compose.empty()) return files;
+  files.project.files.insert(files.project.files.begin(), options.compose);
+  if (files.overlay.empty() &&
+      JobInputFiles("").Exists(jobs::kUsualOverlay).value_or(true))
+    files.overlay = jobs::kUsualOverlay;
+  return files;
+}
+
+// Prints the error or the warnings from reading a project.
+template <typename Result>
+std::optional<Result> ReportCompose(JobClient& client,
+                                    absl::StatusOr<Result> composed) {
   if (!composed.ok()) {
     client.Fail(CodeOf(composed.status()), composed.status().message());
     return std::nullopt;
@@ -119,9 +148,8 @@ int Apply(JobClient& client, const ComposeOptions& options) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "give either --dry-run or --wait");
   }
-  const auto composed = LoadCompose(
-      client, options.overlay.empty() ? kUsualOverlay : options.overlay,
-      options.compose);
+  const auto composed =
+      ReportCompose(client, jobs::ReadCompose(ComposeFilesOf(client, options)));
   if (!composed) return 1;
   const jobs::Job& job = composed->job;
   const auto was = client.GetIfAny(PathOf("job", job.id()));
@@ -148,16 +176,22 @@ int Validate(JobClient& client, const ComposeOptions& options) {
         ErrorCode::kValidationFailed,
         "give the overlay either as an argument or with --jaco, not both");
   }
-  const std::string overlay = options.overlay + options.overlay_by_flag;
-  const bool unnamed = overlay.empty() && options.compose.empty();
-  const auto composed =
-      LoadCompose(client, unnamed ? kUsualOverlay : overlay, options.compose);
+  jobs::ComposeFiles files = ComposeFilesOf(client, options);
+  files.standalone = !options.compose.empty() && options.overlay.empty() &&
+                     options.overlay_by_flag.empty();
+  const auto composed = ReportCompose(client, jobs::ReadCompose(files));
   if (!composed) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(
         absl::StrCat("{", JobMember(composed->job), "}"));
   return client.Say(
       Line("Valid: ", Counted(composed->job.groups_size(), "service")));
+}
+
+int PrintProject(JobClient& client, const ComposeOptions& options) {
+  const auto config = ReportCompose(
+      client, jobs::ReadComposeConfig(ComposeFilesOf(client, options)));
+  return config ? client.session().PrintBody(config->json) : 1;
 }
 
 // Returns the version to roll back to: the newest stable version that differs
@@ -221,6 +255,25 @@ int Delete(JobClient& client, const ComposeOptions& options) {
                                : 1;
 }
 
+Command WithProjectOptions(Command command, ComposeOptions& options) {
+  jobs::compose::ProjectOptions& project = options.project;
+  return command
+      .Option("overlay", &options.overlay,
+              "Path of the overlay (default: the project's jaco.yaml, if any)")
+      .Each("-f,--file", &project.files,
+            "Read this compose file; repeat to merge several (default: "
+            "compose.yaml and its override file)")
+      .Option("-p,--project-name", &project.name,
+              "Set the name of the project and its deployment")
+      .Option("--project-directory", &project.directory,
+              "Resolve relative paths here (default: the directory of the "
+              "first compose file)")
+      .Each("--env-file", &project.env_files,
+            "Read variables from this file instead of .env; repeatable")
+      .Each("--profile", &project.profiles,
+            "Enable the services of this profile; repeatable");
+}
+
 }  // namespace
 
 bool IsComposed(const Json& job) {
@@ -241,24 +294,34 @@ std::optional<Json> FindComposed(JobClient& client, const std::string& name) {
 
 void AddComposeCommands(CommandLine& line) {
   const auto options = std::make_shared<ComposeOptions>();
-  const char* const compose_help =
-      "Path of the compose file (default: compose.yml next to the overlay)";
   const char* const wait_help = "Wait until the replicas are healthy";
-  line.Add("apply", "Deploy a compose file, or update its deployment",
-           "apply jaco.yaml", WithClient(options, Apply))
-      .Option("overlay", &options->overlay,
-              "Path of the overlay (default: jaco.yaml)")
-      .Option("--compose", &options->compose, compose_help)
+  WithProjectOptions(
+      line.Add("apply", "Deploy a compose file, or update its deployment",
+               "apply jaco.yaml", WithClient(options, Apply)),
+      *options)
+      .Option(
+          "--compose", &options->compose,
+          "Read this compose file, with the overlay of the working directory")
       .Flag("--dry-run", &options->dry_run, "Only show what would change")
       .Flag("--wait", &options->wait, wait_help);
-  line.Add("validate", "Check a compose file and its overlay, without a server",
-           "validate jaco.yaml", WithClient(options, Validate))
-      .Option(
-          "overlay", &options->overlay,
-          "Path of the overlay (default: jaco.yaml, unless --compose is given)")
+  WithProjectOptions(
+      line.Add("validate",
+               "Check a compose file and its overlay, without a server",
+               "validate jaco.yaml", WithClient(options, Validate)),
+      *options)
       .Option("--jaco", &options->overlay_by_flag,
               "Give the overlay as an option instead of an argument")
-      .Option("--compose", &options->compose, compose_help)
+      .Option("--compose", &options->compose,
+              "Check this compose file, with an overlay only if one is named")
+      .Output()
+      .ThisHost();
+  line.Group("compose", "Inspect compose projects");
+  WithProjectOptions(
+      line.Add(
+          "compose config",
+          "Print the merged and normalized compose project, without a server",
+          "compose config --profile debug", WithClient(options, PrintProject)),
+      *options)
       .Output()
       .ThisHost();
   AddComposeViewCommands(line);

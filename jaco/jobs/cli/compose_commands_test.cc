@@ -1,3 +1,4 @@
+#include <filesystem>
 #include <fstream>
 #include <string>
 #include <vector>
@@ -81,7 +82,28 @@ TEST_F(ComposeCommandsTest, ValidateNeedsNoOverlay) {
   EXPECT_EQ(out_.str(), "Valid: 1 service\n");
   EXPECT_EQ(Run({"validate", "--compose", overlay_}), 1);
   EXPECT_THAT(err_.str(),
-              HasSubstr("jaco.yaml:1: a compose file needs the key services"));
+              HasSubstr("jaco.yaml: a compose file needs the key services"));
+}
+
+TEST_F(ComposeCommandsTest, ApplyNeedsNoOverlay) {
+  std::filesystem::remove(overlay_);
+  std::ofstream(root_ + "/compose.override.yaml") << "name: web";
+  On(kJob, {kMissing, Composed(0)});
+  EXPECT_EQ(Run({"apply", "--project-directory", root_}), 0) << err_.str();
+  EXPECT_THAT(Sent("PUT /v1/jobs"), ElementsAre(HasSubstr(R"("ID":"web")")));
+}
+
+TEST_F(ComposeCommandsTest, ConfigPrintsWhatCannotRun) {
+  std::ofstream(root_ + "/more")
+      << "services: {g: {ports: [$P:80], profiles: [x]}}";
+  std::ofstream(root_ + "/env") << "P=81";
+  EXPECT_EQ(Run({"compose", "config", "-f", root_ + "/compose.yaml", "-f",
+                 root_ + "/more", "--env-file", root_ + "/env", "--profile",
+                 "x", "-p", "mine"}),
+            0)
+      << err_.str();
+  EXPECT_THAT(out_.str(), StartsWith("name: \"mine\"\n"));
+  EXPECT_THAT(out_.str(), HasSubstr("published: \"81\"\n"));
 }
 
 TEST_F(ComposeCommandsTest, ValidateTakesTheOverlayAsApplyDoes) {

@@ -1,29 +1,35 @@
-// Converts a compose file and its overlay, jaco.yaml, into a job. The supported
-// keys are listed in docs/manual/compose.md.
+// Converts a compose project and its overlay, jaco.yaml, into a job. The
+// supported keys are listed in docs/manual/compose.md.
 
 #ifndef JACO_JOBS_COMPOSE_COMPOSE_H_
 #define JACO_JOBS_COMPOSE_COMPOSE_H_
 
-#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
+#include "jaco/jobs/compose/loader/options.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs {
 
+inline constexpr char kUsualOverlay[] = "jaco.yaml";
+
 struct ComposeFiles {
-  // The path of the overlay. If empty, there is no overlay and the job is named
-  // "compose".
+  // The path of the overlay. If empty, the project's jaco.yaml is used if it
+  // exists.
   std::string overlay;
-  // The path of the compose file. If empty, the file next to the overlay is
-  // used.
-  std::string compose;
-  // Returns the contents of a file, or not_found if it does not exist.
-  std::function<absl::StatusOr<std::string>(const std::string& path)> read;
+  // If true, neither an overlay nor the variables of the process are used, and
+  // the default name is "compose".
+  bool standalone = false;
+  compose::ProjectOptions project;
+  compose::Workstation workstation;
+};
+
+struct ComposeConfig {
+  std::string json;
+  std::vector<std::string> warnings;
 };
 
 struct ComposedJob {
@@ -37,6 +43,10 @@ struct ComposedJob {
 // parse_failed for invalid YAML, with too_large, and with any error from
 // `read`.
 absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files);
+
+// Returns the normalized project, even if jaco cannot run it. Fails like
+// ReadCompose.
+absl::StatusOr<ComposeConfig> ReadComposeConfig(const ComposeFiles& files);
 
 }  // namespace jaco::jobs
 

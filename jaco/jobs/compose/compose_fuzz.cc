@@ -1,6 +1,8 @@
-// The input is a compose file, then the overlay, then the contents of all other
-// files, separated by "====" lines.
+// The input is a series of files, separated by "====" lines: the compose file,
+// the overlay, the contents of all environment files, the override file, and
+// a.yml and b.yml for include and extends.
 
+#include <boost/json/parse.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -15,20 +17,45 @@
 #include "jaco/jobs/compose/compose.h"
 #include "jaco/jobs/file/job_file.h"
 
+namespace {
+
+namespace jobs = jaco::jobs;
+
+size_t PartOf(const std::string& path) {
+  if (path == "compose.yaml") return 0;
+  if (path == "jaco.yaml") return 1;
+  if (path == "compose.override.yml") return 3;
+  if (absl::EndsWith(path, "a.yml")) return 4;
+  return absl::EndsWith(path, "b.yml") ? 5 : 2;
+}
+
+jobs::ComposeFiles FilesOf(const std::vector<std::string>& parts) {
+  jobs::ComposeFiles files;
+  files.workstation.working_directory = "/shop";
+  files.workstation.read =
+      [parts](const std::string& path) -> absl::StatusOr<std::string> {
+    const size_t part = PartOf(path);
+    if (part < parts.size() &&
+        (part != 2 || !absl::StrContains(path, "compose.")))
+      return parts[part];
+    return jaco::MakeError(jaco::ErrorCode::kNotFound, "no such file");
+  };
+  return files;
+}
+
+}  // namespace
+
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  namespace jobs = jaco::jobs;
-  std::vector<std::string> parts = absl::StrSplit(
+  const jobs::ComposeFiles files = FilesOf(absl::StrSplit(
       absl::string_view(reinterpret_cast<const char*>(data), size),
-      absl::MaxSplits("\n====\n", 2));
-  const std::string overlay = parts.size() > 1 ? "jaco.yaml" : "";
-  parts.resize(3);
-  const auto read = jobs::ReadCompose(
-      {.overlay = overlay,
-       .read = [&](const std::string& path) -> absl::StatusOr<std::string> {
-         if (absl::StrContains(path, ".override."))
-           return jaco::MakeError(jaco::ErrorCode::kNotFound, "no such file");
-         return parts[path == "compose.yml" ? 0 : path == overlay ? 1 : 2];
-       }});
+      "\n====\n"));
+  const auto config = jobs::ReadComposeConfig(files);
+  if (config.ok()) {
+    boost::json::error_code error;
+    JACO_CHECK(boost::json::parse(config->json, error).is_object());
+  }
+  const auto read = jobs::ReadCompose(files);
+  JACO_CHECK(config.ok() || !read.ok());
   if (!read.ok()) {
     JACO_CHECK(jaco::IsUtf8(read.status().message()));
     return 0;

@@ -28,12 +28,12 @@ using Cases = std::vector<std::pair<std::string, std::string>>;
 class ComposeTest : public ::testing::Test {
  protected:
   absl::StatusOr<ComposedJob> Read() {
-    return ReadCompose({.overlay = "d/jaco.yaml",
-                        .read = [this](const std::string& path)
-                            -> absl::StatusOr<std::string> {
-                          if (files_.contains(path)) return files_[path];
-                          return MakeError(ErrorCode::kNotFound, "no " + path);
-                        }});
+    options_.workstation.read =
+        [this](const std::string& path) -> absl::StatusOr<std::string> {
+      if (files_.contains(path)) return files_[path];
+      return MakeError(ErrorCode::kNotFound, "no " + path);
+    };
+    return ReadCompose(options_);
   }
   std::string Error() { return std::string(Read().status().message()); }
 
@@ -71,6 +71,7 @@ class ComposeTest : public ::testing::Test {
         absl::StrCat("deployment: shop\nservices: [{", entry, "}]");
   }
 
+  ComposeFiles options_ = {.overlay = "d/jaco.yaml"};
   std::map<std::string, std::string> files_ = {
       {"d/jaco.yaml", "deployment: shop"}};
 };
@@ -147,6 +148,7 @@ TEST_F(ComposeTest, TheExampleIsGoodAsEditorsSaveIt) {
 TEST_F(ComposeTest, CommandAndEntrypoint) {
   for (const auto& [keys, wanted] : Cases{
            {"", ": "},
+           {"command: $UNSET", ": "},
            {"command: [a, b c]", ": a|b c"},
            {R"(command: a  "b \" \c" '\d'e f\ g '')", R"(: a|b " \c|\de|f g|)"},
            {"entrypoint: a b\ncommand: [c]", "a: b|c"},
@@ -224,19 +226,85 @@ TEST_F(ComposeTest, HarmlessKeysWarn) {
 }
 
 TEST_F(ComposeTest, ReportsIgnoredComposeFiles) {
-  files_["d/compose.yaml"] = "";
-  Web("");
+  files_["d/compose.yaml"] = "services: {first: {image: i}}";
+  EXPECT_EQ(Web("").name(), "first");
   EXPECT_THAT(Read()->warnings,
-              ElementsAre(StartsWith("d/compose.yaml: this file is ignored")));
-  files_["d/compose.override.yaml"] = "";
-  EXPECT_THAT(Error(), StartsWith("d/compose.override.yaml: override files"));
+              ElementsAre(StartsWith("d/compose.yml: this file is ignored")));
+}
+
+TEST_F(ComposeTest, RefusalsKeepTheirFileThroughMerges) {
+  SetWeb("extends: {file: s/base.yml, service: b}\nports: [80]\nbuild: .");
+  files_["d/s/base.yml"] = "services:\n  b:\n    privileged: true";
+  files_["d/compose.override.yml"] =
+      "include: [more.yml]\nservices:\n  web:\n    build: !reset\n    ports: "
+      "[1-9:11-19]";
+  files_["d/more.yml"] = "\nservices: {db: {image: i, cpus: many}}";
+  EXPECT_THAT(Error(), ::testing::MatchesRegex(
+                           "3 problems:\n"
+                           "  d/compose.override.yml:5: the port .*\n"
+                           "  d/more.yml:2: \"cpus\" .*\n"
+                           "  d/s/base.yml:3: \"privileged\" .*"));
+}
+
+TEST_F(ComposeTest, NamesInOrderOfPrecedence) {
+  options_ = {.workstation = {.working_directory = "/_My.Shop/src"}};
+  files_ = {{"../compose.yaml", "services: {a: {image: i}}"}};
+  EXPECT_EQ(Good().id(), "myshop");
+  for (const auto& [path, text] : Cases{{"compose.override.yml", "name: a"},
+                                        {".env", "COMPOSE_PROJECT_NAME=b"},
+                                        {"jaco.yaml", "deployment: C"}}) {
+    files_["../" + path] = text;
+    EXPECT_EQ(Good().id(), text.substr(text.size() - 1));
+  }
+  options_.standalone = true;
+  EXPECT_EQ(Good().id(), "compose");
+  options_.project.name = "d";
+  EXPECT_EQ(Good().id(), "d");
+}
+
+TEST_F(ComposeTest, AnOverlayMustAskForTheShellsVariables) {
+  options_ = {.project = {.directory = "d"},
+              .workstation = {.environment = {{"A", "shell"}, {"B", "!"}}}};
+  files_["d/.env"] = "A=file";
+  EXPECT_EQ(Environment("environment: [X=$A$B]"), "X=file;");
+  EXPECT_THAT(Read()->warnings, ElementsAre(HasSubstr("shell_environment")));
+  files_["d/jaco.yaml"] = "shell_environment: true";
+  EXPECT_EQ(Environment("environment: [X=$A$B]"), "X=shell!;");
+  files_.erase("d/jaco.yaml");
+  EXPECT_EQ(Environment("environment: [X=$A$B]"), "X=shell!;");
+}
+
+TEST_F(ComposeTest, TheOverlayMayNameAnInactiveService) {
+  SetWeb("");
+  files_["d/compose.yml"] += "  db: {image: i, profiles: [p]}";
+  Override("name: db, placement: hosts, hosts: [a]");
+  EXPECT_EQ(Good().groups_size(), 1);
+  EXPECT_THAT(Read()->hosts, IsEmpty());
+  options_.project.profiles = {"p"};
+  EXPECT_EQ(Good().groups_size(), 2);
+}
+
+TEST_F(ComposeTest, WarnsOfServiceNamesAsHosts) {
+  for (const char* pair : {"A=pg://u:p@web:5432/x", "A=web:80", "A=http://web/",
+                           "DB_HOST=web", "A=user=u host=web"}) {
+    Web(absl::StrCat("environment: ['", pair, "']"));
+    EXPECT_THAT(Read()->warnings,
+                ElementsAre(StartsWith(
+                    "d/compose.yml:4: the service name \"web\" does not")))
+        << pair;
+  }
+  for (const char* pair : {"USER=web", "A=web://web:123@x/web", "A=web:1.2",
+                           "A=http://web.example", "A=cobweb:80"}) {
+    Web(absl::StrCat("environment: ['", pair, "']"));
+    EXPECT_THAT(Read()->warnings, IsEmpty()) << pair;
+  }
 }
 
 TEST_F(ComposeTest, SaysWhatAnOverlayIs) {
   files_["d/jaco.yaml"] = "services: {web: {image: i}}";
   EXPECT_THAT(Error(), StartsWith("d/jaco.yaml: this is a compose file"));
   files_.clear();
-  EXPECT_THAT(Error(), HasSubstr("the one line `deployment: NAME` is enough"));
+  EXPECT_EQ(Error(), "no d/jaco.yaml");
 }
 
 TEST_F(ComposeTest, Memory) {
@@ -265,7 +333,7 @@ TEST_F(ComposeTest, Placement) {
 
 TEST_F(ComposeTest, RefusesByNameAndLine) {
   for (const auto& [keys, wanted] : Cases{
-           {"volumes: [a:/b]",
+           {"volumes: [./a:/b]",
             "\"volumes\" in service \"web\" is not supported: tasks"},
            {"privileged: true",
             "\"privileged\" in service \"web\" is not supp"},
@@ -281,7 +349,7 @@ TEST_F(ComposeTest, RefusesByNameAndLine) {
            {"expose: [1-65535]", "a service can have at most 256 ports"},
            {"ports: 80", "\"ports\" takes a list"},
            {"command: a 'b", "a quote in command is not closed"},
-           {"command: []", "an empty command needs an entrypoint"},
+           {"networks: {default: {aliases: [a]}}", "\"networks\" in service"},
            {"entrypoint: ['']", "an empty entrypoint needs a command"},
            {"user: ${U:?who}", "the variable \"U\" needs a value: \"who\""},
            {"user: ${U", "invalid \"${\": expected"},
@@ -301,7 +369,7 @@ TEST_F(ComposeTest, RefusesByNameAndLine) {
     SetWeb(keys);
     EXPECT_THAT(Error(), StartsWith("d/compose.yml:4: " + wanted));
   }
-  SetWeb("privileged: false");
+  Web("privileged: false\nshm_size: 0\nvolumes: {}\nbuild: ''");
   for (const auto& [entry, wanted] : Cases{
            {"name: wbe",
             "the compose file has no service \"wbe\"; did you mean"},
@@ -319,15 +387,16 @@ TEST_F(ComposeTest, RefusesByNameAndLine) {
 
 TEST_F(ComposeTest, AllProblemsComeAtOnce) {
   files_["d/jaco.yaml"] = "deployment: shop\nroutes: [{domain: a}]";
-  files_["d/compose.yml"] = "services:\n  a:\n    build: .\nvolumes:\n  data:";
+  files_["d/compose.yml"] =
+      "services:\n  a: {image: i, usr: u}\n  b: {build: .}\nnetworks:\n  "
+      "default: {internal: true}";
   EXPECT_EQ(CodeOf(Read().status()), ErrorCode::kValidationFailed);
-  EXPECT_THAT(
-      Error(),
-      ::testing::MatchesRegex(
-          "4 problems:\n"
-          "  d/compose.yml:2: .* has no image\n"
-          "  d/compose.yml:3: \"build\" .*\n  d/compose.yml:4: \"volumes\" .*\n"
-          "  d/jaco.yaml:2: \"routes\" .*"));
+  EXPECT_THAT(Error(),
+              ::testing::MatchesRegex("4 problems:\n"
+                                      "  d/compose.yml:2: unknown key .*\n"
+                                      "  d/compose.yml:3: \"build\" .*\n  "
+                                      "d/compose.yml:4: \"networks\" .*\n"
+                                      "  d/jaco.yaml:2: \"routes\" .*"));
 }
 
 TEST_F(ComposeTest, VariablesCannotGrowWithoutBounds) {

@@ -64,13 +64,11 @@ Overlay OverlayOf(const Document& document, const Value& root) {
   Overlay overlay;
   const Value* name = keys["deployment"];
   overlay.deployment = document.Text(name);
-  if (name == nullptr) {
-    document.Refuse(root.line,
-                    "the overlay needs the key deployment, with a name");
-  } else if (!IsName(overlay.deployment)) {
+  if (name != nullptr && !IsName(overlay.deployment)) {
     document.Misfit(*name, kNameRule, overlay.deployment);
   }
   overlay.environment = document.Text(keys["environment"]);
+  overlay.shell_environment = document.Flag(keys["shell_environment"], false);
   for (const Value& service : document.Items(keys["services"]))
     AddOverride(document, service, overlay);
   document.Choice(keys["acme"], {"off"});

@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "jaco/jobs/compose/document.h"
+#include "jaco/jobs/compose/loader/document.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs::compose {
@@ -23,9 +23,11 @@ struct Override {
 };
 
 struct Overlay {
-  std::string deployment = "compose";
+  std::string deployment;  // Empty if not set.
   // The path of an environment file. Empty if not set.
   std::string environment;
+  // Whether the variables of the process take part in interpolation.
+  bool shell_environment = true;
   std::map<std::string, Override> services;
 };
 

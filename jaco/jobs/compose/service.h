@@ -1,4 +1,4 @@
-// Converts a service in a compose file into a task group.
+// Converts a service of a loaded project into a task group.
 
 #ifndef JACO_JOBS_COMPOSE_SERVICE_H_
 #define JACO_JOBS_COMPOSE_SERVICE_H_
@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "jaco/base/time.h"
-#include "jaco/jobs/compose/document.h"
+#include "jaco/jobs/compose/loader/document.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs::compose {

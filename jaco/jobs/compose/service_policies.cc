@@ -21,19 +21,16 @@ constexpr double kMhzOfCpu = 1'000;
 // Fills in the check's command. Returns false if the test is disabled or
 // invalid.
 bool FillTest(const Document& document, const Value& test, Check& check) {
-  const absl::Span<const Value> words =
-      test.IsScalar() ? absl::Span<const Value>() : document.Items(&test);
-  const std::string kind = test.IsScalar() ? "CMD-SHELL"
-                           : words.empty() ? ""
-                                           : document.Text(&words[0]);
+  const absl::Span<const Value> words = test.items;
+  const std::string kind = words.empty() ? "" : words[0].text;
   if (kind == "CMD" && words.size() >= 2) {
     check.set_command(document.Text(&words[1]));
     for (const Value& word : words.subspan(2))
       check.add_args(document.Text(&word));
-  } else if (kind == "CMD-SHELL" && (test.IsScalar() || words.size() == 2)) {
+  } else if (kind == "CMD-SHELL" && words.size() == 2) {
     check.set_command("/bin/sh");
     check.add_args("-c");
-    check.add_args(document.Text(test.IsScalar() ? &test : &words[1]));
+    check.add_args(document.Text(&words[1]));
   } else {
     if (kind != "NONE") {
       document.Refuse(test.line,

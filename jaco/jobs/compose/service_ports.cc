@@ -5,72 +5,38 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 
-#include "absl/strings/numbers.h"
-#include "absl/strings/strip.h"
+#include "jaco/jobs/compose/loader/ports.h"
 #include "jaco/jobs/compose/service.h"
 #include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::compose {
 namespace {
 
-// A port mapping. Only `target` is required, and ports may be ranges.
-struct Mapping {
-  std::string address;
-  std::string published;
-  std::string target;
-};
-
-using Range = std::pair<uint32_t, uint32_t>;
-
-std::optional<Range> RangeOf(absl::string_view text) {
-  const size_t dash = text.find('-');
-  Range range;
-  if (absl::SimpleAtoi(text.substr(0, dash), &range.first) &&
-      absl::SimpleAtoi(dash == text.npos ? text : text.substr(dash + 1),
-                       &range.second) &&
-      range.first >= 1 && range.first <= range.second &&
-      range.second <= UINT16_MAX) {
-    return range;
-  }
-  return std::nullopt;
-}
-
-// Parses the short form, [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL].
-Mapping ShortMapping(absl::string_view text) {
-  if (!absl::ConsumeSuffix(&text, "/tcp")) absl::ConsumeSuffix(&text, "/udp");
-  Mapping mapping;
-  for (std::string* part : {&mapping.target, &mapping.published}) {
-    const size_t colon = text.rfind(':');
-    *part = std::string(text.substr(colon + 1));
-    text = text.substr(0, colon == text.npos ? 0 : colon);
-  }
-  mapping.address = std::string(text);
-  return mapping;
-}
-
 Mapping LongMapping(const Document& document, const Value& given) {
   Keys keys(document, &given, "ports");
-  Mapping mapping{document.Text(keys["host_ip"]),
-                  document.Text(keys["published"]),
-                  document.Text(keys["target"])};
-  document.Choice(keys["protocol"], {"tcp", "udp"});
+  Mapping mapping{
+      document.Text(keys["host_ip"]), document.Text(keys["published"]),
+      document.Text(keys["target"]), document.Text(keys["protocol"])};
   document.Choice(keys["mode"], {"host", "ingress"});
   keys.WarnOfUseless({"name", "app_protocol"});
   keys.RefuseRest();
   return mapping;
 }
 
-std::optional<Range> PortsOf(const Document& document, const Value& given) {
+std::optional<PortRange> PortsOf(const Document& document, const Value& given) {
   const Mapping mapping = given.IsScalar() ? ShortMapping(document.Text(&given))
                                            : LongMapping(document, given);
-  const std::optional<Range> range = RangeOf(mapping.target);
-  if (!range.has_value()) {
-    document.Refuse(given.line, Quoted(mapping.target),
-                    " is not a port or port range from 1 to 65535");
+  const std::optional<PortRange> range =
+      RangeOf(document, given.line, mapping.target);
+  if (!range.has_value()) return range;
+  if (!mapping.protocol.empty() && mapping.protocol != "tcp" &&
+      mapping.protocol != "udp") {
+    document.Refuse(given.line, "the protocol ", Quoted(mapping.protocol),
+                    " is not supported: use tcp or udp");
   } else if (!mapping.published.empty() &&
-             RangeOf(mapping.published) != range) {
+             (mapping.published == "0" ||
+              RangeOf(document, given.line, mapping.published) != range)) {
     document.Refuse(given.line, "the port ", Quoted(mapping.target),
                     " cannot be published as ", Quoted(mapping.published),
                     ": tasks share the network of their node, so use the same "
@@ -80,8 +46,10 @@ std::optional<Range> PortsOf(const Document& document, const Value& given) {
                     Quoted(mapping.address),
                     ": tasks share the network of their node, so make the "
                     "program listen on that address");
+  } else {
+    return range;
   }
-  return range;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -89,10 +57,15 @@ std::optional<Range> PortsOf(const Document& document, const Value& given) {
 void FillPorts(const Document& document, Keys& keys, Group& group) {
   Service& service = *group.mutable_services(0);
   std::map<std::string, uint32_t> labels;
+  int refused_line = 0;  // A range has many entries, but gets one error.
   for (const Value* list : {keys["ports"], keys["expose"]}) {
     for (const Value& given : document.Items(list)) {
-      const std::optional<Range> range = PortsOf(document, given);
-      if (!range.has_value()) continue;
+      if (given.line == refused_line) continue;
+      const std::optional<PortRange> range = PortsOf(document, given);
+      if (!range.has_value()) {
+        refused_line = given.line;
+        continue;
+      }
       if (service.port().empty()) service.set_port(absl::StrCat(range->first));
       for (uint32_t port = range->first; port <= range->second; ++port) {
         labels[absl::StrCat(port)] = port;

@@ -1,4 +1,4 @@
-#include "jaco/jobs/compose/document.h"
+#include "jaco/jobs/compose/loader/document.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,11 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "jaco/base/error.h"
 #include "jaco/base/unicode.h"
-#include "jaco/jobs/compose/interpolation.h"
+#include "jaco/jobs/compose/loader/values.h"
 #include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::compose {
@@ -20,9 +18,7 @@ namespace {
 const Refused* FindRefused(absl::Span<const Refused> all,
                            absl::string_view name) {
   for (const Refused& refused : all) {
-    for (const absl::string_view key : absl::StrSplit(refused.keys, ' ')) {
-      if (key == name) return &refused;
-    }
+    if (IsOneOf(name, refused.keys)) return &refused;
   }
   return nullptr;
 }
@@ -43,95 +39,19 @@ bool IsName(absl::string_view name) {
          });
 }
 
-absl::StatusOr<std::string> Reading::Load(const std::string& path) {
-  const std::string name = file::Source(path, "").Place(0);
-  if (++loads_ > kFilesMax) {
-    return MakeError(ErrorCode::kTooLarge,
-                     absl::StrCat("more than ", kFilesMax, " files are named"));
-  }
-  if (!Spend(0)) return Verdict();
-  const absl::StatusOr<std::string> bytes = files_->read(path);
-  if (!bytes.ok()) return bytes.status();
-  if (bytes->size() > kSubmissionBytesMax) {
-    return MakeError(
-        ErrorCode::kTooLarge,
-        absl::StrCat(name, ": the file has ", bytes->size(),
-                     " bytes; the limit is ", kSubmissionBytesMax));
-  }
-  Spend(bytes->size());
-  return file::TextOfFile(path, *bytes);
-}
-
-void Reading::Add(const file::Source& file, int line, absl::string_view message,
-                  Findings& findings) {
-  if (findings.size() == kLinesMax) return;
-  findings.emplace(file.Place(0), line,
-                   absl::StrCat(file.Place(line), ": ", message));
-}
-
-std::vector<std::string> Reading::Lines(const Findings& findings) {
-  std::vector<std::string> lines;
-  for (const auto& [file, line, text] : findings) lines.push_back(text);
-  return lines;
-}
-
-void Reading::Refuse(const file::Source& file, int line,
-                     absl::string_view message) {
-  Add(file, line, message, problems_);
-}
-
-void Reading::Warn(const file::Source& file, int line,
-                   absl::string_view message) {
-  Add(file, line, message, warnings_);
-}
-
-bool Reading::Spend(size_t bytes) {
-  spent_ += bytes;
-  return spent_ <= file::kExpandedBytesMax;
-}
-
-absl::Status Reading::Verdict() const {
-  if (spent_ > file::kExpandedBytesMax) {
-    return MakeError(
-        ErrorCode::kTooLarge,
-        absl::StrCat("with their variables, the files grow to more than ",
-                     file::kExpandedBytesMax, " bytes"));
-  }
-  if (problems_.empty()) return absl::OkStatus();
-  if (problems_.size() == 1)
-    return MakeError(ErrorCode::kValidationFailed, Lines(problems_)[0]);
-  return MakeError(
-      ErrorCode::kValidationFailed,
-      absl::StrCat(problems_.size(),
-                   problems_.size() == kLinesMax ? " or more" : "",
-                   " problems:\n  ", absl::StrJoin(Lines(problems_), "\n  ")));
-}
-
-Document::Document(Reading* reading, const std::string& path,
-                   const Environment* variables)
-    : reading_(reading), path_(path), place_(path, ""), variables_(variables) {}
-
-std::string Document::Beside(const std::string& name) const {
-  if (absl::StartsWith(name, "/")) return name;
-  const std::string path = path_.substr(0, path_.rfind('/') + 1) + name;
-  return path == "-" ? "./-" : path;
-}
-
 void Document::Misfit(const Value& value, absl::string_view wanted,
                       absl::string_view text) const {
-  if (std::exchange(misfit_, &value) == &value) return;
+  const std::pair<const Value*, int> misfit(&value, value.line);
+  if (std::exchange(misfit_, misfit) == misfit) return;
   Refuse(value.line, Takes(value), wanted, ", not ",
          value.IsScalar() ? Quoted(text) : file::Shown(value));
 }
 
 std::string Document::Text(const Value* value) const {
   if (value == nullptr) return "";
-  if (!value->IsScalar() || !IsUtf8(value->text)) {
-    Misfit(*value, value->IsScalar() ? "text in UTF-8" : "text", value->text);
-    return "";
-  }
-  if (variables_ == nullptr) return value->text;
-  return Interpolate(*this, value->line, value->text, {variables_});
+  if (value->IsScalar() && IsUtf8(value->text)) return value->text;
+  Misfit(*value, value->IsScalar() ? "text in UTF-8" : "text", value->text);
+  return "";
 }
 
 std::string Document::Choice(
@@ -146,6 +66,8 @@ std::string Document::Choice(
 bool Document::Flag(const Value* value, bool otherwise) const {
   bool flag = otherwise;
   const std::string text = Text(value);
+  if (absl::EqualsIgnoreCase(text, "on")) return true;
+  if (absl::EqualsIgnoreCase(text, "off")) return false;
   if (value != nullptr && !absl::SimpleAtob(text, &flag))
     Misfit(*value, "true or false", text);
   return flag;
@@ -212,7 +134,7 @@ void Keys::RefuseRest(absl::Span<const Refused> refused) {
     if (found == nullptr) {
       document_.Refuse(item.line, "unknown key ", Quoted(item.name), " in ",
                        owner_, file::DidYouMean(item.name, known_));
-    } else if (!file::IsZero(item)) {
+    } else if (!file::IsZero(item) && file::PlainNumber(item.text) != "0") {
       document_.Refuse(item.line, Quoted(item.name), " in ", owner_,
                        " is not supported", found->reason.empty() ? "" : ": ",
                        found->reason);

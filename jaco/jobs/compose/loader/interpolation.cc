@@ -1,31 +1,20 @@
-#include "jaco/jobs/compose/interpolation.h"
+#include "jaco/jobs/compose/loader/interpolation.h"
 
-#include <algorithm>
 #include <cstddef>
-#include <optional>
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/strip.h"
 
 namespace jaco::jobs::compose {
 namespace {
 
-absl::string_view Take(absl::string_view& rest, size_t bytes) {
-  const absl::string_view taken = rest.substr(0, bytes);
-  rest.remove_prefix(taken.size());
-  return taken;
-}
-
-// Consumes a name made of letters, digits, "_" and the characters in `more`.
-absl::string_view TakeName(absl::string_view& rest,
-                           absl::string_view more = "") {
+// Consumes a name made of letters, digits and "_".
+absl::string_view TakeName(absl::string_view& rest) {
   size_t size = 0;
   while (size < rest.size() &&
          (absl::ascii_isalpha(rest[size]) || rest[size] == '_' ||
-          (size > 0 && (absl::ascii_isdigit(rest[size]) ||
-                        absl::StrContains(more, rest[size]))))) {
+          (size > 0 && absl::ascii_isdigit(rest[size])))) {
     ++size;
   }
   return Take(rest, size);
@@ -82,7 +71,7 @@ class Interpolation {
     if (set) return Paid(*value);
     if (sign == "-") return other;
     document_.Refuse(line_, "the variable ", Quoted(name), " needs a value",
-                     other.empty() ? "" : ": " + Quoted(other));
+                     other.empty() ? "" : ": " + Quoted(other), Hint(name));
     return "";
   }
 
@@ -90,8 +79,17 @@ class Interpolation {
     if (!used) return "";
     if (const std::string* value = Find(name)) return Paid(*value);
     document_.Warn(line_, "the variable ", Quoted(name),
-                   " is not set; using an empty string");
+                   " is not set; using an empty string", Hint(name));
     return "";
+  }
+
+  const char* Hint(const std::string& name) const {
+    const bool hidden =
+        Find(name) == nullptr &&
+        document_.reading().workstation().environment.contains(name);
+    return hidden ? " (to use the shell's value, set shell_environment: true "
+                    "in the overlay)"
+                  : "";
   }
 
   std::string Malformed() {
@@ -120,81 +118,18 @@ class Interpolation {
   absl::string_view rest_;
 };
 
-void SkipBlanks(absl::string_view& rest) {
-  Take(rest, rest.find_first_not_of(" \t"));
-}
-
-// Consumes a quoted string and returns its contents, escaped for `Interpolate`.
-// Returns nullopt if the quote is not closed.
-std::optional<std::string> TakeQuoted(absl::string_view& rest) {
-  const char quote = Take(rest, 1)[0];
-  const absl::string_view escapes = quote == '"' ? "\"\\$nrt" : "'";
-  std::string text;
-  while (!rest.empty()) {
-    char c = Take(rest, 1)[0];
-    if (c == quote) return text;
-    const bool escaped =
-        c == '\\' && !rest.empty() && absl::StrContains(escapes, rest[0]);
-    if (escaped) {
-      c = Take(rest, 1)[0];
-      c = c == 'n' ? '\n' : c == 'r' ? '\r' : c == 't' ? '\t' : c;
-    }
-    text.append(c == '$' && (escaped || quote == '\'') ? 2 : 1, c);
-  }
-  return std::nullopt;
-}
-
-// Consumes a value, but not the comment that may follow it.
-std::optional<std::string> TakeValue(absl::string_view& rest) {
-  const absl::string_view line = rest.substr(0, rest.find('\n'));
-  const absl::string_view value = absl::StripAsciiWhitespace(line);
-  if (absl::StartsWith(value, "\"") || absl::StartsWith(value, "'")) {
-    Take(rest, value.data() - line.data());
-    return TakeQuoted(rest);
-  }
-  return std::string(absl::StripAsciiWhitespace(
-      Take(rest, std::min({line.size(), line.find(" #"), line.find("\t#")}))));
-}
-
-// Consumes the rest of the line. Returns false if it held anything other than a
-// comment.
-bool TakeLineEnd(absl::string_view& rest) {
-  SkipBlanks(rest);
-  const absl::string_view end = Take(rest, rest.find('\n'));
-  Take(rest, 1);
-  return end.empty() || end[0] == '#';
-}
-
 }  // namespace
+
+absl::string_view Take(absl::string_view& rest, size_t bytes) {
+  const absl::string_view taken = rest.substr(0, bytes);
+  rest.remove_prefix(taken.size());
+  return taken;
+}
 
 std::string Interpolate(const Document& document, int line,
                         absl::string_view text,
                         std::initializer_list<const Environment*> scopes) {
   return Interpolation(document, line, text, scopes).Text(0, true);
-}
-
-void ReadEnvFile(const Document& document, absl::string_view text,
-                 const Environment& outer, Environment& environment) {
-  for (int line = 1; !text.empty();) {
-    const char* const start = text.data();
-    SkipBlanks(text);
-    if (absl::ConsumePrefix(&text, "export ")) SkipBlanks(text);
-    const std::string name(TakeName(text, ".-"));
-    SkipBlanks(text);
-    if (!name.empty() &&
-        (absl::ConsumePrefix(&text, "=") || absl::ConsumePrefix(&text, ":"))) {
-      const std::optional<std::string> value = TakeValue(text);
-      if (!value.has_value()) document.Refuse(line, "the quote is not closed");
-      environment.insert_or_assign(
-          name, Interpolate(document, line, value.value_or(""),
-                            {&outer, &environment}));
-    } else if (outer.contains(name) &&
-               document.reading().Spend(outer.at(name).size())) {
-      environment[name] = outer.at(name);
-    }
-    if (!TakeLineEnd(text)) document.Refuse(line, "expected NAME=VALUE");
-    line += static_cast<int>(std::count(start, text.data(), '\n'));
-  }
 }
 
 }  // namespace jaco::jobs::compose

@@ -1,0 +1,1 @@
+services: {cache: {mem_limit: 1g}}

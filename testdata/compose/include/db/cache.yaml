@@ -1,0 +1,1 @@
+services: {cache: {image: "cache:$INNER", volumes: ["./here:/here"]}}
