@@ -507,7 +507,13 @@ Scenario ClusterSubject::Draw(uint64_t seed,
 }
 
 absl::Status ClusterSubject::Check(const Scenario& scenario) const {
-  if (scenario.options.job_files && scenario.options.upgrade_from > 0) {
+  const SwarmOptions& options = scenario.options;
+  if (options.containers && !options.job_files && options.http_api) {
+    return absl::InvalidArgumentError(
+        "containers cannot be combined with http_api, because the API model "
+        "knows only the default namespace and node pool");
+  }
+  if (options.job_files && options.upgrade_from > 0) {
     return absl::InvalidArgumentError(
         "job_files cannot be combined with upgrade_from, because the job "
         "models describe only the newest feature level");

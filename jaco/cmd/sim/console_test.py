@@ -111,14 +111,17 @@ class ConsoleTest(unittest.TestCase):
       self.assertEqual(code, 0, said)
       self.assertIn('options servers=3 ', said)
 
-  def test_job_files_exclude_an_upgrade(self) -> None:
-    world = ['run', '--seed', '1197', '--seconds', '1', '--set', 'job_files=1']
-    code, said, _ = run(*world)
-    self.assertEqual(code, 0, said)
-    self.assertNotIn('upgrade_from', said)
-    code, _, errors = run(*world, '--set', 'upgrade_from=7')
-    self.assertEqual(code, 1)
-    self.assertIn('cannot be combined with upgrade_from', errors)
+  def test_an_option_turns_off_what_it_excludes(self) -> None:
+    for seed, chosen, excluded in (('1197', 'job_files', 'upgrade_from'),
+                                   ('9', 'containers', 'http_api'),
+                                   ('21', 'http_api', 'containers')):
+      world = ['run', '--seed', seed, '--seconds', '1', '--set', chosen + '=1']
+      code, said, _ = run(*world)
+      self.assertEqual(code, 0, said)
+      self.assertNotIn(excluded, said)
+      code, _, errors = run(*world, '--set', excluded + '=1')
+      self.assertEqual(code, 1)
+      self.assertIn('cannot be combined with', errors)
 
   def test_an_interrupted_hunt_says_so(self) -> None:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):

@@ -172,10 +172,14 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
     ApplySetting(text, options, program_.subject.custom_options())
         .IgnoreError();
   }
-  // These two exclude each other, so the one that the seed chose gives way.
+  // Where two options exclude each other, the seed's choice gives way.
   if (options.job_files && !sets("upgrade_from=")) options.upgrade_from = 0;
   if (options.upgrade_from > 0 && !sets("job_files="))
     options.job_files = false;
+  if (options.containers && !options.job_files) {
+    if (!sets("http_api=")) options.http_api = false;
+    if (options.http_api && !sets("containers=")) options.containers = false;
+  }
   options.spares = std::min(options.spares, kNodesMax - options.servers);
   return options;
 }
