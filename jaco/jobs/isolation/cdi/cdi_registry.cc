@@ -75,7 +75,9 @@ absl::StatusOr<HostDevice> FindCdiNode(const CdiNode& node) {
 
 CdiRegistry::CdiRegistry(const std::vector<std::string>& directories) {
   for (const std::string& directory : directories) {
-    std::vector<std::string> names = NamesInPath(RealPath(directory));
+    const std::string real = RealPath(directory);
+    if (real.empty()) continue;
+    std::vector<std::string> names = NamesInPath(real);
     std::ranges::sort(names);
     for (const std::string& name : names) {
       if (name.ends_with(".json") || name.ends_with(".yaml")) {

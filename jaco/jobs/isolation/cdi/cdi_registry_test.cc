@@ -40,6 +40,7 @@ devices:
   EXPECT_THAT(
       registry.Instances(),
       ElementsAre("a.test/gpu=GPU-x", "a.test/gpu=1:0", "a.test/gpu=1:1"));
+  EXPECT_THAT(registry.errors(), ElementsAre(HasSubstr("broken.json")));
   const auto edits = registry.EditsFor({"a.test/gpu=0", "a.test/gpu=1:0"});
   ASSERT_TRUE(edits.ok());
   EXPECT_THAT(edits->env, ElementsAre("A=1", "B=2"));
