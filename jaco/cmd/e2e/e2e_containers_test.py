@@ -236,7 +236,7 @@ EOT
           page.run(command, environment, directory=str(self.files))
           for command in page.commands if not command.startswith(skipped))
 
-    servers = self.begin(2)
+    servers = self.begin(3)
     (self.files / 'password.txt').write_text('sesame\n')
     (self.files / 'web.nomad').write_text(job(
         'web', UPDATE + self.container('t', 'exec sleep 600 # consul:8500')))
