@@ -111,6 +111,14 @@ TEST(LoaderTest, InvalidServicesAreRefusedAtTheirLine) {
   }
 }
 
+TEST(LoaderTest, AnOptionalDependencyMayBeMissing) {
+  EXPECT_THAT(
+      Loaded(
+          {{"c",
+            "services: {a: {image: i, depends_on: {z: {required: false}}}}"}}),
+      HasSubstr("depends_on.z.required: false"));
+}
+
 TEST(LoaderTest, IncludesMustBeLocalAndWithoutCycles) {
   EXPECT_EQ(Loaded({{"c", "include: [s/d]"}, {"s/d", "\ninclude: [../c]"}}),
             "s/d:2: include forms a cycle through \"s/../c\"");

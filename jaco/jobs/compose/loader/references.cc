@@ -144,9 +144,12 @@ void ResolveDependencies(const Document& document,
     CompleteDependencies(service);
     for (const Value& one : ItemsAt(service, "depends_on")) {
       const bool off = inactive.contains(one.name);
-      if (services.contains(one.name) ||
-          (off && TextAt(one, "required") == "false"))
+      if (services.contains(one.name)) continue;
+      if (TextAt(one, "required") == "false") {
+        if (!off)
+          document.Warn(one.line, "there is no service ", Quoted(one.name));
         continue;
+      }
       document.Refuse(one.line, "service ", Quoted(service.name),
                       " depends on ", Quoted(one.name),
                       off ? ", which no active profile enables; use --profile"
