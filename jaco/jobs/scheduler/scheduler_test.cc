@@ -179,7 +179,8 @@ TEST_F(SchedulerTest, ADrainOfTheNewAllocationDoesNotHurryAnUpdate) {
   BeginUpdate();
   Report(Newest("a"), "status: CLIENT_STATUS_RUNNING");
   Drain(1);
-  EXPECT_EQ(Layout("a"), "h1 h2");
+  // The new allocation moves, and the old one on h2 is not replaced.
+  EXPECT_EQ(Layout("a"), "h2* h2");
 }
 
 TEST_F(SchedulerTest, ADrainCountsAnUnhealthyAllocationAndItsReplacementOnce) {
