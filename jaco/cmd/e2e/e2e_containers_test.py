@@ -247,8 +247,8 @@ EOT
     # The runbook promises this way into a container.
     root, = (path for server in servers for path in
              pathlib.Path(server.agent_dir).glob('tasks/*/t/bundle/runc'))
-    self.assertIn('NOMAD_NAMESPACE=shop',
-                  shell(f'runc --root {root} exec task env'))
+    self.assertIn("NOMAD_NAMESPACE='shop'",
+                  shell(f'runc --root {root} exec task sh -c set'))
     self.jaco('job', 'stop', 'web', '--namespace', 'shop')
 
   def test_a_node_serves_the_catalog_of_its_namespaces(self) -> None:
