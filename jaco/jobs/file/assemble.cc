@@ -143,6 +143,19 @@ void AddTask(const Assembly& assembly, const Setting& given,
   CompleteTask(assembly, given, group);
 }
 
+// Released versions ran groups without containers, and checked them at the
+// node's address. A node may be unable to reach such a service's own address.
+void KeepChecksOnNodeWithoutContainers(Group& group) {
+  for (const Task& task : group.tasks()) {
+    if (IsContainer(task)) return;
+  }
+  for (Service& service : *group.mutable_services()) {
+    for (Check& check : *service.mutable_checks()) {
+      if (check.address_mode() == "auto") check.clear_address_mode();
+    }
+  }
+}
+
 void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
   const Layers own{&given};
   group.set_name(given.Text("Name", given.text));
@@ -165,6 +178,7 @@ void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
     AddTask(assembly, *task, restart, vault, group);
   }
   EnsureMainTask(assembly, given, group);
+  KeepChecksOnNodeWithoutContainers(group);
   WarnOfUnpublishedPorts(assembly, given, group);
 }
 

@@ -28,15 +28,20 @@ TEST(ServicesTest, EveryKeyReachesItsField) {
   }
 }
 
-TEST(ServicesTest, ACheckInheritsTheAddressUnlessItHasAMode) {
-  const auto with = [](const std::string& mode) {
-    return Read(
-        InGroup("service {\naddress = \"a\"\ncheck {\ntype = \"tcp\"\n" + mode +
-                "\n}\n}"));
+TEST(ServicesTest, AContainersCheckInheritsTheAddressUnlessItHasAMode) {
+  const auto with = [](const std::string& driver, const std::string& mode) {
+    return Read(InTask("driver = \"" + driver +
+                       "\"\nconfig { image = \"i\" }\nservice {\naddress = "
+                       "\"a\"\ncheck {\ntype = \"tcp\"\n" +
+                       mode + "\n}\n}"));
   };
-  EXPECT_THAT(with(""), ::testing::HasSubstr("address_mode: \"auto\""));
-  EXPECT_THAT(with("address_mode = \"host\""),
-              ::testing::Not(::testing::HasSubstr("address_mode")));
+  const auto on_node =
+      ::testing::AllOf(::testing::HasSubstr("checks {"),
+                       ::testing::Not(::testing::HasSubstr("address_mode")));
+  EXPECT_THAT(with("docker", ""),
+              ::testing::HasSubstr("address_mode: \"auto\""));
+  EXPECT_THAT(with("docker", "address_mode = \"host\""), on_node);
+  EXPECT_THAT(with("exec", ""), on_node);
 }
 
 TEST(ServicesTest, JsonMayHaveNomadsDefaults) {

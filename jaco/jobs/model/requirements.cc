@@ -105,7 +105,6 @@ void DropIgnoredSettings(Group& group) {
     service.clear_canary_meta();
     for (Check& check : *service.mutable_checks()) {
       check.clear_initially_passing();
-      if (check.address_mode() == "auto") check.clear_address_mode();
     }
   }
 }
