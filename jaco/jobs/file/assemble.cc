@@ -178,7 +178,6 @@ void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
     AddTask(assembly, *task, restart, vault, group);
   }
   EnsureMainTask(assembly, given, group);
-  KeepChecksOnNodeWithoutContainers(group);
   WarnOfUnpublishedPorts(assembly, given, group);
 }
 
@@ -269,7 +268,10 @@ Job AssembleJob(Source& source, const Setting& given, Form form,
   for (const Setting* group : given.All("group")) {
     FillGroup(assembly, *group, *job.add_groups());
   }
-  for (Group& group : *job.mutable_groups()) SortPorts(*group.mutable_ports());
+  for (Group& group : *job.mutable_groups()) {
+    SortPorts(*group.mutable_ports());
+    KeepChecksOnNodeWithoutContainers(group);
+  }
   return job;
 }
 
