@@ -116,7 +116,7 @@ constexpr JobMistake kJobMistakes[] = {
     {JobMistake::kJob, "type = \"system\"\naffinity {}", "affinity"},
     {JobMistake::kJob, "type = \"system\"\nmigrate {}", "migrate"},
     {JobMistake::kJob, "type = \"system\"\nupdate { auto_promote = true }",
-     "canaries"},
+     "requires a Canary count"},
     {JobMistake::kJob, "type = \"system\"\ngroup \"h\" { count = 2 }",
      "exceed 1"},
     {JobMistake::kJob, "type = \"system\"\ngroup \"h\" {\nreschedule {}\n}",
