@@ -284,6 +284,8 @@ void LocalStore::InstallSnapshot(raft::LogIndex applied) {
 }
 
 bool LocalStore::IsOnlyCopy() const {
+  // The entries that a corrupt log has lost may have added members.
+  if (node_->raft()->repairing()) return false;
   return !cursor_.HasAllCommands() && OtherMembersOf(*node_->raft()).empty();
 }
 
