@@ -424,6 +424,8 @@ void JobOperator::StopBacklog() {
       if (world_.options().job_files ? allocations <= kAllocationsKept
                                      : ++open <= kChildrenKept)
         continue;
+      // Each stop adds an evaluation, and a job with one pending is not dead.
+      if (tables_.FindCurrent(id)->stop()) continue;
       Change(StopOf(id), Prng(0), /*tries=*/0);
     }
   }
