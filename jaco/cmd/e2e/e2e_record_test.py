@@ -7,6 +7,7 @@
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -16,6 +17,11 @@ from e2e_cluster import ClusterTest, job, main
 from e2e_host import Filler, agreed_leader, free_port, wait
 
 JACO_SIM = os.path.abspath(sys.argv[3])
+
+
+def applied_index(node):
+  metrics = node.command('api', 'GET', '/metrics')
+  return int(re.search(r'^jaco_raft_applied_index (\d+)', metrics, re.M)[1])
 
 
 def replay(path, *flags):
@@ -77,8 +83,8 @@ class RecordTest(ClusterTest):
     nodes[2].command('cluster', 'rotate-ca')
     index = nodes[2].call('GET', '/v1/cluster/status')[1]['raft_index']
     for node in nodes:
-      wait('all have it', lambda node=node: node.call(
-          'GET', '/v1/cluster/status')[1]['raft_index'] >= index)
+      wait('it is applied', lambda node=node: applied_index(node) >= index)
+    for node in nodes:
       node.stop()
     for state in self.replay_all(nodes):
       self.assertGreaterEqual(state['applied_index'], index)
