@@ -26,6 +26,15 @@ inline constexpr int kVolumeRequestsMax = 64;  // Per group.
 inline constexpr int kMountsMax = 128;         // Of each kind, per task.
 inline constexpr int kArtifactsMax = 64;       // Per task.
 inline constexpr int kIdentitiesMax = 16;      // Per task.
+inline constexpr int kUploadsMax = 128;        // Per task.
+inline constexpr int kUploadDigestsMax = 130;  // Per upload.
+inline constexpr int kMeshNetworksMax = 32;    // Per group.
+inline constexpr int kMeshAliasesMax = 64;     // Per group and network.
+inline constexpr int kRoutesMax = 256;         // Per job.
+// The number of ports that one job may publish. Each TCP port is a listener on
+// every ingress node.
+inline constexpr uint32_t kPublishedTcpPortsMax = 2'048;
+inline constexpr int kIngressPortsMax = 256;  // Ranges per group.
 // The maximum count of a group in which each allocation has its own volume.
 inline constexpr uint32_t kCountWithOwnVolumesMax = 1'000;
 inline constexpr uint32_t kTaskCoresMax = 4'096;
