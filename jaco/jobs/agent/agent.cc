@@ -36,7 +36,7 @@ constexpr Duration kRetryPauseMax = Seconds(2);
 // reports that the servers lost by restoring a backup.
 constexpr uint64_t kPollsPerList = 12;
 constexpr int kLookupsPerPoll = 5;
-constexpr Duration kDiskReadTimeout = Seconds(10);
+constexpr Duration kTransferTimeout = Seconds(10);
 
 void MakeNewHost(env::Entropy& entropy, Identity& identity) {
   const uint64_t high = env::DrawSeed(entropy);
@@ -143,21 +143,18 @@ class Agent::Impl final : AgentServices {
     return alloc_table_.FindStoppingWriter(volume_id);
   }
 
-  // Sends one request at a time. Each allocation has at most one in the queue.
-  void ReadDisk(jobs::AgentRequest request, Servers::Done done) override {
-    disk_reads_.emplace_back(std::move(request), std::move(done));
-    if (disk_reads_.size() == 1) SendDiskRead();
+  void Transfer(jobs::AgentCall call, Servers::Done done) override {
+    transfers_.emplace_back(std::move(call), std::move(done));
+    if (transfers_.size() == 1) SendTransfer();
   }
 
-  void SendDiskRead() {
-    jobs::AgentCall call;
-    *call.mutable_disk_request() = disk_reads_.front().first;
-    server_selector_->Call(std::move(call), kDiskReadTimeout,
+  void SendTransfer() {
+    server_selector_->Call(transfers_.front().first, kTransferTimeout,
                            [this](absl::StatusOr<jobs::Work> response) {
                              Servers::Done done =
-                                 std::move(disk_reads_.front().second);
-                             disk_reads_.pop_front();
-                             if (!disk_reads_.empty()) SendDiskRead();
+                                 std::move(transfers_.front().second);
+                             transfers_.pop_front();
+                             if (!transfers_.empty()) SendTransfer();
                              done(std::move(response));
                            });
   }
@@ -316,7 +313,7 @@ class Agent::Impl final : AgentServices {
   std::optional<ServerSelector> server_selector_;
   std::optional<AgentRequestRunner> agent_requests_;
   std::optional<InputFetcher> fetcher_;
-  std::deque<std::pair<jobs::AgentRequest, Servers::Done>> disk_reads_;
+  std::deque<std::pair<jobs::AgentCall, Servers::Done>> transfers_;
 
   // The longest time that a poll may wait for changes. The initial value is
   // used until a server sends its own.

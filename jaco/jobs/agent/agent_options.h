@@ -15,6 +15,7 @@
 #include "jaco/jobs/model/rows.pb.h"
 
 namespace jaco::env {
+class TaskIngress;
 class TaskNetworks;
 class TaskStorage;
 class TaskVault;
@@ -61,7 +62,8 @@ struct AgentDeps {
   Servers* servers = nullptr;
   env::TaskNetworks* networks = nullptr;
   env::TaskStorage* storage = nullptr;
-  env::TaskVault* vault = nullptr;  // Null if the node has no Vault.
+  env::TaskVault* vault = nullptr;      // Null if the node has no Vault.
+  env::TaskIngress* ingress = nullptr;  // Null if the node serves no ingress.
 };
 
 }  // namespace jaco::agent

@@ -24,8 +24,9 @@ class AgentServices {
 
   // Says that the result of AllocRunner::WantedInputs has changed.
   virtual void OnInputsWanted() = 0;
-  // Sends a request for the disk of an allocation on another node.
-  virtual void ReadDisk(jobs::AgentRequest request, Servers::Done done) = 0;
+  // Sends a request for one chunk of a disk or an upload. The node's requests
+  // share a queue, in which each task may have one.
+  virtual void Transfer(jobs::AgentCall call, Servers::Done done) = 0;
   // Returns null if the allocation is not on this node.
   virtual const AllocRunner* FindRunner(const std::string& id) = 0;
   // Returns a stopping allocation that can still write to the volume, or null.

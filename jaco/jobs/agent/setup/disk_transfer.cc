@@ -54,11 +54,12 @@ void DiskTransfer::Continue() {
   if (sources_[source_].host_id() == context_.identity.host_id()) {
     return TakeOver();
   }
-  jobs::AgentRequest request;
+  jobs::AgentCall call;
+  jobs::AgentRequest& request = *call.mutable_disk_request();
   request.set_allocation_id(SourceId());
   request.mutable_disk()->set_offset(offset_);
   request.mutable_disk()->set_bytes_max(chunk_bytes_);
-  context_.agent.ReadDisk(std::move(request),
+  context_.agent.Transfer(std::move(call),
                           [this](absl::StatusOr<jobs::Work> response) {
                             OnChunk(std::move(response));
                           });
