@@ -394,8 +394,7 @@ void AllocRunner::OnEnded(int task, const env::ProcessEnd& end) {
   }
   const std::optional<Duration> delay = TrackerFor(task).OnEnd(
       end, RestartPolicyOf(task),
-      {.is_batch = IsMain(spec) ? jobs::IsBatch(assignment().job().type())
-                                : IsEphemeral(spec),
+      {.is_batch = IsMain(spec) ? MayComplete() : IsEphemeral(spec),
        .stopping = IsStopping(task),
        .unhealthy = std::exchange(live.unhealthy, false),
        .port_conflict = ports_.conflict()},

@@ -194,7 +194,9 @@ class AllocRunner final : AllocSetup::Listener {
   // Returns since when the tasks have been in their intended states, or
   // Instant::Never() if they are not.
   Instant SteadySince() const;
-  // Returns true if the tasks of a batch job have done their work.
+  // Returns true if a main task is done once it exits with status 0.
+  bool MayComplete() const;
+  // Returns true if the tasks may complete and have done their work.
   bool HasSucceeded() const;
   jobs::RestartPolicy RestartPolicyOf(int task) const;
   // Restarts the running tasks. Returns true once no task has a process.

@@ -96,13 +96,16 @@ Instant AllocRunner::SteadySince() const {
   return since.value_or(Instant::Never());
 }
 
+bool AllocRunner::MayComplete() const {
+  return jobs::IsBatch(assignment().job().type()) || group().may_complete();
+}
+
 bool AllocRunner::HasSucceeded() const {
-  bool all = jobs::IsBatch(assignment().job().type());
+  bool all = MayComplete();
   for (int i = 0; i < record_.tasks_size(); ++i) {
     const jobs::Task& task = group().tasks(i);
     const bool succeeded = record_.tasks(i).succeeded();
-    if (task.leader())
-      return succeeded && jobs::IsBatch(assignment().job().type());
+    if (task.leader()) return succeeded && MayComplete();
     if (!IsSidecar(task) && !IsPoststop(task)) all &= succeeded;
   }
   return all;
