@@ -48,7 +48,7 @@ IMPURE = [
     'jaco/app/record/recorder.*', 'jaco/cli/**', 'jaco/*/cli/**', 'jaco/cmd/**',
     'jaco/**/transport/**', 'jaco/env/posix/**',
     'jaco/jobs/isolation/**', 'jaco/jobs/network/**', 'jaco/jobs/runtime/**',
-    'jaco/jobs/storage/**', 'jaco/net/*',
+    'jaco/jobs/ingress/**', 'jaco/jobs/storage/**', 'jaco/net/*',
     'jaco/net/http/**', 'jaco/net/peer/**', 'jaco/net/pki/**',
     'jaco/net/tls/**',
 ]
