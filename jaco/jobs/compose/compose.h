@@ -1,20 +1,27 @@
 // Converts a compose project and its overlay, jaco.yaml, into a job. The
-// supported keys are listed in docs/manual/compose.md.
+// supported keys are listed in docs/manual/compose-keys.md.
 
 #ifndef JACO_JOBS_COMPOSE_COMPOSE_H_
 #define JACO_JOBS_COMPOSE_COMPOSE_H_
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "jaco/jobs/compose/inputs.h"
 #include "jaco/jobs/compose/loader/options.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs {
 
 inline constexpr char kUsualOverlay[] = "jaco.yaml";
+
+enum class ComposeForm {
+  kHost,  // `exec` tasks on the node's network.
+  kMesh,  // `docker` tasks on private networks, which need feature level 8.
+};
 
 struct ComposeFiles {
   // The path of the overlay. If empty, the project's jaco.yaml is used if it
@@ -25,17 +32,28 @@ struct ComposeFiles {
   bool standalone = false;
   compose::ProjectOptions project;
   compose::Workstation workstation;
+  // The form to use unless the overlay has the key `network`.
+  ComposeForm form = ComposeForm::kMesh;
+  // The named volumes that the deployed job mounts. A directory that has become
+  // one of these remains a volume, whatever it contains now.
+  std::set<std::string> deployed_volumes;
 };
 
 struct ComposeConfig {
   std::string json;
   std::vector<std::string> warnings;
+  std::string name;                 // The deployment's name.
+  std::optional<ComposeForm> form;  // The overlay's `network`.
 };
 
 struct ComposedJob {
   Job job;  // Already validated by ValidationErrorsOf.
   std::vector<std::string> warnings;
   std::set<std::string> hosts;  // The nodes that the overlay names.
+  // What the client must store in the cluster before it submits the job.
+  std::vector<ComposePack> packs;
+  std::vector<ComposeBuild> builds;
+  std::vector<ComposeSecret> secrets;
 };
 
 // Reads the files and returns the job. A validation_failed error lists all

@@ -14,6 +14,14 @@ namespace jaco::jobs::compose {
 
 using Environment = std::map<std::string, std::string>;
 
+enum class PathKind {
+  kMissing,
+  kFile,
+  kEmptyDirectory,  // It has nothing but .gitkeep, .gitignore or .keep.
+  kDirectory,       // Also if it cannot be listed.
+  kSpecial,         // A socket, pipe or device.
+};
+
 // The machine on which the files are read.
 struct Workstation {
   // Returns the contents of a file. Fails with not_found if it does not exist,
@@ -22,6 +30,9 @@ struct Workstation {
   std::string working_directory = "/";
   std::string home_directory;  // Empty if unknown.
   Environment environment;     // The variables of the process.
+  // Returns what an absolute path names, following symbolic links.
+  std::function<PathKind(const std::string& path)> kind_of =
+      [](const std::string&) { return PathKind::kMissing; };
 };
 
 // What the user chose. An empty field selects Docker Compose's default.
