@@ -24,7 +24,7 @@ struct IngressBackend {
 struct ProxyRoute {
   enum class Tls { kAcme, kOperator, kOff };
 
-  std::string domain;  // May begin with "*.", which matches one label.
+  std::string domain;
   std::string path = {};
   bool strips_path = false;
   Tls tls = Tls::kAcme;

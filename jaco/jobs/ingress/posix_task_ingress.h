@@ -1,11 +1,11 @@
-#ifndef JACO_JOBS_INGRESS_PROXY_POSIX_TASK_INGRESS_H_
-#define JACO_JOBS_INGRESS_PROXY_POSIX_TASK_INGRESS_H_
+#ifndef JACO_JOBS_INGRESS_POSIX_TASK_INGRESS_H_
+#define JACO_JOBS_INGRESS_POSIX_TASK_INGRESS_H_
 
 #include <memory>
 
 #include "jaco/base/logger.h"
 #include "jaco/env/task_ingress.h"
-#include "jaco/jobs/ingress/proxy/ingress_options.h"
+#include "jaco/jobs/ingress/ingress_options.h"
 
 namespace jaco::env {
 
@@ -24,4 +24,4 @@ void RemoveTaskIngress(const IngressOptions& options);
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_INGRESS_PROXY_POSIX_TASK_INGRESS_H_
+#endif  // JACO_JOBS_INGRESS_POSIX_TASK_INGRESS_H_

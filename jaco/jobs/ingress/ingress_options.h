@@ -1,5 +1,5 @@
-#ifndef JACO_JOBS_INGRESS_PROXY_INGRESS_OPTIONS_H_
-#define JACO_JOBS_INGRESS_PROXY_INGRESS_OPTIONS_H_
+#ifndef JACO_JOBS_INGRESS_INGRESS_OPTIONS_H_
+#define JACO_JOBS_INGRESS_INGRESS_OPTIONS_H_
 
 #include <cstdint>
 #include <string>
@@ -29,4 +29,4 @@ struct IngressOptions {
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_INGRESS_PROXY_INGRESS_OPTIONS_H_
+#endif  // JACO_JOBS_INGRESS_INGRESS_OPTIONS_H_
