@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
 namespace jaco::env {
@@ -30,19 +31,78 @@ struct PortMapping {
   bool operator==(const PortMapping&) const = default;
 };
 
+// An allocation's membership in one of the private networks that span nodes.
+struct MeshMembership {
+  std::string network;  // Any text that is unique in the cluster.
+  std::vector<std::string> aliases = {};  // DNS names, in lower case.
+
+  bool operator==(const MeshMembership&) const = default;
+};
+
+// An allocation in the mesh, from its placement until its tasks have exited.
+struct MeshMember {
+  // A name resolves to those of its members that have the highest state.
+  enum class State { kStopping, kUnhealthy, kHealthy };
+
+  // Empty for a group without allocations, which only keeps its job's members
+  // from resolving the same aliases of other jobs.
+  std::string address = {};
+  std::string job = {};  // Any text that is unique in the cluster.
+  std::vector<MeshMembership> networks = {};
+  std::string hostname = {};  // An alias in all its networks. May be empty.
+  State state = State::kUnhealthy;
+  // A local network of another allocation with this address is cut off.
+  std::string allocation = {};
+
+  bool operator==(const MeshMember&) const = default;
+};
+
+struct MeshPeer {
+  std::string public_key;  // WireGuard's, in base64.
+  std::string endpoint;    // A numeric address and a UDP port.
+  std::string subnet;
+
+  bool operator==(const MeshPeer&) const = default;
+};
+
+// What one node needs to know about the mesh. Subnets are in CIDR notation, and
+// the first host address of each belongs to its node.
+struct MeshView {
+  std::string pool = {};    // Contains the subnets of all nodes.
+  std::string subnet = {};  // Empty if this node has no use for the mesh.
+  std::vector<MeshPeer> peers = {};  // Without this node.
+  // Everything that shares a network with an allocation of this node.
+  std::vector<MeshMember> members = {};
+
+  bool operator==(const MeshView&) const = default;
+};
+
+struct MeshSpec {
+  std::string address = {};                // In the node's subnet.
+  std::string job = {};                    // As in MeshMember.
+  std::vector<std::string> networks = {};  // As in MeshMembership.
+  bool internal = false;  // If true, the tasks can connect only to members.
+  // The numeric addresses that resolve outside names, if not the node's.
+  std::vector<std::string> dns_servers = {};
+
+  bool operator==(const MeshSpec&) const = default;
+};
+
 struct NetworkSpec {
   enum class Mode {
     kBridge,  // A namespace with an address on the node's bridge.
     kNone,    // A namespace with only a loopback interface.
     kHost,    // No namespace. The task only gets the node's service resolver.
+    kMesh,    // A namespace with an address that other nodes can reach.
   };
   Mode mode = Mode::kBridge;
-  std::vector<PortMapping> ports = {};    // Only used with kBridge.
+  std::vector<PortMapping> ports = {};    // Used with kBridge and kMesh.
   std::string job_namespace = "default";  // Its services are resolved first.
   // Namespaces on the bridge with the same name and job namespace resolve each
   // other's aliases, which are in lower case.
   std::string name = {};
   std::vector<std::string> aliases = {};
+  MeshSpec mesh = {};  // Only used with kMesh.
 };
 
 // The contents of a resolv.conf file.
@@ -52,8 +112,8 @@ struct DnsSettings {
 
 struct TaskNetwork {
   std::string namespace_path = {};  // A file for setns. Empty with kHost.
-  std::string address = {};         // Empty unless the mode is kBridge.
-  std::string gateway = {};         // The node's address on the bridge, if any.
+  std::string address = {};         // Empty with kNone and kHost.
+  std::string gateway = {};         // The node's address for the tasks, if any.
   // The defaults for the tasks. Each list that a job sets replaces one of them.
   DnsSettings dns = {};
 };
@@ -102,6 +162,16 @@ class TaskNetworks {
   // the allocations in `kept`, and removes all others. Must be called once,
   // before `Acquire` and `Release`.
   virtual void Sweep(std::set<std::string> kept) = 0;
+
+  // Replaces the view of the mesh. Must be called after `Sweep`, with the last
+  // view of the earlier run or an empty one, and then after each change.
+  // Acquiring a new kMesh network fails unless the view's subnet contains its
+  // address. A view without a subnet removes the node from the mesh once its
+  // last kMesh network is released. Failures are retried.
+  virtual void SetMesh(MeshView view) = 0;
+
+  // Returns the reason why the view cannot be enforced at the moment, or OK.
+  virtual absl::Status MeshStatus() const = 0;
 
   // Tells the resolver where to find services. A null source finds none.
   virtual void SetServiceSource(ServiceSource source) = 0;

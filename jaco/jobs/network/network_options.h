@@ -1,14 +1,15 @@
 #ifndef JACO_JOBS_NETWORK_NETWORK_OPTIONS_H_
 #define JACO_JOBS_NETWORK_NETWORK_OPTIONS_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 namespace jaco::env {
 
 struct NetworkOptions {
-  // The agent's directory. Nothing is stored there: the path only distinguishes
-  // the agents of one machine.
+  // The agent's directory. It holds the file mesh.key, and its path
+  // distinguishes the agents of one machine.
   std::string root;
   // Holds the namespaces and their records. A reboot may empty it.
   std::string run_directory = "/run/jaco-networks";
@@ -23,6 +24,7 @@ struct NetworkOptions {
   // `resolv_conf`.
   std::vector<std::string> dns_servers = {};
   std::string resolv_conf = "/etc/resolv.conf";
+  uint16_t mesh_port = 51820;  // WireGuard's UDP port.
 };
 
 }  // namespace jaco::env

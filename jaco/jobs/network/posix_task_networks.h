@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "jaco/base/logger.h"
 #include "jaco/env/task_networks.h"
 #include "jaco/jobs/network/network_options.h"
@@ -16,6 +17,11 @@ class PosixEventLoop;
 // Returns the reason why this node cannot create bridge networks, such as a
 // missing program, or OK. Changes nothing on the node.
 absl::Status CheckBridgeSupport(const NetworkOptions& options);
+
+// Returns the node's public WireGuard key in base64, or the reason why the node
+// cannot isolate mesh networks. Creates the key if necessary, and sends packets
+// through the rules in temporary namespaces. Blocks.
+absl::StatusOr<std::string> CheckMeshSupport(const NetworkOptions& options);
 
 // Returns the node's address on its bridge, or the address that it would get
 // if the bridge were created now. Returns an empty string if no subnet is free.
