@@ -82,6 +82,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ]),
     ('jaco/kv/rocksdb/**', ['rocksdb/**'] + _PROTOBUF),
     ('jaco/variables/**', ['sodium.h'] + _PROTOBUF + _JSON),
+    ('jaco/jobs/certificates/**', ['openssl/*'] + _PROTOBUF),
     ('jaco/jobs/dns/**', ['arpa/*']),
     ('jaco/sim/dns/**', ['arpa/*'] + _PROTOBUF),
     ('jaco/sim/etcd_wire/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF + _JSON),
