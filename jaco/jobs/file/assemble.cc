@@ -165,6 +165,8 @@ void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
   AddSpreads(assembly, given, group.mutable_spreads());
   CopyPairs(given.Block("meta"), group.mutable_meta());
   FillNetwork(assembly, given, group);
+  FillIngress(given, group);
+  FillDependencies(given, group);
   FillStorage(assembly, given, group);
   CheckPolicies(assembly, given);
   FillPolicies(assembly, given, group);

@@ -97,6 +97,11 @@ std::string GroupPortLabel(const Task* task, const std::string& label);
 // Sorts by label. JSON splits ports into two lists, so their order in the file
 // could not be preserved.
 void SortPorts(Repeated<Port>& ports);
+// Adds the `mesh` blocks of `network`, or the job's default network if the
+// group's mode needs one.
+void AddMeshes(const Assembly& assembly, const Setting& network, Group& group);
+void FillIngress(const Setting& given, Group& group);
+void FillDependencies(const Setting& given, Group& group);
 void FillStorage(const Assembly& assembly, const Setting& given, Group& group);
 
 // Reads a task's `config`, whose `port_map` changes the group's ports.

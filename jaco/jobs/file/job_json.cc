@@ -226,6 +226,8 @@ json::object JsonOfGroup(JobType type, const Group& group) {
       .Nulls({"Update", "Migrate", "ReschedulePolicy", "Consul"})
       .Add("Scaling", file::JsonOfScaling(group))
       .Add("Volumes", file::JsonOfVolumes(group));
+  file::WriteIngress(group, members);
+  file::WriteDependencies(group, members);
   json::object object = members.Done();
   if (group.has_update()) object["Update"] = JsonOfUpdate(group.update());
   if (group.has_migrate()) object["Migrate"] = JsonOfMigrate(group);

@@ -69,6 +69,9 @@ void WriteSetup(const Task& task, Members& members);
 // These return the network of the group, and that in a task's resources.
 boost::json::value JsonOfNetworks(const Group& group);
 boost::json::value JsonOfNetworks(const Group& group, const Task& task);
+boost::json::value JsonOfMeshes(const Network& network);
+void WriteIngress(const Group& group, Members& members);
+void WriteDependencies(const Group& group, Members& members);
 boost::json::value JsonOfVolumes(const Group& group);
 boost::json::value JsonOfScaling(const Group& group);
 

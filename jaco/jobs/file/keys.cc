@@ -152,6 +152,7 @@ constexpr Key kTaskKeys[] = {
     Nested("lifecycle", Key::kBlock, kLifecycleKeys),
     Nested("vault", Key::kBlock, kVaultKeys),
     Nested("volume_mount", Key::kBlocks, kVolumeMountKeys, "VolumeMounts"),
+    Nested("upload", Key::kBlocks, kUploadKeys, "Uploads"),
     // In a task, this only asks Nomad Enterprise for recommendations.
     Harmless("scaling", Key::kAny, "", "ScalingPolicies"),
     NotYet("csi_plugin", "CSIPluginConfig"),
@@ -195,6 +196,10 @@ constexpr Key kGroupKeys[] = {
     Nested("scaling", Key::kBlock, kScalingKeys),
     Nested("vault", Key::kBlock, kVaultKeys),
     Nested("volume", Key::kNamedBlocks, kVolumeKeys, "Volumes"),
+    Nested("route", Key::kBlocks, kRouteKeys, "Routes"),
+    Nested("ingress_port", Key::kBlocks, kIngressPortKeys, "IngressPorts"),
+    Nested("depends_on", Key::kNamedBlocks, kDependencyKeys),
+    Plain("may_complete", Key::kBool),
     Only("max_client_disconnect", Key::kTime, "0s"),
     Only("max_run_duration", Key::kTime, "0s"),
     Only("prevent_reschedule_on_lost", Key::kBool, "false"),

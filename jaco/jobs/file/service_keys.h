@@ -100,6 +100,7 @@ inline constexpr Key kTemplateKeys[] = {
     Plain("right_delimiter", Key::kText, "RightDelim"),
     Plain("error_on_missing_key", Key::kBool, "ErrMissingKey"),
     Plain("once", Key::kBool),
+    Plain("hidden", Key::kBool),
     Plain("source", Key::kText, "SourcePath"),
     Plain("uid", Key::kCountOrNone),
     Plain("gid", Key::kCountOrNone),

@@ -34,6 +34,7 @@ class Level8Finder {
   }
 
   void AddGroup(const Group& group) {
+    Note(group.network().mode() == "mesh", "the network mode mesh");
     for (const Task& task : group.tasks()) AddTask(task);
     AddFieldsAfter(Group::kRebalanceFieldNumber, group);
     for (const Port& port : group.ports()) {
@@ -164,6 +165,7 @@ bool NeedsLevel8Agent(const Job& job, const Group& group) {
   Group for_agent = group;
   DropIgnoredSettings(for_agent);
   for_agent.clear_scaling();
+  for_agent.clear_dependencies();
   Level8Finder finder;
   finder.AddNames(job);
   finder.AddGroup(for_agent);

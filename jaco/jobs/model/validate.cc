@@ -58,6 +58,8 @@ class JobValidator : ValidationContext {
       place.clear();
     }
     if (problems.empty()) CheckFeedback(job, *this);
+    if (problems.empty()) CheckDependencies(job, *this);
+    if (problems.empty()) CheckIngress(job, *this);
     Want(count <= kCountMax, "Total count ", count, " is greater than ",
          kCountMax);
   }
@@ -97,6 +99,7 @@ class JobValidator : ValidationContext {
     CheckPairs("Group meta", group.meta());
     CheckPorts(group);
     CheckSetup(job, group, *this);
+    CheckMesh(group, *this);
     CheckReschedule(group.reschedule());
     Want(group.disk_mb() >= kDiskMinMb, "minimum DiskMB value is 10; got ",
          group.disk_mb());

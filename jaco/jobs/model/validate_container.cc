@@ -119,9 +119,9 @@ void CheckNamedNetwork(const Group& group, const Container& container,
   in.Want(IsPlainName(container.network_name(), "-_."),
           "A network's name must consist of letters, digits, dashes, "
           "underscores and dots");
-  in.Want(
-      group.network().mode() != "bridge",
-      "A task cannot join a named network if its group has the mode bridge");
+  in.Want(!IsInList(group.network().mode(), "bridge, mesh"),
+          "A task cannot join a named network if its group has the mode ",
+          group.network().mode());
   in.CheckCount("network aliases", container.network_aliases_size(),
                 kNetworkAliasesMax);
   for (const std::string& alias : container.network_aliases()) {
@@ -138,6 +138,13 @@ void CheckContainerLimits(const Task& task, ValidationContext& in) {
       "cpuset_cpus must be a list such as 0-2,5");
   in.Want(container.cpuset().empty() || task.cores() == 0,
           "A task can have cpuset_cpus or cores, not both");
+  if (container.unlimited_memory()) {
+    return in.Want(task.memory_max_mb() == 0 &&
+                       container.memory_hard_limit_mb() == 0 &&
+                       container.memory_and_swap_bytes() == 0,
+                   "unlimited_memory cannot be used with memory_max, "
+                   "memory_hard_limit or memory_swap");
+  }
   const uint64_t limit =
       uint64_t{std::max({task.memory_mb(), task.memory_max_mb(),
                          container.memory_hard_limit_mb()})}

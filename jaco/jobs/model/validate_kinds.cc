@@ -89,6 +89,8 @@ void CheckKind(const Job& job, const Group& group,
       "Only service and system jobs have deployments");
   inspection.Want(is_service || !group.rebalance(),
                   "Only a service is rebalanced");
+  inspection.Want(is_service || !group.may_complete(),
+                  "may_complete needs a service job");
   inspection.Want(job.type() != JOB_TYPE_SYSTEM || group.count() <= 1,
                   "Count cannot exceed 1 with system scheduler");
   inspection.Want(

@@ -138,6 +138,7 @@ void CheckTemplate(const Template& one, ValidationContext& in) {
   in.Want(one.mode() <= kFileModeMax, what, "perms must be at most 0777");
   in.CheckTime("splay", one.splay_ns());
   CheckTemplateOptions(one, what, in);
+  in.Want(one.is_env() || !one.is_hidden(), what, "hidden needs env = true");
   if (one.change_mode() != CHANGE_MODE_SIGNAL) return;
   in.Want(IsSignal(one.change_signal()), what, "change_signal is not one of ",
           kSignals);

@@ -1,5 +1,5 @@
 // Validates what the agent sets up for a group and its tasks: the network,
-// volumes, artifacts and tokens.
+// volumes, artifacts, uploads and tokens.
 
 #include <algorithm>
 #include <set>
@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validation_context.h"
 
 namespace jaco::jobs {
@@ -114,6 +115,45 @@ void CheckArtifact(const Artifact& artifact, ValidationContext& in) {
   CheckHeaders(artifact.headers(), in);
 }
 
+bool IsUploadDigest(absl::string_view digest) {
+  return absl::ConsumePrefix(&digest, "sha256:") && digest.size() == 64 &&
+         digest.find_first_not_of("0123456789abcdef") == digest.npos;
+}
+
+void CheckUpload(const Task& task, const Upload& upload,
+                 ValidationContext& in) {
+  const auto& digests = upload.digests();
+  in.CheckCount("digests in an upload", digests.size(), kUploadDigestsMax);
+  in.Want(!digests.empty() &&
+              std::all_of(digests.begin(), digests.end(), IsUploadDigest),
+          "An upload needs digests of the form sha256:HEX");
+  const std::string& path = upload.destination();
+  if (upload.kind() == Upload::KIND_IMAGE) {
+    return in.Want(
+        IsContainer(task) && task.container().load().empty() && path.empty(),
+        "An uploaded image needs the driver docker or podman, and cannot be "
+        "used with load or a destination");
+  }
+  in.Want(upload.kind() == Upload::KIND_FILES && digests.size() <= 1,
+          "An upload of files has only one digest");
+  in.Want(StaysWithin(path) && !path.starts_with(".") &&
+              !absl::StrContains(path, "${") &&
+              !(path + "/").starts_with("secrets/"),
+          "The destination \"", path,
+          "\" of an upload must be inside the task's directory, outside "
+          "secrets/, and without variables");
+}
+
+void CheckUploads(const Task& task, ValidationContext& in) {
+  in.CheckCount("uploads", task.uploads_size(), kUploadsMax);
+  int images = 0;
+  for (const Upload& upload : task.uploads()) {
+    CheckUpload(task, upload, in);
+    images += upload.kind() == Upload::KIND_IMAGE ? 1 : 0;
+  }
+  in.CheckCount("uploaded image", images, 1);
+}
+
 template <typename Token>
 void CheckTokenChange(absl::string_view what, const Token& token,
                       ValidationContext& in) {
@@ -177,7 +217,7 @@ void CheckDns(const Dns& dns, ValidationContext& inspection) {
 void CheckSetup(const Job& job, const Group& group,
                 ValidationContext& inspection) {
   inspection.CheckChoice("Network mode", group.network().mode(),
-                         "bridge, none");
+                         "bridge, mesh, none");
   inspection.CheckWord("hostname", group.network().hostname());
   CheckDns(group.network().dns(), inspection);
   CheckVolumeLimits(group, inspection);
@@ -196,6 +236,7 @@ void CheckSetup(const Group& group, const Task& task,
   CheckVolumeMounts(group, task, inspection);
   inspection.CheckCount("artifacts", task.artifacts_size(), kArtifactsMax);
   for (const Artifact& one : task.artifacts()) CheckArtifact(one, inspection);
+  CheckUploads(task, inspection);
   CheckIdentities(task, inspection);
   inspection.CheckName("Vault role", task.vault().role());
   inspection.CheckName("Vault namespace", task.vault().vault_namespace());

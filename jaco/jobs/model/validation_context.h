@@ -143,6 +143,12 @@ void CheckSetup(const Group& group, const Task& task,
                 ValidationContext& inspection);
 void CheckDns(const Dns& dns, ValidationContext& inspection);
 
+// These are defined in validate_mesh.cc and validate_dependencies.cc. Those
+// that take a job require each of its groups to be valid.
+void CheckMesh(const Group& group, ValidationContext& inspection);
+void CheckIngress(const Job& job, ValidationContext& inspection);
+void CheckDependencies(const Job& job, ValidationContext& inspection);
+
 }  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_MODEL_VALIDATION_CONTEXT_H_

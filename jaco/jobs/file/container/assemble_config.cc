@@ -72,6 +72,7 @@ void FillLimits(const Setting& config, Container& container) {
       static_cast<uint64_t>(config.Block("shm_size").number));
   container.set_cpu_hard_limit(config.Flag("cpu_hard_limit"));
   container.set_memory_hard_limit_mb(config.Count("memory_hard_limit"));
+  container.set_unlimited_memory(config.Flag("unlimited_memory"));
   container.set_pids_limit(config.Count("pids_limit"));
   container.set_cpuset(config.Text("cpuset_cpus"));
   container.set_oom_score_adj(config.Count("oom_score_adj"));

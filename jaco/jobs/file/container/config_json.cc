@@ -100,6 +100,7 @@ void WriteProcess(const Container& container, Members& config) {
       .IfSet("memory_hard_limit", container.memory_hard_limit_mb())
       .IfSet("memory_reservation", container.memory_reservation_bytes())
       .IfSet("memory_swap", container.memory_and_swap_bytes())
+      .IfSet("unlimited_memory", container.unlimited_memory())
       .IfSet("cpuset_cpus", container.cpuset())
       .IfSet("oom_score_adj", container.oom_score_adj())
       .IfSet("pids_limit", container.pids_limit());

@@ -127,6 +127,7 @@ inline constexpr Key kContainerKeys[] = {
     Plain("memory_swap", Key::kBytes),
     Plain("oom_score_adj", Key::kCount),
     Plain("memory_hard_limit", Key::kCount),
+    Plain("unlimited_memory", Key::kBool),
     Plain("pids_limit", Key::kCount),
     Harmless("container_exists_attempts", Key::kAny, ""),
     Harmless("cpu_cfs_period", Key::kAny, ""),

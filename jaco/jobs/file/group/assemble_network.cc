@@ -49,8 +49,8 @@ Repeated<Port> DeclaredPorts(const Assembly& assembly, const Setting& owner,
 // network of a group.
 void WarnOfNetworkSettings(const Assembly& assembly, const Setting& network) {
   for (const Setting& member : network.members) {
-    if (!IsListed(member.key, "mode, dns, hostname, cni") || member.IsEmpty() ||
-        member.text == "host") {
+    if (!IsListed(member.key, "mode, dns, hostname, cni, mesh") ||
+        member.IsEmpty() || member.text == "host") {
       continue;
     }
     assembly.Warn(member, Quoted(member.key) +
@@ -100,6 +100,7 @@ void FillNetwork(const Assembly& assembly, const Setting& given, Group& group) {
     CopyTexts(dns.Block("searches"), network.mutable_dns()->mutable_searches());
     CopyTexts(dns.Block("options"), network.mutable_dns()->mutable_options());
   }
+  AddMeshes(assembly, first, group);
   if (network.ByteSizeLong() == 0) group.clear_network();
 }
 

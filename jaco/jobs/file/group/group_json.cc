@@ -37,7 +37,8 @@ json::value JsonOfDns(const Network& network) {
 
 json::value NetworkList(const Network& network,
                         const std::vector<Port>& ports) {
-  if (ports.empty() && network.mode().empty() && !network.has_dns()) {
+  if (ports.empty() && network.mode().empty() && !network.has_dns() &&
+      network.meshes().empty()) {
     return nullptr;
   }
   json::array reserved;
@@ -50,6 +51,7 @@ json::value NetworkList(const Network& network,
   members.Add("DNS", JsonOfDns(network)).Nulls({"CNI"});
   for (const char* name : {"Device", "CIDR", "IP"}) members.Add(name, "");
   members.Add("Hostname", network.hostname());
+  members.IfSet("Meshes", JsonOfMeshes(network));
   members.Add("ReservedPorts", std::move(reserved));
   members.Add("DynamicPorts", std::move(dynamic));
   json::array networks;

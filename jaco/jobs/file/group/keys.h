@@ -1,4 +1,4 @@
-// The key tables for networks, volumes and scaling.
+// The key tables for networks, ingress, dependencies, volumes and scaling.
 
 #ifndef JACO_JOBS_FILE_GROUP_KEYS_H_
 #define JACO_JOBS_FILE_GROUP_KEYS_H_
@@ -24,8 +24,15 @@ inline constexpr Key kDnsKeys[] = {
 
 inline constexpr Key kCniKeys[] = {Plain("args", Key::kMap)};
 
+inline constexpr Key kMeshKeys[] = {
+    Plain("Name", Key::kText),
+    Plain("aliases", Key::kTexts),
+    Plain("internal", Key::kBool),
+};
+
 inline constexpr Key kNetworkKeys[] = {
-    Choice("mode", "host, bridge, none", Key::kPartly),
+    Choice("mode", "host, bridge, mesh, none", Key::kPartly),
+    Nested("mesh", Key::kNamedBlocks, kMeshKeys, "Meshes"),
     Nested("port", Key::kNamedBlocks, kPortKeys),
     Nested("ReservedPorts", Key::kNamedBlocks, kPortKeys),
     Nested("DynamicPorts", Key::kNamedBlocks, kPortKeys),
@@ -36,6 +43,29 @@ inline constexpr Key kNetworkKeys[] = {
     NotYet("cidr"),
     NotYet("device"),
     NotYet("ip"),
+};
+
+inline constexpr Key kIngressPortKeys[] = {
+    Plain("published", Key::kCount),
+    Plain("target", Key::kCount),
+    Plain("count", Key::kCount, "PortCount"),
+    Choice("protocol", "tcp, udp"),
+    Plain("address", Key::kText),
+};
+
+inline constexpr Key kRouteKeys[] = {
+    Plain("domain", Key::kText),
+    Plain("path", Key::kText),
+    Plain("strip_path", Key::kBool),
+    Plain("port", Key::kCount),
+    Choice("tls", "auto, operator, off"),
+    Plain("acme_email", Key::kText, "ACMEEmail"),
+};
+
+inline constexpr Key kDependencyKeys[] = {
+    Plain("Group", Key::kText),
+    Choice("condition", "started, healthy, completed"),
+    Plain("required", Key::kBool),
 };
 
 inline constexpr Key kVolumeKeys[] = {

@@ -110,6 +110,7 @@ Template TemplateOf(const Assembly& assembly, const Setting& given) {
   file.set_source(SourcePath(given.Text("source")));
   file.set_destination(DestinationPath(given.Text("destination")));
   file.set_is_env(given.Flag("env"));
+  file.set_is_hidden(given.Flag("hidden"));
   FillTemplateChange(assembly, given, file);
   file.set_mode(ModeOf(assembly, given));
   if (own.Number("uid", -1) >= 0) file.set_uid(given.Count("uid"));
@@ -168,6 +169,14 @@ Vault VaultOf(const Setting& given) {
   return vault;
 }
 
+Upload UploadOf(const Setting& given) {
+  Upload upload;
+  if (given.Text("type") == "image") upload.set_kind(Upload::KIND_IMAGE);
+  CopyTexts(given.Block("digests"), upload.mutable_digests());
+  upload.set_destination(DestinationPath(given.Text("destination")));
+  return upload;
+}
+
 Action ActionOf(const Setting& given) {
   Action action;
   action.set_name(given.Text("Name", given.text));
@@ -196,6 +205,7 @@ void FillSetup(const Assembly& assembly, const Setting& given,
     if (block.key == "vault") vault = &block;
     if (block.key == "action") *task.add_actions() = ActionOf(block);
     if (block.key == "artifact") *task.add_artifacts() = ArtifactOf(block);
+    if (block.key == "upload") *task.add_uploads() = UploadOf(block);
     if (block.key == "template") {
       *task.add_templates() = TemplateOf(assembly, block);
     }

@@ -23,6 +23,12 @@ inline constexpr Key kArtifactKeys[] = {
     Plain("chown", Key::kBool),
 };
 
+inline constexpr Key kUploadKeys[] = {
+    Choice("type", "files, image"),
+    Plain("digests", Key::kTexts),
+    Plain("destination", Key::kText),
+};
+
 inline constexpr Key kVolumeMountKeys[] = {
     Plain("volume", Key::kText),
     Plain("destination", Key::kText),

@@ -100,6 +100,14 @@ json::value JsonOfVault(const Task& task) {
       .Done();
 }
 
+json::object JsonOfUpload(const Upload& upload) {
+  return Members()
+      .Add("Type", upload.kind() == Upload::KIND_IMAGE ? "image" : "files")
+      .Add("Digests", JsonOfTexts(upload.digests()))
+      .Add("Destination", upload.destination())
+      .Done();
+}
+
 json::object JsonOfAction(const Action& action) {
   return Members()
       .Add("Name", action.name())
@@ -124,6 +132,7 @@ json::object JsonOfTemplate(const Template& file) {
       .Add("RightDelim", TextOr(file.right_delimiter(), "}}"))
       .IfSet("ChangeScript", JsonOfChangeScript(file))
       .IfSet("ErrMissingKey", file.error_on_missing_key())
+      .IfSet("Hidden", file.is_hidden())
       .IfSet("Once", file.once())
       .IfSet("Wait", JsonOfWait(file));
   if (file.has_uid()) members.Add("Uid", int64_t{file.uid()});
@@ -137,6 +146,7 @@ void WriteSetup(const Task& task, Members& members) {
       .Add("Lifecycle", JsonOfLifecycle(task.lifecycle()))
       .Add("Vault", JsonOfVault(task))
       .Add("VolumeMounts", JsonOfEach(task.volume_mounts(), JsonOfVolumeMount))
+      .IfSet("Uploads", JsonOfEach(task.uploads(), JsonOfUpload))
       .IfSet("Actions", JsonOfEach(task.actions(), JsonOfAction));
   json::array others;
   for (const Identity& identity : task.identities()) {
