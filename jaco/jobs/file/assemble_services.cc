@@ -122,6 +122,7 @@ void FillStatusRules(const Assembly& assembly, const Setting& given,
   check.set_success_before_passing(threshold("success_before_passing"));
   check.set_failures_before_critical(threshold("failures_before_critical"));
   check.set_initially_passing(given.Text("initial_status") == "passing");
+  check.set_start_period_ns(given.Block("start_period").number);
   const std::string on_update = given.Text("on_update", usual_on_update);
   check.set_ignored_on_update(on_update == "ignore");
   if (on_update == "ignore_warnings" && check.type() == CHECK_TYPE_SCRIPT) {
@@ -137,6 +138,7 @@ void FillProbe(const Assembly& assembly, const Setting& given, Check& check) {
     return assembly.Refuse(given,
                            "a check needs a type: tcp, http, grpc or script");
   }
+  check.set_from_image(given.Flag("from_image"));
   if (type == "grpc") {
     check.set_type(CHECK_TYPE_GRPC);
     check.set_grpc_service(given.Text("grpc_service"));

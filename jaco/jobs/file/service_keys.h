@@ -31,6 +31,8 @@ inline constexpr Key kCheckKeys[] = {
     Plain("body", Key::kText),
     Plain("command", Key::kText),
     Plain("args", Key::kTexts),
+    Plain("from_image", Key::kBool),
+    Plain("start_period", Key::kTime),
     Plain("task", Key::kText, "TaskName"),
     Nested("check_restart", Key::kBlock, kCheckRestartKeys),
     Choice("initial_status", "passing, warning, critical"),

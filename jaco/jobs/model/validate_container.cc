@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validation_context.h"
 
@@ -16,6 +17,9 @@ namespace {
 
 constexpr int kNetworkAliasesMax = 16;
 constexpr uint32_t kOomScoreMax = 1000;
+// The kernel enforces no smaller quota.
+constexpr uint32_t kCpuLimitMillisMin = 10;
+constexpr uint32_t kCpuLimitMillisMax = kTaskCoresMax * 1000;
 
 constexpr absl::string_view kLinuxCapabilities =
     "ALL, AUDIT_CONTROL, AUDIT_READ, AUDIT_WRITE, BLOCK_SUSPEND, BPF, "
@@ -36,9 +40,39 @@ constexpr absl::string_view kIpcSysctls =
     "kernel.msgmax, kernel.msgmnb, kernel.msgmni, kernel.sem, kernel.shmall, "
     "kernel.shmmax, kernel.shmmni, kernel.shm_rmid_forced";
 
+bool IsTmpfsOption(absl::string_view option) {
+  if (option == "exec") return true;
+  uint32_t id = 0;
+  return (absl::ConsumePrefix(&option, "uid=") ||
+          absl::ConsumePrefix(&option, "gid=")) &&
+         absl::SimpleAtoi(option, &id) && absl::StrCat(id) == option;
+}
+
+void CheckTmpfsOptions(const std::string& options, ValidationContext& in) {
+  if (options.empty()) return;
+  for (const absl::string_view option : absl::StrSplit(options, ',')) {
+    in.Want(IsTmpfsOption(option), "The tmpfs option \"", option,
+            "\" is not supported; it can be: exec, uid=N, gid=N");
+  }
+}
+
+void CheckVolumeContent(const Mount& mount, ValidationContext& in) {
+  in.Want(mount.kind() == Mount::KIND_VOLUME ||
+              (mount.subpath().empty() && mount.seed().empty() &&
+               !mount.owned_by_user()),
+          "subpath, seed and owned_by_user need a named volume");
+  for (const std::string* path : {&mount.subpath(), &mount.seed()}) {
+    in.Want(path->empty() ||
+                (StaysWithin(*path) && !absl::StrContains(*path, "${")),
+            "The subpath or seed ", *path,
+            " must be a relative path without .. or variables");
+  }
+}
+
 void CheckMount(const Mount& mount, ValidationContext& in) {
   const std::string& source = mount.source();
   CheckMountTarget(mount.target(), mount.propagation(), in);
+  CheckVolumeContent(mount, in);
   if (mount.kind() == Mount::KIND_BIND) {
     in.CheckPath("The source of a bind mount", source);
     in.Want(source.starts_with("/") || source.starts_with("${") ||
@@ -60,6 +94,7 @@ void CheckMount(const Mount& mount, ValidationContext& in) {
   } else {
     in.Want(mount.kind() == Mount::KIND_TMPFS && source.empty(),
             "A tmpfs mount cannot have a source");
+    CheckTmpfsOptions(mount.file_system_options(), in);
   }
 }
 
@@ -138,6 +173,11 @@ void CheckContainerLimits(const Task& task, ValidationContext& in) {
       "cpuset_cpus must be a list such as 0-2,5");
   in.Want(container.cpuset().empty() || task.cores() == 0,
           "A task can have cpuset_cpus or cores, not both");
+  const uint32_t millis = container.cpu_limit_millis();
+  in.Want(millis == 0 ||
+              (millis >= kCpuLimitMillisMin && millis <= kCpuLimitMillisMax),
+          "cpu_limit_millis must be between ", kCpuLimitMillisMin, " and ",
+          kCpuLimitMillisMax);
   if (container.unlimited_memory()) {
     return in.Want(task.memory_max_mb() == 0 &&
                        container.memory_hard_limit_mb() == 0 &&

@@ -49,8 +49,14 @@ void CheckOne(const Group& group, const Service& service, const Check& check,
           "interval and timeout must be at least 100ms");
   in.Want(check.task().empty() || FindTask(group, check.task()) != nullptr,
           "there is no task \"", check.task(), "\"");
+  in.CheckTime("start_period", check.start_period_ns());
+  in.Want(
+      !check.from_image() || (check.type() == CHECK_TYPE_SCRIPT &&
+                              check.command().empty() && check.args().empty()),
+      "from_image needs a script check without a command");
   if (check.type() == CHECK_TYPE_SCRIPT) {
-    in.Want(!check.command().empty(), "a script check needs a command");
+    in.Want(!check.command().empty() || check.from_image(),
+            "a script check needs a command");
     return in.CheckCommand(check);
   }
   in.Want(HasPort(group, check.port().empty() ? service.port() : check.port()),

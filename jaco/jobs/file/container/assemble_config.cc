@@ -71,6 +71,7 @@ void FillLimits(const Setting& config, Container& container) {
   container.set_shm_bytes(
       static_cast<uint64_t>(config.Block("shm_size").number));
   container.set_cpu_hard_limit(config.Flag("cpu_hard_limit"));
+  container.set_cpu_limit_millis(config.Count("cpu_limit_millis"));
   container.set_memory_hard_limit_mb(config.Count("memory_hard_limit"));
   container.set_unlimited_memory(config.Flag("unlimited_memory"));
   container.set_pids_limit(config.Count("pids_limit"));

@@ -125,13 +125,23 @@ Mount MountOfBlock(const Assembly& assembly, const Setting& given) {
   mount.set_target(given.Text("target"));
   mount.set_read_only(given.Flag("readonly"));
   SetPropagation(given.Block("bind_options").Text("propagation"), mount);
-  mount.set_no_copy(given.Block("volume_options").Flag("no_copy"));
+  const Setting& volume = given.Block("volume_options");
+  mount.set_no_copy(volume.Flag("no_copy"));
+  mount.set_subpath(volume.Text("subpath"));
+  mount.set_seed(volume.Text("seed"));
+  mount.set_owned_by_user(volume.Flag("owned_by_user"));
   const Setting& tmpfs = given.Block("tmpfs_options");
   mount.set_tmpfs_bytes(static_cast<uint64_t>(tmpfs.Block("size").number));
   mount.set_tmpfs_mode(tmpfs.Count("mode"));
-  const Setting& options =
-      given.Block("volume_options").Block("driver_config").Block("options");
+  mount.set_file_system_options(tmpfs.Text("options"));
+  const Setting& options = volume.Block("driver_config").Block("options");
   if (!options.pairs.empty()) ApplyDriverOptions(assembly, options, mount);
+  if (mount.kind() == Mount::KIND_BIND &&
+      (!mount.subpath().empty() || !mount.seed().empty() ||
+       mount.owned_by_user())) {
+    assembly.Refuse(volume,
+                    "subpath, seed and owned_by_user need a named volume");
+  }
   return mount;
 }
 

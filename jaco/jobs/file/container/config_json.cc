@@ -47,12 +47,18 @@ json::object JsonOfMount(const Mount& mount) {
   Members bind;
   bind.IfSet("propagation", mount.propagation());
   Members volume;
-  volume.IfSet("no_copy", mount.no_copy());
+  volume.IfSet("no_copy", mount.no_copy())
+      .IfSet("subpath", mount.subpath())
+      .IfSet("seed", mount.seed())
+      .IfSet("owned_by_user", mount.owned_by_user());
   if (mount.kind() == Mount::KIND_FILE_SYSTEM) {
     volume.Add("driver_config", ConfigBlock(JsonOfVolumeDriver(mount)));
   }
   Members tmpfs;
   tmpfs.IfSet("size", mount.tmpfs_bytes()).IfSet("mode", mount.tmpfs_mode());
+  if (mount.kind() == Mount::KIND_TMPFS) {
+    tmpfs.IfSet("options", mount.file_system_options());
+  }
   return Members()
       .Add("type", mount.kind() == Mount::KIND_BIND    ? "bind"
                    : mount.kind() == Mount::KIND_TMPFS ? "tmpfs"
@@ -97,6 +103,7 @@ void WriteProcess(const Container& container, Members& config) {
       .IfSet("readonly_rootfs", container.read_only_root())
       .IfSet("shm_size", container.shm_bytes())
       .IfSet("cpu_hard_limit", container.cpu_hard_limit())
+      .IfSet("cpu_limit_millis", container.cpu_limit_millis())
       .IfSet("memory_hard_limit", container.memory_hard_limit_mb())
       .IfSet("memory_reservation", container.memory_reservation_bytes())
       .IfSet("memory_swap", container.memory_and_swap_bytes())

@@ -41,6 +41,9 @@ inline constexpr Key kVolumeDriverKeys[] = {
 
 inline constexpr Key kNamedVolumeKeys[] = {
     Plain("no_copy", Key::kBool),
+    Plain("subpath", Key::kText),
+    Plain("seed", Key::kText),
+    Plain("owned_by_user", Key::kBool),
     Harmless("labels", Key::kAny, ""),
     Nested("driver_config", Key::kBlock, kVolumeDriverKeys),
 };
@@ -48,6 +51,7 @@ inline constexpr Key kNamedVolumeKeys[] = {
 inline constexpr Key kTmpfsKeys[] = {
     Plain("size", Key::kBytes),
     Plain("mode", Key::kCount),
+    Plain("options", Key::kText),
 };
 
 inline constexpr Key kMountKeys[] = {
@@ -123,6 +127,7 @@ inline constexpr Key kContainerKeys[] = {
     Choice("cgroupns", "private, host"),
     Plain("cpuset_cpus", Key::kText),
     Plain("cpu_hard_limit", Key::kBool),
+    Plain("cpu_limit_millis", Key::kCount),
     Plain("memory_reservation", Key::kBytes),
     Plain("memory_swap", Key::kBytes),
     Plain("oom_score_adj", Key::kCount),
