@@ -1,0 +1,4 @@
+routes:
+  - domain: shop.example.com
+    service: web
+    port: 80
