@@ -65,6 +65,8 @@ class PackagesTest(unittest.TestCase):
         'usr/lib/sysusers.d/jaco.conf',
         'usr/share/bash-completion/completions/jaco',
         'usr/share/doc/jaco/copyright',
+        'usr/share/doc/jaco/examples/stack/compose.yaml',
+        'usr/share/doc/jaco/examples/stack/web/Dockerfile',
         'usr/share/doc/jaco/manual/runbook.md',
         'usr/share/fish/vendor_completions.d/jaco.fish',
         'usr/share/man/man1/jaco-sim.1.gz',
