@@ -12,7 +12,7 @@ from typing import Callable
 
 NETWORK = '198.51.100'
 REGISTRY = f'{NETWORK}.254:5000'
-UNSHARE = ['unshare', '--net', '--mount', '--pid', '--kill-child',
+UNSHARE = ['unshare', '--net', '--mount', '--pid', '--uts', '--kill-child',
            '--mount-proc']
 
 # Process 1 of a machine. While it waits, the shell reaps orphans.
@@ -53,10 +53,14 @@ def expect(what: str, observe: Callable[[], object], wanted: object) -> None:
 
 
 def enter_private_network() -> None:
-  """Restarts this script as process 1, so that no child outlives it."""
+  """Restarts this script as process 1, so that no child outlives it.
+
+  JACO_PRIVATE_NETWORK then has the outer ID of the process that waits for it.
+  """
   if os.environ.get('JACO_PRIVATE_NETWORK') is None:
     os.execvpe('unshare', [*UNSHARE, sys.executable, '-B', *sys.argv],
-               {'PATH': os.environ['PATH'], 'JACO_PRIVATE_NETWORK': '1'})
+               {'PATH': os.environ['PATH'],
+                'JACO_PRIVATE_NETWORK': str(os.getpid())})
   run('ip', '-batch', '-', stdin=f'''link set lo up
       link add switch address 02:00:00:00:00:fe type bridge
       address add {NETWORK}.254/24 dev switch
@@ -80,16 +84,46 @@ def child_of(process: subprocess.Popen[bytes]) -> int:
   return int(run('pgrep', '--parent', str(process.pid)))
 
 
-class Machine:
-  """One of three servers, with its agent. Only `home` survives a reboot."""
+class BareMachine:
+  """A machine without programs. Only `home` survives a reboot."""
 
-  def __init__(self, number: int, work: Path, programs: Path) -> None:
+  def __init__(self, number: int, work: Path) -> None:
     self.number = number
     self.address = f'{NETWORK}.{number}'
     self.home = work / f'node-{number}'
+    self.home.mkdir()
+
+  def boot(self) -> None:
+    boot_id = str(uuid.uuid4())
+    (self.home / 'boot_id').write_text(boot_id + '\n')
+    self.init = subprocess.Popen([*UNSHARE, 'bash', '-ec', INIT, self.home],
+                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    if self.init.stdout is None or not self.init.stdout.readline():
+      raise Failure(f'cannot boot: {self.init.communicate()[1].decode()}')
+    self.pid = str(child_of(self.init))
+    self.enter = ['nsenter', '--target', self.pid, '--net', '--mount', '--pid',
+                  '--uts']
+    self.link = f'port{boot_id[:8]}'
+    run('ip', 'link', 'add', self.link, 'up', 'master', 'switch', 'type',
+        'veth', 'peer', 'eth0', 'netns', self.pid)
+    run(*self.enter, 'ip', '-batch', '-', stdin=f'''link set lo up
+        address add {self.address}/24 dev eth0
+        link set eth0 address 02:00:00:00:00:0{self.number} up''')
+
+  def power_off(self) -> None:
+    """Ends all processes, mounts and rules. Unsynced writes are not lost."""
+    run('ip', 'link', 'delete', self.link)
+    os.kill(child_of(self.init), signal.SIGKILL)
+    self.init.communicate()
+
+
+class Machine(BareMachine):
+  """One of three servers, with its agent."""
+
+  def __init__(self, number: int, work: Path, programs: Path) -> None:
+    super().__init__(number, work)
     self.socket = self.home / 'jaco.sock'
     self.jacod = [str(programs / 'jacod'), f'--config={self.home}/jacod.yaml']
-    self.home.mkdir()
     (self.home / 'jacod.yaml').write_text(json.dumps({
         'node_name': self.home.name,
         'data_dir': str(self.home / 'data'),
@@ -105,29 +139,10 @@ class Machine:
         'agent_insecure_registries': [REGISTRY]}))
 
   def boot(self) -> None:
-    boot_id = str(uuid.uuid4())
-    (self.home / 'boot_id').write_text(boot_id + '\n')
-    self.init = subprocess.Popen([*UNSHARE, 'bash', '-ec', INIT, self.home],
-                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-    if self.init.stdout is None or not self.init.stdout.readline():
-      raise Failure(f'cannot boot: {self.init.communicate()[1].decode()}')
-    pid = str(child_of(self.init))
-    self.enter = ['nsenter', '--target', pid, '--net', '--mount', '--pid']
-    self.link = f'port{boot_id[:8]}'
-    run('ip', 'link', 'add', self.link, 'up', 'master', 'switch', 'type',
-        'veth', 'peer', 'eth0', 'netns', pid)
-    run(*self.enter, 'ip', '-batch', '-', stdin=f'''link set lo up
-        address add {self.address}/24 dev eth0
-        link set eth0 address 02:00:00:00:00:0{self.number} up''')
+    super().boot()
     start(self.home / 'server.log', *self.enter, 'env', 'JACO_AGENT=false',
           *self.jacod)
     self.start_agent()
-
-  def power_off(self) -> None:
-    """Ends all processes, mounts and rules. Unsynced writes are not lost."""
-    run('ip', 'link', 'delete', self.link)
-    os.kill(child_of(self.init), signal.SIGKILL)
-    self.init.communicate()
 
   def start_agent(self) -> None:
     self.agent = start(self.home / 'agent.log', *self.enter, *self.jacod,

@@ -13,7 +13,10 @@ OCI = 'application/vnd.oci.image'
 
 # Like the usual PostgreSQL images, it starts as root and then changes user.
 POSTGRES_ENTRYPOINT = '''#!/bin/sh -e
+[ "$1" = postgres ] || exec "$@"
 if [ "$(id -u)" = 0 ]; then
+  [ -z "$POSTGRES_PASSWORD_FILE" ] ||
+    export POSTGRES_PASSWORD="$(cat "$POSTGRES_PASSWORD_FILE")"
   mkdir -p "$PGDATA" /var/run/postgresql
   chown postgres "$PGDATA" /var/run/postgresql
   exec /usr/bin/setpriv --reuid 999 --regid 999 --clear-groups "$0" "$@"
