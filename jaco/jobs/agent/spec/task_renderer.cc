@@ -114,6 +114,11 @@ absl::Status TaskRenderer::AddTemplate(const TaskContext& context, int position,
   if (!one.is_env()) return absl::OkStatus();
   auto values = jobs::ReadEnvironment(output.file.bytes);
   if (!values.ok()) return values.status();
+  if (one.is_hidden()) {
+    output.file.path.clear();
+    for (const auto& [name, value] : *values) variables.AddHidden(name, value);
+    return absl::OkStatus();
+  }
   for (const auto& [name, value] : *values)
     rendered.from_templates[name] = value;
   variables.Add(*std::move(values));
