@@ -69,8 +69,13 @@ struct TaskMount {
   uint64_t tmpfs_bytes = 0;  // 0 means no limit but the task's memory.
   uint32_t tmpfs_mode = 0;   // 0 means 01777.
   // The type and the options of a kFileSystem. An option may be a password.
+  // A kTmpfs may have the options exec, uid=N and gid=N.
   std::string file_system = {};
   std::vector<std::string> options = {};
+  // These three are for a kVolume. See `Mount` in job.proto.
+  std::string subpath = {};
+  std::string seed = {};
+  bool owned_by_user = false;
 };
 
 struct TaskDevice {
@@ -109,6 +114,8 @@ struct DockerOptions {
   std::string cpuset = {};
   uint64_t memory_reservation_bytes = 0;
   uint64_t memory_and_swap_bytes = 0;
+  bool unlimited_memory = false;
+  uint32_t cpu_limit_millis = 0;
 };
 
 // The sandbox of a process: namespaces and resource limits. Without `docker`,
@@ -163,6 +170,10 @@ struct ProcessSpec {
   // the task's user before the process starts.
   std::vector<std::string> chown_paths = {};
 };
+
+// As the command of a script in a sandbox, this stands for the HEALTHCHECK of
+// the image. The script passes if the image has none.
+inline constexpr char kImageCheckCommand[] = "<HEALTHCHECK>";
 
 // A health check of a running process.
 struct Probe {

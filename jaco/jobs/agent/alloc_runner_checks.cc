@@ -20,7 +20,7 @@ namespace {
 constexpr Duration kStartingInterval = Milliseconds(250);
 // Like kStartingInterval, but for script checks, which are more expensive.
 constexpr Duration kStartingScriptInterval = Seconds(1);
-// How long a task counts as starting.
+// How long a task counts as starting, unless its check asks for more.
 constexpr Duration kStartingTime = Seconds(60);
 
 int PositionOf(const jobs::Group& group, const std::string& task) {
@@ -162,7 +162,9 @@ void AllocRunner::OnAnswer(size_t position, const env::ProbeResult& result) {
   Duration pause = Nanoseconds(check.interval_ns());
   const jobs::CheckState& state = record_.checks(static_cast<int>(position));
   const bool was_passing = state.status() == jobs::CHECK_STATUS_PASSING;
-  if (!watch.has_passed && !was_passing && Now() - since < kStartingTime) {
+  const Duration starting =
+      std::max(kStartingTime, Nanoseconds(check.start_period_ns()));
+  if (!watch.has_passed && !was_passing && Now() - since < starting) {
     pause = std::min(pause, check.type() == jobs::CHECK_TYPE_SCRIPT
                                 ? kStartingScriptInterval
                                 : kStartingInterval);

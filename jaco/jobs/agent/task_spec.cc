@@ -142,7 +142,9 @@ env::Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
   jobs::Variables variables = context.VariablesWithEnv();
   variables.Add(std::move(from_templates));
   if (check.type() == jobs::CHECK_TYPE_SCRIPT) {
-    return ScriptProbeOf(check, variables);
+    env::Probe script = ScriptProbeOf(check, variables);
+    if (check.from_image()) script.command = env::kImageCheckCommand;
+    return script;
   }
   env::Probe probe;
   probe.timeout = Nanoseconds(check.timeout_ns());

@@ -85,6 +85,27 @@ bool TakeKeys(const boost::json::value* value, std::vector<std::string>* keys) {
   return true;
 }
 
+// Returns the command of Docker's HEALTHCHECK. The field is not part of OCI, so
+// an unknown form does not make the image invalid.
+std::vector<std::string> HealthCheckIn(const boost::json::object& config) {
+  const boost::json::value* check = config.if_contains("Healthcheck");
+  std::vector<std::string> test, command;
+  if (check == nullptr || !check->is_object() ||
+      !TakeTexts(check->get_object().if_contains("Test"), &test) ||
+      test.size() < 2) {
+    return {};
+  }
+  if (test[0] == "CMD-SHELL") {
+    if (!TakeTexts(config.if_contains("Shell"), &command) || command.empty()) {
+      command = {"/bin/sh", "-c"};
+    }
+  } else if (test[0] != "CMD") {
+    return {};
+  }
+  command.insert(command.end(), test.begin() + 1, test.end());
+  return command;
+}
+
 // Parses a user or group ID. Rejects IDs of 2^31 and above, which some programs
 // treat as negative and the highest of which means "no change" to the kernel.
 std::optional<uint32_t> IdOf(absl::string_view text) {
@@ -162,6 +183,7 @@ absl::StatusOr<ImageConfig> ParseImageConfig(absl::string_view text) {
         TakeText(part->if_contains("StopSignal"), &config.stop_signal) &&
         TakeKeys(part->if_contains("Volumes"), &config.volumes) &&
         TakeText(part->if_contains("WorkingDir"), &config.work_dir)) {
+      config.health_check = HealthCheckIn(*part);
       return config;
     }
   }

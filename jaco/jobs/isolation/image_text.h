@@ -29,6 +29,7 @@ struct ImageConfig {
   std::vector<std::string> entrypoint, cmd, env;
   std::string user, work_dir, stop_signal;
   std::vector<std::string> volumes;
+  std::vector<std::string> health_check;  // Its command, if there is one.
 };
 // Parses an image's JSON configuration. Returns kInvalidArgument if malformed.
 absl::StatusOr<ImageConfig> ParseImageConfig(absl::string_view text);

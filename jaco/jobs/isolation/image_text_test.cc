@@ -49,6 +49,21 @@ TEST(ImageTextTest, AConfigurationMayLeaveAllOut) {
   EXPECT_FALSE(ParseImageConfig(R"({"config":{"Cmd":"a"}})").ok());
 }
 
+TEST(ImageTextTest, HealthChecksBecomeCommands) {
+  const auto command = [](const char* test, const char* shell = "null") {
+    const auto config = ParseImageConfig(
+        absl::StrCat(R"({"config":{"Shell":)", shell,
+                     R"(,"Healthcheck":{"Test":)", test, "}}}"));
+    return absl::StrJoin(config.value().health_check, "|");
+  };
+  EXPECT_EQ(command(R"(["CMD","a","b"])"), "a|b");
+  EXPECT_EQ(command(R"(["CMD-SHELL","a b"])"), "/bin/sh|-c|a b");
+  EXPECT_EQ(command(R"(["CMD-SHELL","a"])", R"(["bash","-c"])"), "bash|-c|a");
+  for (const char* test : {R"(["NONE"])", R"(["a","b"])", "[]", "1"}) {
+    EXPECT_EQ(command(test), "") << test;
+  }
+}
+
 TEST(ImageTextTest, UsersAreNamesOrNumbers) {
   EXPECT_EQ(Ids("app"), "7:8:9");
   EXPECT_EQ(Ids("7:staff"), "7:50:");

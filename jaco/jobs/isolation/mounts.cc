@@ -177,7 +177,8 @@ void MountWithoutSetuid(const std::string& directory) {
   MountOnItself(directory, {.attr_set = MOUNT_ATTR_NOSUID});
 }
 
-Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes) {
+Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes,
+                    const std::vector<std::string>& options) {
   const Descriptor context(fsopen("tmpfs", FSOPEN_CLOEXEC));
   const auto set = [&context](const char* key, const std::string& value) {
     return fsconfig(context.get(), FSCONFIG_SET_STRING, key, value.c_str(),
@@ -187,6 +188,11 @@ Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes) {
       !set("mode", absl::StrFormat("%o", mode)) ||
       (bytes != 0 && !set("size", absl::StrCat(bytes)))) {
     return {};
+  }
+  for (const std::string& option : options) {
+    const size_t sign = option.find('=');
+    if (!set(option.substr(0, sign).c_str(), option.substr(sign + 1)))
+      return {};
   }
   // Linux has this option since 6.4.
   fsconfig(context.get(), FSCONFIG_SET_FLAG, "noswap", nullptr, 0);

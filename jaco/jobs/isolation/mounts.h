@@ -46,7 +46,9 @@ void MountWithoutSetuid(const std::string& directory);
 // MOUNT_ATTR_ flags. A new mount is not visible until it is attached.
 
 // Returns a new tmpfs. If `bytes` is 0, it has the kernel's default size.
-Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes);
+// Each of `options` is KEY=VALUE.
+Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes,
+                    const std::vector<std::string>& options = {});
 // Returns a recursive bind mount of `source`. If `follows_host` is set, it
 // receives the host's later mounts.
 Descriptor NewBindMount(const Descriptor& source, uint32_t attributes,

@@ -169,6 +169,9 @@ void Sandbox::ForkScriptWithin(int channel) const {
   const uint64_t brand = NewBrand();
   const auto start = [&](const ProcessSpec& script,
                          int out) -> absl::StatusOr<pid_t> {
+    const auto command = ScriptCommandWithin(launch_spec_, script);
+    if (!command.ok()) return command.status();
+    if (command->empty()) return 0;
     TakeBrand(brand);
     // Hide from the host the mount that runc makes of its own binary. Otherwise
     // systemd would log a line to the journal for every script check.
@@ -177,8 +180,7 @@ void Sandbox::ForkScriptWithin(int channel) const {
     // owner and mode the container's root could then change.
     const Descriptor input = OpenEmptyInput();
     if (!input.ok()) return ErrnoStatus("make", "its input", errno);
-    return RunDetached(BundlePath(launch_spec_), "exec",
-                       CommandWithin(launch_spec_, script),
+    return RunDetached(BundlePath(launch_spec_), "exec", *command,
                        {input.get(), out, out});
   };
   const auto sweep = [&] {

@@ -100,7 +100,8 @@ void VisitDocker(auto& docker, auto& lines, const auto& values) {
          docker.pull_timeout, docker.registry_user, docker.registry_password,
          docker.auth_soft_fail, docker.load, docker.host_cgroups,
          docker.oom_score_adj, docker.cpuset, docker.memory_reservation_bytes,
-         docker.memory_and_swap_bytes);
+         docker.memory_and_swap_bytes, docker.unlimited_memory,
+         docker.cpu_limit_millis);
   for (auto* list :
        {&docker.entrypoint, &docker.security_options, &docker.group_add}) {
     lines.List(*list, values);
@@ -126,7 +127,8 @@ void VisitIsolation(auto& sandbox, auto& lines, const auto& values) {
   lines.List(sandbox.mounts, [&](auto& mount) {
     values(mount.kind, mount.source, mount.target, mount.read_only,
            mount.propagation, mount.creates_source, mount.fills_from_image,
-           mount.tmpfs_bytes, mount.tmpfs_mode, mount.file_system);
+           mount.tmpfs_bytes, mount.tmpfs_mode, mount.file_system,
+           mount.subpath, mount.seed, mount.owned_by_user);
     lines.List(mount.options, values);
   });
   if (lines.Has(sandbox.docker)) VisitDocker(*sandbox.docker, lines, values);

@@ -78,6 +78,7 @@ ProbeResult RunScript(int channel, const ScriptRunner& way) {
   }
   const auto pid = way.start(launch_spec->spec, out[1]);
   if (!pid.ok()) return {false, std::string(pid.status().message())};
+  if (*pid == 0) return {true, "the image has no HEALTHCHECK"};
   std::string output;
   const bool has_ended = AwaitScript(*pid, out[0], channel, until, &output);
   const int code = EndScript(*pid);

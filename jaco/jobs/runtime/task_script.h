@@ -14,7 +14,8 @@ namespace jaco::env {
 // Callbacks that run a script in the same environment as its task.
 struct ScriptRunner {
   // Starts the command of `script` as a child of the caller, with stdout and
-  // stderr redirected to `out`. Returns its pid.
+  // stderr redirected to `out`. Returns its pid, or 0 if the script stands for
+  // a HEALTHCHECK that the image lacks.
   absl::FunctionRef<absl::StatusOr<pid_t>(const ProcessSpec& script, int out)>
       start;
   // Kills leftover script processes that are not descendants of the caller.

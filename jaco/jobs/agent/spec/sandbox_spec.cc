@@ -105,7 +105,13 @@ absl::Status AddMounts(const TaskContext& context,
       status.Update(SetShare(one, variables, mount));
     } else if (one.kind() == jobs::Mount::KIND_VOLUME) {
       mount.fills_from_image = !one.no_copy();
+      mount.subpath = one.subpath();
+      mount.seed = one.seed();
+      mount.owned_by_user = one.owned_by_user();
       status.Update(SetVolumeSource(resources, "", one.source(), mount));
+    } else {
+      mount.options =
+          absl::StrSplit(one.file_system_options(), ',', absl::SkipEmpty());
     }
     mounts.push_back(std::move(mount));
   }
@@ -140,7 +146,9 @@ env::DockerOptions DockerOptionsOf(const jobs::Container& container,
       .oom_score_adj = container.oom_score_adj(),
       .cpuset = container.cpuset(),
       .memory_reservation_bytes = container.memory_reservation_bytes(),
-      .memory_and_swap_bytes = container.memory_and_swap_bytes()};
+      .memory_and_swap_bytes = container.memory_and_swap_bytes(),
+      .unlimited_memory = container.unlimited_memory(),
+      .cpu_limit_millis = container.cpu_limit_millis()};
   for (const jobs::Device& device : container.devices()) {
     options.devices.push_back({variables.Replace(device.host_path()),
                                variables.Replace(device.container_path()),

@@ -190,6 +190,32 @@ TEST_F(ContainerTest, HasTheRequestedLimits) {
               testing::StartsWith("50000"));
 }
 
+TEST_F(ContainerTest, LimitsMayBeIndependentOfReservations) {
+  docker() = {.unlimited_memory = true, .cpu_limit_millis = 250};
+  BeginWaiting();
+  EXPECT_THAT(Limit({"memory.max", "memory.limit_in_bytes"}),
+              testing::ContainsRegex("^max|^92233720"));
+  EXPECT_THAT(Limit({"cpu.max", "cpu.cfs_quota_us"}),
+              testing::StartsWith("25000"));
+}
+
+TEST_F(ContainerTest, RunsTheHealthCheckOfItsImage) {
+  OnHost(R"(
+    mkdir x; skopeo copy oci:images/all:base docker-archive:x.tar
+    tar -C x -xf x.tar
+    check='"Healthcheck":{"Test":["CMD-SHELL","exit 3"]}'
+    sed -i "s/.config.:{}/\"config\":{$check}/" x/*.json
+    tar -C x -cf images/checked.tar .)");
+  Probe probe = Script("");
+  probe.command = kImageCheckCommand;
+  BeginWaiting();
+  EXPECT_TRUE(Ask(probe).passed);
+  id_.allocation = "a2";
+  sandbox().image = "docker-archive:checked.tar";
+  BeginWaiting();
+  EXPECT_EQ(Ask(probe).output, "exit code 3");
+}
+
 TEST_F(ContainerTest, MayHaveAnOpenInputOrATerminal) {
   docker().interactive = true;
   EXPECT_EQ(ResultOf("timeout 1 cat || echo waited"), "waited\n");
@@ -256,6 +282,40 @@ TEST_F(ContainerTest, AReaderDoesNotFillAVolume) {
                        .read_only = true,
                        .fills_from_image = true}};
   EXPECT_EQ(ResultOf("ls /n; stat -c %a /n"), "700\n");
+}
+
+TEST_F(ContainerTest, ASeedFillsAVolumeOnceForTheUser) {
+  OnHost(
+      "mkdir -p volumes/v alloc/a1/web/seed/d; cd alloc/a1/web/seed/d;"
+      "echo seeded >f; ln -s f link");
+  spec_.user = "33:44";
+  sandbox().mounts = {{.kind = MountKind::kVolume,
+                       .source = root_ + "/volumes/v",
+                       .target = "/n",
+                       .subpath = "d",
+                       .seed = "seed",
+                       .owned_by_user = true}};
+  EXPECT_EQ(ResultOf("cat /n/link; echo changed >/n/f"), "seeded\n");
+  sandbox().mounts[0].subpath = "d/f";
+  EXPECT_EQ(ResultOf("cat /n"), "changed\n");
+  sandbox().mounts[0].subpath = "new/dir";
+  EXPECT_EQ(ResultOf("stat -c %u:%g /n"), "33:44\n");
+  sandbox().mounts[0].subpath = "d/link";
+  EXPECT_THAT(Result(), HasSubstr("link in the volume is a link"));
+  sandbox().mounts[0].subpath = "d/../..";
+  EXPECT_THAT(Result(), HasSubstr("leads out of the volume"));
+}
+
+TEST_F(ContainerTest, ATmpfsMayHaveAnOwnerAndPrograms) {
+  sandbox().mounts = {{.kind = MountKind::kTmpfs, .target = "/plain"}};
+  for (const char* target : {"/t", "/dev/shm"}) {
+    sandbox().mounts.push_back({.kind = MountKind::kTmpfs,
+                                .target = target,
+                                .options = {"exec", "uid=3", "gid=4"}});
+  }
+  EXPECT_EQ(ResultOf("for d in /plain /t /dev/shm; do cp /bin/sh $d;"
+                     "$d/sh -c : && stat -c %u:%g $d; done"),
+            "3:4\n3:4\n");
 }
 
 TEST_F(ContainerTest, AFullDiskLeavesAVolumeEmpty) {

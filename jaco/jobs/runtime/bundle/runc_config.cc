@@ -91,9 +91,10 @@ json::object MountEntry(const TaskMount& mount) {
                      mount.read_only ? " ro rro" : ""));
   }
   return MountEntry(mount.target, "tmpfs", "tmpfs",
-                    absl::StrFormat("nosuid nodev noexec mode=%o size=%d %s",
+                    absl::StrFormat("nosuid nodev noexec mode=%o size=%d %s %s",
                                     mount.tmpfs_mode, mount.tmpfs_bytes,
-                                    mount.read_only ? "ro" : ""));
+                                    mount.read_only ? "ro" : "",
+                                    absl::StrJoin(mount.options, " ")));
 }
 
 json::object DeviceNumbers(const struct stat& info) {
@@ -209,12 +210,16 @@ class RuncConfigWriter {
     json::object cpu = {{"shares", std::clamp(mhz, kSharesMin, kSharesMax)},
                         {"cpus", absl::StrJoin(isolation_.cores, ",")}};
     if (!docker_.cpuset.empty()) cpu["cpus"] = docker_.cpuset;
+    std::set<int64_t> quotas;
     if (container_.core_mhz != 0 && mhz != 0) {
-      cpu["period"] = kQuotaPeriodMicroseconds;
-      cpu["quota"] =
-          std::max(kQuotaMicrosecondsMin,
-                   kQuotaPeriodMicroseconds * mhz / container_.core_mhz);
+      quotas.insert(kQuotaPeriodMicroseconds * mhz / container_.core_mhz);
     }
+    if (docker_.cpu_limit_millis != 0) {
+      quotas.insert(kQuotaPeriodMicroseconds * docker_.cpu_limit_millis / 1000);
+    }
+    if (quotas.empty()) return cpu;
+    cpu["period"] = kQuotaPeriodMicroseconds;
+    cpu["quota"] = std::max(kQuotaMicrosecondsMin, *quotas.begin());
     return cpu;
   }
 
@@ -224,11 +229,14 @@ class RuncConfigWriter {
         std::max(reserved, int64_t{isolation_.memory_max_mb} << 20);
     json::object memory;
     if (limit == 0) return memory;
-    memory["limit"] = limit;
-    if (limit > reserved) memory["reservation"] = reserved;
+    if (limit > reserved || docker_.unlimited_memory) {
+      memory["reservation"] = reserved;
+    }
     if (docker_.memory_reservation_bytes != 0) {
       memory["reservation"] = docker_.memory_reservation_bytes;
     }
+    if (docker_.unlimited_memory) return memory;
+    memory["limit"] = limit;
     // This limit covers memory plus swap.
     if (CanLimitSwap()) {
       memory["swap"] =

@@ -376,7 +376,7 @@ class BundleMaker {
     if (status.ok()) status = home.Write(spec_.files);
     if (status.ok() && docker_) status = AddImageVolumes();
     if (!status.ok()) return status;
-    const auto left = MountIntoRoot(rootfs_, home, mounts_);
+    const auto left = MountIntoRoot(rootfs_, home, container_.account, mounts_);
     if (left.ok()) container_.system_mounts = *left;
     return left.status();
   }
@@ -472,6 +472,16 @@ absl::StatusOr<ImageConfig> MakeBundle(const LaunchSpec& launch_spec,
                                        uint64_t brand, pid_t keeper,
                                        const std::string& config_path) {
   return BundleMaker(launch_spec, brand, keeper).Make(config_path);
+}
+
+absl::StatusOr<std::vector<std::string>> ScriptCommandWithin(
+    const LaunchSpec& launch_spec, const ProcessSpec& script) {
+  if (script.command != kImageCheckCommand)
+    return CommandWithin(launch_spec, script);
+  const auto image =
+      ParseImageConfig(ReadOrEmpty(BundlePath(launch_spec) + "/image.json"));
+  if (!image.ok()) return image.status();
+  return image->health_check;
 }
 
 std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,

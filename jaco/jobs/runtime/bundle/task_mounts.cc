@@ -1,14 +1,12 @@
 #include "jaco/jobs/runtime/bundle/task_mounts.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <map>
 
 #include "absl/strings/match.h"
@@ -19,6 +17,7 @@
 #include "jaco/jobs/isolation/mounts.h"
 #include "jaco/jobs/isolation/network_share.h"
 #include "jaco/jobs/isolation/store_files.h"
+#include "jaco/jobs/runtime/bundle/task_volumes.h"
 
 namespace jaco::env {
 namespace {
@@ -26,7 +25,6 @@ namespace {
 using MountKind = TaskMount::Kind;
 
 constexpr const char* kSystemDirectories[] = {"/dev", "/proc", "/sys"};
-constexpr char kReadyFiles[] = "/ready";
 
 absl::Status CannotMount(const TaskMount& mount, absl::string_view reason) {
   return absl::FailedPreconditionError(
@@ -45,74 +43,10 @@ absl::Status MakeSystemDirectories(const std::string& rootfs) {
   return absl::OkStatus();
 }
 
-// Copies the image's files to `stage`, and gives the volume their owner. The
-// copy gets the name kReadyFiles once it is durable.
-absl::Status StageImageFiles(const std::string& rootfs, const TaskMount& mount,
-                             const std::string& stage, int volume) {
-  struct stat info = {};
-  if (fstat(FindInRoot(rootfs, mount.target).get(), &info) != 0 ||
-      !S_ISDIR(info.st_mode)) {
-    return absl::OkStatus();
-  }
-  const std::string files = stage + "/files";
-  for (const char* left : {"/draft", "/files"}) RemoveTree(stage + left);
-  const absl::Status copied =
-      CopyOutOfRoot(rootfs, mount.target, stage + "/draft", files);
-  if (!copied.ok()) return copied;
-  if (fchown(volume, info.st_uid, info.st_gid) != 0 ||
-      fchmod(volume, info.st_mode & 07777) != 0) {
-    return ErrnoStatus("change the owner of", mount.source, errno);
-  }
-  if (access(files.c_str(), F_OK) != 0) return absl::OkStatus();
-  const Descriptor parent = OpenDirectoryAt(AT_FDCWD, stage);
-  if (syncfs(parent.get()) != 0 ||
-      rename(files.c_str(), (stage + kReadyFiles).c_str()) != 0 ||
-      fsync(parent.get()) != 0) {
-    return ErrnoStatus("sync", files, errno);
-  }
-  return absl::OkStatus();
-}
-
-// Moves the files in `from` to `volume`, except those that it already has.
-absl::Status MoveIntoVolume(const std::string& from, int volume) {
-  const Descriptor files = OpenDirectoryAt(AT_FDCWD, from);
-  if (!files.ok()) return ErrnoStatus("open", from, errno);
-  for (const std::string& name : NamesIn(files.get())) {
-    if (renameat2(files.get(), name.c_str(), volume, name.c_str(),
-                  RENAME_NOREPLACE) != 0 &&
-        errno != EEXIST) {
-      return ErrnoStatus("fill the volume with", name, errno);
-    }
-  }
-  return fsync(volume) == 0 ? absl::OkStatus()
-                            : ErrnoStatus("sync", "the volume", errno);
-}
-
-// Fills an empty volume from the image. The copy is made beside the volume,
-// where no task can interfere, so a failed copy leaves the volume empty. If
-// moving the copy is interrupted, the next call moves the rest.
-absl::Status FillVolume(const std::string& rootfs, const TaskMount& mount) {
-  const Descriptor volume = OpenDirectoryAt(AT_FDCWD, mount.source);
-  std::string stage = mount.source;
-  stage.insert(stage.rfind('/') + 1, ".fill-");
-  const std::string ready = stage + kReadyFiles;
-  const auto is_empty = [&] { return NamesIn(volume.get()).empty(); };
-  const auto is_staged = [&] { return access(ready.c_str(), F_OK) == 0; };
-  if (!volume.ok() || (!is_empty() && !is_staged())) return absl::OkStatus();
-  const auto lock = LockDirectory(stage, LOCK_EX);
-  if (!lock.ok()) return lock.status();
-  absl::Status status;
-  // Another task may have filled the volume while this one waited.
-  if (is_empty() && !is_staged()) {
-    status = StageImageFiles(rootfs, mount, stage, volume.get());
-  }
-  if (status.ok() && is_staged()) status = MoveIntoVolume(ready, volume.get());
-  if (status.ok() || !is_staged()) RemoveTree(stage);
-  return status;
-}
-
 absl::StatusOr<Descriptor> OpenMountSource(const TaskDirectory& home,
+                                           const Account& user,
                                            const TaskMount& mount) {
+  if (mount.kind == MountKind::kVolume) return OpenVolume(user, mount);
   if (mount.kind == MountKind::kOwnFile) {
     auto found = home.Find(mount.source, mount.creates_source);
     if (found.ok()) MarkAsMounted(*found);
@@ -126,6 +60,7 @@ absl::StatusOr<Descriptor> OpenMountSource(const TaskDirectory& home,
 }
 
 absl::StatusOr<Descriptor> NewMountFor(const TaskDirectory& home,
+                                       const Account& user,
                                        const TaskMount& mount) {
   uint32_t attributes = mount.read_only ? MOUNT_ATTR_RDONLY : 0;
   if (mount.kind != MountKind::kHostPath) {
@@ -136,10 +71,11 @@ absl::StatusOr<Descriptor> NewMountFor(const TaskDirectory& home,
   }
   Descriptor tree;
   if (mount.kind == MountKind::kTmpfs) {
-    tree = NewTmpfs(mount.tmpfs_bytes, mount.tmpfs_mode,
-                    attributes | MOUNT_ATTR_NOEXEC);
+    std::vector<std::string> options = mount.options;
+    if (std::erase(options, "exec") == 0) attributes |= MOUNT_ATTR_NOEXEC;
+    tree = NewTmpfs(mount.tmpfs_bytes, mount.tmpfs_mode, attributes, options);
   } else {
-    const auto source = OpenMountSource(home, mount);
+    const auto source = OpenMountSource(home, user, mount);
     if (!source.ok()) return source.status();
     tree = NewBindMount(*source, attributes,
                         absl::EndsWith(mount.propagation, "slave"));
@@ -149,8 +85,8 @@ absl::StatusOr<Descriptor> NewMountFor(const TaskDirectory& home,
 }
 
 absl::Status MakeMount(const std::string& rootfs, const TaskDirectory& home,
-                       const TaskMount& mount) {
-  const auto tree = NewMountFor(home, mount);
+                       const Account& user, const TaskMount& mount) {
+  const auto tree = NewMountFor(home, user, mount);
   if (!tree.ok()) return CannotMount(mount, tree.status().message());
   struct stat source = {}, point = {}, root = {};
   fstat(tree->get(), &source);
@@ -175,7 +111,8 @@ absl::Status MakeMount(const std::string& rootfs, const TaskDirectory& home,
 }
 
 // Completes and checks `mount`, and fills its volume.
-absl::Status PrepareMount(const std::string& rootfs, TaskMount& mount) {
+absl::Status PrepareMount(const std::string& rootfs, const TaskDirectory& home,
+                          const Account& user, TaskMount& mount) {
   mount.target = NormalTarget(mount.target);
   if (mount.tmpfs_mode == 0) mount.tmpfs_mode = 01777;
   if (mount.propagation.empty()) mount.propagation = "rprivate";
@@ -186,19 +123,15 @@ absl::Status PrepareMount(const std::string& rootfs, TaskMount& mount) {
                                     " is not supported"));
   }
   const bool is_shm =
-      mount.target == "/dev/shm" &&
+      mount.target == "/dev/shm" && mount.subpath.empty() &&
       (mount.kind == MountKind::kVolume || mount.kind == MountKind::kTmpfs);
   if (IsSystemTarget(mount.target) && mount.kind != MountKind::kHostPath &&
       !is_shm) {
     return CannotMount(
         mount, "only host paths can be mounted in /dev, /proc and /sys");
   }
-  // The token of a reader may lack permission to write to the volume.
-  if (!mount.fills_from_image || mount.read_only ||
-      mount.kind != MountKind::kVolume) {
-    return absl::OkStatus();
-  }
-  const absl::Status filled = FillVolume(rootfs, mount);
+  if (mount.kind != MountKind::kVolume) return absl::OkStatus();
+  const absl::Status filled = FillVolume(rootfs, home, user, mount);
   return filled.ok() ? filled : CannotMount(mount, filled.message());
 }
 
@@ -224,12 +157,12 @@ std::string NormalTarget(const std::string& path) {
 }
 
 absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
-    const std::string& rootfs, const TaskDirectory& home,
+    const std::string& rootfs, const TaskDirectory& home, const Account& user,
     std::vector<TaskMount> mounts) {
   absl::Status status = MakeSystemDirectories(rootfs);
   std::multimap<std::string, const TaskMount*> by_target;
   for (TaskMount& mount : mounts) {
-    if (status.ok()) status = PrepareMount(rootfs, mount);
+    if (status.ok()) status = PrepareMount(rootfs, home, user, mount);
     by_target.emplace(mount.target, &mount);
   }
   std::vector<TaskMount> left;
@@ -237,7 +170,7 @@ absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
     if (IsSystemTarget(target)) {
       left.push_back(*mount);
     } else if (status.ok()) {
-      status = MakeMount(rootfs, home, *mount);
+      status = MakeMount(rootfs, home, user, *mount);
     }
   }
   if (!status.ok()) return status;

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "jaco/env/processes.h"
+#include "jaco/jobs/isolation/image_text.h"
 #include "jaco/jobs/runtime/task_inputs.h"
 
 namespace jaco::env {
@@ -23,7 +24,7 @@ bool IsSystemTarget(const std::string& target);
 // later one is on top. Returns the mounts that are left to runc, because they
 // have system targets. Call EnterMountNamespace first. Blocks.
 absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
-    const std::string& rootfs, const TaskDirectory& home,
+    const std::string& rootfs, const TaskDirectory& home, const Account& user,
     std::vector<TaskMount> mounts);
 
 }  // namespace jaco::env
