@@ -14,6 +14,7 @@
 #include "jaco/jobs/agent/agent_request_runner.h"
 #include "jaco/jobs/agent/alloc_table.h"
 #include "jaco/jobs/agent/input_fetcher.h"
+#include "jaco/jobs/agent/mesh/view_tracker.h"
 #include "jaco/jobs/agent/server_selector.h"
 #include "jaco/jobs/agent/service_source.h"
 #include "jaco/jobs/model/facts.h"
@@ -81,9 +82,10 @@ class Agent::Impl final : AgentServices {
       }
       identity_.set_start_count(identity_.start_count() + 1);
       files_.Save(identity_, [this, records = std::move(content->records),
+                              view = std::move(content->view),
                               started = std::move(started)](
                                  const absl::Status& saved) mutable {
-        if (saved.ok()) Begin(std::move(records));
+        if (saved.ok()) Begin(std::move(records), view);
         started(saved);
       });
     });
@@ -103,12 +105,16 @@ class Agent::Impl final : AgentServices {
   }
 
  private:
-  void Begin(std::vector<AllocationRecord> records) {
+  void Begin(std::vector<AllocationRecord> records,
+             const std::optional<jobs::MeshView>& view) {
     server_selector_.emplace(context_);
     agent_requests_.emplace(context_, &alloc_table_, &*server_selector_);
     fetcher_.emplace(context_, &inputs_, &alloc_table_, &*server_selector_);
     outside_.networks->SetServiceSource(ServiceSourceOf(*server_selector_));
+    views_.emplace(context_, *server_selector_,
+                   [this] { alloc_table_.OnView(); });
     alloc_table_.Restore(std::move(records));
+    views_->Restore(view);
     Poll();
   }
 
@@ -134,6 +140,10 @@ class Agent::Impl final : AgentServices {
   // ---- Services for the allocations.
 
   void OnInputsWanted() override { fetcher_->OnWanted(); }
+
+  bool IsInMesh(const std::string& id) const override {
+    return views_->Contains(id);
+  }
 
   const AllocRunner* FindRunner(const std::string& id) override {
     return alloc_table_.Find(id);
@@ -186,6 +196,7 @@ class Agent::Impl final : AgentServices {
     poll.set_of_server(options_.of_server);
     poll.set_down_index(down_index_);
     alloc_table_.Describe(&poll);
+    views_->Describe(&poll);
     // The marks are the fingerprints of the agent's assignments. No assignment
     // has the mark 0, so adding it forces the server to send the full list.
     if (++polls_ % kPollsPerList == 0 && !poll.marks().empty()) {
@@ -212,6 +223,7 @@ class Agent::Impl final : AgentServices {
     }
     down_index_ = work.down_index();
     Learn(work);
+    if (work.has_view()) views_->Take(std::move(*work.mutable_view()));
     alloc_table_.Take(work, asked);
     fetcher_->OnWork(wait_ / kLookupsPerPoll);
     for (jobs::AgentRequest& agent_request : *work.mutable_agent_requests()) {
@@ -245,6 +257,7 @@ class Agent::Impl final : AgentServices {
     if (displaced || (is_ours && CodeOf(error) == ErrorCode::kNotFound)) {
       registered_ = false;
       alloc_table_.AbandonAll();
+      views_->Take(jobs::MeshView());
     }
     if (displaced && alloc_table_.IsEmpty()) return BecomeAnotherHost();
     PollLater();
@@ -261,6 +274,7 @@ class Agent::Impl final : AgentServices {
     Log(LogLevel::kWarning,
         "another agent has started with a clone of this agent's directory; "
         "rejoining as a new node");
+    if (outside_.displaced) outside_.displaced();
     Identity next = identity_;
     MakeNewHost(*outside_.entropy, next);
     files_.Save(next, [this, next](const absl::Status& saved) {
@@ -313,6 +327,7 @@ class Agent::Impl final : AgentServices {
   std::optional<ServerSelector> server_selector_;
   std::optional<AgentRequestRunner> agent_requests_;
   std::optional<InputFetcher> fetcher_;
+  std::optional<ViewTracker> views_;
   std::deque<std::pair<jobs::AgentCall, Servers::Done>> transfers_;
 
   // The longest time that a poll may wait for changes. The initial value is

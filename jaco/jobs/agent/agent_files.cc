@@ -18,6 +18,10 @@ namespace {
 
 constexpr absl::string_view kIdentityName = "identity";
 constexpr absl::string_view kRecordSuffix = ".allocation";
+constexpr char kViewName[] = "view";
+// An agent has no key-value store, so these lanes are otherwise idle.
+constexpr env::Lane kViewLane = env::Lane::kKeys;
+constexpr env::Lane kViewSyncLane = env::Lane::kKeysFlush;
 
 std::string Sealed(const google::protobuf::Message& message) {
   const std::string bytes = message.SerializeAsString();
@@ -27,6 +31,7 @@ std::string Sealed(const google::protobuf::Message& message) {
 }
 
 bool IsWhole(const Identity& /*identity*/) { return true; }
+bool IsWhole(const jobs::MeshView& /*view*/) { return true; }
 
 bool IsWhole(const AllocationRecord& record) {
   const jobs::Job& job = record.assignment().job();
@@ -89,6 +94,17 @@ absl::Status ReplaceIdentity(env::FileSystem& fs, const std::string& directory,
   return status;
 }
 
+// Empties the file on failure, which needs no disk space.
+absl::Status ReplaceView(env::FileSystem& fs, const std::string& path,
+                         const std::string& bytes) {
+  const std::string draft = path + ".tmp";
+  const auto file = fs.Open(draft, env::OpenMode::kCreateTruncate);
+  absl::Status status = file.ok() ? (*file)->WriteAt(0, bytes) : file.status();
+  if (status.ok()) status = fs.Rename(draft, path);
+  if (!status.ok()) fs.Open(path, env::OpenMode::kCreateTruncate).IgnoreError();
+  return status;
+}
+
 // Syncs the directory first, because the previous agent may have exited before
 // its last rename was durable.
 absl::Status ReadAll(env::FileSystem& fs, const std::string& directory,
@@ -102,6 +118,9 @@ absl::Status ReadAll(env::FileSystem& fs, const std::string& directory,
   for (const std::string& name : *names) {
     if (name == kIdentityName) {
       status.Update(Read(fs, directory, name, &content->identity));
+    } else if (name == kViewName) {
+      if (!Read(fs, directory, name, &*content->view).ok())
+        content->view.reset();
     } else if (absl::EndsWith(name, kRecordSuffix)) {
       status.Update(ReadRecord(fs, directory, name, content));
     }
@@ -141,6 +160,33 @@ void AgentFiles::Save(const AllocationRecord& record, env::Disk::Done done) {
         return storage::ReplaceFile(fs, directory, name, bytes);
       },
       std::move(done));
+}
+
+void AgentFiles::Save(const jobs::MeshView& view, env::Disk::Done done) {
+  disk_->Submit(
+      kViewLane,
+      [path = absl::StrCat(directory_, "/", kViewName), bytes = Sealed(view)](
+          env::FileSystem& fs) { return ReplaceView(fs, path, bytes); },
+      [this, done = std::move(done)](const absl::Status& status) mutable {
+        if (++unsynced_views_ == 1) SyncView();
+        done(status);
+      });
+}
+
+// Errors are ignored. They matter only after a reboot without servers.
+void AgentFiles::SyncView() {
+  disk_->Submit(
+      kViewSyncLane,
+      [directory = directory_](env::FileSystem& fs) {
+        const auto file = fs.Open(absl::StrCat(directory, "/", kViewName),
+                                  env::OpenMode::kReadWrite);
+        const absl::Status status = file.ok() ? (*file)->Sync() : file.status();
+        return status.ok() ? fs.SyncDirectory(directory) : status;
+      },
+      [this, covered = unsynced_views_](const absl::Status& /*synced*/) {
+        unsynced_views_ -= covered;
+        if (unsynced_views_ > 0) SyncView();
+      });
 }
 
 void AgentFiles::Discard(const std::string& allocation_id,

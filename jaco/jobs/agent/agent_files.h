@@ -1,8 +1,10 @@
-// The files in which an agent stores its identity and its allocations.
+// The files in which an agent stores its identity, its allocations and its view
+// of the mesh.
 
 #ifndef JACO_JOBS_AGENT_AGENT_FILES_H_
 #define JACO_JOBS_AGENT_AGENT_FILES_H_
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +27,8 @@ class AgentFiles {
     std::vector<std::string> damaged;
     // The IDs of allocations whose deletion was interrupted.
     std::vector<std::string> discarded;
+    // Absent if the view is corrupt or could not be saved.
+    std::optional<jobs::MeshView> view = jobs::MeshView();
   };
 
   // `disk` must outlive this object.
@@ -37,14 +41,20 @@ class AgentFiles {
   // not start, and so could not stop its tasks.
   void Save(const Identity& identity, env::Disk::Done done);
   void Save(const AllocationRecord& record, env::Disk::Done done);
+  // Views are urgent, so this waits neither for the other operations nor for
+  // the sync that follows it. After a failure, Load returns no older view.
+  void Save(const jobs::MeshView& view, env::Disk::Done done);
   // Empties a record, which marks the allocation as being deleted and needs no
   // disk space.
   void Discard(const std::string& allocation_id, env::Disk::Done done);
   void Remove(const std::string& allocation_id);
 
  private:
+  void SyncView();
+
   env::Disk* const disk_;
   const std::string directory_;
+  int unsynced_views_ = 0;
 };
 
 }  // namespace jaco::agent

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -51,7 +52,7 @@ struct AgentOptions {
 };
 
 // The agent's dependencies, all of which must outlive it. The agent submits its
-// disk operations to Lane::kApply.
+// disk operations to the lanes kApply, kKeys and kKeysFlush.
 struct AgentDeps {
   env::Clock* clock = nullptr;
   env::EventLoop* loop = nullptr;
@@ -64,6 +65,9 @@ struct AgentDeps {
   env::TaskStorage* storage = nullptr;
   env::TaskVault* vault = nullptr;      // Null if the node has no Vault.
   env::TaskIngress* ingress = nullptr;  // Null if the node serves no ingress.
+  // Called before the agent becomes a new node because a clone has taken over
+  // its identity. May be null.
+  std::function<void()> displaced = {};
 };
 
 }  // namespace jaco::agent

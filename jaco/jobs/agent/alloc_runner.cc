@@ -11,6 +11,7 @@
 #include "jaco/jobs/agent/task_spec.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mesh.h"
 
 namespace jaco::agent {
 namespace {
@@ -300,7 +301,8 @@ void AllocRunner::StopForRestart(int task, absl::string_view why) {
 void AllocRunner::ScheduleRestart(int task) {
   Live& live = tasks_[task];
   if (std::exchange(live.restarts, true)) return;
-  const bool waits = !live.unhealthy && !group().services().empty();
+  const bool waits = !live.unhealthy &&
+                     (!group().services().empty() || jobs::UsesMesh(group()));
   live.restart_at = Now() + (waits ? DelayOf(task) : Duration());
 }
 

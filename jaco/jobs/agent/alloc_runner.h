@@ -53,6 +53,9 @@ class AllocRunner final : AllocSetup::Listener {
   void OnInputs();
   // Notifies the runner that the node's facts have changed.
   void OnFacts() { Step(); }
+  void OnView() {
+    if (setup_->awaits_view()) Step();
+  }
 
   // Retries writing the record if the last write failed.
   void SaveAgain();
@@ -159,7 +162,7 @@ class AllocRunner final : AllocSetup::Listener {
   bool IsRunning(int task) const;
   bool IsDead(int task) const;
   // Restarts a task. Unless the task is unhealthy, it is first removed from the
-  // service catalog for its shutdown_delay.
+  // service catalog and the ingress for its shutdown_delay.
   void StopForRestart(int task, absl::string_view why);
   void ScheduleRestart(int task);
   Duration DelayOf(int task) const;

@@ -122,6 +122,10 @@ void AllocTable::OnFacts() {
   for (auto& [id, entry] : entries_) entry.runner->OnFacts();
 }
 
+void AllocTable::OnView() {
+  for (auto& [id, entry] : entries_) entry.runner->OnView();
+}
+
 jobs::Reports AllocTable::NextReports() const {
   jobs::Reports reports;
   size_t bytes = 0;

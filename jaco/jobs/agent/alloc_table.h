@@ -37,6 +37,8 @@ class AllocTable {
   void AbandonAll();
   // Notifies the allocations that the node's facts have changed.
   void OnFacts();
+  // Notifies the allocations that a new view of the mesh has been applied.
+  void OnView();
 
   // Returns as many pending reports as fit in one call. The result is empty if
   // the servers are up to date.

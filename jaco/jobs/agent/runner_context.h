@@ -27,6 +27,8 @@ class AgentServices {
   // Sends a request for one chunk of a disk or an upload. The node's requests
   // share a queue, in which each task may have one.
   virtual void Transfer(jobs::AgentCall call, Servers::Done done) = 0;
+  // Returns true if the node's networks know the allocation as a mesh member.
+  virtual bool IsInMesh(const std::string& id) const = 0;
   // Returns null if the allocation is not on this node.
   virtual const AllocRunner* FindRunner(const std::string& id) = 0;
   // Returns a stopping allocation that can still write to the volume, or null.

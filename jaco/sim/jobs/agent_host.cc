@@ -182,6 +182,7 @@ void AgentHost::Heal() {
   files_.FailAt(std::numeric_limits<uint64_t>::max(),
                 SimFileSystem::Fault::kIoError);
   route_.Heal();
+  networks_.set_mesh_status(absl::OkStatus());
   Start();
 }
 

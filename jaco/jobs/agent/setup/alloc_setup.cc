@@ -8,6 +8,7 @@
 #include "jaco/jobs/agent/spec/network_spec.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mesh.h"
 
 namespace jaco::agent {
 namespace {
@@ -69,8 +70,8 @@ bool AllocSetup::IsBusy() const {
 
 bool AllocSetup::Prepare(int task) {
   if (group_.busy || tasks_[task].busy || !PrepareVolumes() || !PrepareDisk() ||
-      !PrepareNetwork(kGroup,
-                      GroupNetworkOf(assignment(), context_.options.facts)) ||
+      !PrepareMesh() ||
+      !PrepareNetwork(kGroup, GroupNetworkOf(ContextOf(task))) ||
       !PrepareNetwork(task, OwnNetworkOf(ContextOf(task)))) {
     return false;
   }
@@ -145,6 +146,14 @@ bool AllocSetup::PrepareDisk() {
         Finish(kGroup, kSetupFailure, "previous disk: ", outcome.status());
       });
   return false;
+}
+
+// A task that started earlier could neither resolve nor reach its peers.
+bool AllocSetup::PrepareMesh() {
+  awaits_view_ = jobs::UsesMesh(assignment().job().groups(0)) &&
+                 !group_.network.has_value() &&
+                 !context_.agent.IsInMesh(assignment().id());
+  return !awaits_view_;
 }
 
 bool AllocSetup::PrepareNetwork(int task,

@@ -52,7 +52,9 @@ class AllocSetup {
   // Returns true if the task has everything that it needs to start. Otherwise
   // begins the next step, unless one is in progress.
   bool Prepare(int task);
-  // Does the same for the sources of the task's templates only.
+  // Returns true if Prepare should be called again when the view changes.
+  bool awaits_view() const { return awaits_view_; }
+  // Like Prepare, but for the sources of the task's templates only.
   bool ReadSources(int task);
   void ForgetSources(int task) { tasks_[task].sources.clear(); }
   TaskResources ResourcesOf(int task) const;
@@ -91,6 +93,7 @@ class AllocSetup {
   // These return true if the step is complete, and otherwise begin it.
   bool PrepareVolumes();
   bool PrepareDisk();
+  bool PrepareMesh();
   bool PrepareNetwork(int task, std::optional<env::NetworkSpec> spec);
   bool PrepareArtifacts(int task);
 
@@ -102,6 +105,7 @@ class AllocSetup {
   std::vector<PreparedVolume> volumes_;
   std::unique_ptr<DiskTransfer> transfer_;
   bool may_have_networks_;
+  bool awaits_view_ = false;
 };
 
 // Returns true if every task of the allocation is dead.

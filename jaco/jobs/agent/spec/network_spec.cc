@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/model/requirements.h"
 
 namespace jaco::agent {
@@ -28,6 +29,7 @@ constexpr size_t kAliasBytesMax = 253;  // The limit of DNS.
 std::optional<NetworkMode> NetworkModeNamed(absl::string_view name) {
   if (name.empty()) return std::nullopt;
   if (name == "host") return NetworkMode::kHost;
+  if (name == "mesh") return NetworkMode::kMesh;
   return name == "none" ? NetworkMode::kNone : NetworkMode::kBridge;
 }
 
@@ -50,7 +52,7 @@ std::optional<env::NetworkSpec> NetworkSpecOf(
   env::NetworkSpec spec{
       .mode = *mode,
       .job_namespace = std::string(jobs::NamespaceOf(assignment.job().id()))};
-  if (mode != NetworkMode::kBridge) return spec;
+  if (mode != NetworkMode::kBridge && mode != NetworkMode::kMesh) return spec;
   for (const jobs::Port& port : assignment.ports()) {
     if (container != nullptr &&
         !absl::c_linear_search(container->ports(), port.label())) {
@@ -98,8 +100,30 @@ std::string HostnameOf(const TaskContext& context, bool has_namespace) {
   if (!shared.empty() || !has_namespace || !jobs::IsContainer(context.task)) {
     return shared;
   }
-  return absl::StrReplaceAll(context.assignment.id(), {{"-", ""}})
-      .substr(0, kDefaultHostnameBytes);
+  return DefaultHostnameOf(context.assignment.id());
+}
+
+// The tasks share one resolver, so the first list of DNS servers applies.
+std::vector<std::string> MeshDnsServersOf(const TaskContext& context) {
+  const auto* servers = &context.group().network().dns().servers();
+  for (const jobs::Task& task : context.group().tasks()) {
+    if (servers->empty()) servers = &task.container().dns().servers();
+  }
+  jobs::Variables variables = context.BaseVariables();
+  return ReplaceEach(*servers, variables);
+}
+
+env::MeshSpec MeshSpecOf(const TaskContext& context) {
+  env::MeshSpec spec{.address = context.assignment.mesh_address(),
+                     .job = context.assignment.job().id(),
+                     .internal = true,
+                     .dns_servers = MeshDnsServersOf(context)};
+  for (const jobs::MeshNetwork& one : context.group().network().meshes()) {
+    spec.networks.push_back(
+        MeshNetworkKey(jobs::NamespaceOf(spec.job), one.name()));
+    spec.internal &= one.internal();
+  }
+  return spec;
 }
 
 // Nomad names a container TASK-ALLOCATION, and Docker resolves that name too.
@@ -161,24 +185,36 @@ bool UsesNetworks(const jobs::Group& group) {
          });
 }
 
-std::optional<env::NetworkSpec> GroupNetworkOf(
-    const jobs::Assignment& assignment, const jobs::HostFacts& facts) {
-  return NetworkSpecOf(
-      NetworkModeNamed(assignment.job().groups(0).network().mode()), assignment,
-      facts, /*container=*/nullptr);
+std::optional<env::NetworkSpec> GroupNetworkOf(const TaskContext& context) {
+  auto spec = NetworkSpecOf(NetworkModeNamed(context.group().network().mode()),
+                            context.assignment, context.options.facts,
+                            /*container=*/nullptr);
+  if (jobs::UsesMesh(context.group())) spec->mesh = MeshSpecOf(context);
+  return spec;
 }
 
 std::optional<env::NetworkSpec> OwnNetworkOf(const TaskContext& context) {
   auto spec = NetworkSpecOf(OwnModeOf(context.group(), context.task),
                             context.assignment, context.options.facts,
                             &context.task.container());
-  // A group on the bridge has published all ports, so its tasks must join it.
+  // A group with an address has published all ports, so its tasks must join it.
   if (spec.has_value() && spec->mode == NetworkMode::kBridge &&
-      context.group().network().mode() == "bridge") {
+      (context.group().network().mode() == "bridge" ||
+       jobs::UsesMesh(context.group()))) {
     return std::nullopt;
   }
   if (spec.has_value()) JoinNamedNetwork(context, *spec);
   return spec;
+}
+
+std::string MeshNetworkKey(absl::string_view job_namespace,
+                           absl::string_view name) {
+  return absl::StrCat(job_namespace, "/", name);
+}
+
+std::string DefaultHostnameOf(absl::string_view allocation) {
+  return absl::StrReplaceAll(allocation, {{"-", ""}})
+      .substr(0, kDefaultHostnameBytes);
 }
 
 absl::Status SetNameResolution(const TaskContext& context,
@@ -189,6 +225,11 @@ absl::Status SetNameResolution(const TaskContext& context,
   env::DnsSettings dns = network.dns;
   OverrideDns(context.group().network().dns(), variables, dns);
   OverrideDns(container.dns(), variables, dns);
+  // Only the mesh's resolver knows the aliases. It forwards to the job's
+  // servers.
+  if (jobs::UsesMesh(context.group()) && !OwnNetworkOf(context).has_value()) {
+    dns.servers = network.dns.servers;
+  }
   sandbox.resolv_conf = ResolvConfOf(dns);
   sandbox.hostname =
       variables.Replace(HostnameOf(context, !network.namespace_path.empty()));

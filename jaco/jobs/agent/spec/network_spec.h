@@ -4,8 +4,10 @@
 #define JACO_JOBS_AGENT_SPEC_NETWORK_SPEC_H_
 
 #include <optional>
+#include <string>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "jaco/env/processes.h"
 #include "jaco/env/task_networks.h"
 #include "jaco/jobs/agent/spec/task_context.h"
@@ -15,10 +17,15 @@ namespace jaco::agent {
 // Returns true if the group or any of its tasks needs env::TaskNetworks.
 bool UsesNetworks(const jobs::Group& group);
 // Returns the network that the group's tasks share, if there is one.
-std::optional<env::NetworkSpec> GroupNetworkOf(
-    const jobs::Assignment& assignment, const jobs::HostFacts& facts);
+std::optional<env::NetworkSpec> GroupNetworkOf(const TaskContext& context);
 // Returns the network that a task uses instead of the group's, if any.
 std::optional<env::NetworkSpec> OwnNetworkOf(const TaskContext& context);
+
+// Returns the name of a mesh network for env::TaskNetworks.
+std::string MeshNetworkKey(absl::string_view job_namespace,
+                           absl::string_view name);
+// Returns the host name of a container that sets none.
+std::string DefaultHostnameOf(absl::string_view allocation);
 
 // Sets the host name, hosts file and resolver of a sandbox in `network`. Fails
 // if a setting is not a single word once its variables are replaced.

@@ -144,8 +144,25 @@ TEST_F(ContainerSpecTest, AContainerPublishesOnlyItsOwnPorts) {
   EXPECT_FALSE(OwnNetworkOf(With("driver: 'exec'")).has_value());
   EXPECT_FALSE(
       OwnNetworkOf(With("", "network { mode: 'bridge' }")).has_value());
-  EXPECT_THAT(GroupNetworkOf(assignment_, options_.facts)->ports,
+  EXPECT_THAT(GroupNetworkOf(With("", "network { mode: 'bridge' }"))->ports,
               ElementsAre(http, env::PortMapping{"admin", "10.8.0.1", 81, 81}));
+}
+
+TEST_F(ContainerSpecTest, AMeshGroupKeepsItsResolver) {
+  const TaskContext context = With(
+      "container { network_mode: 'bridge' dns { servers: '${NOMAD_IP_http}' }}",
+      "network { mode: 'mesh' meshes { name: 'back' internal: true } }");
+  assignment_.set_mesh_address("10.248.0.2");
+  EXPECT_FALSE(OwnNetworkOf(context).has_value());
+  EXPECT_EQ(GroupNetworkOf(context)->ports.size(), 2);
+  EXPECT_EQ(
+      GroupNetworkOf(context)->mesh,
+      (env::MeshSpec{
+          "10.248.0.2", "shop\037web", {"shop/back"}, true, {"10.0.0.1"}}));
+  EXPECT_EQ(Spec(context)->isolation->resolv_conf,
+            "nameserver 172.26.0.1\nsearch lan\n");
+  assignment_.mutable_job()->mutable_groups(0)->mutable_network()->add_meshes();
+  EXPECT_FALSE(GroupNetworkOf(context)->mesh.internal);
 }
 
 TEST_F(ContainerSpecTest, CheckAddresses) {

@@ -16,6 +16,11 @@ void SimNetworks::OnAgentStart(const env::Clock& clock, env::EventLoop& loop,
   last_order_ = clock.Now();
 }
 
+void SimNetworks::LosePower() {
+  networks_.clear();
+  mesh_ = {};
+}
+
 void SimNetworks::Fail(const std::string& allocation, absl::string_view what) {
   findings_.Report("task_network",
                    absl::StrCat("allocation ", allocation, " ", what));
@@ -41,10 +46,17 @@ void SimNetworks::OnProcessStart(const env::ProcessId& id,
 absl::StatusOr<env::TaskNetwork> SimNetworks::Create(
     const env::NetworkId& id, const env::NetworkSpec& spec) {
   if (networks_.contains(id)) return networks_[id].result;
+  const bool is_mesh = spec.mode == env::NetworkSpec::Mode::kMesh;
+  if (is_mesh && !mesh_status_.ok()) return mesh_status_;
   if (observer_.FailsSetup(id.allocation)) {
     return absl::UnavailableError("a port is in use");
   }
   for (const auto& [other, network] : networks_) {
+    if (is_mesh && network.mesh.address == spec.mesh.address) {
+      Fail(id.allocation,
+           absl::StrCat("takes the address ", spec.mesh.address, ", which ",
+                        other.allocation, " has not released"));
+    }
     const auto taken = absl::c_find_first_of(
         spec.ports, network.ports, [](const auto& a, const auto& b) {
           return a.address == b.address && a.port == b.port;
@@ -62,14 +74,32 @@ absl::StatusOr<env::TaskNetwork> SimNetworks::Create(
     result.address =
         absl::StrCat("172.26.", 1 + created_ / 256 % 255, ".", created_ % 256);
   }
-  networks_[id] = {spec.ports, result};
+  if (is_mesh) result.address = spec.mesh.address;
+  networks_[id] = {spec.ports, result, spec.mesh};
   return result;
+}
+
+void SimNetworks::CheckMembership(const std::string& allocation,
+                                  const env::MeshSpec& spec) {
+  std::vector<std::string> networks;
+  for (const env::MeshMember& member : mesh_.members) {
+    if (member.allocation != allocation || member.address != spec.address ||
+        member.job != spec.job) {
+      continue;
+    }
+    for (const env::MeshMembership& one : member.networks) {
+      networks.push_back(one.network);
+    }
+  }
+  if (std::ranges::is_permutation(networks, spec.networks)) return;
+  Fail(allocation, "joins mesh networks in which the view does not have it");
 }
 
 // The agent may die after the network was created and before it learns that.
 void SimNetworks::Acquire(
     const env::NetworkId& id, env::NetworkSpec spec,
     absl::AnyInvocable<void(absl::StatusOr<env::TaskNetwork>)> done) {
+  CheckMembership(id.allocation, spec.mesh);
   Order([this, id, spec = std::move(spec), done = std::move(done)]() mutable {
     Order([result = Create(id, spec), done = std::move(done)]() mutable {
       done(result);

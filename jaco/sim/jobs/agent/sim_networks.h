@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -25,6 +26,7 @@ class SimNetworks final : public env::TaskNetworks {
   struct Network {
     std::vector<env::PortMapping> ports;
     env::TaskNetwork result;
+    env::MeshSpec mesh = {};
   };
 
   // All arguments must outlive this object.
@@ -34,10 +36,16 @@ class SimNetworks final : public env::TaskNetworks {
 
   // `loop` runs the calls of the current agent.
   void OnAgentStart(const env::Clock& clock, env::EventLoop& loop, Prng prng);
-  void LosePower() { networks_.clear(); }
+  void LosePower();
   void OnProcessStart(const env::ProcessId& id, const env::ProcessSpec& spec);
   const std::map<env::NetworkId, Network>& networks() const {
     return networks_;
+  }
+  // Returns the last view that an agent has set since the host started.
+  const env::MeshView& mesh() const { return mesh_; }
+  // While `status` is an error, new mesh networks fail with it.
+  void set_mesh_status(absl::Status status) {
+    mesh_status_ = std::move(status);
   }
   // Returns what the node's resolver would call to find services.
   ServiceSource& service_source() { return source_; }
@@ -48,12 +56,16 @@ class SimNetworks final : public env::TaskNetworks {
   void Release(const env::NetworkId& id,
                absl::AnyInvocable<void()> done) override;
   void Sweep(std::set<std::string> kept) override;
+  void SetMesh(env::MeshView view) override { mesh_ = std::move(view); }
+  absl::Status MeshStatus() const override { return mesh_status_; }
   void SetServiceSource(ServiceSource source) override;
 
  private:
   void Order(env::Task task);
   absl::StatusOr<env::TaskNetwork> Create(const env::NetworkId& id,
                                           const env::NetworkSpec& spec);
+  void CheckMembership(const std::string& allocation,
+                       const env::MeshSpec& spec);
   void RemoveIf(absl::FunctionRef<bool(const env::NetworkId&)> condition);
   void Fail(const std::string& allocation, absl::string_view what);
 
@@ -66,6 +78,8 @@ class SimNetworks final : public env::TaskNetworks {
   Instant last_order_;
   ServiceSource source_;
   std::map<env::NetworkId, Network> networks_;
+  env::MeshView mesh_;
+  absl::Status mesh_status_;
   uint32_t created_ = 0;
 };
 
