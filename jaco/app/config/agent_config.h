@@ -44,7 +44,7 @@ struct AgentConfig {
   std::string token_file;  // A file that holds the token instead.
   std::string ca_file;
 
-  // settings_tasks.cc describes the remaining fields.
+  // settings_tasks.cc describes these fields.
   std::string node_pool = "default";
   bool allow_host_paths = false;
   bool allow_privileged = false;
@@ -64,6 +64,19 @@ struct AgentConfig {
   std::string vault_address;
   std::string vault_ca_file;
   std::string vault_auth_path = "jwt-nomad";
+
+  // settings_mesh.cc describes these fields.
+  bool mesh = true;
+  int64_t mesh_port = 51'820;
+  std::string mesh_endpoint;  // IP:PORT.
+  bool ingress = true;
+  std::string ingress_address;
+  int64_t ingress_http_port = 80;
+  int64_t ingress_https_port = 443;
+  bool acme = true;
+  std::string acme_ca;  // If empty, Let's Encrypt.
+  std::string acme_ca_file;
+  std::string acme_email;
 
   friend bool operator==(const AgentConfig&, const AgentConfig&) = default;
 };

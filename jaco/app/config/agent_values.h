@@ -25,6 +25,10 @@ inline bool IsPlainText(absl::string_view text) {
   return true;
 }
 
+inline absl::Status NotA(absl::string_view value, absl::string_view expected) {
+  return InvalidValue(absl::StrCat(QuotedValue(value), " is not ", expected));
+}
+
 template <bool AgentConfig::*kField>
 absl::Status SetAgentBool(const std::string& value, Config* config) {
   return ParseBool(value, &(config->agent.*kField));

@@ -89,12 +89,17 @@ std::string AddressOfHost(const Config& config, const Machine& machine,
   return outward.empty() ? "127.0.0.1" : outward;
 }
 
-// Sets a node attribute. Truncates the value and keeps only printable ASCII, so
-// that text from the system is valid in a protobuf message.
+// Truncates `value` and keeps only printable ASCII, so that text from the
+// system is valid in a protobuf message.
+std::string FactText(absl::string_view value) {
+  std::string text(value.substr(0, kAttributeBytesMax));
+  std::erase_if(text, [](char c) { return !absl::ascii_isprint(c); });
+  return text;
+}
+
 void SetAttribute(absl::string_view key, const absl::AlphaNum& value,
                   jobs::HostFacts* facts) {
-  std::string text(value.Piece().substr(0, kAttributeBytesMax));
-  std::erase_if(text, [](char c) { return !absl::ascii_isprint(c); });
+  const std::string text = FactText(value.Piece());
   if (!text.empty()) jobs::SetValue(key, text, facts->mutable_attributes());
 }
 
@@ -147,6 +152,23 @@ void AddFeatures(const AgentConfig& agent, const Machine& machine,
   for (const auto& [key, is_present] : features) {
     if (is_present) SetAttribute(key, "true", facts);
   }
+}
+
+void AddMesh(const AgentConfig& agent, const Machine& machine,
+             jobs::HostFacts* facts) {
+  jobs::MeshFacts& mesh = *facts->mutable_mesh();
+  if (!machine.mesh_key.ok()) {
+    return mesh.set_unavailable(FactText(machine.mesh_key.status().message()));
+  }
+  mesh.set_public_key(*machine.mesh_key);
+  mesh.set_endpoint(agent.mesh_endpoint.empty()
+                        ? JoinHostPort(facts->address(),
+                                       static_cast<uint16_t>(agent.mesh_port))
+                        : agent.mesh_endpoint);
+  if (!agent.ingress) return;
+  mesh.set_ingress(true);
+  mesh.add_route_ports(static_cast<uint32_t>(agent.ingress_http_port));
+  mesh.add_route_ports(static_cast<uint32_t>(agent.ingress_https_port));
 }
 
 void AddStaticVolumes(const AgentConfig& agent, jobs::HostFacts* facts) {
@@ -225,6 +247,7 @@ Machine Remeasured(const Machine& known, Machine measured) {
   measured.cpu_khz_max = known.cpu_khz_max;
   measured.isolation = known.isolation;
   measured.bridge = known.bridge;
+  measured.mesh_key = known.mesh_key;
   measured.devices = known.devices;
   measured.device_errors = known.device_errors;
   return measured;
@@ -251,6 +274,7 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
       GivenOr(agent.disk_mb, machine.facts.storage_bytes >> 20));
   AddAttributes(machine, &facts);
   AddFeatures(agent, machine, &facts);
+  AddMesh(agent, machine, &facts);
   SetAttribute("unique.storage.volume_dir", VolumeDirectoryOf(config), &facts);
   AddStaticVolumes(agent, &facts);
   *facts.mutable_devices() = machine.devices;

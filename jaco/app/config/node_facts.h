@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "jaco/app/config/config.h"
 #include "jaco/env/host.h"
 #include "jaco/jobs/model/devices.h"
@@ -31,6 +32,8 @@ struct Machine {
   absl::Status isolation;
   absl::Status bridge;
   std::string bridge_address = {};
+  // The node's public WireGuard key, or why the node cannot join the mesh.
+  absl::StatusOr<std::string> mesh_key = std::string();
   // MeasureMachine does not look for devices either.
   jobs::DeviceGroups devices;
   std::vector<std::string> device_errors;

@@ -11,6 +11,7 @@
 #include "jaco/app/config/settings_etcd.h"
 #include "jaco/app/config/settings_etcd_peers.h"
 #include "jaco/app/config/settings_jobs.h"
+#include "jaco/app/config/settings_mesh.h"
 #include "jaco/app/config/settings_tasks.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
@@ -416,6 +417,7 @@ absl::Span<const Setting> Settings() {
                 EtcdPeerSettings().end());
     all->insert(all->end(), JobSettings().begin(), JobSettings().end());
     all->insert(all->end(), TaskSettings().begin(), TaskSettings().end());
+    all->insert(all->end(), MeshSettings().begin(), MeshSettings().end());
     all->insert(all->end(), AccessSettingRows().begin(),
                 AccessSettingRows().end());
     return all;

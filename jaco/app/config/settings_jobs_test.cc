@@ -65,6 +65,17 @@ agent_consul_catalog: [shop, '*']
 vault_address: https://vault:8200
 vault_ca_file: /vault.crt
 vault_auth_path: jwt
+agent_mesh: off
+agent_mesh_port: 1
+agent_mesh_endpoint: '[fd00::1]:2'
+ingress_enabled: off
+ingress_address: 10.0.0.5
+ingress_http_port: 3
+ingress_https_port: 4
+acme_enabled: off
+acme_ca: https://ca/dir
+acme_ca_file: /acme.crt
+acme_email: a@b.test
 )",
                                   "f");
   ASSERT_TRUE(config.ok()) << config.status();

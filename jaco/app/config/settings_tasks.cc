@@ -33,10 +33,6 @@ bool IsWordWith(absl::string_view signs, absl::string_view text) {
          });
 }
 
-absl::Status NotA(absl::string_view value, absl::string_view expected) {
-  return InvalidValue(absl::StrCat(QuotedValue(value), " is not ", expected));
-}
-
 template <typename Item>
 absl::Status AddNamedItem(const std::string& name, Item item,
                           std::map<std::string, Item>* items) {

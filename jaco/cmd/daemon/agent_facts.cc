@@ -39,7 +39,20 @@ env::NetworkOptions NetworkOf(const Config& config) {
           .cni_path = config.agent.cni_path,
           .subnet = config.agent.bridge_subnet,
           .dns_domain = config.dns.domain,
-          .dns_servers = config.agent.dns_servers};
+          .dns_servers = config.agent.dns_servers,
+          .mesh_port = static_cast<uint16_t>(config.agent.mesh_port)};
+}
+
+env::IngressOptions IngressOf(const Config& config) {
+  const AgentConfig& agent = config.agent;
+  return {.root = AgentDirectoryOf(config),
+          .address = agent.ingress_address,
+          .http_port = static_cast<uint16_t>(agent.ingress_http_port),
+          .https_port = static_cast<uint16_t>(agent.ingress_https_port),
+          .acme_enabled = agent.acme,
+          .acme_ca = agent.acme_ca.empty() ? env::kLetsEncrypt : agent.acme_ca,
+          .acme_ca_file = agent.acme_ca_file,
+          .acme_email = agent.acme_email};
 }
 
 env::StorageOptions StorageOf(const Config& config) {

@@ -7,6 +7,7 @@
 #include "jaco/app/config/config.h"
 #include "jaco/app/config/node_facts.h"
 #include "jaco/env/host.h"
+#include "jaco/jobs/ingress/ingress_options.h"
 #include "jaco/jobs/isolation/isolation_options.h"
 #include "jaco/jobs/network/network_options.h"
 #include "jaco/jobs/storage/storage_options.h"
@@ -18,6 +19,7 @@ namespace jaco::cmd {
 Machine MeasureMachine(env::Host& host, const std::string& directory);
 
 env::NetworkOptions NetworkOf(const Config& config);
+env::IngressOptions IngressOf(const Config& config);
 env::StorageOptions StorageOf(const Config& config);
 
 // Returns the sandbox options for the agent's isolated tasks.

@@ -18,6 +18,7 @@
 #include "jaco/cmd/daemon/agent_facts.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/ingress/posix_task_ingress.h"
 #include "jaco/jobs/network/posix_task_networks.h"
 #include "jaco/jobs/runtime/posix_processes.h"
 
@@ -75,6 +76,7 @@ AgentLauncher::~AgentLauncher() {
     waitpid(child_, nullptr, 0);
   }
   env::StopAllTasks(directory_, {.timeout = kDevStopTimeout});
+  env::RemoveTaskIngress(IngressOf(config_));
   env::RemoveTaskNetworks(NetworkOf(config_));
 }
 

@@ -35,6 +35,7 @@
 #include "jaco/env/posix/spdlog_logger.h"
 #include "jaco/jobs/agent/agent.h"
 #include "jaco/jobs/agent/secrets/transport/http_vault.h"
+#include "jaco/jobs/ingress/posix_task_ingress.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/network/posix_task_networks.h"
 #include "jaco/jobs/runtime/agent_link.h"
@@ -88,6 +89,15 @@ absl::StatusOr<net::VaultOptions> VaultOf(const AgentConfig& agent) {
   if (!authorities.ok()) return authorities.status();
   return net::VaultOptions{agent.vault_address, *authorities,
                            agent.vault_auth_path};
+}
+
+absl::Status CheckIngress(const AgentConfig& agent) {
+  if (agent.ingress_http_port == agent.ingress_https_port) {
+    return BadSetting("ingress_http_port",
+                      "must differ from ingress_https_port");
+  }
+  if (agent.acme_ca_file.empty()) return absl::OkStatus();
+  return ReadCaFile("acme_ca_file", agent.acme_ca_file).status();
 }
 
 // Sets the addresses, token and CA certificate for reaching servers on other
@@ -148,6 +158,7 @@ class AgentProgram {
  private:
   absl::Status Open() {
     absl::Status status = ReadServers(config_.agent, &options_);
+    if (status.ok()) status = CheckIngress(config_.agent);
     if (status.ok()) status = MakeAgentDirectory(config_);
     if (!status.ok()) return status;
     auto lock = AgentLock::Take(directory_);
@@ -171,7 +182,11 @@ class AgentProgram {
                                               .servers = &link_,
                                               .networks = networks_.get(),
                                               .storage = storage_.get(),
-                                              .vault = vault_.get()});
+                                              .vault = vault_.get(),
+                                              .ingress = ingress_.get(),
+                                              .displaced = [this] {
+                                                monitor_->ReplaceMeshKey();
+                                              }});
     return absl::OkStatus();
   }
 
@@ -191,7 +206,17 @@ class AgentProgram {
         FactsMonitor::Parts{&config_, &host_, &loop_, &disk_, &logger_}, tasks,
         machine,
         [this](const jobs::HostFacts& facts) { agent_->SetFacts(facts); });
+    OpenIngress();
     return OpenVault();
+  }
+
+  void OpenIngress() {
+    if (config_.agent.mesh && config_.agent.ingress) {
+      ingress_ =
+          env::OpenPosixTaskIngress(IngressOf(config_), &loop_, &logger_);
+    } else {
+      env::RemoveTaskIngress(IngressOf(config_));
+    }
   }
 
   absl::Status OpenVault() {
@@ -205,10 +230,12 @@ class AgentProgram {
     return absl::OkStatus();
   }
 
-  // No later agent would find the bridge and its rules.
+  // No later agent would find the interfaces, the rules and the proxy.
   void RemoveNetworks() {
     agent_.reset();
+    ingress_.reset();
     networks_.reset();
+    env::RemoveTaskIngress(IngressOf(config_));
     env::RemoveTaskNetworks(NetworkOf(config_));
   }
 
@@ -275,6 +302,7 @@ class AgentProgram {
   std::unique_ptr<env::Processes> processes_;
   std::unique_ptr<env::TaskStorage> storage_;
   std::unique_ptr<env::TaskNetworks> networks_;
+  std::unique_ptr<env::TaskIngress> ingress_;
   std::unique_ptr<env::TaskVault> vault_;
   std::optional<FactsMonitor> monitor_;
   net::AgentLink link_{config_.unix_socket, &env::CheckSocketPath, &loop_};
@@ -286,7 +314,8 @@ class AgentProgram {
 
 absl::Status CheckAgentFiles(const Config& config) {
   agent::AgentOptions options;
-  const absl::Status status = ReadServers(config.agent, &options);
+  absl::Status status = ReadServers(config.agent, &options);
+  status.Update(CheckIngress(config.agent));
   return status.ok() ? VaultOf(config.agent).status() : status;
 }
 

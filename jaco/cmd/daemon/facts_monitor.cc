@@ -26,12 +26,21 @@ absl::Status TestIsolation(const FactsMonitor::Parts& parts,
   return absl::FailedPreconditionError("the setting agent_exec is false");
 }
 
+absl::StatusOr<std::string> TestMesh(const Config& config) {
+  if (config.agent.mesh) return env::CheckMeshSupport(NetworkOf(config));
+  return absl::FailedPreconditionError("the setting agent_mesh is false");
+}
+
 // Keeps the first error, because a text that varies would change the facts.
 void RetryMissingFeatures(const FactsMonitor::Parts& parts,
                           const env::PosixProcessesOptions& tasks,
                           Machine* machine) {
   if (!machine->isolation.ok() && TestIsolation(parts, tasks).ok()) {
     machine->isolation = absl::OkStatus();
+  }
+  if (!machine->mesh_key.ok()) {
+    auto key = TestMesh(*parts.config);
+    if (key.ok()) machine->mesh_key = std::move(key);
   }
   if (!machine->bridge.ok()) {
     machine->bridge = env::CheckBridgeSupport(NetworkOf(*parts.config));
@@ -56,11 +65,17 @@ FactsMonitor::FactsMonitor(
   machine_.isolation = TestIsolation(parts_, tasks_);
   machine_.bridge = env::CheckBridgeSupport(NetworkOf(*parts_.config));
   machine_.bridge_address = env::BridgeAddress(NetworkOf(*parts_.config));
+  machine_.mesh_key = TestMesh(*parts_.config);
   FindNodeDevices(&machine_);
   LogDeviceErrors(machine_, parts_.logger);
   facts_ = FactsOf(*parts_.config, machine_);
   LogLimitations();
   parts_.loop->After(kFactsInterval, [this] { Refresh(); });
+}
+
+void FactsMonitor::ReplaceMeshKey() {
+  unlink((tasks_.root + "/mesh.key").c_str());
+  needs_mesh_key_ = true;
 }
 
 void FactsMonitor::LogLimitations() const {
@@ -75,6 +90,10 @@ void FactsMonitor::LogLimitations() const {
   if (!machine_.bridge.ok()) {
     log(LogLevel::kInfo,
         "bridge networks are unavailable: ", machine_.bridge.message());
+  }
+  if (!machine_.mesh_key.ok()) {
+    log(LogLevel::kInfo,
+        "the mesh is unavailable: ", machine_.mesh_key.status().message());
   }
   if (!machine_.isolation.ok()) {
     return log(LogLevel::kInfo,
@@ -92,10 +111,12 @@ void FactsMonitor::Refresh() {
   const bool retries = ++refreshes_ % kRefreshesPerTrial == 0;
   parts_.disk->Submit(
       env::Lane::kCompute,
-      [machine, retries, parts = parts_, tasks = tasks_](env::FileSystem&) {
+      [machine, retries, needs_key = std::exchange(needs_mesh_key_, false),
+       parts = parts_, tasks = tasks_](env::FileSystem&) {
         *machine =
             Remeasured(*machine, MeasureMachine(*parts.host, tasks.root));
         machine->bridge_address = env::BridgeAddress(NetworkOf(*parts.config));
+        if (needs_key) machine->mesh_key = TestMesh(*parts.config);
         if (retries) RetryMissingFeatures(parts, tasks, machine.get());
         if (retries) FindNodeDevices(machine.get());
         return absl::OkStatus();

@@ -28,13 +28,17 @@ class FactsMonitor {
     Logger* logger = nullptr;
   };
 
-  // Blocks while it tests whether tasks can be isolated and use a bridge.
+  // Blocks while it tests whether tasks can be isolated and use networks.
   // `changed` is called on the loop.
   FactsMonitor(const Parts& parts, env::PosixProcessesOptions tasks,
                Machine machine,
                absl::AnyInvocable<void(const jobs::HostFacts&)> changed);
 
   const jobs::HostFacts& facts() const { return facts_; }
+
+  // Deletes the node's WireGuard key, which a clone shares. The next refresh
+  // creates another.
+  void ReplaceMeshKey();
 
  private:
   void LogLimitations() const;
@@ -47,6 +51,7 @@ class FactsMonitor {
   absl::AnyInvocable<void(const jobs::HostFacts&)> changed_;
   jobs::HostFacts facts_;
   uint64_t refreshes_ = 0;
+  bool needs_mesh_key_ = false;
 };
 
 }  // namespace jaco::cmd

@@ -249,6 +249,25 @@ struct SettingRowBuilder {
         "jwt-nomad");
   }
 
+  void AddMeshRows() {
+    const cmd::AgentConfig& agent = config.agent;
+    Add("agent_mesh", kBool, agent.mesh, "1");
+    Add("agent_mesh_port", "#1 65535", agent.mesh_port, "51820");
+    Add("agent_mesh_endpoint",
+        "10.0.0.5:1|!10.0.0.5|!host:1|!0.0.0.0:1|!10.0.0.5:0",
+        agent.mesh_endpoint);
+    Add("ingress_enabled", kBool, agent.ingress, "1");
+    Add("ingress_address", "10.0.0.5|!fd00::1|!host|!10.0.0.5:80",
+        agent.ingress_address);
+    Add("ingress_http_port", "#1 65535", agent.ingress_http_port, "80");
+    Add("ingress_https_port", "#1 65535", agent.ingress_https_port, "443");
+    Add("acme_enabled", kBool, agent.acme, "1");
+    Add("acme_ca", "https://ca|https://ca:1/dir|!http://ca|!https://ca/a b",
+        agent.acme_ca);
+    Add("acme_ca_file", kPath, agent.acme_ca_file);
+    Add("acme_email", "a@b.test|!a|!a b@c.test", agent.acme_email);
+  }
+
   void AddAccessRows() {
     const auto& access = server.access;
     Add("allow_jobs_raw_exec", kBool, access.allow_jobs_raw_exec, "0");
@@ -275,6 +294,7 @@ std::vector<SettingRow> SettingRows(const cmd::Config& config,
   builder.AddEtcdRows();
   builder.AddAgentRows();
   builder.AddTaskRows();
+  builder.AddMeshRows();
   builder.AddAccessRows();
   return std::move(builder.rows);
 }
