@@ -1,5 +1,6 @@
 #include "jaco/jobs/model/dry_run_result.h"
 
+#include "absl/algorithm/container.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
@@ -26,6 +27,10 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
   *kept.mutable_ports() = group.ports();
   *kept.mutable_tasks() = group.tasks();
   *kept.mutable_network() = group.network();
+  // Aliases reach the agent with its view of the mesh.
+  for (MeshNetwork& network : *kept.mutable_network()->mutable_meshes()) {
+    network.clear_aliases();
+  }
   *kept.mutable_volumes() = group.volumes();
   // An agent that missed an update in place would not keep the disk.
   kept.set_sticky_disk(HasStickyDisk(group));
@@ -93,13 +98,18 @@ bool NeedsReplacing(const Job& before, const Job& after,
 void CarryOverFinishedWork(const JobVersion& before, JobVersion& next) {
   next.clear_unchanged_since();
   const Job& job = next.job();
-  if (before.stop() || next.stop() || !IsBatch(job.type()) || IsParent(job)) {
+  const auto may_complete = [&job](const Group& group) {
+    return MayComplete(job, group);
+  };
+  if (before.stop() || next.stop() || IsParent(job) ||
+      absl::c_none_of(job.groups(), may_complete)) {
     return;
   }
   for (const Group& group : job.groups()) {
     uint64_t since = next.index();
     for (int i = 0; i < before.job().groups_size(); ++i) {
       if (before.job().groups(i).name() != group.name() ||
+          !may_complete(group) ||
           NeedsReplacing(before.job(), job, group.name())) {
         continue;
       }

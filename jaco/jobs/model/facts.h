@@ -73,6 +73,10 @@ const char* TypeName(JobType type);
 inline bool IsBatch(JobType type) {
   return type == JOB_TYPE_BATCH || type == JOB_TYPE_SYSBATCH;
 }
+// Returns true if the group is done once its tasks exit with status 0.
+inline bool MayComplete(const Job& job, const Group& group) {
+  return IsBatch(job.type()) || group.may_complete();
+}
 inline bool IsOnEveryHost(JobType type) {
   return type == JOB_TYPE_SYSTEM || type == JOB_TYPE_SYSBATCH;
 }

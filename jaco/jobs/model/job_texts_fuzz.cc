@@ -1,5 +1,5 @@
 // Fuzzes the small languages inside a job: templates, environment files, cron
-// patterns and version ranges.
+// patterns and version ranges. Also covers mesh pools, keys and endpoints.
 
 #include <cstddef>
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include "jaco/base/check.h"
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/cron.h"
+#include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/model/template.h"
 #include "jaco/jobs/model/template/program.h"
 
@@ -56,6 +57,17 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const char* operand : {"version", "semver"}) {
     constraint.set_operand(operand);
     Holds(constraint, Host());
+  }
+
+  if (const auto pool = MeshPool::Parse(text)) {
+    JACO_CHECK(MeshPool::Parse(pool->Subnet(pool->subnets - 1)).has_value());
+  }
+  MeshFacts mesh;
+  mesh.set_endpoint(text);
+  for (const std::string& key : {text, std::string(43, 'A') + "="}) {
+    mesh.set_public_key(key);
+    JACO_CHECK(!HasKeyAndEndpoint(mesh) ||
+               text.find_first_of(" \n") == std::string::npos);
   }
   return 0;
 }

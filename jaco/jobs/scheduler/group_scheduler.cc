@@ -192,6 +192,11 @@ class GroupScheduler {
     }
     if (done) ++counts_.ignore;
     if (!wanted || (key.host != nullptr && !IsOpen(*key.host))) return;
+    // Finished work is not repeated with the fallback version.
+    if (VersionFor(key) == nullptr ||
+        (allocation.succeeded() && VersionFor(key) != &version_)) {
+      return;
+    }
     if (allocation.status() == CLIENT_STATUS_FAILED &&
         allocation.version_index() == VersionFor(key)->index() &&
         allocation.stop() == STOP_REASON_NONE) {

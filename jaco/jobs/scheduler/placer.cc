@@ -8,6 +8,8 @@
 #include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/state/mesh/addresses.h"
 
 namespace jaco::jobs {
 namespace {
@@ -29,6 +31,13 @@ void AddTallies(const std::map<std::string, uint32_t>& counts,
     tally.set_name(name);
     tally.set_hosts(hosts);
   }
+}
+
+// Assumes that every placement of the round takes an address.
+bool HasMeshAddress(const Round& round, const HostIndex& host) {
+  const Reservation* promised = round.ReservationOf(host);
+  return FreeMeshAddresses(round.tables(), *host.host) >
+         (promised == nullptr ? 0 : promised->usage.allocations);
 }
 
 }  // namespace
@@ -114,6 +123,9 @@ bool Placer::MayStay(const GroupIndex::Entry& entry) {
 std::optional<Placer::Choice> Placer::Place(const Hints& hints) {
   slot_ = hints.slot;
   if (hints.only != nullptr) return TryOnly(hints);
+  if (pinned_ || !shared_volumes_.has_value()) {
+    shared_volumes_.emplace(round_, job_, group_);
+  }
   if (std::exchange(pinned_, false)) RestartSearch();
   const Allocation* previous =
       hints.predecessors.empty() ? nullptr : hints.predecessors.back();
@@ -173,7 +185,10 @@ std::string Placer::Unmet(const Host& host) const {
         ChooseDevices(group_, host.facts(), {}).unmet;
     if (missing != nullptr) return "missing devices: " + Describe(*missing);
   }
-  return unmet.empty() ? VolumesOn(host).unmet : unmet;
+  if (unmet.empty()) unmet = VolumesOn(host).unmet;
+  return unmet.empty() && shared_volumes_.has_value()
+             ? shared_volumes_->Unmet(host)
+             : unmet;
 }
 
 std::optional<Placer::Choice> Placer::Search(const Hints& hints) {
@@ -394,12 +409,16 @@ std::string Placer::Fit(absl::Span<const Allocation* const> leaving,
       !lack.empty()) {
     return std::string(lack);
   }
+  if (UsesMesh(group_) && !HasMeshAddress(round_, host)) {
+    return "network: mesh addresses";
+  }
   DeviceChoice chosen =
       ChooseDevices(group_, host.host->facts(), capacity.TakenDevices(group_));
   if (chosen.unmet != nullptr) return "devices: " + Describe(*chosen.unmet);
   choice.devices = std::move(chosen.devices);
   const auto is_free = [&](uint32_t port) {
     return capacity.IsFree(port) &&
+           !round_.IsTakenByIngress(*host.host, port) &&
            !round_.IsTakenOnMachine(host, port, leaving);
   };
   for (const Port& port : group_.ports()) {

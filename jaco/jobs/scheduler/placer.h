@@ -18,6 +18,7 @@
 #include "jaco/jobs/scheduler/preemption.h"
 #include "jaco/jobs/scheduler/preferences.h"
 #include "jaco/jobs/scheduler/round.h"
+#include "jaco/jobs/scheduler/shared_volumes.h"
 #include "jaco/jobs/scheduler/slot_hosts.h"
 
 namespace jaco::jobs {
@@ -166,6 +167,8 @@ class Placer {
   // The reasons for the first failure, if each slot has its own.
   std::optional<Unplaced> first_failure_;
   SlotHosts slot_hosts_{round_, job_, group_};
+  // Set by `Place` and valid until the next volume is planned.
+  std::optional<SharedVolumes> shared_volumes_;
   bool walks_ = true;  // False if the search has all its candidates.
   // True if no node had room for a slot that volumes do not tie to a node, and
   // nothing has been placed since.

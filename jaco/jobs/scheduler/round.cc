@@ -89,4 +89,9 @@ bool Round::IsTakenOnMachine(
   return false;
 }
 
+bool Round::IsTakenByIngress(const Host& host, uint32_t port) {
+  if (!listeners_.has_value()) listeners_.emplace(tables_);
+  return listeners_->Uses(host, port);
+}
+
 }  // namespace jaco::jobs

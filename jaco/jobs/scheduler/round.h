@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/job_tables.h"
+#include "jaco/jobs/state/mesh/published.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -62,6 +64,8 @@ class Round {
   // the port, other than one of `leaving`.
   bool IsTakenOnMachine(const HostIndex& host, uint32_t port,
                         absl::Span<const Allocation* const> leaving) const;
+  // Returns true if the ingress needs this port of the node.
+  bool IsTakenByIngress(const Host& host, uint32_t port);
 
   // Records that a plan in this round stops the allocation, for preemption or
   // rebalancing.
@@ -97,6 +101,7 @@ class Round {
   absl::flat_hash_map<const HostIndex*, Touched> touched_;
   std::set<HostRank> touched_ranks_;
   PlannedVolumes planned_volumes_;
+  std::optional<IngressListeners> listeners_;  // Computed on first use.
 };
 
 }  // namespace jaco::jobs

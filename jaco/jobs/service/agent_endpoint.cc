@@ -11,6 +11,7 @@
 #include "jaco/jobs/service/host_work.h"
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/state/machine.h"
+#include "jaco/jobs/state/mesh/view.h"
 
 namespace jaco::server {
 namespace {
@@ -23,6 +24,8 @@ constexpr int kDownWaitsShorterBy = 8;
 // of one node. The unit is one allocation examined.
 constexpr size_t kEffortPerTurn = 500;
 constexpr size_t kEffortOfHost = 10;
+// Changes to the mesh within this interval reach other nodes as one view.
+constexpr Duration kViewPause = Milliseconds(20);
 
 Applied Answer(std::string bytes) {
   Applied applied;
@@ -91,6 +94,7 @@ AgentEndpoint::~AgentEndpoint() {
   for (const auto& [id, agent_request] : agent_requests_)
     loop.Cancel(agent_request.timer);
   loop.Cancel(look_);
+  loop.Cancel(view_timer_);
 }
 
 // Returns the longest time to hold a poll. The leader must respond before the
@@ -233,7 +237,9 @@ bool AgentEndpoint::HasUpdates(const std::string& host_id,
   const jobs::HostIndex& host = JobTablesOf(*node_).IndexOfHost(host_id);
   return !leader_->IsLeader() || host.host == nullptr ||
          host.host->down_index() != poll.down_index() ||
-         unsent_.contains(host_id) || !HasCurrentAssignments(host, poll);
+         unsent_.contains(host_id) || !HasCurrentAssignments(host, poll) ||
+         jobs::MeshViewMark(JobTablesOf(*node_), *host.host) !=
+             poll.view_mark();
 }
 
 void AgentEndpoint::AnswerPoll(const std::string& host_id) {
@@ -278,6 +284,21 @@ void AgentEndpoint::OnHostChanged(const std::string& host_id) {
 void AgentEndpoint::OnStateMoved() {
   if (!leader_->IsLeader()) {
     for (const auto& [host_id, waiting] : polls_) changed_.insert(host_id);
+  }
+  const uint64_t mark = JobTablesOf(*node_).index().mesh.mark;
+  if (std::exchange(mesh_mark_, mark) != mark && view_timer_ == 0 &&
+      has_polls()) {
+    view_timer_ =
+        node_->env().loop->After(kViewPause, [this] { OnViewsChanged(); });
+  }
+  LookSoon();
+}
+
+void AgentEndpoint::OnViewsChanged() {
+  view_timer_ = 0;
+  for (const auto& [subnet, host] :
+       JobTablesOf(*node_).index().mesh.by_subnet) {
+    OnHostChanged(host->id());
   }
   LookSoon();
 }

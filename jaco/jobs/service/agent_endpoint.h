@@ -57,6 +57,7 @@ class AgentEndpoint {
 
   void LookSoon();
   void Look();
+  void OnViewsChanged();
   size_t EffortFor(const std::string& host_id) const;
   // Handles a call. The state must include everything committed before the call
   // arrived.
@@ -79,6 +80,8 @@ class AgentEndpoint {
   // Calls whose linearizable read has completed.
   std::deque<ConfirmedCall> calls_;
   env::TimerId look_ = 0;
+  env::TimerId view_timer_ = 0;
+  uint64_t mesh_mark_ = 0;  // The last MeshIndex::mark that was seen.
   std::map<uint64_t, PendingAgentRequest> agent_requests_;
   // The requests not yet delivered to an agent, keyed by node ID and request
   // ID.

@@ -7,6 +7,7 @@
 
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/mesh/view.h"
 
 namespace jaco::server {
 namespace {
@@ -45,6 +46,7 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   *assignment->mutable_cores() = allocation.cores();
   *assignment->mutable_devices() = allocation.devices();
   *assignment->mutable_disk_sources() = allocation.disk_sources();
+  assignment->set_mesh_address(allocation.mesh_address());
   assignment->set_stop(allocation.stop() != jobs::STOP_REASON_NONE);
   const bool on_trial = !allocation.deployment_id().empty() &&
                         allocation.verdict() == jobs::VERDICT_NONE;
@@ -91,6 +93,9 @@ void FillWork(const jobs::JobTables& tables, const jobs::HostIndex& host,
               const jobs::Poll& poll, jobs::Work* work) {
   for (const std::string& id : poll.ended()) {
     if (tables.FindAllocation(id) == nullptr) work->add_purged(id);
+  }
+  if (jobs::MeshViewMark(tables, *host.host) != poll.view_mark()) {
+    *work->mutable_view() = jobs::MeshViewOf(tables, *host.host);
   }
   work->set_unchanged(HasCurrentAssignments(host, poll));
   if (work->unchanged()) return;

@@ -12,7 +12,7 @@ namespace jaco::server {
 // functions in this file require the poll's marks to be sorted.
 bool HasCurrentAssignments(const jobs::HostIndex& host, const jobs::Poll& poll);
 
-// Fills in the fields of `work` that describe allocations.
+// Fills in the fields of `work` that describe allocations and the mesh.
 void FillWork(const jobs::JobTables& tables, const jobs::HostIndex& host,
               const jobs::Poll& poll, jobs::Work* work);
 

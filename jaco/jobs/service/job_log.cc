@@ -67,7 +67,8 @@ int64_t WallMs(const NodeHandle& node) {
 // create the job's deployment. So do the commands and options that an older
 // server does not know. All other newer state results from these commands.
 fsm::Feature FeatureOf(const jobs::Command& command) {
-  if (command.change_case() >= jobs::Command::kVolumePut) {
+  if (command.change_case() >= jobs::Command::kVolumePut ||
+      !command.scheduler_change().config().mesh_pool().empty()) {
     return fsm::Feature::kContainers;
   }
   const bool is_new = command.has_job_register() ||

@@ -117,7 +117,7 @@ void JobTimers::FindStalls(const jobs::JobTables& tables, Instant now,
   for (const auto& [version, deployment] : tables.index().running) {
     for (int i = 0; i < deployment->groups_size(); ++i) {
       const jobs::GroupDeployment& stage = deployment->groups(i);
-      if (!jobs::NeedsProgress(stage)) continue;
+      if (!jobs::NeedsProgress(stage) || stage.waits()) continue;
       const bool has_deadline = stage.update().progress_deadline_ns() != 0;
       bool stalls = !has_deadline && stage.unhealthy() > 0;
       if (has_deadline || jobs::HasRegressed(tables, *deployment, stage)) {

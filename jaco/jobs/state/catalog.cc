@@ -49,6 +49,7 @@ std::string InnerAddressOf(const Service& service, const Group& group,
                            const Allocation& allocation) {
   if (service.address_mode() != "alloc" && service.address_mode() != "driver")
     return "";
+  if (!allocation.mesh_address().empty()) return allocation.mesh_address();
   for (const TaskState& task : allocation.tasks()) {
     if (!task.address().empty() && DependsOnTask(service, group, task.name()))
       return task.address();
@@ -64,7 +65,11 @@ void SetEndpoint(const Service& service, const Group& group,
       [&](const Port& port) { return port.label() == service.port(); });
   const Port& port =
       found == allocation.ports().end() ? Port::default_instance() : *found;
-  const std::string inner = InnerAddressOf(service, group, allocation);
+  std::string inner = InnerAddressOf(service, group, allocation);
+  // In the mesh, only a port that the node publishes is at the node's address.
+  if (service.address_mode().empty() && found == allocation.ports().end()) {
+    inner = allocation.mesh_address();
+  }
   instance.set_address(inner.empty() ? AddressOf(port, host.facts()) : inner);
   instance.set_port(inner.empty() || port.to() == 0
                         ? PortOf(service.port(), allocation.ports())
@@ -243,6 +248,21 @@ void KeepNearestNamespace(absl::string_view name_space,
     std::erase_if(instances, is_elsewhere);
     return;
   }
+}
+
+bool RunsAndPassesChecks(const Allocation& allocation, const Group& group) {
+  const auto lasts = [&group](const std::string& task) {
+    return DependsOnTask(Service::default_instance(), group, task);
+  };
+  for (const TaskState& task : allocation.tasks()) {
+    if (lasts(task.name()) && task.phase() != TASK_PHASE_RUNNING) return false;
+  }
+  for (int i = 0; i < group.services_size(); ++i) {
+    if (lasts(group.services(i).task()) && !IsHealthy(allocation, group, i)) {
+      return false;
+    }
+  }
+  return allocation.status() == CLIENT_STATUS_RUNNING;
 }
 
 const CheckState& StateOf(const Allocation& allocation, const Group& group,

@@ -40,6 +40,10 @@ std::vector<Instance> InstancesForDns(const JobTables& tables,
 void KeepNearestNamespace(absl::string_view name_space,
                           std::vector<Instance>& instances);
 
+// Returns true if the main tasks and sidecars run and their checks pass, as do
+// those of the group. Unlike `Allocation.healthy`, this needs no minimum time.
+bool RunsAndPassesChecks(const Allocation& allocation, const Group& group);
+
 // Returns the state of a check, which is pending until the agent reports it.
 // `service` is an index into the group's services, and `check` is an index into
 // that service's checks.

@@ -6,6 +6,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/state/garbage.h"
 #include "jaco/jobs/state/machine.h"
 
@@ -37,7 +38,9 @@ absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
 absl::Status Change::Run() {
   absl::Status status = CheckOverwrite(tables_, command_);
   if (status.ok()) status = RunCommand();
-  if (status.ok()) SaveDeployments();
+  if (!status.ok()) return status;
+  for (const std::string& job_id : waits_to_review_) ReviewWaits(job_id);
+  SaveDeployments();
   return status;
 }
 
@@ -112,6 +115,7 @@ absl::Status Change::RunCommand() {
 
 void Change::Save(Allocation allocation) {
   MutableDeployment(allocation.deployment_id());
+  ReviewWaitsLater(allocation.job_id());
   allocation.set_modify_index(index());
   allocation.set_modify_unix_ms(now());
   tables_.Put(std::move(allocation));
@@ -119,6 +123,9 @@ void Change::Save(Allocation allocation) {
 
 void Change::Save(AllocationEdit allocation) {
   MutableDeployment(allocation->deployment_id());
+  // Finished work also counts in the deployments of later versions.
+  if (allocation->succeeded()) MutableDeploymentOf(allocation->job_id());
+  ReviewWaitsLater(allocation->job_id());
   tables_.Commit(allocation, index(), now());
 }
 
@@ -228,6 +235,12 @@ absl::Status Change::Configure(const SchedulerChange& request) {
     return absl::OkStatus();
   }
   SchedulerConfig config = request.config();
+  if (config.mesh_pool().empty()) {
+    config.set_mesh_pool(tables_.config().mesh_pool());
+  } else if (config.mesh_pool() != MeshPoolOf(tables_.config())) {
+    const absl::Status left = LeaveMeshPool(config.mesh_pool());
+    if (!left.ok()) return left;
+  }
   config.set_modify_index(index());
   tables_.Put(std::move(config));
   context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "algorithm",

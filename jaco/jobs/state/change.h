@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -107,8 +108,24 @@ class Change {
   // Returns this command's working copy of a deployment, or null if the
   // deployment is not active.
   Deployment* MutableDeployment(const std::string& id);
+  // Like MutableDeployment, for the deployment of the job's current version.
+  Deployment* MutableDeploymentOf(const std::string& job_id);
+  void StartProgressDeadline(const std::string& job_id,
+                             const std::string& group);
+  void PromoteAwaitedGroups(Deployment& deployment);
   void Advance(Deployment& deployment);
   void SaveDeployments();
+
+  // Defined in change_dependencies.cc.
+  void BeginWaits(const JobVersion& version, JobRecord& job) const;
+  // Has ReviewWaits run at the end of the command, if a group of the job waits.
+  void ReviewWaitsLater(const std::string& job_id);
+  void ReviewWaits(const std::string& job_id);
+
+  // Defined in mesh/change_mesh.cc.
+  void JoinMesh(Host& host) const;
+  // Takes back all subnets, if the pool may change to `next`.
+  absl::Status LeaveMeshPool(const std::string& next);
 
   // Defined in change_allocations.cc.
   absl::Status StopAllocation(const AllocationStop& request);
@@ -183,6 +200,7 @@ class Change {
   Outcome outcome_;
   uint64_t made_ = 0;  // Counts the IDs and serial numbers generated.
   std::map<std::string, Deployment> drafts_;  // Keyed by deployment ID.
+  std::set<std::string> waits_to_review_;     // Job IDs.
 };
 
 }  // namespace jaco::jobs

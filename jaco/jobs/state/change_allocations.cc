@@ -9,6 +9,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
 
@@ -39,12 +40,12 @@ bool IsWithinLimits(const TaskState& task) {
                      });
 }
 
-// Returns true if the report says that a batch job's work is done. Other job
-// types never succeed.
+// Returns true if the report says that the allocation's work is done.
 bool Succeeds(const JobTables& tables, const Allocation& allocation,
               const Report& report) {
   return report.status() == CLIENT_STATUS_COMPLETE && report.succeeded() &&
-         IsBatch(tables.VersionOf(allocation).job().type());
+         MayComplete(tables.VersionOf(allocation).job(),
+                     tables.GroupOf(allocation));
 }
 
 }  // namespace
@@ -124,6 +125,11 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
   *changed->mutable_checks() = report.checks();
   changed->set_status(report.status());
   changed->set_healthy(report.healthy());
+  if (!allocation.mesh_address().empty()) {
+    changed->set_mesh_ready(
+        RunsAndPassesChecks(allocation, tables_.GroupOf(allocation)));
+  }
+  ReviewWaitsLater(allocation.job_id());
   if (!is_counted && allocation.services().empty()) {
     tables_.Commit(changed, index(), now());  // The deployment is unaffected.
   } else {
@@ -162,6 +168,7 @@ Verdict Change::VerdictBy(const Report& report,
       tables_.FindDeployment(allocation.deployment_id());
   if (deployment == nullptr || !IsActive(*deployment)) return VERDICT_NONE;
   if (report.status() == CLIENT_STATUS_FAILED) return VERDICT_UNHEALTHY;
+  if (Succeeds(tables_, allocation, report)) return VERDICT_HEALTHY;
   if (IsFinished(report.status()) ||
       tables_.GroupOf(allocation).update().health_check() ==
           HEALTH_CHECK_MANUAL) {

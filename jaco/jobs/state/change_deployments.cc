@@ -2,6 +2,7 @@
 // advances as its allocations are marked healthy or unhealthy.
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -10,7 +11,9 @@
 #include "jaco/base/rare.h"
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/mesh/published.h"
 #include "jaco/jobs/state/rollout.h"
 
 namespace jaco::jobs {
@@ -104,7 +107,30 @@ bool PromotesItself(const Deployment& deployment) {
          });
 }
 
+// Counts the slots whose work is done as healthy.
+void CountCompleted(const JobTables& tables, const JobVersion& version,
+                    GroupDeployment& stage) {
+  std::set<PlacementKey> done;
+  for (const auto& [key, entry] :
+       tables.IndexOfGroup(version.job().id(), stage.name()).slots) {
+    const Allocation& one = *entry.allocation;
+    const uint32_t wanted =
+        one.canary() ? stage.desired_canaries() : stage.desired_total();
+    if (HasDoneWorkOf(one, version) && one.slot() < wanted)
+      done.insert(key.first);
+    // The replacement of a lost allocation may have been counted already.
+    if (IsLive(one) && one.version_index() == version.index())
+      done.erase(key.first);
+  }
+  for (const PlacementKey key : done) {
+    stage.set_healthy(stage.healthy() + 1);
+    if (key < kCanaryKeyBase) continue;
+    stage.set_healthy_canaries(stage.healthy_canaries() + 1);
+  }
+}
+
 void Recount(const JobTables& tables, Deployment& deployment) {
+  const JobVersion& version = *tables.FindVersion(deployment.version_index());
   for (GroupDeployment& stage : *deployment.mutable_groups()) {
     const auto& live =
         tables.IndexOfGroup(deployment.job_id(), stage.name()).live;
@@ -113,6 +139,9 @@ void Recount(const JobTables& tables, Deployment& deployment) {
         own == live.end() ? GroupIndex::Live() : own->second;
     stage.set_healthy(counts.healthy);
     stage.set_healthy_canaries(counts.healthy_canaries);
+    if (FindGroup(version.job(), stage.name())->may_complete()) {
+      CountCompleted(tables, version, stage);
+    }
   }
 }
 
@@ -139,9 +168,12 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
     stage.set_name(group.name());
     *stage.mutable_update() = update;
     stage.set_desired_total(group.count());
+    stage.set_waits(Rollout(tables_, version, group.name()).waits());
+    // Such canaries keep the group available, so a revert needs them too.
+    const bool starts_first = UsesMesh(group) && update.auto_promote();
     // A system job has no fallback, and its plans correct both counts.
     if (!IsOnEveryHost(version.job().type())) {
-      SetCanariesAndFallback(tables_, version, proven, stage);
+      SetCanariesAndFallback(tables_, version, proven && !starts_first, stage);
     } else if (!proven && update.canaries() > 0 &&
                ReplacesAny(tables_, version, group.name())) {
       stage.set_desired_canaries(1);
@@ -158,6 +190,19 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
   deployment.set_create_index(index());
   deployment.set_create_unix_ms(now());
   Save(std::move(deployment));
+  // Work that earlier versions have finished counts at once.
+  if (!version.unchanged_since().empty())
+    MutableDeploymentOf(version.job().id());
+}
+
+void Change::StartProgressDeadline(const std::string& job_id,
+                                   const std::string& group) {
+  Deployment* deployment = MutableDeploymentOf(job_id);
+  GroupDeployment* stage =
+      deployment == nullptr ? nullptr : StageOf(*deployment, group);
+  if (stage == nullptr) return;
+  stage->set_waits(false);
+  NoteProgress(*stage);
 }
 
 void Change::SetTotal(const JobVersion& version, const DesiredTotal& total) {
@@ -172,11 +217,7 @@ void Change::SetTotal(const JobVersion& version, const DesiredTotal& total) {
 
 void Change::CancelDeployment(const std::string& job_id,
                               absl::string_view why) {
-  const JobVersion* current = tables_.FindCurrent(job_id);
-  const Deployment* known =
-      current == nullptr ? nullptr : tables_.FindDeployment(*current);
-  Deployment* deployment =
-      known == nullptr ? nullptr : MutableDeployment(known->id());
+  Deployment* deployment = MutableDeploymentOf(job_id);
   if (deployment == nullptr) return;
   deployment->set_status(DEPLOYMENT_STATUS_CANCELLED);
   deployment->set_description(std::string(why));
@@ -200,6 +241,9 @@ void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
                  tables_.FindCurrent(job_id)->job().SerializeAsString()) {
     absl::StrAppend(&description, " - not rolling back to stable job version ",
                     stable->number(), " as current job has same specification");
+  } else if (reverts && !CheckPublished(tables_, stable->job()).ok()) {
+    absl::StrAppend(&description, " - not rolling back to stable job version ",
+                    stable->number(), " as its domains or ports are in use");
   } else if (reverts) {
     absl::StrAppend(&description, " - rolling back to job version ",
                     stable->number());
@@ -215,6 +259,7 @@ void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
     AddVersion(std::move(again), /*proven=*/true);
     context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "reverted", JobLabel(job_id));
   }
+  ReviewWaitsLater(job_id);
   Wake(job_id, kWatcher);
 }
 
@@ -228,7 +273,7 @@ void Change::FailIfStalled(const Stall& stall) {
     return;
   }
   const GroupDeployment* stage = FindGroup(*deployment, stall.group());
-  if (stage == nullptr) return;
+  if (stage == nullptr || stage->waits()) return;
   if (stage->update().progress_deadline_ns() == 0) {
     if (stage->unhealthy() == 0 &&
         !HasRegressed(tables_, *deployment, *stage)) {
@@ -283,7 +328,7 @@ absl::Status Change::Promote(const DeploymentChange::Promotion& request,
   }
   bool any = false;
   for (GroupDeployment& stage : *deployment.mutable_groups()) {
-    if (!AwaitsPromotion(stage) ||
+    if (!AwaitsPromotion(stage) || stage.waits() ||
         (!names.empty() &&
          std::count(names.begin(), names.end(), stage.name()) == 0)) {
       continue;
@@ -375,9 +420,33 @@ Deployment* Change::MutableDeployment(const std::string& id) {
   return &drafts_.try_emplace(id, *known).first->second;
 }
 
+Deployment* Change::MutableDeploymentOf(const std::string& job_id) {
+  const JobVersion* current = tables_.FindCurrent(job_id);
+  const Deployment* known =
+      current == nullptr ? nullptr : tables_.FindDeployment(*current);
+  return known == nullptr ? nullptr : MutableDeployment(known->id());
+}
+
+// Groups are normally promoted together, but a waiting group cannot even start
+// its canaries before its dependencies are promoted.
+void Change::PromoteAwaitedGroups(Deployment& deployment) {
+  for (const WaitingGroup& wait :
+       tables_.FindJob(deployment.job_id())->waiting()) {
+    for (const std::string& name : wait.awaited()) {
+      const GroupDeployment* stage = FindGroup(deployment, name);
+      if (stage == nullptr || !stage->update().auto_promote()) continue;
+      DeploymentChange::Promotion promotion;
+      promotion.add_groups(name);
+      if (Promote(promotion, deployment).ok())
+        Wake(deployment.job_id(), kWatcher);
+    }
+  }
+}
+
 void Change::Advance(Deployment& deployment) {
   Recount(tables_, deployment);
   const bool runs = deployment.status() == DEPLOYMENT_STATUS_RUNNING;
+  if (runs) PromoteAwaitedGroups(deployment);
   if (runs && PromotesItself(deployment)) {
     JACO_RARE("jobs: canaries are promoted automatically");
     Promote({}, deployment).IgnoreError();

@@ -14,6 +14,7 @@
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/machine.h"
+#include "jaco/jobs/state/mesh/addresses.h"
 
 namespace jaco::jobs {
 namespace {
@@ -82,6 +83,13 @@ bool BecomesReady(const Host& host, const HostRegister& request) {
          request.down_index() == host.down_index();
 }
 
+// Returns true if a subnet or key that the node lacks has become available.
+bool JoinsMesh(const JobTables& tables, const Host& host) {
+  if (!host.facts().has_mesh()) return false;
+  const auto peer = MeshPeerFor(tables, host.id(), host.facts().mesh());
+  return peer.has_value() && peer->public_key() != host.mesh().public_key();
+}
+
 std::set<std::string> LiveJobsOn(const HostIndex& host) {
   std::set<std::string> job_ids;
   for (const auto& [serial, allocation] : host.unfinished) {
@@ -126,12 +134,14 @@ void DropLevel8Facts(HostFacts* facts) {
   facts->clear_volumes();
   facts->clear_networks();
   facts->clear_devices();
+  facts->clear_mesh();
   if (facts->has_capacity()) facts->mutable_capacity()->clear_cores();
 }
 
 bool WouldChangeHost(const JobTables& tables, const HostRegister& request) {
   const Host* host = tables.FindHost(request.host_id());
   return host == nullptr || BecomesReady(*host, request) ||
+         JoinsMesh(tables, *host) ||
          host->start_count() != request.start_count() ||
          host->server_address() != request.server_address() ||
          host->facts().SerializeAsString() !=
@@ -190,6 +200,7 @@ absl::Status Change::Register(const HostRegister& request) {
     Note(host, "Cluster", "Node registered");
   }
   *host.mutable_facts() = request.facts();
+  JoinMesh(host);
   host.set_server_address(request.server_address());
   host.set_start_count(request.start_count());
   host.set_start_nonce(request.start_nonce());

@@ -18,6 +18,7 @@
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
+#include "jaco/jobs/state/mesh/published.h"
 
 namespace jaco::jobs {
 namespace {
@@ -127,6 +128,7 @@ void Summarize(const JobVersion& version, JobRecord& record) {
       runs && std::any_of(job.groups().begin(), job.groups().end(),
                           [](const Group& one) { return one.rebalance(); }));
   record.set_launches(runs && IsLaunched(job));
+  record.set_publishes(runs && Publishes(job));
   record.set_parent_id(job.parent_id());
   record.set_idempotency_token(job.idempotency_token());
   if (job.has_periodic()) record.set_launched_unix_ms(version.submit_unix_ms());
@@ -157,6 +159,7 @@ absl::Status CheckRegistration(const JobTables& tables,
   status.Update(CheckIndex(request, current));
   status.Update(CheckLimits(tables, request, wanted, current));
   status.Update(CheckNamespaceAndPool(tables, wanted));
+  status.Update(CheckPublished(tables, wanted));
   return status;
 }
 
@@ -286,6 +289,7 @@ void Change::AddVersion(JobVersion version, bool proven) {
   version.set_submit_unix_ms(now());
   version.set_job_create_index(job.create_index());
   Summarize(version, job);
+  BeginWaits(version, job);
   tables_.Put(std::move(version));
   if (job.versions_size() > kVersionsKept) DropOldestVersion(tables_, job);
   tables_.Put(std::move(job));

@@ -12,9 +12,11 @@
 #include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/free_capacity.h"
+#include "jaco/jobs/state/mesh/addresses.h"
 #include "jaco/jobs/state/rollout.h"
 #include "jaco/jobs/state/sticky_disk.h"
 #include "jaco/jobs/state/volumes.h"
@@ -281,7 +283,7 @@ bool Change::Place(const Placement& placement, const Plan& plan,
   const Rollout rollout(tables_, current, wanted.name());
   const JobVersion* version =
       VersionFor(placement, rollout, current, predecessors);
-  if (version == nullptr || !NameAllows(placement, predecessors, *version))
+  if (version == nullptr || !NameAllows(placement, predecessors, current))
     return false;
   const Group& group = *FindGroup(version->job(), wanted.name());
   Predecessors leaving = predecessors;
@@ -295,6 +297,7 @@ bool Change::Place(const Placement& placement, const Plan& plan,
                              next)) {
     return false;
   }
+  if (UsesMesh(group) && !AssignMeshAddress(tables_, group, next)) return false;
   CreateNamedVolumes(next);
   ClaimStickyVolumes(version->job(), group, next);
   NameServices(tables_, version->job(), group, next);

@@ -7,6 +7,7 @@
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/state/volumes.h"
 
@@ -107,6 +108,10 @@ bool IsInDatacenters(const Job& job, const Host& host) {
 std::string FirstUnmet(const Job& job, const Group& group, const Host& host,
                        bool matches_patterns) {
   std::string unmet = UnmetRequirement(job, group, host, matches_patterns);
+  if (unmet.empty() && UsesMesh(group)) {
+    const std::string why = WhyNoMesh(host);
+    if (!why.empty()) return "missing mesh network: " + why;
+  }
   for (const Task& task : group.tasks()) {
     if (unmet.empty()) unmet = MissingSupport(group, task, host.facts());
   }

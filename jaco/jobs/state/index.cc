@@ -86,7 +86,8 @@ AllocationState::AllocationState(const Allocation& allocation)
       healthy(CountsAsHealthy(allocation)),
       held(allocation.held()),
       fenced(allocation.fence_ns() > 0),
-      modify_index(allocation.modify_index()) {}
+      modify_index(allocation.modify_index()),
+      member_mark(MemberMarkOf(allocation)) {}
 
 void Index::Count(const Allocation& allocation, int sign) {
   HostIndex& host = hosts[allocation.host_id()];
@@ -121,6 +122,8 @@ void Index::Count(const Allocation& allocation, int sign) {
   if (allocation.fence_ns() > 0) ListIn(fenced, allocation, sign);
   ListIn(host.all, allocation, sign);
   if (IsFinished(allocation)) return;
+  const uint64_t member = MemberMarkOf(allocation);
+  mesh.Update(allocation, sign > 0 ? 0 : member, sign > 0 ? member : 0);
   job.unfinished += sign;
   CountOnHost(allocation, sign, host);
 }
@@ -170,6 +173,16 @@ void Index::List(const JobRecord& job, int sign) {
   if (job.on_every_host()) list(on_every_host);
   if (job.rebalances()) list(rebalancing);
   if (job.launches()) list(launching);
+  if (job.publishes()) {
+    list(publishing);
+    if (sign < 0) ++capacity_epoch;  // Its ports may become free.
+    mesh.mark ^= Murmur3(job.id(), {job.modify_index(), 0}).low;
+  }
+  if (!job.waiting().empty()) list(waiting);
+  for (const WaitingGroup& wait : job.waiting()) {
+    if (wait.fallback_index() == 0) continue;
+    AddToCount(version_uses, wait.fallback_index(), sign);
+  }
   if (job.parent_id().empty()) return;
   std::set<std::string>& siblings = children[job.parent_id()];
   list(siblings);
@@ -191,6 +204,7 @@ void Index::Restate(const Allocation& allocation,
   for (const std::string& name : allocation.services()) {
     service_changes[name].second = allocation.modify_index();
   }
+  mesh.Update(allocation, before.member_mark, MemberMarkOf(allocation));
   if (before.live) RestateLive(allocation, before, group);
   if (before.live && !IsLive(allocation)) {
     AddToCount(job.live_by_version, allocation.version_index(), -1);
@@ -284,6 +298,7 @@ void Index::Add(const Host& host) {
   }
   if (IsRanked(index)) by_load.insert(RankOf(index, index.used));
   by_secret.emplace(host.secret_hash(), &host);
+  mesh.Count(host, 1);
   if (host.has_drain()) draining.emplace(host.drain().index(), &host);
   if (!host.server_address().empty()) servers.insert(host.server_address());
   ++capacity_epoch;
@@ -299,6 +314,7 @@ void Index::Remove(const Host& host) {
     if (machines[key].empty()) machines.erase(key);
   }
   by_secret.erase(host.secret_hash());
+  mesh.Count(host, -1);
   if (host.has_drain()) draining.erase(host.drain().index());
   if (!host.server_address().empty()) {
     servers.erase(servers.find(host.server_address()));

@@ -16,6 +16,7 @@
 #include "absl/container/node_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/state/mesh/mesh_index.h"
 
 namespace jaco::jobs {
 
@@ -145,6 +146,7 @@ struct AllocationState {
   bool held;
   bool fenced;
   uint64_t modify_index;
+  uint64_t member_mark;
 };
 
 // The index stores pointers to rows. Add a row once it is at its final address,
@@ -187,10 +189,12 @@ struct Index {
   std::map<uint64_t, const Host*> draining;  // Keyed by Drain.index.
   // The Host.server_address of every node that has one.
   std::multiset<std::string> servers;
-  // The number of allocations and deployments that refer to each version.
+  // The number of allocations, deployments and waits that refer to each
+  // version.
   std::map<uint64_t, uint32_t> version_uses;
   // The IDs of the jobs whose JobRecord has the corresponding flag.
-  std::set<std::string> on_every_host, rebalancing, launching;
+  std::set<std::string> on_every_host, rebalancing, launching, publishing;
+  std::set<std::string> waiting;  // The jobs that have a waiting group.
   // `children` maps a parent job's ID to the IDs of its children. `by_token`
   // maps a parent's ID and an idempotency token to the ID of one child.
   std::map<std::string, std::set<std::string>> children;
@@ -207,6 +211,7 @@ struct Index {
   std::map<std::pair<std::string, std::string>, VolumesByHost> volumes;
   // The number of volumes and claims, keyed by the ID of their node.
   std::map<std::string, uint32_t> data_on_host;
+  MeshIndex mesh;
   AllocationList fenced;
   EvaluationQueue due, delayed, blocked;
   // Increases whenever capacity may have become available. It differs between

@@ -8,6 +8,17 @@
 #include "jaco/jobs/model/job_key.h"
 
 namespace jaco::jobs {
+namespace {
+
+std::vector<uint64_t> VersionsUsedBy(const JobRecord& job) {
+  std::vector<uint64_t> used(job.versions().begin(), job.versions().end());
+  for (const WaitingGroup& wait : job.waiting()) {
+    used.push_back(wait.fallback_index());
+  }
+  return used;
+}
+
+}  // namespace
 
 template <typename Row>
 JobTables::Indexed<Row>::Indexed(fsm::Tables* tables, Index* index)
@@ -194,7 +205,7 @@ JobStatus JobTables::StatusOf(const std::string& job_id) const {
 void JobTables::Put(JobRecord job) {
   std::vector<uint64_t> before;
   if (const JobRecord* known = FindJob(job.id())) {
-    before.assign(known->versions().begin(), known->versions().end());
+    before = VersionsUsedBy(*known);
   }
   jobs_.Put(std::move(job));
   for (const uint64_t version : before) ForgetIfUnused(version);
@@ -236,7 +247,7 @@ void JobTables::Amend(const Evaluation& known,
 void JobTables::Remove(const JobRecord& job) {
   const JobRecord gone = job;
   jobs_.Remove(gone.id());
-  for (const uint64_t version : gone.versions()) ForgetIfUnused(version);
+  for (const uint64_t version : VersionsUsedBy(gone)) ForgetIfUnused(version);
 }
 
 void JobTables::Remove(const Evaluation& evaluation) {

@@ -21,9 +21,11 @@ class Rollout {
   // Returns the deployment if it is active and includes this group, or else
   // null.
   const Deployment* active() const { return active_; }
-  // Returns true if the deployment is paused, has failed or awaits promotion.
-  // No allocation is replaced for the update during that time.
-  bool is_held_back() const { return held_back_; }
+  // Returns true if the deployment is paused, has failed or awaits promotion,
+  // or if the group waits for its dependencies. No allocation is replaced for
+  // the update during that time.
+  bool is_held_back() const { return held_back_ || waits_; }
+  bool waits() const { return waits_; }
   // Returns the number of canaries that should run.
   uint32_t canaries() const { return canaries_; }
   bool is_promoted() const { return promoted_; }
@@ -43,6 +45,7 @@ class Rollout {
   uint32_t canaries_ = 0;
   bool held_back_ = false;
   bool promoted_ = false;
+  bool waits_ = false;
 };
 
 // Returns true if an allocation that the deployment marked healthy is no longer

@@ -1,0 +1,64 @@
+#include "jaco/jobs/state/mesh/mesh_index.h"
+
+#include "jaco/base/hash.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+
+namespace jaco::jobs {
+
+bool AnswersToAliases(const Allocation& allocation) {
+  return IsLive(allocation) && !IsServiceCanary(allocation);
+}
+
+bool TakesRequests(const Allocation& allocation) {
+  return AnswersToAliases(allocation) && allocation.mesh_ready();
+}
+
+uint64_t MemberMarkOf(const Allocation& allocation) {
+  if (allocation.mesh_address().empty() || IsFinished(allocation)) return 0;
+  const uint64_t state = (AnswersToAliases(allocation) ? 1U : 0U) +
+                         (TakesRequests(allocation) ? 1U : 0U);
+  return Murmur3(allocation.id(), {allocation.version_index(), state}).low | 1;
+}
+
+const MeshIndex::Members& MeshIndex::Find(const MembersByKey& members,
+                                          const std::string& key) {
+  static const auto& empty = *new Members;
+  const auto it = members.find(key);
+  return it == members.end() ? empty : it->second;
+}
+
+void MeshIndex::Update(const Allocation& allocation, uint64_t before,
+                       uint64_t after) {
+  if (before == after) return;
+  const auto update = [&](MembersByKey& by, const std::string& key) {
+    Members& members = by[key];
+    members.mark ^= before ^ after;
+    if (before == 0) members.all.emplace(allocation.serial(), &allocation);
+    if (after == 0) members.all.erase(allocation.serial());
+    if (members.all.empty()) by.erase(key);
+  };
+  for (const std::string& name : allocation.mesh_networks()) {
+    update(networks, JobKey(NamespaceOf(allocation.job_id()), name));
+  }
+  update(of_job, allocation.job_id());
+  update(on_host, allocation.host_id());
+  mark ^= before ^ after;
+}
+
+void MeshIndex::Count(const Host& host, int sign) {
+  if (!host.has_mesh()) return;
+  const MeshPeer& peer = host.mesh();
+  if (sign > 0) {
+    by_subnet[peer.subnet()] = by_key[peer.public_key()] = &host;
+  } else {
+    by_subnet.erase(peer.subnet());
+    by_key.erase(peer.public_key());
+  }
+  if (!IsReady(host)) return;
+  const uint64_t fingerprint = Murmur3(peer.SerializeAsString(), {0, 0}).low;
+  peers_mark ^= fingerprint;
+  mark ^= fingerprint;
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,151 @@
+#include "jaco/jobs/state/mesh/view.h"
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/hash.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/mesh.h"
+
+namespace jaco::jobs {
+namespace {
+
+using ViewBackends = google::protobuf::RepeatedPtrField<MeshView::Backend>;
+
+// Returns the keys of the networks that have a member on the node.
+std::set<std::string> NetworksOn(const MeshIndex& mesh, const Host& host) {
+  std::set<std::string> keys;
+  for (const auto& [serial, one] :
+       MeshIndex::Find(mesh.on_host, host.id()).all) {
+    for (const std::string& name : one->mesh_networks()) {
+      keys.insert(JobKey(NamespaceOf(one->job_id()), name));
+    }
+  }
+  return keys;
+}
+
+void AddNetwork(const JobTables& tables, const std::string& key,
+                MeshView& view) {
+  MeshView::Network& network = *view.add_networks();
+  network.set_name_space(std::string(NamespaceOf(key)));
+  network.set_name(std::string(JobIdOf(key)));
+  for (const auto& [serial, one] : tables.index().mesh.networks.at(key).all) {
+    MeshView::Member& member = *network.add_members();
+    member.set_allocation_id(one->id());
+    member.set_job_id(one->job_id());
+    member.set_address(one->mesh_address());
+    member.set_healthy(TakesRequests(*one));
+    if (!AnswersToAliases(*one)) continue;
+    for (const MeshNetwork& own : tables.GroupOf(*one).network().meshes()) {
+      if (own.name() == network.name())
+        *member.mutable_aliases() = own.aliases();
+    }
+  }
+}
+
+// These identify a route or a port across the versions of a job.
+std::string FrontendKey(const IngressRoute& route) {
+  return absl::StrCat(route.domain(), " ", route.path());
+}
+std::string FrontendKey(const IngressPort& port) {
+  return absl::StrCat(port.udp() ? "udp:" : "tcp:", port.published(), " ",
+                      port.address());
+}
+
+// Each allocation serves what its own version publishes. A route therefore
+// stays up while an update changes its target port.
+std::map<std::string, ViewBackends> BackendsOf(const JobTables& tables,
+                                               const JobVersion& current) {
+  std::map<std::string, ViewBackends> backends;
+  for (const auto& entry :
+       MeshIndex::Find(tables.index().mesh.of_job, current.job().id()).all) {
+    const Allocation& one = *entry.second;
+    if (!TakesRequests(one) ||
+        one.version_index() < current.job_create_index()) {
+      continue;
+    }
+    const auto add = [&](const auto& frontend, uint32_t target) {
+      MeshView::Backend& backend = *backends[FrontendKey(frontend)].Add();
+      backend.set_allocation_id(one.id());
+      backend.set_address(one.mesh_address());
+      backend.set_port(target);
+    };
+    const Group& group = tables.GroupOf(one);
+    for (const auto& route : group.routes()) add(route, route.port());
+    for (const auto& port : group.ingress_ports()) add(port, port.target());
+  }
+  return backends;
+}
+
+void AddPublished(const JobTables& tables, const JobVersion& current,
+                  MeshView& view) {
+  std::map<std::string, ViewBackends> backends = BackendsOf(tables, current);
+  for (const Group& group : current.job().groups()) {
+    for (const IngressRoute& wanted : group.routes()) {
+      MeshView::Route& route = *view.add_routes();
+      route.set_job_id(current.job().id());
+      *route.mutable_route() = wanted;
+      route.mutable_backends()->Swap(&backends[FrontendKey(wanted)]);
+    }
+    for (const IngressPort& wanted : group.ingress_ports()) {
+      MeshView::Port& port = *view.add_ports();
+      port.set_job_id(current.job().id());
+      *port.mutable_port() = wanted;
+      port.mutable_backends()->Swap(&backends[FrontendKey(wanted)]);
+    }
+  }
+}
+
+}  // namespace
+
+uint64_t MeshViewMark(const JobTables& tables, const Host& host) {
+  // An agent that does not know the mesh would never confirm a view.
+  if (!host.has_mesh() || !host.facts().has_mesh()) return 0;
+  const Index& index = tables.index();
+  const bool serves = host.mesh().ingress() && !index.publishing.empty();
+  if (!serves && !index.mesh.on_host.contains(host.id())) return 0;
+  uint64_t mark = 0;
+  const auto mix = [&mark](absl::string_view text, uint64_t number) {
+    mark = Murmur3(text, {mark, number}).low;
+  };
+  mix(MeshPoolOf(tables.config()), 0);
+  mix(host.mesh().SerializeAsString(), index.mesh.peers_mark);
+  for (const std::string& key : NetworksOn(index.mesh, host)) {
+    mix(key, index.mesh.networks.at(key).mark);
+  }
+  if (!serves) return mark | 1;
+  for (const std::string& id : index.publishing) {
+    // An index alone can be reused after a backup is restored.
+    const JobVersion& current = *tables.FindCurrent(id);
+    mix(id, current.index());
+    mix(id, static_cast<uint64_t>(current.submit_unix_ms()));
+    mix(id, MeshIndex::Find(index.mesh.of_job, id).mark);
+  }
+  return mark | 1;
+}
+
+MeshView MeshViewOf(const JobTables& tables, const Host& host) {
+  MeshView view;
+  view.set_mark(MeshViewMark(tables, host));
+  if (view.mark() == 0) return view;
+  const Index& index = tables.index();
+  view.set_pool(std::string(MeshPoolOf(tables.config())));
+  *view.mutable_self() = host.mesh();
+  for (const auto& [subnet, other] : index.mesh.by_subnet) {
+    if (other->id() == host.id() || !IsReady(*other)) continue;
+    *view.add_peers() = other->mesh();
+  }
+  for (const std::string& key : NetworksOn(index.mesh, host)) {
+    AddNetwork(tables, key, view);
+  }
+  if (!host.mesh().ingress()) return view;
+  for (const std::string& id : index.publishing) {
+    AddPublished(tables, *tables.FindCurrent(id), view);
+  }
+  return view;
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,21 @@
+// Derives each node's view of the mesh from the rows.
+
+#ifndef JACO_JOBS_STATE_MESH_VIEW_H_
+#define JACO_JOBS_STATE_MESH_VIEW_H_
+
+#include <cstdint>
+
+#include "jaco/jobs/model/mesh.pb.h"
+#include "jaco/jobs/state/job_tables.h"
+
+namespace jaco::jobs {
+
+// Returns the mark of the node's view without visiting other nodes or their
+// allocations.
+uint64_t MeshViewMark(const JobTables& tables, const Host& host);
+
+MeshView MeshViewOf(const JobTables& tables, const Host& host);
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_JOBS_STATE_MESH_VIEW_H_
