@@ -17,6 +17,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/isolation/host_tool.h"
+#include "jaco/jobs/isolation/image_text.h"
 #include "jaco/jobs/isolation/mounts.h"
 #include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/bundle/task_bundle.h"
@@ -76,6 +77,17 @@ Descriptor OpenIdleInput() {
   signal(SIGCHLD, SIG_IGN);
   AwaitSupervisorExit(supervisor);
   _exit(0);
+}
+
+// Returns an empty command for a HEALTHCHECK that the image lacks.
+absl::StatusOr<std::vector<std::string>> ScriptCommandWithin(
+    const LaunchSpec& launch_spec, const ProcessSpec& script) {
+  if (script.command != kImageCheckCommand)
+    return CommandWithin(launch_spec, script);
+  const auto image =
+      ParseImageConfig(ReadOrEmpty(BundlePath(launch_spec) + "/image.json"));
+  if (!image.ok()) return image.status();
+  return image->health_check;
 }
 
 }  // namespace

@@ -474,16 +474,6 @@ absl::StatusOr<ImageConfig> MakeBundle(const LaunchSpec& launch_spec,
   return BundleMaker(launch_spec, brand, keeper).Make(config_path);
 }
 
-absl::StatusOr<std::vector<std::string>> ScriptCommandWithin(
-    const LaunchSpec& launch_spec, const ProcessSpec& script) {
-  if (script.command != kImageCheckCommand)
-    return CommandWithin(launch_spec, script);
-  const auto image =
-      ParseImageConfig(ReadOrEmpty(BundlePath(launch_spec) + "/image.json"));
-  if (!image.ok()) return image.status();
-  return image->health_check;
-}
-
 std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,
                                        const ProcessSpec& spec) {
   std::vector<std::string> command = {spec.command};

@@ -42,11 +42,6 @@ absl::StatusOr<ImageConfig> MakeBundle(const LaunchSpec& launch_spec,
 std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,
                                        const ProcessSpec& spec);
 
-// Like CommandWithin, but also resolves kImageCheckCommand. The result is empty
-// if there is nothing to run.
-absl::StatusOr<std::vector<std::string>> ScriptCommandWithin(
-    const LaunchSpec& launch_spec, const ProcessSpec& script);
-
 }  // namespace jaco::env
 
 #endif  // JACO_JOBS_RUNTIME_BUNDLE_TASK_BUNDLE_H_
