@@ -49,6 +49,23 @@ TEST(AgentFactsTest, DetectsUnconfiguredResources) {
             "none");
 }
 
+TEST(AgentFactsTest, DescribesItsPartInTheMesh) {
+  Machine machine = Small();
+  machine.mesh_key = "k";
+  const auto mesh = [&](absl::string_view settings) {
+    return FactsWith(settings, Remeasured(machine, Small()))
+        .mesh()
+        .ShortDebugString();
+  };
+  EXPECT_EQ(mesh("agent_mesh_port: 7\ningress_http_port: 8"),
+            R"(public_key: "k" endpoint: "10.0.0.5:7" ingress: true )"
+            "route_ports: 8 route_ports: 443");
+  EXPECT_EQ(mesh("agent_mesh_endpoint: '[FD00::1]:9'\ningress_enabled: no"),
+            R"(public_key: "k" endpoint: "[fd00::1]:9")");
+  machine.mesh_key = absl::NotFoundError("no nft\xff");
+  EXPECT_EQ(mesh(""), R"(unavailable: "no nft")");
+}
+
 TEST(AgentFactsTest, AHostThatCannotIsolateReportsWhy) {
   EXPECT_EQ(Attribute(FactsWith(""), "driver.exec"), "1");
   EXPECT_EQ(Attribute(FactsWith(""), jobs::kIsolationUnavailable), "none");
