@@ -35,7 +35,16 @@ struct VolumeSpec {
   uint32_t gid = 0;
 };
 
-// A part of the archive of an allocation's disk.
+// Files or an image that a client has stored in the cluster.
+struct UploadSpec {
+  bool is_image = false;
+  // The "sha256:HEX" of a tar archive, or of an image's manifest and its blobs.
+  std::vector<std::string> digests;
+  std::string destination;  // Relative to the task's directory.
+  std::string name_space;   // Images share layers only within a namespace.
+};
+
+// A part of a blob, or of the archive of an allocation's disk.
 struct DiskChunk {
   uint64_t offset = 0;
   std::string bytes;
@@ -74,6 +83,22 @@ class TaskStorage {
   // Makes the task's pending fetches finish soon, normally with kCancelled.
   virtual void CancelFetch(const std::string& allocation,
                            const std::string& task) = 0;
+
+  // Returns true if the node has the blob. The blob then stays until the
+  // allocation is removed.
+  virtual void PinBlob(const std::string& allocation, const std::string& digest,
+                       Result<bool> done) = 0;
+  // Stores the next chunk of a blob. Offset 0 starts over. The last chunk adds
+  // the blob to the node and pins it, or fails with kDataLoss if the digest
+  // does not match.
+  virtual void WriteBlob(const std::string& allocation,
+                         const std::string& digest, DiskChunk chunk,
+                         Done done) = 0;
+  // Durably unpacks files as `Fetch` does, or sets the image that the task
+  // starts from. The blobs must be pinned. CancelFetch also applies to this.
+  virtual void InstallUpload(const std::string& allocation,
+                             const std::string& task, UploadSpec upload,
+                             Done done) = 0;
 
   // Reads a regular file. `path` is like ArtifactSpec::destination. Fails if
   // the file is larger than `bytes_max`.

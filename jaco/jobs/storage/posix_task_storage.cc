@@ -22,6 +22,7 @@
 #include "jaco/jobs/storage/artifact/fetch.h"
 #include "jaco/jobs/storage/artifact/staging.h"
 #include "jaco/jobs/storage/file_tree.h"
+#include "jaco/jobs/storage/uploads/blob_cache.h"
 #include "jaco/jobs/storage/volume_dirs.h"
 #include "jaco/jobs/storage/worker_pool.h"
 
@@ -97,13 +98,32 @@ class PosixTaskStorage final : public TaskStorage {
 
   void Fetch(const std::string& allocation, const std::string& task,
              ArtifactSpec artifact, Done done) override {
-    const uint64_t id = ++last_fetch_;
-    const auto flags = std::make_shared<FetchFlags>();
-    fetches_[id] = {allocation, task, flags, std::move(done)};
-    fetch_pool_.Submit([=, this, artifact = std::move(artifact)] {
-      if (flags->claimed.exchange(true)) return;
-      FinishFetch(id, RunFetch(id, allocation, task, artifact, *flags));
+    StartFetch(allocation, task, std::move(done),
+               [=, this, artifact = std::move(artifact)](Staging& staging) {
+                 return FetchArtifact(DirectoryOf(allocation), task, artifact,
+                                      staging);
+               });
+  }
+
+  void PinBlob(const std::string& allocation, const std::string& digest,
+               Result<bool> done) override {
+    Run(read_pool_, std::move(done),
+        [=, this] { return blobs_.Pin(allocation, digest); });
+  }
+
+  void WriteBlob(const std::string& allocation, const std::string& digest,
+                 DiskChunk chunk, Done done) override {
+    Run(blob_pool_, std::move(done), [=, this, chunk = std::move(chunk)] {
+      return blobs_.Write(allocation, digest, chunk);
     });
+  }
+
+  void InstallUpload(const std::string& allocation, const std::string& task,
+                     UploadSpec upload, Done done) override {
+    StartFetch(allocation, task, std::move(done),
+               [=, this, upload = std::move(upload)](Staging& staging) {
+                 return blobs_.Install(allocation, task, upload, staging);
+               });
   }
 
   void CancelFetch(const std::string& allocation,
@@ -168,11 +188,14 @@ class PosixTaskStorage final : public TaskStorage {
   }
 
   void Usage(Result<DiskUsage> done) override {
-    Run(read_pool_, std::move(done),
-        [this] { return MeasureUsage(DirectoryOf("")); });
+    Run(read_pool_, std::move(done), [this] {
+      blobs_.Trim();
+      return MeasureUsage(DirectoryOf(""));
+    });
   }
 
  private:
+  using FetchJob = absl::AnyInvocable<absl::Status(Staging&) const>;
   struct FetchFlags {
     // Set by the worker or by CancelFetch. The first of them reports the
     // result.
@@ -208,16 +231,26 @@ class PosixTaskStorage final : public TaskStorage {
         });
   }
 
+  void StartFetch(const std::string& allocation, const std::string& task,
+                  Done done, FetchJob job) {
+    const uint64_t id = ++last_fetch_;
+    const auto flags = std::make_shared<FetchFlags>();
+    fetches_[id] = {allocation, task, flags, std::move(done)};
+    fetch_pool_.Submit([=, this, job = std::move(job)] {
+      if (flags->claimed.exchange(true)) return;
+      FinishFetch(id, RunFetch(id, allocation, job, *flags));
+    });
+  }
+
   absl::Status RunFetch(uint64_t id, const std::string& allocation,
-                        const std::string& task, const ArtifactSpec& artifact,
-                        const FetchFlags& flags) const {
+                        const FetchJob& job, const FetchFlags& flags) const {
     if (!IsPlainName(allocation)) return InvalidAllocation();
     const std::string scratch = options_.root + kScratchDirectory;
     const absl::Status made = MakePrivateDirectory(scratch);
     if (!made.ok()) return made;
     Staging staging(absl::StrCat(scratch, "/", getpid(), "-", id),
                     options_.artifacts, &flags.cancelled);
-    return FetchArtifact(DirectoryOf(allocation), task, artifact, staging);
+    return job(staging);
   }
 
   void FinishFetch(uint64_t id, const absl::Status& status) {
@@ -231,6 +264,7 @@ class PosixTaskStorage final : public TaskStorage {
   const StorageOptions options_;
   EventLoop* const loop_;
   AllocDisks disks_;
+  const BlobCache blobs_{options_.root};
   std::map<uint64_t, PendingFetch> fetches_;
   uint64_t last_fetch_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
@@ -238,6 +272,7 @@ class PosixTaskStorage final : public TaskStorage {
   // pools keep a long operation from delaying those of another kind.
   WorkerPool fetch_pool_{kParallelFetchesMax};
   WorkerPool disk_pool_{1};
+  WorkerPool blob_pool_{2};
   WorkerPool volume_pool_{1};
   WorkerPool read_pool_{1};
 };

@@ -86,7 +86,12 @@ class PullDirectory {
       return absl::UnimplementedError(status.message());
     }
     if (!status.ok()) return status;
-    const auto config = InspectImage("--config", {name});
+    // The converted form lacks Docker's HEALTHCHECK, but an image of schema 1
+    // has no other.
+    auto config = InspectImage("--raw", {"--config", name});
+    if (config.ok() && config->empty()) {
+      config = InspectImage("--config", {name});
+    }
     return config.ok() ? Commit(source, *config, bundle) : config.status();
   }
 

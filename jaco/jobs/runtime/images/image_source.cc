@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -18,6 +19,7 @@
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/isolation/image_text.h"
 #include "jaco/jobs/isolation/store_files.h"
+#include "jaco/jobs/isolation/upload_paths.h"
 #include "jaco/jobs/runtime/task_inputs.h"
 
 namespace jaco::env {
@@ -92,6 +94,18 @@ absl::StatusOr<ImageSource> LoadedSource(const LaunchSpec& launch_spec,
                      .file = shared};
 }
 
+// Returns the source for the image that the agent has put in `path`.
+absl::StatusOr<ImageSource> UploadedSource(const std::string& path) {
+  const std::string origin = ReadOrEmpty(path + kUploadOriginFile);
+  if (origin.empty()) {
+    return absl::UnavailableError("cannot read the uploaded image " + path);
+  }
+  return ImageSource{
+      .arguments = {"dir:" + path},
+      .key = ImageKeyOf("upload " + origin),
+      .scope = ImageKeyOf("upload " + origin.substr(0, origin.find('\n')))};
+}
+
 // Makes `source` use the task's credentials. They become part of its key, so a
 // task without them does not find the image in a cache.
 absl::Status UseTaskCredentials(const DockerOptions& docker,
@@ -126,6 +140,9 @@ constexpr std::pair<const char*, const char*> kPullHints[] = {
 
 absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
                                             ImageRequest request) {
+  const std::string uploaded = UploadedImagePath(
+      launch_spec.root, launch_spec.id.allocation, launch_spec.id.task);
+  if (access(uploaded.c_str(), F_OK) == 0) return UploadedSource(uploaded);
   const Isolation& isolation = *launch_spec.spec.isolation;
   const DockerOptions docker = isolation.docker.value_or(DockerOptions());
   if (!docker.load.empty()) return LoadedSource(launch_spec, docker.load);

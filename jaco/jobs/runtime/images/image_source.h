@@ -30,8 +30,8 @@ struct ImageSource {
   // If true, a stale image is not used when the pull fails.
   bool must_refresh = false;
   Duration timeout = Seconds(1800);
-  // Identifies the credentials or the allocation that the image is private to.
-  // Empty if every task of this host may use the image.
+  // Identifies the credentials, namespace or allocation that the image is
+  // private to. Empty if every task of this host may use the image.
   std::string scope = {};
   // The open credentials or archive that `arguments` refer to, if any.
   std::shared_ptr<Descriptor> file = {};

@@ -76,6 +76,11 @@ absl::Status AdoptLink(const TreeEntry& entry, size_t levels) {
   return absl::OkStatus();
 }
 
+absl::Status SpecialFileError(const TreeEntry& entry) {
+  return absl::InvalidArgumentError(
+      absl::StrCat(entry.name, " is not a file, directory or symlink"));
+}
+
 // `levels` is the depth of the destination in the task's directory.
 absl::Status AdoptTree(int top, size_t levels) {
   const bool has_one_entry = NamesIn(top).size() == 1;
@@ -85,9 +90,23 @@ absl::Status AdoptTree(int top, size_t levels) {
     if (S_ISREG(mode) || S_ISDIR(mode)) {
       return AdoptFile(entry, has_one_entry && entry.depth == 0);
     }
-    return absl::InvalidArgumentError(
-        absl::StrCat(entry.name, " is not a file, directory or symlink"));
+    return SpecialFileError(entry);
   });
+}
+
+absl::Status AdoptUploadedEntry(const TreeEntry& entry) {
+  const mode_t mode = entry.info.st_mode;
+  if (!S_ISREG(mode) && !S_ISDIR(mode) && !S_ISLNK(mode)) {
+    return SpecialFileError(entry);
+  }
+  const char* const name = entry.name.c_str();
+  if ((!S_ISLNK(mode) &&
+       fchmodat(entry.parent, name, mode & 0777, AT_SYMLINK_NOFOLLOW) != 0) ||
+      fchownat(entry.parent, name, geteuid(), getegid(), AT_SYMLINK_NOFOLLOW) !=
+          0) {
+    return ErrnoStatus("change the owner of", entry.name, errno);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> OnlyMatch(int directory,
@@ -206,6 +225,17 @@ absl::Status InstallArtifact(const std::string& tree,
   if (!from.ok()) return from.status();
   if (target.is_file) return InstallFile(from->get(), file_pattern, target);
   const absl::Status adopted = AdoptTree(from->get(), target.path.size() - 1);
+  if (!adopted.ok()) return adopted;
+  const auto to = MakeDestination(target);
+  if (!to.ok()) return to.status();
+  return MergeTree(from->get(), to->get(), target.path.size());
+}
+
+absl::Status InstallUploadedTree(const std::string& tree,
+                                 const ArtifactTarget& target) {
+  const auto from = OpenMatching(tree, {});
+  if (!from.ok()) return from.status();
+  const absl::Status adopted = WalkTree(from->get(), AdoptUploadedEntry);
   if (!adopted.ok()) return adopted;
   const auto to = MakeDestination(target);
   if (!to.ok()) return to.status();

@@ -22,6 +22,12 @@ absl::Status InstallArtifact(const std::string& tree,
                              std::vector<std::string> subdirectory,
                              const ArtifactTarget& target);
 
+// Like InstallArtifact for a whole tree, but keeps all permission bits and
+// symlinks. The files are meant to be mounted, and the links then resolve
+// inside the container.
+absl::Status InstallUploadedTree(const std::string& tree,
+                                 const ArtifactTarget& target);
+
 }  // namespace jaco::env
 
 #endif  // JACO_JOBS_STORAGE_ARTIFACT_INSTALL_H_
