@@ -73,6 +73,23 @@ class VolumesTest : public ::testing::Test, public testing::JobRig {
   }
 };
 
+TEST_F(VolumesTest, CreatesSharedVolumesWhereAllTheirGroupsCanRun) {
+  Job job = Mounting("a", 1, "one");
+  Group second = Mounting("a", 1, "two").groups(0);
+  second.set_name("h");
+  Group both = second;
+  both.set_name("i");
+  Mount& mount = *both.mutable_tasks(0)->mutable_container()->add_mounts();
+  mount = job.groups(0).tasks(0).container().mounts(0);
+  mount.set_target("/e");
+  *both.add_constraints() = testing::Parsed<Constraint>(
+      "left: '${node.unique.name}' operand: '=' right: 'h2'");
+  *job.add_groups() = second;
+  *job.add_groups() = both;
+  Launch(job);
+  EXPECT_EQ(Layout("a"), "h2 h2 h2");
+}
+
 TEST_F(VolumesTest, ExplainsWhichVolumeIsMissing) {
   Create("one", 1, "access_modes: 'single-node-reader-only'");
   const std::pair<const char*, const char*> cases[] = {

@@ -75,7 +75,11 @@ absl::Status CheckMounts(const Caller& caller, const jobs::Group& group) {
   for (const jobs::Task& task : group.tasks()) {
     for (const jobs::Mount& mount : task.container().mounts()) {
       if (mount.kind() != jobs::Mount::KIND_VOLUME) continue;
-      status.Update(CheckMount(caller, mount.source(), mount.read_only()));
+      // These change the volume even through a read-only mount.
+      const bool prepares = !mount.seed().empty() || !mount.subpath().empty() ||
+                            mount.owned_by_user();
+      status.Update(
+          CheckMount(caller, mount.source(), mount.read_only() && !prepares));
     }
   }
   return status;

@@ -7,6 +7,7 @@
 #include "jaco/base/endian.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/jobs/state/machine.h"
@@ -26,6 +27,8 @@ void DropLevel8Fields(jobs::Command& command) {
     powers.clear_reads_nodes();
   } else if (command.has_host_register()) {
     jobs::DropLevel8Facts(command.mutable_host_register()->mutable_facts());
+  } else if (command.scheduler_change().has_config()) {
+    command.mutable_scheduler_change()->mutable_config()->clear_mesh_pool();
   } else if (command.has_reports()) {
     for (jobs::Report& report : *command.mutable_reports()->mutable_reports()) {
       for (jobs::TaskState& task : *report.mutable_tasks())
@@ -68,7 +71,8 @@ int64_t WallMs(const NodeHandle& node) {
 // server does not know. All other newer state results from these commands.
 fsm::Feature FeatureOf(const jobs::Command& command) {
   if (command.change_case() >= jobs::Command::kVolumePut ||
-      !command.scheduler_change().config().mesh_pool().empty()) {
+      jobs::MeshPoolOf(command.scheduler_change().config()) !=
+          jobs::kDefaultMeshPool) {
     return fsm::Feature::kContainers;
   }
   const bool is_new = command.has_job_register() ||

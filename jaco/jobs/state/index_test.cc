@@ -31,6 +31,9 @@ std::string DescribeIndex(const Index& index) {
     absl::StrAppend(&text, ", service ", service.live.size(), " ",
                     service.mark);
   }
+  for (const auto& [name, network] : index.mesh.networks) {
+    absl::StrAppend(&text, ", network ", network.all.size(), " ", network.mark);
+  }
   return text;
 }
 
@@ -39,7 +42,8 @@ Allocation IndexedAllocation(int serial, int modify_index, const char* state) {
       "id: '", serial, "' serial: ", serial, " ports { number: ", serial,
       " } modify_index: ", modify_index,
       " job_id: 'a' group: 'g' host_id: 'h' canary: true services: 's' "
-      "awaited: 'x' resources { memory_mb: 5 } ",
+      "awaited: 'x' resources { memory_mb: 5 } "
+      "mesh_address: '10.0.0.2' mesh_networks: 'n' ",
       state));
 }
 

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/hash.h"
@@ -27,23 +28,53 @@ std::set<std::string> NetworksOn(const MeshIndex& mesh, const Host& host) {
   return keys;
 }
 
-void AddNetwork(const JobTables& tables, const std::string& key,
-                MeshView& view) {
+const MeshNetwork& MembershipOf(const Group& group, const std::string& name) {
+  for (const MeshNetwork& network : group.network().meshes()) {
+    if (network.name() == name) return network;
+  }
+  return MeshNetwork::default_instance();
+}
+
+void AddAbsentGroups(const JobTables& tables, const Host& host,
+                     const MeshIndex::Members& members,
+                     MeshView::Network& network) {
+  std::set<std::pair<absl::string_view, absl::string_view>> listed;
+  std::set<uint64_t> versions;
+  for (const auto& [serial, one] : members.all) {
+    if (AnswersToAliases(*one)) listed.emplace(one->job_id(), one->group());
+    if (one->host_id() == host.id()) versions.insert(one->version_index());
+  }
+  for (const uint64_t index : versions) {
+    const Job& job = tables.FindVersion(index)->job();
+    for (const Group& group : job.groups()) {
+      const auto& aliases = MembershipOf(group, network.name()).aliases();
+      if (aliases.empty() || listed.contains({job.id(), group.name()}))
+        continue;
+      MeshView::Member& absent = *network.add_absent();
+      absent.set_job_id(job.id());
+      *absent.mutable_aliases() = aliases;
+    }
+  }
+}
+
+void AddNetwork(const JobTables& tables, const Host& host,
+                const std::string& key, MeshView& view) {
+  const MeshIndex::Members& members = tables.index().mesh.networks.at(key);
   MeshView::Network& network = *view.add_networks();
   network.set_name_space(std::string(NamespaceOf(key)));
   network.set_name(std::string(JobIdOf(key)));
-  for (const auto& [serial, one] : tables.index().mesh.networks.at(key).all) {
+  for (const auto& [serial, one] : members.all) {
     MeshView::Member& member = *network.add_members();
     member.set_allocation_id(one->id());
     member.set_job_id(one->job_id());
     member.set_address(one->mesh_address());
     member.set_healthy(TakesRequests(*one));
     if (!AnswersToAliases(*one)) continue;
-    for (const MeshNetwork& own : tables.GroupOf(*one).network().meshes()) {
-      if (own.name() == network.name())
-        *member.mutable_aliases() = own.aliases();
-    }
+    const Group& group = tables.GroupOf(*one);
+    *member.mutable_aliases() = MembershipOf(group, network.name()).aliases();
+    member.set_hostname(group.network().hostname());
   }
+  AddAbsentGroups(tables, host, members, network);
 }
 
 // These identify a route or a port across the versions of a job.
@@ -139,7 +170,7 @@ MeshView MeshViewOf(const JobTables& tables, const Host& host) {
     *view.add_peers() = other->mesh();
   }
   for (const std::string& key : NetworksOn(index.mesh, host)) {
-    AddNetwork(tables, key, view);
+    AddNetwork(tables, host, key, view);
   }
   if (!host.mesh().ingress()) return view;
   for (const std::string& id : index.publishing) {

@@ -1,0 +1,190 @@
+// Tests dependencies between groups, and groups that may complete.
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/state/garbage.h"
+#include "jaco/jobs/testing/job_rig.h"
+
+namespace jaco::jobs {
+namespace {
+
+// In job "a", the group "web" depends on the group "g".
+class DependenciesTest : public ::testing::Test, public testing::JobRig {
+ protected:
+  static constexpr char kStarted[] =
+      "status: CLIENT_STATUS_RUNNING tasks { name: 't' start_unix_ms: 1 }";
+  static constexpr char kHealthy[] =
+      "status: CLIENT_STATUS_RUNNING healthy: true "
+      "tasks { name: 't' start_unix_ms: 1 phase: TASK_PHASE_RUNNING }";
+  static constexpr char kDone[] =
+      "status: CLIENT_STATUS_COMPLETE succeeded: true";
+  static constexpr char kFailed[] = "status: CLIENT_STATUS_FAILED";
+
+  DependenciesTest() { AddHosts(2); }
+
+  static Job Stack(const std::string& condition, const std::string& program,
+                   const std::string& update = "") {
+    Job job = testing::WithTask(
+        testing::JobOf("a", 1,
+                       "may_complete: true update { max_parallel: 1 "
+                       "healthy_deadline_ns: 5 progress_deadline_ns: 9 " +
+                           update + " }"),
+        "args: '" + program + "'");
+    Group web = job.groups(0);
+    web.set_name("web");
+    *web.add_dependencies() = testing::Parsed<Dependency>(
+        "group: 'g' condition: CONDITION_" + condition);
+    *job.add_groups() = std::move(web);
+    return job;
+  }
+
+  const Allocation& Web() const {
+    return *tables.AllocationsIn("a", "web", 0).back();
+  }
+  void Tell(const Allocation& allocation, const std::string& report) {
+    Report(allocation, report);
+    Settle();
+  }
+  void Step() {
+    Obey();
+    Settle();
+  }
+  const Deployment& Latest() const {
+    return *tables.FindDeployment(*tables.FindCurrent("a"));
+  }
+  // Returns the group and program of each live allocation.
+  std::string Running() const {
+    std::string text;
+    for (const Allocation* one : tables.AllocationsOf("a")) {
+      if (!IsLive(*one)) continue;
+      absl::StrAppend(&text, text.empty() ? "" : " ", one->group(), ":",
+                      tables.GroupOf(*one).tasks(0).args(0));
+    }
+    return text;
+  }
+};
+
+TEST_F(DependenciesTest, WaitsUntilEveryReplicaMeetsTheCondition) {
+  const struct {
+    const char *condition, *too_little, *enough;
+  } cases[] = {{"STARTED", "status: CLIENT_STATUS_PENDING", kStarted},
+               {"HEALTHY", kStarted, kHealthy},
+               {"HEALTHY", kStarted, kDone},
+               {"COMPLETED", kHealthy, kDone},
+               {"COMPLETED is_optional: true", kHealthy, kFailed}};
+  for (const auto& [condition, too_little, enough] : cases) {
+    for (const JobType type : {JOB_TYPE_SERVICE, JOB_TYPE_BATCH}) {
+      SCOPED_TRACE(absl::StrCat(condition, " ", TypeName(type)));
+      Job job = Stack(condition, "1");
+      job.set_type(type);
+      for (Group& group : *job.mutable_groups()) {
+        group.set_count(2);
+        group.set_may_complete(!IsBatch(type));
+        group.clear_update();
+      }
+      Launch(job);
+      Tell(Newest("a", 0), enough);
+      Tell(Newest("a", 1), too_little);
+      EXPECT_TRUE(tables.IndexOfGroup("a", "web").live.empty());
+      Tell(Newest("a", 1), enough);
+      EXPECT_FALSE(tables.IndexOfGroup("a", "web").live.empty());
+      Do("job_stop { job_id: 'a' purge: true }");
+      Settle();
+      Step();
+    }
+  }
+}
+
+TEST_F(DependenciesTest, StartsTheProgressDeadlineAfterTheWait) {
+  Launch(Stack("HEALTHY", "1"));
+  const auto stall = [this](uint64_t index) {
+    Do(absl::StrCat("expiries { stalls { group: 'web' deployment_id: '",
+                    Latest().id(), "' progress_index: ", index, " } }"));
+    return Latest().status();
+  };
+  const uint64_t begun = Latest().groups(1).progress_index();
+  EXPECT_EQ(stall(begun), DEPLOYMENT_STATUS_RUNNING);
+  Obey();
+  EXPECT_EQ(stall(begun), DEPLOYMENT_STATUS_RUNNING);
+  EXPECT_EQ(stall(Latest().groups(1).progress_index()),
+            DEPLOYMENT_STATUS_FAILED);
+}
+
+TEST_F(DependenciesTest, ReplacesAnAllocationWhileItsDependencyIsDown) {
+  Launch(Stack("HEALTHY", "1"));
+  Step();
+  Tell(Newest("a"), kFailed);
+  Do("expiries { silent_hosts: '" + Web().host_id() + "' }");
+  Settle();
+  EXPECT_EQ(Running(), "web:1");
+}
+
+TEST_F(DependenciesTest, RunsTheOldVersionUntilAMigrationSucceeds) {
+  const auto launch = [this](int version, bool deploys) {
+    Job job = Stack("COMPLETED", absl::StrCat(version));
+    if (!deploys) job.mutable_groups(1)->clear_update();
+    Launch(job);
+  };
+  launch(1, true);
+  Tell(Newest("a"), kDone);
+  Step();
+  for (const bool deploys : {true, false}) {
+    launch(2, deploys);
+    EXPECT_EQ(Running(), "g:2 web:1");
+    Tell(Newest("a"), kFailed);
+    Do("allocation_stop { id: '" + Web().id() + "' }");
+    Step();
+    EXPECT_EQ(Running(), "web:1");
+  }
+  launch(3, true);
+  Tell(Newest("a"), kDone);
+  Step();
+  EXPECT_EQ(Running(), "web:3");
+  EXPECT_EQ(Latest().status(), DEPLOYMENT_STATUS_SUCCESSFUL);
+}
+
+TEST_F(DependenciesTest, PromotesADependencyFirst) {
+  const std::string canary = "canaries: 1 auto_promote: true";
+  Launch(Stack("HEALTHY", "1", canary));
+  Step();
+  Step();
+  Launch(Stack("HEALTHY", "2", canary));
+  EXPECT_EQ(Running(), "g:1 g:2 web:1");
+  Step();
+  EXPECT_EQ(Running(), "g:2 web:1 web:2");
+  Step();
+  EXPECT_EQ(Running(), "g:2 web:2");
+  EXPECT_EQ(Latest().status(), DEPLOYMENT_STATUS_SUCCESSFUL);
+}
+
+TEST_F(DependenciesTest, RepeatsFinishedWorkOnlyIfItsTasksChange) {
+  Job job = Stack("COMPLETED", "1");
+  Launch(job);
+  Tell(Newest("a"), kDone);
+  Tell(Web(), kDone);
+  EXPECT_EQ(Latest().status(), DEPLOYMENT_STATUS_SUCCESSFUL);
+  job.set_priority(60);
+  Launch(job);
+  EXPECT_EQ(Running(), "");
+  EXPECT_EQ(Latest().status(), DEPLOYMENT_STATUS_SUCCESSFUL);
+  EXPECT_FALSE(IsGarbage(tables, Web()));
+  Launch(Stack("COMPLETED", "2"));
+  EXPECT_EQ(Running(), "g:2");
+}
+
+TEST_F(DependenciesTest, DoesNotRepeatWorkThatFinishesDuringTheWait) {
+  Launch(Stack("COMPLETED", "1"));
+  Tell(Newest("a"), kDone);
+  Launch(Stack("COMPLETED", "2"));
+  Tell(Web(), kDone);
+  EXPECT_EQ(Running(), "g:2");
+  Tell(Newest("a"), kDone);
+  EXPECT_EQ(Running(), "web:2");
+}
+
+}  // namespace
+}  // namespace jaco::jobs
