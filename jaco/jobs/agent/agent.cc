@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -140,6 +141,8 @@ class Agent::Impl final : AgentServices {
   // ---- Services for the allocations.
 
   void OnInputsWanted() override { fetcher_->OnWanted(); }
+
+  std::set<std::string>& BlobDownloads() override { return blob_downloads_; }
 
   bool IsInMesh(const std::string& id) const override {
     return views_->Contains(id);
@@ -321,6 +324,7 @@ class Agent::Impl final : AgentServices {
   const uint64_t nonce_;
   const Instant started_at_;
   jobs::Inputs inputs_;
+  std::set<std::string> blob_downloads_;
   const RunnerContext context_{options_, outside_, files_, identity_,
                                prng_,    inputs_,  *this};
   AllocTable alloc_table_;

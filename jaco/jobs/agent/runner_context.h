@@ -3,6 +3,7 @@
 #ifndef JACO_JOBS_AGENT_RUNNER_CONTEXT_H_
 #define JACO_JOBS_AGENT_RUNNER_CONTEXT_H_
 
+#include <set>
 #include <string>
 
 #include "jaco/base/prng.h"
@@ -27,6 +28,8 @@ class AgentServices {
   // Sends a request for one chunk of a disk or an upload. The node's requests
   // share a queue, in which each task may have one.
   virtual void Transfer(jobs::AgentCall call, Servers::Done done) = 0;
+  // Returns the digests of the blobs that tasks are downloading.
+  virtual std::set<std::string>& BlobDownloads() = 0;
   // Returns true if the node's networks know the allocation as a mesh member.
   virtual bool IsInMesh(const std::string& id) const = 0;
   // Returns null if the allocation is not on this node.

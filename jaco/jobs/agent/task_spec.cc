@@ -76,6 +76,10 @@ absl::StatusOr<env::ProcessSpec> SpecOf(const TaskContext& context,
     const auto fetched = ArtifactSpecOf(context, artifact);
     if (fetched.ok()) spec.chown_paths.push_back(fetched->destination);
   }
+  for (const jobs::Upload& upload : task.uploads()) {
+    if (upload.kind() != jobs::Upload::KIND_FILES) continue;
+    spec.chown_paths.push_back(upload.destination());
+  }
   spec.command = variables.Replace(task.command());
   spec.args = ReplaceEach(task.args(), variables);
   spec.env = variables.All();

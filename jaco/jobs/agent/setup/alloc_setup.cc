@@ -39,8 +39,9 @@ AllocSetup::AllocSetup(const RunnerContext& context, AllocationRecord& record,
 bool AllocSetup::WritesFiles() const {
   return !assignment().disk_sources().empty() ||
          absl::c_any_of(
-             assignment().job().groups(0).tasks(),
-             [](const jobs::Task& task) { return !task.artifacts().empty(); });
+             assignment().job().groups(0).tasks(), [](const jobs::Task& task) {
+               return !task.artifacts().empty() || !task.uploads().empty();
+             });
 }
 
 TaskContext AllocSetup::ContextOf(int task) const {
@@ -77,7 +78,7 @@ bool AllocSetup::Prepare(int task) {
   }
   record_.mutable_tasks(task)->mutable_state()->set_address(
       ResourcesOf(task).network.address);
-  return PrepareArtifacts(task) && ReadSources(task);
+  return PrepareUploads(task) && PrepareArtifacts(task) && ReadSources(task);
 }
 
 void AllocSetup::Finish(int task, absl::string_view type,
@@ -169,6 +170,23 @@ bool AllocSetup::PrepareNetwork(int task,
   return false;
 }
 
+bool AllocSetup::PrepareUploads(int task) {
+  if (record_.tasks(task).has_uploads() ||
+      assignment().job().groups(0).tasks(task).uploads().empty()) {
+    return true;
+  }
+  listener_.OnSetupEvent(task, kTaskSetup,
+                         "Downloading the uploaded files and images");
+  tasks_[task].busy = true;
+  tasks_[task].uploads = std::make_unique<UploadTransfer>(
+      context_, assignment(), task, [this, task](const absl::Status& status) {
+        tasks_[task].uploads.reset();
+        record_.mutable_tasks(task)->set_has_uploads(status.ok());
+        Finish(task, kSetupFailure, "uploads: ", status);
+      });
+  return false;
+}
+
 bool AllocSetup::PrepareArtifacts(int task) {
   const TaskContext context = ContextOf(task);
   const int next = static_cast<int>(record_.tasks(task).artifacts_fetched());
@@ -229,6 +247,7 @@ void AllocSetup::Release(int task) {
   Progress& progress = tasks_[task];
   if (std::exchange(progress.released, true)) return;
   progress.sources.clear();
+  if (progress.uploads != nullptr) progress.uploads->Cancel();
   const env::NetworkId id = NetworkIdOf(task);
   if (progress.busy)
     context_.outside.storage->CancelFetch(id.allocation, id.task);

@@ -1,5 +1,5 @@
-// Prepares the volumes, disk, networks and artifacts of one allocation, and
-// releases its networks.
+// Prepares the volumes, disk, networks, uploads and artifacts of one
+// allocation, and releases its networks.
 
 #ifndef JACO_JOBS_AGENT_SETUP_ALLOC_SETUP_H_
 #define JACO_JOBS_AGENT_SETUP_ALLOC_SETUP_H_
@@ -14,14 +14,15 @@
 #include "jaco/env/task_networks.h"
 #include "jaco/jobs/agent/runner_context.h"
 #include "jaco/jobs/agent/setup/disk_transfer.h"
+#include "jaco/jobs/agent/setup/upload_transfer.h"
 #include "jaco/jobs/agent/task_spec.h"
 
 namespace jaco::agent {
 
-// Every step can be repeated, so only the disk and the artifacts are noted in
-// the record. The other steps run again after an agent restart, which restores
-// whatever a reboot has removed. Must be used on the event loop thread. Destroy
-// it only when it is idle, or when the agent shuts down.
+// Every step can be repeated, so only the disk, the uploads and the artifacts
+// are noted in the record. The other steps run again after an agent restart,
+// which restores whatever a reboot has removed. Must be used on the event loop
+// thread. Destroy it only when it is idle, or when the agent shuts down.
 class AllocSetup {
  public:
   // Stands for all tasks in place of a task's position.
@@ -79,6 +80,7 @@ class AllocSetup {
     bool released = false;
     std::optional<env::TaskNetwork> network;
     TemplateTexts sources;
+    std::unique_ptr<UploadTransfer> uploads;
   };
 
   const jobs::Assignment& assignment() const { return record_.assignment(); }
@@ -95,6 +97,7 @@ class AllocSetup {
   bool PrepareDisk();
   bool PrepareMesh();
   bool PrepareNetwork(int task, std::optional<env::NetworkSpec> spec);
+  bool PrepareUploads(int task);
   bool PrepareArtifacts(int task);
 
   const RunnerContext& context_;
