@@ -16,6 +16,8 @@
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/service/job_metrics.h"
 #include "jaco/jobs/service/launcher.h"
+#include "jaco/jobs/service/uploads/blob_collector.h"
+#include "jaco/jobs/service/uploads/blob_reads.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/server/crypto/token.h"
 #include "jaco/server/leader_call.pb.h"
@@ -107,6 +109,7 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
 
 JobService::JobService(NodeHandle* node, KvService* keys, AccessOptions access)
     : node_(node),
+      keys_(keys),
       access_(access),
       leader_(node),
       agent_endpoint_(node, &leader_),
@@ -288,6 +291,7 @@ void JobService::Send(jobs::AgentRequest agent_request,
 }
 
 void JobService::CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) {
+  CollectBlobs(*node_);
   jobs::LeaderCall call;
   call.set_collect(true);
   AskAnyLeader<jobs::Work>(
@@ -307,6 +311,9 @@ void JobService::Serve(const Caller& caller, jobs::AgentCall call,
   if (call.has_reports()) return Report(std::move(call), std::move(reply));
   if (call.has_lookup())
     return lookups_.Serve(std::move(call), std::move(reply));
+  if (call.has_blob_read()) {
+    return ServeBlobRead(node_, keys_, std::move(call), std::move(reply));
+  }
   jobs::LeaderCall asked;
   asked.set_may_join(caller.agent != Caller::Agent::kHost);
   if (call.poll().of_server() && caller.identity == Caller().identity) {

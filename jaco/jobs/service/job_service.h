@@ -56,6 +56,7 @@ class JobService final : public Jobs {
   void Report(jobs::AgentCall call, Reply<jobs::Work> reply);
 
   NodeHandle* const node_;
+  KvService* const keys_;
   const AccessOptions access_;
   JobLeader leader_;
   AgentEndpoint agent_endpoint_;

@@ -246,6 +246,10 @@ absl::Status Change::Register(const JobRegister& request) {
   absl::Status status =
       CheckRegistration(tables_, request, context_.feature_level,
                         /*compiles_patterns=*/!has_containers());
+  // This is not part of CheckRegistration, because dry runs precede uploads.
+  if (status.ok() && !command_.has_job_scale()) {
+    status = tables_.blobs().CheckUploads(request.job());
+  }
   if (!status.ok()) return status;
   const std::string& id = request.job().id();
   const JobVersion* current = tables_.FindCurrent(id);

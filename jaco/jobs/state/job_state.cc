@@ -16,6 +16,7 @@ void JobState::AddCommands(Commands* commands) {
         if (!outcome.ok()) return outcome.status();
         return outcome->SerializeAsString();
       });
+  tables_.mutable_blobs().AddCommands(&tables_.versions(), commands);
 }
 
 }  // namespace jaco::fsm

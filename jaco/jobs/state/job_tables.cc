@@ -64,7 +64,8 @@ JobTables::JobTables(fsm::Tables* tables)
       volumes_(tables, &index_),
       claims_(tables, &index_),
       namespaces_(tables, fsm::OnRestore::kReplaced),
-      pools_(tables, fsm::OnRestore::kReplaced) {}
+      pools_(tables, fsm::OnRestore::kReplaced),
+      blobs_(tables) {}
 
 const SchedulerConfig& JobTables::config() const {
   const auto& rows = configs_.rows();

@@ -16,6 +16,7 @@
 #include "jaco/fsm/table.h"
 #include "jaco/jobs/model/rows.pb.h"
 #include "jaco/jobs/state/index.h"
+#include "jaco/jobs/state/uploads/blob_table.h"
 
 namespace jaco::fsm {
 
@@ -145,6 +146,7 @@ class JobTables {
     return namespaces_.rows();
   }
   const std::map<std::string, NodePool>& pools() const { return pools_.rows(); }
+  const BlobTable& blobs() const { return blobs_; }
   const SchedulerConfig& config() const;
   const Index& index() const { return index_; }
 
@@ -221,6 +223,7 @@ class JobTables {
 
   // Only the state machine calls the methods below. A version is deleted
   // together with the last row that refers to it.
+  BlobTable& mutable_blobs() { return blobs_; }
   void Put(JobRecord job);
   void Put(JobVersion version) { versions_.Put(std::move(version)); }
   void Put(Evaluation evaluation) { evaluations_.Put(std::move(evaluation)); }
@@ -279,6 +282,7 @@ class JobTables {
   Indexed<VolumeClaim> claims_;
   fsm::Table<Namespace> namespaces_;
   fsm::Table<NodePool> pools_;
+  BlobTable blobs_;
 };
 
 }  // namespace jaco::jobs
