@@ -45,7 +45,8 @@ void FuzzFiles(const std::string& text) {
   if (const auto record = DecodeNetworkRecord(text)) {
     const auto again = DecodeNetworkRecord(EncodeNetworkRecord(*record));
     JACO_CHECK(again && again->id == record->id &&
-               again->spec.ports == record->spec.ports);
+               again->spec.ports == record->spec.ports &&
+               again->spec.mesh == record->spec.mesh);
   }
 }
 

@@ -25,6 +25,9 @@
 #include "jaco/jobs/network/bridge/network_tool.h"
 #include "jaco/jobs/network/bridge/nft_rules.h"
 #include "jaco/jobs/network/bridge/published_ports.h"
+#include "jaco/jobs/network/mesh/mesh_key.h"
+#include "jaco/jobs/network/mesh/mesh_resolvers.h"
+#include "jaco/jobs/network/mesh/mesh_trial.h"
 #include "jaco/jobs/network/resolver/dns_forwarder.h"
 #include "jaco/jobs/network/resolver/resolv_conf.h"
 #include "jaco/jobs/network/resolver/service_cache.h"
@@ -33,9 +36,10 @@
 namespace jaco::env {
 namespace {
 
-// How often the rules are checked and resolv.conf is read while a bridge
-// exists.
-constexpr Duration kRepairInterval = Seconds(10);
+// How often the mesh is checked and resolv.conf is read. The mesh carries no
+// traffic while its rules are missing. The bridge has only thorough repairs.
+constexpr Duration kRepairInterval = Seconds(2);
+constexpr uint64_t kRepairsPerThoroughRepair = 5;
 constexpr size_t kResolvConfBytesMax = 64 << 10;
 // Each has its own thread, so that a start does not wait for conntrack.
 constexpr Lane kTableLane = Lane::kApply;
@@ -49,6 +53,24 @@ bool MayManageNetworks() {
          (sets[0].effective & kNeeded) == kNeeded;
 }
 
+absl::Status NetworksNeed(absl::string_view mode, absl::string_view what) {
+  return absl::FailedPreconditionError(
+      absl::StrCat(mode, " networks need ", what));
+}
+
+absl::Status CheckNamespaceSupport(absl::string_view mode) {
+  if (!MayManageNetworks()) {
+    return NetworksNeed(
+        mode,
+        "an agent that runs as root, with CAP_NET_ADMIN and CAP_SYS_ADMIN");
+  }
+  if (FindNetworkTool("nft").empty())
+    return NetworksNeed(mode, "the package nftables");
+  if (FindNetworkTool("ip").empty())
+    return NetworksNeed(mode, "the package iproute2");
+  return absl::OkStatus();
+}
+
 DnsSettings NodeDnsOf(const NetworkOptions& options) {
   // The file is often a symlink.
   const Descriptor file(
@@ -59,10 +81,12 @@ DnsSettings NodeDnsOf(const NetworkOptions& options) {
   return dns;
 }
 
-ResolverClients ClientsOf(const NetworkTable& table) {
-  ResolverClients clients = {table.Gateway()};
+ResolverClients ClientsOf(const NetworkTable& table, NetworkSpec::Mode mode) {
+  ResolverClients clients = {mode == NetworkSpec::Mode::kMesh
+                                 ? table.mesh().Gateway()
+                                 : table.Gateway()};
   for (const auto& [id, record] : table.records()) {
-    if (record.address == 0) continue;
+    if (record.spec.mode != mode) continue;
     clients.namespaces[Ipv4Text(record.address)] = record.spec.job_namespace;
     if (!record.spec.name.empty()) {
       const std::string network =
@@ -91,6 +115,7 @@ class PosixTaskNetworks final : public TaskNetworks {
       const NetworkId& id, NetworkSpec spec,
       absl::AnyInvocable<void(absl::StatusOr<TaskNetwork>)> done) override {
     const auto network = std::make_shared<absl::StatusOr<TaskNetwork>>();
+    const NetworkSpec::Mode mode = spec.mode;
     Submit(
         [this, id, spec = std::move(spec), network] {
           *network = AcquireIfSupported(id, spec);
@@ -101,8 +126,8 @@ class PosixTaskNetworks final : public TaskNetworks {
           }
           return status;
         },
-        [this, network, done = std::move(done)]() mutable {
-          if (network->ok()) AddDns(**network);
+        [this, mode, network, done = std::move(done)]() mutable {
+          if (network->ok()) AddDns(mode, **network);
           done(std::move(*network));
         });
   }
@@ -116,6 +141,17 @@ class PosixTaskNetworks final : public TaskNetworks {
            [] {});
   }
 
+  void SetMesh(MeshView view) override {
+    Submit(
+        [this, view = std::move(view)]() mutable {
+          table_.SetMesh(std::move(view));
+          return absl::OkStatus();
+        },
+        [] {});
+  }
+
+  absl::Status MeshStatus() const override { return mesh_status_; }
+
   void SetServiceSource(ServiceSource source) override {
     cache_.SetSource(std::move(source));
   }
@@ -123,23 +159,56 @@ class PosixTaskNetworks final : public TaskNetworks {
  private:
   // What the loop thread learns after each change of the table.
   struct Snapshot {
-    ResolverClients clients;
+    ResolverClients bridge_clients, mesh_clients;
     DnsSettings node_dns;
     std::vector<PortMapping> changed_ports;
+    absl::Status mesh_status, mesh_error;
+    bool needs_repairs = false;
   };
+
+  // The resolver at the node's address on the bridge or in the mesh.
+  struct GatewayResolver {
+    TaskResolver resolver;
+    std::optional<net::DnsListener> listener = {};
+    std::string address = {};  // Empty unless it is listening.
+  };
+
+  TaskResolver NewResolver() {
+    return {options_.dns_domain, &cache_,
+            absl::bind_front(&DnsForwarder::Forward, &forwarder_),
+            Prng(static_cast<uint64_t>(absl::ToUnixNanos(clock_.WallNow())))};
+  }
+
+  Snapshot TakeSnapshot() {
+    return {ClientsOf(table_, NetworkSpec::Mode::kBridge),
+            ClientsOf(table_, NetworkSpec::Mode::kMesh),
+            NodeDnsOf(options_),
+            table_.TakeChangedPorts(),
+            table_.mesh().status(),
+            table_.mesh().AnyError(),
+            table_.mesh().NeedsRepairs() || !table_.Gateway().empty()};
+  }
 
   absl::StatusOr<TaskNetwork> AcquireIfSupported(const NetworkId& id,
                                                  const NetworkSpec& spec) {
-    if (spec.mode != NetworkSpec::Mode::kNone) {
+    if (spec.mode == NetworkSpec::Mode::kBridge ||
+        spec.mode == NetworkSpec::Mode::kHost) {
       const absl::Status support = CheckBridgeSupport(options_);
       if (!support.ok()) return support;
     }
     return table_.Acquire(id, spec);
   }
 
-  void AddDns(TaskNetwork& network) const {
+  void AddDns(NetworkSpec::Mode mode, TaskNetwork& network) const {
     network.dns = node_dns_;
     if (!network.gateway.empty()) network.dns.servers = {network.gateway};
+    if (mode != NetworkSpec::Mode::kMesh) return;
+    network.dns.servers = {kMemberResolverAddress};
+    // As under Docker, an alias is tried before the node's search domains.
+    std::erase_if(network.dns.options, [](const std::string& option) {
+      return option.starts_with("ndots:");
+    });
+    network.dns.options.emplace_back("ndots:0");
   }
 
   // Runs `change` on the table's thread, logs its error, and then calls `done`.
@@ -149,8 +218,7 @@ class PosixTaskNetworks final : public TaskNetworks {
         kTableLane,
         [this, snapshot, change = std::move(change)](FileSystem&) mutable {
           absl::Status status = change();
-          *snapshot = {ClientsOf(table_), NodeDnsOf(options_),
-                       table_.TakeChangedPorts()};
+          *snapshot = TakeSnapshot();
           return status;
         },
         [this, alive = std::weak_ptr(alive_), snapshot,
@@ -163,13 +231,15 @@ class PosixTaskNetworks final : public TaskNetworks {
   }
 
   void Apply(Snapshot snapshot) {
-    const std::string gateway = snapshot.clients.gateway;
     node_dns_ = std::move(snapshot.node_dns);
-    std::erase(node_dns_.servers, gateway);  // Queries would loop.
+    Serve(std::move(snapshot.bridge_clients), bridge_dns_);
+    Serve(std::move(snapshot.mesh_clients), mesh_dns_);
     forwarder_.SetServers(node_dns_.servers);
-    resolver_.set_clients(std::move(snapshot.clients));
-    if (gateway != listening_at_) ListenAt(gateway);
-    if (!gateway.empty()) ScheduleRepair();
+    mesh_status_ = snapshot.mesh_status;
+    if (snapshot.mesh_error != mesh_error_) Warn(snapshot.mesh_error);
+    mesh_error_ = snapshot.mesh_error;
+    needs_repairs_ = snapshot.needs_repairs;
+    ScheduleRepair();
     for (const PortMapping& port : snapshot.changed_ports) {
       threads_.Submit(
           kFlowsLane,
@@ -181,23 +251,45 @@ class PosixTaskNetworks final : public TaskNetworks {
     }
   }
 
-  void ListenAt(const std::string& gateway) {
-    listener_.reset();
-    listening_at_.clear();
+  void Serve(ResolverClients clients, GatewayResolver& dns) {
+    const std::string gateway = clients.gateway;
+    std::erase(node_dns_.servers, gateway);  // Queries would loop.
+    dns.resolver.set_clients(std::move(clients));
+    if (gateway == dns.address) return;
+    dns.listener.reset();
+    dns.address.clear();
     if (gateway.empty()) return;
-    listener_.emplace(loop_.io_context(),
-                      absl::bind_front(&TaskResolver::Answer, &resolver_));
-    const auto port = listener_->Listen(JoinHostPort(gateway, kResolverPort));
-    if (port.ok()) listening_at_ = gateway;
+    dns.listener.emplace(
+        loop_.io_context(),
+        absl::bind_front(&TaskResolver::Answer, &dns.resolver));
+    const auto port =
+        dns.listener->Listen(JoinHostPort(gateway, kResolverPort));
+    if (port.ok()) dns.address = gateway;
     Warn(port.status());
   }
 
   void ScheduleRepair() {
-    if (repair_timer_ != 0) return;
+    if (repair_timer_ != 0 || !needs_repairs_) return;
     repair_timer_ = loop_.After(kRepairInterval, [this] {
-      repair_timer_ = 0;
-      Submit([this] { return table_.Repair(); }, [] {});
+      const bool is_thorough = ++repairs_ % kRepairsPerThoroughRepair == 0;
+      Submit(
+          [this, is_thorough, hosts = mesh_dns_.resolver.CachedHosts()] {
+            return Repair(is_thorough, hosts);
+          },
+          [this] {
+            repair_timer_ = 0;
+            ScheduleRepair();
+          });
     });
+  }
+
+  // Runs on the table's thread, and returns what should be logged.
+  absl::Status Repair(bool is_thorough, const std::string& service_hosts) {
+    const bool has_drifted = table_.RepairMesh(is_thorough, service_hosts);
+    absl::Status status = is_thorough ? table_.Repair() : absl::OkStatus();
+    if (!has_drifted || !status.ok()) return status;
+    return absl::AbortedError(
+        "restoring the mesh's nftables table, which another program changed");
   }
 
   void Warn(const absl::Status& status) {
@@ -212,13 +304,12 @@ class PosixTaskNetworks final : public TaskNetworks {
   DnsSettings node_dns_;
   ServiceCache cache_{&clock_};
   DnsForwarder forwarder_{&loop_};
-  TaskResolver resolver_{
-      options_.dns_domain, &cache_,
-      absl::bind_front(&DnsForwarder::Forward, &forwarder_),
-      Prng(static_cast<uint64_t>(absl::ToUnixNanos(clock_.WallNow())))};
-  std::optional<net::DnsListener> listener_;
-  std::string listening_at_;
-  TimerId repair_timer_ = 0;
+  GatewayResolver bridge_dns_{NewResolver()};
+  GatewayResolver mesh_dns_{NewResolver()};
+  absl::Status mesh_status_, mesh_error_;
+  bool needs_repairs_ = false;
+  uint64_t repairs_ = 0;
+  TimerId repair_timer_ = 0;  // Stays set until the repair is done.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   NetworkTable table_{options_};  // Only used on kTableLane.
   PosixFileSystem files_;
@@ -228,23 +319,31 @@ class PosixTaskNetworks final : public TaskNetworks {
 }  // namespace
 
 absl::Status CheckBridgeSupport(const NetworkOptions& options) {
-  const auto needs = [](absl::string_view what) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("bridge networks need ", what));
-  };
-  if (!MayManageNetworks()) {
-    return needs(
-        "an agent that runs as root, with CAP_NET_ADMIN and CAP_SYS_ADMIN");
-  }
-  if (FindNetworkTool("nft").empty()) return needs("the package nftables");
-  if (FindNetworkTool("ip").empty()) return needs("the package iproute2");
+  absl::Status status = CheckNamespaceSupport("bridge");
+  if (!status.ok()) return status;
   for (const char* plugin : {"bridge", "static"}) {
     if (!FindNetworkTool(plugin, options.cni_path).empty()) continue;
-    return needs(absl::StrCat("the CNI plugin `", plugin, "` in ",
-                              options.cni_path,
-                              "; install containernetworking-plugins"));
+    return NetworksNeed(
+        "bridge",
+        absl::StrCat("the CNI plugin `", plugin, "` in ", options.cni_path,
+                     "; install containernetworking-plugins"));
   }
   return ChooseSubnet(options.subnet, {}).status();
+}
+
+absl::StatusOr<std::string> CheckMeshSupport(const NetworkOptions& options) {
+  absl::Status status = CheckNamespaceSupport("mesh");
+  if (status.ok() &&
+      !RunNetworkTool(
+           {{"dnsmasq", "--test", "--conf-file=/dev/null", "--filter-AAAA"}})
+           .ok()) {
+    status = NetworksNeed("mesh", "the package dnsmasq-base, 2.87 or later");
+  }
+  if (status.ok()) status = TryMeshIsolation();
+  if (!status.ok()) return status;
+  const auto key = LoadOrCreateMeshKey(options.root);
+  if (!key.ok()) return key.status();
+  return key->public_key;
 }
 
 std::string BridgeAddress(const NetworkOptions& options) {
@@ -259,7 +358,9 @@ std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,
 }
 
 void RemoveTaskNetworks(const NetworkOptions& options) {
-  NetworkTable(options).Sweep({}).IgnoreError();
+  NetworkTable table(options);
+  table.Sweep({}).IgnoreError();
+  table.SetMesh({});
 }
 
 }  // namespace jaco::env

@@ -35,8 +35,9 @@ std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,
                                                     PosixEventLoop* loop,
                                                     Logger* logger);
 
-// Removes all of an agent's networks, its bridge and its rules. Blocks. The
-// tasks must have exited, and no `TaskNetworks` may be open for the same root.
+// Removes all of an agent's networks, interfaces, rules and resolvers. Blocks.
+// The tasks must have exited, and no `TaskNetworks` may be open for the same
+// root.
 void RemoveTaskNetworks(const NetworkOptions& options);
 
 }  // namespace jaco::env

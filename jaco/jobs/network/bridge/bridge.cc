@@ -1,10 +1,6 @@
 #include "jaco/jobs/network/bridge/bridge.h"
 
-#include <fcntl.h>
-#include <net/if.h>
 #include <sys/file.h>
-#include <sys/ioctl.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
@@ -12,48 +8,22 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
 #include "jaco/base/hash.h"
-#include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/network/bridge/network_tool.h"
 #include "jaco/jobs/network/bridge/nft_rules.h"
+#include "jaco/jobs/network/bridge/node_links.h"
 
 namespace jaco::env {
 namespace {
-
-constexpr size_t kRoutesBytesMax = 16 << 20;
-constexpr int kEthernetMtu = 1500;
 
 constexpr char kCniConfiguration[] = R"({
   "cniVersion": "0.4.0", "name": "jaco", "type": "bridge",
   "bridge": "$0", "mtu": $1, "hairpinMode": true,
   "ipam": {"type": "static", "addresses": [{"address": "$2", "gateway": "$3"}],
            "routes": [{"dst": "0.0.0.0/0"}]}})";
-
-std::vector<NodeRoute> ReadNodeRoutes() {
-  return ParseRoutes(
-      ReadAt(AT_FDCWD, "/proc/thread-self/net/route", kRoutesBytesMax)
-          .value_or(""));
-}
-
-// Returns the largest packet size that every default route carries.
-int UplinkMtu() {
-  const Descriptor control(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  int mtu = kEthernetMtu;
-  for (const NodeRoute& route : ReadNodeRoutes()) {
-    ifreq request = {};
-    route.interface.copy(request.ifr_name, IFNAMSIZ - 1);
-    if (route.destination.bits == 0 &&
-        ioctl(control.get(), SIOCGIFMTU, &request) == 0) {
-      mtu = std::min(mtu, request.ifr_mtu);
-    }
-  }
-  return mtu;
-}
 
 // The plugin lists the bridge, the node's end and the namespace's end.
 absl::StatusOr<std::string> LinkInCniResult(const std::string& text) {
@@ -64,32 +34,6 @@ absl::StatusOr<std::string> LinkInCniResult(const std::string& text) {
     return absl::UnknownError("the CNI plugin `bridge` reported no interface");
   }
   return std::string(name->get_string().c_str());
-}
-
-// `change` is an iptables command with its chain and position.
-void ChangeForwardRule(std::vector<std::string> change, const char* side,
-                       const std::string& bridge) {
-  change.insert(change.begin(), {"iptables", "-w"});
-  change.insert(change.end(), {side, bridge, "-j", "ACCEPT"});
-  RunNetworkTool({change}).IgnoreError();
-}
-
-// Returns the position at which the listed chain refuses all remaining packets,
-// or 0 if it accepts them. The listing's first line is the policy.
-size_t PositionOfFinalDrop(const std::string& chain) {
-  const std::vector<absl::string_view> lines =
-      absl::StrSplit(chain, '\n', absl::SkipEmpty());
-  for (size_t i = 1; i < lines.size(); ++i) {
-    if (lines[i] == "-A FORWARD -j DROP" ||
-        absl::StartsWith(lines[i], "-A FORWARD -j REJECT ")) {
-      return i;
-    }
-  }
-  return absl::StrContains(chain, "-P FORWARD DROP") ? lines.size() : 0;
-}
-
-std::string IptablesForwardChain() {
-  return RunNetworkTool({{"iptables", "-w", "-S", "FORWARD"}}).value_or("");
 }
 
 }  // namespace
@@ -128,7 +72,7 @@ absl::Status Bridge::Create() {
   subnet_ = *subnet;
   SetNetworkParameter("ipv6/conf/" + name_ + "/disable_ipv6", "1")
       .IgnoreError();
-  PassIptables();
+  PassIptables(name_);
   return absl::OkStatus();
 }
 
@@ -139,11 +83,7 @@ void Bridge::Remove() {
   for (const char* family : {"ip", "bridge"}) {
     RunNetworkTool({{"nft", "delete", "table", family, name_}}).IgnoreError();
   }
-  if (absl::StrContains(IptablesForwardChain(), name_)) {
-    for (const char* side : {"-i", "-o"}) {
-      ChangeForwardRule({"-D", "FORWARD"}, side, name_);
-    }
-  }
+  RemoveIptablesRules(name_);
   DeleteLink(name_);
 }
 
@@ -170,16 +110,6 @@ bool Bridge::HasRules() const {
   return has_jump("ip") && has_jump("bridge");
 }
 
-void Bridge::PassIptables() const {
-  const std::string chain = IptablesForwardChain();
-  const size_t position = PositionOfFinalDrop(chain);
-  if (position == 0) return;
-  for (const char* side : {"-i", "-o"}) {
-    if (absl::StrContains(chain, absl::StrCat(side, " ", name_))) continue;
-    ChangeForwardRule({"-I", "FORWARD", absl::StrCat(position)}, side, name_);
-  }
-}
-
 absl::StatusOr<std::string> Bridge::Connect(const std::string& namespace_path,
                                             uint32_t address) const {
   const absl::Status forwards = SetNetworkParameter("ipv4/ip_forward", "1");
@@ -197,15 +127,6 @@ absl::StatusOr<std::string> Bridge::Connect(const std::string& namespace_path,
        .path = options_.cni_path});
   if (!result.ok()) return result.status();
   return LinkInCniResult(*result);
-}
-
-bool HasLink(const std::string& name) {
-  return !name.empty() && if_nametoindex(name.c_str()) != 0;
-}
-
-void DeleteLink(const std::string& name) {
-  if (!HasLink(name)) return;
-  RunNetworkTool({{"ip", "link", "delete", "dev", name}}).IgnoreError();
 }
 
 }  // namespace jaco::env

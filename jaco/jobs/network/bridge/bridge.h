@@ -36,9 +36,6 @@ class Bridge {
   absl::Status WriteRules(const NetworkRecords& records) const;
   // Returns false if another program has deleted the rules.
   bool HasRules() const;
-  // Lets the bridge's traffic pass if iptables drops forwarded packets by
-  // default, as it does next to Docker. No nftables rule can override that.
-  void PassIptables() const;
 
   // Gives a namespace the interface eth0 on the bridge. Returns the name of the
   // node's end of that link.
@@ -50,10 +47,6 @@ class Bridge {
   const std::string name_;
   std::optional<Subnet> subnet_;
 };
-
-bool HasLink(const std::string& name);
-// Deletes a network interface, if it exists.
-void DeleteLink(const std::string& name);
 
 }  // namespace jaco::env
 

@@ -62,6 +62,34 @@ absl::StatusOr<uint64_t> CreateNamespaceFile(const std::string& path) {
   return inode;
 }
 
+absl::StatusOr<Descriptor> CreateTemporaryNamespace() {
+  absl::StatusOr<Descriptor> file;
+  std::thread([&] {
+    if (unshare(CLONE_NEWNET) == 0 && RaiseLoopback()) {
+      file = OpenOwnNamespace();
+    } else {
+      file = ErrnoStatus("create", "a network namespace", errno);
+    }
+  }).join();
+  return file;
+}
+
+Descriptor OpenOwnNamespace() {
+  return Descriptor(open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+}
+
+absl::Status RunInNamespace(const std::string& path,
+                            absl::FunctionRef<absl::Status()> work) {
+  absl::Status status;
+  std::thread([&] {
+    const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    status = file.ok() && setns(file.get(), CLONE_NEWNET) == 0
+                 ? work()
+                 : ErrnoStatus("enter the network namespace", path, errno);
+  }).join();
+  return status;
+}
+
 bool IsNamespaceFile(const std::string& path, uint64_t inode) {
   struct stat facts = {};
   struct statfs file_system = {};

@@ -11,8 +11,8 @@
 namespace jaco::env {
 namespace {
 
-// A record has a line for the network and one for each port. Their fields are
-// escaped as in C and separated by tabs.
+// A record has a line for the network, two more if it is in the mesh, and one
+// for each port. Their fields are escaped as in C and separated by tabs.
 std::vector<std::string> RecordFields(absl::string_view line) {
   std::vector<std::string> fields;
   for (const absl::string_view field : absl::StrSplit(line, '\t')) {
@@ -34,7 +34,43 @@ std::optional<PortMapping> DecodePortMapping(absl::string_view line) {
                      static_cast<uint16_t>(to)};
 }
 
+std::string EncodeMeshSpec(const MeshSpec& mesh) {
+  std::string text = absl::StrCat("\n", absl::CEscape(mesh.address), "\t",
+                                  absl::CEscape(mesh.job), "\t",
+                                  mesh.internal ? "internal" : "");
+  for (const std::string& network : mesh.networks) {
+    absl::StrAppend(&text, "\t", absl::CEscape(network));
+  }
+  text += "\ndns";
+  for (const std::string& server : mesh.dns_servers) {
+    absl::StrAppend(&text, "\t", absl::CEscape(server));
+  }
+  return text;
+}
+
+bool DecodeMeshSpec(const std::vector<absl::string_view>& lines,
+                    MeshSpec& mesh) {
+  if (lines.size() < 3) return false;
+  const std::vector<std::string> fields = RecordFields(lines[1]);
+  const std::vector<std::string> dns = RecordFields(lines[2]);
+  if (fields.size() < 3 || dns.empty()) return false;
+  mesh = {
+      .address = fields[0], .job = fields[1], .internal = !fields[2].empty()};
+  mesh.networks.assign(fields.begin() + 3, fields.end());
+  mesh.dns_servers.assign(dns.begin() + 1, dns.end());
+  return true;
+}
+
 }  // namespace
+
+NetworkRecords RecordsWithMode(const NetworkRecords& records,
+                               NetworkSpec::Mode mode) {
+  NetworkRecords selected;
+  for (const auto& [id, record] : records) {
+    if (record.spec.mode == mode) selected.emplace(id, record);
+  }
+  return selected;
+}
 
 std::string EncodeNetworkRecord(const NetworkRecord& record) {
   std::string text = absl::StrCat(
@@ -47,6 +83,9 @@ std::string EncodeNetworkRecord(const NetworkRecord& record) {
     for (const std::string& alias : record.spec.aliases) {
       absl::StrAppend(&text, "\t", absl::CEscape(alias));
     }
+  }
+  if (record.spec.mode == NetworkSpec::Mode::kMesh) {
+    text += EncodeMeshSpec(record.spec.mesh);
   }
   for (const PortMapping& port : record.spec.ports) {
     absl::StrAppend(&text, "\n", absl::CEscape(port.label), "\t", port.address,
@@ -63,7 +102,7 @@ std::optional<NetworkRecord> DecodeNetworkRecord(absl::string_view text) {
   NetworkRecord record = {.id = {fields[0], fields[1]}, .link = fields[3]};
   uint32_t mode = 0;
   if (!absl::SimpleAtoi(fields[4], &mode) ||
-      mode > static_cast<uint32_t>(NetworkSpec::Mode::kHost) ||
+      mode > static_cast<uint32_t>(NetworkSpec::Mode::kMesh) ||
       !absl::SimpleAtoi(fields[5], &record.inode) ||
       !absl::SimpleAtoi(fields[6], &record.address)) {
     return std::nullopt;
@@ -74,7 +113,10 @@ std::optional<NetworkRecord> DecodeNetworkRecord(absl::string_view text) {
     record.spec.aliases.assign(fields.begin() + 8, fields.end());
   }
   record.spec.mode = static_cast<NetworkSpec::Mode>(mode);
-  for (size_t i = 1; i < lines.size(); ++i) {
+  const bool is_in_mesh = record.spec.mode == NetworkSpec::Mode::kMesh;
+  if (is_in_mesh && !DecodeMeshSpec(lines, record.spec.mesh))
+    return std::nullopt;
+  for (size_t i = is_in_mesh ? 3 : 1; i < lines.size(); ++i) {
     const auto port = DecodePortMapping(lines[i]);
     if (!port) return std::nullopt;
     record.spec.ports.push_back(*port);

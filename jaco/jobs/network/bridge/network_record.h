@@ -16,10 +16,13 @@ struct NetworkRecord {
   NetworkId id;
   NetworkSpec spec = {};
   uint64_t inode = 0;     // Of the namespace.
-  uint32_t address = 0;   // On the bridge.
+  uint32_t address = 0;   // On the bridge or in the mesh.
   std::string link = {};  // The node's end of the veth pair.
 };
 using NetworkRecords = std::map<NetworkId, NetworkRecord>;
+
+NetworkRecords RecordsWithMode(const NetworkRecords& records,
+                               NetworkSpec::Mode mode);
 
 inline bool IsOnLoopback(const PortMapping& port) {
   return port.address.starts_with("127.");

@@ -9,6 +9,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/network/bridge/namespace_file.h"
+#include "jaco/jobs/network/bridge/node_links.h"
 #include "jaco/jobs/network/bridge/published_ports.h"
 
 namespace jaco::env {
@@ -19,21 +20,30 @@ using Mode = NetworkSpec::Mode;
 constexpr char kNetworkRecordSuffix[] = ".record";
 constexpr size_t kNetworkRecordBytesMax = 1 << 20;
 
+bool NeedsBridge(Mode mode) {
+  return mode == Mode::kBridge || mode == Mode::kHost;
+}
+
 }  // namespace
 
 NetworkTable::NetworkTable(NetworkOptions options)
     : options_(std::move(options)),
       bridge_(options_),
-      directory_(absl::StrCat(options_.run_directory, "/", bridge_.name())) {}
+      directory_(absl::StrCat(options_.run_directory, "/", bridge_.name())),
+      mesh_(options_,
+            [this](const NetworkId& id) { return NamespacePath(id); }) {}
 
 absl::StatusOr<TaskNetwork> NetworkTable::Acquire(const NetworkId& id,
                                                   const NetworkSpec& spec) {
   const auto known = records_.find(id);
   const bool exists = known != records_.end() &&
                       known->second.spec.mode == spec.mode &&
+                      known->second.spec.mesh.address == spec.mesh.address &&
                       Reattach(known->second);
   absl::Status status = exists ? absl::OkStatus() : Create(id, spec);
-  if (status.ok() && spec.mode == Mode::kBridge) {
+  const bool is_in_mesh = spec.mode == Mode::kMesh;
+  if (status.ok() && (spec.mode == Mode::kBridge || is_in_mesh)) {
+    records_.at(id).spec.mesh = spec.mesh;
     status = Publish(records_.at(id), spec.ports);
   }
   if (status.ok()) {
@@ -41,6 +51,8 @@ absl::StatusOr<TaskNetwork> NetworkTable::Acquire(const NetworkId& id,
         ReplaceContents(RecordPath(id), EncodeNetworkRecord(records_.at(id)));
   }
   if (status.ok()) status = Commit();
+  // A running task keeps its network while the mesh is being repaired.
+  if (status.ok() && is_in_mesh && !exists) status = mesh_.StatusOf(id);
   if (!status.ok()) {
     if (!exists) Erase(id);
     Commit().IgnoreError();
@@ -49,7 +61,7 @@ absl::StatusOr<TaskNetwork> NetworkTable::Acquire(const NetworkId& id,
   if (spec.mode == Mode::kHost) return TaskNetwork{.gateway = Gateway()};
   if (spec.mode == Mode::kNone) return TaskNetwork{NamespacePath(id)};
   return TaskNetwork{NamespacePath(id), Ipv4Text(records_.at(id).address),
-                     Gateway()};
+                     is_in_mesh ? mesh_.Gateway() : Gateway()};
 }
 
 absl::Status NetworkTable::Release(const NetworkId& id) {
@@ -88,14 +100,27 @@ absl::Status NetworkTable::Sweep(const std::set<std::string>& kept) {
   return status;
 }
 
+void NetworkTable::SetMesh(MeshView view) {
+  mesh_.SetView(std::move(view));
+  mesh_.Commit(RecordsWithMode(records_, Mode::kMesh));
+}
+
+bool NetworkTable::RepairMesh(bool is_thorough, std::string service_hosts) {
+  mesh_.set_service_hosts(std::move(service_hosts));
+  if (!mesh_.Repair(is_thorough)) return false;
+  for (const auto& [id, record] : RecordsWithMode(records_, Mode::kMesh))
+    NoteChanged(record.spec.ports);
+  return true;
+}
+
 absl::Status NetworkTable::Repair() {
   if (!bridge_.subnet()) return absl::OkStatus();
   if (!bridge_.HasRules()) {
     rules_are_stale_ = true;
     for (const auto& [id, record] : records_) NoteChanged(record.spec.ports);
   }
-  bridge_.PassIptables();
-  return Commit();
+  PassIptables(bridge_.name());
+  return CommitBridge();
 }
 
 std::string NetworkTable::Gateway() const {
@@ -119,6 +144,10 @@ bool NetworkTable::Reattach(const NetworkRecord& record) const {
   const std::string path = NamespacePath(record.id);
   const bool is_mounted = IsNamespaceFile(path, record.inode);
   if (record.spec.mode == Mode::kNone) return is_mounted;
+  if (record.spec.mode == Mode::kMesh) {
+    return is_mounted ||
+           (HasLink(record.link) && RestoreNamespaceFile(path, record.inode));
+  }
   if (!bridge_.subnet()) return false;
   return record.spec.mode == Mode::kHost ||
          (HasLink(record.link) &&
@@ -132,7 +161,7 @@ absl::Status NetworkTable::Create(const NetworkId& id,
   record.spec.ports.clear();
   absl::Status status = MakePrivateDirectory(options_.run_directory);
   if (status.ok()) status = MakePrivateDirectory(directory_);
-  if (status.ok() && spec.mode != Mode::kNone && !bridge_.subnet()) {
+  if (status.ok() && NeedsBridge(spec.mode) && !bridge_.subnet()) {
     rules_are_stale_ = true;
     status = bridge_.Create();
   }
@@ -145,6 +174,7 @@ absl::Status NetworkTable::CreateNamespace(NetworkRecord& record) {
   const auto inode = CreateNamespaceFile(path);
   record.inode = inode.value_or(0);
   if (!inode.ok() || record.spec.mode == Mode::kNone) return inode.status();
+  if (record.spec.mode == Mode::kMesh) return mesh_.Place(record);
   const auto address = NextAddress();
   if (!address.ok()) return address.status();
   record.address = *address;
@@ -218,14 +248,20 @@ void NetworkTable::RemoveStrayFiles() const {
 
 absl::Status NetworkTable::Commit() {
   if (records_.empty()) rmdir(directory_.c_str());
-  if (std::ranges::all_of(records_, [](const auto& entry) {
-        return entry.second.spec.mode == Mode::kNone;
+  mesh_.Commit(RecordsWithMode(records_, Mode::kMesh));
+  return CommitBridge();
+}
+
+absl::Status NetworkTable::CommitBridge() {
+  if (std::ranges::none_of(records_, [](const auto& entry) {
+        return NeedsBridge(entry.second.spec.mode);
       })) {
     bridge_.Remove();
     rules_are_stale_ = false;
   }
   if (!rules_are_stale_) return absl::OkStatus();
-  absl::Status status = bridge_.WriteRules(records_);
+  absl::Status status =
+      bridge_.WriteRules(RecordsWithMode(records_, Mode::kBridge));
   rules_are_stale_ = !status.ok();
   return status;
 }

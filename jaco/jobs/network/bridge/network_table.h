@@ -12,6 +12,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/network/bridge/bridge.h"
 #include "jaco/jobs/network/bridge/network_record.h"
+#include "jaco/jobs/network/mesh/node_mesh.h"
 #include "jaco/jobs/network/network_options.h"
 
 namespace jaco::env {
@@ -31,10 +32,16 @@ class NetworkTable {
                                       const NetworkSpec& spec);
   absl::Status Release(const NetworkId& id);
   absl::Status Sweep(const std::set<std::string>& kept);
+  void SetMesh(MeshView view);
 
-  // Writes the rules again if they were deleted or the last write failed.
+  // Writes the bridge's rules again if they were deleted or the last write
+  // failed.
   absl::Status Repair();
+  // Does the same for the mesh; see NodeMesh::Repair. `service_hosts` is a
+  // hosts file that tasks get their answers from if the agent stops.
+  bool RepairMesh(bool is_thorough, std::string service_hosts);
 
+  const NodeMesh& mesh() const { return mesh_; }
   const NetworkRecords& records() const { return records_; }
   // Returns an empty string while there is no bridge.
   std::string Gateway() const;
@@ -56,12 +63,15 @@ class NetworkTable {
   // Removes a network, except for its rules.
   void Erase(const NetworkId& id);
   void RemoveStrayFiles() const;
-  // Brings the rules up to date, or removes the bridge if it is unused.
+  // Brings the bridge and the mesh up to date, or removes them if they are
+  // unused. Returns only the bridge's errors.
   absl::Status Commit();
+  absl::Status CommitBridge();
 
   const NetworkOptions options_;
   Bridge bridge_;
   const std::string directory_;
+  NodeMesh mesh_;
   NetworkRecords records_;
   std::map<NetworkId, std::vector<Descriptor>> reserved_ports_;
   std::vector<PortMapping> changed_ports_;

@@ -20,7 +20,7 @@ namespace jaco::env {
 namespace {
 
 constexpr int kNetworkToolTimeoutMs = 30'000;
-constexpr size_t kNetworkOutputBytesMax = 64 << 10;
+constexpr size_t kNetworkOutputBytesMax = 16 << 20;
 constexpr size_t kNetworkErrorBytesMax = 300;
 
 // Returns true if the child exits in time and with status 0.

@@ -105,8 +105,7 @@ std::string NftEndpoint(uint32_t address, uint16_t port) {
 
 }  // namespace
 
-std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,
-                       const NetworkRecords& records) {
+std::string NftPortMapOf(const Subnet& subnet, const NetworkRecords& records) {
   const uint32_t gateway = subnet.gateway();
   std::map<std::string, std::string> targets;
   targets[NftEndpoint(gateway, 53)] = NftEndpoint(gateway, kResolverPort);
@@ -121,12 +120,16 @@ std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,
       }
     }
   }
+  return absl::StrJoin(targets, ", ", absl::PairFormatter(" : "));
+}
+
+std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,
+                       const NetworkRecords& records) {
   const std::string ip_rules = absl::StrReplaceAll(
-      kNftScript,
-      {{"$BRIDGE", bridge},
-       {"$SUBNET", subnet.Cidr(subnet.first)},
-       {"$GATEWAY", Ipv4Text(gateway)},
-       {"$PORTS", absl::StrJoin(targets, ", ", absl::PairFormatter(" : "))}});
+      kNftScript, {{"$BRIDGE", bridge},
+                   {"$SUBNET", subnet.Cidr(subnet.first)},
+                   {"$GATEWAY", Ipv4Text(subnet.gateway())},
+                   {"$PORTS", NftPortMapOf(subnet, records)}});
   return ip_rules + SenderRulesOf(bridge, records);
 }
 

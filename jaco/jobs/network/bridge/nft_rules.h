@@ -14,6 +14,10 @@ namespace jaco::env {
 // The port is privileged, so that no task takes it while the agent is down.
 inline constexpr uint16_t kResolverPort = 653;
 
+// Returns the elements of an nftables map that leads to the resolver, and from
+// each published port to its target.
+std::string NftPortMapOf(const Subnet& subnet, const NetworkRecords& records);
+
 // Returns an nftables script that atomically replaces all rules of a bridge.
 // They are in two tables with the bridge's name. No text of a job enters it.
 std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,

@@ -22,14 +22,8 @@ constexpr uint32_t kCandidatesEnd = 0xac200000;
 constexpr int kRouteBitsMin = 8;
 
 absl::StatusOr<Subnet> ParseBridgeSubnet(absl::string_view text) {
-  const std::pair<absl::string_view, absl::string_view> parts =
-      absl::StrSplit(text, absl::MaxSplits('/', 1));
-  Subnet subnet = {ParseIpv4(parts.first).value_or(0)};
-  if (subnet.first != 0 && absl::SimpleAtoi(parts.second, &subnet.bits) &&
-      subnet.bits >= 16 && subnet.bits <= 29 &&
-      subnet.first % subnet.size() == 0) {
-    return subnet;
-  }
+  const auto subnet = ParseSubnet(text);
+  if (subnet && subnet->bits >= 16) return *subnet;
   return absl::InvalidArgumentError(absl::StrCat(
       "agent_bridge_subnet is ", text,
       ", but must be an IPv4 subnet from /16 to /29, such as 172.26.64.0/20"));
@@ -44,6 +38,18 @@ std::optional<uint32_t> ParseIpv4(absl::string_view text) {
     return std::nullopt;
   }
   return ntohl(address.s_addr);
+}
+
+std::optional<Subnet> ParseSubnet(absl::string_view text) {
+  const std::pair<absl::string_view, absl::string_view> parts =
+      absl::StrSplit(text, absl::MaxSplits('/', 1));
+  Subnet subnet = {ParseIpv4(parts.first).value_or(0)};
+  if (subnet.first != 0 && absl::SimpleAtoi(parts.second, &subnet.bits) &&
+      subnet.bits >= 8 && subnet.bits <= 29 &&
+      subnet.first % subnet.size() == 0) {
+    return subnet;
+  }
+  return std::nullopt;
 }
 
 std::string MacOf(uint32_t address) {

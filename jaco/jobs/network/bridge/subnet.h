@@ -26,9 +26,15 @@ struct Subnet {
   // Returns `address` with this subnet's prefix length, as in "10.0.0.1/24".
   std::string Cidr(uint32_t address) const;
 
+  std::string Cidr() const { return Cidr(first); }
+  bool operator==(const Subnet&) const = default;
+
   uint32_t first = 0;
   int bits = 0;
 };
+
+// Parses a subnet from /8 to /29 in CIDR notation.
+std::optional<Subnet> ParseSubnet(absl::string_view text);
 
 struct NodeRoute {
   std::string interface;

@@ -27,6 +27,16 @@ void ServiceCache::Find(const std::string& name, Done done) {
   Fetch();
 }
 
+std::map<std::string, const ServiceCache::Instances*> ServiceCache::Known()
+    const {
+  std::map<std::string, const Instances*> known;
+  for (const auto& [name, entry] : entries_) {
+    if (entry.instances && !entry.instances->empty())
+      known[name] = entry.known();
+  }
+  return known;
+}
+
 // Evicts names without instances first, since a task can make up any number of
 // them.
 bool ServiceCache::MakeSpace() {

@@ -35,6 +35,8 @@ class ServiceCache {
   void SetSource(TaskNetworks::ServiceSource source);
   // Calls `done` once, possibly before returning.
   void Find(const std::string& name, Done done);
+  // Returns the last known instances of each service, until the next change.
+  std::map<std::string, const Instances*> Known() const;
 
  private:
   struct Entry {

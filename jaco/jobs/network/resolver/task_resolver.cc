@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "jaco/jobs/network/bridge/subnet.h"
 
 namespace jaco::env {
 namespace {
@@ -93,6 +94,23 @@ void TaskResolver::Answer(net::DnsRequest request, net::DnsReply reply) {
              reply(answer.empty() ? DnsFailure(*query, ns_r_servfail)
                                   : std::move(answer));
            });
+}
+
+std::string TaskResolver::CachedHosts() const {
+  std::string hosts;
+  for (const auto& [name, all] : cache_.Known()) {
+    std::set<absl::string_view> namespaces;
+    for (const ServiceAddress& one : *all) namespaces.insert(one.job_namespace);
+    if (namespaces.size() > 1) continue;
+    for (const net::DnsInstance& one : Select(*all, {}, "")) {
+      if (!ParseIpv4(one.address)) continue;
+      for (const std::string& domain : domains_) {
+        absl::StrAppend(&hosts, one.address, " ", name, ".service.", domain,
+                        "\n");
+      }
+    }
+  }
+  return hosts;
 }
 
 TaskResolver::Zone TaskResolver::ZoneOf(

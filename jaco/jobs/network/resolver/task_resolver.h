@@ -43,6 +43,10 @@ class TaskResolver {
   // Has the contract of a net::DnsHandler.
   void Answer(net::DnsRequest request, net::DnsReply reply);
 
+  // Returns a hosts file with the cached services that are in only one job
+  // namespace, and therefore the same for all clients.
+  std::string CachedHosts() const;
+
  private:
   struct Zone {
     std::string domain;  // Empty if the name belongs to no zone of services.

@@ -1,0 +1,87 @@
+#include "jaco/jobs/network/mesh/mesh_hosts.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/hash.h"
+#include "jaco/jobs/network/bridge/subnet.h"
+
+namespace jaco::env {
+namespace {
+
+constexpr size_t kHostsNameBytesMax = 253;
+
+void AppendHostsLine(const MeshMember& member, const std::string& name,
+                     std::string& hosts) {
+  const bool is_plain = std::ranges::all_of(name, [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
+  });
+  if (is_plain && !name.empty() && name.size() <= kHostsNameBytesMax &&
+      ParseIpv4(member.address)) {
+    absl::StrAppend(&hosts, member.address, " ", name, "\n");
+  }
+}
+
+void AppendAlias(const MeshSpec& client, const std::string& alias,
+                 std::vector<const MeshMember*> members, std::string& hosts) {
+  const auto is_foreign = [&](const MeshMember* member) {
+    return member->job != client.job;
+  };
+  if (!std::ranges::all_of(members, is_foreign))
+    std::erase_if(members, is_foreign);
+  auto best = MeshMember::State::kStopping;
+  for (const MeshMember* member : members) {
+    if (!member->address.empty()) best = std::max(best, member->state);
+  }
+  // Most programs use the first address, so each client gets its own order.
+  std::ranges::sort(members, {}, [&](const MeshMember* member) {
+    return Murmur3(client.address + member->address).low;
+  });
+  for (const MeshMember* member : members) {
+    if (member->state == best) AppendHostsLine(*member, alias, hosts);
+    if (member->state != MeshMember::State::kStopping) {
+      AppendHostsLine(*member, "tasks." + alias, hosts);
+    }
+  }
+}
+
+}  // namespace
+
+// Host names come first, because reverse lookups return the first name.
+std::string MeshHostsOf(const MeshSpec& client,
+                        const std::vector<MeshMember>& members) {
+  std::map<std::string, std::vector<const MeshMember*>> aliases;
+  std::vector<const MeshMember*> visible;
+  for (const MeshMember& member : members) {
+    std::set<std::string> names;
+    bool is_visible = false;
+    for (const MeshMembership& membership : member.networks) {
+      if (!absl::c_linear_search(client.networks, membership.network)) continue;
+      is_visible = true;
+      names.insert(membership.aliases.begin(), membership.aliases.end());
+    }
+    if (is_visible) visible.push_back(&member);
+    for (const std::string& name : names) aliases[name].push_back(&member);
+  }
+  std::string hosts;
+  for (const MeshMember* member : visible) {
+    if (!aliases.contains(member->hostname))
+      AppendHostsLine(*member, member->hostname, hosts);
+  }
+  for (const auto& [alias, named] : aliases) {
+    // Another job could otherwise add itself to this job's tasks.ALIAS.
+    absl::string_view rest = alias;
+    if (absl::ConsumePrefix(&rest, "tasks.") &&
+        aliases.contains(std::string(rest)))
+      continue;
+    AppendAlias(client, alias, named, hosts);
+  }
+  return hosts;
+}
+
+}  // namespace jaco::env

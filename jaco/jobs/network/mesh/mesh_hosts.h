@@ -1,0 +1,21 @@
+#ifndef JACO_JOBS_NETWORK_MESH_MESH_HOSTS_H_
+#define JACO_JOBS_NETWORK_MESH_MESH_HOSTS_H_
+
+#include <string>
+#include <vector>
+
+#include "jaco/env/task_networks.h"
+
+namespace jaco::env {
+
+// Returns the hosts file with the names that `client` can resolve.
+//
+// An alias of the client's own job hides the same alias of other jobs. It leads
+// to the members with the highest state, and tasks.ALIAS leads to all that are
+// not stopping. Malformed names and addresses are skipped.
+std::string MeshHostsOf(const MeshSpec& client,
+                        const std::vector<MeshMember>& members);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_NETWORK_MESH_MESH_HOSTS_H_

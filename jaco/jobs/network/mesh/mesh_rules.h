@@ -1,0 +1,40 @@
+#ifndef JACO_JOBS_NETWORK_MESH_MESH_RULES_H_
+#define JACO_JOBS_NETWORK_MESH_MESH_RULES_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "jaco/env/task_networks.h"
+#include "jaco/jobs/network/bridge/network_record.h"
+#include "jaco/jobs/network/mesh/mesh_layout.h"
+
+namespace jaco::env {
+
+// Returns the nftables table that isolates `members`, which are the node's own.
+// No text of a job enters it.
+std::string MeshRulesOf(const MeshLayout& layout, const MeshView& view,
+                        const NetworkRecords& members);
+
+// Keeps that table in the kernel. All methods block.
+class MeshFirewall {
+ public:
+  explicit MeshFirewall(std::string name);
+
+  // Replaces the table atomically, unless it is known to have these rules.
+  absl::Status Write(std::string rules);
+  // Returns true if another program has changed or deleted the table. The next
+  // `Write` then restores it.
+  bool DetectDrift();
+  void Remove();
+
+ private:
+  std::string List() const;
+
+  const std::string name_;
+  std::string rules_;    // Empty if the kernel's table is unknown.
+  std::string listing_;  // How nft printed `rules_`.
+};
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_NETWORK_MESH_MESH_RULES_H_
