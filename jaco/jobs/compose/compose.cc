@@ -82,7 +82,7 @@ absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
   const compose::Document document(&reading);
   const auto [project, overlay] = compose::LoadAll(document, files);
   if (reading.aborted()) return reading.Verdict();
-  ComposedJob composed{.job = compose::JobOf(document, project, overlay)};
+  ComposedJob composed = compose::JobOf(document, project, overlay, files);
   if (!reading.ok()) return reading.Verdict();
   composed.warnings = reading.warnings();
   for (const auto& [name, given] : overlay.services) {
@@ -94,10 +94,11 @@ absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
 
 absl::StatusOr<ComposeConfig> ReadComposeConfig(const ComposeFiles& files) {
   compose::Reading reading(&files.workstation);
-  const compose::Project project =
-      compose::LoadAll(compose::Document(&reading), files).first;
+  const auto [project, overlay] =
+      compose::LoadAll(compose::Document(&reading), files);
   if (!reading.ok()) return reading.Verdict();
-  return ComposeConfig{compose::ToJson(project.root), reading.warnings()};
+  return ComposeConfig{compose::ToJson(project.root), reading.warnings(),
+                       compose::TextAt(project.root, "name"), overlay.form};
 }
 
 }  // namespace jaco::jobs

@@ -40,13 +40,29 @@ jobs::ComposeFiles FilesOf(const std::vector<std::string>& parts) {
       return parts[part];
     return jaco::MakeError(jaco::ErrorCode::kNotFound, "no such file");
   };
+  files.workstation.kind_of = [](const std::string& path) {
+    return static_cast<jobs::compose::PathKind>(path.size() % 5);
+  };
   return files;
+}
+
+void CheckTranslation(const jobs::ComposeFiles& files, bool loads) {
+  const auto read = jobs::ReadCompose(files);
+  JACO_CHECK(loads || !read.ok());
+  if (!read.ok()) {
+    JACO_CHECK(jaco::IsUtf8(read.status().message()));
+    return;
+  }
+  // The job must survive the round trip through JSON to the servers.
+  const auto again = jobs::JobFromJson(jobs::JobToJson(read->job));
+  JACO_CHECK(again.ok());
+  JACO_CHECK(again->job.SerializeAsString() == read->job.SerializeAsString());
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const jobs::ComposeFiles files = FilesOf(absl::StrSplit(
+  jobs::ComposeFiles files = FilesOf(absl::StrSplit(
       absl::string_view(reinterpret_cast<const char*>(data), size),
       "\n====\n"));
   const auto config = jobs::ReadComposeConfig(files);
@@ -54,15 +70,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     boost::json::error_code error;
     JACO_CHECK(boost::json::parse(config->json, error).is_object());
   }
-  const auto read = jobs::ReadCompose(files);
-  JACO_CHECK(config.ok() || !read.ok());
-  if (!read.ok()) {
-    JACO_CHECK(jaco::IsUtf8(read.status().message()));
-    return 0;
-  }
-  // The job must survive the round trip through JSON to the servers.
-  const auto again = jobs::JobFromJson(jobs::JobToJson(read->job));
-  JACO_CHECK(again.ok());
-  JACO_CHECK(again->job.SerializeAsString() == read->job.SerializeAsString());
+  CheckTranslation(files, config.ok());
+  files.form = jobs::ComposeForm::kHost;
+  CheckTranslation(files, config.ok());
   return 0;
 }

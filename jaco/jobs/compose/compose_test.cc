@@ -33,6 +33,7 @@ class ComposeTest : public ::testing::Test {
       if (files_.contains(path)) return files_[path];
       return MakeError(ErrorCode::kNotFound, "no " + path);
     };
+    options_.form = ComposeForm::kHost;
     return ReadCompose(options_);
   }
   std::string Error() { return std::string(Read().status().message()); }
@@ -386,7 +387,7 @@ TEST_F(ComposeTest, RefusesByNameAndLine) {
 }
 
 TEST_F(ComposeTest, AllProblemsComeAtOnce) {
-  files_["d/jaco.yaml"] = "deployment: shop\nroutes: [{domain: a}]";
+  files_["d/jaco.yaml"] = "deployment: shop\nroutes: [{domain: a, service: a}]";
   files_["d/compose.yml"] =
       "services:\n  a: {image: i, usr: u}\n  b: {build: .}\nnetworks:\n  "
       "default: {internal: true}";

@@ -4,12 +4,16 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "jaco/jobs/compose/host_names.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/compose/host/groups.h"
 #include "jaco/jobs/compose/loader/values.h"
-#include "jaco/jobs/compose/service.h"
+#include "jaco/jobs/compose/mesh/groups.h"
+#include "jaco/jobs/compose/mesh/stack.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
@@ -18,23 +22,8 @@
 namespace jaco::jobs::compose {
 namespace {
 
-constexpr Refused kRefusedAtTop[] = {
-    {"volumes",
-     "tasks only have the directories /local and /alloc, which are deleted "
-     "with the allocation"},
-    {"networks", "tasks share the network of their node"},
-    {"configs secrets", "use environment or env_file, or a job with templates"},
-    {"models", ""},
-};
-
 // Returns a job with one group, one task and all defaults.
 Job UsualJob() { return ReadJobFile("", "task: {t: {driver: exec}}")->job; }
-
-bool HasOnlyDefaultNetwork(const Value& root) {
-  const auto networks = ItemsAt(root, "networks");
-  return networks.size() == 1 && networks[0].items.size() == 1 &&
-         TextAt(networks[0], "name") == TextAt(root, "name") + "_default";
-}
 
 // Rewrites ${service.NAME} to refer to this job's own service, if the job has a
 // service with that name.
@@ -57,6 +46,10 @@ void KeepServicesApart(Job& job) {
     Task& task = *group.mutable_tasks(0);
     tag(task.mutable_command());
     for (std::string& word : *task.mutable_args()) tag(&word);
+    if (task.has_container()) {
+      for (std::string& word : *task.mutable_container()->mutable_entrypoint())
+        tag(&word);
+    }
     for (Pair& pair : *task.mutable_env()) tag(pair.mutable_value());
     for (Check& check : *group.mutable_services(0)->mutable_checks()) {
       for (std::string& word : *check.mutable_args()) tag(&word);
@@ -64,133 +57,65 @@ void KeepServicesApart(Job& job) {
   }
 }
 
-class Composition {
- public:
-  // The arguments must outlive the object.
-  Composition(const Document& document, const Project& project,
-              const Overlay& overlay)
-      : document_(document),
-        project_(project),
-        name_(TextAt(project.root, "name")),
-        overlay_(overlay) {}
-
-  Job Translate() {
-    const Value& root = project_.root;
-    Keys keys(document_, &root, "the file");
-    keys["name"];
-    if (HasOnlyDefaultNetwork(root)) keys["networks"];
-    const std::map<std::string, const Value*> services =
-        ServicesOf(root, keys["services"]);
-    Job job = UsualJob();
-    const Group usual = job.groups(0);
-    job.clear_groups();
-    job.set_id(name_);
-    job.set_name(name_);
-    SetValue(kComposeMeta, "true", job.mutable_meta());
-    for (const auto& [name, service] : services) {
-      Fill(*service, *job.add_groups() = usual);
-    }
-    KeepServicesApart(job);
-    keys.RefuseRest(kRefusedAtTop);
-    RefuseStrayOverrides(services);
-    if (global_ != nullptr) job.set_type(JOB_TYPE_SYSTEM);
-    if (global_ != nullptr && counted_ != nullptr) {
-      document_.Refuse(
-          global_->line, "service ", Quoted(global_->name), " is global and ",
-          Quoted(counted_->name),
-          " is not: global services need a deployment of their own");
-    }
-    return job;
+bool HasValidServices(const Document& document, const Project& project) {
+  const Value* given = Find(project.root, "services");
+  if (given == nullptr || given->items.empty() ||
+      given->items.size() > kGroupsMax) {
+    document.Refuse(
+        given == nullptr ? project.root.line : given->line,
+        "a compose file needs the key services, with 1 to ", kGroupsMax,
+        " named services",
+        project.inactive.empty() ? "" : "; use --profile to enable some");
+    return false;
   }
-
- private:
-  // Returns the services sorted by name, so that their order in the file does
-  // not affect the job.
-  std::map<std::string, const Value*> ServicesOf(const Value& root,
-                                                 const Value* given) const {
-    if (given == nullptr || given->kind != Value::kObject ||
-        given->items.empty() || given->items.size() > kGroupsMax) {
-      document_.Refuse(
-          given == nullptr ? root.line : given->line,
-          "a compose file needs the key services, with 1 to ", kGroupsMax,
-          " named services",
-          project_.inactive.empty() ? "" : "; use --profile to enable some");
-      return {};
-    }
-    std::map<std::string, const Value*> services;
-    for (const Value& service : given->items) {
-      if (IsName(service.name)) {
-        services[service.name] = &service;
-      } else {
-        document_.Refuse(service.line, "a service name must have ", kNameRule,
-                         ", but got ", Quoted(service.name));
-      }
-    }
-    return services;
+  bool valid = true;
+  for (const Value& service : given->items) {
+    if (IsName(service.name)) continue;
+    valid = false;
+    document.Refuse(service.line, "a service name must have ", kNameRule,
+                    ", but got ", Quoted(service.name));
   }
+  return valid;
+}
 
-  void Fill(const Value& service, Group& group) {
-    const bool global = FillGroup(document_, service, group);
-    group.mutable_services(0)->add_tags(name_);
-    const auto found = overlay_.services.find(service.name);
-    const Override given =
-        found == overlay_.services.end() ? Override() : found->second;
-    if (given.placement == "global" ||
-        (global && given.placement.empty() && !given.replicas.has_value())) {
-      global_ = &service;
-      MakeGlobal(service, group);
-    } else {
-      counted_ = &service;
-      Place(document_, given, group);
-      const std::string* rebalance = FindValue(group.meta(), "rebalance");
-      group.set_rebalance(rebalance != nullptr &&
-                          absl::EqualsIgnoreCase(*rebalance, "true"));
+void RefuseStrayNames(const Document& document, const Project& project,
+                      const Overlay& overlay) {
+  std::vector<std::string> names;
+  for (const Value& service : ItemsAt(project.root, "services"))
+    names.push_back(service.name);
+  const auto require = [&](int line, const std::string& name) {
+    if (document.reading().full() || project.inactive.contains(name) ||
+        absl::c_linear_search(names, name))
+      return;
+    document.Refuse(line, "the compose file has no service ", Quoted(name),
+                    overlay.services.size() > kGroupsMax
+                        ? ""
+                        : file::DidYouMean(name, names));
+  };
+  for (const auto& [name, given] : overlay.services) require(given.line, name);
+  for (const Route& route : overlay.routes) require(route.line, route.service);
+}
+
+// Reports an error of the job's validation at the service that it concerns.
+void RefuseInvalid(const Document& document, const Value& root,
+                   absl::string_view problem) {
+  const Value* subject = nullptr;
+  for (const char* kind : {"Task group ", "Task "}) {
+    for (const Value& service : ItemsAt(root, "services")) {
+      if (absl::ConsumePrefix(&problem, absl::StrCat(kind, service.name,
+                                                     " validation failed: ")))
+        subject = &service;
     }
   }
-
-  void MakeGlobal(const Value& service, Group& group) const {
-    if (group.update().auto_revert() || !group.reschedule().unlimited()) {
-      document_.Refuse(service.line, "service ", Quoted(service.name),
-                       " is global, and so cannot have ",
-                       group.update().auto_revert() ? "failure_action: rollback"
-                                                    : "a limit on restarts");
-    }
-    group.set_count(1);
-    group.clear_migrate();
-    group.mutable_update()->clear_healthy_deadline_ns();
-    group.mutable_update()->clear_progress_deadline_ns();
-  }
-
-  void RefuseStrayOverrides(
-      const std::map<std::string, const Value*>& services) const {
-    std::vector<std::string> names;
-    names.reserve(services.size());
-    for (const auto& [name, service] : services) names.push_back(name);
-    for (const auto& [name, given] : overlay_.services) {
-      if (services.empty() || services.contains(name) ||
-          project_.inactive.contains(name))
-        continue;
-      document_.Refuse(given.line, "the compose file has no service ",
-                       Quoted(name),
-                       overlay_.services.size() > kGroupsMax
-                           ? ""
-                           : file::DidYouMean(name, names));
-    }
-  }
-
-  const Document& document_;
-  const Project& project_;
-  const std::string name_;
-  const Overlay& overlay_;
-  // The last global service and the last replicated service seen.
-  const Value* global_ = nullptr;
-  const Value* counted_ = nullptr;
-};
+  if (subject == nullptr) return document.Refuse(root.line, problem);
+  document.Refuse(subject->line, "service ", Quoted(subject->name), ": ",
+                  problem);
+}
 
 }  // namespace
 
-Job JobOf(const Document& document, const Project& project,
-          const Overlay& overlay) {
+ComposedJob JobOf(const Document& document, const Project& project,
+                  const Overlay& overlay, const ComposeFiles& files) {
   const std::string name = TextAt(project.root, "name");
   if (!IsName(name)) {
     if (document.reading().ok()) {
@@ -199,12 +124,26 @@ Job JobOf(const Document& document, const Project& project,
     }
     return {};
   }
-  Job job = Composition(document, project, overlay).Translate();
-  if (!document.reading().ok()) return job;
+  if (!HasValidServices(document, project)) return {};
+  RefuseStrayNames(document, project, overlay);
+  ComposedJob composed{.job = UsualJob()};
+  Job& job = composed.job;
+  const Group usual = job.groups(0);
+  job.clear_groups();
+  job.set_id(name);
+  job.set_name(name);
+  SetValue(kComposeMeta, "true", job.mutable_meta());
+  if (overlay.form.value_or(files.form) == ComposeForm::kHost) {
+    AddHostGroups(document, project.root, overlay, usual, job);
+  } else {
+    AddMeshGroups(Stack(document, project, overlay), files.deployed_volumes,
+                  usual, composed);
+  }
+  if (!document.reading().ok()) return {};
+  KeepServicesApart(job);
   for (const std::string& problem : ValidationErrorsOf(job))
-    document.Refuse(project.root.line, problem);
-  WarnOfHostNames(document, project.root);
-  return job;
+    RefuseInvalid(document, project.root, problem);
+  return composed;
 }
 
 }  // namespace jaco::jobs::compose

@@ -204,9 +204,12 @@ Project Completed(const Scope& scope, Names profiles, Value project) {
       ApplyProfiles(document, profiles, services);
   CompleteServices(scope, services);
   ResolveDependencies(document, inactive, project);
-  ResolveResources(document, project);
+  Value unused = ResolveResources(document, project);
+  RequireUtf8(document, unused);
   RequireUtf8(document, project);
-  return {std::move(project), inactive};
+  return {std::move(project), inactive,
+          AbsolutePath(document.reading(), scope.directory), scope.variables,
+          std::move(unused)};
 }
 
 }  // namespace

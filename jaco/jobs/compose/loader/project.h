@@ -20,6 +20,9 @@ struct Project {
   Value root;
   // The services that no active profile enables.
   std::set<std::string> inactive;
+  std::string directory;  // An absolute path.
+  Environment variables;
+  Value unused_networks;  // A map of the networks that `root` omits.
 };
 
 // Returns the directory in which to look for the project's default files.

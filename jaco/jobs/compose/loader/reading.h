@@ -62,6 +62,12 @@ class Reading {
   // Returns the `start` of a file, or 0 if it cannot be read.
   int StartOf(const std::string& path);
 
+  // Records the absolute form of a path that a file gives as a relative one.
+  void NoteRelative(const std::string& path) { relative_.insert(path); }
+  bool WasRelative(const std::string& path) const {
+    return relative_.contains(path);
+  }
+
   void Refuse(int line, absl::string_view message) {
     Add(line, message, problems_);
   }
@@ -93,6 +99,7 @@ class Reading {
   const Workstation* const workstation_;
   std::map<std::string, absl::StatusOr<LoadedFile>> files_;
   std::map<int, std::string> paths_ = {{0, ""}};  // By LoadedFile::start.
+  std::set<std::string> relative_;
   int next_start_ = 1;
   absl::Status fatal_;
   Findings problems_;

@@ -159,11 +159,17 @@ void ResolveDependencies(const Document& document,
   RefuseCycles(document, services);
 }
 
-void ResolveResources(const Document& document, Value& project) {
+Value ResolveResources(const Document& document, Value& project) {
   const std::string name = TextAt(project, "name");
   for (Value& service : ItemsAt(project, "services"))
     JoinDefaultNetwork(document, service);
   MapAt(MapAt(project, "networks"), "default");
+  Value unused = MapAt(project, "networks");
+  const std::map<std::string, int> joined = UsesOf(project, "networks");
+  std::erase_if(unused.items,
+                [&](const Value& one) { return joined.contains(one.name); });
+  for (Value& one : unused.items)
+    CompleteResource(document, name, "networks", one);
   for (const char* section :
        {"networks", "volumes", "configs", "secrets", "models"}) {
     std::map<std::string, int> uses = UsesOf(project, section);
@@ -179,6 +185,7 @@ void ResolveResources(const Document& document, Value& project) {
                       " is not defined in the top-level key ", section);
     if (!defined.items.empty()) project.items.push_back(std::move(defined));
   }
+  return unused;
 }
 
 }  // namespace jaco::jobs::compose

@@ -18,7 +18,8 @@ void ResolveDependencies(const Document& document,
 
 // Adds the default network, gives networks, volumes, configs and secrets their
 // full names, and removes those that no service uses. Reports undefined ones.
-void ResolveResources(const Document& document, Value& project);
+// Returns a map of the removed networks.
+Value ResolveResources(const Document& document, Value& project);
 
 }  // namespace jaco::jobs::compose
 

@@ -92,7 +92,9 @@ void AddHostAddress(const Document& document, int line, absl::string_view name,
 
 void ResolvePath(const Scope& scope, Value& value) {
   if (!value.IsScalar() || absl::StartsWith(value.text, "/")) return;
+  const bool in_home = absl::StartsWith(value.text, "~");
   value.text = AbsolutePath(scope.document.reading(), scope.PathOf(value));
+  if (!in_home) scope.document.reading().NoteRelative(value.text);
 }
 
 void ResolveContext(const Scope& scope, Value& value) {

@@ -2,84 +2,18 @@
 // update settings.
 
 #include <algorithm>
-#include <cmath>
 #include <cstdint>
 #include <string>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/strip.h"
-#include "jaco/jobs/compose/service.h"
+#include "jaco/jobs/compose/host/service.h"
+#include "jaco/jobs/compose/settings.h"
 #include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::compose {
 namespace {
-
-constexpr double kMhzOfCpu = 1'000;
-
-// Fills in the check's command. Returns false if the test is disabled or
-// invalid.
-bool FillTest(const Document& document, const Value& test, Check& check) {
-  const absl::Span<const Value> words = test.items;
-  const std::string kind = words.empty() ? "" : words[0].text;
-  if (kind == "CMD" && words.size() >= 2) {
-    check.set_command(document.Text(&words[1]));
-    for (const Value& word : words.subspan(2))
-      check.add_args(document.Text(&word));
-  } else if (kind == "CMD-SHELL" && words.size() == 2) {
-    check.set_command("/bin/sh");
-    check.add_args("-c");
-    check.add_args(document.Text(&words[1]));
-  } else {
-    if (kind != "NONE") {
-      document.Refuse(test.line,
-                      "test takes a string, [CMD, PROGRAM, ...], [CMD-SHELL, "
-                      "TEXT] or [NONE]");
-    }
-    return false;
-  }
-  return true;
-}
-
-// Returns the positive number in `text` times `unit`, rounded up. Returns 0 for
-// any other text.
-uint32_t Amount(absl::string_view text, double unit) {
-  double number = 0;
-  if (!absl::SimpleAtod(text, &number) || !(number > 0) ||
-      number * unit > INT32_MAX)
-    return 0;
-  return static_cast<uint32_t>(std::ceil(number * unit - 1e-9));
-}
-
-// MegabytesOf and MegahertzOf return 0 if the key is not set or is 0.
-uint32_t MegabytesOf(const Document& document, const Value* value) {
-  const std::string text = absl::AsciiStrToLower(document.Text(value));
-  if (value == nullptr || text == "0") return 0;
-  absl::string_view number =
-      absl::StripSuffix(absl::StripSuffix(text, "ib"), "b");
-  const double unit = absl::ConsumeSuffix(&number, "g")   ? 1024.0
-                      : absl::ConsumeSuffix(&number, "m") ? 1.0
-                      : absl::ConsumeSuffix(&number, "k") ? 1.0 / 1024
-                                                          : 1.0 / (1 << 20);
-  const uint32_t megabytes = Amount(number, unit);
-  if (megabytes == 0)
-    document.Misfit(*value, "a size such as 512m or 1.5g", text);
-  return megabytes;
-}
-
-uint32_t MegahertzOf(const Document& document, const Value* value) {
-  const std::string text = document.Text(value);
-  if (value == nullptr || file::PlainNumber(text) == "0") return 0;
-  const uint32_t megahertz = Amount(text, kMhzOfCpu);
-  if (megahertz == 0)
-    document.Misfit(*value, "a number of CPUs such as 0.5", text);
-  return megahertz;
-}
-
-const Value* Either(const Value* one, const Value* other) {
-  return one != nullptr ? one : other;
-}
 
 // Returns how long a task may need before its health check gives a result.
 int64_t HealthCheckDelay(const Service& service) {
@@ -153,7 +87,7 @@ void FillRestart(const Document& document, Keys& keys, Group& group) {
 }
 
 // Sets the task's CPU and memory. A task has a single amount of each, which is
-// both its reservation and its limit.
+// both its reservation and its limit. One CPU counts as 1,000 MHz.
 void FillResources(const Document& document, Keys& keys, Keys& deploy,
                    Task& task) {
   Keys resources(document, deploy["resources"], "resources");
@@ -164,8 +98,8 @@ void FillResources(const Document& document, Keys& keys, Keys& deploy,
   const uint32_t memory_min = MegabytesOf(
       document, Either(reserved["memory"], keys["mem_reservation"]));
   const uint32_t cpu =
-      MegahertzOf(document, Either(limits["cpus"], keys["cpus"]));
-  const uint32_t cpu_min = MegahertzOf(document, reserved["cpus"]);
+      MilliCpusOf(document, Either(limits["cpus"], keys["cpus"]));
+  const uint32_t cpu_min = MilliCpusOf(document, reserved["cpus"]);
   task.set_memory_mb(
       std::max(memory == 0 ? task.memory_mb() : memory, memory_min));
   task.set_cpu_mhz(std::max(cpu == 0 ? task.cpu_mhz() : cpu, cpu_min));

@@ -1,4 +1,4 @@
-#include "jaco/jobs/compose/host_names.h"
+#include "jaco/jobs/compose/host/host_names.h"
 
 #include <algorithm>
 #include <map>

@@ -1,7 +1,7 @@
 // Finds service names that a compose file uses as host names.
 
-#ifndef JACO_JOBS_COMPOSE_HOST_NAMES_H_
-#define JACO_JOBS_COMPOSE_HOST_NAMES_H_
+#ifndef JACO_JOBS_COMPOSE_HOST_HOST_NAMES_H_
+#define JACO_JOBS_COMPOSE_HOST_HOST_NAMES_H_
 
 #include "jaco/jobs/compose/loader/document.h"
 
@@ -13,4 +13,4 @@ void WarnOfHostNames(const Document& document, const Value& project);
 
 }  // namespace jaco::jobs::compose
 
-#endif  // JACO_JOBS_COMPOSE_HOST_NAMES_H_
+#endif  // JACO_JOBS_COMPOSE_HOST_HOST_NAMES_H_

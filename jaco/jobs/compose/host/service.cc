@@ -1,19 +1,14 @@
-#include "jaco/jobs/compose/service.h"
+#include "jaco/jobs/compose/host/service.h"
 
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_replace.h"
 #include "jaco/jobs/compose/loader/values.h"
-#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/compose/settings.h"
 
 namespace jaco::jobs::compose {
 namespace {
-
-using Words = std::vector<std::string>;
 
 constexpr Refused kRefusedInService[] = {
     {"volumes volumes_from volume_driver tmpfs",
@@ -46,13 +41,6 @@ constexpr Refused kRefusedInDeploy[] = {
     {"endpoint_mode rollback_config", ""},
 };
 
-Words WordsOf(const Document& document, const Value* value) {
-  Words words;
-  for (const Value& item : document.Items(value))
-    words.push_back(document.Text(&item));
-  return words;
-}
-
 // Sets the task's command and args. The task's command overrides the image's
 // entrypoint, and its args override the image's command.
 void FillCommand(const Document& document, Keys& keys, Task& task) {
@@ -77,40 +65,8 @@ void FillCommand(const Document& document, Keys& keys, Task& task) {
                            words.end());
 }
 
-void AddPairs(const Document& document, const Value* given,
-              Environment& pairs) {
-  if (given == nullptr) return;
-  for (const Value& item : given->items) {
-    if (item.kind == Value::kNull) {
-      document.Warn(item.line, "the variable ", Quoted(item.name),
-                    " is not set, and is left out");
-    } else {
-      pairs[item.name] = item.text;
-    }
-  }
-}
-
-void CopyPairs(const Environment& from, Pairs* to) {
-  for (const auto& [key, value] : from) {
-    Pair& pair = *to->Add();
-    pair.set_key(key);
-    pair.set_value(value);
-  }
-}
-
-void FillEnvironment(const Document& document, Keys& keys, Task& task) {
-  Environment environment;
-  AddPairs(document, keys["environment"], environment);
-  CopyPairs(environment, task.mutable_env());
-}
-
 void FillStop(const Document& document, Keys& keys, Task& task) {
-  const Value* given = keys["stop_signal"];
-  std::string signal =
-      given == nullptr ? "TERM" : absl::AsciiStrToUpper(document.Text(given));
-  if (!absl::StartsWith(signal, "SIG")) signal.insert(0, "SIG");
-  if (given != nullptr && !IsSignal(signal))
-    document.Misfit(*given, "a signal name such as SIGTERM", given->text);
+  const std::string signal = SignalOf(document, keys["stop_signal"], "SIGTERM");
   task.set_kill_signal(signal == "SIGINT" ? "" : signal);
   task.set_kill_timeout_ns(
       document.Nanoseconds(keys["stop_grace_period"], 10 * kSecond));
@@ -151,7 +107,7 @@ bool FillGroup(const Document& document, const Value& service, Group& group) {
   FillTask(document, service, keys, *group.mutable_tasks(0));
   FillResources(document, keys, deploy, *group.mutable_tasks(0));
   Service& found = *group.add_services();
-  found.set_name(absl::StrReplaceAll(service.name, {{"_", "-"}, {".", "-"}}));
+  found.set_name(DiscoveryName(service.name));
   FillPorts(document, keys, group);
   FillHealthCheck(document, keys, found);
   FillRestart(document, keys, group);

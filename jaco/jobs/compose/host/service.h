@@ -1,17 +1,12 @@
-// Converts a service of a loaded project into a task group.
+// Converts a service into a group with an `exec` task on the node's network.
 
-#ifndef JACO_JOBS_COMPOSE_SERVICE_H_
-#define JACO_JOBS_COMPOSE_SERVICE_H_
+#ifndef JACO_JOBS_COMPOSE_HOST_SERVICE_H_
+#define JACO_JOBS_COMPOSE_HOST_SERVICE_H_
 
-#include <cstdint>
-
-#include "jaco/base/time.h"
 #include "jaco/jobs/compose/loader/document.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs::compose {
-
-inline constexpr int64_t kSecond = Seconds(1).nanoseconds();
 
 // Fills in `group`, which must have one task and the defaults of a service job,
 // and adds one `Service` to it. Returns true if the compose service is global,
@@ -29,4 +24,4 @@ void FillUpdate(const Document& document, Keys& deploy, Group& group);
 
 }  // namespace jaco::jobs::compose
 
-#endif  // JACO_JOBS_COMPOSE_SERVICE_H_
+#endif  // JACO_JOBS_COMPOSE_HOST_SERVICE_H_

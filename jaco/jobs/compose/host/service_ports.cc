@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "jaco/jobs/compose/host/service.h"
 #include "jaco/jobs/compose/loader/ports.h"
-#include "jaco/jobs/compose/service.h"
 #include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::compose {
