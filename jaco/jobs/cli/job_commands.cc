@@ -3,7 +3,7 @@
 #include "jaco/jobs/cli/alloc_commands.h"
 #include "jaco/jobs/cli/catalog_commands.h"
 #include "jaco/jobs/cli/child_commands.h"
-#include "jaco/jobs/cli/compose_commands.h"
+#include "jaco/jobs/cli/compose/compose_commands.h"
 #include "jaco/jobs/cli/deployment_commands.h"
 #include "jaco/jobs/cli/drain_commands.h"
 #include "jaco/jobs/cli/host_commands.h"

@@ -16,7 +16,7 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/interruption.h"
-#include "jaco/jobs/cli/compose_commands.h"
+#include "jaco/jobs/cli/compose/compose_commands.h"
 #include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"

@@ -1,4 +1,4 @@
-#include "jaco/jobs/cli/compose_commands.h"
+#include "jaco/jobs/cli/compose/compose_commands.h"
 
 #include <unistd.h>
 

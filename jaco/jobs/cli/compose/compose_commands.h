@@ -1,8 +1,8 @@
 // Commands for compose deployments, which are jobs generated from compose
 // files.
 
-#ifndef JACO_JOBS_CLI_COMPOSE_COMMANDS_H_
-#define JACO_JOBS_CLI_COMPOSE_COMMANDS_H_
+#ifndef JACO_JOBS_CLI_COMPOSE_COMPOSE_COMMANDS_H_
+#define JACO_JOBS_CLI_COMPOSE_COMPOSE_COMMANDS_H_
 
 #include <cstdint>
 #include <optional>
@@ -30,4 +30,4 @@ inline int64_t RevisionOf(const Json& version) { return version.Number() + 1; }
 
 }  // namespace jaco::cmd
 
-#endif  // JACO_JOBS_CLI_COMPOSE_COMMANDS_H_
+#endif  // JACO_JOBS_CLI_COMPOSE_COMPOSE_COMMANDS_H_
