@@ -43,7 +43,7 @@ std::vector<std::string> SharesOf(const Load& load, const Json& host) {
       absl::StrCat(load.disk_mb, "/", all["Disk"]["DiskMB"].Number(), " MB")};
 }
 
-// Returns one line for each driver that cannot run tasks.
+// Returns one line for each driver or mesh that cannot run tasks.
 std::string FormatLacks(const Json& hosts) {
   std::vector<std::string> lines;
   for (const Json& host : hosts.Items()) {
@@ -52,6 +52,9 @@ std::string FormatLacks(const Json& hosts) {
       lines.push_back(Line(host["Name"].Text(), " gets no ", name,
                            " tasks: ", driver["HealthDescription"].Text()));
     }
+    const std::string why = host["Mesh"]["Unavailable"].Text();
+    if (why.empty()) continue;
+    lines.push_back(Line(host["Name"].Text(), " gets no mesh tasks: ", why));
   }
   std::ranges::sort(lines);
   return lines.empty() ? "" : "\n" + FirstLines(lines);
@@ -85,6 +88,16 @@ int ListHosts(JobClient& client) {
   return client.Say(Columns(rows) + FormatLacks(*hosts));
 }
 
+void AddMeshRows(const Json& mesh, Rows& rows) {
+  if (mesh.IsNull()) return;
+  const std::string why = mesh["Unavailable"].Text();
+  rows.push_back({"Mesh:", why.empty() ? "healthy" : why});
+  if (mesh["Subnet"].Text().empty()) return;
+  rows.push_back({"Mesh subnet:", mesh["Subnet"].Text()});
+  rows.push_back({"Mesh endpoint:", mesh["Endpoint"].Text()});
+  rows.push_back({"Ingress:", mesh["Ingress"].IsTrue() ? "yes" : "no"});
+}
+
 std::string FormatHostHead(const Json& host, const Load& load) {
   const std::vector<std::string> shares = SharesOf(load, host);
   Rows rows = {
@@ -107,6 +120,7 @@ std::string FormatHostHead(const Json& host, const Load& load) {
                         ? "healthy"
                         : driver["HealthDescription"].Text()});
   }
+  AddMeshRows(host["Mesh"], rows);
   rows.insert(
       rows.end(),
       {{"CPU:", shares[0]}, {"Memory:", shares[1]}, {"Disk:", shares[2]}});

@@ -30,6 +30,7 @@ constexpr std::array<Preemptor, 4> kPreemptors = {
 // Settings that are not given keep their values.
 struct SchedulerOptions {
   std::string algorithm;
+  std::string mesh_pool;
   std::array<std::optional<bool>, kPreemptors.size()> preempts;
 };
 
@@ -44,6 +45,9 @@ int ShowConfig(CliSession& session) {
     rows.push_back(
         {absl::StrCat("Preemption by ", type, " jobs:"),
          config["PreemptionConfig"][member].IsTrue() ? "true" : "false"});
+  }
+  if (const Json pool = config["MeshPool"]; !pool.IsNull()) {
+    rows.push_back({"Mesh pool:", pool.Text()});
   }
   return client.Say(Columns(rows));
 }
@@ -60,11 +64,14 @@ std::string Merged(const Json& config, const SchedulerOptions& options) {
       R"({"SchedulerAlgorithm":)",
       JsonString(options.algorithm.empty() ? config["SchedulerAlgorithm"].Text()
                                            : options.algorithm),
+      options.mesh_pool.empty()
+          ? ""
+          : R"(,"MeshPool":)" + JsonString(options.mesh_pool),
       R"(,"PreemptionConfig":{)", absl::StrJoin(members, ","), "}}");
 }
 
 int SetConfig(JobClient& client, const SchedulerOptions& options) {
-  if (options.algorithm.empty() &&
+  if (options.algorithm.empty() && options.mesh_pool.empty() &&
       options.preempts == SchedulerOptions().preempts) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "give a setting to change; --help lists them");
@@ -72,6 +79,10 @@ int SetConfig(JobClient& client, const SchedulerOptions& options) {
   const auto before = client.Get(kPath);
   if (!before) return 1;
   const Json config = (*before)["SchedulerConfig"];
+  if (!options.mesh_pool.empty() && config["MeshPool"].IsNull()) {
+    return client.Fail(ErrorCode::kConfigMismatch,
+                       "this server has no mesh: upgrade all servers");
+  }
   const auto answer = client.PutOnce(
       absl::StrCat(kPath, "?cas=", config["ModifyIndex"].Number()),
       Merged(config, options));
@@ -99,6 +110,8 @@ void AddSchedulerCommands(CommandLine& line) {
   set.Choice("--algorithm", &options->algorithm, {"spread", "binpack"},
              "Place allocations on the emptiest node (spread) or the fullest "
              "that fits (binpack)");
+  set.Option("--mesh-pool", &options->mesh_pool,
+             "Take the mesh subnets of nodes from this private IPv4 network");
   for (size_t i = 0; i < kPreemptors.size(); ++i) {
     set.Option(absl::StrCat("--preempt-", kPreemptors[i].type),
                &options->preempts[i],

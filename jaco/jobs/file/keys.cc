@@ -255,6 +255,7 @@ constexpr Key kJobKeys[] = {
     Servers("SubmitTime"),
     Servers("Version"),
     Servers("VersionTag"),
+    Servers("WaitingGroups"),
 };
 
 constexpr Key kJobKey = Nested("job", Key::kNamedBlocks, kJobKeys);

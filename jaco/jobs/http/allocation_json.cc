@@ -314,6 +314,11 @@ void AddNetworkStatus(const jobs::Allocation& allocation,
   }
 }
 
+void AddMeshAddress(const jobs::Allocation& allocation, json::object& object) {
+  if (allocation.mesh_address().empty()) return;
+  object["MeshAddress"] = allocation.mesh_address();
+}
+
 void AddVolumes(const jobs::Allocation& allocation, json::object& object) {
   if (allocation.volumes().empty()) return;
   json::array& volumes = object["Volumes"].emplace_array();
@@ -347,6 +352,7 @@ std::string EncodeAllocation(const jobs::JobTables& tables,
     tasks[task.name()] = std::move(of_task);
   }
   AddNetworkStatus(allocation, object);
+  AddMeshAddress(allocation, object);
   AddVolumes(allocation, object);
   // The scheduler does not record which nodes it evaluated, so report only the
   // chosen node.
@@ -363,6 +369,7 @@ std::string EncodeAllocation(const jobs::JobTables& tables,
 json::object StubValue(const jobs::JobTables& tables,
                        const jobs::Allocation& allocation, StubParts parts) {
   json::object stub = CommonValue(tables, allocation);
+  AddMeshAddress(allocation, stub);
   stub["TaskStates"] = nullptr;
   if (parts.task_states) stub["TaskStates"] = TaskStatesValue(allocation);
   const jobs::JobVersion* version =

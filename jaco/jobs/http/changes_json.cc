@@ -8,6 +8,7 @@
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mesh.h"
 #include "jaco/net/api/nomad_calls.h"
 
 namespace jaco::net {
@@ -179,6 +180,7 @@ absl::StatusOr<jobs::SchedulerConfig> ReadConfig(const Members& members) {
   config.set_sysbatch_preempts(preemption.Bool("SysBatchSchedulerEnabled"));
   config.set_batch_preempts(preemption.Bool("BatchSchedulerEnabled"));
   config.set_service_preempts(preemption.Bool("ServiceSchedulerEnabled"));
+  config.set_mesh_pool(members.String("MeshPool"));
   return config;
 }
 
@@ -246,6 +248,7 @@ std::string EncodeSchedulerConfig(const jobs::SchedulerConfig& config) {
            {"BatchSchedulerEnabled", config.batch_preempts()},
            {"ServiceSchedulerEnabled", config.service_preempts()}}},
       {"MemoryOversubscriptionEnabled", true},
+      {"MeshPool", std::string(jobs::MeshPoolOf(config))},
       {"CreateIndex", 0},
       {"ModifyIndex", config.modify_index()}};
   for (const char* name : kSwitchesOff) shown[name] = false;

@@ -28,6 +28,7 @@ std::vector<std::string> CanariesOf(const jobs::JobTables& tables,
 }
 
 json::value DeadlineValue(const jobs::GroupDeployment& group) {
+  if (group.waits()) return nullptr;
   const Duration deadline = Nanoseconds(group.update().progress_deadline_ns());
   if (deadline == Duration() || group.progress_unix_ms() == 0) return nullptr;
   return TimeOrNull(group.progress_unix_ms() + deadline.milliseconds());

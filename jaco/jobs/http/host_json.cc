@@ -9,6 +9,7 @@
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/http/volume_json.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mesh.h"
 
 namespace jaco::net {
 namespace {
@@ -102,9 +103,17 @@ void AddResources(const jobs::HostFacts& facts, json::object& node) {
   node["Reserved"] = former({});
 }
 
+json::object NodeMeshValue(const jobs::Host& host) {
+  const jobs::MeshPeer& peer = host.mesh();
+  return {
+      {"Subnet", peer.subnet()},     {"Address", peer.address()},
+      {"Endpoint", peer.endpoint()}, {"PublicKey", peer.public_key()},
+      {"Ingress", peer.ingress()},   {"Unavailable", jobs::WhyNoMesh(host)}};
+}
+
 // Returns the members that a node and its list entry have in common.
 json::object NodeValue(const jobs::Host& host) {
-  return {
+  json::object node{
       {"ID", host.id()},
       {"Name", host.facts().name()},
       {"Datacenter", host.facts().datacenter()},
@@ -118,6 +127,10 @@ json::object NodeValue(const jobs::Host& host) {
       {"Drivers", DriversValue(host)},
       {"CreateIndex", host.create_index()},
       {"ModifyIndex", host.modify_index()}};
+  if (host.has_mesh() || host.facts().has_mesh()) {
+    node["Mesh"] = NodeMeshValue(host);
+  }
+  return node;
 }
 
 json::object NodeStubValue(const jobs::Host& host, HostParts parts) {

@@ -225,6 +225,11 @@ std::string EncodeCurrentJob(const server::Jobs& jobs,
         version.stop() ? nullptr : NextLaunchValue(jobs, version.job());
     object["LastSkippedLaunch"] = TimeOrNull(job.skipped_unix_ms());
   }
+  json::object waiting;
+  for (const jobs::WaitingGroup& group : job.waiting()) {
+    waiting[group.name()] = TextsValue(group.awaited());
+  }
+  if (!waiting.empty()) object["WaitingGroups"] = std::move(waiting);
   return json::serialize(object);
 }
 

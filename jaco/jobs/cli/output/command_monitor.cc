@@ -269,12 +269,23 @@ bool AwaitStarts(JobClient& client, Starts& starts) {
   return true;
 }
 
+// Returns the number of one-shot allocations of a service job that are done.
+int64_t CountCompleted(const JobStatusView& view) {
+  return std::ranges::count_if(
+      NewestOfEachName(view.allocations), [&view](const Json& one) {
+        return IsWanted(one) && one["ClientStatus"].Text() == "complete" &&
+               GroupOf(view.job, one["TaskGroup"].Text())["MayComplete"]
+                   .IsTrue();
+      });
+}
+
 // Returns true if a batch job has finished, or if a service has all its
-// allocations, each healthy and on the current version.
+// allocations, each either completed, or healthy and on the current version.
 bool IsThrough(const JobStatusView& view) {
   if (IsBatch(view.job)) return view.job["Status"].Text() == "dead";
   if (AnyIsDue(view.evaluations)) return false;
-  int64_t missing = 0;
+  if (!view.job["WaitingGroups"].IsNull()) return false;
+  int64_t missing = -CountCompleted(view);
   for (const Json& group : view.job["TaskGroups"].Items()) {
     missing += IsOnEveryHost(view.job) ? 0 : group["Count"].Number();
   }

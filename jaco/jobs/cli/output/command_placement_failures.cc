@@ -134,7 +134,31 @@ std::string ReasonsOf(const Json& metric, const Json& job, const Json& group,
   return text;
 }
 
+// Returns, for example, "db" is healthy.
+std::string AwaitedStateOf(const Json& group, const std::string& other) {
+  std::string condition = "started";
+  for (const Json& one : group["DependsOn"].Items()) {
+    if (one["Group"].Text() == other) condition = one["Condition"].Text();
+  }
+  return absl::StrCat("\"", other,
+                      condition == "healthy" ? "\" is " : "\" has ", condition);
+}
+
 }  // namespace
+
+std::string DescribeWaitingGroups(const Json& job) {
+  std::vector<std::string> lines;
+  for (const auto& [name, awaited] : job["WaitingGroups"].Members()) {
+    const Json group = GroupOf(job, name);
+    std::vector<std::string> states;
+    for (const Json& other : awaited.Items()) {
+      states.push_back(AwaitedStateOf(group, other.Text()));
+    }
+    lines.push_back(Line("Group \"", name, "\" waits until ",
+                         absl::StrJoin(states, " and "), "."));
+  }
+  return FirstLines(lines);
+}
 
 Json UnplacedOf(const Json& evaluations) {
   for (const Json& evaluation : evaluations.Items()) {

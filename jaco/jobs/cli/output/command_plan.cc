@@ -44,7 +44,7 @@ constexpr absl::string_view kDurationFields[] = {
     "Delay",         "Grace",    "HealthyDeadline", "Interval",
     "KillTimeout",   "MaxDelay", "MinHealthyTime",  "ProgressDeadline",
     "ShutdownDelay", "Splay",    "Stagger",         "StopOnClientAfter",
-    "Timeout"};
+    "StartPeriod",   "Timeout"};
 
 std::string QuotedSide(const Json& field, absl::string_view side) {
   std::string text = field[side].Text();

@@ -373,7 +373,7 @@ std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now) {
     if (!problem.empty()) lines.push_back(std::move(problem));
   }
   return WhyUnplaced(UnplacedOf(view.evaluations), view.job, view.hosts) +
-         FirstLines(lines) + RolloutOf(view);
+         FirstLines(lines) + DescribeWaitingGroups(view.job) + RolloutOf(view);
 }
 
 }  // namespace jaco::cmd

@@ -70,6 +70,9 @@ bool LacksHosts(const Json& unplaced);
 std::string WhyUnplaced(const Json& unplaced, const Json& job,
                         const Json& hosts);
 
+// Returns a line for each group that waits for its dependencies.
+std::string DescribeWaitingGroups(const Json& job);
+
 // Returns a line about the allocations that a rolling update has not replaced
 // yet, or an empty string if there are none.
 std::string UpdateOf(const Json& job, const Json& allocations);

@@ -145,7 +145,8 @@ class Rollout {
     return true;
   }
 
-  // Returns lines about missing capacity and pending manual health decisions.
+  // Returns lines about missing capacity, dependencies and pending manual
+  // health decisions.
   std::optional<std::string> WhatItWaitsFor() {
     const std::string job_id = deployment_["JobID"].Text();
     const auto job = client_->Get(PathOf("job", job_id));
@@ -155,7 +156,8 @@ class Rollout {
     const Json unplaced = UnplacedOf(*all);
     const auto hosts = unplaced.IsNull() ? Json() : client_->Hosts();
     if (!hosts) return std::nullopt;
-    std::string text = WhyUnplaced(unplaced, *job, *hosts);
+    std::string text =
+        WhyUnplaced(unplaced, *job, *hosts) + DescribeWaitingGroups(*job);
     for (const Json& group : (*job)["TaskGroups"].Items()) {
       if (group["Update"]["HealthCheck"].Text() != "manual") continue;
       text += Line("Group \"", group["Name"].Text(),
