@@ -375,7 +375,7 @@ RouteList JobRoutes() {
       WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfDeployments(),
                  RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
                  RoutesOfLogs(), RoutesOfCatalog(), RoutesOfSystem(),
-                 RoutesOfNamespaces(), RoutesOfVolumes()});
+                 RoutesOfNamespaces(), RoutesOfVolumes(), RoutesOfUploads()});
   return {&kJobPaths, kAll};
 }
 

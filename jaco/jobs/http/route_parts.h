@@ -17,6 +17,7 @@ absl::Span<const Route> RoutesOfLogs();
 absl::Span<const Route> RoutesOfCatalog();
 absl::Span<const Route> RoutesOfSystem();
 absl::Span<const Route> RoutesOfNamespaces();
+absl::Span<const Route> RoutesOfUploads();
 absl::Span<const Route> RoutesOfVolumes();
 
 // Responds with Nomad's list of nodes. The path's argument selects a node pool.

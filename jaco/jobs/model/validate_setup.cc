@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
+#include "jaco/jobs/model/blob_digest.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validation_context.h"
 
@@ -115,17 +116,12 @@ void CheckArtifact(const Artifact& artifact, ValidationContext& in) {
   CheckHeaders(artifact.headers(), in);
 }
 
-bool IsUploadDigest(absl::string_view digest) {
-  return absl::ConsumePrefix(&digest, "sha256:") && digest.size() == 64 &&
-         digest.find_first_not_of("0123456789abcdef") == digest.npos;
-}
-
 void CheckUpload(const Task& task, const Upload& upload,
                  ValidationContext& in) {
   const auto& digests = upload.digests();
   in.CheckCount("digests in an upload", digests.size(), kUploadDigestsMax);
   in.Want(!digests.empty() &&
-              std::all_of(digests.begin(), digests.end(), IsUploadDigest),
+              std::all_of(digests.begin(), digests.end(), IsBlobDigest),
           "An upload needs digests of the form sha256:HEX");
   const std::string& path = upload.destination();
   if (upload.kind() == Upload::KIND_IMAGE) {
