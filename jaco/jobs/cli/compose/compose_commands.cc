@@ -1,7 +1,5 @@
 #include "jaco/jobs/cli/compose/compose_commands.h"
 
-#include <unistd.h>
-
 #include <boost/json/serialize.hpp>
 #include <memory>
 #include <set>
@@ -9,17 +7,22 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/cli/io/input_file.h"
+#include "jaco/jobs/cli/compose/deletion.h"
+#include "jaco/jobs/cli/compose/form_choice.h"
+#include "jaco/jobs/cli/compose/job_inputs.h"
+#include "jaco/jobs/cli/compose/registry_auth.h"
+#include "jaco/jobs/cli/compose/secret_store.h"
+#include "jaco/jobs/cli/compose/workstation.h"
 #include "jaco/jobs/cli/job_input_files.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_plan.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/cli/uploads/project_uploads.h"
 #include "jaco/jobs/compose/compose.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/requirements.h"
 
 namespace jaco::cmd {
 namespace {
@@ -32,24 +35,8 @@ struct ComposeOptions {
   std::string deployment;
   bool dry_run = false;
   bool wait = false;
+  bool with_registry_auth = false;
 };
-
-jobs::compose::Workstation WorkstationOf(const CliWorld& world) {
-  jobs::compose::Workstation workstation{
-      .read =
-          [in = world.in](const std::string& path) {
-            return ReadInput(path, jobs::kSubmissionBytesMax, in);
-          },
-      .working_directory = JobInputFiles("").WorkingDirectory().value_or("/"),
-      .home_directory = world.environment("HOME").value_or("")};
-  // CliWorld cannot tell an empty variable from an unset one, as ${A-b} must.
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::pair<std::string, std::string> variable =
-        absl::StrSplit(*entry, absl::MaxSplits('=', 1));
-    workstation.environment.insert(variable);
-  }
-  return workstation;
-}
 
 jobs::ComposeFiles ComposeFilesOf(JobClient& client,
                                   const ComposeOptions& options) {
@@ -64,17 +51,18 @@ jobs::ComposeFiles ComposeFilesOf(JobClient& client,
   return files;
 }
 
+void TellWarnings(JobClient& client, const std::vector<std::string>& warnings) {
+  for (const std::string& warning : warnings)
+    client.session().Tell(Line("Warning: ", warning));
+}
+
 // Prints the error or the warnings from reading a project.
 template <typename Result>
 std::optional<Result> ReportCompose(JobClient& client,
-                                    absl::StatusOr<Result> composed) {
-  if (!composed.ok()) {
-    client.Fail(CodeOf(composed.status()), composed.status().message());
-    return std::nullopt;
-  }
-  for (const std::string& warning : composed->warnings)
-    client.session().Tell(Line("Warning: ", warning));
-  return *std::move(composed);
+                                    absl::StatusOr<Result> result) {
+  std::optional<Result> composed = client.Take(std::move(result));
+  if (composed) TellWarnings(client, composed->warnings);
+  return composed;
 }
 
 std::string JobMember(const jobs::Job& job) {
@@ -143,31 +131,73 @@ int RegisterCompose(JobClient& client, const ComposeOptions& options,
   return Follow(client, options, job.id(), *answer, *before);
 }
 
+bool HasPlaceholders(const jobs::ComposedJob& composed) {
+  return !composed.packs.empty() || !composed.builds.empty() ||
+         !composed.secrets.empty();
+}
+
+// Finds problems such as a domain in use before anything is built or stored.
+// Returns true after printing an error.
+bool IsRefused(JobClient& client, const jobs::Job& job) {
+  const auto outcome = client.Repeat({"PUT", PathOf("job", job.id(), "/plan"),
+                                      absl::StrCat("{", JobMember(job), "}")});
+  // A token may be allowed to submit jobs but not to plan them.
+  return !HasCode(outcome, ErrorCode::kPermissionDenied) &&
+         !client.Read(outcome);
+}
+
+// Completes and submits a job that may have secrets and uploads.
+int ApplyContainers(JobClient& client, const ComposeOptions& options,
+                    jobs::ComposedJob& composed, const Json& was) {
+  jobs::Job& job = composed.job;
+  SecretStore secrets(&client, job.id());
+  if (!secrets.LoadRevisions(was) || !AddSecrets(client, secrets, composed))
+    return 1;
+  if (!options.with_registry_auth) {
+    KeepRegistryLogins(client, secrets, job);
+  } else if (!SendRegistryLogins(client, secrets, job)) {
+    return 1;
+  }
+  if (options.dry_run) {
+    SkipBuilds(client, was, composed);
+  } else if (HasPlaceholders(composed) && IsRefused(client, job)) {
+    return 1;
+  }
+  const auto blobs = client.Take(PrepareUploads(client.session(), composed));
+  if (!blobs) return 1;
+  if (options.dry_run) return ShowPlan(client, job);
+  if (!SendUploads(client, *blobs) || !secrets.Save()) return 1;
+  return RegisterCompose(client, options, job, was);
+}
+
 int Apply(JobClient& client, const ComposeOptions& options) {
   if (options.dry_run && options.wait) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "give either --dry-run or --wait");
   }
-  const auto composed =
-      ReportCompose(client, jobs::ReadCompose(ComposeFilesOf(client, options)));
-  if (!composed) return 1;
-  const jobs::Job& job = composed->job;
-  const auto was = client.GetIfAny(PathOf("job", job.id()));
-  if (!was || !KnowsHosts(client, composed->hosts)) return 1;
-  if (!was->IsNull() && !IsComposed(*was)) {
-    return client.Fail(ErrorCode::kConflict,
-                       absl::StrCat("there is a job \"", job.id(),
-                                    "\" that was not created from a compose "
-                                    "file; give the deployment another name"));
-  }
-  if (!was->IsNull() && (*was)["Type"].Text() != jobs::TypeName(job.type())) {
+  auto chosen = ChooseForm(client, ComposeFilesOf(client, options));
+  if (!chosen) return 1;
+  auto& [composed, was] = *chosen;
+  const jobs::Job& job = composed.job;
+  TellWarnings(client, composed.warnings);
+  if (!KnowsHosts(client, composed.hosts)) return 1;
+  if (!was.IsNull() && was["Type"].Text() != jobs::TypeName(job.type())) {
     return client.Fail(ErrorCode::kConflict,
                        absl::StrCat("a deployment cannot switch between global "
                                     "and replicated; run `jaco delete ",
                                     job.id(), "` first"));
   }
+  if (jobs::IsContainer(job.groups(0).tasks(0))) {
+    return ApplyContainers(client, options, composed, was);
+  }
+  if (options.with_registry_auth) {
+    return client.Fail(
+        ErrorCode::kValidationFailed,
+        "--with-registry-auth needs `network: mesh`; on the host's network, "
+        "set agent_registry_auth_file on the nodes");
+  }
   return options.dry_run ? ShowPlan(client, job)
-                         : RegisterCompose(client, options, job, *was);
+                         : RegisterCompose(client, options, job, was);
 }
 
 int Validate(JobClient& client, const ComposeOptions& options) {
@@ -181,11 +211,18 @@ int Validate(JobClient& client, const ComposeOptions& options) {
                      options.overlay_by_flag.empty();
   const auto composed = ReportCompose(client, jobs::ReadCompose(files));
   if (!composed) return 1;
-  if (!client.wants_table())
-    return client.session().PrintBody(
-        absl::StrCat("{", JobMember(composed->job), "}"));
-  return client.Say(
-      Line("Valid: ", Counted(composed->job.groups_size(), "service")));
+  if (client.wants_table()) {
+    int64_t services = 0;
+    for (const jobs::Group& group : composed->job.groups())
+      services += group.tasks_size();
+    return client.Say(Line("Valid: ", Counted(services, "service")));
+  }
+  if (HasPlaceholders(*composed)) {
+    TellWarnings(client, {"the job has placeholders for files, images or "
+                          "secrets, which only `jaco apply` fills in"});
+  }
+  return client.session().PrintBody(
+      absl::StrCat("{", JobMember(composed->job), "}"));
 }
 
 int PrintProject(JobClient& client, const ComposeOptions& options) {
@@ -244,17 +281,6 @@ int RollBack(JobClient& client, const ComposeOptions& options) {
   return Follow(client, options, id, *answer, *before);
 }
 
-int Delete(JobClient& client, const ComposeOptions& options) {
-  const std::string& id = options.deployment;
-  const auto remove = [&](absl::string_view query) {
-    return client.Read(client.Repeat({"DELETE", PathOf("job", id, query)}));
-  };
-  if (!FindComposed(client, id)) return 1;
-  if (options.wait && (!remove("") || FollowStop(client, id) != 0)) return 1;
-  return remove("?purge=true") ? client.Say(Line("Deleted deployment: ", id))
-                               : 1;
-}
-
 Command WithProjectOptions(Command command, ComposeOptions& options) {
   jobs::compose::ProjectOptions& project = options.project;
   return command
@@ -302,6 +328,8 @@ void AddComposeCommands(CommandLine& line) {
       .Option(
           "--compose", &options->compose,
           "Read this compose file, with the overlay of the working directory")
+      .Flag("--with-registry-auth", &options->with_registry_auth,
+            "Store your Docker logins in the cluster to pull private images")
       .Flag("--dry-run", &options->dry_run, "Only show what would change")
       .Flag("--wait", &options->wait, wait_help);
   WithProjectOptions(
@@ -330,10 +358,13 @@ void AddComposeCommands(CommandLine& line) {
            "rollback shop", WithClient(options, RollBack))
       .Required("deployment", &options->deployment, "Deployment name")
       .Flag("--wait", &options->wait, wait_help);
+  const auto deletion = std::make_shared<DeleteOptions>();
   line.Add("delete", "Stop and delete a compose deployment", "delete shop",
-           WithClient(options, Delete))
-      .Required("deployment", &options->deployment, "Deployment name")
-      .Flag("--wait", &options->wait, "Wait until the replicas have stopped");
+           WithClient(deletion, DeleteComposed))
+      .Required("deployment", &deletion->deployment, "Deployment name")
+      .Flag("--wait", &deletion->wait, "Wait until the replicas have stopped")
+      .Flag("--volumes", &deletion->volumes,
+            "Also delete its volumes and their data permanently");
 }
 
 }  // namespace jaco::cmd

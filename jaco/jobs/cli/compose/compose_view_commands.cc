@@ -17,6 +17,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/interruption.h"
 #include "jaco/jobs/cli/compose/compose_commands.h"
+#include "jaco/jobs/cli/compose/endpoints.h"
 #include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
@@ -35,19 +36,41 @@ struct ViewOptions {
     return std::string(
         absl::StripPrefix(target.substr(deployment().size()), "/"));
   }
-  bool Covers(const Json& allocation) const {
-    return service().empty() || allocation["TaskGroup"].Text() == service();
+  // Returns the selected services that run in the allocation. A service that
+  // shares another's network is a further task of that service's group.
+  std::vector<std::string> ServicesIn(const Json& job,
+                                      const Json& allocation) const {
+    const std::string group = allocation["TaskGroup"].Text();
+    std::vector<std::string> names = {group};
+    for (const Json& task : GroupOf(job, group)["Tasks"].Items()) {
+      if (task["Name"].Text() != group) names.push_back(task["Name"].Text());
+    }
+    std::erase_if(names, [this](const std::string& name) {
+      return !service().empty() && name != service();
+    });
+    return names;
   }
 };
+
+// Maps each service to the name of its group.
+std::map<std::string, std::string> GroupsByService(const Json& job) {
+  std::map<std::string, std::string> groups;
+  for (const Json& group : job["TaskGroups"].Items()) {
+    const std::string name = group["Name"].Text();
+    groups[name] = name;
+    for (const Json& task : group["Tasks"].Items())
+      groups[task["Name"].Text()] = name;
+  }
+  return groups;
+}
 
 std::optional<Json> FindTarget(JobClient& client, const ViewOptions& options) {
   auto job = FindComposed(client, options.deployment());
   if (!job || options.service().empty() ||
-      !GroupOf(*job, options.service()).IsNull())
+      GroupsByService(*job).contains(options.service()))
     return job;
   std::vector<std::string> names;
-  for (const Json& group : (*job)["TaskGroups"].Items())
-    names.push_back(group["Name"].Text());
+  for (const auto& [name, group] : GroupsByService(*job)) names.push_back(name);
   client.Fail(
       ErrorCode::kNotFound,
       absl::StrCat("there is no service \"", options.service(),
@@ -57,22 +80,23 @@ std::optional<Json> FindTarget(JobClient& client, const ViewOptions& options) {
 
 // Returns a name such as "shop-web-0". A global service uses the node's name
 // instead of the number.
-std::string ReplicaName(const Json& job, const Json& allocation) {
+std::string ReplicaName(const Json& job, const std::string& service,
+                        const Json& allocation) {
   const std::string name = allocation["Name"].Text();
   const std::string slot = name.substr(name.rfind('[') + 1);
-  return absl::StrCat(job["ID"].Text(), "-", allocation["TaskGroup"].Text(),
-                      "-",
+  return absl::StrCat(job["ID"].Text(), "-", service, "-",
                       IsOnEveryHost(job) ? allocation["NodeName"].Text()
                                          : slot.substr(0, slot.find(']')));
 }
 
 // Returns the newest allocation of each replica, except those that were told to
 // stop and have finished.
-std::vector<Json> ReplicasOf(const Json& allocations,
+std::vector<Json> ReplicasOf(const Json& job, const Json& allocations,
                              const ViewOptions& options) {
   std::vector<Json> replicas = NewestOfEachName(allocations);
   std::erase_if(replicas, [&](const Json& one) {
-    return !options.Covers(one) || (HasEnded(one) && !IsWanted(one));
+    return options.ServicesIn(job, one).empty() ||
+           (HasEnded(one) && !IsWanted(one));
   });
   return replicas;
 }
@@ -104,7 +128,32 @@ std::string StateOf(const JobStatusView& view) {
   if (update == "paused") return update;
   if (!UnplacedOf(view.evaluations).Members().empty()) return "pending";
   if (update == "running") return "updating";
-  return FailingOf(view.job, view.allocations).empty() ? "active" : "degraded";
+  if (!FailingOf(view.job, view.allocations).empty()) return "degraded";
+  return view.job["WaitingGroups"].IsNull() ? "active" : "updating";
+}
+
+std::string StateOfReplica(const Json& allocation, const Json& task) {
+  if (!IsWanted(allocation)) return "stopping";
+  const std::string state = task["State"].Text();
+  if (HasEnded(allocation) || state.empty())
+    return allocation["ClientStatus"].Text();
+  if (state != "dead") return state;
+  return task["Failed"].IsTrue() ? "failed" : "complete";
+}
+
+void AddReplicaRows(const JobStatusView& view, const ViewOptions& options,
+                    Rows& rows) {
+  for (const Json& one : ReplicasOf(view.job, view.allocations, options)) {
+    for (const std::string& service : options.ServicesIn(view.job, one)) {
+      const Json task = one["TaskStates"][service];
+      rows.push_back({ReplicaName(view.job, service, one), ShortId(one["ID"]),
+                      one["NodeName"].Text(),
+                      absl::StrCat(RevisionOf(one["JobVersion"])),
+                      StateOfReplica(one, task), HealthOf(one),
+                      absl::StrCat(task["Restarts"].Number()),
+                      HasEnded(one) ? "" : one["MeshAddress"].Text()});
+    }
+  }
 }
 
 std::string FormatTables(const std::vector<JobStatusView>& views,
@@ -112,24 +161,34 @@ std::string FormatTables(const std::vector<JobStatusView>& views,
   if (views.empty()) return "No deployments\n";
   Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS"}};
   Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
-                    "HEALTH", "RESTARTS"}};
+                    "HEALTH", "RESTARTS", "ADDRESS"}};
   for (const JobStatusView& view : views) {
     deployments.push_back({view.job["ID"].Text(),
                            absl::StrCat(RevisionOf(view.job["Version"])),
                            StateOf(view)});
-    for (const Json& one : ReplicasOf(view.allocations, options)) {
-      replicas.push_back(
-          {ReplicaName(view.job, one), ShortId(one["ID"]),
-           one["NodeName"].Text(), absl::StrCat(RevisionOf(one["JobVersion"])),
-           IsWanted(one) ? one["ClientStatus"].Text() : "stopping",
-           HealthOf(one),
-           absl::StrCat(one["TaskStates"][one["TaskGroup"].Text()]["Restarts"]
-                            .Number())});
-    }
+    AddReplicaRows(view, options, replicas);
+  }
+  if (std::all_of(replicas.begin() + 1, replicas.end(),
+                  [](const auto& row) { return row.back().empty(); })) {
+    for (auto& row : replicas) row.pop_back();
   }
   return absl::StrCat(
       "Deployments\n", Columns(deployments),
       Section("Replicas", replicas.size() == 1 ? "" : Columns(replicas)));
+}
+
+// Returns the endpoints of each job, or nullopt after an error.
+std::optional<std::vector<ComposeEndpoints>> EndpointsOf(
+    JobClient& client, const std::vector<JobStatusView>& views,
+    const ViewOptions& options) {
+  std::vector<ComposeEndpoints> all;
+  for (const JobStatusView& view : views) {
+    const auto endpoints = FetchEndpoints(
+        client, view.job, GroupsByService(view.job)[options.service()]);
+    if (!endpoints) return std::nullopt;
+    all.push_back(*endpoints);
+  }
+  return all;
 }
 
 // Returns the problems of each job, or nullopt after an error.
@@ -146,17 +205,22 @@ std::optional<std::string> FormatTroubles(
 }
 
 std::string JsonOfStatusViews(const std::vector<JobStatusView>& views,
+                              const std::vector<ComposeEndpoints>& endpoints,
                               const ViewOptions& options) {
   std::vector<std::string> items;
-  for (const JobStatusView& view : views) {
+  for (size_t i = 0; i < views.size(); ++i) {
+    const JobStatusView& view = views[i];
+    const Json waiting = view.job["WaitingGroups"];
     std::vector<std::string> replicas;
-    for (const Json& one : ReplicasOf(view.allocations, options))
+    for (const Json& one : ReplicasOf(view.job, view.allocations, options))
       replicas.push_back(one.Serialize());
     items.push_back(absl::StrCat(
         R"({"Name":)", view.job["ID"].Serialize(), R"(,"Revision":)",
         RevisionOf(view.job["Version"]), R"(,"Status":)",
         JsonString(StateOf(view)), R"(,"Allocations":[)",
-        absl::StrJoin(replicas, ","), "]}"));
+        absl::StrJoin(replicas, ","), "]",
+        waiting.IsNull() ? "" : R"(,"Waiting":)" + waiting.Serialize(),
+        JsonMembersOf(endpoints[i]), "}"));
   }
   return absl::StrCat("[", absl::StrJoin(items, ","), "]");
 }
@@ -166,8 +230,11 @@ int ShowStatus(JobClient& client, const ViewOptions& options) {
   if (options.follow) EndWellWhenInterrupted();
   for (std::string shown;; absl::SleepFor(client.world().follow_every)) {
     const auto views = StatusViewsOf(client, options);
-    if (!views) return 1;
-    const std::string tables = FormatTables(*views, options);
+    const auto endpoints =
+        views ? EndpointsOf(client, *views, options) : std::nullopt;
+    if (!endpoints) return 1;
+    const std::string tables =
+        FormatTables(*views, options) + FormatEndpoints(*endpoints);
     if (tables == shown) continue;
     const bool first = std::exchange(shown, tables).empty();
     const auto troubles = FormatTroubles(client, *views);
@@ -175,7 +242,8 @@ int ShowStatus(JobClient& client, const ViewOptions& options) {
     const int code =
         client.wants_table()
             ? client.Say(absl::StrCat(first ? "" : "---\n", tables, *troubles))
-            : client.session().PrintBody(JsonOfStatusViews(*views, options));
+            : client.session().PrintBody(
+                  JsonOfStatusViews(*views, *endpoints, options));
     if (code != 0 || !options.follow) return code;
   }
 }
@@ -189,7 +257,7 @@ class ReplicaLogs {
   // Prints new output from all logs.
   void Round(const Json& job, const Json& allocations) {
     if (!std::exchange(begun_, true)) {
-      for (const Json& one : ReplicasOf(allocations, *options_))
+      for (const Json& one : ReplicasOf(job, allocations, *options_))
         Open(job, one, options_->tail);
       for (const Json& one : allocations.Items()) {
         if (HasEnded(one)) seen_.insert(one["ID"].Text());
@@ -211,16 +279,18 @@ class ReplicaLogs {
  private:
   void Open(const Json& job, const Json& one, std::optional<uint64_t> tail) {
     const std::string id = one["ID"].Text();
-    const std::string task = one["TaskGroup"].Text();
-    if (!options_->Covers(one) || one["TaskStates"][task].IsNull() ||
+    if (one["TaskStates"][one["TaskGroup"].Text()].IsNull() ||
         !seen_.insert(id).second)
       return;
-    const std::string label = ShowBytes(absl::StrCat(
-        "[", ReplicaName(job, one), "@", one["NodeName"].Text(), "] "));
-    for (const bool is_stderr : {false, true})
-      open_[id].emplace_back(id, task, TaskLog::Options{is_stderr, tail},
-                             label);
-    found_ = true;
+    for (const std::string& task : options_->ServicesIn(job, one)) {
+      if (one["TaskStates"][task].IsNull()) continue;
+      const std::string label = ShowBytes(absl::StrCat(
+          "[", ReplicaName(job, task, one), "@", one["NodeName"].Text(), "] "));
+      for (const bool is_stderr : {false, true})
+        open_[id].emplace_back(id, task, TaskLog::Options{is_stderr, tail},
+                               label);
+      found_ = true;
+    }
   }
 
   void Print(const Json& one, bool last, std::vector<TaskLog>& logs) {

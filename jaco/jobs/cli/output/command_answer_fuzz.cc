@@ -7,6 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/jobs/cli/compose/endpoints.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
 #include "jaco/jobs/cli/output/command_frames.h"
 #include "jaco/jobs/cli/output/command_parent.h"
@@ -30,7 +31,11 @@ void CheckWords(const Json& json) {
   const JobStatusView view{json["Job"], json["Allocations"],
                            json["Evaluations"], json["Nodes"],
                            json["Deployment"]};
+  const ComposeEndpoints endpoints{
+      json["Routes"].Items(), json["Ports"].Items(),
+      json["Certificates"].Items(), json["Problems"].Items()};
   const std::string text =
+      FormatEndpoints({endpoints}) +
       DescribeProblemsOf(view, absl::UnixEpoch()) + FormatDiff(json["Diff"]) +
       FormatDryRunResult(json) + FormatProgress(view.deployment) +
       FormatChecks(json["Checks"]) + NextChildOf(view.job, absl::UnixEpoch()) +

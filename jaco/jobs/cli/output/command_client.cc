@@ -153,6 +153,10 @@ std::optional<Json> JobClient::GetIfAny(const std::string& target) {
   return missing ? Json() : Read(outcome);
 }
 
+Json JobClient::GetIfAllowed(const std::string& target) {
+  return Json::Parse(Repeat({"GET", target}).body).value_or(Json());
+}
+
 std::optional<Json> JobClient::Put(const std::string& target,
                                    const std::string& body) {
   return Read(Repeat({"PUT", target, body}));

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/base/error.h"
@@ -54,6 +55,9 @@ class JobClient {
   std::optional<Json> Get(const std::string& target);
   // Like `Get`, but returns a null value if the object does not exist.
   std::optional<Json> GetIfAny(const std::string& target);
+  // Like `Get`, but returns a null value on any error and prints nothing. Use
+  // it for what a command can do without, and its token may be unable to read.
+  Json GetIfAllowed(const std::string& target);
   // Sends an idempotent PUT, retrying like `Repeat`.
   std::optional<Json> Put(const std::string& target, const std::string& body);
   // Sends a PUT that is not idempotent, without retrying.
@@ -87,6 +91,14 @@ class JobClient {
   int Fail(ErrorCode code, absl::string_view message);
   int Say(absl::string_view text) {
     return session_->Say(WithNamespaceOption(text));
+  }
+
+  // Returns the value of `result`.
+  template <typename T>
+  std::optional<T> Take(absl::StatusOr<T> result) {
+    if (result.ok()) return std::optional<T>(std::in_place, *std::move(result));
+    Fail(CodeOf(result.status()), result.status().message());
+    return std::nullopt;
   }
 
   CliSession& session() { return *session_; }
