@@ -24,6 +24,7 @@
 #include "jaco/cluster/membership/removal_guard.h"
 #include "jaco/cluster/operator_service.h"
 #include "jaco/jobs/service/job_service.h"
+#include "jaco/jobs/service/uploads/upload_service.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/service/keys_call.pb.h"
@@ -85,6 +86,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   services->Add<AclService>(node);
   services->Add<VariableService>(node, HasNamespace);
   services->Add<EventService>(node);
+  services->Add<UploadService>(node, keys, &keys->space());
 
   auto& certificates = services->Add<Certificates>(node);
   auto& cluster = services->Add<ClusterService>(node, &certificates);

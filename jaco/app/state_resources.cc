@@ -6,6 +6,7 @@
 #include "jaco/auth/role/role_state.h"
 #include "jaco/auth/token/token_state.h"
 #include "jaco/auth/user/user_state.h"
+#include "jaco/jobs/certificates/ingress_state.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/variables/variable_state.h"
@@ -29,7 +30,7 @@ ResourceList StateResources() {
       NamedState<TokenState>(),    NamedState<UserState>(),
       NamedState<RoleState>(),     NamedState<AlarmState>(),
       NamedState<JobState>(),      NamedState<AclState>(),
-      NamedState<VariableState>(),
+      NamedState<VariableState>(), NamedState<IngressState>(),
   };
 }
 

@@ -34,8 +34,8 @@ class IngressSync {
   void SyncSoon();
   void Sync();
   ingress::SyncRequest NextRequest() const;
-  void OnResponse(const ingress::SyncResponse& response, Instant sent);
-  void StartOrder(const ingress::SyncResponse& response, Instant sent);
+  void TakeSecrets(const ingress::SyncResponse& response);
+  void StartOrder(const ingress::SyncResponse& response, Instant deadline);
   void OnOrdered(ingress::OrderResult result,
                  const absl::StatusOr<env::IssuedCertificate>& issued);
 
