@@ -4,18 +4,17 @@
 #include <memory>
 
 #include "jaco/base/logger.h"
+#include "jaco/env/event_loop.h"
 #include "jaco/env/task_ingress.h"
 #include "jaco/jobs/ingress/ingress_options.h"
 
 namespace jaco::env {
 
-class PosixEventLoop;
-
 // Returns a `TaskIngress` that uses HAProxy, nftables and lego. It leaves the
 // node alone until there is a route or a port, and reports a missing program as
 // a problem. Both pointers must outlive the result.
 std::unique_ptr<TaskIngress> OpenPosixTaskIngress(IngressOptions options,
-                                                  PosixEventLoop* loop,
+                                                  EventLoop* loop,
                                                   Logger* logger);
 
 // Removes an agent's proxy, rules and keys, if it has any. Blocks. No

@@ -1,0 +1,38 @@
+#ifndef JACO_JOBS_INGRESS_BACKEND_PROBER_H_
+#define JACO_JOBS_INGRESS_BACKEND_PROBER_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "jaco/base/time.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/env/task_ingress.h"
+
+namespace jaco::env {
+
+// Finds the unreachable backends of UDP ports and of TCP ranges, which HAProxy
+// cannot check. A probe is a TCP connection to the discard port, where a
+// refusal also proves that the backend is reachable.
+class BackendProber {
+ public:
+  // Removes the backends that have missed their last probes, unless a port has
+  // no others. Must be called about once a second. Does not block.
+  void Filter(std::vector<ProxyPort>& ports, Instant now);
+
+ private:
+  struct Probe {
+    Descriptor link;
+    Instant deadline;
+    Instant last_used;
+    int misses = 0;
+  };
+
+  bool IsReachable(const std::string& address, Instant now);
+
+  std::map<std::string, Probe> probes_;  // By address.
+};
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_INGRESS_BACKEND_PROBER_H_

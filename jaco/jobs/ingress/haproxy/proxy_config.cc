@@ -1,0 +1,199 @@
+#include "jaco/jobs/ingress/haproxy/proxy_config.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/substitute.h"
+
+namespace jaco::env {
+namespace {
+
+constexpr char kProxyPreamble[] = R"(global
+  user haproxy
+  group haproxy
+  chroot $0/empty
+  server-state-file $0/down
+  fd-hard-limit 65536
+  noreuseport
+  hard-stop-after 24h
+  ssl-default-bind-options ssl-min-ver TLSv1.2
+  ssl-load-extra-files none
+defaults
+  load-server-state-from-file global
+  balance roundrobin
+  retries 3
+  option redispatch 1
+  option tcpka
+  clitcpka-idle 60s
+  srvtcpka-idle 10s
+  srvtcpka-intvl 5s
+  srvtcpka-cnt 6
+  timeout connect 1s
+  timeout client 10m
+  timeout server 10m
+  timeout tunnel 24h
+  timeout http-request 30s
+  timeout http-keep-alive 2m)";
+
+// After a reload, the old worker keeps idle connections open, because closing
+// one would race with its next request. The servers of that worker can no
+// longer be updated, so it relays such a request to the new worker.
+constexpr char kProxyFrontend[] = R"(backend relay
+  mode http
+  option http-server-close
+  http-reuse never
+  server successor unix@/relay
+backend no_route
+  mode http
+  http-request return status 404 content-type text/plain string "no route\n"
+frontend routes
+  mode http
+  option idle-close-on-response
+  bind unix@$0/empty/relay name relay user haproxy mode 600
+  acl relayed so_name -m str relay
+  acl challenge path_reg ^/[.]well-known/acme-challenge/[-_A-Za-z0-9]+\z
+  http-request set-var(txn.domain) req.hdr(host),field(1,:),lower,rtrim(.)
+  http-request del-header forwarded
+  http-request del-header x-forwarded- -m beg if !relayed
+  http-request set-header X-Forwarded-For %[src] if !relayed
+  http-request set-header X-Real-IP %[src] if !relayed
+  http-request set-header X-Forwarded-Host %[req.hdr(host)] if !relayed
+  http-request set-header X-Forwarded-Port %[dst_port] if !relayed
+  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)] if !relayed)";
+
+// A server that stops responding is down after at most 3.6 s: one interval,
+// three checks that each time out after an interval, and two fast intervals.
+constexpr char kServerCheck[] =
+    " check inter 800ms fastinter 200ms fall 3 rise 1";
+
+std::string BackendOfRoute(const ProxyRoute& route) {
+  return absl::StrCat(
+      "route:", route.domain,
+      absl::StrReplaceAll(route.path, {{"/", ":"}, {"_", "__"}, {"~", "_t"}}));
+}
+
+std::string IfDomain(const std::string& domain) {
+  return absl::StrCat(" if { var(txn.domain) -m str ", domain, " }");
+}
+
+class ProxyConfigWriter {
+ public:
+  explicit ProxyConfigWriter(const ProxyInputs& inputs) : inputs_(inputs) {}
+
+  ProxyConfig Write(const IngressSpec& spec) && {
+    Line(absl::Substitute(kProxyPreamble, inputs_.directory));
+    AddFrontend(spec.routes);
+    for (const ProxyRoute& route : spec.routes) AddBackend(route);
+    for (size_t i = 0; i < spec.ports.size(); ++i)
+      AddPort(spec.ports[i], inputs_.listeners.ports[i]);
+    config_.binds = inputs_.listeners.All();
+    return std::move(config_);
+  }
+
+ private:
+  template <typename... Parts>
+  void Line(const Parts&... parts) {
+    absl::StrAppend(&config_.text, parts..., "\n");
+    absl::StrAppend(&config_.structure, parts..., "\n");
+  }
+
+  void AddServer(const std::string& section, const IngressBackend& backend,
+                 const std::string& port_and_options) {
+    const std::string name = absl::StrCat(backend.address, ":", backend.port);
+    const std::string rest = backend.address + ":" + port_and_options;
+    if (config_.servers.emplace(section + "/" + name, rest).second)
+      absl::StrAppend(&config_.text, "  server ", name, " ", rest, "\n");
+  }
+
+  void AddFrontend(std::vector<ProxyRoute> routes) {
+    Line(absl::Substitute(kProxyFrontend, inputs_.directory));
+    for (const std::string& place : inputs_.listeners.http)
+      Line("  bind ", place);
+    for (const std::string& place : inputs_.listeners.https) {
+      Line("  bind ", place, " ssl alpn h2,http/1.1 crt-list ",
+           inputs_.certificate_list, " # ", inputs_.certificates_mark);
+    }
+    for (const auto& [domain, thumbprint] : inputs_.thumbprints) {
+      Line("  http-request return status 200 content-type text/plain",
+           " lf-string %[path,field(-1,/)].", thumbprint, IfDomain(domain),
+           " challenge");
+    }
+    AddRedirects(routes);
+    Line("  use_backend relay if { stopping } !relayed");
+    std::ranges::sort(routes, [](const ProxyRoute& a, const ProxyRoute& b) {
+      // A path comes before its prefixes.
+      return a.domain == b.domain ? a.path > b.path : a.domain < b.domain;
+    });
+    for (const ProxyRoute& route : routes) {
+      Line("  use_backend ", BackendOfRoute(route), IfDomain(route.domain),
+           route.path.empty()
+               ? ""
+               : absl::StrCat(" { path,concat(/) -m beg ", route.path, "/ }"));
+    }
+    Line("  default_backend no_route");
+  }
+
+  void AddRedirects(const std::vector<ProxyRoute>& routes) {
+    const std::string port =
+        inputs_.https_port == 443 ? "" : absl::StrCat(":", inputs_.https_port);
+    std::set<std::string> domains;
+    for (const ProxyRoute& route : routes) {
+      if (route.tls != ProxyRoute::Tls::kOff) domains.insert(route.domain);
+    }
+    for (const std::string& domain : domains) {
+      Line("  http-request redirect code 308 prefix https://", domain, port,
+           IfDomain(domain), " !{ ssl_fc } !relayed");
+    }
+  }
+
+  void AddBackend(const ProxyRoute& route) {
+    const std::string name = BackendOfRoute(route);
+    Line("backend ", name);
+    Line("  mode http");
+    Line("  retry-on conn-failure empty-response");
+    Line("  http-request disable-l7-retry unless { method GET HEAD OPTIONS }");
+    if (route.strips_path && !route.path.empty()) {
+      Line("  http-request replace-path ^.{", route.path.size(),
+           R"(}/?(.*) /\1)");
+      Line("  http-request set-header X-Forwarded-Prefix ", route.path);
+    }
+    // Requests to a dead node would otherwise wait for `timeout server`.
+    for (const IngressBackend& backend : route.backends) {
+      AddServer(name, backend,
+                absl::StrCat(backend.port, kServerCheck,
+                             " on-marked-down shutdown-sessions"));
+    }
+  }
+
+  // A range has no port that must be open, so BackendProber checks it instead.
+  void AddPort(const ProxyPort& port, const Binds& binds) {
+    if (binds.empty()) return;
+    const std::string name = absl::StrCat("port:", port.address, ":",
+                                          port.published, ":", port.count);
+    Line("listen ", name);
+    for (const std::string& place : binds) Line("  bind ", place);
+    for (const IngressBackend& backend : port.backends) {
+      AddServer(name, backend,
+                port.count == 1
+                    ? absl::StrCat(backend.port, kServerCheck)
+                    : absl::StrFormat("%+d", backend.port - port.published));
+    }
+  }
+
+  const ProxyInputs& inputs_;
+  ProxyConfig config_;
+};
+
+}  // namespace
+
+ProxyConfig RenderProxyConfig(const IngressSpec& spec,
+                              const ProxyInputs& inputs) {
+  return ProxyConfigWriter(inputs).Write(spec);
+}
+
+}  // namespace jaco::env

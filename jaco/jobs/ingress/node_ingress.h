@@ -1,0 +1,55 @@
+#ifndef JACO_JOBS_INGRESS_NODE_INGRESS_H_
+#define JACO_JOBS_INGRESS_NODE_INGRESS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "jaco/base/time.h"
+#include "jaco/env/task_ingress.h"
+#include "jaco/jobs/ingress/backend_prober.h"
+#include "jaco/jobs/ingress/haproxy/haproxy.h"
+#include "jaco/jobs/ingress/haproxy/listeners.h"
+#include "jaco/jobs/ingress/ingress_options.h"
+#include "jaco/jobs/ingress/tls/secret_files.h"
+#include "jaco/jobs/ingress/udp_ports.h"
+
+namespace jaco::env {
+
+// Returns the directory with the files of an agent's ingress.
+std::string IngressDirectoryOf(const IngressOptions& options);
+// Returns true if `path` is on a tmpfs.
+bool IsInMemory(const std::string& path);
+
+// Brings the node's proxy, rules and files in line with a spec. All methods
+// block.
+class NodeIngress {
+ public:
+  explicit NodeIngress(IngressOptions options);
+
+  // Takes effect with the next Apply.
+  void SetSecrets(IngressSecrets secrets);
+  // Returns the problems. Must be repeated about once a second. A spec without
+  // routes and ports removes everything.
+  std::vector<std::string> Apply(IngressSpec spec, Instant now);
+
+ private:
+  absl::Status PrepareFiles();
+  absl::Status ApplyToProxy(const IngressSpec& spec, Instant now,
+                            std::vector<std::string>& problems);
+  void RemoveFiles();
+
+  const IngressOptions options_;
+  const std::string directory_;
+  std::optional<IngressSecrets> unwritten_;
+  std::optional<SecretFiles> files_;
+  BackendProber prober_;
+  ListenerFinder listeners_;
+  Haproxy proxy_;
+  UdpPorts udp_;
+};
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_INGRESS_NODE_INGRESS_H_

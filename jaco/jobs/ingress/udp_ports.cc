@@ -1,0 +1,166 @@
+#include "jaco/jobs/ingress/udp_ports.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+
+#include <cstddef>
+#include <map>
+#include <optional>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/substitute.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/network/bridge/network_tool.h"
+#include "jaco/jobs/network/bridge/subnet.h"
+
+namespace jaco::env {
+namespace {
+
+constexpr Duration kUdpRepairInterval = Seconds(10);
+constexpr size_t kSocketListBytesMax = 16 << 20;
+
+constexpr char kUdpTable[] = R"(table ip $0 {
+  chain ports {
+$1  }
+  chain prerouting {
+    type nat hook prerouting priority -100
+    ip daddr != 127.0.0.0/8 fib daddr type local jump ports
+  }
+  chain output {
+    type nat hook output priority -100
+    ip daddr != 127.0.0.0/8 fib daddr type local jump ports
+  }
+}
+)";
+
+// Maps ports to addresses, where 0 means all addresses.
+using UdpSockets = std::multimap<int, uint32_t>;
+
+// Returns the node's unconnected sockets that other hosts can reach. Binding
+// the ports to find out would disturb the programs that want them.
+UdpSockets ListUdpSockets() {
+  std::string text;
+  for (const char* path : {"/proc/net/udp", "/proc/net/udp6"})
+    text += ReadAt(AT_FDCWD, path, kSocketListBytesMax).value_or("");
+  UdpSockets sockets;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    // A number, the local address and port, the remote address and port, ...
+    const std::vector<absl::string_view> columns =
+        absl::StrSplit(line, absl::ByAnyChar(" :"), absl::SkipEmpty());
+    uint32_t address = 0;
+    int port = 0;
+    if (columns.size() > 4 && columns[4] == "0000" &&
+        absl::SimpleHexAtoi(columns[1], &address) &&
+        absl::SimpleHexAtoi(columns[2], &port) &&
+        (address == 0 ||
+         (columns[1].size() == 8 && ntohl(address) >> 24 != 127))) {
+      sockets.emplace(port, ntohl(address));
+    }
+  }
+  return sockets;
+}
+
+std::set<int> UdpPortsInUse(const UdpSockets& sockets, const ProxyPort& port) {
+  std::set<int> in_use;
+  for (const auto& [number, address] : sockets) {
+    if (number >= port.published && number < port.published + port.count &&
+        (address == 0 || port.address.empty() ||
+         Ipv4Text(address) == port.address)) {
+      in_use.insert(number);
+    }
+  }
+  return in_use;
+}
+
+std::string DnatTarget(const ProxyPort& port, const IngressBackend& backend) {
+  if (backend.port == port.published) return backend.address;
+  std::string target = backend.address + " : udp dport map { ";
+  for (int i = 0; i < port.count; ++i)
+    absl::StrAppend(&target, port.published + i, " : ", backend.port + i, ", ");
+  return target + "}";
+}
+
+std::string RulesOfUdpPort(const ProxyPort& port, const std::set<int>& in_use) {
+  std::string match = absl::StrCat("    udp dport ", port.published);
+  if (port.count > 1)
+    absl::StrAppend(&match, "-", port.published + port.count - 1);
+  if (!in_use.empty())
+    match += " udp dport != { " + absl::StrJoin(in_use, ", ") + " }";
+  if (!port.address.empty()) match += " ip daddr " + port.address;
+  // A flow that began without a backend would never be translated.
+  if (port.backends.empty()) return match + " drop\n";
+  // All ports of a range lead one client to the same backend.
+  const char* const key = port.count > 1 ? "ip saddr" : "ip saddr . udp sport";
+  std::string rules;
+  for (size_t i = 0; i < port.backends.size(); ++i) {
+    absl::StrAppend(&rules, match, " jhash ", key, " mod ",
+                    port.backends.size(), " seed 1 == ", i, " dnat to ",
+                    DnatTarget(port, port.backends[i]), "\n");
+  }
+  return rules;
+}
+
+// conntrack also fails if no flow matches.
+void DeleteUdpFlows(std::vector<std::string> filter) {
+  filter.insert(filter.begin(), {"conntrack", "-D", "-p", "udp"});
+  RunNetworkTool({std::move(filter)}).IgnoreError();
+}
+
+}  // namespace
+
+absl::Status UdpPorts::Apply(const std::vector<ProxyPort>& ports, Instant now,
+                             std::vector<std::string>& problems) {
+  std::optional<UdpSockets> sockets;
+  std::string rules;
+  for (ProxyPort port : ports) {
+    if (!port.udp) continue;
+    if (!sockets) sockets = ListUdpSockets();
+    if (port.address.empty() && address_ != "0.0.0.0") port.address = address_;
+    const std::set<int> in_use = UdpPortsInUse(*sockets, port);
+    if (port.address.starts_with("127.")) {
+      problems.push_back(absl::StrCat("cannot forward UDP port ",
+                                      port.published,
+                                      " from a loopback address"));
+    } else if (!in_use.empty()) {
+      problems.push_back(absl::StrCat("cannot forward UDP port ",
+                                      *in_use.begin(),
+                                      ": the port is in use on this node"));
+    }
+    rules += RulesOfUdpPort(port, in_use);
+  }
+  if (rules == rules_ && now < repair_at_) return absl::OkStatus();
+  const std::string script =
+      absl::Substitute("table ip $0\ndelete table ip $0\n", table_) +
+      (rules.empty() ? "" : absl::Substitute(kUdpTable, table_, rules));
+  const auto applied = RunNetworkTool({{"nft", "-f", "-"}, script});
+  if (!applied.ok()) return applied.status();
+  repair_at_ = rules.empty() ? Instant::Never() : now + kUdpRepairInterval;
+  rules_ = std::move(rules);
+  ResetFlows(ports);
+  return absl::OkStatus();
+}
+
+// The kernel applies the rules only to the first packet of a flow.
+void UdpPorts::ResetFlows(const std::vector<ProxyPort>& ports) {
+  const std::set<uint16_t> known = std::exchange(published_, {});
+  const auto former = std::exchange(backends_, {});
+  for (const ProxyPort& port : ports) {
+    if (!port.udp) continue;
+    published_.insert(port.published);
+    if (!known.contains(port.published))
+      DeleteUdpFlows({"--orig-port-dst", absl::StrCat(port.published)});
+    for (const IngressBackend& backend : port.backends)
+      backends_.emplace(port.published, backend.address);
+  }
+  std::set<std::string> gone;
+  for (const auto& backend : former) {
+    if (!backends_.contains(backend)) gone.insert(backend.second);
+  }
+  for (const std::string& address : gone)
+    DeleteUdpFlows({"--dst-nat", address});
+}
+
+}  // namespace jaco::env
