@@ -56,7 +56,9 @@ struct AgentHost::Incarnation {
                               ? static_cast<agent::Servers*>(host.monitor_)
                               : &host.route_,
                .networks = &host.networks_,
-               .storage = &host.storage_}) {
+               .storage = &host.storage_,
+               .ingress = &host.ingress_}) {
+    host.ingress_.OnAgentStart(clock, loop);
     host.networks_.OnAgentStart(clock, loop, Prng(prng.Next()));
     host.storage_.OnAgentStart(loop, Prng(prng.Next()));
     if (host.monitor_ != nullptr)
@@ -84,6 +86,7 @@ AgentHost::AgentHost(World& world, ProcessObserver& processes,
       supervisors_(world.queue(), processes),
       networks_(supervisors_, processes, world.findings()),
       storage_(supervisors_, processes, world.findings()),
+      ingress_(world, StreamOfHost(world, number, 0)),
       route_(world, polls,
              options_.of_server ? static_cast<NodeNumber>(number) : kWorld,
              StreamOfHost(world, number, 0)) {
@@ -134,12 +137,14 @@ void AgentHost::Stop(Outage outage) {
   world_.queue().CancelAll(owner_);
   if (monitor_ != nullptr) monitor_->OnAgentExit();
   incarnation_.reset();
+  ingress_.OnAgentExit();
   route_.HangUp();
   files_.FailAt(std::numeric_limits<uint64_t>::max(),
                 SimFileSystem::Fault::kIoError);
   if (outage == Outage::kAgent) return files_.Restart();
   supervisors_.LosePower();
   networks_.LosePower();
+  ingress_.LosePower();
   Prng prng = StreamOfHost(world_, number_, ++starts_);
   files_.Crash(prng);
   if (outage == Outage::kPower) return;

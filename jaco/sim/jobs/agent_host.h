@@ -15,6 +15,7 @@
 #include "jaco/sim/jobs/agent/sim_networks.h"
 #include "jaco/sim/jobs/agent/sim_storage.h"
 #include "jaco/sim/jobs/agent_route.h"
+#include "jaco/sim/jobs/ingress/sim_ingress.h"
 #include "jaco/sim/jobs/sim_processes.h"
 #include "jaco/sim/world.h"
 
@@ -58,6 +59,7 @@ class AgentHost {
   Supervisors& supervisors() { return supervisors_; }
   SimNetworks& networks() { return networks_; }
   SimTaskStorage& storage() { return storage_; }
+  SimIngress& ingress() { return ingress_; }
   // Returns the host ID, or an empty string if no agent has started.
   std::string host_id() const;
 
@@ -75,6 +77,7 @@ class AgentHost {
   Supervisors supervisors_;
   SimNetworks networks_;
   SimTaskStorage storage_;
+  SimIngress ingress_;
   AgentRoute route_;
   uint64_t starts_ = 0;
   bool disk_may_fail_ = false;
