@@ -31,6 +31,7 @@ parameters:
   node: [text, The name of a server.]
   node_id: [text, Return only results on this node.]
   node_pool: [text, Return only results in this node pool.]
+  number: [int, 'The position of the chunk, counted from 0.']
   offset: [int, The offset in bytes from the origin.]
   origin: [text, 'Where the offset is counted from: start or end.']
   passing: [bool, Return only healthy instances.]
@@ -42,6 +43,7 @@ parameters:
   resources: [bool, Include resource information.]
   reverse: [bool, Return the results in reverse order.]
   since: [text, 'Return only events since this time, or within this duration.']
+  size: [int, The size of the whole upload in bytes.]
   stale: [bool, 'Read this server''s local state, even if there is no leader.']
   status: [text, Return only results with this status.]
   tag: [text, Return only instances with this tag. May be repeated.]
@@ -118,7 +120,7 @@ schemas:
   KeyResponse: {header: {revision: 'text?'}}
   Job:
     {ID: text, Name: 'text?', Type: 'text?', Status: 'text?', Version: 'int?', Stable: 'bool?',
-     ParentID: 'text?', NextLaunch: 'time?', LastSkippedLaunch: 'time?',
+     ParentID: 'text?', NextLaunch: 'time?', LastSkippedLaunch: 'time?', WaitingGroups: 'any?',
      TaskGroups: [{Name: text, Count: 'int?', Tasks: [{Name: text, Driver: text, Config: {'*': any}}]}]}
   JobRequest: {Job: Job, EnforceIndex: 'bool?', JobModifyIndex: 'int?', PreserveCounts: 'bool?'}
   JobOutcome: {EvalID: text, Index: int, Unchanged: bool, DispatchedJobID: 'text?'}
@@ -135,7 +137,7 @@ schemas:
   Allocation:
     {ID: text, Name: text, JobID: text, NodeID: text, TaskGroup: text, DesiredStatus: text,
      ClientStatus: text, TaskStates: 'any?', DeploymentID: text, DeploymentStatus: 'any?',
-     PreemptedByAllocation: text, CreateIndex: int, ModifyIndex: int}
+     PreemptedByAllocation: text, MeshAddress: 'text?', CreateIndex: int, ModifyIndex: int}
   Deployment:
     {ID: text, JobID: text, JobVersion: int, Status: text, StatusDescription: text,
      TaskGroups: {'*': {DesiredTotal: int, DesiredCanaries: int, PlacedAllocs: int, HealthyAllocs: int,
@@ -146,8 +148,14 @@ schemas:
   Instance:
     {ID: text, ServiceName: text, JobID: text, AllocID: text, NodeID: text, Datacenter: text,
      Address: text, Port: int, Tags: [text], Healthy: bool, Checks: [Check]}
-  SchedulerConfig: {SchedulerAlgorithm: text, PreemptionConfig: {'*': bool}}
-  Host: {ID: text, Name: text, Datacenter: text, Status: text, SchedulingEligibility: text, Drain: bool}
+  SchedulerConfig: {SchedulerAlgorithm: text, PreemptionConfig: {'*': bool}, MeshPool: 'text?'}
+  Host:
+    {ID: text, Name: text, Datacenter: text, Status: text, SchedulingEligibility: text, Drain: bool,
+     Mesh: 'HostMesh?'}
+  HostMesh: {Subnet: text, Address: text, Endpoint: text, PublicKey: text, Ingress: bool, Unavailable: text}
+  Ingress:
+    Certificates: [{Domain: text, State: text, Source: text, NotAfter: text, Error: text, NextAttempt: text}]
+    Problems: [{NodeID: text, NodeName: text, Problem: text}]
   Named: {Name: text, Description: text, Meta: 'Items?'}
   NamedRequest: {Name: text, Description: 'text?', Meta: 'Items?'}
   VolumeRequest:

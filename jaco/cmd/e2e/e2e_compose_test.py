@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests a compose file from `jaco apply` to `jaco delete`.
+"""Tests a compose file on the host's network, from `apply` to `delete`.
 
     e2e_compose_test.py JACOD JACO [TEST...]
 """
@@ -68,7 +68,8 @@ class ComposeTest(JobsTest):
   def apply(self, motto: str, entry: str, *flags: str) -> str:
     (self.folder / '.env').write_text(f'MOTTO={motto}\nPORT={self.port}\n')
     overlay = self.folder / 'jaco.yaml'
-    overlay.write_text(f'deployment: shop\nservices: [{entry}]\n')
+    overlay.write_text(
+        f'deployment: shop\nnetwork: host\nservices: [{entry}]\n')
     return self.jaco('apply', str(overlay), *flags)
 
   def motto(self) -> str:

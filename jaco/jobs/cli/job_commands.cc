@@ -7,6 +7,7 @@
 #include "jaco/jobs/cli/deployment_commands.h"
 #include "jaco/jobs/cli/drain_commands.h"
 #include "jaco/jobs/cli/host_commands.h"
+#include "jaco/jobs/cli/ingress_commands.h"
 #include "jaco/jobs/cli/log_commands.h"
 #include "jaco/jobs/cli/namespace_commands.h"
 #include "jaco/jobs/cli/output/command_client.h"
@@ -48,6 +49,7 @@ void AddJobCommands(CommandLine& line) {
   AddDrainCommands(line);
   AddNamespaceCommands(line);
   AddVolumeCommands(line);
+  AddIngressCommands(line);
   line.Add("system gc",
            "Garbage-collect finished jobs and allocations, their logs, and "
            "nodes that are down",

@@ -375,7 +375,8 @@ RouteList JobRoutes() {
       WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfDeployments(),
                  RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
                  RoutesOfLogs(), RoutesOfCatalog(), RoutesOfSystem(),
-                 RoutesOfNamespaces(), RoutesOfVolumes(), RoutesOfUploads()});
+                 RoutesOfNamespaces(), RoutesOfVolumes(), RoutesOfUploads(),
+                 RoutesOfIngress()});
   return {&kJobPaths, kAll};
 }
 

@@ -12,6 +12,7 @@ absl::Span<const Route> RoutesOfAllocations();
 absl::Span<const Route> RoutesOfDeployments();
 absl::Span<const Route> RoutesOfEvaluations();
 absl::Span<const Route> RoutesOfHosts();
+absl::Span<const Route> RoutesOfIngress();
 absl::Span<const Route> RoutesOfJobChanges();
 absl::Span<const Route> RoutesOfLogs();
 absl::Span<const Route> RoutesOfCatalog();
