@@ -257,6 +257,8 @@ constexpr OptionField kOptionFields[] = {
     Field(
         "containers", 0, 1, 0,
         [](Options& o) -> auto& { return o.containers; }),
+    Field(
+        "mesh", 0, 1, 0, [](Options& o) -> auto& { return o.mesh; }),
 };
 
 }  // namespace

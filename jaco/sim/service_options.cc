@@ -31,6 +31,7 @@ void DrawEtcdWorld(Prng& prng, SwarmOptions& options) {
 void DrawJobWorld(uint64_t seed, Prng& prng, SwarmOptions& options) {
   MakeJobs(seed, options);
   options.containers = seed % kWorldKinds >= 21;
+  options.mesh = seed % kWorldKinds == 22;
   options.job_files = !options.containers && !prng.Chance(1, 8);
   options.http_api = options.job_files && prng.Chance(2, 5);
 }

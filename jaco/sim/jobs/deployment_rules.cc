@@ -1,12 +1,16 @@
 #include "jaco/sim/jobs/deployment_rules.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/job_rows.h"
+#include "jaco/sim/jobs/mesh/address_rules.h"
+#include "jaco/sim/jobs/mesh/start_order.h"
+#include "jaco/sim/jobs/models/job_entry.h"
 
 namespace jaco::sim {
 namespace {
@@ -16,10 +20,13 @@ using jobs::Deployment;
 using jobs::GroupDeployment;
 
 // Returns the number of the group's live allocations that the deployment has
-// marked healthy and that are still healthy.
+// marked healthy and that are still healthy, plus its completed slots.
 uint32_t CountHealthy(const jobs::JobTables& tables,
                       const Deployment& deployment,
                       const GroupDeployment& stage, bool canaries) {
+  const jobs::JobVersion& version =
+      *tables.FindVersion(deployment.version_index());
+  std::set<uint32_t> completed;
   uint32_t count = 0;
   for (const auto& [id, one] : tables.allocations()) {
     const bool counts = one.deployment_id() == deployment.id() &&
@@ -27,8 +34,11 @@ uint32_t CountHealthy(const jobs::JobTables& tables,
                         one.canary() == canaries &&
                         one.verdict() == jobs::VERDICT_HEALTHY && one.healthy();
     count += counts ? 1 : 0;
+    if (one.job_id() == deployment.job_id() && one.group() == stage.name() &&
+        one.canary() == canaries && SucceededFor(one, version))
+      completed.insert(one.slot());
   }
-  return count;
+  return count + static_cast<uint32_t>(completed.size());
 }
 
 // Returns the job's newest stable version from before the deployment, or null.
@@ -58,15 +68,19 @@ const GroupDeployment* HeldBack(const jobs::JobTables& tables,
       deployment->status() == jobs::DEPLOYMENT_STATUS_SUCCESSFUL ||
       (deployment->status() == jobs::DEPLOYMENT_STATUS_RUNNING &&
        (stage->desired_canaries() == 0 || stage->promoted()));
-  return spreads ? nullptr : stage;
+  return spreads && RecordedWait(tables, version.job().id(), group) == nullptr
+             ? nullptr
+             : stage;
 }
 
 const jobs::JobVersion* FallbackOf(const jobs::JobTables& tables,
                                    const jobs::JobVersion& version,
                                    const std::string& group) {
   const GroupDeployment* stage = HeldBack(tables, version, group);
-  return stage == nullptr ? nullptr
-                          : tables.FindVersion(stage->fallback_index());
+  if (stage != nullptr && stage->fallback_index() != 0)
+    return tables.FindVersion(stage->fallback_index());
+  const auto* wait = RecordedWait(tables, version.job().id(), group);
+  return wait == nullptr ? nullptr : tables.FindVersion(wait->fallback_index());
 }
 
 void DeploymentRules::Fail(absl::string_view invariant,
@@ -173,10 +187,11 @@ void DeploymentRules::OnFailed(const jobs::JobTables& tables, uint64_t index,
   if (clocks_are_right_ &&
       absl::StrContains(after.description(), "progress deadline") &&
       !any([&after](const GroupDeployment& stage) {
-        return after.modify_unix_ms() - stage.progress_unix_ms() +
-                   kClocksDifferMs >=
-               Nanoseconds(stage.update().progress_deadline_ns())
-                   .milliseconds();
+        return !stage.waits() &&
+               after.modify_unix_ms() - stage.progress_unix_ms() +
+                       kClocksDifferMs >=
+                   Nanoseconds(stage.update().progress_deadline_ns())
+                       .milliseconds();
       })) {
     Fail("job_deployment", after, "has failed before its deadline");
   }
@@ -184,7 +199,7 @@ void DeploymentRules::OnFailed(const jobs::JobTables& tables, uint64_t index,
   const jobs::JobVersion* failed = tables.FindVersion(after.version_index());
   const jobs::JobVersion& stable = revert_targets_[after.id()];
   const bool is_due =
-      stable.has_job() &&
+      stable.has_job() && !IsPublishedByAnother(tables, stable.job()) &&
       stable.job().SerializeAsString() != failed->job().SerializeAsString() &&
       any([](const GroupDeployment& stage) {
         return stage.update().auto_revert();

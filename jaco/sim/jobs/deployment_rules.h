@@ -16,7 +16,8 @@ namespace jaco::sim {
 
 // Returns the group's state in the version's deployment if the rollout is held
 // back, and null otherwise. A rollout is held back while its canaries await
-// promotion, or if the deployment is neither running nor successful.
+// promotion, while the group waits for its dependencies, or if the deployment
+// is neither running nor successful.
 const jobs::GroupDeployment* HeldBack(const jobs::JobTables& tables,
                                       const jobs::JobVersion& version,
                                       const std::string& group);

@@ -13,6 +13,7 @@
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/sim/jobs/containers/volume_model.h"
 #include "jaco/sim/jobs/deployment_rules.h"
+#include "jaco/sim/jobs/mesh/start_order.h"
 #include "jaco/sim/jobs/models/job_models.h"
 #include "jaco/sim/jobs/models/node_conditions.h"
 #include "jaco/sim/jobs/models/slot_model.h"
@@ -100,7 +101,9 @@ class GroupGoal {
         version_(version),
         group_(group),
         held_back_(HeldBack(tables, version, group.name())),
-        fallback_(FallbackOf(tables, version, group.name())) {
+        fallback_(FallbackOf(tables, version, group.name())),
+        waits_(RecordedWait(tables, version.job().id(), group.name()) !=
+               nullptr) {
     const jobs::Deployment* deployment = tables.FindDeployment(version);
     if (deployment != nullptr && jobs::IsActive(*deployment) &&
         jobs::FindGroup(*deployment, group.name()) != nullptr) {
@@ -136,7 +139,8 @@ class GroupGoal {
   void CheckPlacementKeys() {
     if (jobs::IsOnEveryHost(version_.job().type())) return LookAtHosts();
     for (uint32_t slot = 0; slot < group_.count(); ++slot) Look(slot, {slot});
-    if (active_ == nullptr || held_back_ == nullptr || held_back_->promoted())
+    if (active_ == nullptr || held_back_ == nullptr || held_back_->promoted() ||
+        waits_)
       return;
     for (uint32_t slot = 0; slot < held_back_->desired_canaries(); ++slot) {
       Look(jobs::kCanaryKeyBase | slot, {slot, &version_});
@@ -179,6 +183,7 @@ class GroupGoal {
 
   const jobs::JobVersion* VersionFor(uint32_t slot,
                                      const Allocation* newest) const {
+    if (fallback_ == nullptr && waits_) return nullptr;
     if (fallback_ == nullptr || (newest != nullptr && IsCurrent(*newest)))
       return &version_;
     const bool had_it =
@@ -195,6 +200,9 @@ class GroupGoal {
     const Allocation* newest = all.empty() ? nullptr : all.back();
     if (need.version == nullptr) need.version = VersionFor(need.slot, newest);
     if (need.version == nullptr) return;
+    // The fallback version does not repeat finished work.
+    if (newest != nullptr && newest->succeeded() && need.version != &version_)
+      return;
     if (newest != nullptr && jobs::IsLive(*newest))
       return LookAtLive(*newest, need);
     if (newest != nullptr && newest->version_index() == need.version->index() &&
@@ -234,7 +242,7 @@ class GroupGoal {
     NoteVerdict(live);
     need.leaving = &live;
     if (tables_.FindHost(live.host_id())->has_drain() ||
-        (!IsCurrent(live) &&
+        (!IsCurrent(live) && !waits_ &&
          (held_back_ == nullptr || LacksSystemCanaries()))) {
       return needs_.push_back(need);
     }
@@ -258,7 +266,7 @@ class GroupGoal {
   // fewer than another host. Hosts on which an allocation has failed are
   // exempt.
   void LookAtBalance() {
-    if (active_ != nullptr || held_back_ != nullptr ||
+    if (active_ != nullptr || held_back_ != nullptr || waits_ ||
         tables_.config().binpack() || !group_.affinities().empty() ||
         !group_.spreads().empty() || !version_.job().affinities().empty() ||
         !version_.job().spreads().empty() ||
@@ -298,6 +306,7 @@ class GroupGoal {
   const jobs::Group& group_;
   const jobs::GroupDeployment* const held_back_;
   const jobs::JobVersion* const fallback_;
+  const bool waits_;
   const jobs::Deployment* active_ = nullptr;
   std::vector<Need> needs_;
   // The number of allocations waiting for a reschedule or a health result.

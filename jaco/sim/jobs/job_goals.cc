@@ -6,6 +6,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/deployment_rules.h"
 #include "jaco/sim/jobs/group_goal.h"
+#include "jaco/sim/jobs/mesh/start_order.h"
 
 namespace jaco::sim {
 namespace {
@@ -90,6 +91,13 @@ bool MayRunOn(const jobs::JobTables& tables,
               const jobs::Deployment& deployment) {
   bool needs_operator = false;
   for (const jobs::GroupDeployment& stage : deployment.groups()) {
+    if (const auto* wait =
+            RecordedWait(tables, deployment.job_id(), stage.name())) {
+      // A dependency outside the deployment has no deadline.
+      for (const std::string& name : wait->awaited())
+        needs_operator |= jobs::FindGroup(deployment, name) == nullptr;
+      continue;
+    }
     if (jobs::NeedsProgress(stage)) {
       if (stage.update().progress_deadline_ns() != 0 || stage.unhealthy() > 0 ||
           HasFailedCopy(tables, deployment, stage.name())) {

@@ -19,6 +19,7 @@
 #include "jaco/sim/jobs/containers/container_jobs.h"
 #include "jaco/sim/jobs/files/draw_from.h"
 #include "jaco/sim/jobs/job_tracks.h"
+#include "jaco/sim/jobs/mesh/mesh_jobs.h"
 #include "jaco/sim/jobs/models/job_models.h"
 #include "jaco/sim/jobs/random_jobs.h"
 #include "jaco/sim/jobs/sim_processes.h"
@@ -168,7 +169,10 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
   } else if (what == "job-steer" && !tables_.deployments().empty()) {
     DrawSteering(tables_, *command.mutable_deployment_change(), prng);
   } else if (what == "job-configure") {
-    DrawConfig(*command.mutable_scheduler_change()->mutable_config(), prng);
+    auto& config = *command.mutable_scheduler_change()->mutable_config();
+    DrawConfig(config, prng);
+    if (HasMesh(world_.options()) && prng.Chance(1, 2))
+      config.set_mesh_pool(DrawMeshPool(prng));
   } else if (what == "task-move" && allocation != nullptr) {
     command.mutable_allocation_stop()->set_id(allocation->id());
   } else if (what == "host-drain" && host != nullptr) {
@@ -190,12 +194,19 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
   return command;
 }
 
-// Creates the job's namespace instead if that does not exist yet.
+// Creates the job's namespace instead if that does not exist yet. The first job
+// may also give way to a change of the mesh pool, which it would prevent.
 jobs::Command JobOperator::RunCommandFor(const std::string& id, Prng& prng) {
   jobs::Command command;
   if (!tables_.HasNamespace(jobs::NamespaceOf(id))) {
     command.mutable_namespace_put()->set_name(
         std::string(jobs::NamespaceOf(id)));
+    return command;
+  }
+  const bool mesh = HasMesh(world_.options());
+  if (mesh && tables_.jobs().empty() && prng.Chance(1, 2)) {
+    command.mutable_scheduler_change()->mutable_config()->set_mesh_pool(
+        DrawMeshPool(prng));
     return command;
   }
   const jobs::JobVersion* current = tables_.FindCurrent(id);
@@ -204,11 +215,13 @@ jobs::Command JobOperator::RunCommandFor(const std::string& id, Prng& prng) {
   if (current == nullptr || prng.Chance(1, 6)) {
     job = DrawJob(std::string(jobs::JobIdOf(id)), WithKeys(), prng);
     if (containers) AddContainerFeatures(tables_, job, prng);
+    if (mesh) AddMeshFeatures(job, prng);
     return command;
   }
   job = current->job();
   if (prng.Chance(5, 6)) Vary(job, prng);
   if (containers) VaryContainerFeatures(job, prng);
+  if (mesh) VaryMeshFeatures(job, prng);
   return command;
 }
 

@@ -26,12 +26,15 @@
 #include "jaco/sim/jobs/containers/volume_rules.h"
 #include "jaco/sim/jobs/files/draw_from.h"
 #include "jaco/sim/jobs/http/file_operator.h"
+#include "jaco/sim/jobs/ingress/sim_authority.h"
 #include "jaco/sim/jobs/job_goals.h"
 #include "jaco/sim/jobs/job_operator.h"
 #include "jaco/sim/jobs/job_rows.h"
 #include "jaco/sim/jobs/job_rules.h"
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/jobs/job_tracks.h"
+#include "jaco/sim/jobs/mesh/mesh_jobs.h"
+#include "jaco/sim/jobs/mesh/mesh_rules.h"
 #include "jaco/sim/jobs/models/job_models.h"
 #include "jaco/sim/jobs/models/node_conditions.h"
 #include "jaco/sim/jobs/outage_drill.h"
@@ -92,6 +95,8 @@ agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
   }
   if (HasContainers(world.options()))
     AddContainerFacts(number, options.facts, prng);
+  if (HasMesh(world.options()))
+    options.facts = WithMeshFacts(options.facts, prng);
   return options;
 }
 
@@ -117,6 +122,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       models_.emplace(world, tables(), ClocksAreRight(world.options()));
       file_operator_.emplace(world, *models_, operator_, processes_);
     }
+    if (HasMesh(world.options())) mesh_.emplace(world, hosts_);
     for (int i = 1; i <= world.options().hosts; ++i) {
       const agent::AgentOptions agent = DrawAgent(world, i);
       AgentMonitor* monitor =
@@ -126,6 +132,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       hosts_.push_back(std::make_unique<AgentHost>(
           world, static_cast<ProcessObserver&>(*this),
           static_cast<PollObserver&>(*this), i, agent, monitor));
+      hosts_.back()->ingress().set_authority(&authority_);
       hosts_.back()->Start();
     }
     if (models_.has_value() && programs_.Chance(1, 4))
@@ -160,6 +167,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   void Finish() {
     world_.queue().CancelAll(owner_);
     healed_ = true;
+    authority_.Heal();
     if (file_operator_.has_value()) file_operator_->Finish();
     for (const auto& host : hosts_) host->Heal();
   }
@@ -207,8 +215,11 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     }
     std::string unmet = UnmetGoal(tables());
     if (unmet.empty()) unmet = processes_.Mismatch();
+    if (unmet.empty() && mesh_.has_value())
+      unmet = mesh_->WhyNotConverged(tables());
     for (const auto& host : hosts_) {
       if (unmet.empty()) unmet = host->LeakedNetwork(tables());
+      if (unmet.empty()) unmet = host->ingress().MissingCertificate();
     }
     for (const AgentMonitor& monitor : monitors_) {
       if (unmet.empty()) unmet = monitor.StaleInput(operator_.keys());
@@ -271,6 +282,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     tracks_.OnChanges(changes);
     rules_.OnEntry(tables(), index, changes);
     rules_.CheckIndexes(index, changes);
+    if (mesh_.has_value()) mesh_->OnEntry(tables());
     if (HasContainers(world_.options()))
       CheckVolumeRules(tables(), changes, operator_.deletions(),
                        world_.findings());
@@ -323,6 +335,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     tracks_.Note(host.host_id(), absl::StrCat("fault: ", what));
     if (what == "agent-crash" || what == "host-crash") {
       processes_.OnAgentGone(host.host_id());
+      if (mesh_.has_value()) mesh_->OnAgentGone(host.host_id());
     }
     if (what == "agent-crash") {
       host.Interrupt(AgentHost::Outage::kAgent, length);
@@ -330,6 +343,13 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       host.Interrupt(AgentHost::Outage::kPower, length);
     } else if (what == "host-wipe") {
       host.Interrupt(AgentHost::Outage::kDisk, length);
+      // Otherwise the new node has the key of the old one, as a clone would.
+      if (mesh_.has_value() && prng.Chance(3, 4))
+        host.SetFacts(WithMeshFacts(host.facts(), prng));
+    } else if (what == "host-isolation") {
+      host.networks().set_mesh_status(host.networks().MeshStatus().ok()
+                                          ? absl::InternalError("nft failed")
+                                          : absl::OkStatus());
     } else if (what == "host-cut") {
       host.route().Cut(length, /*one_way=*/prng.Chance(1, 3));
     } else if (what == "host-disk-full") {
@@ -367,6 +387,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     // Hooks must leave time for the main tasks within a deployment's deadlines.
     if (id.task.starts_with("hook") && conduct.exits_after.has_value())
       conduct.exits_after = *conduct.exits_after / 8;
+    // The same holds for groups that others wait for.
+    if (mesh_.has_value() && conduct.exits_after.has_value())
+      conduct.exits_after = *conduct.exits_after / 2;
     // Dozens of batch allocations may be waiting for the same port or node.
     if (models_.has_value() && healed_ && conduct.exits_after.has_value())
       conduct.exits_after = *conduct.exits_after / 8;
@@ -453,6 +476,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
 
   void OnAnswered(const std::string& host_id, Instant sent) override {
     processes_.OnAnswered(host_id, sent, world_.now());
+    if (mesh_.has_value()) mesh_->OnAnswered(host_id, sent);
   }
 
   World& world_;
@@ -471,7 +495,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   std::optional<FileOperator> file_operator_;
   std::deque<AgentMonitor> monitors_;
   std::optional<OutageDrill> drill_;
+  SimAuthority authority_{world_.findings()};
   std::vector<std::unique_ptr<AgentHost>> hosts_;
+  std::optional<MeshRules> mesh_;
   // The delay of each crash after its moment.
   std::multimap<AgentMoment, Duration> waiting_crashes_;
   uint64_t last_change_ = 0;

@@ -19,9 +19,12 @@ std::string NameIn(const env::ProcessSpec& spec) {
   return "";
 }
 
-bool IsWorkTask(const jobs::Job& job, const jobs::Task& task) {
+bool IsWorkTask(const jobs::Job& job, const jobs::Group& group,
+                const std::string& name) {
+  const jobs::Task& task = *jobs::FindTask(group, name);
   return RunsToCompletion(task) ||
-         (jobs::IsBatch(job.type()) && !task.lifecycle().sidecar());
+         ((jobs::IsBatch(job.type()) || group.may_complete()) &&
+          !task.lifecycle().sidecar());
 }
 
 }  // namespace
@@ -55,10 +58,9 @@ void ProcessRules::OnStart(const env::ProcessId& id,
       .name = NameIn(spec),
       .host_id = allocation == nullptr ? "" : allocation->host_id(),
       .leased = spec.lease != Instant::Never(),
-      .is_work =
-          allocation != nullptr &&
-          IsWorkTask(tables_.VersionOf(*allocation).job(),
-                     *jobs::FindTask(tables_.GroupOf(*allocation), id.task))};
+      .is_work = allocation != nullptr &&
+                 IsWorkTask(tables_.VersionOf(*allocation).job(),
+                            tables_.GroupOf(*allocation), id.task)};
   if (allocation != nullptr) {
     allocations_.OnStart(*allocation, tables_.GroupOf(*allocation), id, spec);
   }

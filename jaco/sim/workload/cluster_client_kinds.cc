@@ -94,7 +94,8 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
               {"host-wipe", 1},
               {"host-cut", 6},
               {"host-disk-full", 1},
-              {"task-kill", 5}}};
+              {"task-kill", 5},
+              {"host-isolation", options.mesh ? 3 * with_volumes : 0}}};
   variables = {"variables",
                options.variables ? 1 : 0,
                Milliseconds(50),

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/sim/jobs/mesh/address_rules.h"
 
 namespace jaco::sim {
 namespace {
@@ -112,6 +113,7 @@ bool SupportsGroup(const jobs::Job& job, const jobs::Group& group,
       return false;
   }
   if (container.privileged() && lacks(jobs::kAllowsPrivileged)) return false;
+  if (group.network().mode() == "mesh") return CanRunMeshTasks(host);
   return container.network_mode() == "host" || !lacks(jobs::kHasBridge);
 }
 
