@@ -115,6 +115,7 @@ JobService::JobService(NodeHandle* node, KvService* keys, AccessOptions access)
       agent_endpoint_(node, &leader_),
       reports_(node),
       lookups_(node, keys),
+      ingress_(node),
       hold_(node),
       waiters_(node) {
   node->leader_calls().Handle(
@@ -311,6 +312,7 @@ void JobService::Serve(const Caller& caller, jobs::AgentCall call,
   if (call.has_reports()) return Report(std::move(call), std::move(reply));
   if (call.has_lookup())
     return lookups_.Serve(std::move(call), std::move(reply));
+  if (call.has_ingress()) return ingress_.Serve(call, std::move(reply));
   if (call.has_blob_read()) {
     return ServeBlobRead(node_, keys_, std::move(call), std::move(reply));
   }
@@ -365,13 +367,16 @@ void JobService::Report(jobs::AgentCall call, Reply<jobs::Work> reply) {
 // As in Nomad, only the leader exports these metrics, so that summing over
 // servers gives correct totals.
 void JobService::Collect(Metrics* metrics) {
-  if (leader_.IsLeader()) CollectJobMetrics(tables(), metrics);
+  if (!leader_.IsLeader()) return;
+  CollectJobMetrics(tables(), metrics);
+  ingress_.Collect(metrics);
 }
 
 void JobService::EndWaits() {
   ending_ = true;
   hold_.End();
   waiters_.End();
+  ingress_.EndWaits();
   for (auto& [number, reply] : std::exchange(polls_, {})) reply(Stopping());
 }
 

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "jaco/jobs/service/agent_endpoint.h"
+#include "jaco/jobs/service/ingress/ingress_service.h"
 #include "jaco/jobs/service/job_leader.h"
 #include "jaco/jobs/service/job_waiters.h"
 #include "jaco/jobs/service/jobs.h"
@@ -26,6 +27,7 @@ class JobService final : public Jobs {
   JobService(NodeHandle* node, KvService* keys, AccessOptions access = {});
 
   const jobs::JobTables& tables() const override;
+  IngressService& ingress() override { return ingress_; }
   void Change(const Caller& caller, jobs::Command command,
               Reply<jobs::Outcome> reply) override;
   void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
@@ -62,6 +64,7 @@ class JobService final : public Jobs {
   AgentEndpoint agent_endpoint_;
   ReportQueue reports_;
   Lookups lookups_;
+  IngressService ingress_;
   NoLeaderRetry hold_;
   JobWaiters waiters_;
   // Polls waiting for the leader's response.
