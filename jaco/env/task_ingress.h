@@ -46,7 +46,6 @@ struct ProxyPort {
 };
 
 struct IngressSpec {
-  std::string node_address = {};  // The node's own address in the mesh.
   std::vector<ProxyRoute> routes = {};
   std::vector<ProxyPort> ports = {};
 

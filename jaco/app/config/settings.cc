@@ -310,7 +310,8 @@ constexpr Setting kSettings[] = {
      .fallback = "`34359738368`",
      .help = "Storage quota in bytes for [keys](kv.md#limits) and their "
              "history on the leader's disk. Writes are rejected above it; `0` "
-             "means no limit. Use the same value on all servers"},
+             "means no limit. [Uploads](compose-builds.md#limits) may use a "
+             "quarter. Use the same value on all servers"},
     {.key = "keys_history_seconds",
      .parse = SetKeysHistory,
      .fallback = "`86400`",

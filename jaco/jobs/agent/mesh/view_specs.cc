@@ -4,35 +4,49 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "jaco/jobs/agent/spec/network_spec.h"
+#include "jaco/jobs/model/mesh_names.h"
 
 namespace jaco::agent {
 namespace {
 
 env::MeshMember MeshMemberOf(const jobs::MeshView::Member& member) {
   using State = env::MeshMember::State;
+  // A host name with variables is known only on the member's node.
+  const std::string hostname = member.hostname().empty()
+                                   ? DefaultHostnameOf(member.allocation_id())
+                                   : absl::AsciiStrToLower(member.hostname());
   return {.address = member.address(),
           .job = member.job_id(),
-          .hostname = DefaultHostnameOf(member.allocation_id()),
+          .hostname = jobs::IsMeshAlias(hostname) ? hostname : "",
           .state = member.healthy() ? State::kHealthy : State::kUnhealthy,
           .allocation = member.allocation_id()};
+}
+
+env::MeshMembership MembershipIn(const jobs::MeshView::Network& network,
+                                 const jobs::MeshView::Member& member) {
+  return {MeshNetworkKey(network.name_space(), network.name()),
+          {member.aliases().begin(), member.aliases().end()}};
 }
 
 // The view lists an allocation once for each of its networks.
 std::vector<env::MeshMember> MeshMembersOf(const jobs::MeshView& view) {
   std::vector<env::MeshMember> members;
-  std::map<std::pair<std::string, std::string>, size_t> positions;
+  std::map<std::string, size_t> positions;
   for (const jobs::MeshView::Network& network : view.networks()) {
     for (const jobs::MeshView::Member& member : network.members()) {
-      const auto [position, is_new] = positions.try_emplace(
-          {member.job_id(), member.allocation_id()}, members.size());
+      const auto [position, is_new] =
+          positions.try_emplace(member.allocation_id(), members.size());
       if (is_new) members.push_back(MeshMemberOf(member));
       members[position->second].networks.push_back(
-          {MeshNetworkKey(network.name_space(), network.name()),
-           {member.aliases().begin(), member.aliases().end()}});
+          MembershipIn(network, member));
+    }
+    for (const jobs::MeshView::Member& group : network.absent()) {
+      members.push_back(
+          {.job = group.job_id(), .networks = {MembershipIn(network, group)}});
     }
   }
   return members;
@@ -67,7 +81,7 @@ env::MeshView NetworkViewOf(const jobs::MeshView& view) {
 }
 
 env::IngressSpec IngressSpecOf(const jobs::MeshView& view) {
-  env::IngressSpec spec{.node_address = view.self().address()};
+  env::IngressSpec spec;
   for (const jobs::MeshView::Route& one : view.routes()) {
     const jobs::IngressRoute& route = one.route();
     spec.routes.push_back({.domain = route.domain(),
