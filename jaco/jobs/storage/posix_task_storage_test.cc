@@ -18,6 +18,7 @@
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/store_files.h"
+#include "jaco/jobs/storage/uploads/blob_cache.h"
 
 namespace jaco::env {
 namespace {
@@ -79,6 +80,31 @@ class TaskStorageTest : public testing::Test {
     }
   }
 
+  // Stores the file "blob" for allocation a, and returns its digest.
+  std::string StoreBlob() {
+    std::string digest = "sha256:" + Shell("sha256sum blob").substr(0, 64);
+    const std::string bytes = ReadOrEmpty(root_ + "/blob");
+    for (const DiskChunk& chunk : {DiskChunk{0, "left by a crash", false},
+                                   {0, bytes.substr(0, 1), false},
+                                   {1, bytes.substr(1), true}}) {
+      EXPECT_FALSE(Pin("a", digest));
+      EXPECT_EQ(Call(&TaskStorage::WriteBlob, "a", digest, chunk),
+                absl::OkStatus());
+    }
+    return digest;
+  }
+
+  bool Pin(const char* allocation, const std::string& digest) {
+    return Call<absl::StatusOr<bool>>(&TaskStorage::PinBlob, allocation, digest)
+        .value();
+  }
+
+  std::string Install(const char* task, const std::string& digest) {
+    return Call(&TaskStorage::InstallUpload, "a", task,
+                UploadSpec{false, {digest}, "local/0", "default"})
+        .ToString();
+  }
+
   void ExpectDiskInB() {
     EXPECT_EQ(
         Shell("cd alloc/b; find . ! -type d -printf '%p %y\n' | sort;"
@@ -91,6 +117,45 @@ class TaskStorageTest : public testing::Test {
   PosixEventLoop loop_;
   std::unique_ptr<TaskStorage> storage_;
 };
+
+TEST_F(TaskStorageTest, KeepsVerifiedBlobsWhileTheyArePinned) {
+  Shell("echo data >blob");
+  const std::string digest = StoreBlob();
+  EXPECT_TRUE(Pin("b", digest));
+  Shell("rm -r tasks/a");
+  BlobCache(root_).Trim(0);
+  Shell("rm -r tasks/b");
+  BlobCache(root_).Trim(5);
+  EXPECT_EQ(Shell("cat blobs/*"), "data\n");
+  BlobCache(root_).Trim(4);
+  EXPECT_TRUE(absl::IsDataLoss(Call(&TaskStorage::WriteBlob, "a", digest,
+                                    DiskChunk{0, "dada\n", true})));
+  EXPECT_EQ(Shell("find blobs tasks -type f"), "");
+}
+
+TEST_F(TaskStorageTest, UnpacksUploadsWithTheirModesAndLinks) {
+  Shell(R"(mkdir -m 777 c; touch c/key c/run; chmod 600 c/key; chmod 4755 c/run
+      ln -s /usr c/link; tar --mtime=@0 --owner=7 -cf blob c)");
+  const std::string digest = StoreBlob();
+  EXPECT_EQ(Install("t", digest), "OK");
+  EXPECT_EQ(Install("t", digest), "OK");
+  EXPECT_EQ(Shell("cd alloc/a/t/local/0; find c -mtime -1 -uid $(id -u) "
+                  "-printf '%p %m%l\n' | sort"),
+            "c 777\nc/key 600\nc/link 777/usr\nc/run 755\n");
+  EXPECT_THAT(Install("u", digest), HasSubstr("u/local is a link"));
+}
+
+TEST_F(TaskStorageTest, RefusesMalformedUploads) {
+  Shell("echo y >x; ln -s \"$PWD/outside\" l; mkfifo pipe");
+  for (const char* make :
+       {"echo text >blob", "tar -cf blob pipe",
+        "tar -Pcf blob --transform s,x,../../../outside/x, x",
+        "tar -cf blob --transform s,^x,l/x, l x"}) {
+    Shell(make);
+    EXPECT_NE(Install("t", StoreBlob()), "OK") << make;
+  }
+  EXPECT_EQ(Shell("ls alloc/a/t/local"), "f\nlink\n");
+}
 
 TEST_F(TaskStorageTest, ReadsOnlyTheTasksOwnFiles) {
   EXPECT_EQ(Read("t", "/local/f", 4), "own\n");

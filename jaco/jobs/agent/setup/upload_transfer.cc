@@ -14,6 +14,8 @@ constexpr Duration kBlobClaimPause = Milliseconds(50);
 constexpr Duration kBlobRetryPause = Milliseconds(500);
 // After this long without a chunk, the task's restart policy decides.
 constexpr Duration kBlobStallMax = Seconds(300);
+// The restore of a snapshot brings back jobs first, and then their chunks.
+constexpr Duration kBlobMissingMax = Seconds(10);
 
 std::vector<env::UploadSpec> UploadSpecsOf(const jobs::Job& job, int task) {
   std::vector<env::UploadSpec> specs;
@@ -99,7 +101,8 @@ void UploadTransfer::OnChunk(absl::StatusOr<jobs::Work> response) {
     Finish(absl::UnavailableError(
         absl::StrCat("cannot download ", digest(), ": ", why...)));
   };
-  if (response.ok() &&
+  const Duration stalled = context_.outside.clock->Now() - last_progress_;
+  if (response.ok() && stalled > kBlobMissingMax &&
       response->result().error_code() == ErrorCodeName(ErrorCode::kNotFound)) {
     return fail(response->result().error(), "; run `jaco apply` again");
   }
@@ -108,9 +111,8 @@ void UploadTransfer::OnChunk(absl::StatusOr<jobs::Work> response) {
     response = absl::UnavailableError(response->result().error());
   }
   if (!response.ok()) {
-    return context_.outside.clock->Now() - last_progress_ > kBlobStallMax
-               ? fail(response.status().message())
-               : ContinueAfter(kBlobRetryPause);
+    return stalled > kBlobStallMax ? fail(response.status().message())
+                                   : ContinueAfter(kBlobRetryPause);
   }
   jobs::AgentRequestResult& result = *response->mutable_result();
   env::DiskChunk chunk{offset_, std::move(*result.mutable_data()),

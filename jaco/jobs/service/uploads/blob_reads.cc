@@ -23,27 +23,6 @@ bool NamesBlob(const jobs::Group& group, const std::string& digest) {
   return false;
 }
 
-absl::StatusOr<jobs::Blob> FindReadableBlob(const jobs::JobTables& tables,
-                                            const jobs::AgentCall& call) {
-  const jobs::BlobRead& read = call.blob_read();
-  const jobs::Host* host = tables.FindHostBySecret(call.secret());
-  const jobs::Allocation* user = tables.FindAllocation(read.allocation_id());
-  if (host == nullptr || user == nullptr || user->host_id() != host->id() ||
-      jobs::IsFinished(*user) ||
-      !NamesBlob(tables.GroupOf(*user), read.digest())) {
-    return MakeError(ErrorCode::kPermissionDenied,
-                     "the node has no unfinished allocation that uses it");
-  }
-  const jobs::Blob* blob =
-      tables.blobs().FindBlob(jobs::NamespaceOf(user->job_id()), read.digest());
-  if (blob == nullptr || !blob->complete()) {
-    return MakeError(ErrorCode::kNotFound, "it is missing or incomplete");
-  }
-  if (read.offset() < blob->bytes()) return *blob;
-  return MakeError(ErrorCode::kValidationFailed,
-                   "the offset is beyond its end");
-}
-
 jobs::Work RefusedBlobRead(const absl::Status& error) {
   jobs::Work work;
   work.mutable_result()->set_error_code(
@@ -72,6 +51,27 @@ void SendChunk(const ChunkStore& chunks, const jobs::Blob& blob,
 }
 
 }  // namespace
+
+absl::StatusOr<jobs::Blob> FindReadableBlob(const jobs::JobTables& tables,
+                                            const jobs::AgentCall& call) {
+  const jobs::BlobRead& read = call.blob_read();
+  const jobs::Host* host = tables.FindHostBySecret(call.secret());
+  const jobs::Allocation* user = tables.FindAllocation(read.allocation_id());
+  if (host == nullptr || user == nullptr || user->host_id() != host->id() ||
+      jobs::IsFinished(*user) ||
+      !NamesBlob(tables.GroupOf(*user), read.digest())) {
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "the node has no unfinished allocation that uses it");
+  }
+  const jobs::Blob* blob =
+      tables.blobs().FindBlob(jobs::NamespaceOf(user->job_id()), read.digest());
+  if (blob == nullptr || !blob->complete()) {
+    return MakeError(ErrorCode::kNotFound, "it is missing or incomplete");
+  }
+  if (read.offset() < blob->bytes()) return *blob;
+  return MakeError(ErrorCode::kValidationFailed,
+                   "the offset is beyond its end");
+}
 
 void ServeBlobRead(NodeHandle* node, KvService* keys, jobs::AgentCall call,
                    Reply<jobs::Work> reply) {

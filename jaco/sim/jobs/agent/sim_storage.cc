@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/sim/jobs/uploads/upload_client.h"
 
 namespace jaco::sim {
 namespace {
@@ -24,6 +25,7 @@ void SimTaskStorage::OnAgentStart(env::EventLoop& loop, Prng prng) {
 void SimTaskStorage::Wipe() {
   files_.clear();
   imports_.clear();
+  pins_.clear();
   volumes_.clear();
 }
 
@@ -68,6 +70,7 @@ void SimTaskStorage::OnRemove(const std::string& allocation) {
   }
   files_.erase(allocation);
   imports_.erase(allocation);
+  for (auto& [digest, users] : pins_) users.erase(allocation);
 }
 
 void SimTaskStorage::Fetch(const std::string& allocation,
@@ -79,6 +82,43 @@ void SimTaskStorage::Fetch(const std::string& allocation,
     status = absl::OkStatus();
   }
   Respond(allocation, std::move(done), status);
+}
+
+void SimTaskStorage::PinBlob(const std::string& allocation,
+                             const std::string& digest, Result<bool> done) {
+  const bool is_here = !pins_[digest].empty();
+  if (is_here) pins_[digest].insert(allocation);
+  Respond(allocation, std::move(done), is_here);
+}
+
+void SimTaskStorage::WriteBlob(const std::string& allocation,
+                               const std::string& digest, env::DiskChunk chunk,
+                               Done done) {
+  if (chunk.last && observer_.FailsSetup(allocation)) {
+    return Respond(allocation, std::move(done), NoSpaceForTask());
+  }
+  std::string& content = downloads_[digest];
+  if (chunk.offset == 0) content.clear();
+  if (chunk.offset != content.size() || !pins_[digest].empty()) {
+    Fail("task_upload", allocation, "repeats the download of " + digest);
+  }
+  content += chunk.bytes;
+  if (chunk.last && DigestOfBlob(content) != digest) {
+    Fail("task_upload", allocation, "receives wrong data for " + digest);
+  }
+  if (chunk.last) pins_[digest].insert(allocation);
+  Respond(allocation, std::move(done), absl::OkStatus());
+}
+
+void SimTaskStorage::InstallUpload(const std::string& allocation,
+                                   const std::string& task,
+                                   env::UploadSpec upload, Done done) {
+  for (const std::string& digest : upload.digests) {
+    if (pins_[digest].contains(allocation)) continue;
+    Fail("task_upload", allocation, "has not pinned " + digest);
+  }
+  files_[allocation].artifacts[task][upload.destination] = upload.digests[0];
+  Respond(allocation, std::move(done), absl::OkStatus());
 }
 
 void SimTaskStorage::ReadFile(const std::string& allocation,

@@ -19,7 +19,8 @@
 namespace jaco::sim {
 
 // The files survive power loss. An artifact is a file that contains its own
-// source. Misuse is reported as task_disk or task_volume.
+// source, and an upload is one that contains its first digest. Misuse is
+// reported as task_disk, task_upload or task_volume.
 class SimTaskStorage final : public env::TaskStorage {
  public:
   // All arguments must outlive this object.
@@ -41,6 +42,12 @@ class SimTaskStorage final : public env::TaskStorage {
   // Simulated downloads are short, so they finish instead.
   void CancelFetch(const std::string& /*allocation*/,
                    const std::string& /*task*/) override {}
+  void PinBlob(const std::string& allocation, const std::string& digest,
+               Result<bool> done) override;
+  void WriteBlob(const std::string& allocation, const std::string& digest,
+                 env::DiskChunk chunk, Done done) override;
+  void InstallUpload(const std::string& allocation, const std::string& task,
+                     env::UploadSpec upload, Done done) override;
   void ReadFile(const std::string& allocation, const std::string& task,
                 const std::string& path, size_t bytes_max,
                 Result<std::string> done) override;
@@ -73,6 +80,9 @@ class SimTaskStorage final : public env::TaskStorage {
   Prng prng_{0};
   std::map<std::string, AllocationFiles> files_;
   std::map<std::string, std::string> imports_;
+  // The allocations that pin each blob, and unfinished blobs, both by digest.
+  std::map<std::string, std::set<std::string>> pins_;
+  std::map<std::string, std::string> downloads_;
   // The allocations that have mounted each volume, by the volume's path.
   std::map<std::string, std::set<std::string>> volumes_;
   std::multiset<std::string> busy_;  // Allocations with pending operations.
