@@ -195,7 +195,8 @@ struct SwarmOptions {
   // Jobs use containers, volumes, lifecycle tasks and secrets. Needs `hosts`,
   // and has no effect with `job_files`.
   bool containers = false;
-  // Jobs also use the mesh, routes and dependencies. Needs `containers`.
+  // Jobs also use the mesh, routes, dependencies and uploads. Needs
+  // `containers`.
   bool mesh = false;
   // Clients use the remaining routes of the HTTP API, under ACL policies.
   bool http_api = false;

@@ -43,6 +43,7 @@
 #include "jaco/sim/jobs/secrets/secret_workload.h"
 #include "jaco/sim/jobs/service_rules.h"
 #include "jaco/sim/jobs/sim_processes.h"
+#include "jaco/sim/jobs/uploads/upload_workload.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
 
@@ -167,6 +168,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   void Finish() {
     world_.queue().CancelAll(owner_);
     healed_ = true;
+    uploads_.Finish();
     authority_.Heal();
     if (file_operator_.has_value()) file_operator_->Finish();
     for (const auto& host : hosts_) host->Heal();
@@ -257,7 +259,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     if (!ClocksAreRight(world_.options())) operator_.Collect();
     const jobs::Index& index = tables().index();
     const size_t rows = tables().jobs().size() + tables().versions().size() +
-                        index.jobs.size() + index.hosts.size();
+                        index.jobs.size() + index.hosts.size() +
+                        tables().blobs().rows().size();
     return rows == 0 ? "" : "rows of purged jobs and hosts remain";
   }
 
@@ -273,6 +276,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     if (file_operator_.has_value() && file_operator_->Skips(operation)) return;
     if (is_fault) return Strike(operation);
     if (operation.what == "job-secret") return secrets_.Do(operation.draw);
+    if (operation.what == "job-upload") return uploads_.Do(operation.draw);
     file_operator_.has_value() ? file_operator_->Do(operation)
                                : operator_.Do(operation);
   }
@@ -445,6 +449,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   void OnFiles(const env::ProcessId& id,
                const AllocationFiles& files) override {
     processes_.OnFiles(id, files);
+    CheckUploadsAreInstalled(tables(), id, files, world_.findings());
   }
 
   bool FailsWrite() override {
@@ -485,6 +490,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   fsm::ClusterState state_ =
       fsm::NewClusterState(kStateLimits);  // Reflects all committed entries.
   SecretWorkload secrets_{world_, state_};
+  UploadWorkload uploads_{world_, state_};
   JobRules rules_;
   ProcessRules processes_;
   ServiceRules services_;

@@ -56,6 +56,7 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
   const int with_jobs = options.hosts > 0 ? 1 : 0;
   const uint64_t with_files = options.job_files ? 1 : 0;
   const uint64_t with_volumes = options.containers ? 1 - with_files : 0;
+  const uint64_t with_mesh = options.mesh ? with_volumes : 0;
   jobs = {"jobs",
           with_jobs,
           Milliseconds(options.job_files || options.containers ? 250 : 350),
@@ -85,7 +86,8 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
            {"job-app-key", 20 * with_files},
            {"task-signal", 3 * with_files},
            {"job-volume", 16 * with_volumes},
-           {"job-secret", 14 * with_volumes}}};
+           {"job-secret", 14 * with_volumes},
+           {"job-upload", 8 * with_mesh}}};
   mishaps = {"mishaps",
              with_jobs,
              Milliseconds(1500),
@@ -95,7 +97,7 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
               {"host-cut", 6},
               {"host-disk-full", 1},
               {"task-kill", 5},
-              {"host-isolation", options.mesh ? 3 * with_volumes : 0}}};
+              {"host-isolation", 3 * with_mesh}}};
   variables = {"variables",
                options.variables ? 1 : 0,
                Milliseconds(50),
