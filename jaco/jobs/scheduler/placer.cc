@@ -131,8 +131,15 @@ std::optional<Placer::Choice> Placer::Place(const Hints& hints) {
       hints.predecessors.empty() ? nullptr : hints.predecessors.back();
   const bool leaves =
       previous != nullptr && IsLive(*previous) && Leave(*previous);
-  std::optional<Choice> choice =
-      volumes_depend_on_slot_ ? SearchForSlot(hints) : Search(hints);
+  const auto search = [&] {
+    return volumes_depend_on_slot_ ? SearchForSlot(hints) : Search(hints);
+  };
+  std::optional<Choice> choice = search();
+  while (!choice.has_value() && shared_volumes_->Relax()) {
+    untied_slots_fail_ = false;
+    RestartSearch();
+    choice = search();
+  }
   if (leaves && !choice.has_value()) Return(*previous);
   if (volumes_depend_on_slot_ && !choice.has_value())
     first_failure_ = Reasons();

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/mesh.h"
 
 namespace jaco::jobs {
 namespace {
@@ -24,7 +25,7 @@ std::set<std::string> CommonVolumesOf(const Group& group) {
 
 SharedVolumes::SharedVolumes(const Round& round, const Job& job,
                              const Group& group)
-    : round_(round), job_(job) {
+    : round_(round), job_(job), is_strict_(UsesMesh(group)) {
   const auto exists = [this](const std::string& name) {
     return !HostsWith(name).empty();
   };
@@ -103,6 +104,18 @@ std::string SharedVolumes::Unmet(const Host& host) const {
       best_ != Suitability::kNone &&
       SuitabilityOf(round_.tables().IndexOfHost(host.id())) < best_;
   return is_worse ? "cannot run all groups that share the volumes" : "";
+}
+
+bool SharedVolumes::Relax() {
+  if (best_ == Suitability::kHasCapacity) {
+    best_ = Suitability::kMeetsConstraints;
+    return true;
+  }
+  if (is_strict_ || (best_ == Suitability::kNone && anchor_.empty()))
+    return false;
+  best_ = Suitability::kNone;
+  anchor_.clear();
+  return true;
 }
 
 }  // namespace jaco::jobs

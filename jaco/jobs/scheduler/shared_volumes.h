@@ -22,6 +22,9 @@ class SharedVolumes {
   // Returns why the group must not create its volumes on the node, or an empty
   // string.
   std::string Unmet(const Host& host) const;
+  // Allows more nodes after a placement has failed. Returns false if there are
+  // no more to allow.
+  bool Relax();
 
  private:
   // How well a node suits the connected groups, from worst to best.
@@ -35,6 +38,9 @@ class SharedVolumes {
 
   const Round& round_;
   const Job& job_;
+  // If true, the group rather waits than keeps another group from ever running.
+  // Otherwise it runs wherever it can, as in Nomad.
+  const bool is_strict_;
   std::vector<const Group*> groups_;  // The connected groups.
   std::string anchor_;  // A volume of theirs that has a node, if there is one.
   Suitability best_ = Suitability::kNone;
