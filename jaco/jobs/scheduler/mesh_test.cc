@@ -36,7 +36,6 @@ class MeshTest : public ::testing::Test, public testing::JobRig {
     HostFacts& facts = *command.mutable_host_register()->mutable_facts();
     facts.mutable_capacity()->set_cpu_mhz(100'000);
     facts.mutable_capacity()->set_disk_mb(100'000);
-    SetValue(kHasBridge, "true", facts.mutable_attributes());
     SetValue("driver.docker", "1", facts.mutable_attributes());
     facts.mutable_mesh()->set_public_key(KeyOf(number));
     facts.mutable_mesh()->set_endpoint(absl::StrCat("192.0.2.", number, ":9"));
@@ -238,6 +237,13 @@ TEST_F(MeshTest, GivesEachDomainAndPortToOneJob) {
   EXPECT_THAT(WhyBlocked("c"), HasSubstr("port collision"));
   Do("job_stop { job_id: 'a' }");
   EXPECT_EQ(Refusal(Meshed("b", 1, kRoute)), "");
+}
+
+TEST_F(MeshTest, LimitsTheSizeOfViews) {
+  EXPECT_EQ(Refusal(Meshed("a", 20'000, kRoute)), "");
+  EXPECT_THAT(Refusal(Meshed("b", 30'000)), HasSubstr("use fewer replicas"));
+  Do("job_stop { job_id: 'a' }");
+  EXPECT_EQ(Refusal(Meshed("b", 30'000)), "");
 }
 
 TEST_F(MeshTest, DoesNotRevertToTheDomainOfAnotherJob) {

@@ -19,6 +19,7 @@
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/jobs/state/mesh/published.h"
+#include "jaco/jobs/state/mesh/view.h"
 
 namespace jaco::jobs {
 namespace {
@@ -76,6 +77,20 @@ absl::Status CheckLimits(const JobTables& tables, const JobRegister& request,
                      " allocations");
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckViewBytes(const JobTables& tables, const Job& job) {
+  const JobRecord* known = tables.FindJob(job.id());
+  const uint64_t before = known == nullptr ? 0 : known->view_bytes();
+  const uint64_t after = MeshViewBytes(tables, job);
+  const uint64_t total =
+      static_cast<uint64_t>(tables.index().mesh.view_bytes) - before + after;
+  if (after <= before || total <= kMeshViewBytesMax) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kTooLarge,
+      absl::StrCat("the names and routes of the mesh would take ", total,
+                   " bytes, and the cluster's limit is ", kMeshViewBytesMax,
+                   "; use fewer replicas, networks, aliases or routes"));
 }
 
 absl::Status NoSuchJob() {
@@ -159,6 +174,7 @@ absl::Status CheckRegistration(const JobTables& tables,
   status.Update(CheckIndex(request, current));
   status.Update(CheckLimits(tables, request, wanted, current));
   status.Update(CheckNamespaceAndPool(tables, wanted));
+  status.Update(CheckViewBytes(tables, wanted));
   status.Update(CheckPublished(tables, wanted));
   return status;
 }
@@ -293,6 +309,8 @@ void Change::AddVersion(JobVersion version, bool proven) {
   version.set_submit_unix_ms(now());
   version.set_job_create_index(job.create_index());
   Summarize(version, job);
+  job.set_view_bytes(version.stop() ? 0
+                                    : MeshViewBytes(tables_, version.job()));
   BeginWaits(version, job);
   tables_.Put(std::move(version));
   if (job.versions_size() > kVersionsKept) DropOldestVersion(tables_, job);

@@ -72,7 +72,7 @@ std::string MissingSupport(const Group& group, const Task& task,
   const bool bridged =
       !group.network().mode().empty() ||
       (IsContainer(task) && (mode.empty() || mode == "bridge"));
-  if (bridged && lacks(kHasBridge)) {
+  if (bridged && !UsesMesh(group) && lacks(kHasBridge)) {
     const std::string* why =
         FindValue(facts.attributes(), "unique.bridge_unavailable");
     const bool has_reason = why != nullptr && why->size() <= kEventBytesMax;

@@ -173,6 +173,7 @@ void Index::List(const JobRecord& job, int sign) {
   if (job.on_every_host()) list(on_every_host);
   if (job.rebalances()) list(rebalancing);
   if (job.launches()) list(launching);
+  mesh.view_bytes += sign * static_cast<int64_t>(job.view_bytes());
   if (job.publishes()) {
     list(publishing);
     if (sign < 0) ++capacity_epoch;  // Its ports may become free.

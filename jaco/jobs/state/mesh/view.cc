@@ -1,5 +1,6 @@
 #include "jaco/jobs/state/mesh/view.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -131,6 +132,30 @@ void AddPublished(const JobTables& tables, const JobVersion& current,
 }
 
 }  // namespace
+
+uint64_t MeshViewBytes(const JobTables& tables, const Job& job) {
+  constexpr uint64_t kEntryBytes = 64;  // An ID, an address and framing.
+  const uint64_t named_bytes = kEntryBytes + job.id().size();
+  const uint64_t hosts =
+      IsOnEveryHost(job.type()) ? tables.index().mesh.by_subnet.size() : 1;
+  uint64_t bytes = 0;
+  for (const Group& group : job.groups()) {
+    const uint64_t replicas = std::max<uint64_t>(
+        {group.count() * hosts, group.update().canaries(), 1});
+    for (const MeshNetwork& network : group.network().meshes()) {
+      bytes += replicas * (named_bytes + network.ByteSizeLong() +
+                           group.network().hostname().size());
+    }
+    const auto add = [&](const auto& frontends) {
+      for (const auto& one : frontends) {
+        bytes += named_bytes + one.ByteSizeLong() + replicas * kEntryBytes;
+      }
+    };
+    add(group.routes());
+    add(group.ingress_ports());
+  }
+  return bytes;
+}
 
 uint64_t MeshViewMark(const JobTables& tables, const Host& host) {
   // An agent that does not know the mesh would never confirm a view.

@@ -10,6 +10,13 @@
 
 namespace jaco::jobs {
 
+// The limit on the MeshViewBytes of all jobs together. A view must fit in one
+// response to a poll, even while old and new allocations overlap.
+inline constexpr uint64_t kMeshViewBytesMax = 4 << 20;
+
+// Returns an estimate of the most that the job adds to a view.
+uint64_t MeshViewBytes(const JobTables& tables, const Job& job);
+
 // Returns the mark of the node's view without visiting other nodes or their
 // allocations.
 uint64_t MeshViewMark(const JobTables& tables, const Host& host);
