@@ -181,6 +181,8 @@ TEST_F(MeshCommandsTest, ALoginIsSentOnRequestAndThenKept) {
   EXPECT_THAT(task.Serialize(),
               AllOf(HasSubstr(R"("Hidden":true)"), Not(HasSubstr("sesame"))));
   OnRevision(",'Templates':" + task["Templates"].Serialize());
+  EXPECT_TRUE(Applied()["Config"]["auth"].IsNull()) << "the item is gone";
+  On(kGetVariable, {Sent(kPutVariable).at(0)});
   EXPECT_EQ(Applied().Serialize(), task.Serialize());
   EXPECT_THAT(Sent(kPutVariable), ElementsAre(HasSubstr(absl::Base64Escape(
                                       "JACO_REGISTRY_USER=\"me\"\nJACO_"

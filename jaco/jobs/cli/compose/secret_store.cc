@@ -121,6 +121,13 @@ bool SecretStore::Reuse(const std::string& path, const std::string& name,
       !items->second.contains(SharedItemOf(name))) {
     return false;
   }
+  // A token that cannot read the variable must assume that the item is there.
+  const auto outcome = client_->Repeat({"GET", "/v1/var/" + path});
+  const Json stored = Json::Parse(outcome.body).value_or(Json())["Items"];
+  if (outcome.error ? HasCode(outcome, ErrorCode::kNotFound)
+                    : stored[SharedItemOf(name)].IsNull()) {
+    return false;
+  }
   RenderSecretItem(path, SharedItemOf(name), file);
   return true;
 }

@@ -43,7 +43,7 @@ class SecretStore {
   bool Replace(const std::string& path, const std::string& name,
                const std::string& value, jobs::Template& file);
   // Makes `file` render what `Replace` stored earlier. Returns false if the
-  // current revision does not use that item.
+  // current revision does not use that item, or if it has been deleted.
   bool Reuse(const std::string& path, const std::string& name,
              jobs::Template& file) const;
 
