@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+"""Tests the compose commands with secrets, files, volumes and private images.
+
+    e2e_compose_mesh_test.py JACOD JACO
+"""
+
+import base64
+import json
+import os
+import shutil
+import subprocess
+import unittest
+
+from e2e_containers import ContainersTest, main
+from e2e_host import wait
+
+COMPOSE = '''
+name: shop
+x-usual: &usual
+  image: ${REGISTRY}/busybox:1
+  entrypoint: [sh, -ec]
+  stop_signal: SIGKILL
+  secrets: [pin]
+  volumes: [data:/data, ./motto:/motto:ro]
+  deploy: {update_config: {monitor: 100ms}}
+services:
+  migrate:
+    <<: *usual
+    command: [cat /motto /run/secrets/pin >>/data/history]
+  web:
+    <<: *usual
+    command:
+      - env; grep -rs . /secrets || true; echo "saw $$(cat /data/history)";
+        exec sleep 600
+    depends_on: {migrate: {condition: service_completed_successfully}}
+volumes: {data: {}}
+secrets: {pin: {file: pin}}
+'''
+
+
+@unittest.skipUnless(all(map(shutil.which, ['wg', 'dnsmasq'])),
+                     'needs wireguard-tools and dnsmasq-base')
+class ComposeMeshTest(ContainersTest):
+
+  def setUp(self) -> None:
+    super().setUp()
+    self.begin()
+    self.registry.credentials = base64.b64encode(b'me:sesame #"$\\').decode()
+    (self.files / 'config.json').write_text(json.dumps({'auths': {
+        self.registry.address: {'auth': self.registry.credentials}}}))
+    (self.files / 'compose.yaml').write_text(COMPOSE)
+    os.environ.update(DOCKER_CONFIG=str(self.files),
+                      REGISTRY=self.registry.address)
+
+  def apply(self, motto: str, pin: str, *flags: str) -> str:
+    (self.files / 'motto').write_text(motto)
+    (self.files / 'pin').write_text(pin)
+    return self.jaco('apply', '--project-directory', str(self.files), *flags)
+
+  def await_history(self, text: str) -> None:
+    wait(text, lambda: f'] saw {text}\n' in self.jaco('logs', 'shop/web'))
+
+  def test_apply_update_roll_back_and_delete(self) -> None:
+    self.assertIn('web', self.apply('a', '1', '--dry-run'))
+    self.assertEqual(self.get('/v1/vars'), [])
+    self.apply('a', '1', '--with-registry-auth', '--wait')
+    self.await_history('a1')
+    self.assertRegex(self.jaco('status'),
+                     r'migrate-0 .* complete .*\n.*web-0 .* 10\.248\.')
+    self.assertNotIn('sesame', self.jaco('logs', 'shop'))
+    self.assertEqual(subprocess.run(
+        ['grep', '-rls', '-D', 'skip', 'sesame', self.node.root],
+        stdout=subprocess.PIPE, check=False).stdout, b'')
+    self.assertIn('No changes\n', self.apply('a', '1', '--wait'))
+    self.assertIn('pin_2', self.apply('a', '2', '--dry-run'))
+
+    self.apply('b', '2', '--wait')
+    self.await_history('a1b2')
+    self.jaco('rollback', 'shop', '--wait')
+    self.await_history('a1b2a1')
+
+    self.assertIn('Kept volume', self.jaco('delete', 'shop', '--wait'))
+    self.assertEqual(self.get('/v1/vars'), [])
+    self.apply('c', '3', '--with-registry-auth', '--wait')
+    self.await_history('a1b2a1c3')
+    self.assertIn('Deleted volume', self.jaco('delete', 'shop', '--volumes'))
+    self.assertEqual(self.get('/v1/volumes'), [])
+
+
+if __name__ == '__main__':
+  main()
