@@ -1,0 +1,143 @@
+#!/usr/bin/env python3
+"""Tests how local files and built images reach a node.
+
+    e2e_uploads_test.py JACOD JACO [TEST...]
+"""
+
+import hashlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import unittest
+from unittest import mock
+
+from e2e_containers import ContainersTest, main
+from e2e_host import wait
+from e2e_images import BUSYBOX
+
+COMPOSE = '''
+name: shop
+services:
+  web:
+    build:
+      context: app
+      network: host
+      args: {GREETING: "hello, you"}
+      secrets: [word]
+    network_mode: none
+    stop_signal: SIGKILL
+    user: "1234"
+    volumes: ["./site:/site:ro"]
+    deploy:
+      update_config: {monitor: 100ms}
+secrets:
+  word: {environment: WORD}
+'''
+
+DOCKERFILE = '''
+FROM scratch
+COPY sh /bin/sh
+ARG GREETING
+RUN --mount=type=secret,id=word echo $GREETING $(wc -c </run/secrets/word) >/a
+COPY version /b
+CMD echo $(cat /a /b /site/link); exec sleep 600
+'''
+
+
+@unittest.skipUnless(shutil.which('buildah'), 'needs buildah')
+class UploadsTest(ContainersTest):
+
+  def write(self, name: str, text: str) -> None:
+    (self.files / name).parent.mkdir(exist_ok=True)
+    (self.files / name).write_text(text)
+
+  def create_project(self) -> None:
+    self.write('storage.conf', f'''[storage]
+        driver = "vfs"
+        graphroot = "{self.files}/graph"
+        runroot = "{self.files}/run"''')
+    (self.files / 'tmp').mkdir()
+    self.enterContext(mock.patch.dict(
+        os.environ, CONTAINERS_STORAGE_CONF=f'{self.files}/storage.conf',
+        TMPDIR=f'{self.files}/tmp'))
+    self.write('compose.yaml', COMPOSE)
+    self.write('.env', 'WORD=four')
+    self.write('app/Dockerfile', DOCKERFILE)
+    self.write('app/version', 'v1\n')
+    self.write('site/page', 'open')
+    (self.files / 'site/page').chmod(0o600)
+    (self.files / 'site/link').symlink_to('/site/page')
+    shutil.copy(BUSYBOX, self.files / 'app/sh')
+
+  def apply(self, code: int = 0) -> str:
+    return self.jaco('apply', '-f', f'{self.files}/compose.yaml', code=code)
+
+  def expect_output(self, text: str) -> None:
+    wait(text, lambda: f'hello, you 4 {text}' in self.log_of('shop'))
+
+  def chunks(self) -> list[str]:
+    return self.node.jaco('kv', 'get', '--prefix', '--keys-only',
+                          '~jaco/uploads/').stdout.split()
+
+  def test_build_update_restore_and_collect(self) -> None:
+    self.begin()
+    self.create_project()
+    self.assertIn('Uploading layer 1 ', self.apply())
+    self.expect_output('v1 open')
+    (self.files / 'site/page').touch()
+    again = self.apply()
+    self.assertIn('No changes', again)
+    self.assertNotIn('Uploading', again)
+    snapshot = f'{self.files}/snapshot'
+    self.jaco('operator', 'snapshot', 'save', snapshot)
+
+    self.write('app/version', 'v2\n')
+    self.write('site/page', 'shut')
+    self.assertEqual(re.findall(r'Uploading layer (\d)', self.apply()), ['3'])
+    self.expect_output('v2 shut')
+    chunks = self.chunks()
+    self.jaco('kv', 'del', chunks[-1])
+    self.assertEqual(self.apply().count('Uploading'), 1)
+    self.assertEqual(self.chunks(), chunks)
+
+    self.write('app/Dockerfile', 'FROM scratch\nCOPY missing /')
+    self.assertIn('cannot build service "web"', self.apply(code=1))
+    self.assertEqual(list(self.files.glob('tmp/jaco-*')), [])
+
+    self.jaco('delete', 'shop', '--wait')
+    wait('no chunks',
+         lambda: bool(self.jaco('system', 'gc')) and not self.chunks())
+    shutil.rmtree(next(pathlib.Path(self.node.agent_dir).rglob('blobs')))
+    self.jaco('operator', 'snapshot', 'restore', snapshot)
+    self.expect_output('v1 open')
+    self.jaco('delete', 'shop', '--wait')
+
+  def test_a_token_uploads_only_to_its_namespace(self) -> None:
+    self.node = self.cluster(1)[0]
+    self.jaco('namespace', 'apply', 'team')
+    self.node.ask(self.operator, 'PUT', '/v1/acl/policy/team', {
+        'Name': 'team', 'Rules': 'namespace "team" { policy = "write" }'})
+    token = self.node.token('team', '--policy', 'team')
+    path = '/v1/upload/sha256:' + hashlib.sha256(
+        json.dumps('data').encode()).hexdigest()
+    for rest, status in [('?size=6', 403), ('/chunk?number=0', 403),
+                         ('?size=6&namespace=*', 403),
+                         ('/chunk?number=0&namespace=team', 404),
+                         ('?namespace=team', 400),
+                         ('0?size=6&namespace=team', 400),
+                         ('?size=3000000000&namespace=team', 413),
+                         ('?size=6&namespace=team', 200),
+                         ('/chunk?number=1&namespace=team', 400),
+                         ('/chunk?number=0&namespace=team', 200)]:
+      answer = self.node.ask(token, 'PUT', path + rest, 'data')
+      self.assertEqual(answer.status, status, (rest, answer))
+    for namespace, missing in [('team', []), ('default', [0])]:
+      self.assertEqual(
+          self.node.call('PUT', f'{path}?size=6&namespace={namespace}')[1],
+          {'Complete': not missing, 'ChunkSize': 524288, 'Missing': missing})
+
+
+if __name__ == '__main__':
+  main()
