@@ -53,7 +53,9 @@ TEST_F(FilePackTest, TarRestoresTheFiles) {
 
 TEST_F(FilePackTest, DependsOnlyOnNamesContentsAndModes) {
   std::string digest = Pack("a");
-  EXPECT_EQ(digest, "sha256:GOLDEN");
+  EXPECT_EQ(digest,
+            "sha256:"
+            "6af09664bc892a873d26e7e84782b743a70b5daa77e21b88c6e739b6a181e088");
   Shell("cp -r a b; touch -d @5 b/run; chmod g+w b; mkdir b/.git; mkfifo b/f");
   EXPECT_EQ(Pack("b"), digest);
   for (const char* change : {"echo ran >b/run", "chmod 600 b/run",
