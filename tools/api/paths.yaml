@@ -202,7 +202,7 @@ jobs:
     PUT /v1/upload/{digest}/chunk: [Stores one chunk of an upload., {query: namespace number, at: '/v1/upload/sha256:2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824/chunk?number=0', in: application/octet-stream, curl: --data-binary hello, out: any}]
     GET /v1/ingress: [Returns the certificates of HTTPS domains and the problems of ingress nodes., {query: stale, out: Ingress}]
     PUT /v1/ingress/certificate/{domain}: [Stores a certificate chain and its key in PEM format., {status: 400, at: /v1/ingress/certificate/example.com, in: {Chain: text, Key: text}, body: '{"Chain": "...", "Key": "..."}'}]
-    PUT /v1/ingress/certificate/{domain}/renew: [Orders a certificate by ACME now., {status: 404, at: /v1/ingress/certificate/example.com/renew}]
+    PUT /v1/ingress/certificate/{domain}/renew: [Orders a certificate by ACME now., {status: 400, at: /v1/ingress/certificate/example.com/renew}]
     DELETE /v1/ingress/certificate/{domain}: [Deletes a certificate., {status: 404, at: /v1/ingress/certificate/example.com}]
     GET /v1/node/{id}/drain/plan: [Says which data a drain would leave behind., {at: /v1/node/$HOST/drain/plan, out: {DataWarnings: [text]}}]
     GET /v1/scaling/policies: [Lists scaling policies. The list is always empty., {out: [any]}]
