@@ -41,8 +41,8 @@ struct MeshMembership {
 
 // An allocation in the mesh, from its placement until its tasks have exited.
 struct MeshMember {
-  // A name resolves to those of its members that have the highest state.
-  enum class State { kStopping, kUnhealthy, kHealthy };
+  // A name resolves to its healthy members, or to all if none is healthy.
+  enum class State { kUnhealthy, kHealthy };
 
   // Empty for a group without allocations, which only keeps its job's members
   // from resolving the same aliases of other jobs.

@@ -1,7 +1,5 @@
 #include "jaco/jobs/network/posix_task_networks.h"
 
-#include <fcntl.h>
-#include <netinet/in.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
@@ -16,7 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -27,8 +24,8 @@
 #include "jaco/jobs/network/bridge/namespace_file.h"
 #include "jaco/jobs/network/bridge/network_table.h"
 #include "jaco/jobs/network/bridge/network_tool.h"
-#include "jaco/jobs/network/bridge/subnet.h"
 #include "jaco/jobs/network/testing/dns_client.h"
+#include "jaco/jobs/network/testing/namespace_client.h"
 
 namespace jaco::env {
 namespace {
@@ -36,71 +33,10 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-// The namespaces of a node and of another machine that routes through it.
-constexpr char kNode[] = "/run/node";
+// The namespace of another machine that routes through the node.
 constexpr char kPeer[] = "/run/peer";
 constexpr char kNodeAddress[] = "192.0.2.1";
 constexpr char kGateway[] = "172.26.64.1";
-
-struct Endpoint {
-  std::string address;
-  uint16_t port = 0;
-};
-
-void Enter(const std::string& path) {
-  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  JACO_CHECK(setns(file.get(), CLONE_NEWNET) == 0);
-}
-
-std::string ShellIn(const std::string& path, const std::string& script) {
-  Enter(path);
-  const auto output = RunNetworkTool(
-      {{"sh", "-e"}, script, {absl::StrCat("PATH=", kSystemPath)}});
-  Enter(kNode);
-  EXPECT_TRUE(output.ok()) << output.status();
-  return output.value_or("");
-}
-
-// `attach` is bind or connect. Returns no socket if it fails.
-Descriptor SocketIn(const std::string& path, int type,
-                    decltype(&connect) attach, const Endpoint& at) {
-  Enter(path);
-  Descriptor file(socket(AF_INET, type | SOCK_CLOEXEC, 0));
-  Enter(kNode);
-  const timeval timeout = {.tv_sec = 2};
-  const int on = 1;
-  setsockopt(file.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
-  setsockopt(file.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
-  setsockopt(file.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-  const sockaddr_in place = {
-      AF_INET, htons(at.port), {htonl(*ParseIpv4(at.address))}};
-  if (attach(file.get(), reinterpret_cast<const sockaddr*>(&place),
-             sizeof(place)) != 0)
-    return {};
-  return file;
-}
-
-// Returns the client's address as a server on port 80 in `server` sees it.
-std::string SeenAs(const std::string& client, const Endpoint& to,
-                   const std::string& server) {
-  const Descriptor listener =
-      SocketIn(server, SOCK_STREAM, bind, {"0.0.0.0", 80});
-  EXPECT_EQ(listen(listener.get(), 1), 0);
-  // Closing would not free the port while another thread is starting a child.
-  const absl::Cleanup stop = [&] { shutdown(listener.get(), SHUT_RDWR); };
-  if (!SocketIn(client, SOCK_STREAM, connect, to).ok()) return "unreachable";
-  sockaddr_in from = {};
-  socklen_t size = sizeof(from);
-  const Descriptor accepted(
-      accept(listener.get(), reinterpret_cast<sockaddr*>(&from), &size));
-  return Ipv4Text(ntohl(from.sin_addr.s_addr));
-}
-
-std::string ReceiveOnce(const Descriptor& file) {
-  char bytes[512];
-  const ssize_t size = read(file.get(), bytes, sizeof(bytes));
-  return size > 0 ? std::string(bytes, static_cast<size_t>(size)) : "nothing";
-}
 
 NetworkSpec Publishing(uint16_t port, const char* address = kNodeAddress) {
   return {.ports = {{"http", address, port, 80}}};
@@ -160,8 +96,8 @@ class TaskNetworksTest : public testing::Test {
   }
 
   std::string Resolve(const std::string& client, const std::string& name,
-                      int type) {
-    const Descriptor file = SocketIn(client, type, connect, {kGateway, 53});
+                      int type, const char* server = kGateway) {
+    const Descriptor file = SocketIn(client, type, connect, {server, 53});
     const std::string query = DnsQueryFor(name);
     const std::string length =
         type == SOCK_STREAM
@@ -361,6 +297,53 @@ TEST_F(TaskNetworksTest, TasksResolveServicesAndOtherNames) {
               "10.0.0.9");
   }
   EXPECT_FALSE(SocketIn(kPeer, SOCK_STREAM, connect, {kGateway, 53}).ok());
+}
+
+TEST_F(TaskNetworksTest, MeshTasksResolveNamesWithAndWithoutTheAgent) {
+  if (FindNetworkTool("dnsmasq").empty()) GTEST_SKIP() << "no dnsmasq";
+  net::DnsZone zone("example", nullptr, Prng(1));
+  net::DnsListener upstream(loop_.io_context(), &zone);
+  ASSERT_TRUE(upstream.Listen("127.0.0.53:53").ok());
+  options_.dns_servers = {"127.0.0.53"};
+  Restart({});
+  networks_->SetServiceSource([this](const auto&, auto done) {
+    loop_.Post([done = std::move(done)]() mutable {
+      done(
+          TaskNetworks::Services{{"db", {{"10.0.0.1", 1, {}, "", "default"}}}});
+    });
+  });
+  networks_->SetMesh({"10.248.0.0/16",
+                      "10.248.1.0/24",
+                      {},
+                      {{"10.248.1.2", "job", {{"net", {"web"}}}}}});
+  const TaskNetwork task = Try({"a"}, {.mode = NetworkSpec::Mode::kMesh,
+                                       .mesh = {"10.248.1.2", "job", {"net"}}})
+                               .value();
+  const auto resolve_all = [&] {
+    for (const int type : {SOCK_DGRAM, SOCK_STREAM}) {
+      std::string answers;
+      for (const char* name :
+           {"web", "db.service.jaco", "0a000009.addr.example"}) {
+        absl::StrAppend(&answers, " ",
+                        Resolve(task.namespace_path, name, type,
+                                task.dns.servers.at(0).c_str()));
+      }
+      EXPECT_EQ(answers, " 10.248.1.2 10.0.0.1 10.0.0.9") << type;
+    }
+  };
+  resolve_all();
+  // The periodic repair also passes the services to the standby resolver.
+  ShellIn(kNode, "nft flush ruleset");
+  for (int i = 0; i < 2; ++i) {
+    loop_.After(Seconds(2), [this] { loop_.Stop(); });
+    loop_.Run();
+    Release({"absent"});
+  }
+  EXPECT_EQ(networks_->MeshStatus(), absl::OkStatus());
+  networks_.reset();
+  resolve_all();
+  RemoveTaskNetworks(options_);
+  EXPECT_EQ(Remains(), "");
 }
 
 TEST_F(TaskNetworksTest, HostModeWorksWithoutPlugins) {

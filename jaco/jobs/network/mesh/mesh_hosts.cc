@@ -34,7 +34,7 @@ void AppendAlias(const MeshSpec& client, const std::string& alias,
   };
   if (!std::ranges::all_of(members, is_foreign))
     std::erase_if(members, is_foreign);
-  auto best = MeshMember::State::kStopping;
+  auto best = MeshMember::State::kUnhealthy;
   for (const MeshMember* member : members) {
     if (!member->address.empty()) best = std::max(best, member->state);
   }
@@ -44,9 +44,7 @@ void AppendAlias(const MeshSpec& client, const std::string& alias,
   });
   for (const MeshMember* member : members) {
     if (member->state == best) AppendHostsLine(*member, alias, hosts);
-    if (member->state != MeshMember::State::kStopping) {
-      AppendHostsLine(*member, "tasks." + alias, hosts);
-    }
+    AppendHostsLine(*member, "tasks." + alias, hosts);
   }
 }
 

@@ -11,8 +11,8 @@ namespace jaco::env {
 // Returns the hosts file with the names that `client` can resolve.
 //
 // An alias of the client's own job hides the same alias of other jobs. It leads
-// to the members with the highest state, and tasks.ALIAS leads to all that are
-// not stopping. Malformed names and addresses are skipped.
+// to the healthy members, or to all if none is healthy. tasks.ALIAS always
+// leads to all. Malformed names and addresses are skipped.
 std::string MeshHostsOf(const MeshSpec& client,
                         const std::vector<MeshMember>& members);
 
