@@ -46,6 +46,10 @@ absl::StatusOr<MeshKey> LoadMeshKey(const std::string& root) {
     return absl::FailedPreconditionError(
         path + " is missing or corrupt; restart the agent to replace it");
   }
+  // WireGuard stores the key with these bits fixed, as in RFC 7748. Any other
+  // form could count as a new key at each update, and end all sessions.
+  secret.front() = static_cast<char>(secret.front() & 248);
+  secret.back() = static_cast<char>((secret.back() & 127) | 64);
   const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> key(
       EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nullptr, KeyBytesOf(secret),
                                    secret.size()),
