@@ -90,6 +90,8 @@ void AgentRoute::Arrive(uint64_t number, NodeNumber server,
                       : call.has_reports()      ? "reports"
                       : call.has_lookup()       ? "lookup"
                       : call.has_disk_request() ? "disk"
+                      : call.has_blob_read()    ? "blob"
+                      : call.has_ingress()      ? "ingress"
                                                 : "result");
   auto serve = [this, number, asked, call = std::move(call)](
                    const absl::StatusOr<server::Caller>& caller) mutable {
