@@ -74,7 +74,7 @@ absl::Status Haproxy::Load(const ProxyConfig& config) const {
   // If the agent crashes in here, the next one cannot know what is loaded.
   unlink(Path("loaded").c_str());
   absl::Status status = ReplaceContents(Path("haproxy.cfg"), config.text);
-  status.Update(SaveDownServers());
+  status.Update(SaveHealth());
   if (status.ok()) status = program_.IsRunning() ? Reload() : Start();
   if (status.ok())
     status = ReplaceContents(Path("binds"), absl::StrJoin(config.binds, "\n"));
@@ -108,15 +108,16 @@ absl::Status Haproxy::Reload() const {
   return absl::UnknownError("cannot reload haproxy: " + program_.LastOutput());
 }
 
-// A new worker would otherwise use these servers until it has checked them.
-absl::Status Haproxy::SaveDownServers() const {
+// A new worker would otherwise use a dead server until it has checked it, and
+// give up on a healthy one after a single failed check.
+absl::Status Haproxy::SaveHealth() const {
   std::string text = "1\n";
   if (const auto servers = master_.Servers(); servers.ok()) {
     for (const auto& [name, state] : *servers) {
-      if (state.is_enabled && state.is_down) text += state.line + "\n";
+      if (state.is_enabled && state.has_verdict) text += state.line + "\n";
     }
   }
-  return ReplaceContents(Path("down"), text);
+  return ReplaceContents(Path("health"), text);
 }
 
 // The next update finds out whether the command has worked.
@@ -135,8 +136,11 @@ absl::Status Haproxy::UpdateServers(const ProxyServers& wanted) {
     if (known != present->end() && known->second.is_enabled) continue;
     is_settled = false;
     if (known == present->end()) Tell("add server", name, definition);
-    if (absl::StrContains(definition, " check ")) Tell("enable health", name);
+    const bool has_check = absl::StrContains(definition, " check ");
+    if (has_check) Tell("enable health", name);
     Tell("set server", name, "state ready");
+    // Its first failed check would otherwise mark the server as down.
+    if (has_check) Tell("set server", name, "health up");
   }
   // Both a failed check and maintenance would abort the requests in progress.
   for (const auto& [name, state] : *present) {

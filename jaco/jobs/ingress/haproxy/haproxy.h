@@ -35,7 +35,7 @@ class Haproxy {
   absl::Status Load(const ProxyConfig& config) const;
   absl::Status Start() const;
   absl::Status Reload() const;
-  absl::Status SaveDownServers() const;
+  absl::Status SaveHealth() const;
   absl::Status UpdateServers(const ProxyServers& wanted);
   void Tell(absl::string_view verb, const std::string& server,
             absl::string_view rest = "") const;

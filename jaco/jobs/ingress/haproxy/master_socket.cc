@@ -68,12 +68,14 @@ absl::StatusOr<std::map<std::string, ProxyServerState>> MasterSocket::Servers()
     return absl::UnavailableError("haproxy did not list its servers");
   std::map<std::string, ProxyServerState> servers;
   for (const absl::string_view line : absl::StrSplit(*states, '\n')) {
-    // be_id, be_name, srv_id, srv_name, srv_addr, op_state, admin_state, ...
+    // be_id, be_name, srv_id, srv_name, srv_addr, op_state, admin_state, four
+    // other columns, check_result, ...
     const std::vector<std::string> columns = ColumnsOfLine(line);
-    if (columns.size() < 7 || !absl::StrContains(columns[1], ':')) continue;
-    servers[columns[1] + "/" + columns[3]] = {.is_enabled = columns[6] == "0",
-                                              .is_down = columns[5] == "0",
-                                              .line = std::string(line)};
+    if (columns.size() < 12 || !absl::StrContains(columns[1], ':')) continue;
+    servers[columns[1] + "/" + columns[3]] = {
+        .is_enabled = columns[6] == "0",
+        .has_verdict = columns[5] == "0" || columns[11] == "3",
+        .line = std::string(line)};
   }
   const std::string uses = Ask("@1 show servers conn").value_or("");
   for (const absl::string_view line : absl::StrSplit(uses, '\n')) {

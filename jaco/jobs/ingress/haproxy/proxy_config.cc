@@ -17,7 +17,7 @@ constexpr char kProxyPreamble[] = R"(global
   user haproxy
   group haproxy
   chroot $0/empty
-  server-state-file $0/down
+  server-state-file $0/health
   fd-hard-limit 65536
   noreuseport
   hard-stop-after 24h
