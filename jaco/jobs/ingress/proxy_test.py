@@ -1,0 +1,316 @@
+#!/usr/bin/env python3
+"""Tests one node's ingress with HAProxy, nftables, lego and pebble, in a
+network without a route out.
+
+    proxy_test.py RUN_INGRESS
+"""
+
+import concurrent.futures
+import glob
+import http.client
+import http.server
+import json
+import os
+import pathlib
+import signal
+import socket
+import socketserver
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from typing import Any, Callable
+
+PROGRAM = os.path.abspath(sys.argv[1])
+NODE, A, B = '10.9.0.1', '10.9.0.2', '10.9.0.3'
+RELEASE = threading.Event()  # Ends the requests for /slow.
+SETUP = f'''
+ip link set lo up
+for address in {NODE} {A} {B}; do ip address add $address dev lo; done
+mkdir run && mount --bind run /run
+echo {NODE} own.test acme.test plain.test > hosts
+mount --bind hosts /etc/hosts
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=own.test -out own.pem \\
+  -keyout key.pem -addext subjectAltName=DNS:own.test,IP:127.0.0.1 2>&1
+cat key.pem >> own.pem
+'''
+
+
+def shell(script: str) -> str:
+    return subprocess.run(['sh', '-ec', script], check=True, text=True,
+                          stdout=subprocess.PIPE).stdout.strip()
+
+
+class Web(http.server.BaseHTTPRequestHandler):
+    protocol_version = 'HTTP/1.1'
+    wbufsize = -1
+
+    def do_GET(self) -> None:
+        if self.headers['Upgrade']:
+            self.request.sendall(b'HTTP/1.1 101 OK\r\nConnection: upgrade\r\n'
+                                 b'Upgrade: websocket\r\n'
+                                 b'Sec-WebSocket-Accept: %s=\r\n\r\n'
+                                 % (b'A' * 27))
+            self.request.sendall(self.request.recv(99).upper())
+            return
+        if self.path == '/slow':
+            RELEASE.wait()
+        body = json.dumps({'at': self.request.getsockname()[0],
+                           'path': self.path, **self.headers}).encode()
+        self.send_response(200)
+        self.send_header('Content-Length', str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_POST = do_GET
+
+    def log_message(self, *_: Any) -> None:
+        pass
+
+
+class WebServer(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+
+    def handle_error(self, *_: Any) -> None:
+        pass  # HAProxy resets idle connections.
+
+
+class Echo(socketserver.DatagramRequestHandler):
+    def handle(self) -> None:
+        self.wfile.write(self.request[1].getsockname()[0].encode())
+
+
+def connect(port: int = 80) -> http.client.HTTPConnection:
+    return http.client.HTTPConnection('plain.test', port, timeout=20)
+
+
+def ask(link: http.client.HTTPConnection, path: str = '/',
+        **headers: str) -> dict[str, Any]:
+    """Sends a request that the proxy may not repeat."""
+    link.request('POST', path, headers={name.replace('_', '-'): value
+                                        for name, value in headers.items()})
+    response = link.getresponse()
+    body = response.read()
+    if response.status == 200:
+        return dict(json.loads(body))
+    return {'at': response.status, 'location': response.getheader('Location')}
+
+
+def backends(port: int = 80) -> set[str]:
+    return {ask(connect(port))['at'] for _ in range(4)}
+
+
+def ask_udp(link: socket.socket, port: int) -> str:
+    link.settimeout(0.3)
+    link.sendto(b'?', (NODE, port))
+    return link.recv(99).decode()
+
+
+def https(domain: str, roots: str) -> str:
+    return shell(f'curl -s --cacert {roots} -o /dev/null https://{domain}/ '
+                 '-w "%{http_code} HTTP/%{http_version}" || true')
+
+
+def master() -> int:
+    return int(shell('cat /run/jaco-ingress/*/haproxy.pid').split()[0])
+
+
+class ProxyTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.start_agent()
+
+    def tearDown(self) -> None:
+        shell('nft add table ip outage; nft delete table ip outage')
+        self.apply()
+        self.until(lambda: glob.glob('/run/jaco*'), [])
+        self.assertEqual(shell('nft list tables'), '')
+        self.assertRaises(ConnectionRefusedError, backends)
+
+    def start(self, *command: str, **options: Any) -> 'subprocess.Popen[str]':
+        process = subprocess.Popen(command, text=True, **options)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def start_agent(self) -> None:
+        self.agent = self.start(PROGRAM, stdin=subprocess.PIPE,
+                                stdout=subprocess.PIPE)
+
+    def tell(self, line: str) -> str:
+        assert self.agent.stdin and self.agent.stdout
+        print(line, file=self.agent.stdin, flush=True)
+        return self.agent.stdout.readline().strip()
+
+    def apply(self, *lines: str) -> None:
+        for line in (*lines, 'apply'):
+            self.tell(line)
+
+    def until(self, observe: Callable[[], Any], expected: Any) -> None:
+        deadline = time.monotonic() + 30
+        while True:
+            try:
+                seen = observe()
+            except OSError as error:
+                seen = error
+            if seen == expected or time.monotonic() > deadline:
+                break
+            time.sleep(0.1)
+        self.assertEqual(seen, expected, self.tell('problems'))
+
+    def test_routes(self) -> None:
+        self.apply(f'route plain.test off {A} 81',
+                   f'route plain.test/a.~ strip {B} 81',
+                   f'route plain.test/a.~/v2 off {B} 81',
+                   'route empty.test off', f'route bad#name off {A} 81',
+                   f'route own.test operator {A} 81')
+        self.until(backends, {A})
+        for path, at, seen in (('/a.~', B, '/'), ('/a.~/x?y', B, '/x?y'),
+                               ('/a.~x', A, '/a.~x'),
+                               ('/a.~/v2/', B, '/a.~/v2/')):
+            got = ask(connect(), path, Host='PLAIN.test.:80')
+            self.assertEqual((got['at'], got['path']), (at, seen))
+        got = ask(connect(), X_Forwarded_For='x', X_Forwarded_Prefix='/x')
+        self.assertEqual(got['x-forwarded-for'], NODE)
+        self.assertEqual(got['x-forwarded-proto'], 'http')
+        self.assertNotIn('x-forwarded-prefix', got)
+        self.assertEqual(ask(connect(), Host='other.test')['at'], 404)
+        self.assertEqual(ask(connect(), Host='empty.test')['at'], 503)
+        self.assertEqual(ask(connect(), '/x?y', Host='own.test'),
+                         {'at': 308, 'location': 'https://own.test/x?y'})
+        with socket.create_connection((NODE, 80), 20) as link:
+            link.sendall(b'GET / HTTP/1.1\r\nHost: plain.test\r\n'
+                         b'Connection: upgrade\r\nUpgrade: websocket\r\n'
+                         b'Sec-WebSocket-Key: %s==\r\n\r\n' % (b'A' * 22))
+            self.assertIn(b' 101 ', link.recv(999))
+            link.sendall(b'frame')
+            self.assertEqual(link.recv(99), b'FRAME')
+        self.assertEqual(shell(f'ps -o user= --ppid {master()}'), 'haproxy')
+
+    def test_updates_lose_no_request(self) -> None:
+        self.apply(f'route plain.test off {A} 81')
+        self.until(backends, {A})
+        idle = connect()
+        ask(idle)
+
+        def load() -> set[str]:
+            link, seen = connect(), set()
+            while not RELEASE.wait(0.005):
+                seen.add(ask(link)['at'])
+            return seen
+
+        pool = concurrent.futures.ThreadPoolExecutor()
+        self.addCleanup(RELEASE.set)
+        slow, loaded = pool.submit(ask, connect(), '/slow'), pool.submit(load)
+        time.sleep(1)
+        for step, address in enumerate((B, A, B, A, B)):
+            reloading = [f'route new{step}.test off'] if step > 2 else []
+            self.apply(f'route plain.test off {address} 81', *reloading)
+            self.until(backends, {address})
+            time.sleep(1.5 if step < 2 else 0)  # Idle servers are deleted.
+        self.apply(f'route plain.test off {A} 81')
+        self.until(backends, {A})
+        got = ask(idle)  # The first worker still knows only B.
+        self.assertEqual((got['at'], got['x-forwarded-for']), (A, NODE))
+        RELEASE.set()
+        self.assertEqual(slow.result()['at'], A)
+        self.assertEqual(loaded.result(), {A, B})
+
+    def test_unreachable_backend(self) -> None:
+        both = f'{A} 81 {B} 81'
+        spec = (f'route plain.test off {both}', f'tcp 8000 1 {both}',
+                f'tcp 8010 2 {A} 80 {B} 80', f'udp 8000 1 {both}',
+                f'udp 8010 2 {A} 80 {B} 80')
+        self.apply(*spec)
+        for port in (80, 8000, 8011):
+            self.until(lambda: backends(port), {A, B})
+        links = [socket.socket(type=socket.SOCK_DGRAM) for _ in range(30)]
+        self.until(lambda: {ask_udp(link, 8000) for link in links}, {A, B})
+        shell('nft "table ip outage { chain in { type filter hook input '
+              f'priority 0; ip daddr {B} drop; }}; }}"')
+        time.sleep(5)
+        for port in (8000, 8011):
+            self.assertEqual({ask_udp(link, port) for link in links}, {A})
+        self.apply(*spec, 'route reload.test off')
+        self.until(lambda: ask(connect(), Host='reload.test')['at'], 503)
+        for port in (80, 8000, 8011):
+            self.assertEqual(backends(port), {A})
+        with socket.socket(socket.AF_UNIX) as link:
+            link.connect(glob.glob('/run/jaco-ingress/*/master')[0])
+            link.sendall(b'@1 show stat -1 2 -1\n')
+            link.shutdown(socket.SHUT_WR)
+            rows = link.makefile().read().split()[2:]
+        redispatches = {row.split(',')[16] for row in rows}
+        self.assertEqual(redispatches, {'0'})
+        shell('nft delete table ip outage')
+        for port in (80, 8011):
+            self.until(lambda: backends(port), {A, B})
+
+    def test_port_in_use(self) -> None:
+        with socket.create_server(('', 8020)):
+            self.apply(f'route plain.test off {A} 81', f'tcp 8020 1 {B} 81',
+                       f'udp 81 1 {A} 81')
+            self.until(backends, {A})
+            self.until(lambda: self.tell('problems').split('; '), [
+                f'cannot {what}: the port is in use on this node' for what in
+                ('listen on TCP port 8020', 'forward UDP port 81')])
+
+    def test_restarts_keep_certificates(self) -> None:
+        self.apply(f'route own.test operator {A} 81')
+        self.tell('cert own.test own.pem wrong.test own.pem')
+        self.until(lambda: https('own.test', 'own.pem'), '200 HTTP/2')
+        self.until(lambda: 'not valid for wrong' in self.tell('problems'), True)
+        self.assertEqual(shell('stat -fc %T /run/jaco-ingress/*'), 'tmpfs')
+        first = master()
+        self.agent.kill()
+        self.start_agent()
+        self.apply(f'route own.test operator {A} 81', f'tcp 8000 1 {B} 81')
+        self.until(lambda: backends(8000), {B})
+        self.assertEqual(master(), first)
+        os.killpg(first, signal.SIGKILL)
+        self.until(lambda: https('own.test', 'own.pem'), '200 HTTP/2')
+
+    def test_acme(self) -> None:
+        pathlib.Path('pebble.json').write_text(json.dumps({'pebble': {
+            'listenAddress': '127.0.0.1:14000', 'httpPort': 80,
+            'managementListenAddress': '127.0.0.1:15000',
+            'certificate': 'own.pem', 'privateKey': 'key.pem'}}))
+        self.start('env', 'PEBBLE_VA_NOSLEEP=1', 'PEBBLE_WFE_NONCEREJECT=0',
+                   'pebble', '-config', 'pebble.json',
+                   stdout=subprocess.DEVNULL)
+        self.apply(f'route acme.test acme {A} 81')
+        self.tell('cert')
+        self.until(
+            lambda: bool(ssl.get_server_certificate(('127.0.0.1', 14000))),
+            True)
+        self.assertRegex(self.tell('order plain.test'), 'unauthorized.* 404')
+        self.assertEqual(self.tell('order acme.test'), '')
+        shell('curl -s --cacert own.pem https://127.0.0.1:15000/roots/0 >root')
+        self.until(lambda: https('acme.test', 'root'), '200 HTTP/2')
+        self.assertEqual(glob.glob('/run/jaco-ingress/*/order'), [])
+
+
+def main() -> int:
+    unshare = ['unshare', '--net', '--pid', '--kill-child', '--mount-proc']
+    if os.getpid() != 1:
+        if subprocess.run([*unshare, 'true'], check=False).returncode != 0:
+            print('SKIPPED: the ingress needs root and namespaces')
+            return 0
+        with tempfile.TemporaryDirectory() as directory:
+            return subprocess.call(
+                [*unshare, sys.executable, os.path.abspath(__file__), PROGRAM,
+                 *sys.argv[2:]],
+                cwd=directory, env={'PATH': '/usr/sbin:/usr/bin:/sbin:/bin'})
+    shell(SETUP)
+    for address in (A, B):
+        for server in (WebServer((address, 81), Web),
+                       socketserver.UDPServer((address, 81), Echo)):
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+    tests = unittest.main(argv=sys.argv[1:], exit=False, warnings='ignore')
+    return 0 if tests.result.wasSuccessful() else 1
+
+
+if __name__ == '__main__':
+    sys.exit(main())
