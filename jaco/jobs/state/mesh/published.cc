@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/job_key.h"
 
@@ -111,21 +112,6 @@ absl::Status CheckPublished(const JobTables& tables, const Job& job) {
   }
   if (has_routes) status.Update(CheckRoutePorts(route_ports, own, "this job"));
   return status;
-}
-
-const IngressRoute* FindRoute(const JobTables& tables,
-                              absl::string_view domain) {
-  const IngressRoute* found = nullptr;
-  for (const std::string& id : tables.index().publishing) {
-    for (const Group& group : tables.FindCurrent(id)->job().groups()) {
-      for (const IngressRoute& route : group.routes()) {
-        if (route.domain() != domain) continue;
-        if (route.tls() != IngressRoute::TLS_OFF) return &route;
-        found = &route;
-      }
-    }
-  }
-  return found;
 }
 
 IngressListeners::IngressListeners(const JobTables& tables) {

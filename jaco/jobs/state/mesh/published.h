@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::jobs {
@@ -23,10 +22,6 @@ inline bool Covers(const IngressPort& range, uint32_t port) {
 // Returns conflict if another job has one of the domains or ports of `job`, or
 // if routes and an ingress port would need the same port of a node.
 absl::Status CheckPublished(const JobTables& tables, const Job& job);
-
-// Returns a route for the domain, preferably one with TLS, or null.
-const IngressRoute* FindRoute(const JobTables& tables,
-                              absl::string_view domain);
 
 // The ports that the ingress needs, which allocations therefore cannot have.
 // An instance is valid only until the tables change.
