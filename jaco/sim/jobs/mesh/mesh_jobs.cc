@@ -126,6 +126,11 @@ void AddMeshFeatures(jobs::Job& job, Prng& prng) {
     if (group.network().mode() != "bridge") continue;
     DrawMeshNetworks(job, group, prng);
     DrawPublished(job, group, prng);
+    // The model of volumes does not keep the groups of a job together.
+    if (job.groups_size() > 1 && job.groups(1).tasks(0).has_container()) {
+      jobs::Task& second = *job.mutable_groups(1)->mutable_tasks(0);
+      second.mutable_container()->clear_mounts();
+    }
   }
 }
 
