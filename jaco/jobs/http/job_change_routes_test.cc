@@ -133,11 +133,20 @@ TEST_F(JobChangeRoutesTest, PreemptionsShowInPlansAndAllocations) {
   EXPECT_EQ(got.At("/TaskStates/t/Events/0/Details/oom_killed"), R"("true")");
 }
 
+TEST_F(JobChangeRoutesTest, ReadsShowTheMeshAndWaitingGroups) {
+  PutRow(*jobs_.rows.FindHost(RouteJobs::kHost),
+         "facts { mesh { unavailable: 'no nft' } }");
+  EXPECT_EQ(Get(host_).At("/Mesh/Unavailable"),
+            R"("ISOLATION_UNAVAILABLE: no nft")");
+  PutRow(*jobs_.rows.FindJob("web"), "waiting { name: 'g' awaited: 'db' }");
+  EXPECT_EQ(Get("/v1/job/web").At("/WaitingGroups"), R"({"g":["db"]})");
+}
+
 TEST_F(JobChangeRoutesTest, TheSchedulerIsConfigured) {
   const Got got = Get(kScheduler);
   EXPECT_EQ(got.At("/SchedulerConfig/SchedulerAlgorithm"), R"("spread")");
   EXPECT_EQ(Asked(kScheduler, got.At("/SchedulerConfig")),
-            "scheduler_change { config { } }");
+            R"(scheduler_change { config { mesh_pool: "10.248.0.0/16" } })");
   EXPECT_EQ(
       Asked(
           std::string(kScheduler) + "?cas=0",

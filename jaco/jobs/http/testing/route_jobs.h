@@ -74,6 +74,7 @@ class RouteJobs final : public server::Jobs {
   }
 
   const jobs::JobTables& tables() const override { return rows; }
+  server::IngressService* ingress() override { return nullptr; }
   void Change(const server::Caller&, jobs::Command command,
               server::Reply<jobs::Outcome> reply) override {
     commands.push_back(std::move(command));
