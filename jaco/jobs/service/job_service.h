@@ -27,7 +27,7 @@ class JobService final : public Jobs {
   JobService(NodeHandle* node, KvService* keys, AccessOptions access = {});
 
   const jobs::JobTables& tables() const override;
-  IngressService& ingress() override { return ingress_; }
+  IngressService* ingress() override { return &ingress_; }
   void Change(const Caller& caller, jobs::Command command,
               Reply<jobs::Outcome> reply) override;
   void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,

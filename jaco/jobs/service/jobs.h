@@ -51,8 +51,8 @@ class Jobs : public Service {
 
   // Returns this server's job tables. Read them inside the callback of `Await`.
   virtual const jobs::JobTables& tables() const = 0;
-  // Returns the service that manages the certificates of the ingress.
-  virtual IngressService& ingress() = 0;
+  // Returns the service for the certificates of routes, or null in a fake.
+  virtual IngressService* ingress() = 0;
 
   // Fills in the seed and executes an operator command. command.proto lists the
   // errors. Also fails with the errors of AuthorizeJobCommand.
