@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""Tests variables in templates and namespaces, and workload identities.
+"""Tests variables in templates and namespaces, workload identities, and the
+certificates of routes.
 
     e2e_secrets_test.py JACOD JACO [TEST...]
 """
 
 import base64
 import json
+import pathlib
 import socket
 import ssl
 import subprocess
@@ -39,6 +41,35 @@ class SecretsTest(JobsTest):
   def key_ids(self) -> List[str]:
     keys = self.node.ask(None, 'GET', '/.well-known/jwks.json').body['keys']
     return [key['kid'] for key in keys]
+
+  def test_an_operator_stores_a_certificate(self) -> None:
+    chain, key = self.node.root + '/chain.pem', self.node.root + '/key.pem'
+
+    def put(domain: str, bits: int, code: int = 0) -> str:
+      subprocess.run(
+          ['openssl', 'req', '-x509', '-newkey', f'rsa:{bits}', '-nodes',
+           '-subj', '/CN=*.shop.test', '-out', chain, '-keyout', key],
+          check=True, capture_output=True)
+      return self.jaco('ingress', 'cert', 'put', domain, chain, key, code=code)
+
+    self.assertIn('not a domain', put('a b', 1024, code=1))
+    self.assertIn('not valid for shop.test', put('shop.test', 1024, code=1))
+    self.assertIn('weak', put('*.shop.test', 1024, code=1))
+    put('*.Shop.test', 2048)
+    self.assertRegex(self.jaco('ingress', 'status'),
+                     r'\*.shop.test +valid +operator +2')
+    self.assertIn('stored for *.shop.test',
+                  self.jaco('ingress', 'cert', 'renew', 'a.shop.test', code=1))
+    stored = b''.join(
+        path.read_bytes() for path in pathlib.Path(self.node.root).rglob('*')
+        if path.is_file() and str(path) not in (chain, key))
+    self.assertTrue(pathlib.Path(chain).read_bytes() in stored)
+    self.assertFalse(b'RSA PRIVATE KEY' in stored)
+    limited = self.node.token('ci', '--role', 'jobs')
+    target = '/v1/ingress/certificate/*.shop.test'
+    self.assertEqual(self.node.ask(limited, 'DELETE', target).status, 403)
+    self.jaco('ingress', 'cert', 'delete', '*.shop.test')
+    self.assertNotIn('shop.test', self.jaco('ingress', 'status'))
 
   def test_a_task_reads_only_its_own_variables(self) -> None:
     reader = printing('{{ (nomadVar "nomad/jobs/db/g").pw }}')
