@@ -52,7 +52,7 @@ boost::json::object DomainJson(const server::IngressService& service,
 
 boost::json::array DomainsJson(server::Jobs& jobs,
                                const NamespaceFilter& filter, bool shows_all) {
-  const server::IngressService& service = jobs.ingress();
+  const server::IngressService& service = *jobs.ingress();
   server::HttpsDomains domains = server::HttpsDomainsOf(jobs.tables());
   for (const auto& [domain, row] : service.state().certificates().rows()) {
     if (shows_all) domains.try_emplace(domain);
@@ -67,7 +67,7 @@ boost::json::array DomainsJson(server::Jobs& jobs,
 
 boost::json::array IngressProblemsJson(server::Jobs& jobs) {
   boost::json::array list;
-  for (const auto& [id, row] : jobs.ingress().state().problems().rows()) {
+  for (const auto& [id, row] : jobs.ingress()->state().problems().rows()) {
     const jobs::Host* const host = server::ReporterOf(jobs.tables(), row);
     if (host == nullptr || !jobs::IsReady(*host)) continue;
     for (const std::string& problem : row.problems()) {
@@ -82,6 +82,7 @@ boost::json::array IngressProblemsJson(server::Jobs& jobs) {
 void ShowIngress(RouteCall call) {
   Show show = [filter = NamespaceFilter::All(call, server::kReadJobs),
                caller = call.caller](server::Jobs& jobs) -> Shown {
+    if (jobs.ingress() == nullptr) return NoService();
     const boost::json::object status = {
         {"Certificates",
          DomainsJson(jobs, filter,
@@ -129,7 +130,10 @@ void OfDomain(RouteCall call) {
         absl::StrCat(QuotedForMessage(call.argument),
                      " is not a domain such as example.com or *.example.com")));
   }
-  if (server::Jobs* const jobs = JobsOf(call)) kHandler(jobs->ingress(), call);
+  server::Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  if (jobs->ingress() == nullptr) return call.answer.Fail(NoService());
+  kHandler(*jobs->ingress(), call);
 }
 
 constexpr Route kIngressRoutes[] = {

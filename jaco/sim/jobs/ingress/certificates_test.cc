@@ -66,7 +66,7 @@ class IngressCertificatesTest : public ::testing::Test, public Site {
     Submit(job);
   }
   server::IngressService& Service() {
-    return Leader().Get<server::Jobs>().ingress();
+    return *Leader().Get<server::Jobs>().ingress();
   }
   std::string ServedBy(int host) {
     auto all = hosts[host]->ingress().secrets().certificates;
