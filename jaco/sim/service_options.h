@@ -15,7 +15,9 @@ namespace jaco::sim {
 //   1 to 7    Raft and storage, exactly as DrawSwarmOptions draws them
 //   8 to 14   the whole etcd API
 //   15        many keys on disk
-//   16 to 22  job files
+//   16 to 20  job files
+//   21        containers
+//   22        containers and the mesh
 //   23        the HTTP API without jobs
 //   0         a cluster that grows to nine servers and shrinks again
 inline constexpr uint64_t kWorldKinds = 24;
