@@ -55,8 +55,10 @@ void CheckTranslation(const jobs::ComposeFiles& files, bool loads) {
   }
   // The job must survive the round trip through JSON to the servers.
   const auto again = jobs::JobFromJson(jobs::JobToJson(read->job));
-  JACO_CHECK(again.ok());
-  JACO_CHECK(again->job.SerializeAsString() == read->job.SerializeAsString());
+  JACO_CHECK_MSG(again.ok(), again.status().message());
+  JACO_CHECK_MSG(
+      again->job.SerializeAsString() == read->job.SerializeAsString(),
+      read->job.ShortDebugString(), " became ", again->job.ShortDebugString());
 }
 
 }  // namespace

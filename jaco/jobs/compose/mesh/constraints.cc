@@ -79,8 +79,8 @@ void FillConstraints(MeshService& service) {
   }
   if (const uint32_t max = document.Count(keys["max_replicas_per_node"], 0);
       max > 0)
-    AddConstraint("${node.unique.id}", kDistinctProperty, absl::StrCat(max),
-                  service.group);
+    AddConstraint("${node.unique.id}", kDistinctProperty,
+                  max == 1 ? "" : absl::StrCat(max), service.group);
   keys.RefuseRest();
 }
 

@@ -204,7 +204,7 @@ TEST_F(ComposeMeshTest, Mounts) {
        {"uploads/0/content target: /a", "uploads/1/content target: /b",
         "!compose.yaml"}},
       {"volumes: ['./html:/h']",
-       {"KIND_FILES", "an update discards", "!KIND_VOLUME"}},
+       {"uploads/0", "an update discards", "!KIND_VOLUME"}},
       {"volumes: ['./html:/var/lib/x']",
        {"seed: uploads/0/content", "only once"}},
       {"volumes: ['./html:/h']",
