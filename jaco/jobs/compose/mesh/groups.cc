@@ -75,6 +75,7 @@ class MeshTranslation {
     keys["depends_on"];  // See AddDependencies.
     keys.RefuseRest(kRefusedWithMesh);
     deploy.RefuseRest();
+    if (task.container().ByteSizeLong() == 0) task.clear_container();
     document_.reading().Spend(task.ByteSizeLong());
   }
 
