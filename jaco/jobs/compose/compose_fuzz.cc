@@ -72,8 +72,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     boost::json::error_code error;
     JACO_CHECK(boost::json::parse(config->json, error).is_object());
   }
-  CheckTranslation(files, config.ok());
-  files.form = jobs::ComposeForm::kHost;
+  if (size % 4 == 0) files.form = jobs::ComposeForm::kHost;
   CheckTranslation(files, config.ok());
   return 0;
 }
