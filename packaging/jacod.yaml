@@ -74,7 +74,8 @@
 #record_bytes: 1073741824
 
 # Storage quota in bytes for keys and their history on the leader's disk. Writes
-# are rejected above it; `0` means no limit. Use the same value on all servers.
+# are rejected above it; `0` means no limit. Uploads may use a quarter. Use the
+# same value on all servers.
 #keys_quota_bytes: 34359738368
 
 # Minimum number of seconds for which old revisions of keys stay readable. `0`
@@ -398,6 +399,44 @@
 
 # Mount path of the JWT auth method with which tasks log in to Vault.
 #vault_auth_path: jwt-nomad
+
+# Whether this node joins the mesh, which Compose deployments and the ingress
+# need.
+#agent_mesh: true
+
+# UDP port on which this node receives WireGuard traffic from other nodes.
+#agent_mesh_port: 51820
+
+# `IP:PORT` to which other nodes send WireGuard traffic, such as a port that a
+# NAT gateway forwards.
+#agent_mesh_endpoint: 10.0.0.5:51820   # example
+
+# Whether this node serves the cluster's routes and published ports.
+#ingress_enabled: true
+
+# IPv4 address on which to serve routes, and published ports that name no
+# address.
+#ingress_address: 10.0.0.5   # example
+
+# Port for routes without TLS, redirects to HTTPS, and ACME challenges.
+#ingress_http_port: 80
+
+# Port for routes with TLS.
+#ingress_https_port: 443
+
+# Whether this node may order certificates for routes by ACME, which accepts the
+# CA's terms of service.
+#acme_enabled: true
+
+# URL of the ACME directory. Use the same value on all nodes.
+#acme_ca: https://ca.lan/acme/directory   # example
+
+# File with the CA certificates that verify `acme_ca`.
+#acme_ca_file: /etc/jaco/acme-ca.crt   # example
+
+# ACME contact address for routes that name none. Use the same value on all
+# nodes.
+#acme_email: ops@example.com   # example
 
 # Whether every token that may submit jobs may use `raw_exec`. Set this and the
 # other `allow_` settings alike on all servers.
