@@ -110,10 +110,10 @@ class ImageBuilder {
     arguments_.insert(arguments_.end(), {"--", recipe_.context});
     if (status_.ok()) status_ = RunBuildah(arguments_, variables_);
     if (!status_.ok()) return status_;
-    status_ = RunBuildah(
-        {"push", "--quiet", "--disable-compression=false",
-         ReadBuildFile(scratch_ + "/id").value_or(""), "dir:" + ImagePath("")},
-        {});
+    status_ = RunBuildah({"push", "--quiet", "--disable-compression=false",
+                          ReadBuildFile(scratch_ + "/id").value_or(""),
+                          absl::StrCat("dir:", scratch_, "/image")},
+                         {});
     if (!status_.ok()) return status_;
     return OpenBlobs();
   }
