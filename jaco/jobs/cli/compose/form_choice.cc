@@ -30,8 +30,11 @@ std::string WhyLevelIsTooLow(JobClient& client) {
 std::string WhyNodeLacksMesh(const Json& host) {
   if (!host["Drivers"]["docker"]["Healthy"].IsTrue())
     return "it has no docker driver";
-  return host["Mesh"].IsNull() ? "its agent has no mesh"
-                               : host["Mesh"]["Unavailable"].Text();
+  if (host["Mesh"].IsNull()) return "its agent has no mesh";
+  // A node that only lacks a subnet may be about to get one, which must not
+  // put a deployment on the host's network permanently.
+  const std::string why = host["Mesh"]["Unavailable"].Text();
+  return why.starts_with("ISOLATION_UNAVAILABLE") ? why : "";
 }
 
 std::string WhyNoNodeHasMesh(JobClient& client) {

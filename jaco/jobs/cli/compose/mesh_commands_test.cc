@@ -100,12 +100,15 @@ class MeshCommandsTest : public JobCliTest {
 
 TEST_F(MeshCommandsTest, ANewDeploymentUsesTheMeshIfTheClusterCan) {
   const std::string docker = "'Drivers':{'docker':{'Healthy':true}},'Mesh':";
-  const std::string unable = Host(1, docker + "{'Unavailable':'no nft'}");
-  On(kHosts, {List({unable, Host(2, docker + "{}")})});
+  const std::string unable =
+      Host(1, docker + "{'Unavailable':'ISOLATION_UNAVAILABLE'}");
+  On(kHosts, {List({unable, Host(2, docker + "{'Unavailable':'no subnet'}")})});
   EXPECT_EQ(DriverOfNewDeployment(), "docker");
   On(kHosts, {List({unable})});
   EXPECT_EQ(DriverOfNewDeployment(), "exec");
-  EXPECT_THAT(err_.str(), HasSubstr("(node-1: no nft); the deployment uses"));
+  EXPECT_THAT(
+      err_.str(),
+      HasSubstr("(node-1: ISOLATION_UNAVAILABLE); the deployment uses"));
   On(kHosts, {"[]"});
   EXPECT_EQ(DriverOfNewDeployment(), "docker");
   On("GET /v1/cluster/status", {"{'feature_level':7}"});
