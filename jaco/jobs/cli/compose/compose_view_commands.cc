@@ -141,6 +141,13 @@ std::string StateOfReplica(const Json& allocation, const Json& task) {
   return task["Failed"].IsTrue() ? "failed" : "complete";
 }
 
+// A deployment's verdict remains after a healthy replica begins to fail.
+std::string HealthOfReplica(const Json& allocation) {
+  return IsHealthy(allocation) && !WhyItFails(allocation).empty()
+             ? "failing"
+             : HealthOf(allocation);
+}
+
 void AddReplicaRows(const JobStatusView& view, const ViewOptions& options,
                     Rows& rows) {
   for (const Json& one : ReplicasOf(view.job, view.allocations, options)) {
@@ -149,7 +156,7 @@ void AddReplicaRows(const JobStatusView& view, const ViewOptions& options,
       rows.push_back({ReplicaName(view.job, service, one), ShortId(one["ID"]),
                       one["NodeName"].Text(),
                       absl::StrCat(RevisionOf(one["JobVersion"])),
-                      StateOfReplica(one, task), HealthOf(one),
+                      StateOfReplica(one, task), HealthOfReplica(one),
                       absl::StrCat(task["Restarts"].Number()),
                       HasEnded(one) ? "" : one["MeshAddress"].Text()});
     }

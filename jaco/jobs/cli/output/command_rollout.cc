@@ -100,7 +100,10 @@ class Rollout {
     std::map<std::string, AllocationProblem> found;
     size_t examined = 0;
     for (const Json& one : NewestOfEachName(*all)) {
-      if (one["DeploymentStatus"]["Healthy"].IsTrue()) continue;
+      // A dependency that has become healthy may still fail to complete.
+      if (one["DeploymentStatus"]["Healthy"].IsTrue() &&
+          WhyItFails(one).empty())
+        continue;
       if (++examined > kExaminedMax) break;
       const auto why = Diagnose(one);
       if (!why) return false;
@@ -145,7 +148,7 @@ class Rollout {
     return true;
   }
 
-  // Returns lines about missing capacity, dependencies and pending manual
+  // Returns lines about missing capacity and pending manual
   // health decisions.
   std::optional<std::string> WhatItWaitsFor() {
     const std::string job_id = deployment_["JobID"].Text();
@@ -156,8 +159,9 @@ class Rollout {
     const Json unplaced = UnplacedOf(*all);
     const auto hosts = unplaced.IsNull() ? Json() : client_->Hosts();
     if (!hosts) return std::nullopt;
-    std::string text =
-        WhyUnplaced(unplaced, *job, *hosts) + DescribeWaitingGroups(*job);
+    // Waiting for a dependency is normal, so it causes no deadline warning.
+    TellOnce("dependencies", DescribeWaitingGroups(*job));
+    std::string text = WhyUnplaced(unplaced, *job, *hosts);
     for (const Json& group : (*job)["TaskGroups"].Items()) {
       if (group["Update"]["HealthCheck"].Text() != "manual") continue;
       text += Line("Group \"", group["Name"].Text(),
