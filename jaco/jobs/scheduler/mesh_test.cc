@@ -118,7 +118,6 @@ TEST_F(MeshTest, GivesEachSubnetAndKeyToOneNode) {
 TEST_F(MeshTest, ChangesThePoolOnlyWhileItIsUnused) {
   Do(Joining(1));
   ASSERT_EQ(SetPool("172.20.5.0/24"), "");
-  Do(Joining(1));
   EXPECT_EQ(Node(1).mesh().address(), "172.20.5.1");
   Launch(Meshed("a", 1));
   EXPECT_THAT(SetPool("10.9.0.0/16"), HasSubstr("while job \"a\""));

@@ -1,6 +1,7 @@
 #include "jaco/jobs/state/change.h"
 
 #include <utility>
+#include <vector>
 
 #include "jaco/base/error.h"
 #include "jaco/base/hash.h"
@@ -235,14 +236,24 @@ absl::Status Change::Configure(const SchedulerChange& request) {
     return absl::OkStatus();
   }
   SchedulerConfig config = request.config();
+  std::vector<std::string> renumbered;
   if (config.mesh_pool().empty()) {
     config.set_mesh_pool(tables_.config().mesh_pool());
   } else if (config.mesh_pool() != MeshPoolOf(tables_.config())) {
+    // Nodes that are down get their new subnets when they return.
+    for (const auto& [subnet, host] : tables_.index().mesh.by_subnet) {
+      if (IsReady(*host)) renumbered.push_back(host->id());
+    }
     const absl::Status left = LeaveMeshPool(config.mesh_pool());
     if (!left.ok()) return left;
   }
   config.set_modify_index(index());
   tables_.Put(std::move(config));
+  for (const std::string& id : renumbered) {
+    Host host = *tables_.FindHost(id);
+    JoinMesh(host);
+    Save(std::move(host));
+  }
   context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "algorithm",
                  request.config().binpack() ? "binpack" : "spread");
   return absl::OkStatus();

@@ -19,7 +19,6 @@ void Change::JoinMesh(Host& host) const {
   }
 }
 
-// Nodes get subnets of the new pool with their next heartbeat.
 absl::Status Change::LeaveMeshPool(const std::string& next) {
   if (!MeshPool::Parse(next).has_value()) {
     return Refused(
