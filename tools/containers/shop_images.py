@@ -102,6 +102,7 @@ class Layout:
     config = self.add_json(
         'config', os='linux', config=settings,
         architecture=output('dpkg', '--print-architecture').strip(),
+        history=[{'created': '2000-01-01T00:00:00Z'} for _ in layers],
         rootfs={'type': 'layers',
                 'diff_ids': [layer['digest'] for layer in layers]})
     manifest = self.add_json('manifest', schemaVersion=2, config=config,
