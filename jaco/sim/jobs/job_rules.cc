@@ -56,8 +56,10 @@ template <typename Row>
 bool HasRightIndexes(const JobRowChange& change, uint64_t index) {
   const auto* after = change.After<Row>();
   if (after == nullptr) return true;
-  return after->modify_index() == index &&
-         (after->create_index() == index) == change.adds();
+  if (after->modify_index() != index) return false;
+  if (after->create_index() != index) return !change.adds();
+  // One entry may create a row and then change it.
+  return change.adds() || change.Before<Row>()->create_index() == index;
 }
 
 }  // namespace

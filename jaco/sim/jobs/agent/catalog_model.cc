@@ -70,8 +70,11 @@ std::vector<jobs::Instance> PredictInstances(const jobs::Host& node,
     one.set_host_name(node.facts().name());
     one.set_host_address(node.facts().address());
     one.set_datacenter(node.facts().datacenter());
-    one.set_address(service.address().empty() ? node.facts().address()
-                                              : expand(service.address()));
+    // The services of generated mesh groups have no published port.
+    one.set_address(allocation.mesh_address().empty()
+                        ? node.facts().address()
+                        : allocation.mesh_address());
+    if (!service.address().empty()) one.set_address(expand(service.address()));
     one.set_port(PredictPort(service.port(), allocation.ports()));
     const bool canary = allocation.canary() && !service.canary_tags().empty();
     for (const std::string& tag :
