@@ -99,7 +99,9 @@ class Agent::Impl final : AgentServices {
 
   ServerSelector& server_selector() { return *server_selector_; }
   const std::string& host_id() const { return identity_.host_id(); }
-  bool IsIdle() const { return alloc_table_.IsEmpty(); }
+  bool IsIdle() const {
+    return alloc_table_.IsEmpty() && (!views_.has_value() || views_->IsEmpty());
+  }
   Instant last_answer() const {
     return server_selector_.has_value() ? server_selector_->last_answer()
                                         : started_at_;

@@ -40,7 +40,8 @@ class Agent {
 
   // Returns the node ID, which is empty until the agent has started.
   const std::string& host_id() const;
-  // Returns true if no task is running or waiting to start.
+  // Returns true if no task is running or waiting to start, and the node has no
+  // mesh or ingress to maintain.
   bool IsIdle() const;
   // Returns when a server last responded, even with an error. Before the first
   // response, returns the agent's start time.

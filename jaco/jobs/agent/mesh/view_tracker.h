@@ -43,6 +43,8 @@ class ViewTracker {
   bool Contains(const std::string& allocation) const {
     return members_.contains(allocation);
   }
+  // Returns true if the newest view is empty and has been applied.
+  bool IsEmpty() const { return mark_ == 0 && !saving_.has_value(); }
 
  private:
   // Differs from the mark of the empty view, so that the servers send any view.
