@@ -54,6 +54,19 @@ MaybeComposed ReadInForm(jobs::ComposeFiles files, jobs::ComposeForm form) {
   return jobs::ReadCompose(files);
 }
 
+absl::Status NeedsUpgrade(const std::string& why) {
+  return MakeError(ErrorCode::kConfigMismatch, why + ": upgrade all servers");
+}
+
+MaybeComposed ReadInNamedForm(JobClient& client,
+                              const jobs::ComposeFiles& files,
+                              jobs::ComposeForm form) {
+  const std::string why =
+      form == jobs::ComposeForm::kMesh ? WhyLevelIsTooLow(client) : "";
+  if (!why.empty()) return NeedsUpgrade(why);
+  return ReadInForm(files, form);
+}
+
 MaybeComposed ReadNewDeployment(JobClient& client,
                                 const jobs::ComposeFiles& files) {
   const std::string low_level = WhyLevelIsTooLow(client);
@@ -69,9 +82,7 @@ MaybeComposed ReadNewDeployment(JobClient& client,
     return on_host;
   }
   if (!on_mesh.ok()) return on_mesh;
-  if (!low_level.empty()) {
-    return MakeError(ErrorCode::kConfigMismatch, why + ": upgrade all servers");
-  }
+  if (!low_level.empty()) return NeedsUpgrade(why);
   if (absl::c_any_of(on_mesh->job.groups(), jobs::UsesMesh)) {
     on_mesh->warnings.push_back(why + "; the services wait until one can");
   }
@@ -121,7 +132,7 @@ std::optional<ChosenForm> ChooseForm(JobClient& client,
       files.deployed_volumes.insert(one["Name"].Text());
   }
   auto composed =
-      client.Take(config->form         ? ReadInForm(files, *config->form)
+      client.Take(config->form ? ReadInNamedForm(client, files, *config->form)
                   : deployed->IsNull() ? ReadNewDeployment(client, files)
                                        : ReadUpdate(files, *deployed));
   if (!composed) return std::nullopt;

@@ -129,6 +129,9 @@ TEST_F(MeshCommandsTest, OnlyTheOverlayChangesTheFormOfADeployment) {
   EXPECT_THAT(err_.str(), HasSubstr("`network: mesh`"));
   Write("jaco.yaml", "deployment: web\nnetwork: mesh");
   EXPECT_EQ(Applied()["Driver"].Text(), "docker");
+  On("GET /v1/cluster/status", {"{'feature_level':7}"});
+  EXPECT_EQ(Apply(), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("need feature level 8"));
 }
 
 TEST_F(MeshCommandsTest, AProjectCanComeFromStandardInput) {
