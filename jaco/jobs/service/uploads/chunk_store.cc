@@ -7,7 +7,6 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
-#include "jaco/base/rare.h"
 #include "jaco/kv/proto/error_cause.h"
 #include "jaco/kv/service/kv_service.h"
 #include "jaco/server/crypto/keyring.h"
@@ -95,7 +94,6 @@ absl::StatusOr<std::string> DecryptChunk(const NodeHandle& node,
   if (!keyring.ok()) return keyring.status();
   auto bytes = keyring->Open(purpose, row.value());
   if (bytes.ok()) return bytes;
-  JACO_RARE("uploads: a chunk cannot be decrypted");
   kv::Command command;
   IfChunkIsAt(row.key(), row.mod_revision(), command)
       .mutable_request_delete_range()

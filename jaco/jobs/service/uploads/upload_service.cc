@@ -84,7 +84,6 @@ void UploadService::Inspect(const jobs::Blob& blob,
                  if (!stored.ok()) return reply(stored.status());
                  std::vector<uint64_t> missing = MissingChunks(blob, *stored);
                  if (blob.complete() && !missing.empty()) {
-                   JACO_RARE("uploads: a complete blob lacks a chunk");
                    return SetComplete(blob, false, std::move(reply));
                  }
                  if (!blob.complete() && missing.empty()) {
