@@ -109,8 +109,10 @@ class UploadsTest(ContainersTest):
     self.jaco('delete', 'shop', '--wait')
     wait('no chunks',
          lambda: bool(self.jaco('system', 'gc')) and not self.chunks())
-    shutil.rmtree(next(pathlib.Path(self.node.agent_dir).rglob('blobs')))
+    cache = pathlib.Path(self.node.agent_dir, 'blobs')
+    shutil.rmtree(cache)
     self.jaco('operator', 'snapshot', 'restore', snapshot)
+    wait('new downloads', lambda: len(list(cache.glob('*'))) == 6)
     self.expect_output('v1 open')
     self.jaco('delete', 'shop', '--wait')
 
