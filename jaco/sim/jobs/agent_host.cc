@@ -115,6 +115,8 @@ std::string AgentHost::host_id() const {
   return incarnation_ == nullptr ? "" : incarnation_->agent.host_id();
 }
 
+bool AgentHost::IsIdle() const { return incarnation_->agent.IsIdle(); }
+
 // If the agent fails to start, it is restarted, as systemd would do.
 void AgentHost::Start() {
   if (incarnation_ != nullptr) return;

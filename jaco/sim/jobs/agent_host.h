@@ -62,6 +62,8 @@ class AgentHost {
   SimIngress& ingress() { return ingress_; }
   // Returns the host ID, or an empty string if no agent has started.
   std::string host_id() const;
+  // See agent::Agent::IsIdle. The agent must be running.
+  bool IsIdle() const;
 
  private:
   struct Incarnation;

@@ -99,6 +99,12 @@ TEST_F(MeshAgentTest, TheViewSurvivesARebootWithoutServers) {
   EXPECT_EQ(Backends().size(), 1);
 }
 
+TEST_F(MeshAgentTest, AnAgentThatOnlyServesTheIngressIsNotIdle) {
+  EXPECT_TRUE(hosts[0]->IsIdle());
+  Deploy();
+  EXPECT_FALSE(Other().IsIdle());
+}
+
 TEST_F(MeshAgentTest, AnUnsavedViewIsNotReplacedByAnOlderOne) {
   Deploy();
   Other().FailDisk(1);
