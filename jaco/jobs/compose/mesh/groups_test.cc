@@ -103,9 +103,9 @@ TEST_F(ComposeMeshTest, ProcessAndLimits) {
       {"logging: {driver: none}, labels: [a=b]",
        {"logs_disabled", "labels { key: a"}},
       {"platform: linux/x86_64, deploy: {placement: {constraints: "
-       "[node.labels.a != b], max_replicas_per_node: 2}}",
-       {"right: amd64", "${meta.a} right: b operand: !=",
-        "right: 2 operand: distinct_property"}},
+       "[node.labels.a != b], max_replicas_per_node: 1}}",
+       {"right: amd64",
+        "${meta.a} right: b operand: !=", "id} operand: distinct_property"}},
   });
 }
 
@@ -242,6 +242,7 @@ TEST_F(ComposeMeshTest, Mounts) {
        "volumes: {v: {driver_opts: {type: nfs, device: ':/e'}}}"},
       {"tmpfs: '/t:size=1k,exec,mode=700'",
        {"tmpfs_bytes: 1024 tmpfs_mode: 448 file_system_options: exec"}},
+      {"", {"!has no volume"}, "  db: {image: postgres, command: psql}"},
       {"", {"db has no volume"}, "  db: {image: 'postgres:17'}"},
   });
 }

@@ -313,6 +313,12 @@ class MountTranslation {
 // Docker Compose keeps the VOLUMEs of an image across updates, and jaco does
 // not. The image is unknown here, so this goes by its name.
 void WarnOfUnsavedDatabase(const MeshService& service) {
+  // Migrations and backups use these images for their clients.
+  const auto& args = service.task.args();
+  if (!service.container().entrypoint().empty() ||
+      (!args.empty() && !args[0].starts_with("-") &&
+       !IsOneOf(args[0], "mariadbd mongod mysqld postgres server")))
+    return;
   absl::string_view image = service.task.image();
   image.remove_prefix(image.rfind('/') + 1);
   if (!IsOneOf(image.substr(0, image.find_first_of(":@")),
