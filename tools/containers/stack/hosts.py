@@ -34,7 +34,7 @@ UNITS = {
         exec jacod --agent''',
 }
 
-FOOTPRINT = '''ip -brief link | cut -d' ' -f1; ip -4 route show table all
+FOOTPRINT = '''ip -brief link | sed 's,[@ ].*,,'; ip -4 route show table all
     ip rule; nft list ruleset; findmnt --raw --noheadings --output TARGET
     ss --no-header --listening --tcp --udp --numeric | awk '{print $1, $5}'
     ps -e -o comm='''
