@@ -135,6 +135,10 @@ TEST_F(ComposeMeshTest, HealthRestartsAndDependencies) {
   ExpectJobs({
       {"", {"may_complete", "waits: true"}},
       {"restart: 'no'", {"may_complete", "!attempts", "!unlimited: true"}},
+      {"restart: 'no', depends_on: {db: {condition: "
+       "service_completed_successfully}}",
+       {"!attempts", "healthy_deadline_ns: 610000000000 }"},
+       db},
       {"restart: 'on-failure:4'", {"attempts: 4", "!waits"}},
       {"deploy: {restart_policy: {delay: 1m}}",
        {"delay_ns: 60000000000 waits", "!may_complete"}},

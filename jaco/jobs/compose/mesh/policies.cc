@@ -234,20 +234,20 @@ void FillHealth(MeshService& service) {
 }
 
 void FillRestarts(MeshService& service) {
-  const RestartRule rule = RestartRuleOf(service);
+  RestartRule rule = RestartRuleOf(service);
   const bool one_shot =
       service.stack.IsAwaited(service.value,
                               "service_completed_successfully") ||
       service.document.Text(service.deploy["mode"]) == "replicated-job";
+  // A migration that has failed halfway may not be safe to repeat.
+  if (one_shot && rule.condition.empty()) rule.condition = "none";
   const bool completes =
       one_shot ||
       (rule.condition.empty() ? !IsServer(service) : rule.condition != "any");
   // A guest that failed permanently would stop its whole group.
   const bool limited =
       !service.IsGuest() && (rule.condition == "none" || rule.attempts > 0);
-  // A one-shot service keeps the job's default, so that its failure shows.
-  if (!one_shot || !rule.condition.empty())
-    *service.task.mutable_restart() = RestartPolicyOf(rule, limited);
+  *service.task.mutable_restart() = RestartPolicyOf(rule, limited);
   if (service.IsGuest()) {
     service.task.mutable_lifecycle()->set_hook(Lifecycle::HOOK_POSTSTART);
     service.task.mutable_lifecycle()->set_sidecar(rule.condition == "any");
@@ -278,6 +278,10 @@ void FillRollout(MeshService& service, bool global) {
   service.NoEffect(service.deploy["rollback_config"],
                    "a rollback follows update_config");
   FillUpdateTimes(document, keys, global, group);
+  // A failed replica that is not replaced fails the update at once.
+  if (!group.reschedule().unlimited() &&
+      service.stack.IsRequiredToComplete(service.value))
+    group.mutable_update()->clear_progress_deadline_ns();
   FillUpdateOrder(service, keys["order"], global);
   // If no other replica can take the requests, a delay only adds downtime.
   if (IsStateless(group) || group.count() > 1)

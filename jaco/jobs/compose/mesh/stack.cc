@@ -22,8 +22,12 @@ Stack::Stack(const Document& document, const Project& project,
     references_["service:" + key] = service;
     if (const Value* container = Find(*service, "container_name"))
       references_["container:" + container->text] = service;
-    for (const Value& one : ItemsAt(*service, "depends_on"))
+    for (const Value& one : ItemsAt(*service, "depends_on")) {
       awaited_.emplace(one.name, TextAt(one, "condition"));
+      if (TextAt(one, "condition") == "service_completed_successfully" &&
+          TextAt(one, "required") == "true")
+        required_.insert(one.name);
+    }
   }
   for (const auto& [key, service] : services_)
     owners_[key] = FindOwner(*service);

@@ -41,6 +41,10 @@ class Stack {
   bool IsAwaited(const Value& service, const std::string& condition) const {
     return awaited_.contains({service.name, condition});
   }
+  // Returns true if another service cannot start unless `service` succeeds.
+  bool IsRequiredToComplete(const Value& service) const {
+    return required_.contains(service.name);
+  }
 
  private:
   const Value* FindOwner(const Value& service) const;
@@ -54,6 +58,7 @@ class Stack {
   Index references_;
   Index owners_;
   std::set<std::pair<std::string, std::string>> awaited_;
+  std::set<std::string> required_;
 };
 
 }  // namespace jaco::jobs::compose
