@@ -307,7 +307,7 @@ void IngressService::CollectGarbage(const HttpsDomains& domains) {
 void IngressService::Collect(Metrics* metrics) const {
   for (const auto& [domain, use] : HttpsDomainsOf(JobTablesOf(*node_))) {
     const ingress::Certificate* const row = state().CertificateFor(domain);
-    AddGauge("jaco_ingress_certificate_expiry_timestamp_seconds",
+    AddGauge("jaco_ingress_certificate_expiry_seconds",
              "When the domain's certificate expires, or 0 if it has none.",
              row == nullptr ? 0 : row->not_after_unix_ms() / 1'000, metrics,
              {{"domain", domain}});
