@@ -200,11 +200,14 @@ class GroupGoal {
     const Allocation* newest = all.empty() ? nullptr : all.back();
     if (need.version == nullptr) need.version = VersionFor(need.slot, newest);
     if (need.version == nullptr) return;
-    // The fallback version does not repeat finished work.
-    if (newest != nullptr && newest->succeeded() && need.version != &version_)
-      return;
     if (newest != nullptr && jobs::IsLive(*newest))
       return LookAtLive(*newest, need);
+    // The fallback version does not repeat finished work.
+    for (const Allocation* one : all) {
+      if (SucceededFor(*one, *need.version) ||
+          (one == newest && one->succeeded() && need.version != &version_))
+        return;
+    }
     if (newest != nullptr && newest->version_index() == need.version->index() &&
         newest->status() == jobs::CLIENT_STATUS_FAILED &&
         newest->stop() == jobs::STOP_REASON_NONE) {
