@@ -186,5 +186,24 @@ TEST_F(DependenciesTest, DoesNotRepeatWorkThatFinishesDuringTheWait) {
   EXPECT_EQ(Running(), "web:2");
 }
 
+TEST_F(DependenciesTest, DoesNotFallBackToFinishedWork) {
+  Launch(Stack("COMPLETED", "1"));
+  Tell(Newest("a"), kDone);
+  const Allocation& finished = Web();
+  Tell(finished, kDone);
+  Launch(Stack("COMPLETED", "2"));
+  Tell(Newest("a"), kDone);
+  EXPECT_FALSE(IsGarbage(tables, finished));
+  Launch(Stack("COMPLETED", "3"));
+  EXPECT_EQ(Running(), "g:3 web:2");
+  Do("host_drain { enable: true host_id: '" + Web().host_id() + "' }");
+  Settle();
+  EXPECT_EQ(Running(), "g:3");
+  Step();
+  Do("job_evaluate { job_id: 'a' }");
+  Settle();
+  EXPECT_EQ(Running(), "g:3");
+}
+
 }  // namespace
 }  // namespace jaco::jobs

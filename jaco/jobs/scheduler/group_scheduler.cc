@@ -178,6 +178,19 @@ class GroupScheduler {
                : rollout_.VersionFor(vacancy.slot, vacancy.previous.allocation);
   }
 
+  // Returns true if the slot, which must have had an allocation, would run the
+  // fallback version although its work is done.
+  bool FallbackRepeatsWork(const Vacancy& key) const {
+    const JobVersion* version = VersionFor(key);
+    if (version == &version_) return false;
+    const auto slot =
+        tables_.AllocationsIn(version_.job().id(), group_.name(), key.key);
+    return slot.back()->succeeded() ||
+           std::ranges::any_of(slot, [version](const Allocation* one) {
+             return HasDoneWorkOf(*one, *version);
+           });
+  }
+
   void Reconcile(Vacancy key, bool done) {
     const Allocation& allocation = *key.previous.allocation;
     const bool wanted = !done && IsWanted(key);
@@ -192,11 +205,7 @@ class GroupScheduler {
     }
     if (done) ++counts_.ignore;
     if (!wanted || (key.host != nullptr && !IsOpen(*key.host))) return;
-    // Finished work is not repeated with the fallback version.
-    if (VersionFor(key) == nullptr ||
-        (allocation.succeeded() && VersionFor(key) != &version_)) {
-      return;
-    }
+    if (VersionFor(key) == nullptr || FallbackRepeatsWork(key)) return;
     if (allocation.status() == CLIENT_STATUS_FAILED &&
         allocation.version_index() == VersionFor(key)->index() &&
         allocation.stop() == STOP_REASON_NONE) {
@@ -243,7 +252,8 @@ class GroupScheduler {
     NoteVerdict(allocation);
     if (IsDrained(*entry.host)) {
       ++counts_.migrate;
-      if (key.host == nullptr) return Replace(key, CAUSE_MIGRATION);
+      if (key.host == nullptr && !FallbackRepeatsWork(key))
+        return Replace(key, CAUSE_MIGRATION);
       return builder_.Stop(allocation, STOP_REASON_MIGRATION);
     }
     if (IsCurrent(allocation)) {

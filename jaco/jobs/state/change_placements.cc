@@ -283,7 +283,7 @@ bool Change::Place(const Placement& placement, const Plan& plan,
   const Rollout rollout(tables_, current, wanted.name());
   const JobVersion* version =
       VersionFor(placement, rollout, current, predecessors);
-  if (version == nullptr || !NameAllows(placement, predecessors, current))
+  if (version == nullptr || !NameAllows(placement, predecessors, *version))
     return false;
   const Group& group = *FindGroup(version->job(), wanted.name());
   Predecessors leaving = predecessors;

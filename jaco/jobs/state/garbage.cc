@@ -16,6 +16,24 @@ bool HasLostItsPlacement(const JobTables& tables,
   return host == nullptr || host->create_index() != allocation.host_seat();
 }
 
+// Returns true if the allocation proves that the work of a present or future
+// fallback version is done. An old migration would otherwise run again.
+bool HasDoneWorkOfFallback(const JobTables& tables, const JobVersion& current,
+                           const Allocation& allocation) {
+  if (!allocation.succeeded()) return false;
+  const JobVersion* fallback =
+      Rollout(tables, current, allocation.group()).fallback();
+  if (fallback != nullptr && HasDoneWorkOf(allocation, *fallback)) return true;
+  if (current.job().type() != JOB_TYPE_SERVICE) return false;
+  const JobVersion* stable = nullptr;
+  for (const uint64_t index : tables.FindJob(allocation.job_id())->versions()) {
+    const JobVersion* version = tables.FindVersion(index);
+    if (version->stable() && !version->stop()) stable = version;
+  }
+  return stable != nullptr && allocation.version_index() <= stable->index() &&
+         HasDoneWorkOf(allocation, *stable);
+}
+
 }  // namespace
 
 bool IsGarbage(const JobTables& tables, const Allocation& allocation) {
@@ -28,6 +46,7 @@ bool IsGarbage(const JobTables& tables, const Allocation& allocation) {
     return false;
   }
   if (current->index() != allocation.version_index()) {
+    if (HasDoneWorkOfFallback(tables, *current, allocation)) return false;
     const JobVersion* fallback =
         Rollout(tables, *current, allocation.group()).fallback();
     if (fallback == nullptr ||
