@@ -123,7 +123,7 @@ JOB = """job "j" {
     task "main" {
       driver = "docker"
       config { image = "i" }
-      # artifact dispatch_payload identity resources template vault
+      # artifact dispatch_payload identity resources template upload vault
     }
   }
 }
@@ -141,6 +141,7 @@ def job_around(snippet: str) -> str:
         return job_around('config {\nimage = "i"\n%s}' % snippet)
     if word == 'config':
         return JOB.replace('config { image = "i" }', snippet)
+    snippet = snippet.replace('sha256:HEX', 'sha256:' + '0' * 64)
     body = '\ndriver = "docker"\nconfig { image = "i" }\n'
     snippet = snippet.replace('# ...', body).replace('{ ... }', '{%s}' % body)
     snippet = snippet.replace('  ...\n', 'task "t" {%s}\n' % body)
