@@ -12,6 +12,7 @@
 #include "jaco/jobs/certificates/ingress_state.h"
 #include "jaco/jobs/certificates/key_pair.h"
 #include "jaco/jobs/ingress/haproxy/listeners.h"
+#include "jaco/jobs/ingress/haproxy/proxy_config.h"
 #include "jaco/jobs/ingress/tls/generated_keys.h"
 #include "jaco/jobs/ingress/tls/lego.h"
 
@@ -71,6 +72,22 @@ TEST(ListenerFinderTest, LeavesAPortToAProgramThatRestarts) {
     EXPECT_EQ(problems.empty(), second == 10);
     owner = Descriptor();
   }
+}
+
+TEST(ProxyConfigTest, RulesDoNotGrowWithDomainsAndMapsNeedAReload) {
+  IngressSpec spec;
+  ProxyInputs inputs;
+  const auto rules_with = [&](const std::string& domain) {
+    spec.routes.push_back({.domain = domain, .tls = ProxyRoute::Tls::kAcme});
+    inputs.thumbprints[domain] = "first";
+    const std::string text = RenderProxyConfig(spec, inputs).text;
+    return text.substr(0, text.find("\nbackend route:"));
+  };
+  const std::string rules = rules_with("a.test");
+  EXPECT_EQ(rules_with("b.test"), rules);
+  const std::string structure = RenderProxyConfig(spec, inputs).structure;
+  inputs.thumbprints["a.test"] = "second";
+  EXPECT_NE(RenderProxyConfig(spec, inputs).structure, structure);
 }
 
 TEST(IngressStateTest, OnlyTheHolderFinishesAndTheOperatorComesFirst) {

@@ -1,6 +1,5 @@
 #include "jaco/jobs/ingress/haproxy/proxy_config.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <utility>
 #include <vector>
@@ -77,10 +76,6 @@ std::string BackendOfRoute(const ProxyRoute& route) {
       absl::StrReplaceAll(route.path, {{"/", ":"}, {"_", "__"}, {"~", "_t"}}));
 }
 
-std::string IfDomain(const std::string& domain) {
-  return absl::StrCat(" if { var(txn.domain) -m str ", domain, " }");
-}
-
 class ProxyConfigWriter {
  public:
   explicit ProxyConfigWriter(const ProxyInputs& inputs) : inputs_(inputs) {}
@@ -110,7 +105,18 @@ class ProxyConfigWriter {
       absl::StrAppend(&config_.text, "  server ", name, " ", rest, "\n");
   }
 
-  void AddFrontend(std::vector<ProxyRoute> routes) {
+  // Returns the path of a new map file. HAProxy searches a map as a tree, while
+  // it would try a rule for each domain in turn.
+  std::string AddMap(const std::string& name,
+                     const std::map<std::string, std::string>& entries) {
+    std::string& text = config_.files[name];
+    for (const auto& [key, value] : entries)
+      absl::StrAppend(&text, key, " ", value, "\n");
+    config_.structure += text;
+    return absl::StrCat(inputs_.directory, "/", name);
+  }
+
+  void AddFrontend(const std::vector<ProxyRoute>& routes) {
     Line(absl::Substitute(kProxyFrontend, inputs_.directory));
     for (const std::string& place : inputs_.listeners.http)
       Line("  bind ", place);
@@ -118,37 +124,35 @@ class ProxyConfigWriter {
       Line("  bind ", place, " ssl alpn h2,http/1.1 crt-list ",
            inputs_.certificate_list, " # ", inputs_.certificates_mark);
     }
-    for (const auto& [domain, thumbprint] : inputs_.thumbprints) {
-      Line("  http-request return status 200 content-type text/plain",
-           " lf-string %[path,field(-1,/)].", thumbprint, IfDomain(domain),
-           " challenge");
-    }
+    Line("  http-request set-var(txn.thumbprint) var(txn.domain),map_str(",
+         AddMap("thumbprints.map", inputs_.thumbprints), ") if challenge");
+    Line("  http-request return status 200 content-type text/plain",
+         " lf-string %[path,field(-1,/)].%[var(txn.thumbprint)]",
+         " if { var(txn.thumbprint) -m found }");
     AddRedirects(routes);
+    Line("  http-request set-var(txn.path) path");
     Line("  use_backend relay if { stopping } !relayed");
-    std::ranges::sort(routes, [](const ProxyRoute& a, const ProxyRoute& b) {
-      // A path comes before its prefixes.
-      return a.domain == b.domain ? a.path > b.path : a.domain < b.domain;
-    });
-    for (const ProxyRoute& route : routes) {
-      Line("  use_backend ", BackendOfRoute(route), IfDomain(route.domain),
-           route.path.empty()
-               ? ""
-               : absl::StrCat(" { path,concat(/) -m beg ", route.path, "/ }"));
-    }
+    // The longest prefix wins. txn.domain may contain slashes, but no colon.
+    std::map<std::string, std::string> backends;
+    for (const ProxyRoute& route : routes)
+      backends[route.domain + ":" + route.path + "/"] = BackendOfRoute(route);
+    Line("  use_backend %[var(txn.domain),concat(:,txn.path,/),map_beg(",
+         AddMap("routes.map", backends), ")]");
     Line("  default_backend no_route");
   }
 
   void AddRedirects(const std::vector<ProxyRoute>& routes) {
     const std::string port =
         inputs_.https_port == 443 ? "" : absl::StrCat(":", inputs_.https_port);
-    std::set<std::string> domains;
+    std::map<std::string, std::string> origins;
     for (const ProxyRoute& route : routes) {
-      if (route.tls != ProxyRoute::Tls::kOff) domains.insert(route.domain);
+      if (route.tls != ProxyRoute::Tls::kOff)
+        origins[route.domain] = absl::StrCat("https://", route.domain, port);
     }
-    for (const std::string& domain : domains) {
-      Line("  http-request redirect code 308 prefix https://", domain, port,
-           IfDomain(domain), " !{ ssl_fc } !relayed");
-    }
+    Line("  http-request set-var(txn.origin) var(txn.domain),map_str(",
+         AddMap("redirects.map", origins), ") if !{ ssl_fc } !relayed");
+    Line("  http-request redirect code 308 prefix %[var(txn.origin)]",
+         " if { var(txn.origin) -m found }");
   }
 
   void AddBackend(const ProxyRoute& route) {

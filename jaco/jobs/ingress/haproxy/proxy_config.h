@@ -18,7 +18,9 @@ using ProxyServers = std::map<std::string, std::string>;
 
 struct ProxyConfig {
   std::string text;
-  // The text without its servers. Only a change of this needs a reload.
+  // The files that the text reads, by their names in the proxy's directory.
+  std::map<std::string, std::string> files;
+  // Both without the servers. Only a change of this needs a reload.
   std::string structure;
   ProxyServers servers;
   std::set<std::string> binds;
