@@ -28,6 +28,7 @@
 #include "jaco/jobs/network/mesh/mesh_key.h"
 #include "jaco/jobs/network/mesh/mesh_resolvers.h"
 #include "jaco/jobs/network/mesh/mesh_trial.h"
+#include "jaco/jobs/network/mesh/pending_view.h"
 #include "jaco/jobs/network/resolver/dns_forwarder.h"
 #include "jaco/jobs/network/resolver/resolv_conf.h"
 #include "jaco/jobs/network/resolver/service_cache.h"
@@ -40,6 +41,8 @@ namespace {
 // traffic while its rules are missing. The bridge has only thorough repairs.
 constexpr Duration kRepairInterval = Seconds(2);
 constexpr uint64_t kRepairsPerThoroughRepair = 5;
+// After this time, a view overtakes the networks that are queued before it.
+constexpr Duration kViewWaitMax = Seconds(1);
 constexpr size_t kResolvConfBytesMax = 64 << 10;
 // Each has its own thread, so that a start does not wait for conntrack.
 constexpr Lane kTableLane = Lane::kApply;
@@ -142,9 +145,11 @@ class PosixTaskNetworks final : public TaskNetworks {
   }
 
   void SetMesh(MeshView view) override {
+    if (!pending_view_.Put(std::move(view), clock_.Now())) return;
     Submit(
-        [this, view = std::move(view)]() mutable {
-          table_.SetMesh(std::move(view));
+        [this] {
+          has_had_view_ = true;
+          ApplyViewOlderThan(Duration());
           return absl::OkStatus();
         },
         [] {});
@@ -211,12 +216,20 @@ class PosixTaskNetworks final : public TaskNetworks {
     network.dns.options.emplace_back("ndots:0");
   }
 
+  // Runs on the table's thread. The first view must not overtake `Sweep`.
+  void ApplyViewOlderThan(Duration age) {
+    if (!has_had_view_) return;
+    auto view = pending_view_.TakeIfWaitingSince(clock_.Now() - age);
+    if (view) table_.SetMesh(*std::move(view));
+  }
+
   // Runs `change` on the table's thread, logs its error, and then calls `done`.
   void Submit(absl::AnyInvocable<absl::Status()> change, Task done) {
     const auto snapshot = std::make_shared<Snapshot>();
     threads_.Submit(
         kTableLane,
         [this, snapshot, change = std::move(change)](FileSystem&) mutable {
+          ApplyViewOlderThan(kViewWaitMax);
           absl::Status status = change();
           *snapshot = TakeSnapshot();
           return status;
@@ -311,6 +324,8 @@ class PosixTaskNetworks final : public TaskNetworks {
   uint64_t repairs_ = 0;
   TimerId repair_timer_ = 0;  // Stays set until the repair is done.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  PendingView pending_view_;
+  bool has_had_view_ = false;     // Only used on kTableLane.
   NetworkTable table_{options_};  // Only used on kTableLane.
   PosixFileSystem files_;
   PosixDisk threads_{&loop_, &files_};  // Last, so that they stop first.

@@ -1,6 +1,7 @@
 #include "jaco/jobs/network/mesh/mesh_hosts.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <set>
 
@@ -39,10 +40,10 @@ void AppendAlias(const MeshSpec& client, const std::string& alias,
     if (!member->address.empty()) best = std::max(best, member->state);
   }
   // Most programs use the first address, so each client gets its own order.
-  std::ranges::sort(members, {}, [&](const MeshMember* member) {
-    return Murmur3(client.address + member->address).low;
-  });
-  for (const MeshMember* member : members) {
+  std::multimap<uint64_t, const MeshMember*> shuffled;
+  for (const MeshMember* member : members)
+    shuffled.emplace(Murmur3(client.address + member->address).low, member);
+  for (const auto& [rank, member] : shuffled) {
     if (member->state == best) AppendHostsLine(*member, alias, hosts);
     AppendHostsLine(*member, "tasks." + alias, hosts);
   }
@@ -80,6 +81,31 @@ std::string MeshHostsOf(const MeshSpec& client,
     AppendAlias(client, alias, named, hosts);
   }
   return hosts;
+}
+
+std::set<std::string> ChangedNetworks(const std::vector<MeshMember>& before,
+                                      const std::vector<MeshMember>& after) {
+  struct Lists {
+    std::vector<const MeshMember*> before, after;
+  };
+  std::map<absl::string_view, Lists> networks;
+  for (const MeshMember& member : before) {
+    for (const MeshMembership& one : member.networks)
+      networks[one.network].before.push_back(&member);
+  }
+  for (const MeshMember& member : after) {
+    for (const MeshMembership& one : member.networks)
+      networks[one.network].after.push_back(&member);
+  }
+  const auto are_equal = [](const MeshMember* a, const MeshMember* b) {
+    return *a == *b;
+  };
+  std::set<std::string> changed;
+  for (const auto& [name, lists] : networks) {
+    if (!std::ranges::equal(lists.before, lists.after, are_equal))
+      changed.emplace(name);
+  }
+  return changed;
 }
 
 }  // namespace jaco::env

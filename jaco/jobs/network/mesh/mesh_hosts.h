@@ -1,6 +1,7 @@
 #ifndef JACO_JOBS_NETWORK_MESH_MESH_HOSTS_H_
 #define JACO_JOBS_NETWORK_MESH_MESH_HOSTS_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,10 @@ namespace jaco::env {
 // leads to all. Malformed names and addresses are skipped.
 std::string MeshHostsOf(const MeshSpec& client,
                         const std::vector<MeshMember>& members);
+
+// Returns the networks whose clients may need another hosts file.
+std::set<std::string> ChangedNetworks(const std::vector<MeshMember>& before,
+                                      const std::vector<MeshMember>& after);
 
 }  // namespace jaco::env
 

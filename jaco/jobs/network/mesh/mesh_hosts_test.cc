@@ -55,5 +55,17 @@ TEST(MeshHostsTest, NamesLeadToTheNearestHealthyMembers) {
     EXPECT_EQ(AddressesInHosts(hosts, name), addresses) << name;
 }
 
+TEST(MeshHostsTest, AChangeAffectsOnlyTheNetworksOfItsMember) {
+  const std::vector<MeshMember> before = {{"10.0.0.2", "shop", {{"a"}, {"b"}}},
+                                          {"10.0.0.3", "shop", {{"b"}, {"c"}}},
+                                          {"10.0.0.4", "blog", {{"d"}}}};
+  std::vector<MeshMember> after = before;
+  EXPECT_TRUE(ChangedNetworks(before, after).empty());
+  after[0].state = MeshMember::State::kHealthy;
+  EXPECT_EQ(absl::StrJoin(ChangedNetworks(before, after), ""), "ab");
+  after[2].networks[0].network = "e";
+  EXPECT_EQ(absl::StrJoin(ChangedNetworks(before, after), ""), "abde");
+}
+
 }  // namespace
 }  // namespace jaco::env

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -25,6 +26,11 @@ absl::Status MakeSearchableDirectory(const std::string& path) {
   return status;
 }
 
+bool IsSameMember(const NetworkRecord& a, const NetworkRecord& b) {
+  return a.inode == b.inode && a.spec.mesh == b.spec.mesh &&
+         a.spec.ports == b.spec.ports;
+}
+
 }  // namespace
 
 NodeMesh::NodeMesh(const NetworkOptions& options, NamespacePaths paths)
@@ -36,6 +42,17 @@ NodeMesh::NodeMesh(const NetworkOptions& options, NamespacePaths paths)
       resolvers_(options, directory_) {}
 
 void NodeMesh::SetView(MeshView view) {
+  if (is_wanted_.value_or(false) && view == view_) return;
+  is_view_committed_ = false;
+  if (view.pool != view_.pool || view.subnet != view_.subnet)
+    member_statuses_.clear();
+  const std::set<std::string> changed =
+      ChangedNetworks(view_.members, view.members);
+  for (const auto& [id, member] : members_) {
+    for (const std::string& network : member.spec.mesh.networks) {
+      if (changed.contains(network)) member_statuses_.erase(id);
+    }
+  }
   const auto pool = ParseSubnet(view.pool), subnet = ParseSubnet(view.subnet);
   is_wanted_ = pool && subnet && pool->Contains(subnet->first);
   if (*is_wanted_) {
@@ -46,7 +63,7 @@ void NodeMesh::SetView(MeshView view) {
   }
 }
 
-absl::Status NodeMesh::Place(NetworkRecord& record) const {
+absl::Status NodeMesh::Place(NetworkRecord& record) {
   const std::string& text = record.spec.mesh.address;
   const uint32_t address = ParseIpv4(text).value_or(0);
   if (!layout_ || address <= layout_->subnet.gateway() ||
@@ -63,14 +80,23 @@ absl::Status NodeMesh::Place(NetworkRecord& record) const {
                      " is still in use by allocation ", id.allocation));
   }
   DeleteLink(link);  // It would lead to a namespace whose record was lost.
+  member_statuses_.erase(record.id);
   record.address = address;
   record.link = link;
   return absl::OkStatus();
 }
 
 void NodeMesh::Commit(NetworkRecords members) {
+  std::erase_if(member_statuses_, [&](const auto& entry) {
+    const auto next = members.find(entry.first);
+    return next == members.end() ||
+           !IsSameMember(next->second, members_.at(entry.first));
+  });
+  const bool is_unchanged = std::exchange(is_view_committed_, true) &&
+                            members.size() == members_.size() &&
+                            members.size() == member_statuses_.size();
+  if (is_unchanged && AnyError().ok()) return;
   members_ = std::move(members);
-  member_statuses_.clear();
   resolvers_.KeepOnly(members_);
   Sync();
 }
@@ -79,6 +105,9 @@ bool NodeMesh::Repair(bool is_thorough) {
   const bool has_drifted = firewall_.DetectDrift();
   if (is_thorough || has_drifted) is_guarded_ = false;
   if (is_thorough) tunnel_.DetectDrift();
+  for (const auto& [id, member] : members_) {
+    if (!resolvers_.IsRunning(member)) member_statuses_.erase(id);
+  }
   Sync();
   return has_drifted;
 }
@@ -109,6 +138,9 @@ void NodeMesh::Sync() {
   status_ = tunnel_.CheckPrograms();
   if (!layout_) return;
   const NetworkRecords admitted = AdmittedMembers();
+  std::erase_if(member_statuses_, [&](const auto& entry) {
+    return !admitted.contains(entry.first);
+  });
   status_ = SyncNode(admitted);
   if (!status_.ok()) return;
   status_ = tunnel_.Sync(*layout_, view_.peers);
@@ -151,8 +183,7 @@ void NodeMesh::SyncMembers(const NetworkRecords& admitted) {
   for (const auto& [id, member] : admitted) {
     const bool has_route = HasRoute(routes, member.link, {member.address, 32});
     const auto [entry, is_new] = member_statuses_.try_emplace(id);
-    if (is_new || !entry->second.ok() || !has_route ||
-        !resolvers_.IsRunning(member)) {
+    if (is_new || !entry->second.ok() || !has_route) {
       entry->second = SyncMember(member, has_route);
     }
   }

@@ -36,9 +36,10 @@ class NodeMesh {
   }
 
   // Fills in the address and the link of a new member.
-  absl::Status Place(NetworkRecord& record) const;
+  absl::Status Place(NetworkRecord& record);
 
   // Brings the node up to date, or removes it from the mesh if that is unused.
+  // Visits only the members that the changes since the last call affect.
   void Commit(NetworkRecords members);
   // Retries what has failed, and undoes the changes of other programs. Checks
   // routing rules, iptables and the peers only if `is_thorough`. Returns true
@@ -78,6 +79,7 @@ class NodeMesh {
   std::optional<MeshLayout> layout_;
   NetworkRecords members_;
   std::string service_hosts_;
+  bool is_view_committed_ = false;
   bool is_guarded_ = false;
   absl::Status status_, standby_status_;
   // Has no entry for a member that may be out of date.
