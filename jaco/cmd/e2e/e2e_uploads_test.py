@@ -116,6 +116,17 @@ class UploadsTest(ContainersTest):
     self.expect_output('v1 open')
     self.jaco('delete', 'shop', '--wait')
 
+  def test_a_changed_bind_mount_is_built_again(self) -> None:
+    self.begin()
+    self.create_project()
+    self.write('app/Dockerfile', DOCKERFILE.replace(
+        'COPY version /b', 'RUN --mount=type=bind,target=/c cp /c/version /b'))
+    for version in ('v1', 'v2'):
+      self.write('app/version', version + '\n')
+      self.apply()
+      self.expect_output(version + ' open')
+    self.jaco('delete', 'shop', '--wait')
+
   def test_a_token_uploads_only_to_its_namespace(self) -> None:
     self.node = self.cluster(1)[0]
     self.jaco('namespace', 'apply', 'team')

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <optional>
+#include <ostream>
 #include <string>
 #include <utility>
 
@@ -19,6 +20,7 @@
 #include "jaco/base/error.h"
 #include "jaco/cli/command_answer.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/cli/uploads/dockerfile.h"
 
 namespace jaco::cmd {
 namespace {
@@ -105,7 +107,7 @@ class ImageBuilder {
     }
     AddOptions();
     AddSecrets();
-    AddOption("file", Dockerfile());
+    AddDockerfile(*world.err);
     AddOption("iidfile", scratch_ + "/id");
     arguments_.insert(arguments_.end(), {"--", recipe_.context});
     if (status_.ok()) status_ = RunBuildah(arguments_, variables_);
@@ -177,6 +179,26 @@ class ImageBuilder {
         status_.Update(absl::InvalidArgumentError(absl::StrCat(
             "secret ", id, " needs the variable ", source.variable)));
       }
+    }
+  }
+
+  void AddDockerfile(std::ostream& warnings) {
+    const std::string path = Dockerfile();
+    AddOption("file", path);
+    if (!path.starts_with('/')) return;  // The context is remote.
+    const DockerfileHazards hazards =
+        FindDockerfileHazards(ReadBuildFile(path).value_or(""));
+    if (hazards.has_bind_mount && !recipe_.no_cache) {
+      AddOption("no-cache", "true");
+      warnings
+          << "Warning: service \"" << build_.service
+          << "\" is rebuilt by every apply, because buildah's cache misses "
+             "changes behind RUN --mount=type=bind; use COPY instead\n";
+    }
+    if (hazards.runs_after_volume) {
+      warnings << "Warning: buildah may discard what RUN writes to a VOLUME of "
+                  "service \""
+               << build_.service << "\"; move VOLUME below the last RUN\n";
     }
   }
 
