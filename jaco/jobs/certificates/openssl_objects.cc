@@ -22,6 +22,12 @@ std::string PemOf(const X509& certificate) {
   return TextInBio(bio);
 }
 
+std::string PemOf(const X509_REQ& request) {
+  const OwnedBio bio(BIO_new(BIO_s_mem()));
+  PEM_write_bio_X509_REQ(bio.get(), &request);
+  return TextInBio(bio);
+}
+
 // lego reads only the traditional form of an elliptic-curve key.
 std::string PemOf(const EVP_PKEY& key) {
   const OwnedBio bio(BIO_new(BIO_s_mem()));

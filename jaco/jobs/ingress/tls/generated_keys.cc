@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 #include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -85,6 +86,26 @@ TlsKeyPair SelfSignedPair(const std::string& name) {
   X509_set_pubkey(certificate, key.get());
   X509_sign(certificate, key.get(), EVP_sha256());
   return {ingress::PemOf(*certificate), ingress::PemOf(*key)};
+}
+
+SigningRequest NewSigningRequest(const std::string& domain) {
+  const ingress::OwnedKey key(
+      EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
+  const ingress::OwnedRequest request(X509_REQ_new());
+  X509_EXTENSION* const names = X509V3_EXT_conf_nid(
+      nullptr, nullptr, NID_subject_alt_name, ("DNS:" + domain).c_str());
+  JACO_CHECK(key != nullptr && request != nullptr && names != nullptr);
+  if (domain.size() <= ub_common_name) {
+    X509_NAME_add_entry_by_txt(X509_REQ_get_subject_name(request.get()), "CN",
+                               MBSTRING_ASC, OctetsOf(domain), -1, -1, 0);
+  }
+  X509_EXTENSIONS* const extensions = sk_X509_EXTENSION_new_null();
+  sk_X509_EXTENSION_push(extensions, names);
+  X509_REQ_add_extensions(request.get(), extensions);
+  sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
+  X509_REQ_set_pubkey(request.get(), key.get());
+  X509_REQ_sign(request.get(), key.get(), EVP_sha256());
+  return {ingress::PemOf(*request), ingress::PemOf(*key)};
 }
 
 }  // namespace jaco::env

@@ -20,6 +20,15 @@ AcmeAccount DeriveAcmeAccount(absl::string_view seed, absl::string_view email);
 // Returns a new self-signed certificate for `name`, which has up to 64 bytes.
 TlsKeyPair SelfSignedPair(const std::string& name);
 
+struct SigningRequest {
+  std::string request;  // PEM.
+  std::string key;      // PEM. A secret.
+};
+
+// Returns a new key, and a request for a certificate for `domain`. Unlike lego
+// before 4.15, it leaves out a common name that exceeds the 64 bytes of X.509.
+SigningRequest NewSigningRequest(const std::string& domain);
+
 }  // namespace jaco::env
 
 #endif  // JACO_JOBS_INGRESS_TLS_GENERATED_KEYS_H_

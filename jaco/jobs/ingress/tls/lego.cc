@@ -91,15 +91,12 @@ absl::Status ErrorInLegoLog(const Descriptor& log) {
 }
 
 absl::StatusOr<IssuedCertificate> ReadIssued(const std::string& directory,
-                                             const std::string& domain) {
+                                             const std::string& domain,
+                                             const std::string& key) {
   const Descriptor folder =
       OpenDirectoryAt(AT_FDCWD, directory + "/certificates");
-  const auto contents = [&](const char* suffix) {
-    return ReadAt(folder.get(), domain + suffix, kLegoFileBytesMax)
-        .value_or("");
-  };
-  const auto pair =
-      ingress::ReadKeyPair(domain, contents(".crt"), contents(".key"));
+  const auto chain = ReadAt(folder.get(), domain + ".crt", kLegoFileBytesMax);
+  const auto pair = ingress::ReadKeyPair(domain, chain.value_or(""), key);
   if (!pair.ok()) return pair.status();
   return IssuedCertificate{{pair->chain(), pair->key()},
                            pair->not_before_unix_ms(),
@@ -133,7 +130,7 @@ absl::StatusOr<IssuedCertificate> OrderWithLego(
       .arguments = {"sh", "-c", R"(exec "$@" 2>&1)", "sh", "lego",
                     "--accept-tos", "--path=.", "--http", "--http.webroot=.",
                     "--server=" + options.acme_ca, "--email=" + contact,
-                    "--domains=" + order.domain, "run"},
+                    "--csr=request.pem", "run"},
       .output = log.get(),
       .directory = directory,
       .user = kAcmeUser,
@@ -141,10 +138,12 @@ absl::StatusOr<IssuedCertificate> OrderWithLego(
   absl::Status status =
       WriteForLego(directory, AccountKeyPath(options.acme_ca, contact),
                    DeriveAcmeAccount(order.account_seed, order.email).key);
+  const SigningRequest signing = NewSigningRequest(order.domain);
+  status.Update(WriteForLego(directory, "request.pem", signing.request));
   status.Update(AddTrustedRoots(options.acme_ca_file, call));
   if (!status.ok()) return status;
   status = RunWatchedTool(call, watch).status();
-  if (status.ok()) return ReadIssued(directory, order.domain);
+  if (status.ok()) return ReadIssued(directory, order.domain, signing.key);
   const bool has_log = lseek(log.get(), 0, SEEK_END) > 0;
   return absl::IsUnknown(status) && has_log ? ErrorInLegoLog(log) : status;
 }
