@@ -27,6 +27,8 @@ constexpr int kReloadPollMs = 20;
 constexpr int kReloadPollsMax = 1'000;
 constexpr int64_t kProxyLogBytesMax = 1 << 20;
 constexpr size_t kBindsBytesMax = 4 << 20;
+// Above this number, a reload discards them.
+constexpr size_t kDrainedServersMax = 500;
 
 std::string MarkOfStructure(const ProxyConfig& config) {
   return absl::StrCat(Murmur3(config.structure).low);
@@ -143,17 +145,16 @@ absl::Status Haproxy::UpdateServers(const ProxyServers& wanted) {
     if (has_check) Tell("set server", name, "health up");
   }
   // Both a failed check and maintenance would abort the requests in progress.
+  // `del server` is no option: HAProxy 2.6.12 frees servers that streams and
+  // connections still refer to.
   for (const auto& [name, state] : *present) {
-    if (wanted.contains(name)) continue;
+    if (wanted.contains(name) || !state.is_enabled) continue;
     is_settled = false;
-    if (state.is_enabled) {
-      Tell("set server", name, "state drain");
-      Tell("disable health", name);
-    } else if (!state.is_busy) {
-      Tell("set server", name, "state maint");
-      Tell("del server", name);
-    }
+    Tell("set server", name, "state drain");
+    Tell("disable health", name);
   }
+  if (present->size() > wanted.size() + kDrainedServersMax)
+    unlink(Path("loaded").c_str());
   if (is_settled) settled_ = wanted;
   return absl::OkStatus();
 }

@@ -24,7 +24,7 @@ class Haproxy {
   std::set<std::string> HeldBinds() const;
 
   // Starts, reloads, updates or stops the proxy. Must be repeated, to restart a
-  // proxy that has died and to delete servers once they are idle. If a reload
+  // proxy that has died and to confirm changes of its servers. If a reload
   // fails, the proxy keeps its routes, but its servers are still updated.
   absl::Status Apply(const ProxyConfig& config, Instant now);
 
@@ -48,7 +48,7 @@ class Haproxy {
   std::string tried_structure_;
   absl::Status load_status_;
   Instant retry_at_;
-  // Set if the proxy is known to have exactly these servers.
+  // Set if the proxy is known to use exactly these servers.
   std::optional<ProxyServers> settled_;
 };
 

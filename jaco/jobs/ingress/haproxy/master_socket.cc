@@ -77,13 +77,6 @@ absl::StatusOr<std::map<std::string, ProxyServerState>> MasterSocket::Servers()
         .has_verdict = columns[5] == "0" || columns[11] == "3",
         .line = std::string(line)};
   }
-  const std::string uses = Ask("@1 show servers conn").value_or("");
-  for (const absl::string_view line : absl::StrSplit(uses, '\n')) {
-    // name, ids, addr, port, -, purge_delay, used_cur, ...
-    const std::vector<std::string> columns = ColumnsOfLine(line);
-    if (columns.size() >= 7 && servers.contains(columns[0]))
-      servers[columns[0]].is_busy = columns[6] != "0";
-  }
   return servers;
 }
 

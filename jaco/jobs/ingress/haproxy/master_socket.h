@@ -21,7 +21,6 @@ struct ProxyServerState {
   bool is_enabled = false;  // Neither draining nor in maintenance.
   // True if the server is down, or has passed its last check.
   bool has_verdict = false;
-  bool is_busy = true;
   std::string line = {};  // For a server state file.
 };
 
