@@ -26,12 +26,13 @@ from typing import Any, Callable
 
 PROGRAM = os.path.abspath(sys.argv[1])
 NODE, A, B = '10.9.0.1', '10.9.0.2', '10.9.0.3'
+LONG = 'a' * 63 + '.test'  # Too long for a common name.
 RELEASE = threading.Event()  # Ends the requests for /slow.
 SETUP = f'''
 ip link set lo up
 for address in {NODE} {A} {B}; do ip address add $address dev lo; done
 mkdir run && mount --bind run /run
-echo {NODE} own.test acme.test plain.test > hosts
+echo {NODE} own.test acme.test plain.test {LONG} > hosts
 mount --bind hosts /etc/hosts
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=own.test -out own.pem \\
   -keyout key.pem -addext subjectAltName=DNS:own.test,IP:127.0.0.1 2>&1
@@ -116,6 +117,14 @@ def https(domain: str, roots: str) -> str:
 
 def master() -> int:
     return int(shell('cat /run/jaco-ingress/*/haproxy.pid').split()[0])
+
+
+def ask_worker(command: str) -> str:
+    with socket.socket(socket.AF_UNIX) as link:
+        link.connect(glob.glob('/run/jaco-ingress/*/master')[0])
+        link.sendall(f'@1 {command}\n'.encode())
+        link.shutdown(socket.SHUT_WR)
+        return link.makefile().read()
 
 
 class ProxyTest(unittest.TestCase):
@@ -209,7 +218,6 @@ class ProxyTest(unittest.TestCase):
             reloading = [f'route new{step}.test off'] if step > 2 else []
             self.apply(f'route plain.test off {address} 81', *reloading)
             self.until(backends, {address})
-            time.sleep(1.5 if step < 2 else 0)  # Idle servers are deleted.
         self.apply(f'route plain.test off {A} 81')
         self.until(backends, {A})
         got = ask(idle)  # The first worker still knows only B.
@@ -217,6 +225,47 @@ class ProxyTest(unittest.TestCase):
         RELEASE.set()
         self.assertEqual(slow.result()['at'], A)
         self.assertEqual(loaded.result(), {A, B})
+
+    def test_requests_stay_within_their_route(self) -> None:
+        self.apply(f'route plain.test off {A} 81',
+                   f'route plain.test/public off {B} 81')
+        self.until(backends, {A})
+        for rest in ('..', '../a', '%2E./a', '..%2fa', '..;/a', 'a\\..\\b'):
+            self.assertEqual(ask(connect(), '/public/' + rest)['at'], 400, rest)
+        for rest in ('a..b', '...', 'a%2fb', 'a?/../'):
+            self.assertEqual(ask(connect(), '/public/' + rest)['at'], B, rest)
+        link = connect()
+        link.request('GET', '/', headers={
+            'X_Forwarded-For': 'forged', 'X_Real_IP': 'forged', 'X_Own': 'a'})
+        got = json.load(link.getresponse())
+        self.assertEqual([name for name in got if '_' in name], ['x_own'])
+
+    def test_only_a_reload_discards_servers(self) -> None:
+        def apply(count: int) -> None:
+            self.apply(f'route plain.test off {A} 81 ' +
+                       ' '.join(f'{B} {1000 + i}' for i in range(count)))
+
+        def states() -> list[str]:
+            lines = ask_worker('show servers state').splitlines()
+            return [line.split()[6] for line in lines if 'route:' in line]
+
+        apply(501)
+        self.until(lambda: ask(connect(), Host='other.test')['at'], 404)
+        apply(1)
+        self.until(lambda: states().count('0'), 2)
+        time.sleep(1.5)
+        self.assertEqual(len(states()), 502)
+        apply(0)
+        self.until(states, ['0'])
+
+    def test_udp_ports_yield_to_the_resolver(self) -> None:
+        shell('nft "table ip outage { chain resolver { type nat hook output '
+              f'priority -100; ip daddr {NODE} udp dport 53 dnat to {A}:81; '
+              '}; }"')
+        self.apply(f'udp 53 1 {B} 81', f'udp 54 1 {B} 81')
+        link = socket.socket(type=socket.SOCK_DGRAM)
+        self.until(lambda: ask_udp(link, 54), B)
+        self.assertEqual(ask_udp(link, 53), A)
 
     def test_unreachable_backend(self) -> None:
         both = f'{A} 81 {B} 81'
@@ -237,11 +286,7 @@ class ProxyTest(unittest.TestCase):
         self.until(lambda: ask(connect(), Host='reload.test')['at'], 503)
         for port in (80, 8000, 8011):
             self.assertEqual(backends(port), {A})
-        with socket.socket(socket.AF_UNIX) as link:
-            link.connect(glob.glob('/run/jaco-ingress/*/master')[0])
-            link.sendall(b'@1 show stat -1 2 -1\n')
-            link.shutdown(socket.SHUT_WR)
-            rows = link.makefile().read().split()[2:]
+        rows = ask_worker('show stat -1 2 -1').split()[2:]
         redispatches = {row.split(',')[16] for row in rows}
         self.assertEqual(redispatches, {'0'})
         shell('nft delete table ip outage')
@@ -280,7 +325,7 @@ class ProxyTest(unittest.TestCase):
         self.start('env', 'PEBBLE_VA_NOSLEEP=1', 'PEBBLE_WFE_NONCEREJECT=0',
                    'pebble', '-config', 'pebble.json',
                    stdout=subprocess.DEVNULL)
-        self.apply(f'route acme.test acme {A} 81')
+        self.apply(f'route acme.test acme {A} 81', f'route {LONG} acme {A} 81')
         self.tell('cert')
         self.until(
             lambda: bool(ssl.get_server_certificate(('127.0.0.1', 14000))),
@@ -289,6 +334,8 @@ class ProxyTest(unittest.TestCase):
         self.assertEqual(self.tell('order acme.test'), '')
         shell('curl -s --cacert own.pem https://127.0.0.1:15000/roots/0 >root')
         self.until(lambda: https('acme.test', 'root'), '200 HTTP/2')
+        self.assertEqual(self.tell(f'order {LONG}'), '')
+        self.until(lambda: https(LONG, 'root'), '200 HTTP/2')
         self.assertEqual(glob.glob('/run/jaco-ingress/*/order'), [])
 
 
