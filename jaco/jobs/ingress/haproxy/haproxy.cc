@@ -76,6 +76,8 @@ absl::Status Haproxy::Load(const ProxyConfig& config) const {
   // If the agent crashes in here, the next one cannot know what is loaded.
   unlink(Path("loaded").c_str());
   absl::Status status = ReplaceContents(Path("haproxy.cfg"), config.text);
+  for (const auto& [name, text] : config.files)
+    status.Update(ReplaceContents(Path(name), text));
   status.Update(SaveHealth());
   if (status.ok()) status = program_.IsRunning() ? Reload() : Start();
   if (status.ok())
