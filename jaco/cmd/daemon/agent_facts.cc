@@ -19,6 +19,15 @@ std::string SystemFile(const char* path) {
   return env::ReadRest(file.get(), kSystemFileBytesMax);
 }
 
+std::vector<std::string> ServerListenersOf(const Config& config) {
+  if (!config.agent.servers.empty()) return {};
+  std::vector<std::string> all = config.dns.listeners;
+  all.insert(all.end(), {config.listen_addr, config.cluster_addr});
+  for (const auto& one : config.api_listeners) all.push_back(one.host_port);
+  for (const auto& one : config.etcd.listeners) all.push_back(one.host_port);
+  return all;
+}
+
 }  // namespace
 
 Machine MeasureMachine(env::Host& host, const std::string& directory) {
@@ -52,7 +61,8 @@ env::IngressOptions IngressOf(const Config& config) {
           .acme_enabled = agent.acme,
           .acme_ca = agent.acme_ca.empty() ? env::kLetsEncrypt : agent.acme_ca,
           .acme_ca_file = agent.acme_ca_file,
-          .acme_email = agent.acme_email};
+          .acme_email = agent.acme_email,
+          .server_listeners = ServerListenersOf(config)};
 }
 
 env::StorageOptions StorageOf(const Config& config) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace jaco::env {
 
@@ -25,6 +26,8 @@ struct IngressOptions {
   std::string acme_ca = kLetsEncrypt;  // The URL of the CA's directory.
   std::string acme_ca_file = {};       // The PEM roots to trust for that URL.
   std::string acme_email = {};         // For routes that name none.
+  // Each host:port of the node's server, which keeps them while it is down.
+  std::vector<std::string> server_listeners = {};
 };
 
 }  // namespace jaco::env

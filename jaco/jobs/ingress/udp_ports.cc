@@ -22,15 +22,17 @@ namespace {
 constexpr Duration kUdpRepairInterval = Seconds(10);
 constexpr size_t kSocketListBytesMax = 16 << 20;
 
+// The tables of the bridge and the mesh come first. A job that publishes port
+// 53 would otherwise get the queries that other jobs send to the resolver.
 constexpr char kUdpTable[] = R"(table ip $0 {
   chain ports {
 $1  }
   chain prerouting {
-    type nat hook prerouting priority -100
+    type nat hook prerouting priority -99
     ip daddr != 127.0.0.0/8 fib daddr type local jump ports
   }
   chain output {
-    type nat hook output priority -100
+    type nat hook output priority -99
     ip daddr != 127.0.0.0/8 fib daddr type local jump ports
   }
 }
