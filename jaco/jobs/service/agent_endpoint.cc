@@ -24,8 +24,21 @@ constexpr int kDownWaitsShorterBy = 8;
 // of one node. The unit is one allocation examined.
 constexpr size_t kEffortPerTurn = 500;
 constexpr size_t kEffortOfHost = 10;
+constexpr size_t kViewBytesPerEffort = 64;
 // Changes to the mesh within this interval reach other nodes as one view.
 constexpr Duration kViewPause = Milliseconds(20);
+constexpr Duration kViewRoundIntervalMax = Seconds(1);
+
+// Views are sent whole, and one change can affect those of all nodes. A larger
+// mesh therefore gets them less often.
+Duration ViewRoundInterval(const jobs::MeshIndex& mesh) {
+  constexpr int64_t kPeerBytes = 100;
+  constexpr int64_t kBytesPerMillisecond = 16 << 10;
+  const auto hosts = static_cast<int64_t>(mesh.by_subnet.size());
+  const int64_t bytes = hosts * (mesh.view_bytes + hosts * kPeerBytes);
+  return std::min(Milliseconds(bytes / kBytesPerMillisecond),
+                  kViewRoundIntervalMax);
+}
 
 Applied Answer(std::string bytes) {
   Applied applied;
@@ -131,20 +144,22 @@ void AgentEndpoint::LookSoon() {
 // affect hundreds of nodes.
 void AgentEndpoint::Look() {
   look_ = 0;
-  size_t effort = 0;
-  while (effort < kEffortPerTurn && !(calls_.empty() && changed_.empty())) {
+  effort_ = 0;
+  while (effort_ < kEffortPerTurn && !(calls_.empty() && changed_.empty())) {
     if (!calls_.empty()) {
       ConfirmedCall next = std::move(calls_.front());
       calls_.pop_front();
-      effort += EffortFor(next.call.agent().host_id());
+      effort_ += EffortFor(next.call.agent().host_id());
       ServeNow(std::move(next.call), std::move(next.done));
     }
     if (changed_.empty()) continue;
     const std::string host_id =
         std::move(changed_.extract(changed_.begin()).value());
-    effort += EffortFor(host_id);
+    effort_ += EffortFor(host_id);
     const auto waiting = polls_.find(host_id);
-    if (waiting != polls_.end() && HasUpdates(host_id, waiting->second.poll)) {
+    if (waiting != polls_.end() &&
+        (HasUpdates(host_id, waiting->second.poll) ||
+         HasNewView(host_id, waiting->second.poll))) {
       AnswerPoll(host_id);
     }
   }
@@ -152,8 +167,11 @@ void AgentEndpoint::Look() {
 }
 
 size_t AgentEndpoint::EffortFor(const std::string& host_id) const {
-  return kEffortOfHost +
-         JobTablesOf(*node_).IndexOfHost(host_id).unfinished.size();
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const jobs::HostIndex& host = tables.IndexOfHost(host_id);
+  const bool is_ingress = host.host != nullptr && host.host->mesh().ingress();
+  return kEffortOfHost + host.unfinished.size() +
+         (is_ingress ? tables.index().publishing.size() : 0);
 }
 
 void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
@@ -224,7 +242,8 @@ void AgentEndpoint::Hold(const std::string& host_id, jobs::Poll poll,
   }
   Duration wait = std::min(Nanoseconds(poll.wait_ns()), LongestWait());
   if (poll.down_index() != 0) wait = wait / kDownWaitsShorterBy;
-  const bool at_once = wait <= Duration() || HasUpdates(host_id, poll);
+  const bool at_once = wait <= Duration() || HasUpdates(host_id, poll) ||
+                       (!AwaitsViewRound(host_id) && HasNewView(host_id, poll));
   WaitingPoll& waiting = polls_[host_id];
   waiting = {std::move(poll), std::move(done)};
   if (at_once) return AnswerPoll(host_id);
@@ -237,9 +256,22 @@ bool AgentEndpoint::HasUpdates(const std::string& host_id,
   const jobs::HostIndex& host = JobTablesOf(*node_).IndexOfHost(host_id);
   return !leader_->IsLeader() || host.host == nullptr ||
          host.host->down_index() != poll.down_index() ||
-         unsent_.contains(host_id) || !HasCurrentAssignments(host, poll) ||
-         jobs::MeshViewMark(JobTablesOf(*node_), *host.host) !=
-             poll.view_mark();
+         unsent_.contains(host_id) || !HasCurrentAssignments(host, poll);
+}
+
+bool AgentEndpoint::HasNewView(const std::string& host_id,
+                               const jobs::Poll& poll) const {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const jobs::Host* host = tables.FindHost(host_id);
+  return host != nullptr &&
+         jobs::MeshViewMark(tables, *host) != poll.view_mark();
+}
+
+// Returns true if OnViewsChanged is going to look at the node's poll.
+bool AgentEndpoint::AwaitsViewRound(const std::string& host_id) const {
+  if (view_timer_ == 0) return false;
+  const jobs::Host* host = JobTablesOf(*node_).FindHost(host_id);
+  return host != nullptr && host->has_mesh();
 }
 
 void AgentEndpoint::AnswerPoll(const std::string& host_id) {
@@ -251,6 +283,8 @@ void AgentEndpoint::AnswerPoll(const std::string& host_id) {
   if (host.host == nullptr) return waiting.done(UnknownHost(host_id));
   jobs::Work work;
   FillWork(tables, host, waiting.poll, &work);
+  if (work.has_view())
+    effort_ += work.view().ByteSizeLong() / kViewBytesPerEffort;
   TellServers(&work);
   work.set_down_index(host.host->down_index());
   work.set_wait_ns(LongestWait().nanoseconds());
@@ -288,18 +322,18 @@ void AgentEndpoint::OnStateMoved() {
   const uint64_t mark = JobTablesOf(*node_).index().mesh.mark;
   if (std::exchange(mesh_mark_, mark) != mark && view_timer_ == 0 &&
       has_polls()) {
-    view_timer_ =
-        node_->env().loop->After(kViewPause, [this] { OnViewsChanged(); });
+    const Duration pause =
+        std::max(kViewPause, next_view_round_ - node_->env().clock->Now());
+    view_timer_ = node_->env().loop->After(pause, [this] { OnViewsChanged(); });
   }
   LookSoon();
 }
 
 void AgentEndpoint::OnViewsChanged() {
   view_timer_ = 0;
-  for (const auto& [subnet, host] :
-       JobTablesOf(*node_).index().mesh.by_subnet) {
-    OnHostChanged(host->id());
-  }
+  const jobs::MeshIndex& mesh = JobTablesOf(*node_).index().mesh;
+  next_view_round_ = node_->env().clock->Now() + ViewRoundInterval(mesh);
+  for (const auto& [subnet, host] : mesh.by_subnet) OnHostChanged(host->id());
   LookSoon();
 }
 

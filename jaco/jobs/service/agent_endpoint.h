@@ -65,6 +65,8 @@ class AgentEndpoint {
   void TakePoll(jobs::LeaderCall call, ProposeDone done);
   void Hold(const std::string& host_id, jobs::Poll poll, ProposeDone done);
   bool HasUpdates(const std::string& host_id, const jobs::Poll& poll) const;
+  bool HasNewView(const std::string& host_id, const jobs::Poll& poll) const;
+  bool AwaitsViewRound(const std::string& host_id) const;
   void AnswerPoll(const std::string& host_id);
   void TellServers(jobs::Work* work) const;
   void AcceptAgentRequest(jobs::AgentRequest agent_request, ProposeDone done);
@@ -80,7 +82,9 @@ class AgentEndpoint {
   // Calls whose linearizable read has completed.
   std::deque<ConfirmedCall> calls_;
   env::TimerId look_ = 0;
+  size_t effort_ = 0;  // Spent since the last `Look` began.
   env::TimerId view_timer_ = 0;
+  Instant next_view_round_;
   uint64_t mesh_mark_ = 0;  // The last MeshIndex::mark that was seen.
   std::map<uint64_t, PendingAgentRequest> agent_requests_;
   // The requests not yet delivered to an agent, keyed by node ID and request

@@ -1,10 +1,12 @@
 // Tests how agents follow the view of the mesh and run the groups of Compose
 // deployments, using real servers and agents.
 
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/model/facts.h"
@@ -114,6 +116,34 @@ TEST_F(MeshAgentTest, AnUnsavedViewIsNotReplacedByAnOlderOne) {
   EXPECT_EQ(Other().ingress().spec().ports.size(), 1);
   Wait(6);
   EXPECT_GT(Other().files().FileSize("/agent/view").value(), 0);
+}
+
+TEST_F(MeshAgentTest, ALargeMeshGetsSeveralChangesInOneView) {
+  const auto publish = [this](const std::string& domain) {
+    // No node can run it, so only views end the agents' polls early.
+    Submit(jobs::testing::WithTask(
+        JobOf("web", 20'000,
+              "network { mode: 'mesh' meshes { name: 'a' } } "
+              "routes { port: 80 tls: TLS_OFF domain: '" +
+                  domain + "' }"),
+        "driver: 'docker' image: 'app' memory_mb: 1000000"));
+  };
+  publish("first.test");
+  Wait(2);
+  ASSERT_TRUE(acknowledged);
+  const auto served = [this] {
+    return hosts[0]->ingress().spec().routes.at(0).domain;
+  };
+  std::set<std::string> seen;
+  for (int i = 1; i <= 20; ++i) {
+    publish(absl::StrCat("d", i, ".test"));
+    Site::Run(Milliseconds(50));
+    seen.insert(served());
+  }
+  EXPECT_GE(seen.size(), 3);
+  EXPECT_LE(seen.size(), 8);
+  Site::Run(Milliseconds(600));
+  EXPECT_EQ(served(), "d20.test");
 }
 
 TEST_F(MeshAgentTest, ReportsWhenIsolationIsLostAndRegained) {
