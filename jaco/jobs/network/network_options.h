@@ -25,6 +25,7 @@ struct NetworkOptions {
   std::vector<std::string> dns_servers = {};
   std::string resolv_conf = "/etc/resolv.conf";
   uint16_t mesh_port = 51820;  // WireGuard's UDP port.
+  int mesh_mtu = 1420;         // The tunnel's MTU is at most this.
 };
 
 }  // namespace jaco::env

@@ -45,6 +45,7 @@ constexpr absl::string_view kMeshTable = R"(table inet $NAME {
     iifname $TUNNEL accept
     ip daddr $GATEWAY meta l4proto { tcp, udp } th dport $RESOLVER goto resolver
     ip daddr != 127.0.0.0/8 jump ports
+$TRANSLATIONS
   }
   chain output {
     type nat hook output priority -100; policy accept
@@ -60,6 +61,7 @@ $NETWORKS
     ip saddr { $NODES } goto admit
     ct state invalid,untracked drop
     ip saddr $POOL ip daddr $POOL ip daddr != { $NODES } ct status & dnat == 0 drop
+    $TO_FORMER ct state != related drop
     ct direction reply goto admit
     ct state related goto admit
     iifname $TUNNEL drop
@@ -88,12 +90,18 @@ $NETWORKS
   chain postrouting {
     type nat hook postrouting priority 100; policy accept
     ip saddr $SUBNET oifname != $MESH oif != lo masquerade
+    $TO_FORMER accept
     # Responses to these clients would otherwise bypass the translation.
     oifname $TUNNEL ct status dnat snat ip to $GATEWAY
     oifname $OWN ip saddr { $POOL, 127.0.0.0/8 } ct status dnat snat ip to $GATEWAY
   }
 }
 )";
+
+// Matches a connection to a former address. Unlike one to a published port, it
+// keeps its source and needs a common network.
+constexpr char kToFormerAddress[] =
+    "ct status dnat ct original ip daddr $0 ct original ip daddr != { $1 }";
 
 std::string NftElements(const std::set<uint32_t>& addresses) {
   return absl::StrJoin(addresses, ", ", [](std::string* out, uint32_t address) {
@@ -140,7 +148,8 @@ std::string WithoutRulesForEmptySets(const std::string& rules) {
 }  // namespace
 
 std::string MeshRulesOf(const MeshLayout& layout, const MeshView& view,
-                        const NetworkRecords& members) {
+                        const NetworkRecords& members,
+                        const std::string& translations) {
   std::set<uint32_t> internal, nodes = {layout.subnet.gateway()};
   for (const MeshPeer& peer : view.peers) {
     if (const auto subnet = ParseSubnet(peer.subnet))
@@ -168,6 +177,9 @@ std::string MeshRulesOf(const MeshLayout& layout, const MeshView& view,
        {"$NODES", NftElements(nodes)},
        {"$INTERNAL", NftElements(internal)},
        {"$NETWORKS", NetworkRulesOf(layout, view, members)},
+       {"$TRANSLATIONS", translations},
+       {"$TO_FORMER", absl::Substitute(kToFormerAddress, layout.pool.Cidr(),
+                                       NftElements(nodes))},
        {"$PORTS", NftPortMapOf(layout.subnet, members)}}));
 }
 

@@ -11,9 +11,10 @@
 namespace jaco::env {
 
 // Returns the nftables table that isolates `members`, which are the node's own.
-// No text of a job enters it.
+// No text of a job enters it. `translations` are the rules of FormerAddresses.
 std::string MeshRulesOf(const MeshLayout& layout, const MeshView& view,
-                        const NetworkRecords& members);
+                        const NetworkRecords& members,
+                        const std::string& translations = "");
 
 // Keeps that table in the kernel. All methods block.
 class MeshFirewall {

@@ -6,10 +6,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <ctime>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -25,6 +29,8 @@ namespace jaco::env {
 namespace {
 
 constexpr int kUnderlayMtuMax = 1500;
+// WireGuard stops using a session at this age.
+constexpr int64_t kSessionSecondsMax = 180;
 
 // The keepalive also makes a new interface contact its peers at once.
 constexpr char kTunnelPeer[] = R"([Peer]
@@ -78,6 +84,30 @@ RemotePeers RemotePeersOf(const std::vector<MeshPeer>& peers) {
   return remote;
 }
 
+std::set<std::string> KeysWithoutSession(const std::string& link) {
+  const std::string text =
+      RunNetworkTool({{"wg", "show", link, "latest-handshakes"}}).value_or("");
+  std::set<std::string> keys;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::pair<std::string, std::string> columns =
+        absl::StrSplit(line, '\t');
+    int64_t unix_seconds = 0;
+    if (absl::SimpleAtoi(columns.second, &unix_seconds) &&
+        unix_seconds < std::time(nullptr) - kSessionSecondsMax) {
+      keys.insert(columns.first);
+    }
+  }
+  return keys;
+}
+
+bool HasMemberOn(const MeshView& view, const MeshPeer& peer) {
+  const auto subnet = ParseSubnet(peer.subnet);
+  return subnet &&
+         std::ranges::any_of(view.members, [&](const MeshMember& member) {
+           return subnet->Contains(ParseIpv4(member.address).value_or(0));
+         });
+}
+
 }  // namespace
 
 MeshTunnel::MeshTunnel(const NetworkOptions& options,
@@ -98,7 +128,8 @@ absl::Status MeshTunnel::Sync(const MeshLayout& layout,
   absl::Status status = key.ok() ? CheckPrograms() : key.status();
   if (status.ok() && !HasLink(link_)) status = Create();
   if (!status.ok()) return status;
-  const int mtu = remote.mtu - kTunnelOverheadBytes;
+  const int mtu =
+      std::min(options_.mesh_mtu, remote.mtu - kTunnelOverheadBytes);
   return Configure(
       layout, mtu,
       absl::Substitute(
@@ -110,7 +141,24 @@ void MeshTunnel::DetectDrift() {
   if (!configuration_.empty() && List() != listing_) configuration_.clear();
 }
 
+void MeshTunnel::CheckSessions(const MeshView& view) {
+  const std::set<std::string> earlier = std::exchange(silent_, {});
+  sessions_status_ = absl::OkStatus();
+  if (!needs_tools_) return;
+  const std::set<std::string> keys = KeysWithoutSession(link_);
+  for (const MeshPeer& peer : view.peers) {
+    if (!keys.contains(peer.public_key) || !HasMemberOn(view, peer)) continue;
+    silent_.insert(peer.public_key);
+    if (!earlier.contains(peer.public_key)) continue;
+    sessions_status_ = absl::UnavailableError(absl::StrCat(
+        "the node at ", peer.endpoint,
+        " does not respond to WireGuard; check that firewalls allow that UDP "
+        "port, and the node's agent_mesh_endpoint"));
+  }
+}
+
 void MeshTunnel::Remove() {
+  sessions_status_ = absl::OkStatus();
   configuration_.clear();
   program_.Stop();
   DeleteLink(link_);

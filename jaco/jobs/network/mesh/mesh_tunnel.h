@@ -1,6 +1,7 @@
 #ifndef JACO_JOBS_NETWORK_MESH_MESH_TUNNEL_H_
 #define JACO_JOBS_NETWORK_MESH_MESH_TUNNEL_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,12 @@ class MeshTunnel {
   // Fails until a program that `Sync` has missed is installed.
   absl::Status CheckPrograms() const;
 
+  // Looks for peers that have members in `view`, but no WireGuard session.
+  // Other peers may have no tunnel. Calls must be over 5 s apart.
+  void CheckSessions(const MeshView& view);
+  // Returns an error if a peer had no session in both of the last two checks.
+  const absl::Status& sessions_status() const { return sessions_status_; }
+
  private:
   absl::Status Create();
   absl::Status Configure(const MeshLayout& layout, int mtu,
@@ -44,6 +51,8 @@ class MeshTunnel {
   bool needs_program_ = false;
   std::string configuration_;  // Empty if the interface's is unknown.
   std::string listing_;
+  std::set<std::string> silent_;  // Public keys.
+  absl::Status sessions_status_;
 };
 
 }  // namespace jaco::env

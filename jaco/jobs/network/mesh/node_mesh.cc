@@ -38,6 +38,7 @@ NodeMesh::NodeMesh(const NetworkOptions& options, NamespacePaths paths)
       name_(MeshNameOf(options.root)),
       directory_(absl::StrCat(options.run_directory, "-mesh/", name_)),
       firewall_(name_),
+      former_(directory_ + "/addresses"),
       tunnel_(options, directory_),
       resolvers_(options, directory_) {}
 
@@ -109,6 +110,7 @@ bool NodeMesh::Repair(bool is_thorough) {
     if (!resolvers_.IsRunning(member)) member_statuses_.erase(id);
   }
   Sync();
+  if (is_thorough) tunnel_.CheckSessions(view_);
   return has_drifted;
 }
 
@@ -124,6 +126,7 @@ absl::Status NodeMesh::AnyError() const {
   absl::Status error = status_;
   for (const auto& [id, status] : member_statuses_) error.Update(status);
   error.Update(standby_status_);
+  error.Update(tunnel_.sessions_status());
   return error;
 }
 
@@ -158,8 +161,11 @@ absl::Status NodeMesh::SyncNode(const NetworkRecords& admitted) {
     is_guarded_ = status.ok();
     PassIptables(name_ + "+");
   }
-  if (status.ok())
-    status = firewall_.Write(MeshRulesOf(*layout_, view_, admitted));
+  if (status.ok()) {
+    status = firewall_.Write(MeshRulesOf(
+        *layout_, view_, admitted, former_.Update(view_.members, admitted)));
+  }
+  if (status.ok()) former_.ResetFlows(layout_->subnet);
   // Outdated rules could admit an address that another job has by now.
   if (!status.ok()) tunnel_.Remove();
   return status;

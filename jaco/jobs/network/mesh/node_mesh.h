@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "jaco/env/task_networks.h"
 #include "jaco/jobs/network/bridge/network_record.h"
+#include "jaco/jobs/network/mesh/former_addresses.h"
 #include "jaco/jobs/network/mesh/mesh_layout.h"
 #include "jaco/jobs/network/mesh/mesh_resolvers.h"
 #include "jaco/jobs/network/mesh/mesh_rules.h"
@@ -71,6 +72,7 @@ class NodeMesh {
   const std::string name_;
   const std::string directory_;
   MeshFirewall firewall_;
+  FormerAddresses former_;
   MeshTunnel tunnel_;
   MeshResolvers resolvers_;
   // Whether the last view had a subnet, or nullopt before the first view.

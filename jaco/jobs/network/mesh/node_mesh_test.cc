@@ -104,8 +104,8 @@ class NodeMeshTest : public testing::Test {
   }
 
   void Restart(size_t node, const std::set<std::string>& kept) {
-    tables_.at(node).emplace(
-        NetworkOptions{.root = RootOf(node), .dns_servers = {"192.0.2.9"}});
+    tables_.at(node).emplace(NetworkOptions{
+        .root = RootOf(node), .dns_servers = {"192.0.2.9"}, .mesh_mtu = mtu_});
     EXPECT_EQ(On(node).Sweep(kept), absl::OkStatus());
   }
 
@@ -189,6 +189,7 @@ class NodeMeshTest : public testing::Test {
 
   std::array<const char*, 2> machines_ = {kNode, kOtherNode};
   std::array<MeshPeer, 2> peers_;
+  int mtu_ = NetworkOptions().mesh_mtu;
   std::array<std::optional<NetworkTable>, 2> tables_;
   std::vector<MeshMember> members_;
   std::map<std::string, std::string> paths_;
@@ -301,6 +302,62 @@ TEST_F(NodeMeshTest, TheNextAgentAdoptsOrRebuildsTheMesh) {
   peers_[0].subnet = "10.248.2.0/24";
   Add("10.248.2.2", {"shop"});
   EXPECT_TRUE(Reaches("10.248.2.2", kDb));
+}
+
+TEST_F(NodeMeshTest, AFormerAddressLeadsToItsSuccessor) {
+  constexpr char kSecond[] = "10.248.0.5", kThird[] = "10.248.1.6";
+  AddShopAndBlog();
+  const Descriptor flow =
+      SocketIn(PathOf(kWeb), SOCK_DGRAM, connect, {kDb, 81});
+  const auto flow_reaches = [&](const char* member) {
+    const Descriptor server =
+        SocketIn(PathOf(member), SOCK_DGRAM, bind, {member, 81});
+    WriteAll(flow.get(), "x");
+    return ReceiveOnce(server) == "x";
+  };
+  EXPECT_TRUE(flow_reaches(kDb));
+  members_.back().networks[0].aliases.clear();  // It is stopping.
+  Add(kSecond, {"shop", {"added", "db"}});
+  EXPECT_EQ(SeenAs(PathOf(kWeb), {kDb, 80}, PathOf(kSecond)), kWeb);
+  EXPECT_TRUE(flow_reaches(kSecond));
+  EXPECT_TRUE(Reaches(kSecond, kDb));  // Its own group is exempt.
+
+  Restart(0, {kWeb, kCache, kBlog, kSecond});
+  SendViews();
+  members_.resize(3);
+  Add(kThird, {"shop", {"db"}});
+  EXPECT_EQ(SeenAs(PathOf(kWeb), {kDb, 80}, PathOf(kThird)), kWeb);
+  EXPECT_TRUE(flow_reaches(kThird));
+  EXPECT_EQ(SeenAs(PathOf(kBlog), {kDb, 80}, PathOf(kThird)), "unreachable");
+
+  members_.push_back({.address = kDb,
+                      .job = "other",
+                      .networks = {{"shop"}},
+                      .allocation = kDb});
+  SendViews();
+  EXPECT_TRUE(Reaches(kWeb, kDb));
+}
+
+TEST_F(NodeMeshTest, ALowerMtuPassesAPathThatDropsLargePackets) {
+  ShellIn(kLanMachine, "ip link set other mtu 1300");
+  mtu_ = 1220;
+  Restart(0, {});
+  AddShopAndBlog();
+}
+
+TEST_F(NodeMeshTest, ABlockedTunnelIsReported) {
+  ShellIn(kLanMachine, "ip link set other nomaster");
+  const auto error = [this] {
+    for (int i = 0; i < 2; ++i) On(0).RepairMesh(true, "");
+    return On(0).mesh().AnyError().ToString();
+  };
+  Add(kWeb, {"shop"});
+  EXPECT_EQ(error(), "OK");
+  Add(kDb, {"shop"});
+  EXPECT_THAT(error(), HasSubstr("192.0.2.2:51820 does not respond"));
+  ShellIn(kLanMachine, "ip link set other master lan");
+  EXPECT_TRUE(Reaches(kWeb, kDb));
+  EXPECT_EQ(error(), "OK");
 }
 
 TEST_F(NodeMeshTest, AgentsOnOneMachineNeedNoTunnel) {
