@@ -63,6 +63,10 @@ void BackendProber::Filter(std::vector<ProxyPort>& ports, Instant now) {
     }
     if (!reachable.empty()) port.backends = std::move(reachable);
   }
+  ForgetUnused(now);
+}
+
+void BackendProber::ForgetUnused(Instant now) {
   std::erase_if(probes_, [now](const auto& entry) {
     return entry.second.last_used != now;
   });

@@ -20,6 +20,11 @@ class BackendProber {
   // no others. Must be called about once a second. Does not block.
   void Filter(std::vector<ProxyPort>& ports, Instant now);
 
+  // Probes one address. Returns true until it has missed its last probes.
+  bool IsReachable(const std::string& address, Instant now);
+  // Forgets the addresses that were not probed at `now`.
+  void ForgetUnused(Instant now);
+
  private:
   struct Probe {
     Descriptor link;
@@ -27,8 +32,6 @@ class BackendProber {
     Instant last_used;
     int misses = 0;
   };
-
-  bool IsReachable(const std::string& address, Instant now);
 
   std::map<std::string, Probe> probes_;  // By address.
 };

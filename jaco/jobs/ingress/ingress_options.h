@@ -22,6 +22,8 @@ struct IngressOptions {
   std::string address = {};
   uint16_t http_port = 80;
   uint16_t https_port = 443;
+  // The addresses and subnets whose X-Forwarded-* headers are believed.
+  std::vector<std::string> trusted_proxies = {};
   bool acme_enabled = true;
   std::string acme_ca = kLetsEncrypt;  // The URL of the CA's directory.
   std::string acme_ca_file = {};       // The PEM roots to trust for that URL.

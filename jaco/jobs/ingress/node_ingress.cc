@@ -65,6 +65,7 @@ NodeIngress::NodeIngress(IngressOptions options)
     : options_(std::move(options)),
       directory_(IngressDirectoryOf(options_)),
       proxy_(directory_),
+      down_servers_(MasterSocket(directory_ + "/master")),
       udp_("jaco_ingress_" + IngressIdOf(options_), options_.address) {}
 
 void NodeIngress::SetSecrets(IngressSecrets secrets) {
@@ -119,9 +120,11 @@ absl::Status NodeIngress::ApplyToProxy(const IngressSpec& spec, Instant now,
       .https_port = options_.https_port,
       .certificate_list = files_->ListPath(),
       .certificates_mark = files_->mark(),
-      .thumbprints = files_->Thumbprints(spec.routes)};
+      .thumbprints = files_->Thumbprints(spec.routes),
+      .trusted_proxies = options_.trusted_proxies};
   problems.insert(problems.end(), files_->problems().begin(),
                   files_->problems().end());
+  down_servers_.Examine(now, problems);
   return proxy_.Apply(RenderProxyConfig(spec, inputs), now);
 }
 

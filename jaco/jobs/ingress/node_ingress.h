@@ -9,6 +9,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/task_ingress.h"
 #include "jaco/jobs/ingress/backend_prober.h"
+#include "jaco/jobs/ingress/haproxy/down_servers.h"
 #include "jaco/jobs/ingress/haproxy/haproxy.h"
 #include "jaco/jobs/ingress/haproxy/listeners.h"
 #include "jaco/jobs/ingress/ingress_options.h"
@@ -47,6 +48,7 @@ class NodeIngress {
   BackendProber prober_;
   ListenerFinder listeners_;
   Haproxy proxy_;
+  DownServers down_servers_;
   UdpPorts udp_;
 };
 

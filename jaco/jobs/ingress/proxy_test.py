@@ -6,6 +6,7 @@ network without a route out.
 """
 
 import concurrent.futures
+import contextlib
 import glob
 import http.client
 import http.server
@@ -108,6 +109,15 @@ def ask_udp(link: socket.socket, port: int) -> str:
     link.settimeout(0.3)
     link.sendto(b'?', (NODE, port))
     return link.recv(99).decode()
+
+
+def accept_request(server: socket.socket) -> socket.socket:
+    """Skips the connections of health checks."""
+    while True:
+        link = server.accept()[0]
+        with contextlib.suppress(ConnectionError):
+            if link.recv(999):
+                return link
 
 
 def https(domain: str, roots: str) -> str:
@@ -293,6 +303,59 @@ class ProxyTest(unittest.TestCase):
         shell('nft delete table ip outage')
         for port in (80, 8011):
             self.until(lambda: backends(port), {A, B})
+
+    def test_only_unreachable_replicas_lose_their_requests(self) -> None:
+        server = self.enterContext(socket.create_server((B, 82), backlog=1))
+        server.settimeout(20)
+        self.apply(f'route plain.test off {B} 82')
+        self.until(lambda: ask(connect(), Host='other.test')['at'], 404)
+        links, accepted = [connect(), connect()], []
+        for link in links:
+            link.request('POST', '/')
+            accepted.append(accept_request(server))
+        for _ in range(2):  # These fill the listen queue.
+            waiting = self.enterContext(socket.socket())
+            waiting.setblocking(False)
+            waiting.connect_ex((B, 82))
+        self.until(lambda: ',DOWN,' in ask_worker('show stat'), True)
+        time.sleep(5)
+        accepted[0].sendall(b'HTTP/1.0 204 OK\r\n\r\n')
+        self.assertEqual(links[0].getresponse().status, 204)
+        shell('nft "table ip outage { chain in { type filter hook input '
+              f'priority 0; ip daddr {B} drop; }}; }}"')
+        with contextlib.suppress(ConnectionError):
+            self.assertGreater(links[1].getresponse().status, 500)
+        self.until(lambda: self.tell('problems').split(';')[0],
+                   f'cannot reach the replica at {B}')
+
+    def test_trusted_proxies_and_large_headers(self) -> None:
+        self.apply(f'route plain.test off {A} 81',
+                   f'route own.test operator {A} 81')
+        self.until(backends, {A})
+        self.assertEqual(ask(connect(), Cookie='a' * 30_000)['at'], A)
+        proxy = http.client.HTTPConnection('own.test', 80, 20, ('127.0.8.1', 0))
+        for chain, client in (('192.0.2.6, 192.0.2.1', '192.0.2.1'),
+                              ('fd00::2, fd00::1, 127.0.8.2', 'fd00::2'),
+                              ('192.0.2.6, unknown', '127.0.8.1')):
+            got = ask(proxy, X_Forwarded_For=chain, X_Forwarded_Proto='https',
+                      X_Forwarded_Host='forged')
+            self.assertEqual([got[f'x-forwarded-{name}']
+                              for name in ('for', 'proto', 'host', 'port')],
+                             [client, 'https', 'own.test', '443'])
+        self.assertEqual(ask(proxy)['at'], 308)
+        got = ask(connect(), Host='own.test', X_Forwarded_Proto='https')
+        self.assertEqual(got['at'], 308)
+        got = ask(connect(), X_Forwarded_For='192.0.2.1')
+        self.assertEqual(got['x-real-ip'], NODE)
+
+    def test_udp_flows_that_began_without_rules(self) -> None:
+        for _ in range(2):  # Before the port exists, and after a reload.
+            shell('nft "flush ruleset; table ip outage { chain out { type nat '
+                  'hook output priority 0; udp dport 1 redirect; }; }"')
+            link = socket.socket(type=socket.SOCK_DGRAM)
+            link.sendto(b'?', (NODE, 8031))
+            self.apply(f'udp 8030 2 {A} 80')
+            self.until(lambda: ask_udp(link, 8031), A)
 
     def test_port_in_use(self) -> None:
         with socket.create_server(('', 8020)):

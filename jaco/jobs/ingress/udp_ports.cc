@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -15,6 +16,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/network/bridge/network_tool.h"
 #include "jaco/jobs/network/bridge/subnet.h"
+#include "jaco/jobs/network/mesh/mesh_routes.h"
 
 namespace jaco::env {
 namespace {
@@ -111,7 +113,34 @@ void DeleteUdpFlows(std::vector<std::string> filter) {
   RunNetworkTool({std::move(filter)}).IgnoreError();
 }
 
+// A flow that began while its port had no rule would stay untranslated for as
+// long as its client keeps sending.
+void DeleteUntranslatedFlows(const std::vector<ProxyPort>& ports) {
+  for (const std::string& address : UnderlayAddresses()) {
+    if (!ParseIpv4(address) || address.starts_with("127.")) continue;
+    const std::string flows =
+        RunNetworkTool({{"conntrack", "-L", "-p", "udp", "--orig-dst", address,
+                         "--reply-src", address}})
+            .value_or("");
+    const std::set<absl::string_view> words = absl::StrSplit(flows, ' ');
+    for (const ProxyPort& port : ports) {
+      for (int i = 0; port.udp && i < port.count; ++i) {
+        const std::string number = absl::StrCat(port.published + i);
+        if (!words.contains("dport=" + number)) continue;
+        DeleteUdpFlows({"--orig-dst", address, "--reply-src", address,
+                        "--orig-port-dst", number});
+      }
+    }
+  }
+}
+
 }  // namespace
+
+bool UdpPorts::HasTable() const {
+  return absl::StrContains(
+      RunNetworkTool({{"nft", "list", "table", "ip", table_}}).value_or(""),
+      "jump ports");
+}
 
 absl::Status UdpPorts::Apply(const std::vector<ProxyPort>& ports, Instant now,
                              std::vector<std::string>& problems) {
@@ -134,6 +163,7 @@ absl::Status UdpPorts::Apply(const std::vector<ProxyPort>& ports, Instant now,
     rules += RulesOfUdpPort(port, in_use);
   }
   if (rules == rules_ && now < repair_at_) return absl::OkStatus();
+  const bool adds_rules = !rules.empty() && (rules != rules_ || !HasTable());
   const std::string script =
       absl::Substitute("table ip $0\ndelete table ip $0\n", table_) +
       (rules.empty() ? "" : absl::Substitute(kUdpTable, table_, rules));
@@ -142,18 +172,15 @@ absl::Status UdpPorts::Apply(const std::vector<ProxyPort>& ports, Instant now,
   repair_at_ = rules.empty() ? Instant::Never() : now + kUdpRepairInterval;
   rules_ = std::move(rules);
   ResetFlows(ports);
+  if (adds_rules) DeleteUntranslatedFlows(ports);
   return absl::OkStatus();
 }
 
 // The kernel applies the rules only to the first packet of a flow.
 void UdpPorts::ResetFlows(const std::vector<ProxyPort>& ports) {
-  const std::set<uint16_t> known = std::exchange(published_, {});
   const auto former = std::exchange(backends_, {});
   for (const ProxyPort& port : ports) {
     if (!port.udp) continue;
-    published_.insert(port.published);
-    if (!known.contains(port.published))
-      DeleteUdpFlows({"--orig-port-dst", absl::StrCat(port.published)});
     for (const IngressBackend& backend : port.backends)
       backends_.emplace(port.published, backend.address);
   }

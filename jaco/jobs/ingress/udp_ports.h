@@ -27,13 +27,13 @@ class UdpPorts {
                      std::vector<std::string>& problems);
 
  private:
+  bool HasTable() const;
   void ResetFlows(const std::vector<ProxyPort>& ports);
 
   const std::string table_;
   const std::string address_;
   std::string rules_;  // Those that were last applied.
   Instant repair_at_;
-  std::set<uint16_t> published_;
   std::set<std::pair<uint16_t, std::string>> backends_;  // With their ports.
 };
 

@@ -19,6 +19,7 @@ constexpr char kProxyPreamble[] = R"(global
   server-state-file $0/health
   fd-hard-limit 65536
   noreuseport
+  tune.bufsize 32768
   hard-stop-after 24h
   ssl-default-bind-options ssl-min-ver TLSv1.2
   ssl-load-extra-files none
@@ -57,13 +58,24 @@ frontend routes
   acl relayed so_name -m str relay
   acl challenge path_reg ^/[.]well-known/acme-challenge/[-_A-Za-z0-9]+\z
   http-request set-var(txn.domain) req.hdr(host),field(1,:),lower,rtrim(.)
+  acl trusted src -f $1
+  acl hop1 req.hdr_ip(x-forwarded-for,-1) -f $1
+  acl hop2 req.hdr_ip(x-forwarded-for,-2) -f $1
+  acl offloaded var(txn.scheme) -m str https
+  http-request set-var(txn.scheme) req.hdr(x-forwarded-proto) if trusted
+  http-request set-var(txn.client) src
+  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-1) if trusted
+  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-2) if trusted hop1
+  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-3) if trusted hop1 hop2
   http-request del-header forwarded
   http-request del-header x-forwarded- -m beg if !relayed
-  http-request set-header X-Forwarded-For %[src] if !relayed
-  http-request set-header X-Real-IP %[src] if !relayed
+  http-request set-header X-Forwarded-For %[var(txn.client)] if !relayed
+  http-request set-header X-Real-IP %[var(txn.client)] if !relayed
   http-request set-header X-Forwarded-Host %[req.hdr(host)] if !relayed
   http-request set-header X-Forwarded-Port %[dst_port] if !relayed
-  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)] if !relayed)";
+  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)] if !relayed
+  http-request set-header X-Forwarded-Port 443 if offloaded
+  http-request set-header X-Forwarded-Proto https if offloaded)";
 
 // A server that stops responding is down after at most 3.6 s: one interval,
 // three checks that each time out after an interval, and two fast intervals.
@@ -117,7 +129,12 @@ class ProxyConfigWriter {
   }
 
   void AddFrontend(const std::vector<ProxyRoute>& routes) {
-    Line(absl::Substitute(kProxyFrontend, inputs_.directory));
+    std::string& trusted = config_.files["trusted.acl"];
+    for (const std::string& subnet : inputs_.trusted_proxies)
+      absl::StrAppend(&trusted, subnet, "\n");
+    config_.structure += trusted;
+    Line(absl::Substitute(kProxyFrontend, inputs_.directory,
+                          inputs_.directory + "/trusted.acl"));
     for (const std::string& place : inputs_.listeners.http)
       Line("  bind ", place);
     for (const std::string& place : inputs_.listeners.https) {
@@ -150,7 +167,8 @@ class ProxyConfigWriter {
         origins[route.domain] = absl::StrCat("https://", route.domain, port);
     }
     Line("  http-request set-var(txn.origin) var(txn.domain),map_str(",
-         AddMap("redirects.map", origins), ") if !{ ssl_fc } !relayed");
+         AddMap("redirects.map", origins),
+         ") if !{ ssl_fc } !relayed !offloaded");
     Line("  http-request redirect code 308 prefix %[var(txn.origin)]",
          " if { var(txn.origin) -m found }");
   }
@@ -166,11 +184,8 @@ class ProxyConfigWriter {
            R"(}/?(.*) /\1)");
       Line("  http-request set-header X-Forwarded-Prefix ", route.path);
     }
-    // Requests to a dead node would otherwise wait for `timeout server`.
     for (const IngressBackend& backend : route.backends) {
-      AddServer(name, backend,
-                absl::StrCat(backend.port, kServerCheck,
-                             " on-marked-down shutdown-sessions"));
+      AddServer(name, backend, absl::StrCat(backend.port, kServerCheck));
     }
   }
 

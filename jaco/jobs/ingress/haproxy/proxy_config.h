@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "jaco/env/task_ingress.h"
 #include "jaco/jobs/ingress/haproxy/listeners.h"
@@ -35,6 +36,7 @@ struct ProxyInputs {
   uint64_t certificates_mark = 0;
   // The thumbprint of each ACME domain's account.
   std::map<std::string, std::string> thumbprints;
+  std::vector<std::string> trusted_proxies = {};
 };
 
 // The names and addresses in `spec` must be valid.

@@ -48,10 +48,12 @@ ProxyRoute ReadRoute(std::istream& words) {
 class Script {
  public:
   explicit Script(EventLoop* loop)
-      : ingress_(OpenPosixTaskIngress({.root = "/agent",
-                                       .acme_ca = "https://127.0.0.1:14000/dir",
-                                       .acme_ca_file = "own.pem"},
-                                      loop, &logger_)) {}
+      : ingress_(OpenPosixTaskIngress(
+            {.root = "/agent",
+             .trusted_proxies = {"127.0.8.0/24", "fd00::1"},
+             .acme_ca = "https://127.0.0.1:14000/dir",
+             .acme_ca_file = "own.pem"},
+            loop, &logger_)) {}
 
   void Run(const std::string& line) {
     std::istringstream words(line);
