@@ -411,6 +411,10 @@
 # NAT gateway forwards.
 #agent_mesh_endpoint: 10.0.0.5:51820   # example
 
+# Upper limit for the MTU of the WireGuard tunnel, 576 to 1420. Lower it if
+# large transfers between nodes stall.
+#agent_mesh_mtu: 1420
+
 # Whether this node serves the cluster's routes and published ports.
 #ingress_enabled: true
 
@@ -423,6 +427,10 @@
 
 # Port for routes with TLS.
 #ingress_https_port: 443
+
+# List of the IP addresses or subnets of load balancers and CDNs whose
+# `X-Forwarded-*` headers the ingress accepts.
+#ingress_trusted_proxies: [10.0.0.0/24]   # example
 
 # Whether this node may order certificates for routes by ACME, which accepts the
 # CA's terms of service.

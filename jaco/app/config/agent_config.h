@@ -69,10 +69,12 @@ struct AgentConfig {
   bool mesh = true;
   int64_t mesh_port = 51'820;
   std::string mesh_endpoint;  // IP:PORT.
+  int64_t mesh_mtu = 1'420;
   bool ingress = true;
   std::string ingress_address;
   int64_t ingress_http_port = 80;
   int64_t ingress_https_port = 443;
+  std::vector<std::string> ingress_trusted_proxies;
   bool acme = true;
   std::string acme_ca;  // If empty, Let's Encrypt.
   std::string acme_ca_file;

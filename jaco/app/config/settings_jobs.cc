@@ -289,6 +289,7 @@ std::string AgentListsText(const AgentConfig& agent) {
       {"agent_host_volumes", HostVolumeItems(agent)},
       {"agent_host_networks", PairItems(agent.host_networks)},
       {"agent_consul_catalog", agent.consul_catalog},
+      {"ingress_trusted_proxies", agent.ingress_trusted_proxies},
       {"agent_dns_servers", agent.dns_servers}};
   std::string text;
   for (const auto& [key, items] : lists) {
@@ -357,6 +358,7 @@ std::string AgentSettingsText(const Config& config) {
       {"agent_mesh", agent.mesh ? "true" : "false"},
       {"agent_mesh_port", number(agent.mesh_port)},
       {"agent_mesh_endpoint", agent.mesh_endpoint},
+      {"agent_mesh_mtu", number(agent.mesh_mtu)},
       {"ingress_enabled", agent.ingress ? "true" : "false"},
       {"ingress_address", agent.ingress_address},
       {"ingress_http_port", number(agent.ingress_http_port)},

@@ -68,7 +68,9 @@ vault_auth_path: jwt
 agent_mesh: off
 agent_mesh_port: 1
 agent_mesh_endpoint: '[fd00::1]:2'
+agent_mesh_mtu: 1200
 ingress_enabled: off
+ingress_trusted_proxies: [10.0.0.1, 'fd00::/8']
 ingress_address: 10.0.0.5
 ingress_http_port: 3
 ingress_https_port: 4

@@ -6,9 +6,11 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/app/config/agent_values.h"
 #include "jaco/app/config/setting_values.h"
+#include "jaco/app/config/subnet.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/ip_address.h"
 #include "jaco/jobs/model/mesh_names.h"
@@ -38,6 +40,20 @@ absl::Status SetIngressAddress(const std::string& value, Config* config) {
     return NotA(value, "an IPv4 address");
   }
   config->agent.ingress_address = IsAnyAddress(value) ? "" : value;
+  return absl::OkStatus();
+}
+
+absl::Status SetMeshMtu(const std::string& value, Config* config) {
+  return ParseNumber(value, 576, 1'420, &config->agent.mesh_mtu);
+}
+
+absl::Status AddTrustedProxy(const std::string& value, Config* config) {
+  const auto subnet = ParseSubnet(value);
+  if (!subnet && IpBytes(value).empty()) {
+    return NotA(value, "an IP address or a subnet, such as 10.0.0.0/24");
+  }
+  config->agent.ingress_trusted_proxies.push_back(
+      subnet ? absl::StrCat(subnet->address, "/", subnet->bits) : value);
   return absl::OkStatus();
 }
 
@@ -75,6 +91,11 @@ constexpr Setting kMeshSettings[] = {
      .example = "10.0.0.5:51820",
      .help = "`IP:PORT` to which other nodes send WireGuard traffic, such as a "
              "port that a NAT gateway forwards"},
+    {.key = "agent_mesh_mtu",
+     .parse = SetMeshMtu,
+     .fallback = "`1420`",
+     .help = "Upper limit for the MTU of the WireGuard tunnel, 576 to 1420. "
+             "Lower it if large transfers between nodes stall"},
     {.key = "ingress_enabled",
      .parse = SetAgentBool<&AgentConfig::ingress>,
      .fallback = "`true`",
@@ -95,6 +116,12 @@ constexpr Setting kMeshSettings[] = {
      .parse = SetAgentPort<&AgentConfig::ingress_https_port>,
      .fallback = "`443`",
      .help = "Port for routes with TLS"},
+    {.key = "ingress_trusted_proxies",
+     .parse = AddTrustedProxy,
+     .list = true,
+     .example = "[10.0.0.0/24]",
+     .help = "List of the IP addresses or subnets of load balancers and CDNs "
+             "whose `X-Forwarded-*` headers the ingress accepts"},
     {.key = "acme_enabled",
      .parse = SetAgentBool<&AgentConfig::acme>,
      .fallback = "`true`",

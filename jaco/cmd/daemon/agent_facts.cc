@@ -49,7 +49,8 @@ env::NetworkOptions NetworkOf(const Config& config) {
           .subnet = config.agent.bridge_subnet,
           .dns_domain = config.dns.domain,
           .dns_servers = config.agent.dns_servers,
-          .mesh_port = static_cast<uint16_t>(config.agent.mesh_port)};
+          .mesh_port = static_cast<uint16_t>(config.agent.mesh_port),
+          .mesh_mtu = static_cast<int>(config.agent.mesh_mtu)};
 }
 
 env::IngressOptions IngressOf(const Config& config) {
@@ -58,6 +59,7 @@ env::IngressOptions IngressOf(const Config& config) {
           .address = agent.ingress_address,
           .http_port = static_cast<uint16_t>(agent.ingress_http_port),
           .https_port = static_cast<uint16_t>(agent.ingress_https_port),
+          .trusted_proxies = agent.ingress_trusted_proxies,
           .acme_enabled = agent.acme,
           .acme_ca = agent.acme_ca.empty() ? env::kLetsEncrypt : agent.acme_ca,
           .acme_ca_file = agent.acme_ca_file,

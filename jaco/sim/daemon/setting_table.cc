@@ -256,11 +256,14 @@ struct SettingRowBuilder {
     Add("agent_mesh_endpoint",
         "10.0.0.5:1|!10.0.0.5|!host:1|!0.0.0.0:1|!10.0.0.5:0",
         agent.mesh_endpoint);
+    Add("agent_mesh_mtu", "#576 1420", agent.mesh_mtu, "1420");
     Add("ingress_enabled", kBool, agent.ingress, "1");
     Add("ingress_address", "10.0.0.5|!fd00::1|!host|!10.0.0.5:80",
         agent.ingress_address);
     Add("ingress_http_port", "#1 65535", agent.ingress_http_port, "80");
     Add("ingress_https_port", "#1 65535", agent.ingress_https_port, "443");
+    Add("ingress_trusted_proxies", "10.0.0.0/24|fd00::2|!proxy|!10.0.0.0/33",
+        agent.ingress_trusted_proxies);
     Add("acme_enabled", kBool, agent.acme, "1");
     Add("acme_ca", "https://ca|https://ca:1/dir|!http://ca|!https://ca/a b",
         agent.acme_ca);
