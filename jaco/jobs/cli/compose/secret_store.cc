@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/compose/deployed_job.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 
@@ -77,16 +78,26 @@ bool SecretStore::LoadRevisions(const Json& current) {
               : std::nullopt;
   if (!allocations) return false;
   AddUsedItems(current, used_by_current_);
-  std::set<int64_t> listed;
+  std::set<int64_t> running;
+  for (const Json& one : allocations->Items()) {
+    if (!HasEnded(one)) running.insert(one["JobVersion"].Number());
+  }
+  needed_ = used_by_current_;
+  bool has_stable = false;
   for (const Json& version : (*history)["Versions"].Items()) {
+    const int64_t number = version["Version"].Number();
     AddUsedItems(version, used_);
-    listed.insert(version["Version"].Number());
+    AddUsedItems(version, used_by_version_[number]);
+    const bool is_last_stable =
+        version["Stable"].IsTrue() && !std::exchange(has_stable, true);
+    if (running.erase(number) > 0 || is_last_stable)
+      AddUsedItems(version, needed_);
   }
   // After many failed updates, a replica may run a revision that is not listed.
-  if (std::ranges::all_of(allocations->Items(), [&listed](const Json& one) {
-        return HasEnded(one) || listed.contains(one["JobVersion"].Number());
-      })) {
+  if (running.empty()) {
     settled_index_ = current["JobModifyIndex"].Number();
+  } else {
+    used_by_version_.clear();
   }
   return true;
 }
@@ -217,20 +228,43 @@ std::string SecretStore::ItemFor(const std::string& path,
 
 bool SecretStore::Set(const std::string& path, const std::string& item,
                       const std::string& encoded, jobs::Template& file) {
-  Items& wanted = variables_[path].wanted;
-  wanted[item] = encoded;
+  variables_[path].wanted[item] = encoded;
+  needed_[path].insert(item);
   RenderSecretItem(path, item, file);
-  size_t bytes = 0;
-  for (const auto& [name, value] : wanted) bytes += name.size() + value.size();
-  if (bytes <= kSecretItemsBytesMax) return true;
+  if (MakeRoom(path)) return true;
   client_->Fail(
       ErrorCode::kTooLarge,
       absl::StrCat("the secrets in ", path,
-                   " exceed 48 KiB, including the values of earlier revisions; "
+                   " exceed 48 KiB, including the values that they replace; "
                    "move large files to `configs`, or discard the earlier "
                    "values with `jaco var purge ",
                    path, "`"));
   return false;
+}
+
+// A certificate could otherwise be renewed only a few times in a row.
+bool SecretStore::MakeRoom(const std::string& path) {
+  Items& wanted = variables_[path].wanted;
+  size_t bytes = 0;
+  for (const auto& [name, value] : wanted) bytes += name.size() + value.size();
+  std::vector<std::string> discarded;
+  for (auto& [version, items] : used_by_version_) {
+    for (const std::string& item : items[path]) {
+      if (bytes <= kSecretItemsBytesMax || needed_[path].contains(item) ||
+          !item.starts_with(kSecretItemPrefix) || !wanted.contains(item)) {
+        continue;
+      }
+      bytes -= item.size() + wanted.extract(item).mapped().size();
+      discarded.push_back(item);
+    }
+  }
+  if (bytes > kSecretItemsBytesMax) return false;
+  for (const std::string& item : discarded) {
+    client_->session().Tell(
+        Line("Warning: ", path, " has no room to keep the old value ", item,
+             ", so the revisions that used it cannot run again"));
+  }
+  return true;
 }
 
 bool SecretStore::Write(const std::string& path, const Variable& variable) {

@@ -67,6 +67,7 @@ class SecretStore {
                       const std::string& encoded);
   bool Set(const std::string& path, const std::string& item,
            const std::string& encoded, jobs::Template& file);
+  bool MakeRoom(const std::string& path);
   bool Write(const std::string& path, const Variable& variable);
 
   JobClient* const client_;
@@ -74,6 +75,10 @@ class SecretStore {
   std::map<std::string, Variable> variables_;
   ItemsByPath used_;  // By any revision.
   ItemsByPath used_by_current_;
+  // The items of each version, if all versions that are running are known.
+  std::map<int64_t, ItemsByPath> used_by_version_;
+  // The items of the new, the current, the last stable and running revisions.
+  ItemsByPath needed_;
   // A variable that has changed since this index keeps its unused items,
   // because another client may be about to submit a job that uses them.
   int64_t settled_index_ = 0;
