@@ -219,7 +219,7 @@ Duration AllocRunner::WaitForWave(Duration after) const {
       splay_ns = std::max(splay_ns, one.splay_ns());
     }
   }
-  const bool everywhere = jobs::IsOnEveryHost(assignment().job().type());
+  const bool everywhere = jobs::IsOnEveryHost(assignment().job(), group());
   const uint32_t waves =
       everywhere ? kWavesMax : std::min(group().count(), kWavesMax);
   if (waves < 2 || group().services().empty() || delay == Duration()) {

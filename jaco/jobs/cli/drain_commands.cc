@@ -64,6 +64,12 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
   return absl::ToInt64Nanoseconds(time);
 }
 
+bool BelongsToItsNode(const Json& allocation) {
+  const Json job = allocation["Job"];
+  return IsOnEveryHost(job) ||
+         GroupOf(job, allocation["TaskGroup"].Text())["EveryNode"].IsTrue();
+}
+
 // Returns lines about a service's allocations that keep others of their group
 // from leaving the node. A permanently failed allocation does not block the
 // drain.
@@ -75,7 +81,8 @@ std::string HoldUpsOf(const JobStatusView& view, const std::string& host_id) {
   };
   std::set<std::string> groups;
   for (const Json& one : all) {
-    if (stays(one)) groups.insert(one["TaskGroup"].Text());
+    if (stays(one) && !one["EveryNode"].IsTrue())
+      groups.insert(one["TaskGroup"].Text());
   }
   std::vector<std::string> lines;
   for (const Json& one : all) {
@@ -107,7 +114,7 @@ class DrainReport {
     for (const Json& one : InOrder(allocations)) {
       const std::string id = one["ID"].Text();
       if (HasEnded(one) && !told_.contains(id)) continue;
-      if (ignore_system && IsOnEveryHost(one["Job"]) && IsWanted(one)) continue;
+      if (ignore_system && BelongsToItsNode(one) && IsWanted(one)) continue;
       busy = busy || !HasEnded(one);
       if (jobs_.size() < kDrainedJobsMax) {
         jobs_.emplace(one["Namespace"].Text(), one["JobID"].Text());
@@ -152,7 +159,7 @@ class DrainReport {
   static absl::string_view StatusTextOf(const Json& one) {
     if (HasEnded(one)) return " has stopped";
     if (!IsWanted(one)) return " is stopping";
-    if (IsOnEveryHost(one["Job"]))
+    if (BelongsToItsNode(one))
       return " stays until the other allocations have stopped";
     return IsBatch(one["Job"]) ? " may finish its work until the deadline"
                                : " waits for its turn to move";

@@ -104,8 +104,11 @@ std::string FormatGroups(const Json& job, const Json& summary) {
                 "FAILED", "LOST"}};
   for (const Json& group : job["TaskGroups"].Items()) {
     const std::string name = group["Name"].Text();
-    rows.push_back({name, absl::StrCat(group["Count"].Number(),
-                                       IsOnEveryHost(job) ? " per node" : "")});
+    rows.push_back(
+        {name, absl::StrCat(group["Count"].Number(),
+                            IsOnEveryHost(job) || group["EveryNode"].IsTrue()
+                                ? " per node"
+                                : "")});
     for (const absl::string_view count : kCounts) {
       rows.back().push_back(
           absl::StrCat(summary["Summary"][name][count].Number()));

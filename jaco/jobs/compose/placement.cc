@@ -52,10 +52,15 @@ void AddConstraint(absl::string_view left, absl::string_view operand,
   constraint.set_right(right);
 }
 
+bool Placer::IsGlobal(const Value& service, bool global) const {
+  const Override given = overlay_.Of(service.name);
+  return given.placement == "global" ||
+         (global && given.placement.empty() && !given.replicas.has_value());
+}
+
 bool Placer::Place(const Value& service, bool global, Group& group) {
   const Override given = overlay_.Of(service.name);
-  if (given.placement == "global" ||
-      (global && given.placement.empty() && !given.replicas.has_value())) {
+  if (IsGlobal(service, global)) {
     global_ = &service;
     MakeGlobal(document_, service, group);
     return true;
@@ -73,7 +78,8 @@ JobType Placer::Finish() const {
   if (counted_ != nullptr) {
     document_.Refuse(global_->line, "service ", Quoted(global_->name),
                      " is global and ", Quoted(counted_->name),
-                     " is not: global services need a deployment of their own");
+                     " is not: global services need a deployment of their own, "
+                     "or network: mesh");
   }
   return JOB_TYPE_SYSTEM;
 }

@@ -27,6 +27,8 @@ class Placer {
   bool Place(const Value& service, bool global, Group& group);
   // Returns the job's type. Refuses a mix of global and other services.
   JobType Finish() const;
+  // Returns what Place would return.
+  bool IsGlobal(const Value& service, bool global) const;
 
  private:
   const Document& document_;

@@ -200,6 +200,7 @@ constexpr Key kGroupKeys[] = {
     Nested("ingress_port", Key::kBlocks, kIngressPortKeys, "IngressPorts"),
     Nested("depends_on", Key::kNamedBlocks, kDependencyKeys),
     Plain("may_complete", Key::kBool),
+    Plain("every_node", Key::kBool),
     Only("max_client_disconnect", Key::kTime, "0s"),
     Only("max_run_duration", Key::kTime, "0s"),
     Only("prevent_reschedule_on_lost", Key::kBool, "false"),

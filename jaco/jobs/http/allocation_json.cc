@@ -377,6 +377,10 @@ json::object StubValue(const jobs::JobTables& tables,
   if (version == nullptr) return stub;
   stub["JobType"] = jobs::TypeName(version->job().type());
   stub["JobVersion"] = version->number();
+  if (allocation.host_seat() != 0 &&
+      version->job().type() == jobs::JOB_TYPE_SERVICE) {
+    stub["EveryNode"] = true;
+  }
   if (parts.resources) {
     stub["AllocatedResources"] = AllocatedValue(tables, allocation);
   }

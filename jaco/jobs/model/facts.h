@@ -80,6 +80,19 @@ inline bool MayComplete(const Job& job, const Group& group) {
 inline bool IsOnEveryHost(JobType type) {
   return type == JOB_TYPE_SYSTEM || type == JOB_TYPE_SYSBATCH;
 }
+// Returns the type of job whose rules place the group.
+inline JobType TypeOfGroup(const Job& job, const Group& group) {
+  return group.every_node() ? JOB_TYPE_SYSTEM : job.type();
+}
+inline bool IsOnEveryHost(const Job& job, const Group& group) {
+  return IsOnEveryHost(TypeOfGroup(job, group));
+}
+inline bool HasSystemGroup(const Job& job) {
+  for (const Group& group : job.groups()) {
+    if (group.every_node()) return true;
+  }
+  return job.type() == JOB_TYPE_SYSTEM;
+}
 // Returns true for a periodic or parameterized job. A parent has no allocations
 // or evaluations; only its children do.
 inline bool IsParent(const Job& job) {

@@ -91,8 +91,14 @@ void CheckKind(const Job& job, const Group& group,
                   "Only a service is rebalanced");
   inspection.Want(is_service || !group.may_complete(),
                   "may_complete needs a service job");
-  inspection.Want(job.type() != JOB_TYPE_SYSTEM || group.count() <= 1,
-                  "Count cannot exceed 1 with system scheduler");
+  inspection.Want(!group.every_node() ||
+                      (is_service && !group.may_complete() &&
+                       !group.rebalance() && group.update().canaries() == 0),
+                  "every_node needs a service job, and cannot be used with "
+                  "may_complete, rebalance or canaries");
+  inspection.Want(
+      TypeOfGroup(job, group) != JOB_TYPE_SYSTEM || group.count() <= 1,
+      "Count cannot exceed 1 with system scheduler");
   inspection.Want(
       job.type() != JOB_TYPE_SYSBATCH || group.count() <= kHostAllocationsMax,
       "Count cannot exceed ", kHostAllocationsMax, " with sysbatch scheduler");

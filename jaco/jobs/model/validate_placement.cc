@@ -129,7 +129,7 @@ void CheckPlacement(const Job& job, const Group& group,
       (group.count() > 1 && (WantsDistinctHosts(job.constraints()) ||
                              WantsDistinctHosts(group.constraints())));
   inspection.Want(
-      !shares_hosts || !IsOnEveryHost(job.type()),
+      !shares_hosts || !IsOnEveryHost(job, group),
       "distinct_hosts conflicts with running this job on every node");
 }
 

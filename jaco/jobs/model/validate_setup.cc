@@ -29,7 +29,7 @@ void CheckVolumeRequest(const Job& job, const Group& group,
                  "single-node-reader-only, single-node-writer, "
                  "single-node-single-writer, single-node-multi-writer");
   in.Want(
-      !volume.per_alloc() || (!IsOnEveryHost(job.type()) && !volume.sticky() &&
+      !volume.per_alloc() || (!IsOnEveryHost(job, group) && !volume.sticky() &&
                               group.update().canaries() == 0),
       what, "per_alloc cannot be used with canaries, sticky or a system job");
 }

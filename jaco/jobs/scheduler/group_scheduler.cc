@@ -38,7 +38,7 @@ class GroupScheduler {
       : version_(version),
         position_(position),
         group_(version.job().groups(position)),
-        type_(version.job().type()),
+        type_(TypeOfGroup(version.job(), group_)),
         builder_(builder),
         tables_(builder.round->tables()),
         rollout_(tables_, version, group_.name()),

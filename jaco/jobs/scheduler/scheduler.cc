@@ -95,7 +95,7 @@ DryRunResult DryRun(const JobTables& tables, const Job& job,
     if (unchanged || IsParent(job)) break;
     GroupDryRunResult& counts = dry_run.groups[group.name()];
     counts.canary = counts.destructive > 0 ? group.update().canaries() : 0;
-    if (IsOnEveryHost(job.type())) {
+    if (IsOnEveryHost(job, group)) {
       counts.canary = SystemCanaryCount(group.update(), counts.destructive);
     }
   }

@@ -30,7 +30,7 @@ SharedVolumes::SharedVolumes(const Round& round, const Job& job,
     return !HostsWith(name).empty();
   };
   const std::set<std::string> own = CommonVolumesOf(group);
-  if (IsOnEveryHost(job.type()) || own.empty() || absl::c_any_of(own, exists)) {
+  if (IsOnEveryHost(job, group) || own.empty() || absl::c_any_of(own, exists)) {
     return;
   }
   const std::set<std::string> names = Connect(own);
@@ -48,7 +48,8 @@ SharedVolumes::SharedVolumes(const Round& round, const Job& job,
 std::set<std::string> SharedVolumes::Connect(std::set<std::string> names) {
   std::vector<std::pair<const Group*, std::set<std::string>>> others;
   for (const Group& group : job_.groups()) {
-    if (group.count() > 0) others.emplace_back(&group, CommonVolumesOf(group));
+    if (group.count() > 0 && !group.every_node())
+      others.emplace_back(&group, CommonVolumesOf(group));
   }
   std::vector<std::string> unvisited(names.begin(), names.end());
   while (!unvisited.empty()) {

@@ -15,7 +15,7 @@ SystemDeployment::SystemDeployment(const JobVersion& version,
                                    const Group& group, const Rollout& rollout)
     : version_(version),
       group_(group),
-      active_(IsOnEveryHost(version.job().type()) ? rollout.active() : nullptr),
+      active_(IsOnEveryHost(version.job(), group) ? rollout.active() : nullptr),
       awaits_promotion_(active_ != nullptr && rollout.canaries() > 0) {}
 
 void SystemDeployment::CountCurrent(const Allocation& allocation) {
@@ -69,12 +69,13 @@ void SystemDeployment::PlaceCanaries(
 }
 
 // A group may run nowhere, but a version that runs nowhere must not succeed.
+// Nor may a version whose group still waits for its dependencies.
 void SystemDeployment::ReportTotals(const JobTables& tables, Plan& plan) const {
   if (active_ == nullptr) return;
   const GroupDeployment& stage = *FindGroup(*active_, group_.name());
   const bool runs = tables.IndexOfJob(version_.job().id())
                         .live_by_version.contains(version_.index());
-  const uint32_t total = std::max(expected_, runs ? 0U : 1U);
+  const uint32_t total = std::max(expected_, runs && !stage.waits() ? 0U : 1U);
   const uint32_t canaries =
       awaits_promotion_ ? DesiredCanaries() : stage.desired_canaries();
   if (stage.desired_total() == total && stage.desired_canaries() == canaries) {

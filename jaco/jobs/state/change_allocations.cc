@@ -198,8 +198,9 @@ bool Change::IsRolling(const std::string& job_id) const {
   if (current == nullptr) return false;
   const auto& live = tables_.IndexOfJob(job_id).live_by_version;
   if (!live.empty() && live.begin()->first != current->index()) return true;
-  if (current->job().type() == JOB_TYPE_SYSTEM) {
-    return tables_.index().running.contains(current->index());
+  if (tables_.index().running.contains(current->index()) &&
+      HasSystemGroup(current->job())) {
+    return true;
   }
   return current->job().type() == JOB_TYPE_SERVICE &&
          (!tables_.index().draining.empty() ||

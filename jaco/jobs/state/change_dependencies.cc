@@ -70,6 +70,23 @@ bool SlotMeets(const Dependency& dependency, const JobVersion& version,
          IsLive(newest) && RunsAndPassesChecks(newest, group);
 }
 
+// Nodes that take no new allocations may never get this version, so they do not
+// prolong the wait.
+bool EveryNodeMeets(const JobTables& tables, const JobVersion& version,
+                    const Dependency& dependency, const Group& group) {
+  const std::string& id = version.job().id();
+  bool any = group.count() == 0;
+  for (const auto& [key, entry] : tables.IndexOfGroup(id, group.name()).slots) {
+    if (SlotMeets(dependency, version, group, {entry.allocation})) {
+      any = true;
+    } else if (IsLive(*entry.allocation) && entry.host->host != nullptr &&
+               IsSchedulable(*entry.host->host)) {
+      return false;
+    }
+  }
+  return any;
+}
+
 bool IsDependencyMet(const JobTables& tables, const JobVersion& version,
                      const Dependency& dependency) {
   const Deployment* deployment = tables.FindDeployment(version);
@@ -79,6 +96,8 @@ bool IsDependencyMet(const JobTables& tables, const JobVersion& version,
   }
   const Job& job = version.job();
   const Group& group = *FindGroup(job, dependency.group());
+  if (group.every_node())
+    return EveryNodeMeets(tables, version, dependency, group);
   for (uint32_t slot = 0; slot < group.count(); ++slot) {
     if (!SlotMeets(dependency, version, group,
                    tables.AllocationsIn(job.id(), group.name(), slot))) {

@@ -172,7 +172,7 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
     // Such canaries keep the group available, so a revert needs them too.
     const bool starts_first = UsesMesh(group) && update.auto_promote();
     // A system job has no fallback, and its plans correct both counts.
-    if (!IsOnEveryHost(version.job().type())) {
+    if (!IsOnEveryHost(version.job(), group)) {
       SetCanariesAndFallback(tables_, version, proven && !starts_first, stage);
     } else if (!proven && update.canaries() > 0 &&
                ReplacesAny(tables_, version, group.name())) {

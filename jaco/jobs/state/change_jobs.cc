@@ -138,7 +138,9 @@ void DropOldestVersion(const JobTables& tables, JobRecord& job) {
 void Summarize(const JobVersion& version, JobRecord& record) {
   const Job& job = version.job();
   const bool runs = !version.stop();
-  record.set_on_every_host(runs && IsOnEveryHost(job.type()) && !IsParent(job));
+  record.set_on_every_host(runs &&
+                           (IsOnEveryHost(job.type()) || HasSystemGroup(job)) &&
+                           !IsParent(job));
   record.set_rebalances(
       runs && std::any_of(job.groups().begin(), job.groups().end(),
                           [](const Group& one) { return one.rebalance(); }));

@@ -277,7 +277,7 @@ bool Change::Place(const Placement& placement, const Plan& plan,
   Allocation next;
   next.set_slot(placement.slot());
   next.set_canary(placement.canary());
-  if (IsOnEveryHost(job.type())) next.set_host_seat(host.host->create_index());
+  if (IsOnEveryHost(job, wanted)) next.set_host_seat(host.host->create_index());
   const Predecessors predecessors =
       tables_.AllocationsIn(job.id(), wanted.name(), PlacementKeyOf(next));
   const Rollout rollout(tables_, current, wanted.name());

@@ -199,7 +199,7 @@ void Change::CreateNamedVolumes(Allocation& allocation) {
 
 void Change::ClaimStickyVolumes(const Job& job, const Group& group,
                                 const Allocation& allocation) {
-  if (IsOnEveryHost(job.type())) return;
+  if (IsOnEveryHost(job, group)) return;
   for (int i = 0; i < group.volumes_size(); ++i) {
     if (!group.volumes(i).sticky()) continue;
     const VolumeBinding& binding = allocation.volumes(i);

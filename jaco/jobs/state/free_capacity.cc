@@ -161,7 +161,7 @@ DrainRemainder RemainderOfDrain(const JobTables& tables,
                                 const HostIndex& host) {
   for (const auto& [serial, allocation] : host.unfinished) {
     if (allocation->host_seat() == 0 ||
-        tables.VersionOf(*allocation).job().type() != JOB_TYPE_SYSTEM) {
+        IsBatch(tables.VersionOf(*allocation).job().type())) {
       return DrainRemainder::kOthers;
     }
   }

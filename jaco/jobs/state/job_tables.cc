@@ -197,7 +197,7 @@ JobStatus JobTables::StatusOf(const std::string& job_id) const {
   if (job.unfinished > 0) return JobStatus::kRunning;
   const JobVersion* current = FindCurrent(job_id);
   if (current != nullptr && !current->stop() &&
-      (IsParent(current->job()) || current->job().type() == JOB_TYPE_SYSTEM)) {
+      (IsParent(current->job()) || HasSystemGroup(current->job()))) {
     return JobStatus::kRunning;
   }
   return job.open.empty() ? JobStatus::kDead : JobStatus::kPending;

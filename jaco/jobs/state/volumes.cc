@@ -102,7 +102,7 @@ struct VolumeBinder {
     if (const auto row = rows.find(host.id()); row != rows.end()) {
       return BindToRow(*row->second, "", binding);
     }
-    if (!IsOnEveryHost(job.type())) {
+    if (!IsOnEveryHost(job, group)) {
       if (!rows.empty()) return IsElsewhere(binding, rows.begin()->first);
       const auto plan = planned.find(JobKey(name_space, binding.name()));
       if (plan != planned.end() && plan->second != host.id()) {
@@ -119,6 +119,7 @@ struct VolumeBinder {
 
   const JobTables& tables;
   const Job& job;
+  const Group& group;
   const Host& host;
   const PlannedVolumes& planned;
 };
@@ -202,11 +203,11 @@ VolumeClaim ClaimFor(const Job& job, const Group& group, uint32_t slot,
 VolumeFit BindVolumes(const JobTables& tables, const Job& job,
                       const Group& group, uint32_t slot, const Host& host,
                       const PlannedVolumes& planned) {
-  const VolumeBinder binder{tables, job, host, planned};
+  const VolumeBinder binder{tables, job, group, host, planned};
   VolumeFit fit{.bindings = WantedVolumes(group, slot)};
   auto binding = fit.bindings.begin();
   for (const VolumeRequest& request : group.volumes()) {
-    if (request.sticky() && !IsOnEveryHost(job.type())) {
+    if (request.sticky() && !IsOnEveryHost(job, group)) {
       fit.unmet = binder.CheckClaim(ClaimFor(job, group, slot, binding->name()),
                                     *binding);
     }

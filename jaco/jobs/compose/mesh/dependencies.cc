@@ -52,9 +52,7 @@ class DependencyTranslation {
  public:
   // The arguments must outlive the object.
   DependencyTranslation(const Stack& stack, Job& job)
-      : stack_(stack),
-        document_(stack.document()),
-        global_(job.type() == JOB_TYPE_SYSTEM) {
+      : stack_(stack), document_(stack.document()) {
     for (Group& group : *job.mutable_groups()) groups_[group.name()] = &group;
   }
 
@@ -79,12 +77,7 @@ class DependencyTranslation {
                             Quoted(service.name), " does not wait for ",
                             Quoted(given.name));
     }
-    if (global_) {
-      document_.Refuse(given.line,
-                       "\"depends_on\" is not supported in a global service: "
-                       "let the service retry instead");
-    } else if (on_guest &&
-               dependency.condition() == Dependency::CONDITION_COMPLETED) {
+    if (on_guest && dependency.condition() == Dependency::CONDITION_COMPLETED) {
       document_.Refuse(given.line, "cannot wait for ", Quoted(given.name),
                        " to complete, because it shares a network namespace; "
                        "remove its network_mode");
@@ -105,7 +98,6 @@ class DependencyTranslation {
 
   const Stack& stack_;
   const Document& document_;
-  const bool global_;
   GroupsByName groups_;
 };
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/compose/loader/values.h"
 #include "jaco/jobs/compose/mesh/bind_sources.h"
 #include "jaco/jobs/compose/mesh/service.h"
 #include "jaco/jobs/compose/mesh/stack.h"
@@ -53,6 +54,21 @@ class MeshTranslation {
   }
 
  private:
+  // A job cannot change its type, so a deployment that could have been a system
+  // job on the host's network remains one.
+  bool FitsSystemJob() const {
+    for (const auto& [name, service] : stack_.services()) {
+      if (&stack_.OwnerOf(*service) != service) return false;
+      const Value* deploy = Find(*service, "deploy");
+      if (!placer_.IsGlobal(
+              *service,
+              deploy != nullptr && TextAt(*deploy, "mode") == "global") ||
+          !ItemsAt(*service, "depends_on").empty())
+        return false;
+    }
+    return true;
+  }
+
   void Add(const Value& value, Group& group) {
     if (document_.reading().aborted()) return;
     const std::string owner = "service " + Quoted(value.name);
@@ -109,6 +125,12 @@ class MeshTranslation {
                                     document_.Count(owner.keys["scale"], 1)));
     const std::string mode = document_.Choice(
         owner.deploy["mode"], {"replicated", "global", "replicated-job"});
+    if (!is_system_job_ && placer_.IsGlobal(owner.value, mode == "global")) {
+      group.set_every_node(true);
+      group.set_count(1);
+      group.clear_may_complete();
+      return FillRollout(owner, /*global=*/true);
+    }
     const bool global = placer_.Place(owner.value, mode == "global", group);
     if (global) {
       group.clear_may_complete();
@@ -139,6 +161,7 @@ class MeshTranslation {
   const Group& usual_;
   ComposedJob& composed_;
   Placer placer_;
+  const bool is_system_job_ = FitsSystemJob();
 };
 
 }  // namespace

@@ -72,7 +72,8 @@ void WriteIngress(const Group& group, Members& members) {
 
 void WriteDependencies(const Group& group, Members& members) {
   members.IfSet("DependsOn", JsonOfEach(group.dependencies(), JsonOfDependency))
-      .IfSet("MayComplete", group.may_complete());
+      .IfSet("MayComplete", group.may_complete())
+      .IfSet("EveryNode", group.every_node());
 }
 
 }  // namespace jaco::jobs::file

@@ -136,10 +136,10 @@ void AddPublished(const JobTables& tables, const JobVersion& current,
 uint64_t MeshViewBytes(const JobTables& tables, const Job& job) {
   constexpr uint64_t kEntryBytes = 64;  // An ID, an address and framing.
   const uint64_t named_bytes = kEntryBytes + job.id().size();
-  const uint64_t hosts =
-      IsOnEveryHost(job.type()) ? tables.index().mesh.by_subnet.size() : 1;
   uint64_t bytes = 0;
   for (const Group& group : job.groups()) {
+    const uint64_t hosts =
+        IsOnEveryHost(job, group) ? tables.index().mesh.by_subnet.size() : 1;
     const uint64_t replicas = std::max<uint64_t>(
         {group.count() * hosts, group.update().canaries(), 1});
     for (const MeshNetwork& network : group.network().meshes()) {
