@@ -34,7 +34,8 @@ struct PortMapping {
 // An allocation's membership in one of the private networks that span nodes.
 struct MeshMembership {
   std::string network;  // Any text that is unique in the cluster.
-  std::vector<std::string> aliases = {};  // DNS names, in lower case.
+  // DNS names in lower case, and fixed IPv4 addresses.
+  std::vector<std::string> aliases = {};
 
   bool operator==(const MeshMembership&) const = default;
 };
@@ -84,6 +85,8 @@ struct MeshSpec {
   bool internal = false;  // If true, the tasks can connect only to members.
   // The numeric addresses that resolve outside names, if not the node's.
   std::vector<std::string> dns_servers = {};
+  // The gateways of the networks with fixed addresses, as ADDRESS/BITS.
+  std::vector<std::string> gateways = {};
 
   bool operator==(const MeshSpec&) const = default;
 };

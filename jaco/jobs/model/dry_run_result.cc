@@ -1,7 +1,10 @@
 #include "jaco/jobs/model/dry_run_result.h"
 
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/mesh_names.h"
 
 namespace jaco::jobs {
 namespace {
@@ -27,9 +30,13 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
   *kept.mutable_ports() = group.ports();
   *kept.mutable_tasks() = group.tasks();
   *kept.mutable_network() = group.network();
-  // Aliases reach the agent with its view of the mesh.
+  // Aliases reach the agent with its view of the mesh. Tasks may be bound to a
+  // fixed address.
   for (MeshNetwork& network : *kept.mutable_network()->mutable_meshes()) {
-    network.clear_aliases();
+    auto& aliases = *network.mutable_aliases();
+    aliases.erase(
+        std::stable_partition(aliases.begin(), aliases.end(), IsListenAddress),
+        aliases.end());
   }
   *kept.mutable_volumes() = group.volumes();
   // An agent that missed an update in place would not keep the disk.

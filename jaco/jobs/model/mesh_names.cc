@@ -66,4 +66,12 @@ bool IsListenAddress(absl::string_view address) {
          address != "0.0.0.0";
 }
 
+bool IsAddressWithPrefix(absl::string_view text) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(text, '/');
+  uint32_t bits = 0;
+  return parts.size() == 2 && IsListenAddress(parts[0]) &&
+         IsDecimalOctet(parts[1]) && absl::SimpleAtoi(parts[1], &bits) &&
+         bits >= 8 && bits <= 30;
+}
+
 }  // namespace jaco::jobs

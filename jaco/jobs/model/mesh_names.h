@@ -27,6 +27,9 @@ bool IsAcmeEmail(absl::string_view address);
 // Returns true for an IPv4 address in its usual form, other than 0.0.0.0.
 bool IsListenAddress(absl::string_view address);
 
+// Returns true for ADDRESS/BITS, with an IPv4 address and 8 to 30 bits.
+bool IsAddressWithPrefix(absl::string_view text);
+
 }  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_MODEL_MESH_NAMES_H_

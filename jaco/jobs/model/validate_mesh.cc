@@ -21,6 +21,9 @@ void CheckMeshNetwork(const MeshNetwork& mesh, ValidationContext& in) {
   in.Want(IsPlainName(mesh.name(), "-_."), "The name of the mesh network \"",
           mesh.name(), "\" must have 1 to ", kNameBytesMax,
           " letters, digits, dashes, underscores and dots");
+  in.Want(mesh.gateway().empty() || IsAddressWithPrefix(mesh.gateway()),
+          "The gateway \"", mesh.gateway(),
+          "\" must have the form 172.20.0.1/24, with 8 to 30 bits");
   in.CheckCount("aliases in a mesh network", mesh.aliases_size(),
                 kMeshAliasesMax);
   for (const std::string& alias : mesh.aliases()) {

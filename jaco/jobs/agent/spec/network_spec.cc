@@ -122,6 +122,7 @@ env::MeshSpec MeshSpecOf(const TaskContext& context) {
     spec.networks.push_back(
         MeshNetworkKey(jobs::NamespaceOf(spec.job), one.name()));
     spec.internal &= one.internal();
+    if (!one.gateway().empty()) spec.gateways.push_back(one.gateway());
   }
   return spec;
 }

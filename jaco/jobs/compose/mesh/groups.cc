@@ -109,7 +109,7 @@ class MeshTranslation {
     FillConstraints(service);
     FillMounts(service, sources_);
     FillConfigsAndSecrets(service);
-    FillNetworks(service);
+    FillNetworks(service, addresses_);
     FillIngress(service);
     FillHealth(service);
     FillRestarts(service);
@@ -161,6 +161,7 @@ class MeshTranslation {
   const Group& usual_;
   ComposedJob& composed_;
   Placer placer_;
+  const AddressPlan addresses_ = PlanAddresses(stack_);
   const bool is_system_job_ = FitsSystemJob();
 };
 

@@ -37,22 +37,26 @@ bool MentionsAddress(const Value& value, const std::string& address) {
   });
 }
 
-// Refuses a fixed address if anything is known or likely to connect to it.
-void CheckFixedAddress(const MeshService& service, const Value& address,
-                       const Value& network) {
+// Refuses an IPv6 address if anything is known or likely to connect to it.
+void CheckIpv6Address(const MeshService& service, const Value& address,
+                      const Value& network) {
   const Value& root = service.stack.project().root;
   // The charge bounds the number of searches.
   if (!service.document.reading().Spend(BytesOf(root) / 16)) return;
   if (TextAt(network, "external") == "true" ||
       MentionsAddress(root, address.text)) {
     service.Refuse(address, Quoted(address.name),
-                   "the cluster assigns addresses; connect to the service's "
+                   "the mesh has only IPv4; connect to the service's "
                    "name or to a published port");
   } else {
-    service.NoEffect(
-        &address,
-        "the cluster assigns addresses; connect to the service's name");
+    service.NoEffect(&address,
+                     "the mesh has only IPv4; connect to the service's name");
   }
+}
+
+// An alias in the form of an address would be a fixed address.
+bool IsDnsAlias(const std::string& name) {
+  return IsMeshAlias(name) && !IsListenAddress(name);
 }
 
 // Returns the names that the service has in all of its networks.
@@ -73,7 +77,7 @@ std::set<std::string> CommonNamesOf(const MeshService& service) {
   std::set<std::string> valid;
   for (std::string& name : names) {
     absl::AsciiStrToLower(&name);
-    if (IsMeshAlias(name)) valid.insert(name);
+    if (IsDnsAlias(name)) valid.insert(name);
   }
   return valid;
 }
@@ -85,17 +89,16 @@ void ReadAttachment(const MeshService& service, const Value* given,
   for (const Value& alias : service.document.Items(keys["aliases"])) {
     const std::string name =
         absl::AsciiStrToLower(absl::StripSuffix(alias.text, "."));
-    if (IsMeshAlias(name)) {
+    if (IsDnsAlias(name)) {
       aliases.insert(name);
     } else {
       service.document.Warn(alias.line, "the alias ", Quoted(name),
                             " has no effect: it is not a DNS name");
     }
   }
-  for (const char* key : {"ipv4_address", "ipv6_address"}) {
-    if (const Value* address = MeshService::NonZero(keys[key]))
-      CheckFixedAddress(service, *address, network);
-  }
+  keys["ipv4_address"];  // See PlanAddresses.
+  if (const Value* address = MeshService::NonZero(keys["ipv6_address"]))
+    CheckIpv6Address(service, *address, network);
   for (const char* key : {"priority", "gw_priority", "mac_address"})
     service.NoEffect(keys[key], "a container has one routed interface");
   keys.RefuseRest(
@@ -117,7 +120,7 @@ void CheckNetwork(const Document& document, const Value& network) {
       document.Refuse(key.line,
                       "enable_icc and host_binding_ipv4 are not supported: use "
                       "separate networks, and addresses in ports");
-    } else if ((IsOneOf(key.name, "ipam driver_opts enable_ipv6") &&
+    } else if ((IsOneOf(key.name, "driver_opts enable_ipv6") &&
                 !file::IsZero(key)) ||
                (key.name == "enable_ipv4" && file::IsZero(key))) {
       document.Warn(key.line, Quoted(key.name),
@@ -127,16 +130,25 @@ void CheckNetwork(const Document& document, const Value& network) {
   }
 }
 
-void JoinMeshNetworks(MeshService& service, const std::string& mode) {
+// Returns the group's membership in a network. A guest may add to it.
+MeshNetwork& MeshNamed(const std::string& name, Group& group) {
+  for (MeshNetwork& mesh : *group.mutable_network()->mutable_meshes()) {
+    if (mesh.name() == name) return mesh;
+  }
+  MeshNetwork& mesh = *group.mutable_network()->add_meshes();
+  mesh.set_name(name);
+  return mesh;
+}
+
+void JoinMeshNetworks(MeshService& service, const AddressPlan& plan,
+                      const std::string& mode) {
   const Stack& stack = service.stack;
   Stack::Index attachments = ByName(ItemsAt(service.value, "networks"));
   const Override given = stack.overlay().Of(service.value.name);
-  std::set<std::string> keys = given.networks;
-  if (keys.empty()) {
-    for (const auto& [key, attachment] : attachments) keys.insert(key);
-  }
+  const std::set<std::string> keys = stack.NetworksOf(service.value);
   std::map<std::string, std::set<std::string>> aliases;  // By network.
   std::set<std::string> internal;
+  std::map<std::string, std::string> gateways;
   if (keys.empty())
     aliases[IsOneOf(mode, "bridge default") ? stack.name() + ".bridge" : mode];
   for (const std::string& key : keys) {
@@ -151,13 +163,18 @@ void JoinMeshNetworks(MeshService& service, const std::string& mode) {
     CheckNetwork(service.document, *network);
     ReadAttachment(service, attachments[key], *network, aliases[name]);
     if (TextAt(*network, "internal") == "true") internal.insert(name);
+    const auto& [gateway, addresses] = plan.at(key);
+    gateways[name] = gateway;
+    if (addresses.contains(service.value.name))
+      aliases[name].insert(addresses.at(service.value.name));
   }
   const std::set<std::string> common = CommonNamesOf(service);
   for (auto& [name, names] : aliases) {
     names.insert(common.begin(), common.end());
-    MeshNetwork& mesh = *service.group.mutable_network()->add_meshes();
-    mesh.set_name(name);
-    mesh.mutable_aliases()->Add(names.begin(), names.end());
+    MeshNetwork& mesh = MeshNamed(name, service.group);
+    names.insert(mesh.aliases().begin(), mesh.aliases().end());
+    mesh.set_gateway(gateways[name]);
+    mesh.mutable_aliases()->Assign(names.begin(), names.end());
     mesh.set_internal(internal.contains(name));
     if (!service.document.reading().Spend(mesh.SpaceUsedLong())) return;
   }
@@ -212,7 +229,7 @@ void FillOtherHosts(MeshService& service) {
 
 }  // namespace
 
-void FillNetworks(MeshService& service) {
+void FillNetworks(MeshService& service, const AddressPlan& plan) {
   const Stack& stack = service.stack;
   for (const char* key : {"networks", "links", "container_name"})
     service.keys[key];
@@ -235,7 +252,7 @@ void FillNetworks(MeshService& service) {
   Network& network = *service.group.mutable_network();
   network.set_mode(mode == "none" ? mode : "mesh");
   FillNames(service, network);
-  if (mode != "none") JoinMeshNetworks(service, mode);
+  if (mode != "none") JoinMeshNetworks(service, plan, mode);
 }
 
 }  // namespace jaco::jobs::compose

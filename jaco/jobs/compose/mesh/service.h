@@ -10,6 +10,7 @@
 #include "jaco/jobs/compose/compose.h"
 #include "jaco/jobs/compose/mesh/bind_sources.h"
 #include "jaco/jobs/compose/mesh/stack.h"
+#include "jaco/jobs/compose/mesh/subnets.h"
 
 namespace jaco::jobs::compose {
 
@@ -75,7 +76,7 @@ ComposeSecretSource SecretSourceOf(const Stack& stack, const Value& resource);
 void FillMounts(MeshService& service, const BindSources& sources);
 
 // networks.cc
-void FillNetworks(MeshService& service);
+void FillNetworks(MeshService& service, const AddressPlan& plan);
 
 // ingress.cc. Must follow FillNetworks.
 void FillIngress(MeshService& service);

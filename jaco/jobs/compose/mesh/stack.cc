@@ -1,6 +1,7 @@
 #include "jaco/jobs/compose/mesh/stack.h"
 
 #include <cstddef>
+#include <set>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -43,6 +44,13 @@ const Value* Stack::Lookup(const std::string& section,
 const Value* Stack::Referenced(absl::string_view reference) const {
   const auto found = references_.find(std::string(reference));
   return found == references_.end() ? nullptr : found->second;
+}
+
+std::set<std::string> Stack::NetworksOf(const Value& service) const {
+  std::set<std::string> keys = overlay_.Of(service.name).networks;
+  if (!keys.empty()) return keys;
+  for (const Value& one : ItemsAt(service, "networks")) keys.insert(one.name);
+  return keys;
 }
 
 const Value* Stack::FindOwner(const Value& service) const {

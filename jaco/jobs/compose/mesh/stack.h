@@ -37,6 +37,8 @@ class Stack {
   const Value& OwnerOf(const Value& service) const {
     return *owners_.at(service.name);
   }
+  // Returns the keys of the networks that `service` joins.
+  std::set<std::string> NetworksOf(const Value& service) const;
   // Returns true if another service depends on `service` with this condition.
   bool IsAwaited(const Value& service, const std::string& condition) const {
     return awaited_.contains({service.name, condition});

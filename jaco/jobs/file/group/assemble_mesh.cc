@@ -17,6 +17,7 @@ namespace {
 MeshNetwork MeshOfBlock(const Setting& given, const std::string& usual_alias) {
   MeshNetwork mesh;
   mesh.set_name(given.Text("Name", given.text));
+  mesh.set_gateway(given.Text("gateway"));
   mesh.set_internal(given.Flag("internal"));
   for (const std::string& alias : given.Block("aliases").texts) {
     mesh.add_aliases(absl::AsciiStrToLower(alias));

@@ -28,6 +28,7 @@ inline constexpr Key kMeshKeys[] = {
     Plain("Name", Key::kText),
     Plain("aliases", Key::kTexts),
     Plain("internal", Key::kBool),
+    Plain("gateway", Key::kText),
 };
 
 inline constexpr Key kNetworkKeys[] = {

@@ -20,6 +20,7 @@ json::object JsonOfMesh(const MeshNetwork& mesh) {
       .Add("Name", mesh.name())
       .Add("Aliases", std::move(aliases))
       .Add("Internal", mesh.internal())
+      .IfSet("Gateway", mesh.gateway())
       .Done();
 }
 

@@ -11,7 +11,7 @@
 namespace jaco::env {
 namespace {
 
-// A record has a line for the network, two more if it is in the mesh, and one
+// A record has a line for the network, three more if it is in the mesh, and one
 // for each port. Their fields are escaped as in C and separated by tabs.
 std::vector<std::string> RecordFields(absl::string_view line) {
   std::vector<std::string> fields;
@@ -45,19 +45,25 @@ std::string EncodeMeshSpec(const MeshSpec& mesh) {
   for (const std::string& server : mesh.dns_servers) {
     absl::StrAppend(&text, "\t", absl::CEscape(server));
   }
+  text += "\ngateways";
+  for (const std::string& gateway : mesh.gateways) {
+    absl::StrAppend(&text, "\t", absl::CEscape(gateway));
+  }
   return text;
 }
 
 bool DecodeMeshSpec(const std::vector<absl::string_view>& lines,
                     MeshSpec& mesh) {
-  if (lines.size() < 3) return false;
+  if (lines.size() < 4) return false;
   const std::vector<std::string> fields = RecordFields(lines[1]);
   const std::vector<std::string> dns = RecordFields(lines[2]);
-  if (fields.size() < 3 || dns.empty()) return false;
+  const std::vector<std::string> gateways = RecordFields(lines[3]);
+  if (fields.size() < 3 || dns.empty() || gateways.empty()) return false;
   mesh = {
       .address = fields[0], .job = fields[1], .internal = !fields[2].empty()};
   mesh.networks.assign(fields.begin() + 3, fields.end());
   mesh.dns_servers.assign(dns.begin() + 1, dns.end());
+  mesh.gateways.assign(gateways.begin() + 1, gateways.end());
   return true;
 }
 
@@ -116,7 +122,7 @@ std::optional<NetworkRecord> DecodeNetworkRecord(absl::string_view text) {
   const bool is_in_mesh = record.spec.mode == NetworkSpec::Mode::kMesh;
   if (is_in_mesh && !DecodeMeshSpec(lines, record.spec.mesh))
     return std::nullopt;
-  for (size_t i = is_in_mesh ? 3 : 1; i < lines.size(); ++i) {
+  for (size_t i = is_in_mesh ? 4 : 1; i < lines.size(); ++i) {
     const auto port = DecodePortMapping(lines[i]);
     if (!port) return std::nullopt;
     record.spec.ports.push_back(*port);

@@ -19,6 +19,7 @@
 #include "jaco/jobs/network/bridge/network_tool.h"
 #include "jaco/jobs/network/bridge/nft_rules.h"
 #include "jaco/jobs/network/detached_program.h"
+#include "jaco/jobs/network/mesh/fixed_addresses.h"
 
 namespace jaco::env {
 namespace {
@@ -124,7 +125,9 @@ absl::Status MeshResolvers::SyncMember(const MeshLayout& layout,
   const Dnsmasq resolver = {
       StemOf(member), kMemberResolverAddress, kResolverPort,
       UpstreamsOf(member.spec.mesh, layout, options_.dns_domain)};
-  absl::Status status = resolver.SetHosts(hosts);
+  const FixedAddresses fixed(layout, member.spec.mesh, hosts);
+  absl::Status status = fixed.Apply(namespace_path, resolver.stem + ".nft");
+  if (status.ok()) status = resolver.SetHosts(fixed.Hosts());
   if (!status.ok() || resolver.IsCurrent()) return status;
   return RunInNamespace(namespace_path, [&] {
     const auto redirected = RunNetworkTool(

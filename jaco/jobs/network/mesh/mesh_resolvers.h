@@ -23,6 +23,7 @@ class MeshResolvers {
   MeshResolvers(const NetworkOptions& options, std::string directory);
 
   // These start, adopt or update a resolver, which answers from `hosts`.
+  // A member also gets the fixed addresses that `hosts` lists.
   absl::Status SyncMember(const MeshLayout& layout, const NetworkRecord& member,
                           const std::string& namespace_path,
                           const std::string& hosts) const;

@@ -11,6 +11,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/model/mesh_names.h"
 
 namespace jaco::jobs {
 namespace {
@@ -70,10 +71,13 @@ void AddNetwork(const JobTables& tables, const Host& host,
     member.set_job_id(one->job_id());
     member.set_address(one->mesh_address());
     member.set_healthy(TakesRequests(*one));
-    if (!AnswersToAliases(*one)) continue;
+    const bool answers = AnswersToAliases(*one);
     const Group& group = tables.GroupOf(*one);
-    *member.mutable_aliases() = MembershipOf(group, network.name()).aliases();
-    member.set_hostname(group.network().hostname());
+    for (const std::string& alias :
+         MembershipOf(group, network.name()).aliases()) {
+      if (answers || IsListenAddress(alias)) member.add_aliases(alias);
+    }
+    if (answers) member.set_hostname(group.network().hostname());
   }
   AddAbsentGroups(tables, host, members, network);
 }
