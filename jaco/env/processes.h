@@ -84,6 +84,15 @@ struct TaskDevice {
   std::string permissions = {};     // Empty means "rwm".
 };
 
+// See `ContainerHook` in job.proto.
+struct TaskHook {
+  std::vector<std::string> command = {};
+  std::string user = {};
+  std::string work_dir = {};
+  std::vector<std::pair<std::string, std::string>> env = {};
+  bool privileged = false;
+};
+
 // The settings of a sandbox that behaves like a Docker container. The fields
 // have the meanings of `Container` in job.proto. The spec's command and
 // arguments replace the image's arguments, and not its entrypoint.
@@ -116,6 +125,17 @@ struct DockerOptions {
   uint64_t memory_and_swap_bytes = 0;
   bool unlimited_memory = false;
   uint32_t cpu_limit_millis = 0;
+  // The process counts as running once these have succeeded, and is killed if
+  // one fails.
+  std::vector<TaskHook> post_start = {};
+  // These delay the stop signal by at most half of the stop policy's timeout.
+  std::vector<TaskHook> pre_stop = {};
+  std::string pid_task = {};
+  std::string ipc_task = {};
+  std::vector<std::string> device_rules = {};
+  // The supervisor sets these to the paths of those tasks' namespaces.
+  std::string pid_namespace = {};
+  std::string ipc_namespace = {};
 };
 
 // The sandbox of a process: namespaces and resource limits. Without `docker`,

@@ -131,6 +131,8 @@ void TaskStateTracker::NoteEnd(const env::ProcessEnd& end,
   if (record_.state().phase() != jobs::TASK_PHASE_RUNNING) OnRunning();
   std::string message = absl::StrCat("Exit Code: ", end.exit_code);
   if (end.signal != 0) absl::StrAppend(&message, ", Signal: ", end.signal);
+  if (end.kind == Kind::kExited && !end.message.empty())
+    absl::StrAppend(&message, "; ", end.message);
   if (end.oom_killed) message += ", Exit Message: \"OOM Killed\"";
   if (end.kind == Kind::kExited && end.exit_code != 0 &&
       !port_conflict.empty()) {

@@ -79,12 +79,14 @@ absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments) {
 absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
                                   const std::string& verb,
                                   const std::vector<std::string>& command,
-                                  const std::vector<int>& streams) {
+                                  const std::vector<int>& streams,
+                                  const std::vector<std::string>& options) {
   const std::string own = absl::StrCat(bundle, "/runc/", getpid());
   std::vector<std::string> arguments = {
       "runc", "--root",   bundle + "/runc", "--log",     own + ".log",
       verb,   "--detach", "--pid-file",     own + ".pid"};
   if (verb == "run") arguments.insert(arguments.end(), {"--bundle", bundle});
+  arguments.insert(arguments.end(), options.begin(), options.end());
   arguments.emplace_back("task");
   arguments.insert(arguments.end(), command.begin(), command.end());
   const auto succeeded = RunToEnd(arguments, streams);

@@ -30,7 +30,8 @@ absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments);
 absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
                                   const std::string& verb,
                                   const std::vector<std::string>& command,
-                                  const std::vector<int>& streams);
+                                  const std::vector<int>& streams,
+                                  const std::vector<std::string>& options = {});
 
 }  // namespace jaco::env
 

@@ -137,7 +137,13 @@ class PrivilegeChooser {
     result_.no_new_privileges = false;
     if (docker.host_uts) Need("the host's UTS namespace");
     if (docker.host_cgroups) Need("the host's cgroup namespace");
-    if (!docker.devices.empty()) Need("devices");
+    if (!docker.devices.empty() || !docker.device_rules.empty())
+      Need("devices");
+    for (const auto* hooks : {&docker.post_start, &docker.pre_stop}) {
+      for (const TaskHook& hook : *hooks) {
+        if (hook.privileged) Need("privileged hooks");
+      }
+    }
     for (const std::string& option : docker.security_options) Apply(option);
     for (const auto& [name, value] : docker.ulimits) AddLimit(name, value);
     if (!docker.privileged) return;

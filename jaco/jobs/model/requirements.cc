@@ -129,6 +129,12 @@ std::string FirstPrivilegeOf(const Task& task) {
   if (container.host_ipc()) return "ipc_mode host";
   if (container.host_uts()) return "uts_mode host";
   if (container.host_cgroups()) return "cgroupns host";
+  if (!container.device_rules().empty()) return "device_cgroup_rules";
+  for (const auto* hooks : {&container.post_start(), &container.pre_stop()}) {
+    for (const ContainerHook& hook : *hooks) {
+      if (hook.privileged()) return "a privileged hook";
+    }
+  }
   if (!task.devices().empty()) return "the device " + task.devices(0).name();
   if (!container.devices().empty()) {
     return "the device " + container.devices(0).host_path();

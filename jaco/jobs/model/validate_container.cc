@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -121,7 +122,7 @@ void CheckSysctl(const Container& container, const std::string& name,
   const bool is_ipc =
       IsInList(name, kIpcSysctls) || name.starts_with("fs.mqueue.");
   const bool is_own =
-      is_ipc ? !container.host_ipc()
+      is_ipc ? !container.host_ipc() && container.ipc_task().empty()
              : name.starts_with("net.") && container.network_mode() != "host";
   in.Want(is_own && IsPlainName(name, "-_.") && !absl::StrContains(name, ".."),
           "sysctl ", name, " is not a setting of the container's own network ",
@@ -221,6 +222,45 @@ void CheckContainerProcess(const Container& container, ValidationContext& in) {
   }
 }
 
+void CheckContainerHooks(const Container& container, ValidationContext& in) {
+  for (const auto* hooks : {&container.post_start(), &container.pre_stop()}) {
+    for (const ContainerHook& hook : *hooks) {
+      in.Want(!hook.command().empty(),
+              "post_start and pre_stop need a command");
+      for (const std::string& word : hook.command())
+        in.CheckText("A hook's command", word);
+      in.CheckName("A hook's user", hook.user());
+      in.CheckText("A hook's work_dir", hook.work_dir());
+      in.CheckPairs("A hook's env", hook.env());
+    }
+  }
+}
+
+void CheckJoinedTask(const Group& group, const Task& task,
+                     const std::string& name, bool uses_host,
+                     ValidationContext& in) {
+  if (name.empty()) return;
+  bool found = false;
+  for (const Task& other : group.tasks())
+    found |= other.name() == name && IsContainer(other);
+  in.Want(found && name != task.name() && !uses_host,
+          "pid_task and ipc_task must name another container of the group, and "
+          "exclude the mode host");
+}
+
+void CheckDeviceRule(const std::string& rule, ValidationContext& in) {
+  const std::vector<std::string> parts =
+      absl::StrSplit(rule, absl::ByAnyChar(" :"));
+  const auto is_number = [](const std::string& part) {
+    uint32_t number = 0;
+    return part == "*" || absl::SimpleAtoi(part, &number);
+  };
+  in.Want(parts.size() == 4 && IsInList(parts[0], "a, b, c") &&
+              is_number(parts[1]) && is_number(parts[2]) && !parts[3].empty() &&
+              parts[3].find_first_not_of("rwm") == std::string::npos,
+          "The device rule \"", rule, "\" must have the form c 13:* rwm");
+}
+
 bool FitsDriver(const Task& task) {
   if (IsContainer(task)) return true;
   Container rest = task.container();
@@ -253,6 +293,13 @@ void CheckContainer(const Group& group, const Task& task,
   CheckNamedNetwork(group, container, inspection);
   CheckContainerLimits(task, inspection);
   CheckContainerProcess(container, inspection);
+  CheckContainerHooks(container, inspection);
+  CheckJoinedTask(group, task, container.pid_task(), container.host_pid(),
+                  inspection);
+  CheckJoinedTask(group, task, container.ipc_task(), container.host_ipc(),
+                  inspection);
+  for (const std::string& rule : container.device_rules())
+    CheckDeviceRule(rule, inspection);
   inspection.CheckCount("mounts", container.mounts_size(), kMountsMax);
   for (const Mount& mount : container.mounts()) CheckMount(mount, inspection);
   inspection.CheckCount("devices", container.devices_size(), kMountsMax);

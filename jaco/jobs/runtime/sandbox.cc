@@ -20,6 +20,7 @@
 #include "jaco/jobs/isolation/image_text.h"
 #include "jaco/jobs/isolation/mounts.h"
 #include "jaco/jobs/isolation/store_files.h"
+#include "jaco/jobs/runtime/bundle/joined_namespaces.h"
 #include "jaco/jobs/runtime/bundle/task_bundle.h"
 #include "jaco/jobs/runtime/bundle/task_root.h"
 #include "jaco/jobs/runtime/task_remains.h"
@@ -52,7 +53,8 @@ void AwaitSupervisorExit(int supervisor) {
 
 bool NeedsKeeper(const Isolation& isolation) {
   return !isolation.host_pid && !RunsUnderTini(isolation) &&
-         (!isolation.docker || isolation.docker->init);
+         (!isolation.docker ||
+          (isolation.docker->init && isolation.docker->pid_task.empty()));
 }
 
 // Returns a pipe that has no writer.
@@ -146,7 +148,11 @@ void Sandbox::Build(const TaskLaunch& launch) const {
 }
 
 absl::StatusOr<pid_t> Sandbox::RunTask(const TaskLaunch& launch) const {
-  const auto image = MakeBundle(launch_spec_, brand_, keeper_, config_path_);
+  LaunchSpec joining = launch_spec_;
+  JoinedNamespaces namespaces;
+  if (absl::Status status = namespaces.Open(joining); !status.ok())
+    return status;
+  const auto image = MakeBundle(joining, brand_, keeper_, config_path_);
   if (!image.ok()) return image.status();
   SendTaskMessage(launch.report, kStopSignalWord, image->stop_signal);
   const auto& docker = launch_spec_.spec.isolation->docker;

@@ -30,6 +30,7 @@
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/jobs/isolation/secrets_directory.h"
 #include "jaco/jobs/isolation/signal_names.h"
+#include "jaco/jobs/runtime/bundle/task_hooks.h"
 #include "jaco/jobs/runtime/log_pump.h"
 #include "jaco/jobs/runtime/sandbox.h"
 #include "jaco/jobs/runtime/task_inputs.h"
@@ -73,6 +74,7 @@ class Supervisor {
     while (task_ != 0) Step();
     EndDescendants();
     if (sandbox_) sandbox_->End();
+    hook_output_ = Descriptor();
     pump_.reset();
     end_.time = clock_.WallNow();
     if (record_.ok()) EndRecord(record_.get(), end_);
@@ -169,13 +171,15 @@ class Supervisor {
     building_ = sandbox_.has_value();
     launch_spec_.spec.files.clear();
     report_ = Descriptor(report[0]);
+    if (docker() != nullptr)
+      hook_output_ = Descriptor(fcntl(err[1], F_DUPFD_CLOEXEC, 0));
     pump_.emplace(launch_spec_,
                   std::array{Descriptor(out[0]), Descriptor(err[0])});
     return absl::OkStatus();
   }
 
   void Step() {
-    Wait(std::min({kill_at_, lease_, memory_look_}));
+    Wait(std::min({signal_at_, kill_at_, lease_, memory_look_}));
     HearAgents();
     HearLaunch();
     TakeSignals();
@@ -278,13 +282,52 @@ class Supervisor {
 
   void OnLaunched() {
     report_ = Descriptor();
-    running_ = end_.kind != Kind::kNoStart && !building_;
-    if (!running_) return;
-    Tell(kRunningWord, "", secrets_.get());
+    if (end_.kind == Kind::kNoStart || building_) return;
+    if (docker() == nullptr || docker()->post_start.empty()) {
+      ReportRunning();
+    } else if (!stopping_) {
+      StartHooks(docker()->post_start);
+    }
     if (!sandbox_) return;
     sandbox_->OnRunning();
     // As in Docker, a container survives the OOM kill of a child process.
     if (!launch_spec_.spec.isolation->docker) memory_look_ = clock_.Now();
+  }
+
+  void ReportRunning() {
+    running_ = true;
+    Tell(kRunningWord, "", secrets_.get());
+  }
+
+  const DockerOptions* docker() const {
+    const auto& isolation = launch_spec_.spec.isolation;
+    return isolation && isolation->docker ? &*isolation->docker : nullptr;
+  }
+
+  void StartHooks(const std::vector<TaskHook>& hooks) {
+    if (task_ == 0) return;
+    hooks_ = ForkHooks(
+        launch_spec_,
+        {.supervisor = getpid(), .brand = brand_, .err = hook_output_.get()},
+        task_, hooks);
+    if (hooks_ < 0) OnHooksEnded(/*succeeded=*/false);
+  }
+
+  void OnHooksEnded(bool succeeded) {
+    hooks_ = 0;
+    if (task_ == 0) return;
+    if (stopping_) return SendStopSignal();
+    if (succeeded) return ReportRunning();
+    end_.message = "a post_start hook failed; see the task's stderr";
+    Signal(SIGKILL);
+  }
+
+  // Also skips the hooks that have not started yet.
+  void SendStopSignal() {
+    signal_at_ = Instant::Never();
+    if (hooks_ > 0) kill(std::exchange(hooks_, 0), SIGKILL);
+    Signal(stop_signal_);
+    Signal(SIGCONT);
   }
 
   void TakeSignals() {
@@ -315,8 +358,11 @@ class Supervisor {
     if (std::exchange(stopping_, true)) return;
     if (end_.kind != Kind::kNoStart) end_ = std::move(reason);
     if (building_ && task_ != 0) kill(task_, SIGKILL);
-    Signal(policy.signal.empty() ? stop_signal_ : SignalNumber(policy.signal));
-    Signal(SIGCONT);
+    if (!policy.signal.empty()) stop_signal_ = SignalNumber(policy.signal);
+    if (!running_ || docker() == nullptr || docker()->pre_stop.empty())
+      return SendStopSignal();
+    signal_at_ = clock_.Now() + (kill_at_ - clock_.Now()) / 2;
+    StartHooks(docker()->pre_stop);
   }
 
   void CheckTimes() {
@@ -328,6 +374,7 @@ class Supervisor {
       lease_ = Instant::Never();
       Stop({.kind = Kind::kLeaseOver}, policy);
     }
+    if (clock_.Now() >= signal_at_) SendStopSignal();
     if (clock_.Now() >= kill_at_) {
       kill_at_ = Instant::Never();
       Signal(SIGKILL);
@@ -349,6 +396,7 @@ class Supervisor {
       if (child.si_pid == 0) return true;
       HearLaunch();
       if (child.si_pid == task_) OnExit(child);
+      if (child.si_pid == hooks_) OnHooksEnded(child.si_status == 0);
       waitpid(child.si_pid, nullptr, 0);
     }
   }
@@ -392,13 +440,16 @@ class Supervisor {
   std::vector<Descriptor> agents_;
   std::optional<Sandbox> sandbox_;
   std::optional<LogPump> pump_;
-  pid_t task_ = 0;  // 0 if the task is not running.
+  pid_t task_ = 0;   // 0 if the task is not running.
+  pid_t hooks_ = 0;  // The process of ForkHooks, or 0.
+  Descriptor hook_output_;
   // True while task_ is the process that runs Sandbox::Build.
   bool building_ = false;
   bool running_ = false;
   bool stopping_ = false;
   bool told_to_stop_ = false;
   Instant lease_;
+  Instant signal_at_ = Instant::Never();  // The deadline of pre_stop.
   Instant kill_at_ = Instant::Never();
   Instant memory_look_ = Instant::Never();
   ProcessEnd end_;

@@ -101,13 +101,21 @@ void VisitDocker(auto& docker, auto& lines, const auto& values) {
          docker.auth_soft_fail, docker.load, docker.host_cgroups,
          docker.oom_score_adj, docker.cpuset, docker.memory_reservation_bytes,
          docker.memory_and_swap_bytes, docker.unlimited_memory,
-         docker.cpu_limit_millis);
-  for (auto* list :
-       {&docker.entrypoint, &docker.security_options, &docker.group_add}) {
+         docker.cpu_limit_millis, docker.pid_task, docker.ipc_task);
+  for (auto* list : {&docker.entrypoint, &docker.security_options,
+                     &docker.group_add, &docker.device_rules}) {
     lines.List(*list, values);
   }
   for (auto* list : {&docker.sysctls, &docker.ulimits}) {
     lines.List(*list, [&](auto& pair) { values(pair.first, pair.second); });
+  }
+  for (auto* list : {&docker.post_start, &docker.pre_stop}) {
+    lines.List(*list, [&](auto& hook) {
+      values(hook.user, hook.work_dir, hook.privileged);
+      lines.List(hook.command, values);
+      lines.List(hook.env,
+                 [&](auto& pair) { values(pair.first, pair.second); });
+    });
   }
   lines.List(docker.devices, [&](auto& device) {
     values(device.host_path, device.container_path, device.permissions);

@@ -118,6 +118,20 @@ absl::Status AddMounts(const TaskContext& context,
   return status;
 }
 
+std::vector<env::TaskHook> TaskHooksOf(
+    const google::protobuf::RepeatedPtrField<jobs::ContainerHook>& given,
+    jobs::Variables& variables) {
+  std::vector<env::TaskHook> hooks;
+  hooks.reserve(given.size());
+  for (const jobs::ContainerHook& one : given) {
+    hooks.push_back({ReplaceEach(one.command(), variables),
+                     variables.Replace(one.user()),
+                     variables.Replace(one.work_dir()),
+                     ReplaceEach(one.env(), variables), one.privileged()});
+  }
+  return hooks;
+}
+
 env::DockerOptions DockerOptionsOf(const jobs::Container& container,
                                    jobs::Variables& variables) {
   env::DockerOptions options{
@@ -148,7 +162,13 @@ env::DockerOptions DockerOptionsOf(const jobs::Container& container,
       .memory_reservation_bytes = container.memory_reservation_bytes(),
       .memory_and_swap_bytes = container.memory_and_swap_bytes(),
       .unlimited_memory = container.unlimited_memory(),
-      .cpu_limit_millis = container.cpu_limit_millis()};
+      .cpu_limit_millis = container.cpu_limit_millis(),
+      .post_start = TaskHooksOf(container.post_start(), variables),
+      .pre_stop = TaskHooksOf(container.pre_stop(), variables),
+      .pid_task = container.pid_task(),
+      .ipc_task = container.ipc_task(),
+      .device_rules = {container.device_rules().begin(),
+                       container.device_rules().end()}};
   for (const jobs::Device& device : container.devices()) {
     options.devices.push_back({variables.Replace(device.host_path()),
                                variables.Replace(device.container_path()),

@@ -16,11 +16,8 @@ namespace jaco::jobs::compose {
 namespace {
 
 constexpr Refused kRefusedWithMesh[] = {
-    {"post_start", "use a one-shot service with depends_on, or the entrypoint"},
-    {"pre_stop", "handle the stop signal in the entrypoint"},
     {"models provider", "run the program as a service with an image"},
     {"use_api_socket", "there is no Docker daemon; use jaco's HTTP API"},
-    {"device_cgroup_rules", "list the devices in devices, or use privileged"},
     {"cgroup_parent blkio_config cpu_rt_period cpu_rt_runtime storage_opt",
      "jaco manages the cgroup and the storage; use cpus, mem_limit and "
      "pids_limit"},

@@ -210,6 +210,26 @@ void FillNames(MeshService& service, Owner& owner) {
   if (dns.ByteSizeLong() > 0) *owner.mutable_dns() = std::move(dns);
 }
 
+// A service that joins only a PID or IPC namespace must run in the same
+// allocation, which has one network namespace.
+void MergeIntoOwner(MeshService& guest, const AddressPlan& plan,
+                    const std::string& mode) {
+  const Stack& stack = guest.stack;
+  const Value& owner = stack.OwnerOf(guest.value);
+  if (NetworkModeOf(stack, guest.value) != mode ||
+      stack.NetworksOf(guest.value) != stack.NetworksOf(owner)) {
+    return guest.Refuse(guest.value,
+                        "pid or ipc of a service in other networks",
+                        "give it the networks of " + Quoted(owner.name));
+  }
+  if (mode == "host") return;
+  guest.document.Warn(guest.value.line, "service ", Quoted(guest.value.name),
+                      " also shares the network namespace of ",
+                      Quoted(owner.name),
+                      ", so the two must listen on different ports");
+  if (mode != "none") JoinMeshNetworks(guest, plan, mode);
+}
+
 void FillOtherHosts(MeshService& service) {
   const Document& document = service.document;
   if (service.IsGuest())
@@ -243,6 +263,9 @@ void FillNetworks(MeshService& service, const AddressPlan& plan) {
       !entry.networks.empty() && !mode.empty())
     service.document.Refuse(
         entry.line, "a service cannot have both networks and network_mode");
+  if (service.IsGuest() &&
+      stack.Referenced(service.Text("network_mode")) == nullptr)
+    MergeIntoOwner(service, plan, mode);
   if (mode == "host") service.container().set_network_mode(mode);
   if (mode == "host" || service.IsGuest())
     return FillNames(service, service.container());

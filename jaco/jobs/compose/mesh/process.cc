@@ -32,17 +32,32 @@ void FillArguments(MeshService& service) {
   service.container().mutable_entrypoint()->Add(words.begin(), words.end());
 }
 
+void FillHook(const Document& document, const Value& given,
+              ContainerHook& hook) {
+  Keys keys(document, &given, "a hook");
+  for (const std::string& word : WordsOf(document, keys["command"]))
+    hook.add_command(word);
+  hook.set_user(document.Text(keys["user"]));
+  hook.set_work_dir(document.Text(keys["working_dir"]));
+  hook.set_privileged(document.Flag(keys["privileged"], false));
+  Environment variables;
+  AddPairs(document, keys["environment"], variables);
+  CopyPairs(variables, hook.mutable_env());
+}
+
 void FillStopping(MeshService& service) {
   const Document& document = service.document;
   service.task.set_kill_signal(
       SignalOf(document, service.Given("stop_signal"), ""));
   const Value* grace = service.keys["stop_grace_period"];
   const int64_t wanted = document.Nanoseconds(grace, 10 * kSecond);
-  const int64_t max = kKillTimeoutMax.nanoseconds();
+  // The hooks get half of the timeout, and the program keeps its grace period.
+  const int64_t shares = service.container().pre_stop().empty() ? 1 : 2;
+  const int64_t max = kKillTimeoutMax.nanoseconds() / shares;
   if (grace != nullptr && wanted > max)
     document.Warn(grace->line, "stop_grace_period is reduced to the limit of ",
                   max / kSecond, "s");
-  service.task.set_kill_timeout_ns(std::min(wanted, max));
+  service.task.set_kill_timeout_ns(std::min(wanted, max) * shares);
 }
 
 void FillLabels(MeshService& service) {
@@ -84,6 +99,15 @@ std::set<std::string> CapabilitiesAt(MeshService& service, const char* key) {
   return names;
 }
 
+// Returns the task of the group whose namespace `key` selects, if any.
+std::string JoinedTaskAt(MeshService& service, const char* key) {
+  const Value* other = service.stack.Referenced(service.Text(key));
+  return other != nullptr &&
+                 service.stack.OwnerOf(*other).name == service.group.name()
+             ? other->name
+             : "";
+}
+
 // Returns true if `key` selects the node's namespace.
 bool SharesNamespace(MeshService& service, const char* key) {
   const Value* given = service.Given(key);
@@ -91,7 +115,7 @@ bool SharesNamespace(MeshService& service, const char* key) {
   if (!IsOneOf(given->text, "host private shareable"))
     service.Refuse(
         *given, absl::StrCat(key, " ", Quoted(given->text)),
-        "use host in both services, or run the programs in one container");
+        "use host, or let pid, ipc and network_mode name the same service");
   return given->text == "host";
 }
 
@@ -125,6 +149,10 @@ void FillProcess(MeshService& service) {
   container.set_read_only_root(service.Flag("read_only"));
   FillArguments(service);
   FillEnvironment(service.document, service.keys, service.task);
+  for (const Value& hook : service.document.Items(service.keys["post_start"]))
+    FillHook(service.document, hook, *container.add_post_start());
+  for (const Value& hook : service.document.Items(service.keys["pre_stop"]))
+    FillHook(service.document, hook, *container.add_pre_stop());
   FillStopping(service);
   FillLabels(service);
   FillLogging(service);
@@ -146,8 +174,14 @@ void FillPrivileges(MeshService& service) {
   Environment sysctls;
   AddPairs(document, service.keys["sysctls"], sysctls);
   CopyPairs(sysctls, container.mutable_sysctls());
-  container.set_host_pid(SharesNamespace(service, "pid"));
-  container.set_host_ipc(SharesNamespace(service, "ipc"));
+  for (const Value& rule : document.Items(service.keys["device_cgroup_rules"]))
+    container.add_device_rules(rule.text);
+  container.set_pid_task(JoinedTaskAt(service, "pid"));
+  container.set_ipc_task(JoinedTaskAt(service, "ipc"));
+  container.set_host_pid(container.pid_task().empty() &&
+                         SharesNamespace(service, "pid"));
+  container.set_host_ipc(container.ipc_task().empty() &&
+                         SharesNamespace(service, "ipc"));
   container.set_host_uts(SharesNamespace(service, "uts"));
   container.set_host_cgroups(SharesNamespace(service, "cgroup"));
   document.Choice(service.Given("userns_mode"), {"host"});

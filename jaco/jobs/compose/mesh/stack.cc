@@ -57,6 +57,8 @@ const Value* Stack::FindOwner(const Value& service) const {
   const Value* owner = &service;
   for (size_t steps = 0; steps < services_.size(); ++steps) {
     const Value* next = Referenced(TextAt(*owner, "network_mode"));
+    if (next == nullptr) next = Referenced(TextAt(*owner, "pid"));
+    if (next == nullptr) next = Referenced(TextAt(*owner, "ipc"));
     if (next == nullptr) return owner;
     owner = next;
   }

@@ -33,7 +33,7 @@ class Stack {
   // Returns the service that service:NAME or container:NAME refers to, or null.
   const Value* Referenced(absl::string_view reference) const;
   // Returns the service whose network namespace and group `service` uses. That
-  // is `service` itself unless its network_mode names another.
+  // is `service` itself unless its network_mode, pid or ipc names another.
   const Value& OwnerOf(const Value& service) const {
     return *owners_.at(service.name);
   }

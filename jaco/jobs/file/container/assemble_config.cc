@@ -58,7 +58,21 @@ void FillImage(const Setting& config, Container& container) {
   container.set_auth_soft_fail(config.Flag("auth_soft_fail"));
 }
 
+void FillContainerHook(const Setting& given, ContainerHook& hook) {
+  CopyTexts(given.Block("command"), hook.mutable_command());
+  hook.set_user(given.Text("user"));
+  hook.set_work_dir(given.Text("work_dir"));
+  CopyPairs(given.Block("env"), hook.mutable_env());
+  hook.set_privileged(given.Flag("privileged"));
+}
+
 void FillProcess(const Setting& config, Container& container) {
+  for (const Setting* hook : config.All("post_start")) {
+    FillContainerHook(*hook, *container.add_post_start());
+  }
+  for (const Setting* hook : config.All("pre_stop")) {
+    FillContainerHook(*hook, *container.add_pre_stop());
+  }
   CopyTexts(config.Block("entrypoint"), container.mutable_entrypoint());
   CopyPairs(config.Block("labels"), container.mutable_labels());
   container.set_init(config.Flag("init"));
@@ -94,6 +108,10 @@ void FillPrivileges(const Setting& config, Container& container) {
   CopyTexts(config.Block("security_opt"), container.mutable_security_options());
   CopyPairs(config.Block("sysctl"), container.mutable_sysctls());
   CopyPairs(config.Block("ulimit"), container.mutable_ulimits());
+  CopyTexts(config.Block("device_cgroup_rules"),
+            container.mutable_device_rules());
+  container.set_ipc_task(config.Text("ipc_task"));
+  container.set_pid_task(config.Text("pid_task"));
   container.set_host_ipc(config.Text("ipc_mode") == "host");
   container.set_host_pid(config.Text("pid_mode") == "host");
   container.set_host_uts(config.Text("uts_mode") == "host");

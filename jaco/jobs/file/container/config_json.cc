@@ -80,6 +80,16 @@ json::object JsonOfDevice(const Device& device) {
       .Done();
 }
 
+json::object JsonOfContainerHook(const ContainerHook& hook) {
+  return Members()
+      .IfSet("command", JsonOfTexts(hook.command()))
+      .IfSet("user", hook.user())
+      .IfSet("work_dir", hook.work_dir())
+      .IfSet("env", ConfigBlock(JsonOfPairs(hook.env())))
+      .IfSet("privileged", hook.privileged())
+      .Done();
+}
+
 void WriteImage(const Container& container, Members& config) {
   if (const int64_t ns = container.pull_timeout_ns(); ns != 0) {
     config.Add("image_pull_timeout",
@@ -98,6 +108,9 @@ void WriteProcess(const Container& container, Members& config) {
   config.IfSet("entrypoint", JsonOfTexts(container.entrypoint()))
       .IfSet("labels", ConfigBlock(JsonOfPairs(container.labels())))
       .IfSet("init", container.init())
+      .IfSet("post_start",
+             JsonOfEach(container.post_start(), JsonOfContainerHook))
+      .IfSet("pre_stop", JsonOfEach(container.pre_stop(), JsonOfContainerHook))
       .IfSet("interactive", container.interactive())
       .IfSet("tty", container.tty())
       .IfSet("readonly_rootfs", container.read_only_root())
@@ -125,6 +138,9 @@ void WritePrivileges(const Container& container, Members& config) {
       .IfSet("security_opt", JsonOfTexts(container.security_options()))
       .IfSet("sysctl", ConfigBlock(JsonOfPairs(container.sysctls())))
       .IfSet("ulimit", ConfigBlock(JsonOfPairs(container.ulimits())))
+      .IfSet("device_cgroup_rules", JsonOfTexts(container.device_rules()))
+      .IfSet("ipc_task", container.ipc_task())
+      .IfSet("pid_task", container.pid_task())
       .IfSet("cgroupns", container.host_cgroups() ? "host" : "")
       .IfSet("ipc_mode", container.host_ipc() ? "host" : "")
       .IfSet("pid_mode", container.host_pid() ? "host" : "")

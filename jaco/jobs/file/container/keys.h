@@ -79,6 +79,12 @@ inline constexpr Key kLoggingKeys[] = {
     Plain("options", Key::kMap),
 };
 
+inline constexpr Key kContainerHookKeys[] = {
+    Plain("command", Key::kTexts),   Plain("user", Key::kText),
+    Plain("work_dir", Key::kText),   Plain("env", Key::kMap),
+    Plain("privileged", Key::kBool),
+};
+
 // The docker and podman drivers accept each other's keys.
 inline constexpr Key kContainerKeys[] = {
     Plain("image", Key::kText),
@@ -93,6 +99,8 @@ inline constexpr Key kContainerKeys[] = {
     Plain("work_dir", Key::kText),
     Plain("working_dir", Key::kText),
     Plain("init", Key::kBool),
+    Nested("post_start", Key::kBlocks, kContainerHookKeys),
+    Nested("pre_stop", Key::kBlocks, kContainerHookKeys),
     Plain("interactive", Key::kBool),
     Plain("tty", Key::kBool),
     Plain("labels", Key::kMap),
@@ -117,12 +125,15 @@ inline constexpr Key kContainerKeys[] = {
     Plain("cap_add", Key::kTexts),
     Plain("cap_drop", Key::kTexts),
     Nested("devices", Key::kBlocksOrTexts, kDeviceKeys),
+    Plain("device_cgroup_rules", Key::kTexts),
     Plain("group_add", Key::kTexts),
     Plain("security_opt", Key::kTexts),
     Plain("sysctl", Key::kMap),
     Plain("ulimit", Key::kMap),
     Choice("ipc_mode", "private, host", Key::kPartly),
     Choice("pid_mode", "private, host", Key::kPartly),
+    Plain("ipc_task", Key::kText),
+    Plain("pid_task", Key::kText),
     Choice("uts_mode", "private, host", Key::kPartly),
     Choice("cgroupns", "private, host"),
     Plain("cpuset_cpus", Key::kText),

@@ -5,14 +5,17 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <set>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/runtime/bundle/json_arrays.h"
 #include "jaco/jobs/runtime/bundle/seccomp_profile.h"
@@ -114,6 +117,18 @@ json::object HookEntries(const std::vector<CdiHook>& hooks) {
     stages[hook.stage].get_array().push_back(entry);
   }
   return stages;
+}
+
+// Converts a rule such as "c 13:* rwm".
+json::object DeviceRuleEntry(const std::string& rule) {
+  std::vector<std::string> parts = absl::StrSplit(rule, absl::ByAnyChar(" :"));
+  parts.resize(4);
+  json::object entry = {
+      {"allow", true}, {"type", parts[0]}, {"access", parts[3]}};
+  uint32_t number = 0;
+  if (absl::SimpleAtoi(parts[1], &number)) entry["major"] = number;
+  if (absl::SimpleAtoi(parts[2], &number)) entry["minor"] = number;
+  return entry;
 }
 
 class RuncConfigWriter {
@@ -255,6 +270,9 @@ class RuncConfigWriter {
       if (docker_.privileged || device.permissions.empty()) continue;
       rules.push_back(rule);
     }
+    for (const std::string& rule : docker_.device_rules) {
+      if (!docker_.privileged) rules.push_back(DeviceRuleEntry(rule));
+    }
     const uint64_t pids =
         docker_.pids_limit == 0 ? kProcessesMax : docker_.pids_limit;
     return {{"cpu", Cpu()},
@@ -283,13 +301,13 @@ class RuncConfigWriter {
       spaces.push_back(json::object{{"type", type}, {"path", path}});
     };
     add("mount", "");
-    if (!isolation_.host_ipc) add("ipc", "");
+    if (!isolation_.host_ipc) add("ipc", docker_.ipc_namespace);
     if (!docker_.host_uts) add("uts", "");
     if (HasCgroupsV2() && !docker_.host_cgroups) add("cgroup", "");
     if (container_.keeper != 0) {
       add("pid", absl::StrCat("/proc/", container_.keeper, "/ns/pid"));
     } else if (!isolation_.host_pid) {
-      add("pid", "");
+      add("pid", docker_.pid_namespace);
     }
     if (!container_.network_namespace.empty()) {
       add("network", container_.network_namespace);
@@ -335,6 +353,36 @@ class RuncConfigWriter {
 
 std::string RuncConfigOf(const Container& container) {
   return json::serialize(RuncConfigWriter(container).Config());
+}
+
+std::string HookProcessOf(const std::string& config, const TaskHook& hook,
+                          const std::optional<Account>& account,
+                          const std::set<std::string>& capabilities) {
+  json::error_code error;
+  json::parse_options options;
+  options.allow_invalid_utf8 = true;
+  json::value parsed = json::parse(config, error, {}, options);
+  if (error) return "";
+  json::object& process = parsed.at("process").as_object();
+  process["args"] = ArrayOf(hook.command);
+  if (!hook.work_dir.empty()) process["cwd"] = hook.work_dir;
+  // runc uses the last value of a variable.
+  for (const auto& [name, value] : hook.env) {
+    process["env"].as_array().emplace_back(absl::StrCat(name, "=", value));
+  }
+  if (account) {
+    process["user"] =
+        json::object{{"uid", account->uid},
+                     {"gid", account->gid},
+                     {"additionalGids", ArrayOf(account->groups)}};
+  }
+  json::object sets = {{"bounding", CapabilityNames(capabilities)}};
+  if (process["user"].at("uid").to_number<uint32_t>() == 0) {
+    for (const char* set : {"effective", "permitted"})
+      sets[set] = CapabilityNames(capabilities);
+  }
+  process["capabilities"] = sets;
+  return json::serialize(process);
 }
 
 }  // namespace jaco::env

@@ -4,6 +4,8 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +38,12 @@ struct Container {
 // Returns the config.json (OCI runtime specification) for a bundle that has a
 // rootfs/ directory, adapted to this host's cgroup version.
 std::string RuncConfigOf(const Container& container);
+
+// Returns the process.json of a hook. `config` is the result of RuncConfigOf.
+// Without an `account`, the hook has the container's.
+std::string HookProcessOf(const std::string& config, const TaskHook& hook,
+                          const std::optional<Account>& account,
+                          const std::set<std::string>& capabilities);
 
 }  // namespace jaco::env
 
