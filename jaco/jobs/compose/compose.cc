@@ -1,9 +1,12 @@
 #include "jaco/jobs/compose/compose.h"
 
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "jaco/jobs/compose/loader/project.h"
 #include "jaco/jobs/compose/loader/scope.h"
 #include "jaco/jobs/compose/loader/values.h"
@@ -72,6 +75,24 @@ std::pair<Project, Overlay> LoadAll(const Document& document,
   return {LoadProject(document, options, directory, outer), std::move(overlay)};
 }
 
+// Returns the profiles of a project that has no service unless one is chosen.
+std::set<std::string> ProfilesToChoose(ComposeFiles files) {
+  Reading reading(&files.workstation);
+  const Document document(&reading);
+  const Project active = LoadAll(document, files).first;
+  if (!files.project.profiles.empty() ||
+      !ItemsAt(active.root, "services").empty())
+    return {};
+  files.project.profiles = {"*"};
+  const Project all = LoadAll(document, files).first;
+  std::set<std::string> profiles;
+  for (const Value& service : ItemsAt(all.root, "services")) {
+    for (const Value& one : ItemsAt(service, "profiles"))
+      profiles.insert(one.text);
+  }
+  return profiles;
+}
+
 }  // namespace
 }  // namespace jaco::jobs::compose
 
@@ -89,6 +110,38 @@ absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
     if (!project.inactive.contains(name))
       composed.hosts.insert(given.hosts.begin(), given.hosts.end());
   }
+  return composed;
+}
+
+absl::StatusOr<ComposedJob> CheckCompose(ComposeFiles files) {
+  // A pipe can be read only once.
+  std::map<std::string, absl::StatusOr<std::string>> texts;
+  files.workstation.read =
+      [&texts, read = files.workstation.read](const std::string& path) {
+        if (!texts.contains(path)) texts[path] = read(path);
+        return texts[path];
+      };
+  absl::StatusOr<ComposedJob> composed = ReadCompose(files);
+  if (composed.ok()) return composed;
+  const std::set<std::string> profiles = compose::ProfilesToChoose(files);
+  if (profiles.empty()) return composed;
+  files.project.profiles = {"*"};
+  composed = ReadCompose(files);
+  if (!composed.ok()) {
+    // Profiles can be alternatives that publish the same ports.
+    std::set<std::string> warnings;
+    for (const std::string& profile : profiles) {
+      files.project.profiles = {profile};
+      composed = ReadCompose(files);
+      if (!composed.ok()) return composed;
+      warnings.insert(composed->warnings.begin(), composed->warnings.end());
+    }
+    composed->warnings.assign(warnings.begin(), warnings.end());
+  }
+  composed->warnings.push_back(
+      "every service has a profile, so all profiles were checked; `jaco apply` "
+      "needs --profile with some of: " +
+      absl::StrJoin(profiles, ", "));
   return composed;
 }
 

@@ -62,6 +62,11 @@ struct ComposedJob {
 // `read`.
 absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files);
 
+// Like ReadCompose, but if the project has no service without a profile and no
+// profile is chosen, checks the services of all profiles, with a warning. The
+// job may then have only some of them, and must not be deployed.
+absl::StatusOr<ComposedJob> CheckCompose(ComposeFiles files);
+
 // Returns the normalized project, even if jaco cannot run it. Fails like
 // ReadCompose.
 absl::StatusOr<ComposeConfig> ReadComposeConfig(const ComposeFiles& files);
