@@ -160,7 +160,10 @@ void SetHosts(const env::TaskNetwork& network, env::Isolation& sandbox) {
   }
   sandbox.hosts = absl::StrCat(
       "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n",
-      address, "\t", sandbox.hostname, "\n");
+      address, "\t", sandbox.hostname);
+  if (const size_t dot = sandbox.hostname.find('.'); dot != std::string::npos)
+    absl::StrAppend(&sandbox.hosts, " ", sandbox.hostname.substr(0, dot));
+  sandbox.hosts += '\n';
 }
 
 absl::Status CheckWords(absl::string_view setting,

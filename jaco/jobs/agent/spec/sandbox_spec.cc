@@ -31,6 +31,9 @@ absl::Status SetVolumeSource(const TaskResources& resources,
     mount.kind = MountKind::kVolume;
     mount.source = path;
     mount.read_only |= binding.read_only();
+    // Filling would override the owner that an operator has chosen.
+    if (!request.empty() && (binding.id().empty() || binding.has_owner()))
+      mount.fills_from_image = false;
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(absl::StrCat(
@@ -88,7 +91,8 @@ absl::Status AddMounts(const TaskContext& context,
   for (const jobs::VolumeMount& one : context.task.volume_mounts()) {
     mounts.push_back({.target = variables.Replace(one.destination()),
                       .read_only = one.read_only(),
-                      .propagation = one.propagation()});
+                      .propagation = one.propagation(),
+                      .fills_from_image = one.fills_from_image()});
     status.Update(SetVolumeSource(resources, one.volume(), "", mounts.back()));
   }
   for (const jobs::Mount& one : context.task.container().mounts()) {
