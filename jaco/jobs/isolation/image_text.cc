@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <optional>
 #include <utility>
@@ -188,6 +189,24 @@ absl::StatusOr<ImageConfig> ParseImageConfig(absl::string_view text) {
     }
   }
   return absl::InvalidArgumentError("the image's configuration is malformed");
+}
+
+std::string WithHealthCheckOf(absl::string_view original,
+                              absl::string_view text) {
+  const auto image = ParseImageConfig(original);
+  boost::json::error_code error;
+  boost::json::value all =
+      boost::json::parse({text.data(), text.size()}, error);
+  if (!image.ok() || image->health_check.empty() || !all.is_object())
+    return std::string(text);
+  boost::json::value& config = all.get_object()["config"];
+  if (!config.is_object()) config.emplace_object();
+  boost::json::array& test = config.get_object()["Healthcheck"]
+                                 .emplace_object()["Test"]
+                                 .emplace_array();
+  test.emplace_back("CMD");
+  for (const std::string& word : image->health_check) test.emplace_back(word);
+  return boost::json::serialize(all);
 }
 
 absl::StatusOr<Account> FindAccount(absl::string_view name,

@@ -33,6 +33,9 @@ struct ImageConfig {
 };
 // Parses an image's JSON configuration. Returns kInvalidArgument if malformed.
 absl::StatusOr<ImageConfig> ParseImageConfig(absl::string_view text);
+// Returns the configuration `text` with the HEALTHCHECK of `original`, if any.
+std::string WithHealthCheckOf(absl::string_view original,
+                              absl::string_view text);
 
 struct Account {
   std::string name;  // Empty if the user has no name.

@@ -214,6 +214,16 @@ TEST_F(ContainerTest, RunsTheHealthCheckOfItsImage) {
   sandbox().image = "docker-archive:checked.tar";
   BeginWaiting();
   EXPECT_EQ(Ask(probe).output, "exit code 3");
+  // An overlay cannot hold another, so the next task gets a private copy.
+  StopAllTasks(root_, {"SIGKILL"});
+  AwaitEnd();
+  OnHost(
+      "mkdir l u w; mv images l;"
+      "mount -t overlay -o lowerdir=l,upperdir=u,workdir=w none $PWD");
+  Reopen();
+  BeginWaiting();
+  EXPECT_TRUE(Stored("layers").empty());
+  EXPECT_EQ(Ask(probe).output, "exit code 3");
 }
 
 TEST_F(ContainerTest, MayHaveAnOpenInputOrATerminal) {
@@ -260,6 +270,34 @@ TEST_F(ContainerTest, OnlyVolumesKeepChangesAndEmptyOnesAreFilled) {
   EXPECT_EQ(ResultOf(script), "image new image\n");
   EXPECT_EQ(OnHost("cd volumes; ls -A; stat -c %u:%a v v/f"),
             "v\n33:750\n33:644\n");
+}
+
+TEST_F(ContainerTest, AnEmptyImageVolumeStaysInTheVolumeAroundIt) {
+  OnHost(
+      "mkdir -p volumes/v; layer base base 'mkdir -p n/data n/code;"
+      "echo image >n/code/f; chown -R 33 n'");
+  Configure("--config.volume /n/data --config.volume /n/code --config.user 33");
+  sandbox().mounts = {{MountKind::kVolume, root_ + "/volumes/v", "/n"}};
+  const std::string script = "cd n; echo x | tee -a code/f >>data/f; cat */f";
+  EXPECT_EQ(ResultOf(script), "image\nx\nx\n");
+  Remove();
+  EXPECT_EQ(ResultOf(script), "image\nx\nx\nx\n");
+}
+
+TEST_F(ContainerTest, TheSeedOfARootContainerGetsTheOwnerInTheImage) {
+  OnHost(
+      "mkdir -p volumes/v alloc/a1/web/seed/d;"
+      "layer base base 'mkdir www; chown 33:44 www'");
+  sandbox().mounts = {{.kind = MountKind::kVolume,
+                       .source = root_ + "/volumes/v",
+                       .target = "/www/content",
+                       .seed = "seed",
+                       .owned_by_user = true}};
+  EXPECT_EQ(ResultOf("stat -c %u:%g /www/content/d"), "33:44\n");
+}
+
+TEST_F(ContainerTest, HasDockersMarkerFile) {
+  EXPECT_EQ(ResultOf("ls /.dockerenv"), "/.dockerenv\n");
 }
 
 TEST_F(ContainerTest, AnInterruptedFillIsCompleted) {

@@ -223,13 +223,15 @@ class BundleMaker {
     // An image built for root expects to write anywhere in its own file system.
     status = root.Finish(has_own_user_ ? std::optional(container_.account.uid)
                                        : std::nullopt);
-    if (status.ok() && docker_) LinkMountTable();
+    if (status.ok() && docker_) AddDockerFiles();
     if (!status.ok() || docker_) return status;
     return root.CopyTmp(HomeOf(launch_spec_) + "/tmp");
   }
 
-  // Many images lack /etc/mtab, because Docker provides it.
-  void LinkMountTable() const {
+  // Many images lack /etc/mtab, because Docker provides it. Programs look for
+  // /.dockerenv to find out whether they run in a container.
+  void AddDockerFiles() const {
+    MakeInRoot(rootfs_, ".dockerenv", /*is_directory=*/false);
     const Descriptor etc = MakeInRoot(rootfs_, "etc", /*is_directory=*/true);
     if (etc.ok()) std::ignore = symlinkat("/proc/mounts", etc.get(), "mtab");
   }
@@ -335,6 +337,32 @@ class BundleMaker {
     return absl::OkStatus();
   }
 
+  // Returns true if `target` is in a writable volume or host path.
+  bool IsInLastingMount(const std::string& target) const {
+    size_t longest = 0;
+    bool lasts = false;
+    for (const TaskMount& mount : isolation_.mounts) {
+      const std::string prefix = NormalTarget(mount.target) + "/";
+      if (!target.starts_with(prefix) || prefix.size() < longest) continue;
+      longest = prefix.size();
+      lasts = !mount.read_only && (mount.kind == TaskMount::Kind::kVolume ||
+                                   mount.kind == TaskMount::Kind::kHostPath);
+    }
+    return lasts;
+  }
+
+  // Leaves a VOLUME without files to the volume around it, so that its data
+  // outlives the allocation. Returns false if it needs a volume of its own.
+  bool KeepInOuterMount(const std::string& target) {
+    const Descriptor found = FindInRoot(rootfs_, target);
+    if (!IsInLastingMount(target) || !NamesIn(found.get()).empty())
+      return false;
+    struct stat info = {};
+    if (found.ok()) fstat(found.get(), &info);
+    inner_volumes_.emplace_back(target, info.st_uid, info.st_gid);
+    return true;
+  }
+
   // Adds a volume for each VOLUME of the image that has no mount yet.
   absl::Status AddImageVolumes() {
     if (image_.volumes.size() > kImageVolumesMax) {
@@ -345,9 +373,11 @@ class BundleMaker {
     for (const std::string& volume : image_.volumes) {
       const std::string target = NormalTarget(volume);
       if (IsSystemTarget(target) ||
-          std::ranges::any_of(mounts_, [&](const TaskMount& mount) {
-            return NormalTarget(mount.target) == target;
-          })) {
+          std::ranges::any_of(mounts_,
+                              [&](const TaskMount& mount) {
+                                return NormalTarget(mount.target) == target;
+                              }) ||
+          KeepInOuterMount(target)) {
         continue;
       }
       const std::string path =
@@ -377,8 +407,11 @@ class BundleMaker {
     if (status.ok() && docker_) status = AddImageVolumes();
     if (!status.ok()) return status;
     const auto left = MountIntoRoot(rootfs_, home, container_.account, mounts_);
-    if (left.ok()) container_.system_mounts = *left;
-    return left.status();
+    if (!left.ok()) return left.status();
+    container_.system_mounts = *left;
+    for (const auto& [target, uid, gid] : inner_volumes_)
+      MakeDirectoriesInRoot(rootfs_, target, uid, gid);
+    return absl::OkStatus();
   }
 
   // Returns the entrypoint and its arguments. A job's entrypoint also discards
@@ -452,6 +485,7 @@ class BundleMaker {
   Container container_;
   ImageConfig image_;
   std::vector<TaskMount> mounts_;
+  std::vector<std::tuple<std::string, uid_t, gid_t>> inner_volumes_;
   bool has_own_user_ = false;
 };
 

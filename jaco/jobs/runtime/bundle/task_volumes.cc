@@ -133,6 +133,20 @@ absl::StatusOr<Descriptor> EnterSubpath(const Descriptor& parent,
   return absl::FailedPreconditionError(name + " in the volume is a link");
 }
 
+// An image that starts as root often switches to the user who owns its data
+// directory, or the nearest parent that it has.
+Account SeedOwner(const std::string& rootfs, Account user, std::string target) {
+  if (user.uid != 0) return user;
+  for (; target.starts_with("/"); target.resize(target.rfind('/'))) {
+    struct stat info = {};
+    if (fstat(FindInRoot(rootfs, target).get(), &info) != 0) continue;
+    user.uid = info.st_uid;
+    user.gid = info.st_gid;
+    break;
+  }
+  return user;
+}
+
 }  // namespace
 
 absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
@@ -151,8 +165,9 @@ absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
       *seed, MOUNT_ATTR_RDONLY | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSYMFOLLOW,
       /*follows_host=*/false);
   if (!view.ok()) return ErrnoStatus("mount", mount.seed, errno);
+  const Account owner = SeedOwner(rootfs, user, mount.target);
   return FillIfEmpty(
-      {SharedPathOf(view) + "/.", "/", mount.owned_by_user ? &user : nullptr},
+      {SharedPathOf(view) + "/.", "/", mount.owned_by_user ? &owner : nullptr},
       mount);
 }
 

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/host_tool.h"
+#include "jaco/jobs/isolation/image_text.h"
 #include "jaco/jobs/isolation/store_files.h"
 
 namespace jaco::env {
@@ -23,6 +24,8 @@ namespace {
 constexpr char kCacheDirectory[] = "/image-cache";
 // This file marks a layout as complete. Its mtime is the time of the last pull.
 constexpr char kWholeName[] = "whole";
+// The configuration before its conversion to OCI, which drops the HEALTHCHECK.
+constexpr char kOriginalConfig[] = "/original.json";
 
 // One image directory in the cache.
 class CachedImage {
@@ -52,7 +55,8 @@ class CachedImage {
     }
     if (absl::IsUnknown(result.status())) Delete();
     futimens(lock_.get(), nullptr);
-    return result;
+    if (!result.ok()) return result;
+    return WithHealthCheckOf(ReadOrEmpty(path_ + kOriginalConfig), *result);
   }
 
   absl::Status Take(absl::FunctionRef<absl::Status(const ImageSource&)> take) {
@@ -110,8 +114,14 @@ class CachedImage {
       }
     }
     // umoci cannot unpack zstd.
-    return CopyImage(source_, {"--dest-compress-format=gzip", "oci:" + tag()},
-                     scratch);
+    absl::Status copied = CopyImage(
+        source_, {"--dest-compress-format=gzip", "oci:" + tag()}, scratch);
+    if (!copied.ok()) return copied;
+    std::vector<std::string> arguments = source_.arguments;
+    arguments.insert(arguments.begin(), "--config");
+    // The image is usable without it.
+    return ReplaceContents(path_ + kOriginalConfig,
+                           InspectImage("--raw", arguments).value_or(""));
   }
 
   const ImageSource source_;
