@@ -37,6 +37,18 @@ int FirstMainTaskOf(const jobs::Group& group) {
   return 0;
 }
 
+// Returns the time between the runs of a check that has not passed yet.
+Duration StartingPause(const jobs::Check& check, Duration running) {
+  const Duration interval = Nanoseconds(check.interval_ns());
+  const Duration period = Nanoseconds(check.start_period_ns());
+  if (check.start_interval_ns() > 0)
+    return running < period ? Nanoseconds(check.start_interval_ns()) : interval;
+  if (running >= std::max(kStartingTime, period)) return interval;
+  return std::min(interval, check.type() == jobs::CHECK_TYPE_SCRIPT
+                                ? kStartingScriptInterval
+                                : kStartingInterval);
+}
+
 }  // namespace
 
 // Rebuilds the list of checks. An in-place update preserves the checks and
@@ -124,10 +136,13 @@ Instant AllocRunner::StepChecks() {
     const Watch& watch = watches_[i];
     if (watch.asking || RunningSince(watch) == Instant::Never()) continue;
     if (LacksVariables(watch)) continue;
-    if (watch.due <= Now()) {
+    Instant due = watch.due;
+    if (const int64_t wait = CheckOf(watch).start_interval_ns(); wait > 0)
+      due = std::max(due, RunningSince(watch) + Nanoseconds(wait));
+    if (due <= Now()) {
       Ask(i);
     } else {
-      next = std::min(next, watch.due);
+      next = std::min(next, due);
     }
   }
   return next;
@@ -162,13 +177,8 @@ void AllocRunner::OnAnswer(size_t position, const env::ProbeResult& result) {
   Duration pause = Nanoseconds(check.interval_ns());
   const jobs::CheckState& state = record_.checks(static_cast<int>(position));
   const bool was_passing = state.status() == jobs::CHECK_STATUS_PASSING;
-  const Duration starting =
-      std::max(kStartingTime, Nanoseconds(check.start_period_ns()));
-  if (!watch.has_passed && !was_passing && Now() - since < starting) {
-    pause = std::min(pause, check.type() == jobs::CHECK_TYPE_SCRIPT
-                                ? kStartingScriptInterval
-                                : kStartingInterval);
-  }
+  if (!watch.has_passed && !was_passing)
+    pause = StartingPause(check, Now() - since);
   watch.due = Now() + pause;
   watch.contrary = result.passed == was_passing ? 0 : watch.contrary + 1;
   const uint32_t needed = was_passing ? check.failures_before_critical()

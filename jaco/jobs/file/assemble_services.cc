@@ -122,6 +122,7 @@ void FillStatusRules(const Assembly& assembly, const Setting& given,
   check.set_success_before_passing(threshold("success_before_passing"));
   check.set_failures_before_critical(threshold("failures_before_critical"));
   check.set_initially_passing(given.Text("initial_status") == "passing");
+  check.set_start_interval_ns(given.Block("start_interval").number);
   check.set_start_period_ns(given.Block("start_period").number);
   const std::string on_update = given.Text("on_update", usual_on_update);
   check.set_ignored_on_update(on_update == "ignore");

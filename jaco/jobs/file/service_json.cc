@@ -59,6 +59,7 @@ json::object JsonOfCheck(const Service& service, const Check& check) {
       .Add("OnUpdate", check.ignored_on_update() ? "ignore" : "require_healthy")
       .IfSet("AddressMode", WrittenAddressMode(service, check))
       .IfSet("FromImage", check.from_image())
+      .IfSet("StartInterval", check.start_interval_ns())
       .IfSet("StartPeriod", check.start_period_ns())
       .IfSet("InitialStatus", check.initially_passing() ? "passing" : "")
       .IfSet("SuccessBeforePassing", check.success_before_passing())

@@ -32,6 +32,7 @@ inline constexpr Key kCheckKeys[] = {
     Plain("command", Key::kText),
     Plain("args", Key::kTexts),
     Plain("from_image", Key::kBool),
+    Plain("start_interval", Key::kTime),
     Plain("start_period", Key::kTime),
     Plain("task", Key::kText, "TaskName"),
     Nested("check_restart", Key::kBlock, kCheckRestartKeys),

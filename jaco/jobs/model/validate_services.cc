@@ -49,6 +49,10 @@ void CheckOne(const Group& group, const Service& service, const Check& check,
           "interval and timeout must be at least 100ms");
   in.Want(check.task().empty() || FindTask(group, check.task()) != nullptr,
           "there is no task \"", check.task(), "\"");
+  in.CheckTime("start_interval", check.start_interval_ns());
+  in.Want(check.start_interval_ns() == 0 ||
+              check.start_interval_ns() >= kCheckIntervalMin.nanoseconds(),
+          "start_interval must be at least 100ms");
   in.CheckTime("start_period", check.start_period_ns());
   in.Want(
       !check.from_image() || (check.type() == CHECK_TYPE_SCRIPT &&

@@ -112,6 +112,19 @@ TEST_F(ContainerSpecTest, Mounts) {
   EXPECT_EQ(mounts[3].source, "/srv/web");
 }
 
+TEST_F(ContainerSpecTest, OnlyADynamicVolumeWithoutAnOwnerIsFilled) {
+  const auto is_filled = [&](const std::string& binding) {
+    resources_.volumes = {
+        {Parsed<jobs::VolumeBinding>("request: 'v' " + binding), "/v"}};
+    const auto spec =
+        Spec(With("volume_mounts { volume: 'v' fills_from_image: true }"));
+    return spec->isolation->mounts.at(0).fills_from_image;
+  };
+  EXPECT_TRUE(is_filled("id: '1'"));
+  EXPECT_FALSE(is_filled("id: '1' owner { uid: 5 }"));
+  EXPECT_FALSE(is_filled(""));
+}
+
 TEST_F(ContainerSpecTest, VariablesCannotChangeWhatASettingMeans) {
   for (const char* setting :
        {"mounts { source: 'local/${UP}' }", "mounts { source: '/srv/${UP}' }",

@@ -41,10 +41,10 @@ std::string NotesOf(const Json& part) {
 
 // The API reports these fields in nanoseconds.
 constexpr absl::string_view kDurationFields[] = {
-    "Delay",         "Grace",    "HealthyDeadline", "Interval",
-    "KillTimeout",   "MaxDelay", "MinHealthyTime",  "ProgressDeadline",
-    "ShutdownDelay", "Splay",    "Stagger",         "StopOnClientAfter",
-    "StartPeriod",   "Timeout"};
+    "Delay",         "Grace",       "HealthyDeadline", "Interval",
+    "KillTimeout",   "MaxDelay",    "MinHealthyTime",  "ProgressDeadline",
+    "ShutdownDelay", "Splay",       "Stagger",         "StopOnClientAfter",
+    "StartInterval", "StartPeriod", "Timeout"};
 
 std::string QuotedSide(const Json& field, absl::string_view side) {
   std::string text = field[side].Text();

@@ -30,6 +30,7 @@ VolumeMount VolumeMountOf(const Setting& given) {
   mount.set_volume(given.Text("volume"));
   mount.set_destination(given.Text("destination"));
   mount.set_read_only(given.Flag("read_only"));
+  mount.set_fills_from_image(given.Flag("fill_from_image"));
   if (given.Text("propagation_mode") == "host-to-task") {
     mount.set_propagation("rslave");
   }

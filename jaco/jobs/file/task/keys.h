@@ -33,6 +33,7 @@ inline constexpr Key kVolumeMountKeys[] = {
     Plain("volume", Key::kText),
     Plain("destination", Key::kText),
     Plain("read_only", Key::kBool),
+    Plain("fill_from_image", Key::kBool),
     Choice("propagation_mode", "private, host-to-task", Key::kPartly),
     Harmless("selinux_label", Key::kAny, ""),
 };

@@ -38,6 +38,7 @@ json::object JsonOfVolumeMount(const VolumeMount& mount) {
       .Add("PropagationMode",
            mount.propagation().empty() ? "private" : "host-to-task")
       .Add("SELinuxLabel", "")
+      .IfSet("FillFromImage", mount.fills_from_image())
       .Done();
 }
 
