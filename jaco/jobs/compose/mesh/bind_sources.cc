@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,7 @@
 #include "jaco/base/crc32c.h"
 #include "jaco/jobs/compose/loader/scope.h"
 #include "jaco/jobs/compose/loader/values.h"
+#include "jaco/jobs/compose/mesh/known_images.h"
 #include "jaco/jobs/compose/mesh/stack.h"
 
 namespace jaco::jobs::compose {
@@ -52,13 +54,15 @@ bool IsNamedLikeData(absl::string_view path) {
 }
 
 bool IsDataMount(const std::string& source, const std::string& target) {
+  const std::string name = target.substr(target.rfind('/') + 1);
   if (absl::StrContains(target, "initdb") ||
-      absl::EndsWith(target, "/dashboards"))
+      IsOneOf(name, "dashboards migrations sql"))
     return false;
-  return target == "/config" || IsWithin(target, "/var/lib") ||
-         IsWithin(target, "/var/log") || IsWithin(target, "/var/opt") ||
-         IsWithin(target, "/data") || IsWithin(target, "/bitnami") ||
-         IsNamedLikeData(target) || IsNamedLikeData(source);
+  return target == "/config" || name == "wp-content" ||
+         IsWithin(target, "/var/lib") || IsWithin(target, "/var/log") ||
+         IsWithin(target, "/var/opt") || IsWithin(target, "/data") ||
+         IsWithin(target, "/bitnami") || IsNamedLikeData(target) ||
+         IsNamedLikeData(source);
 }
 
 class BindClassifier {
@@ -72,7 +76,9 @@ class BindClassifier {
 
   BindSources Run() && {
     for (const auto& [name, service] : stack_.services()) {
-      for (const Value& mount : ItemsAt(*service, "volumes")) AddUse(mount);
+      const auto data = DataDirectoriesOf(TextAt(*service, "image"));
+      for (const Value& mount : ItemsAt(*service, "volumes"))
+        AddUse(mount, data);
     }
     for (const PathChoice& choice : stack_.overlay().paths) AddChoice(choice);
     // A directory sorts before everything in it.
@@ -86,7 +92,8 @@ class BindClassifier {
   }
 
  private:
-  void AddUse(const Value& mount) {
+  void AddUse(const Value& mount,
+              const std::vector<std::string>& data_directories) {
     const std::string path = BindPathOf(stack_, mount);
     if (path.size() > kBindPathBytesMax)
       return document_.Refuse(mount.line,
@@ -100,8 +107,10 @@ class BindClassifier {
     if (TextAt(mount, "read_only") == "true") return;
     use.line = mount.line;
     use.written = true;
+    const std::string target = WithoutDots(TextAt(mount, "target"));
     use.holds_data |= TextAt(mount, "type") == "volume" ||
-                      IsDataMount(Relative(path), TextAt(mount, "target"));
+                      absl::c_linear_search(data_directories, target) ||
+                      IsDataMount(Relative(path), target);
     written_trees_.insert(lineage.begin(), lineage.end());
   }
 

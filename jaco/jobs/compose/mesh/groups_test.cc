@@ -239,15 +239,60 @@ TEST_F(ComposeMeshTest, Mounts) {
        {"shop_v target: /d read_only"},
        "  db: {image: i, volumes: ['v:/d']}\nvolumes: {v: {}}"},
       {"volumes: ['v:/d']",
-       {"volumes { name: v source: v }", "!KIND_VOLUME"},
+       {"volumes { name: v source: v }", "fills_from_image", "!KIND_VOLUME"},
        "volumes: {v: {external: true}}"},
       {"volumes: ['v:/d']",
        {"source: :/e", "file_system: nfs"},
        "volumes: {v: {driver_opts: {type: nfs, device: ':/e'}}}"},
       {"tmpfs: '/t:size=1k,exec,mode=700'",
        {"tmpfs_bytes: 1024 tmpfs_mode: 448 file_system_options: exec"}},
-      {"", {"!has no volume"}, "  db: {image: postgres, command: psql}"},
-      {"", {"db has no volume"}, "  db: {image: 'postgres:17'}"},
+      {"volumes: ['./html:/var/www/html/wp-content/']", {"seed: uploads"}},
+      {"volumes: ['./html:/data/migrations']", {"!KIND_VOLUME"}},
+  });
+}
+
+TEST_F(ComposeMeshTest, KnownImagesKeepTheirData) {
+  const std::string added = "-${NOMAD_ALLOC_INDEX} target: ";
+  const std::string none = "!gets a volume";
+  const std::map<std::string, std::string> cases = {
+      {"'postgres:17'", added + "/var/lib/postgresql }"},
+      {"postgres, volumes: ['./b:/backup']", added},
+      {"postgres, command: psql", none},
+      {"postgres, command: sh x, expose: [5432]", added},
+      {"postgres, tmpfs: /var/lib/postgresql/data", none},
+      {"postgres, volumes: ['./d:/var/lib/postgresql/18/docker']", none},
+      {"postgres, volumes: ['./d:/d'], environment: [PGDATA=/d/x]", none},
+      {"'r:5000/mysql:8', command: --x", added + "/var/lib/mysql"},
+      {"bitnami/mysql", none},
+      {"mongo, volumes: ['./d:/data']", none},
+      {"redis", none},
+      {"redis, command: [--save, '']", none},
+      {"redis, command: --save 60 1", added},
+      {"redis, command: redis-server --appendonly yes", added},
+      {"wordpress, ports: ['80:80']", "!canaries"},
+      {"wordpress, volumes: ['./html:/var/www/html']", "seed: uploads"}};
+  for (const auto& [image, wanted] : cases)
+    ExpectJob({"", {wanted}, "  db: {image: " + image + "}"});
+}
+
+TEST_F(ComposeMeshTest, AnAwaitedCheckStartsAsLateAsInDocker) {
+  const std::string client =
+      "  x: {image: i, depends_on: {web: {condition: service_healthy}}}";
+  ExpectJobs({
+      {"healthcheck: {test: ok}", {"!start_interval"}},
+      {"healthcheck: {test: ok, interval: 7s, start_interval: 2s}",
+       {"start_interval_ns: 7000000000 "},
+       client},
+      {"healthcheck: {test: ok, start_period: 1m}",
+       {"start_interval_ns: 5000000000 "},
+       client},
+      {"healthcheck: {test: ok, interval: 1h}",
+       {"start_interval_ns: 60000000000 "},
+       client},
+      {"healthcheck: {test: ok}",
+       {"!start_interval"},
+       client,
+       "routes: [{domain: a.b, service: web, port: 1}]"},
   });
 }
 

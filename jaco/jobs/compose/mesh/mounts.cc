@@ -19,6 +19,7 @@
 #include "jaco/jobs/compose/loader/scope.h"
 #include "jaco/jobs/compose/loader/values.h"
 #include "jaco/jobs/compose/mesh/bind_sources.h"
+#include "jaco/jobs/compose/mesh/known_images.h"
 #include "jaco/jobs/compose/mesh/service.h"
 #include "jaco/jobs/compose/settings.h"
 #include "jaco/jobs/model/limits.h"
@@ -135,17 +136,28 @@ class MountTranslation {
       service_.Refuse(given, "the mount type " + Quoted(type),
                       "use bind, volume or tmpfs");
     } else if (volume == nullptr) {
-      // As in Docker Compose, an anonymous volume outlives updates.
-      FillNamed(given,
-                VolumeNameFor(service_.stack, entry.service->name + target) +
-                    "-${NOMAD_ALLOC_INDEX}",
-                mount);
+      FillNamed(given, AnonymousName(*entry.service, target), mount);
     } else if (TextAt(*volume, "external") == "true") {
       return RequestExternal(given, TextAt(*volume, "name"), mount);
     } else {
       FillDeclared(given, *volume, mount);
     }
     *service_.container().add_mounts() = std::move(mount);
+  }
+
+  // Adds the volumes that the image is known to declare. Listing one in the
+  // file later keeps its data.
+  void AddImageVolumes() {
+    for (const std::string& target : UnmountedDataOf(service_)) {
+      Mount& mount = *service_.container().add_mounts();
+      mount.set_kind(Mount::KIND_VOLUME);
+      mount.set_source(AnonymousName(service_.value, target));
+      mount.set_target(target);
+      document_.Warn(service_.value.line, "service ",
+                     Quoted(service_.value.name), " gets a volume for ", target,
+                     ", which keeps it on one node; list that path in volumes "
+                     "to confirm this");
+    }
   }
 
   // Keeps the services with host paths on one node, by giving them a volume in
@@ -169,6 +181,13 @@ class MountTranslation {
   }
 
  private:
+  // As in Docker Compose, an anonymous volume outlives updates.
+  std::string AnonymousName(const Value& owner,
+                            const std::string& target) const {
+    return VolumeNameFor(service_.stack, owner.name + target) +
+           "-${NOMAD_ALLOC_INDEX}";
+  }
+
   bool SelectsNodes() const {
     return absl::c_any_of(
         service_.group.constraints(), [](const Constraint& one) {
@@ -289,6 +308,8 @@ class MountTranslation {
     added.set_volume(name);
     added.set_destination(mount.target());
     added.set_read_only(mount.read_only());
+    Keys options(document_, Find(given, "volume"), "volume");
+    added.set_fills_from_image(!document_.Flag(options["nocopy"], false));
     auto& requests = *service_.group.mutable_volumes();
     for (VolumeRequest& request : requests) {
       if (request.name() == name)
@@ -310,30 +331,6 @@ class MountTranslation {
   const Value* pinning_ = nullptr;  // The first host path that may hold data.
 };
 
-// Docker Compose keeps the VOLUMEs of an image across updates, and jaco does
-// not. The image is unknown here, so this goes by its name.
-void WarnOfUnsavedDatabase(const MeshService& service) {
-  // Migrations and backups use these images for their clients.
-  const auto& args = service.task.args();
-  if (!service.container().entrypoint().empty() ||
-      (!args.empty() && !args[0].starts_with("-") &&
-       !IsOneOf(args[0], "mariadbd mongod mysqld postgres server")))
-    return;
-  absl::string_view image = service.task.image();
-  image.remove_prefix(image.rfind('/') + 1);
-  if (!IsOneOf(image.substr(0, image.find_first_of(":@")),
-               "cassandra couchdb influxdb mariadb minio mongo mysql neo4j "
-               "pgvector postgis postgres rabbitmq timescaledb") ||
-      !service.task.volume_mounts().empty())
-    return;
-  for (const Mount& mount : service.container().mounts()) {
-    if (!mount.read_only() && !mount.source().starts_with("uploads/")) return;
-  }
-  service.document.Warn(
-      service.value.line, "service ", Quoted(service.value.name),
-      " has no volume, so an update or a move discards its data");
-}
-
 }  // namespace
 
 void FillMounts(MeshService& service, const BindSources& sources) {
@@ -353,11 +350,11 @@ void FillMounts(MeshService& service, const BindSources& sources) {
     mount.set_target(WithoutDots(parts.first));
     ApplyTmpfsOptions(service, given, parts.second, mount);
   }
+  translation.AddImageVolumes();
   // This is the order in which the servers read the mounts of a job.
   std::stable_partition(
       mounts.pointer_begin(), mounts.pointer_end(),
       [](const Mount* mount) { return mount->creates_source(); });
-  WarnOfUnsavedDatabase(service);
 }
 
 }  // namespace jaco::jobs::compose

@@ -24,6 +24,7 @@ namespace {
 constexpr int64_t kDrainTime = 5 * kSecond;
 constexpr int64_t kCheckTimeMin = kSecond / 10;
 constexpr int64_t kCheckTimeoutLimit = 300 * kSecond;
+constexpr int64_t kFirstCheckLimit = 60 * kSecond;
 // The time that an update allows for pulling an image and starting a program.
 constexpr int64_t kStartAllowance = 600 * kSecond;
 constexpr uint32_t kUsualRetries = 3;
@@ -100,9 +101,22 @@ Check TimedCheck(const Document& document, Keys& keys) {
   const uint32_t retries =
       document.Count(MeshService::NonZero(keys["retries"]), kUsualRetries);
   if (retries > 1) check.set_failures_before_critical(retries);
-  // A check that has not passed yet runs every second.
-  document.Nanoseconds(keys["start_interval"], 0);
   return check;
+}
+
+// Makes a check start as late as in Docker if other services wait for it. New
+// databases first run a temporary server on a Unix socket, which passes the
+// usual tests, and many files work only because Docker does not check that
+// early. A service with routes would be unreachable during the wait.
+void DelayFirstCheck(const MeshService& service, Keys& keys, Check& check) {
+  int64_t wait = service.document.Nanoseconds(keys["start_interval"], 0);
+  if (!service.stack.IsAwaited(service.value, "service_healthy") ||
+      !service.group.routes().empty())
+    return;
+  if (wait == 0) wait = 5 * kSecond;
+  if (check.start_period_ns() == 0) wait = check.interval_ns();
+  check.set_start_interval_ns(
+      std::clamp(wait, kCheckTimeMin, kFirstCheckLimit));
 }
 
 struct RestartRule {
@@ -212,6 +226,7 @@ void FillHealth(MeshService& service) {
   Keys keys(document, given, "healthcheck");
   Check check = TimedCheck(document, keys);
   if (document.Flag(keys["disable"], false)) return;
+  if (given != nullptr) DelayFirstCheck(service, keys, check);
   if (const Value* test = MeshService::NonZero(keys["test"])) {
     // Docker gives further words to the shell as its arguments.
     Value words = *test;
