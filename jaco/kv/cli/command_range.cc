@@ -8,6 +8,10 @@
 namespace jaco::cmd {
 namespace {
 
+// jaco keeps uploads under this prefix, in values of 512 KiB. A page that is
+// sized for the small keys before them could have gigabytes.
+constexpr char kUploadKeys[] = "~jaco/uploads/";
+
 // Returns a single zero byte. As a range start it precedes all keys; as a range
 // end it means no upper bound.
 const std::string& Zero() {
@@ -61,13 +65,32 @@ absl::StatusOr<RangeEnds> EndsOf(const KeyRange& range) {
 RangeReader::RangeReader(KvClient* client, etcdserverpb::RangeRequest request)
     : client_(client), request_(std::move(request)), left_(request_.limit()) {}
 
+// The first page covers the whole range, because it provides the count.
+etcdserverpb::RangeRequest RangeReader::NextRequest() const {
+  etcdserverpb::RangeRequest next = request_;
+  next.set_limit(left_ == 0 ? page_keys_ : std::min(left_, page_keys_));
+  if (count_ < 0 || next.keys_only()) return next;
+  if (next.key().starts_with(kUploadKeys)) {
+    next.set_limit(std::min(next.limit(), kPageChunksMax));
+  } else if (next.key() < kUploadKeys &&
+             (next.range_end() == Zero() || next.range_end() > kUploadKeys)) {
+    next.set_range_end(kUploadKeys);
+  }
+  return next;
+}
+
 absl::StatusOr<etcdserverpb::RangeResponse> RangeReader::Next() {
-  request_.set_limit(left_ == 0 ? page_keys_ : std::min(left_, page_keys_));
-  auto page = client_->Ask<etcdserverpb::RangeResponse>("/kv/range", request_);
+  const etcdserverpb::RangeRequest next = NextRequest();
+  auto page = client_->Ask<etcdserverpb::RangeResponse>("/kv/range", next);
   if (!page.ok()) return page;
   if (count_ < 0) count_ = page->count();
   page->set_count(count_);
   OnPage(*page);
+  if (page->more() || next.range_end() == request_.range_end()) return page;
+  // Only the keys before the uploads have ended.
+  done_ = request_.limit() > 0 && left_ == 0;
+  page->set_more(!done_ || count_ > request_.limit());
+  request_.set_key(kUploadKeys);
   return page;
 }
 
@@ -77,8 +100,8 @@ void RangeReader::OnPage(const etcdserverpb::RangeResponse& page) {
   }
   const int64_t keys = page.kvs_size();
   done_ = !page.more() || keys == 0 || keys == left_;
-  if (done_) return;
   if (left_ > 0) left_ -= keys;
+  if (done_) return;
   request_.set_key(page.kvs(page.kvs_size() - 1).key() + Zero());
   const auto bytes = static_cast<int64_t>(page.ByteSizeLong());
   page_keys_ = std::clamp<int64_t>(

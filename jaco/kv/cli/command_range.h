@@ -56,7 +56,7 @@ class RangeReader {
 
   // Returns the next page. Its `count` field is the number of keys in the whole
   // range, not in this page. After an error, calling it again retries the same
-  // page.
+  // page. A page may be empty.
   absl::StatusOr<etcdserverpb::RangeResponse> Next();
   bool done() const { return done_; }
   // Returns the revision being read. Before the first page it is 0, unless the
@@ -68,6 +68,10 @@ class RangeReader {
   static constexpr int64_t kPageBytes = 2 << 20;
   static constexpr int64_t kPageKeysMax = 5'000;
 
+  // The limit for a page that begins among the chunks of uploads.
+  static constexpr int64_t kPageChunksMax = 16;
+
+  etcdserverpb::RangeRequest NextRequest() const;
   void OnPage(const etcdserverpb::RangeResponse& page);
 
   KvClient* const client_;

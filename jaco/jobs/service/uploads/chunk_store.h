@@ -19,7 +19,8 @@ namespace jaco::server {
 
 class KvService;
 
-// Sorts after the keys that applications normally use.
+// Sorts after the keys that applications normally use. The commands that read
+// all keys also know it (kv/cli/command_range.cc).
 inline constexpr absl::string_view kChunkKeyPrefix = "~jaco/uploads/";
 
 struct ChunkId {
