@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
 #include "jaco/hcl/compose_yaml.h"
 #include "jaco/hcl/data_tree.h"
 
@@ -181,6 +182,23 @@ class YamlEvents : public YAML::EventHandler {
   int last_line_ = 1;
 };
 
+// Names an invisible character that may have caused a syntax error in `line`.
+// yaml-cpp often notices one only a few lines later.
+std::string DescribeInvisible(absl::string_view text, int line) {
+  constexpr int kLinesBack = 3;
+  const std::vector<absl::string_view> lines = absl::StrSplit(text, '\n');
+  for (int number = line; number > 0 && number >= line - kLinesBack; --number) {
+    if (number > std::ssize(lines)) continue;
+    const absl::string_view one = lines[static_cast<size_t>(number) - 1];
+    const size_t indent = one.find_first_not_of(' ');
+    if (indent != absl::string_view::npos && one[indent] == '\t')
+      return absl::StrCat("; line ", number, " is indented with a tab");
+    if (absl::StrContains(one, "\xc2\xa0"))
+      return absl::StrCat("; line ", number, " has a no-break space (U+00A0)");
+  }
+  return "";
+}
+
 std::vector<Value> ReadYamlDocuments(Source& source, void (*resolve)(Value&),
                                      bool compose) {
   // yaml-cpp reads a stray comma as an endless series of empty documents.
@@ -202,7 +220,8 @@ std::vector<Value> ReadYamlDocuments(Source& source, void (*resolve)(Value&),
         error.msg == YAML::ErrorMsg::EOF_IN_SCALAR) {
       source.Fail(events.last_line(), "a quote here or below is not closed");
     }
-    source.Fail(error.mark.line + 1, "invalid YAML: ", Quoted(error.msg));
+    source.Fail(error.mark.line + 1, "invalid YAML: ", Quoted(error.msg),
+                DescribeInvisible(source.text(), error.mark.line + 1));
   }
   return events.TakeRoots();
 }
