@@ -44,6 +44,16 @@ std::vector<uint32_t> DeclaredPortsOf(const Value& service) {
   return ports;
 }
 
+void WarnOfPublishedPort(const MeshService& service, const Route& given) {
+  for (const Value& port : ItemsAt(service.value, "ports")) {
+    if (FirstPortIn(TextAt(port, "published")) != given.route.port()) continue;
+    return service.document.Warn(
+        given.line, "a route needs the container's port, but ",
+        given.route.port(), " is a published port; did you mean ",
+        TextAt(port, "target"), "?");
+  }
+}
+
 // Returns true if the service has a route.
 bool AddServiceRoutes(MeshService& service,
                       const std::vector<uint32_t>& ports) {
@@ -60,6 +70,8 @@ bool AddServiceRoutes(MeshService& service,
       service.document.Refuse(
           given.line, "the route needs a port, because service ", Quoted(name),
           " declares ", ports.size(), " TCP ports");
+    } else if (!absl::c_linear_search(ports, route.port())) {
+      WarnOfPublishedPort(service, given);
     }
   }
   return service.group.routes_size() > before;
