@@ -110,7 +110,8 @@ int RunJob(JobClient& client, const RunOptions& options) {
 std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
                                         const Json& plan) {
   const Json unplaced = plan["FailedTGAllocs"];
-  const auto hosts = unplaced.Members().empty() ? Json() : client.Hosts();
+  const auto hosts =
+      unplaced.Members().empty() ? Json() : HostsIfAllowed(client);
   if (!hosts) return std::nullopt;
   const std::string launch = Coming(plan["NextPeriodicLaunch"], absl::Now());
   const std::string dry_run =

@@ -7,11 +7,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/compose/deletion.h"
 #include "jaco/jobs/cli/compose/form_choice.h"
 #include "jaco/jobs/cli/compose/job_inputs.h"
 #include "jaco/jobs/cli/compose/registry_auth.h"
+#include "jaco/jobs/cli/compose/revisions.h"
 #include "jaco/jobs/cli/compose/secret_store.h"
 #include "jaco/jobs/cli/compose/workstation.h"
 #include "jaco/jobs/cli/job_input_files.h"
@@ -33,6 +35,8 @@ struct ComposeOptions {
   std::string compose;
   jobs::compose::ProjectOptions project;
   std::string deployment;
+  std::vector<std::string> recreate;
+  std::optional<uint64_t> revision;
   bool dry_run = false;
   bool wait = false;
   bool with_registry_auth = false;
@@ -72,8 +76,8 @@ std::string JobMember(const jobs::Job& job) {
 // Checks that every name belongs to a node. Returns false after printing an
 // error.
 bool KnowsHosts(JobClient& client, std::set<std::string> names) {
-  const auto hosts = names.empty() ? Json() : client.Hosts();
-  if (!hosts) return false;
+  const auto hosts = names.empty() ? Json() : HostsIfAllowed(client);
+  if (!hosts || hosts->IsNull()) return hosts.has_value();
   for (const Json& host : hosts->Items()) names.erase(host["Name"].Text());
   if (names.empty()) return true;
   client.Fail(ErrorCode::kNodeNotFound,
@@ -90,7 +94,8 @@ int ShowPlan(JobClient& client, const jobs::Job& job) {
   if (!plan) return 1;
   if (!ChangesAnything(*plan)) return client.Say("No changes\n");
   const Json unplaced = (*plan)["FailedTGAllocs"];
-  const auto hosts = unplaced.Members().empty() ? Json() : client.Hosts();
+  const auto hosts =
+      unplaced.Members().empty() ? Json() : HostsIfAllowed(client);
   if (!hosts) return 1;
   return client.Say(absl::StrCat(
       FormatDiff((*plan)["Diff"]), "\n", FormatDryRunResult(*plan),
@@ -158,6 +163,7 @@ int ApplyContainers(JobClient& client, const ComposeOptions& options,
   } else if (!SendRegistryLogins(client, secrets, job)) {
     return 1;
   }
+  MarkRetried(client, was, job);
   if (options.dry_run) {
     SkipBuilds(client, was, composed);
   } else if (HasPlaceholders(composed) && IsRefused(client, job)) {
@@ -187,6 +193,13 @@ int Apply(JobClient& client, const ComposeOptions& options) {
                                     "and replicated; run `jaco delete ",
                                     job.id(), "` first"));
   }
+  if (const absl::Status status =
+          MarkRecreated(was, options.recreate, composed.job);
+      !status.ok()) {
+    return client.Fail(CodeOf(status), status.message());
+  }
+  const auto wanted = Json::Parse(boost::json::serialize(jobs::JobToJson(job)));
+  if (wanted) TellWarnings(client, DescribeRemovals(was, *wanted));
   if (jobs::IsContainer(job.groups(0).tasks(0))) {
     return ApplyContainers(client, options, composed, was);
   }
@@ -209,7 +222,9 @@ int Validate(JobClient& client, const ComposeOptions& options) {
   jobs::ComposeFiles files = ComposeFilesOf(client, options);
   files.standalone = !options.compose.empty() && options.overlay.empty() &&
                      options.overlay_by_flag.empty();
-  const auto composed = ReportCompose(client, jobs::ReadCompose(files));
+  const auto composed =
+      ReportCompose(client, client.wants_table() ? jobs::CheckCompose(files)
+                                                 : jobs::ReadCompose(files));
   if (!composed) return 1;
   if (client.wants_table()) {
     int64_t services = 0;
@@ -231,21 +246,29 @@ int PrintProject(JobClient& client, const ComposeOptions& options) {
   return config ? client.session().PrintBody(config->json) : 1;
 }
 
-// Returns the version to roll back to: the newest stable version that differs
-// from the current one, or else the newest that differs. `versions` starts with
-// the current version.
-std::optional<Json> RollbackTarget(const std::vector<Json>& versions) {
-  std::optional<Json> newest;
-  for (const Json& one : versions) {
-    // Stopping a job also creates a version, but it is not a rollback target.
-    if (one["Stop"].IsTrue() || !IsComposed(one)) continue;
-    if (!versions[0]["Stop"].IsTrue() &&
-        one["TaskGroups"].Serialize() == versions[0]["TaskGroups"].Serialize())
-      continue;
-    if (one["Stable"].IsTrue()) return one;
-    if (!newest) newest = one;
+// Returns the version to roll back to, or nullopt after printing an error.
+std::optional<Json> ChooseRevision(JobClient& client,
+                                   const ComposeOptions& options,
+                                   const std::vector<Json>& versions) {
+  std::vector<int64_t> earlier;
+  for (size_t i = 1; i < versions.size(); ++i) {
+    if (versions[i]["Stop"].IsTrue() || !IsComposed(versions[i])) continue;
+    earlier.push_back(RevisionOf(versions[i]["Version"]));
+    if (options.revision == static_cast<uint64_t>(earlier.back()))
+      return versions[i];
   }
-  return newest;
+  if (!options.revision) {
+    if (auto target = RollbackTarget(versions)) return target;
+  }
+  client.Fail(
+      ErrorCode::kConflict,
+      absl::StrCat("deployment \"", options.deployment,
+                   "\" has no previous revision",
+                   options.revision ? absl::StrCat(" ", *options.revision)
+                                    : " that differs",
+                   earlier.empty() ? "" : "; --revision takes ",
+                   absl::StrJoin(earlier, ", ")));
+  return std::nullopt;
 }
 
 int RollBack(JobClient& client, const ComposeOptions& options) {
@@ -257,15 +280,12 @@ int RollBack(JobClient& client, const ComposeOptions& options) {
       history ? AllocationsBefore(client, options, id) : std::nullopt;
   if (!before) return 1;
   const std::vector<Json> versions = (*history)["Versions"].Items();
-  const std::optional<Json> previous = RollbackTarget(versions);
-  if (!previous) {
-    return client.Fail(
-        ErrorCode::kConflict,
-        absl::StrCat("deployment \"", id, "\" has no previous revision"));
-  }
+  const auto previous = ChooseRevision(client, options, versions);
+  if (!previous) return 1;
   const Json version = (*previous)["Version"];
   // Versions of a global deployment are never marked stable, so do not warn.
-  if (!(*previous)["Stable"].IsTrue() && !IsOnEveryHost(*previous)) {
+  if (!options.revision && !(*previous)["Stable"].IsTrue() &&
+      !IsOnEveryHost(*previous)) {
     client.session().Tell(Line("Warning: revision ", RevisionOf(version),
                                " was never healthy, but there is no healthy "
                                "revision to roll back to"));
@@ -302,10 +322,6 @@ Command WithProjectOptions(Command command, ComposeOptions& options) {
 
 }  // namespace
 
-bool IsComposed(const Json& job) {
-  return !job["Meta"][jobs::kComposeMeta].IsNull();
-}
-
 std::optional<Json> FindComposed(JobClient& client, const std::string& name) {
   auto job = name.empty() ? Json() : client.GetIfAny(PathOf("job", name));
   if (!job || IsComposed(*job)) return job;
@@ -330,6 +346,9 @@ void AddComposeCommands(CommandLine& line) {
           "Read this compose file, with the overlay of the working directory")
       .Flag("--with-registry-auth", &options->with_registry_auth,
             "Store your Docker logins in the cluster to pull private images")
+      .Each("--recreate", &options->recreate,
+            "Restart this service with new replicas, even if it is unchanged; "
+            "repeatable")
       .Flag("--dry-run", &options->dry_run, "Only show what would change")
       .Flag("--wait", &options->wait, wait_help);
   WithProjectOptions(
@@ -357,6 +376,8 @@ void AddComposeCommands(CommandLine& line) {
            "Roll a compose deployment back to its last healthy revision",
            "rollback shop", WithClient(options, RollBack))
       .Required("deployment", &options->deployment, "Deployment name")
+      .Option("--revision", &options->revision,
+              "Roll back to this revision instead")
       .Flag("--wait", &options->wait, wait_help);
   const auto deletion = std::make_shared<DeleteOptions>();
   line.Add("delete", "Stop and delete a compose deployment", "delete shop",

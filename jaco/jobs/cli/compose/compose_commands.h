@@ -20,7 +20,6 @@ void AddComposeCommands(CommandLine& line);
 // Adds the read-only commands, `status` and `logs`.
 void AddComposeViewCommands(CommandLine& line);
 
-bool IsComposed(const Json& job);
 // Returns the job with this name if it was generated from a compose file.
 // Otherwise prints an error.
 std::optional<Json> FindComposed(JobClient& client, const std::string& name);

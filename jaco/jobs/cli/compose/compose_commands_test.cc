@@ -112,6 +112,25 @@ TEST_F(ComposeCommandsTest, ValidateTakesTheOverlayAsApplyDoes) {
   EXPECT_EQ(Run({"validate", overlay_, "--jaco", overlay_}), 1);
 }
 
+TEST_F(ComposeCommandsTest, RollbackSkipsRestartsUnlessARevisionIsNamed) {
+  const std::string marked =
+      ",'TaskGroups':[{'Name':'g','Meta':{'jaco.recreated':'3'}},"
+      "{'Name':'h'}]";
+  On("GET /v1/job/web/versions",
+     {absl::StrCat("{'Versions':",
+                   List({Composed(2, marked), Composed(1),
+                         Composed(0, ",'TaskGroups':[]")}),
+                   "}")});
+  On("PUT /v1/job/web/revert", {"{}"});
+  EXPECT_EQ(Run({"rollback", "web"}), 0);
+  EXPECT_EQ(Run({"rollback", "web", "--revision", "2"}), 0);
+  EXPECT_EQ(Run({"rollback", "web", "--revision", "3"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("--revision takes 2, 1"));
+  EXPECT_THAT(Sent("PUT /v1/job/web/revert"),
+              ElementsAre(HasSubstr(R"("JobVersion":0)"),
+                          HasSubstr(R"("JobVersion":1)")));
+}
+
 TEST_F(ComposeCommandsTest, RollbackSeeksAnotherRevisionThatWasHealthy) {
   const auto roll_back = [&](const std::vector<std::string>& all) {
     On("GET /v1/job/web/versions",

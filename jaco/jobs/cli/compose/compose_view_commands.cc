@@ -85,8 +85,9 @@ std::string ReplicaName(const Json& job, const std::string& service,
   const std::string name = allocation["Name"].Text();
   const std::string slot = name.substr(name.rfind('[') + 1);
   return absl::StrCat(job["ID"].Text(), "-", service, "-",
-                      IsOnEveryHost(job) ? allocation["NodeName"].Text()
-                                         : slot.substr(0, slot.find(']')));
+                      IsOnEveryHost(job) || allocation["EveryNode"].IsTrue()
+                          ? allocation["NodeName"].Text()
+                          : slot.substr(0, slot.find(']')));
 }
 
 // Returns the newest allocation of each replica, except those that were told to

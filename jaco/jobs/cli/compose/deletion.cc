@@ -11,10 +11,15 @@
 namespace jaco::cmd {
 namespace {
 
-// Names each volume of the job, and with `deletes` removes those that a
-// placement created. Returns false after printing an error.
+// Names the volumes of all revisions. With `deletes`, removes those of the
+// current one that a placement created. Returns false after printing an error.
 bool SettleVolumes(JobClient& client, const Json& job, bool deletes) {
-  const std::set<std::string> sources = NamedVolumesOf(job);
+  const std::set<std::string> current = NamedVolumesOf(job);
+  std::set<std::string> sources = current;
+  const Json history =
+      client.GetIfAllowed(PathOf("job", job["ID"].Text(), "/versions"));
+  for (const Json& version : history["Versions"].Items())
+    sources.merge(NamedVolumesOf(version));
   if (sources.empty()) return true;
   const std::string list = "/v1/volumes?type=host";
   const auto volumes = deletes ? client.Get(list) : client.GetIfAllowed(list);
@@ -23,7 +28,9 @@ bool SettleVolumes(JobClient& client, const Json& job, bool deletes) {
   for (const Json& volume : volumes->Items()) {
     const std::string name = volume["Name"].Text();
     if (!NamesVolume(sources, name) || volume["Deleting"].IsTrue()) continue;
-    const bool keeps = !deletes || !volume["Named"].IsTrue();
+    // A volume of an earlier revision may now hold another deployment's data.
+    const bool keeps =
+        !deletes || !volume["Named"].IsTrue() || !NamesVolume(current, name);
     if (keeps || client.Delete(PathOf("volume/host", volume["ID"].Text()))) {
       client.Say(Line(keeps ? "Kept" : "Deleted", " volume: ", name, " on ",
                       volume["NodeName"].Text()));

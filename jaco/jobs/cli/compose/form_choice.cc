@@ -5,8 +5,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/cli/compose/compose_commands.h"
 #include "jaco/jobs/cli/compose/deployed_job.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/model/mesh.h"
 
 namespace jaco::cmd {

@@ -6,6 +6,7 @@
 #include <fstream>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -232,6 +233,80 @@ TEST_F(MeshCommandsTest, DeleteKeepsVolumesUnlessAsked) {
   EXPECT_EQ(out_.str(),
             "Deleted volume: v-0 on n\nKept volume: v-1 on n\nDeleted "
             "deployment: web\n");
+}
+
+TEST_F(MeshCommandsTest, DeleteListsTheVolumesOfEarlierRevisions) {
+  On("GET /v1/job/web/versions",
+     {"{'Versions':[{'TaskGroups':[{'Tasks':[{'Config':"
+      "{'mount':[{'type':'volume','source':'old'}]}}]}]}]}"});
+  On("GET /v1/volumes?type=host",
+     {"[{'ID':'a','Name':'old','Named':true,'NodeName':'n'}]"});
+  EXPECT_EQ(Run({"delete", "web", "--volumes"}), 0) << err_.str();
+  EXPECT_EQ(out_.str(), "Kept volume: old on n\nDeleted deployment: web\n");
+}
+
+TEST_F(MeshCommandsTest, ApplyRetriesOnlyAfterAFailure) {
+  const auto labels = [this] { return Applied()["Config"]["labels"]; };
+  EXPECT_TRUE(labels().IsNull());
+  On("GET /v1/job/web/deployment", {"{'JobVersion':0,'Status':'failed'}"});
+  const std::string marked = labels().Serialize();
+  EXPECT_EQ(marked, R"([{"jaco.retried":"2"}])");
+  OnRevision(",'Config':{'labels':" + marked + "}", "", ",'Version':1");
+  EXPECT_EQ(labels().Serialize(), marked);
+  On(kAllocs, {List({Alloc("a", 0, 1, "failed", "'JobVersion':1")})});
+  EXPECT_EQ(labels().Serialize(), R"([{"jaco.retried":"3"}])");
+}
+
+TEST_F(MeshCommandsTest, AServiceIsRecreatedOnlyOnRequest) {
+  OnRevision("", ",'Meta':{'jaco.recreated':'2'}", ",'Version':4");
+  Applied();
+  Applied({"--recreate", "g"});
+  EXPECT_EQ(Apply({"--recreate", "h"}), 1);
+  EXPECT_THAT(Sent("PUT /v1/jobs"),
+              ElementsAre(HasSubstr(R"("jaco.recreated":"2")"),
+                          HasSubstr(R"("jaco.recreated":"6")")));
+}
+
+TEST_F(MeshCommandsTest, ApplyWarnsOfWhatItRemoves) {
+  OnRevision(
+      "},{'Name':'db','Config':{'mount':[{'type':'volume','source':'v'}]}");
+  Applied();
+  EXPECT_THAT(err_.str(), AllOf(HasSubstr("\"db\" will be removed"),
+                                HasSubstr("\"v\" will no longer be mounted"),
+                                Not(HasSubstr("\"g\""))));
+}
+
+TEST_F(MeshCommandsTest, ARestrictedTokenGetsExplanations) {
+  On(kHosts, {"!permission_denied no"});
+  On(kEvals, {"[{'Status':'blocked','FailedTGAllocs':{'g':"
+              "{'NodesEvaluated':1,'DimensionExhausted':{'memory':1}}}}]"});
+  EXPECT_EQ(Run({"status", "web"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("No capacity on 1 of 1 node: memory."));
+  DeploySecret();
+  On(kGetVariable, {"!permission_denied no"});
+  EXPECT_EQ(Apply(), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("web/g/g; the token needs the role"));
+}
+
+TEST_F(MeshCommandsTest, AFailedUpdateSuggestsComposeCommands) {
+  OnRevision("", ",'Update':{'HealthyDeadline':1}", ",'Version':1");
+  On("GET /v1/job/web/deployment", {"{'JobVersion':1,'Status':'failed'}"});
+  EXPECT_EQ(Run({"status", "web"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("again or `jaco rollback web`\n"));
+}
+
+TEST_F(MeshCommandsTest, CommonMistakesInTheOverlayAreNamed) {
+  WriteService("ports: ['81:80']");
+  for (const auto& [overlay, wanted] :
+       {std::pair{"routes: [{domain: a.test, service: g, port: 81}]",
+                  "did you mean 80?"},
+        {"routes:\n\t- domain: a.test\n", "line 2 is indented with a tab"},
+        {"deployment:\u00a0web\n\nacme: off\n",
+         "line 1 has a no-break space"}}) {
+    Write("jaco.yaml", overlay);
+    Run({"validate", root_ + "/jaco.yaml"});
+    EXPECT_THAT(err_.str(), HasSubstr(wanted));
+  }
 }
 
 TEST_F(MeshCommandsTest, StatusShowsEndpointsAndDependencies) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -66,6 +67,19 @@ void AddUsedItems(const Json& job,
       }
     }
   }
+}
+
+std::optional<Json> ReadVariableAnswer(JobClient& client,
+                                       const std::string& path,
+                                       const CliSession::Outcome& outcome) {
+  if (!HasCode(outcome, ErrorCode::kPermissionDenied))
+    return client.Read(outcome);
+  client.Fail(
+      ErrorCode::kPermissionDenied,
+      absl::StrCat("the deployment keeps secrets in the variable ", path,
+                   "; the token needs the role `variables`, or a policy that "
+                   "lets it read, write and destroy that variable"));
+  return std::nullopt;
 }
 
 }  // namespace
@@ -172,7 +186,10 @@ SecretStore::Variable* SecretStore::Load(const std::string& path) {
             "\"; use -p to give the deployment a short name without dots"));
     return nullptr;
   }
-  const auto json = client_->GetIfAny("/v1/var/" + path);
+  const auto outcome = client_->Repeat({"GET", "/v1/var/" + path});
+  const auto json = HasCode(outcome, ErrorCode::kNotFound)
+                        ? Json()
+                        : ReadVariableAnswer(*client_, path, outcome);
   return json ? &Remember(path, *json) : nullptr;
 }
 
@@ -283,7 +300,8 @@ bool SecretStore::Write(const std::string& path, const Variable& variable) {
   }
   const auto outcome = client_->Repeat(request);
   // The response to a conflict has the variable's items, so it is not printed.
-  if (outcome.http_status != 409) return client_->Read(outcome).has_value();
+  if (outcome.http_status != 409)
+    return ReadVariableAnswer(*client_, path, outcome).has_value();
   client_->Fail(ErrorCode::kConflict,
                 absl::StrCat("the variable ", path,
                              " is locked or has just been changed; try again"));

@@ -53,7 +53,7 @@ bool AnyIsDue(const Json& evaluations) {
 // moment to register. Returns what is still unplaced.
 std::optional<Json> AwaitFirstHost(JobClient& client, const std::string& job_id,
                                    Json unplaced) {
-  const auto hosts = client.Hosts();
+  const auto hosts = HostsIfAllowed(client);
   if (!hosts) return std::nullopt;
   const bool awaited = hosts->Items().empty();
   for (PollBackoff pace(client.world());
@@ -287,7 +287,9 @@ bool IsThrough(const JobStatusView& view) {
   if (!view.job["WaitingGroups"].IsNull()) return false;
   int64_t missing = -CountCompleted(view);
   for (const Json& group : view.job["TaskGroups"].Items()) {
-    missing += IsOnEveryHost(view.job) ? 0 : group["Count"].Number();
+    missing += IsOnEveryHost(view.job) || group["EveryNode"].IsTrue()
+                   ? 0
+                   : group["Count"].Number();
   }
   for (const Json& one : view.allocations.Items()) {
     if (HasEnded(one)) continue;
@@ -295,7 +297,7 @@ bool IsThrough(const JobStatusView& view) {
         one["JobVersion"].Number() != view.job["Version"].Number()) {
       return false;
     }
-    --missing;
+    if (!one["EveryNode"].IsTrue()) --missing;
   }
   return missing <= 0;
 }
@@ -327,7 +329,7 @@ std::optional<int> TellOutcome(JobClient& client, const JobStatusView& view) {
 // error.
 bool ReportNoCapacity(JobClient& client, const Json& job, const Json& unplaced,
                       const Json& before) {
-  const auto hosts = client.Hosts();
+  const auto hosts = HostsIfAllowed(client);
   if (!hosts) return false;
   const std::string id = job["ID"].Text();
   const bool is_update =
@@ -335,12 +337,14 @@ bool ReportNoCapacity(JobClient& client, const Json& job, const Json& unplaced,
       std::ranges::any_of(before.Items(), [](const Json& one) {
         return IsWanted(one) && !HasEnded(one);
       });
+  const std::string undo =
+      IsComposed(job) ? "jaco rollback " + id
+                      : absl::StrCat("jaco job revert ", id, " VERSION");
   client.Say(
       WhyUnplaced(unplaced, job, *hosts) +
       Line("The job stays registered and will be placed when there is "
            "capacity; ",
-           is_update ? absl::StrCat("`jaco job revert ", id,
-                                    " VERSION` undoes the change.")
+           is_update ? absl::StrCat("`", undo, "` undoes the change.")
                      : absl::StrCat("`jaco job stop ", id, "` withdraws it.")));
   return true;
 }

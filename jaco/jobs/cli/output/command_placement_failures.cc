@@ -85,7 +85,7 @@ int64_t NeedOf(const Json& group, const Dimension& dimension) {
 std::string WhyExhausted(const std::string& name, const std::string& where,
                          const Json& group, const Json& hosts) {
   for (const Dimension& dimension : kDimensions) {
-    if (dimension.name != name) continue;
+    if (dimension.name != name || hosts.IsNull()) continue;
     int64_t largest = 0;
     for (const Json& host : hosts.Items()) {
       largest = std::max(
@@ -112,6 +112,8 @@ std::string ReasonsOf(const Json& metric, const Json& job, const Json& group,
     return Line("  No node is in the node pool \"", pool, "\".");
   }
   if (evaluated == 0) {
+    if (hosts.IsNull())
+      return Line("  No eligible node is in the job's pool and datacenters.");
     return metric["NodesInPool"].Number() == 0
                ? WhyNoHosts(hosts)
                : WhyNoDatacenter(metric, job, hosts);

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::cmd {
 namespace {
@@ -123,6 +124,10 @@ std::string RolloutOf(const JobStatusView& view) {
   if (IsActive(view.deployment))
     return DescribeDeploymentStatus(view.deployment);
   if (!HasFailedDeployment(view)) return UpdateOf(view.job, view.allocations);
+  if (IsComposed(view.job)) {
+    return DescribeDeploymentStatus(view.deployment) +
+           NextAfterComposeFailure(view.job);
+  }
   return DescribeDeploymentStatus(view.deployment) +
          Line(
              "Next: `jaco job run` with a corrected file, or `jaco job revert ",
@@ -153,6 +158,10 @@ bool IsBatch(const Json& job) {
 
 bool IsOnEveryHost(const Json& job) {
   return absl::StartsWith(job["Type"].Text(), "sys");
+}
+
+bool IsComposed(const Json& job) {
+  return !job["Meta"][jobs::kComposeMeta].IsNull();
 }
 
 Json GroupOf(const Json& job, const std::string& name) {
@@ -211,6 +220,9 @@ std::vector<Json> InOrder(const Json& allocations) {
 std::string PlacementKeyOf(const Json& allocation) {
   const std::string name = allocation["Name"].Text();
   if (absl::StartsWith(allocation["JobType"].Text(), "sys") ||
+      allocation["EveryNode"].IsTrue() ||
+      GroupOf(allocation["Job"], allocation["TaskGroup"].Text())["EveryNode"]
+          .IsTrue() ||
       IsOnEveryHost(allocation["Job"])) {
     return absl::StrCat(name, "@", allocation["NodeID"].Text());
   }
@@ -299,6 +311,13 @@ std::string UpdateOf(const Json& job, const Json& allocations) {
             : ". The update continues as the new allocations become healthy.");
 }
 
+std::optional<Json> HostsIfAllowed(JobClient& client) {
+  const auto outcome =
+      client.Repeat({"GET", "/v1/nodes?prefix=&resources=true"});
+  return HasCode(outcome, ErrorCode::kPermissionDenied) ? Json()
+                                                        : client.Read(outcome);
+}
+
 std::optional<JobStatusView> FetchJobStatusView(JobClient& client,
                                                 const Json& job) {
   const std::string id = job["ID"].Text();
@@ -307,7 +326,7 @@ std::optional<JobStatusView> FetchJobStatusView(JobClient& client,
   const auto evaluations = client.Get(PathOf("job", id, "/evaluations"));
   if (!evaluations) return std::nullopt;
   const auto hosts =
-      UnplacedOf(*evaluations).IsNull() ? Json() : client.Hosts();
+      UnplacedOf(*evaluations).IsNull() ? Json() : HostsIfAllowed(client);
   if (!hosts) return std::nullopt;
   const auto deployment = HasDeployments(job)
                               ? client.Get(PathOf("job", id, "/deployment"))
@@ -354,6 +373,15 @@ std::optional<std::string> FailingChecksOf(JobClient& client,
 bool HasFailedDeployment(const JobStatusView& view) {
   return IsCurrent(view.job, view.deployment) &&
          view.deployment["Status"].Text() == "failed";
+}
+
+std::string NextAfterComposeFailure(const Json& job) {
+  const std::string id = job["ID"].Text();
+  return Line("Next: find the cause with `jaco logs ", id,
+              "`, then run `jaco apply` again",
+              job["Version"].Number() == 0
+                  ? ""
+                  : absl::StrCat(" or `jaco rollback ", id, "`"));
 }
 
 std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now) {

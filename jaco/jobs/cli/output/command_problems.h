@@ -18,6 +18,8 @@ namespace jaco::cmd {
 bool IsBatch(const Json& job);
 // Returns true if the job runs on every node that meets its constraints.
 bool IsOnEveryHost(const Json& job);
+// Returns true if the job was generated from a compose file.
+bool IsComposed(const Json& job);
 // Returns the group with this name, or a null value if there is none.
 Json GroupOf(const Json& job, const std::string& name);
 // Returns true if, as far as the servers know, none of the allocation's
@@ -65,8 +67,11 @@ Json UnplacedOf(const Json& evaluations);
 // Returns true if no node was ready and eligible when these "FailedTGAllocs"
 // were recorded.
 bool LacksHosts(const Json& unplaced);
+// Like JobClient::Hosts, but returns a null value if the token may not read
+// nodes.
+std::optional<Json> HostsIfAllowed(JobClient& client);
 // Returns lines that explain "FailedTGAllocs", using the requirements of `job`
-// and the node list `hosts`.
+// and the node list `hosts`, which is null if unknown.
 std::string WhyUnplaced(const Json& unplaced, const Json& job,
                         const Json& hosts);
 
@@ -96,6 +101,9 @@ std::optional<std::string> FailingChecksOf(JobClient& client,
                                            const JobStatusView& view);
 // Returns true if the deployment of the current version has failed.
 bool HasFailedDeployment(const JobStatusView& view);
+// Returns a line with the commands for a compose deployment whose update has
+// failed.
+std::string NextAfterComposeFailure(const Json& job);
 // Returns lines about everything that keeps the job from running as specified,
 // or an empty string.
 std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now);

@@ -157,7 +157,7 @@ class Rollout {
     const auto all = client_->Get(PathOf("job", job_id, "/evaluations"));
     if (!all) return std::nullopt;
     const Json unplaced = UnplacedOf(*all);
-    const auto hosts = unplaced.IsNull() ? Json() : client_->Hosts();
+    const auto hosts = unplaced.IsNull() ? Json() : HostsIfAllowed(*client_);
     if (!hosts) return std::nullopt;
     // Waiting for a dependency is normal, so it causes no deadline warning.
     TellOnce("dependencies", DescribeWaitingGroups(*job));
@@ -203,6 +203,10 @@ int FollowRevert(JobClient& client, const Json& failed) {
   const std::string job_id = failed["JobID"].Text();
   const auto version = RevertedTo(failed);
   if (!version) {
+    const Json job = client.GetIfAllowed(PathOf("job", job_id));
+    if (IsComposed(job))
+      return client.Say("Nothing was reverted.\n" +
+                        NextAfterComposeFailure(job));
     return client.Say(Line("Nothing was reverted. `jaco job history ", job_id,
                            "` lists the versions, and `jaco job revert ",
                            job_id, " VERSION` reverts to one."));
