@@ -112,6 +112,22 @@ class Stack:
     require('no other service was restarted', self.times('StartedAt', *others),
             before)
 
+  def check_retry(self) -> None:
+    """Applies a migration that fails only the first time."""
+    before = self.times('StartedAt', 'db', 'redis', 'worker', 'web')
+    self.shell('cat >>schema.sql', 'CREATE SEQUENCE IF NOT EXISTS runs;\n'
+               "SELECT 1 / (nextval('runs') - 1);\n")
+    apply = 'jaco apply --wait {} >&2 && echo ok || echo failed'
+    require('a failed migration is retried, and repeated on request',
+            [self.shell(apply.format(flags))
+             for flags in ('', '', '--recreate migrate')],
+            ['failed', 'ok', 'ok'])
+    require('a further apply changes nothing', self.shell('jaco apply'),
+            'No changes')
+    require('each revision ran it once', len(self.allocations('migrate')), 4)
+    require('no other service was restarted',
+            self.times('StartedAt', 'db', 'redis', 'worker', 'web'), before)
+
   def check_isolation(self) -> None:
     project = Path(__file__).with_name('stack') / 'neighbor.yaml'
     self.shell('mkdir ../neighbor; cd ../neighbor; cat >compose.yaml\n'
@@ -249,9 +265,10 @@ def main() -> None:
   with open_hosts(options.programs) as (work, hosts):
     stack = Stack(work, hosts)
     steps = (stack.deploy, stack.check_start_order, stack.check_names,
-             stack.check_ingress, stack.check_update, stack.check_isolation,
-             stack.check_without_servers, stack.check_node_loss,
-             stack.check_reboot, stack.check_secrets, stack.check_delete)
+             stack.check_ingress, stack.check_update, stack.check_retry,
+             stack.check_isolation, stack.check_without_servers,
+             stack.check_node_loss, stack.check_reboot, stack.check_secrets,
+             stack.check_delete)
     pause = work / 'paused' if options.pause else None
     require('all steps pass',
             [step.__name__ for step in steps if not passes(step, pause)], [])

@@ -27,11 +27,11 @@ ENVIRONMENT = ('env', '-i', 'HOME=/root',
 UNITS = {
     'jacod': '''install -d -o jaco -g jaco -m 700 /var/lib/jaco
         install -d -o jaco -g jaco /run/jaco
-        export JACO_AGENT=false
+        export JACO_AGENT=false; umask 077
         exec setpriv --reuid jaco --regid jaco --clear-groups jacod''',
     'jaco-agent': '''export STATE_DIRECTORY=/var/lib/jaco-agent
         install -d -m 711 $STATE_DIRECTORY
-        exec jacod --agent''',
+        exec env -u HOME jacod --agent''',
 }
 
 FOOTPRINT = '''ip -brief link | sed 's,[@ ].*,,'; ip -4 route show table all
@@ -51,6 +51,7 @@ class Host(BareMachine):
     self.units: dict[str, subprocess.Popen[bytes]] = {}
     for name in (*PRIVATE_DIRECTORIES, 'overlay'):
       (self.home / name).mkdir(parents=True)
+    (self.home / 'var/tmp').chmod(0o1777)
     files = Layer(self.home)
     files.write('/etc/hosts', '127.0.0.1 localhost\n')
     files.write('/etc/resolv.conf', f'nameserver {internet.GATEWAY}\n')
@@ -70,6 +71,9 @@ class Host(BareMachine):
       run(*self.enter, 'mount', '--bind', self.home / name, f'/{name}')
     self.shell(f'hostname {self.name}\n'
                f'ip route add default via {internet.GATEWAY}')
+    # systemd sets up the mounts in this way.
+    self.shell('mount -o remount,noexec,nosuid,nodev /run\n'
+               'mount --make-rshared /')
     self.write_enter_script()
     self.start(*self.units)
 
