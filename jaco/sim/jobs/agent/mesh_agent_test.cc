@@ -189,6 +189,22 @@ TEST_F(MeshAgentTest, ALongStartPeriodKeepsChecksFrequent) {
   EXPECT_EQ(Backends().size(), 1);
 }
 
+TEST_F(MeshAgentTest, AStartIntervalDelaysAndSpacesTheFirstChecks) {
+  Deploy(R"(services { name: "web" checks {
+    name: "c" type: CHECK_TYPE_SCRIPT from_image: true timeout_ns: 1000000000
+    interval_ns: 300000000000 start_period_ns: 100000000000
+    start_interval_ns: 20000000000 } })");
+  Wait(10);
+  EXPECT_EQ(Backends().size(), 0);
+  checks_pass = false;
+  Wait(14);
+  checks_pass = true;
+  Wait(8);
+  EXPECT_EQ(Backends().size(), 0);
+  Wait(12);
+  EXPECT_EQ(Backends().size(), 1);
+}
+
 TEST_F(MeshAgentTest, AHiddenTemplateReachesOnlyTheSettings) {
   Deploy("", R"(container { registry_user: "u" registry_password: "${WORD}" }
     templates { text: "WORD=hush" destination: "secrets/r" mode: 0600
