@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/base/host_port.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/network/bridge/subnet.h"
 
@@ -59,6 +60,12 @@ ProxyListeners ListenerFinder::Find(const IngressSpec& spec,
   now_ = now;
   held_ = std::move(held);
   taken_.clear();
+  for (const std::string& listener : options.server_listeners) {
+    const auto place = ParseHostPort(listener);
+    if (!place.ok()) continue;
+    const bool is_any = place->host == "0.0.0.0" || place->host == kAnyIpv6;
+    taken_[place->port].insert(is_any ? "" : place->host);
+  }
   std::erase_if(last_in_use_, [now](const auto& entry) {
     return now - entry.second >= kFreeTimeMin;
   });
