@@ -36,6 +36,7 @@
 #include "jaco/jobs/agent/agent.h"
 #include "jaco/jobs/agent/secrets/transport/http_vault.h"
 #include "jaco/jobs/ingress/posix_task_ingress.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/network/posix_task_networks.h"
 #include "jaco/jobs/runtime/agent_link.h"
@@ -142,6 +143,7 @@ class AgentProgram {
     }
     if (!config_.agent.enabled) {
       Log("not started: the setting `agent` is false");
+      RemoveUnusedNetworks();
       return absl::OkStatus();
     }
     absl::Status status = Open();
@@ -237,6 +239,17 @@ class AgentProgram {
     networks_.reset();
     env::RemoveTaskIngress(IngressOf(config_));
     env::RemoveTaskNetworks(NetworkOf(config_));
+  }
+
+  // Without an agent, the proxy would keep its ports and keys forever, and send
+  // requests to addresses that other jobs have by then.
+  void RemoveUnusedNetworks() {
+    const auto lock = AgentLock::Take(directory_);
+    if (!lock.ok()) return;
+    const auto allocations = env::NamesInPath(directory_ + "/alloc");
+    env::RemoveTaskIngress(IngressOf(config_));
+    env::RemoveTaskNetworks(NetworkOf(config_),
+                            {allocations.begin(), allocations.end()});
   }
 
   void OnStarted(const absl::Status& status) {

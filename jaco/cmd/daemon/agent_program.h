@@ -12,8 +12,9 @@ namespace jaco::cmd {
 absl::Status CheckAgentFiles(const Config& config);
 
 // Runs `jacod --agent`. Returns OK after SIGTERM or SIGINT, or the error that
-// stopped the agent. Tasks keep running in both cases. Returns immediately if
-// the settings have `agent: false`. Call at most once per process.
+// stopped the agent. Tasks keep running in both cases. With `agent: false`, it
+// only removes the ingress and the networks that no task uses. Call at most
+// once per process.
 absl::Status RunAgent(Config config, EnvironmentReader environment);
 
 }  // namespace jaco::cmd

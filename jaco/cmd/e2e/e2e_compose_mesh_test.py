@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import unittest
 
-from e2e_containers import ContainersTest, main
+from e2e_containers import ContainersTest, main, shell
 from e2e_host import wait
 
 COMPOSE = '''
@@ -85,6 +85,30 @@ class ComposeMeshTest(ContainersTest):
     self.await_history('a1b2a1c3')
     self.assertIn('Deleted volume', self.jaco('delete', 'shop', '--volumes'))
     self.assertEqual(self.get('/v1/volumes'), [])
+
+  @unittest.skipUnless(shutil.which('haproxy'), 'needs haproxy')
+  def test_a_disabled_agent_removes_the_proxy_and_the_mesh(self) -> None:
+    (self.files / 'compose.yaml').write_text(
+        'name: shop\nservices: {web: {image: "${REGISTRY}/busybox:1", '
+        'ports: ["8080:80"], deploy: {replicas: 0}}}')
+
+    def leftovers() -> list[bool]:
+      text = shell('ss -Hltn; ip link; ip rule; nft list tables')
+      return [word in text for word in (':8080 ', 'jacom', 'blackhole')]
+
+    def disable() -> None:
+      subprocess.run(
+          [self.node.programs[0], '--agent', '--config', self.node.config],
+          env=dict(os.environ, JACO_AGENT='false'), check=True)
+
+    self.apply('a', '1')
+    wait('the ingress', lambda: all(leftovers()))
+    disable()  # Another agent has the directory.
+    self.node.kill()
+    self.node.kill_agent()
+    self.assertEqual(leftovers(), [True] * 3)
+    disable()
+    self.assertEqual(leftovers(), [False] * 3)
 
 
 if __name__ == '__main__':

@@ -372,9 +372,10 @@ std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,
   return std::make_unique<PosixTaskNetworks>(std::move(options), loop, logger);
 }
 
-void RemoveTaskNetworks(const NetworkOptions& options) {
+void RemoveTaskNetworks(const NetworkOptions& options,
+                        const std::set<std::string>& kept) {
   NetworkTable table(options);
-  table.Sweep({}).IgnoreError();
+  table.Sweep(kept).IgnoreError();
   table.SetMesh({});
 }
 

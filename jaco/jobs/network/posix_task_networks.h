@@ -2,6 +2,7 @@
 #define JACO_JOBS_NETWORK_POSIX_TASK_NETWORKS_H_
 
 #include <memory>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -35,10 +36,11 @@ std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,
                                                     PosixEventLoop* loop,
                                                     Logger* logger);
 
-// Removes all of an agent's networks, interfaces, rules and resolvers. Blocks.
-// The tasks must have exited, and no `TaskNetworks` may be open for the same
-// root.
-void RemoveTaskNetworks(const NetworkOptions& options);
+// Removes an agent's networks, interfaces, rules and resolvers, except for what
+// the allocations in `kept` use. Blocks. Other tasks must have exited, and no
+// `TaskNetworks` may be open for the same root.
+void RemoveTaskNetworks(const NetworkOptions& options,
+                        const std::set<std::string>& kept = {});
 
 }  // namespace jaco::env
 
