@@ -12,6 +12,7 @@
 namespace jaco::env {
 namespace {
 
+// The master of HAProxy 2.6.12 fails if it has too many old workers.
 constexpr char kProxyPreamble[] = R"(global
   user haproxy
   group haproxy
@@ -21,6 +22,7 @@ constexpr char kProxyPreamble[] = R"(global
   noreuseport
   tune.bufsize 32768
   hard-stop-after 24h
+  mworker-max-reloads 50
   ssl-default-bind-options ssl-min-ver TLSv1.2
   ssl-load-extra-files none
 defaults
@@ -68,6 +70,12 @@ frontend routes
   http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-2) if trusted hop1
   http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-3) if trusted hop1 hop2
   http-request del-header forwarded
+  # CGI programs cannot tell an underscore from a dash.
+  http-request del-header x_forwarded -m beg
+  http-request del-header x-forwarded_ -m beg
+  http-request del-header x_real_ip
+  http-request del-header x_real-ip
+  http-request del-header x-real_ip
   http-request del-header x-forwarded- -m beg if !relayed
   http-request set-header X-Forwarded-For %[var(txn.client)] if !relayed
   http-request set-header X-Real-IP %[var(txn.client)] if !relayed
@@ -179,6 +187,11 @@ class ProxyConfigWriter {
     Line("  mode http");
     Line("  retry-on conn-failure empty-response");
     Line("  http-request disable-l7-retry unless { method GET HEAD OPTIONS }");
+    // The replica would resolve /public/../admin to a path outside the route.
+    if (!route.path.empty()) {
+      Line("  http-request deny deny_status 400 if { path_reg -i ",
+           R"('(/|\\|%2f|%5c)([.]|%2e){2}(/|\\|%2f|%5c|;|$)' })");
+    }
     if (route.strips_path && !route.path.empty()) {
       Line("  http-request replace-path ^.{", route.path.size(),
            R"(}/?(.*) /\1)");
