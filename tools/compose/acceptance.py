@@ -40,6 +40,7 @@ def main() -> None:
   options = parser.parse_args()
   refusals: list[set[str]] = []
   ineffective = []
+  needing_profile = 0
   for project in projects.below(options.directory):
     if project.run(options.docker_compose, 'config', '--quiet').returncode != 0:
       continue
@@ -47,6 +48,7 @@ def main() -> None:
     messages = re.findall(r'(?:\S:\d+|\.ya?ml): (.*)', done.stderr)
     if done.returncode == 0:
       refusals.append(set())
+      needing_profile += 'needs --profile' in done.stderr
       ineffective.append({_subject(one) for one in messages
                           if 'has no effect' in one})
     else:
@@ -56,6 +58,7 @@ def main() -> None:
   _print_share('Projects that Docker Compose loads', refusals)
   _print_share('Those without a Docker socket',
                [one for one in refusals if _SOCKET not in one])
+  print('Accepted, but applied only with --profile:', needing_profile)
   projects.print_counts('Refused projects', refusals)
   projects.print_counts('Accepted with a key that has no effect', ineffective)
 

@@ -43,12 +43,18 @@ def print_counts(title: str, sets: list[set[str]]) -> None:
 
 
 def below(root: pathlib.Path) -> Iterator[Project]:
-  """Yields each directory that has a compose file with a default name."""
+  """Yields each directory that has a compose file with a default name.
+
+  If `root` has a file PROJECTS, yields only the directories that it lists.
+  """
   # Docker Compose downloads remote includes.
   if [name for _, name in socket.if_nameindex()] != ['lo']:
     sys.exit('run this tool in a new network namespace')
   paths = sorted({path.parent for path in root.resolve().rglob('*compose.y*ml')
                   if _COMPOSE_FILE.fullmatch(path.name)})
+  if (root / 'PROJECTS').exists():
+    paths = [root.resolve() / line
+             for line in (root / 'PROJECTS').read_text().splitlines()]
   if not paths:
     sys.exit(f'there are no compose files in {root}')
   with tempfile.TemporaryDirectory() as home:
