@@ -36,7 +36,8 @@ Overlay LoadOverlay(const Document& document, const std::string& path) {
                     "an overlay can have only one YAML document");
   if (!IsComposeFile(roots[0])) return OverlayOf(document, roots[0]);
   document.Refuse(reading.StartOf(path),
-                  "this is a compose file, not an overlay; pass it to -f");
+                  "this is a compose file, not an overlay; pass it to -f (an "
+                  "overlay's services are a list)");
   reading.Abort(reading.Verdict());
   return {};
 }
@@ -61,6 +62,10 @@ std::pair<Project, Overlay> LoadAll(const Document& document,
     overlay = {.deployment = "compose", .shell_environment = false};
   } else if (!files.overlay.empty() || document.reading().Exists(path)) {
     overlay = LoadOverlay(document, path);
+  } else if (const std::string other = PathIn(directory, "jaco.yml");
+             document.reading().Exists(other)) {
+    document.Warn(document.reading().StartOf(other),
+                  "this file is not read; rename it to jaco.yaml");
   }
   ProjectOptions options = files.project;
   Environment outer;

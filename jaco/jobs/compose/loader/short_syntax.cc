@@ -71,7 +71,12 @@ void ExpandShortMount(const Document& document, Value& mount) {
                     Quoted(text));
   }
   const bool has_source = parts.size() > 1;
-  const bool bind = has_source && text.find_first_of("./~") == 0;
+  const bool has_drive = text.find(":\\") == 1;
+  if (has_drive)
+    document.Refuse(mount.line,
+                    "a Windows path is not supported: use a relative path or a "
+                    "named volume");
+  const bool bind = has_drive || (has_source && text.find_first_of("./~") == 0);
   SetDefault(mount, "type", bind ? "bind" : "volume");
   SetDefault(mount, "target", parts[has_source ? 1 : 0]);
   if (has_source) SetDefault(mount, "source", parts[0]);
