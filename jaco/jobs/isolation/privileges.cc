@@ -139,6 +139,8 @@ class PrivilegeChooser {
     if (docker.host_cgroups) Need("the host's cgroup namespace");
     if (!docker.devices.empty() || !docker.device_rules.empty())
       Need("devices");
+    // Such a container creates its own device nodes.
+    if (!docker.device_rules.empty()) result_.has_extra_capabilities = true;
     for (const auto* hooks : {&docker.post_start, &docker.pre_stop}) {
       for (const TaskHook& hook : *hooks) {
         if (hook.privileged) Need("privileged hooks");

@@ -181,8 +181,14 @@ TEST_F(ComposeMeshTest, NetworksPortsAndRoutes) {
       {"network_mode: none", {"mode: none", "!meshes"}},
       {"dns: 1.1.1.1, extra_hosts: ['a:host-gateway']",
        {"servers: 1.1.1.1", "a:host-gateway"}},
-      {"networks: {default: {ipv4_address: 10.0.0.2}}, dns: 10.0.0.22",
-       {"ipv4_address has no effect"}},
+      {"networks: {default: {ipv4_address: 10.0.0.2}}, hostname: 10.0.0.9",
+       {"aliases: 10.0.0.2 aliases: shop-web-1",
+        "aliases: 10.0.0.3 aliases: db", "gateway: 10.0.0.1/24", "!no effect"},
+       "  db: {image: i}\nnetworks: {default: {ipam: {config: [{subnet: "
+       "10.0.0.0/24, ip_range: 10.0.0.0/30}]}}}"},
+      {"networks: {b: {ipv4_address: 10.0.0.2}}",
+       {"aliases: 10.0.0.2", "only the containers in network b"},
+       networks},
       {"ports: ['10-12:20-22/udp', '127.0.0.1:5:6', '7:7', '[::]:7:7']",
        {"published: 10 target: 20 count: 3 udp", "address: 127.0.0.1"}},
       {"ports: [80, {target: 1, published: 2, mode: host}]",
@@ -200,6 +206,34 @@ TEST_F(ComposeMeshTest, NetworksPortsAndRoutes) {
        "service: web, port: 2, tls: off}]"},
       {"", {"driver: exec"}, "", "network: host"},
   });
+}
+
+TEST_F(ComposeMeshTest, HooksNamespacesAndGlobalServices) {
+  const std::string db = "  db: {image: i}";
+  ExpectJobs({
+      {"post_start: [{command: a b, user: u, environment: [A=1]}], pre_stop: "
+       "[{command: [c], working_dir: /w, privileged: true}]",
+       {"post_start { command: a command: b user: u env { key: A value: 1 } }",
+        "pre_stop { command: c work_dir: /w privileged: true }",
+        "kill_timeout_ns: 20000000000"}},
+      {"pid: 'service:db', ipc: 'service:db'",
+       {"pid_task: db ipc_task: db", "aliases: web", "different ports"},
+       db},
+      {"device_cgroup_rules: ['c 13:* rw']", {"device_rules: c 13:* rw"}},
+      {"deploy: {mode: global}, depends_on: [db], restart: 'on-failure:3'",
+       {"{ group: db } every_node: true", "!JOB_TYPE_SYSTEM"},
+       db},
+  });
+}
+
+TEST_F(ComposeMeshTest, ChecksEachProfileIfNoServiceIsActive) {
+  const std::string web = "profiles: [a], ports: ['1:1']";
+  const std::string other = "  x: {image: i, profiles: [b], ";
+  EXPECT_FALSE(Read({web, {}, other + "ports: ['1:1']}"}).ok());
+  EXPECT_THAT(CheckCompose(options_).value_or(ComposedJob()).warnings,
+              ::testing::Contains(HasSubstr("--profile with some of: a, b")));
+  EXPECT_FALSE(Read({web, {}, other + "runtime: r}"}).ok());
+  EXPECT_THAT(CheckCompose(options_).status().ToString(), HasSubstr("runtime"));
 }
 
 TEST_F(ComposeMeshTest, Mounts) {
@@ -342,8 +376,13 @@ TEST_F(ComposeMeshTest, RefusesByNameAndLine) {
             "volumes: {v: {driver: x}}"},
            {"privileged: true, volumes: ['/a:/a:rshared']",
             {"2: shared propagation"}},
+           {R"(volumes: ['c:\d:/d'])", {"2: a Windows path"}},
            {"volumes_from: [web]", {"2: the dependency"}},
-           {"post_start: [{command: a}]", {"2: \"post_start\""}},
+           {"post_start: [{command: []}]", {"2: service \"web\": post_start"}},
+           {"device_cgroup_rules: [c 1 r]", {"2: service \"web\": The device"}},
+           {"pid: 'service:x'",
+            {"2: pid or ipc"},
+            "  x: {image: i, network_mode: host}"},
            {"pid: 'container:x'", {"2: pid"}},
            {"container_name: x, network_mode: 'container:x'",
             {"2: network_mode"}},
@@ -353,8 +392,8 @@ TEST_F(ComposeMeshTest, RefusesByNameAndLine) {
             {"3: the network driver"},
             "networks: {default: {driver: macvlan}}"},
            {"networks: {default: {ipv4_address: 10.0.0.2}}",
-            {"2: \"ipv4_address\""},
-            "  x: {image: i, dns: 10.0.0.2}"},
+            {"3: the address \"10.0.0.2\" is already in use"},
+            "  x: {image: i, networks: {default: {ipv4_address: 10.0.0.2}}}"},
            {"ports: ['1-3:1-3']",
             {"3: service \"web\" already publishes port 2"},
             "  x: {image: i, ports: ['2:2']}"},

@@ -185,7 +185,7 @@ void FillUpdateTimes(const Document& document, Keys& keys, bool global,
   const int64_t delay = document.Nanoseconds(keys["delay"], 0);
   const bool has_steps = global || group.count() > update.max_parallel();
   update.set_min_healthy_time_ns(std::max(monitor, has_steps ? delay : 0));
-  if (global && !update.auto_revert()) return;
+  if (global && !group.every_node()) return;
   update.set_healthy_deadline_ns(kStartAllowance + check_time +
                                  update.min_healthy_time_ns());
   update.set_progress_deadline_ns(update.healthy_deadline_ns() + 60 * kSecond);

@@ -104,6 +104,35 @@ TEST_F(ContainerTest, StopsByTheSignalOfItsImageAfterAnAgentRestart) {
   EXPECT_EQ(AwaitEnd().exit_code, 7);
 }
 
+TEST_F(ContainerTest, AFailedPostStartHookKillsTheTask) {
+  docker().post_start = {{{"sh", "-c", "exit 3"}}};
+  EXPECT_THAT(ResultOf("sleep 99"), HasSubstr("post_start hook failed"));
+  docker().post_start[0].privileged = true;
+  EXPECT_THAT(Result(), HasSubstr("does not allow privileged hooks"));
+}
+
+TEST_F(ContainerTest, PreStopRunsBeforeTheSignalAfterAnAgentRestart) {
+  docker().pre_stop = {{.command = {"sh", "-c", "echo $A$(id -u) >code"},
+                        .user = "2",
+                        .work_dir = "/local",
+                        .env = {{"A", "4"}}}};
+  BeginWaiting("trap 'exit $(cat /local/code)' TERM");
+  RestartAgent();
+  processes_->Stop(id_, {"", Seconds(20)});
+  EXPECT_EQ(AwaitEnd().exit_code, 42);
+}
+
+TEST_F(ContainerTest, ADeviceRulePermitsADevice) {
+  // Linux reserves the major number 60 for experiments, so it has no driver.
+  docker().device_rules = {"c 60:1 r"};
+  EXPECT_THAT(Result(), HasSubstr("does not allow devices"));
+  AllowEverything();
+  const std::string script = "mknod /dev/d c 60 2; cat /dev/d 2>&1";
+  EXPECT_THAT(ResultOf(script), HasSubstr("not permitted"));
+  docker().device_rules = {"c 60:* r"};
+  EXPECT_THAT(ResultOf(script), HasSubstr("No such device"));
+}
+
 TEST_F(ContainerTest, DoesNotOutliveAKilledSupervisor) {
   // With another limit on file locks, the task has no brand.
   BeginWaiting("ulimit -x 5 || exit");
