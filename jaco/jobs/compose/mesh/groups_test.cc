@@ -124,6 +124,10 @@ TEST_F(ComposeMeshTest, OnlyStatelessServersStartFirst) {
        {"!canaries"}},
       {"scale: 3, deploy: {update_config: {order: start-first}}",
        {"canaries: 3"}},
+      {"deploy: {update_config: {order: start-first}}",
+       {"!canaries", "runs once"},
+       "  x: {image: i, depends_on: {web: {condition: "
+       "service_completed_successfully}}}"},
       {"restart: always", {"!canaries", "!may_complete"}},
       {"ports: ['81:80'], deploy: {mode: global}",
        {"JOB_TYPE_SYSTEM", "!canaries"}},

@@ -205,15 +205,15 @@ void FillUpdateOrder(MeshService& service, const Value* given, bool global) {
     return service.NoEffect(given,
                             "a replica that needs a volume, port, device or "
                             "node for itself stops first");
+  // A canary that completes would run again after its promotion.
+  if (service.stack.IsAwaited(service.value, "service_completed_successfully"))
+    return service.NoEffect(given, "the service runs once");
   // Several replicas cover for each other, and a lone worker may rely on being
   // alone.
   const bool has_clients =
       IsServer(service) ||
       service.stack.IsAwaited(service.value, "service_started");
-  if (order.empty() && (group.count() != 1 || !has_clients ||
-                        service.stack.IsAwaited(
-                            service.value, "service_completed_successfully")))
-    return;
+  if (order.empty() && (group.count() != 1 || !has_clients)) return;
   group.mutable_update()->set_canaries(group.count());
   group.mutable_update()->set_auto_promote(group.count() > 0);
 }
