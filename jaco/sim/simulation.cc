@@ -21,6 +21,8 @@
 #include "jaco/sim/faults/nemesis.h"
 #include "jaco/sim/faults/schedule.h"
 #include "jaco/sim/jobs/job_workload.h"
+#include "jaco/sim/jobs/mesh/mesh_jobs.h"
+#include "jaco/sim/jobs/mesh/mesh_rollback.h"
 #include "jaco/sim/keys/integrity_workload.h"
 #include "jaco/sim/keys/key_workload.h"
 #include "jaco/sim/lifecycle/drill.h"
@@ -104,6 +106,7 @@ class Simulation final : public Runner {
                 absl::FunctionRef<bool()> done) override;
   bool RunFaults();
   bool RunLiveness();
+  void RollBackMesh();
   bool RunWithoutSome();
   bool GetWell();
   bool KeysAreWell(Instant deadline);
@@ -150,6 +153,7 @@ RunResult Simulation::Run() {
     workload_.history().CheckFinal(world_.checkers().state().machine(),
                                    world_.findings());
     if (keys_.has_value()) keys_->CheckFinal();
+    if (jobs_.has_value() && HasMesh(world_.options())) RollBackMesh();
   }
   const bool passed = settled && !world_.findings().first().has_value();
   Instant end = world_.now();
@@ -238,6 +242,13 @@ bool Simulation::RunLiveness() {
   if (upgrade_.has_value() && !upgrade_->Complete(*this)) return false;
   return (!world_.options().lose_some || RunWithoutSome()) && GetWell() &&
          (!integrity_.has_value() || DivergenceIsRepaired());
+}
+
+void Simulation::RollBackMesh() {
+  const auto& violation = world_.findings().first();
+  if (violation.has_value()) return;
+  RunMeshRollback(world_, last_event_);
+  liveness_ = violation.has_value() && violation->invariant == "liveness";
 }
 
 // Nobody may have to wait for servers that the rest can do without.

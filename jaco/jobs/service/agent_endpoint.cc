@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/jobs/model/facts.h"
@@ -324,6 +325,8 @@ void AgentEndpoint::OnStateMoved() {
       has_polls()) {
     const Duration pause =
         std::max(kViewPause, next_view_round_ - node_->env().clock->Now());
+    if (pause > kViewPause)
+      JACO_RARE("jobs: the views of a large mesh are paced");
     view_timer_ = node_->env().loop->After(pause, [this] { OnViewsChanged(); });
   }
   LookSoon();

@@ -137,7 +137,7 @@ class GroupGoal {
   }
 
   void CheckPlacementKeys() {
-    if (jobs::IsOnEveryHost(version_.job().type())) return LookAtHosts();
+    if (jobs::IsOnEveryHost(version_.job(), group_)) return LookAtHosts();
     for (uint32_t slot = 0; slot < group_.count(); ++slot) Look(slot, {slot});
     if (active_ == nullptr || held_back_ == nullptr || held_back_->promoted() ||
         waits_)
@@ -157,7 +157,7 @@ class GroupGoal {
       verdict_.may_block = false;
       for (uint32_t slot = 0; slot < group_.count(); ++slot) {
         Look(jobs::HostPlacementKey(host.create_index(), slot),
-             {slot, &version_, nullptr, &host});
+             {.slot = slot, .only = &host});
       }
     }
   }

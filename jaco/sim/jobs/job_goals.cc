@@ -42,6 +42,7 @@ std::string UnmetOfAllocation(const jobs::JobTables& tables,
     if (!is_on_trial && !remains)
       return say("is a canary that is neither promoted nor stopped");
   } else if (group == nullptr || allocation.slot() >= group->count() ||
+             group->every_node() != tables.GroupOf(allocation).every_node() ||
              allocation.version_index() < version->job_create_index()) {
     return say("is not wanted");
   }
@@ -116,11 +117,12 @@ bool MayRunOn(const jobs::JobTables& tables,
 bool IsDrained(const jobs::JobTables& tables, const jobs::Host& host) {
   const jobs::AllocationList& unfinished =
       tables.IndexOfHost(host.id()).unfinished;
-  return std::all_of(unfinished.begin(), unfinished.end(),
-                     [&tables](const auto& one) {
-                       return tables.VersionOf(*one.second).job().type() ==
-                              jobs::JOB_TYPE_SYSTEM;
-                     });
+  return std::all_of(
+      unfinished.begin(), unfinished.end(), [&tables](const auto& one) {
+        return jobs::TypeOfGroup(tables.VersionOf(*one.second).job(),
+                                 tables.GroupOf(*one.second)) ==
+               jobs::JOB_TYPE_SYSTEM;
+      });
 }
 
 }  // namespace

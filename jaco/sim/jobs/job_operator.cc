@@ -212,6 +212,10 @@ jobs::Command JobOperator::RunCommandFor(const std::string& id, Prng& prng) {
   const jobs::JobVersion* current = tables_.FindCurrent(id);
   const bool containers = HasContainers(world_.options());
   jobs::Job& job = *command.mutable_job_register()->mutable_job();
+  if (mesh && prng.Chance(1, 40)) {
+    job = DrawLargeMeshJob(prng);
+    return command;
+  }
   if (current == nullptr || prng.Chance(1, 6)) {
     job = DrawJob(std::string(jobs::JobIdOf(id)), WithKeys(), prng);
     if (containers) AddContainerFeatures(tables_, job, prng);

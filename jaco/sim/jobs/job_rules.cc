@@ -164,6 +164,9 @@ void JobRules::OnPlaced(const jobs::JobTables& tables,
                      *host)) {
     Fail("job_placement", placed, "is on a host that its version rules out");
   }
+  if (wanted->every_node() != tables.GroupOf(placed).every_node())
+    Fail("job_placement", placed, "falls back across a change of every_node");
+  if (wanted->every_node()) per_node_.insert(placed.id());
   if (jobs::IsServiceCanary(placed)) canaries_.insert(placed.id());
   CheckVictims(tables, placed);
   if (placed.cause() == jobs::CAUSE_REBALANCE) OnRebalanced(tables, placed);
@@ -285,7 +288,9 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
     if (host->events().rbegin()->index() == index &&
         host->events().rbegin()->message() == "Node drain complete" &&
         (!sparing_.contains(host->id()) ||
-         tables.VersionOf(allocation).job().type() != jobs::JOB_TYPE_SYSTEM)) {
+         jobs::TypeOfGroup(tables.VersionOf(allocation).job(),
+                           tables.GroupOf(allocation)) !=
+             jobs::JOB_TYPE_SYSTEM)) {
       Fail("job_drain", allocation, "runs on a host whose drain is complete");
     }
     Totals& totals = by_host[host];

@@ -39,6 +39,8 @@ class JobRules {
   // Returns true if the servers have ever marked the allocation as lost.
   bool WasLost(const std::string& id) const { return lost_.contains(id); }
   bool WasCanary(const std::string& id) const { return canaries_.contains(id); }
+  // Returns true if the allocation was placed for a group with `every_node`.
+  bool IsPerNode(const std::string& id) const { return per_node_.contains(id); }
 
  private:
   // Identifies an allocation name within one version of its job.
@@ -74,7 +76,7 @@ class JobRules {
   const bool clocks_are_right_;
   // IDs of the evaluations that were open before the current entry.
   std::set<std::string> open_evaluations_;
-  std::set<std::string> lost_, canaries_;
+  std::set<std::string> lost_, canaries_, per_node_;
   std::set<std::string>
       sparing_;  // Hosts whose drain ignored system jobs before the entry.
   std::set<Turn> succeeded_;

@@ -64,18 +64,21 @@ void ProcessRules::OnStart(const env::ProcessId& id,
   if (allocation != nullptr) {
     allocations_.OnStart(*allocation, tables_.GroupOf(*allocation), id, spec);
   }
+  const bool per_node = rules_.IsPerNode(id.allocation);
   for (const auto& [other_task, other] : running_) {
     if (!lost && other.host_id == process.host_id &&
         rules_.WasLost(other_task.first)) {
       Fail("host_empty", id,
            absl::StrCat("runs beside ", other_task.first, ", which is lost"));
     }
-    if (other.name != process.name || other_task.first == id.allocation) {
+    // A change of `every_node` gives a group other slots with the same names.
+    if (other.name != process.name || other_task.first == id.allocation ||
+        per_node != rules_.IsPerNode(other_task.first)) {
       continue;
     }
     // A system job uses the same name on every host, and a canary runs
     // alongside the allocation with the same name.
-    if (absl::StartsWith(process.name, "sys") &&
+    if ((per_node || absl::StartsWith(process.name, "sys")) &&
         other.host_id != process.host_id)
       continue;
     if (rules_.WasCanary(id.allocation) ||

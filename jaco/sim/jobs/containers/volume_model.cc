@@ -49,7 +49,7 @@ bool IsVolumeOffered(const VolumeUse& use, const SlotOnNode& at) {
     return !use.row->deleting() && (!wants_many || !HasOneWriter(use));
   }
   if (use.request == nullptr)
-    return use.oldest == nullptr || jobs::IsOnEveryHost(at.job.type());
+    return use.oldest == nullptr || jobs::IsOnEveryHost(at.job, at.group);
   return absl::c_any_of(at.host.facts().volumes(),
                         [&](const jobs::StaticVolume& volume) {
                           return volume.name() == use.name &&

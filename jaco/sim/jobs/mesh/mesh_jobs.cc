@@ -24,6 +24,9 @@ void DrawMeshNetworks(const jobs::Job& job, jobs::Group& group, Prng& prng) {
   for (jobs::MeshNetwork& one : *network.mutable_meshes()) {
     one.add_aliases(group.name());
     if (prng.Chance(1, 3)) one.add_aliases("db");
+    if (!prng.Chance(1, 4)) continue;
+    one.add_aliases(absl::StrCat("172.30.0.", prng.Between(2, 4)));
+    if (prng.Chance(2, 3)) one.set_gateway("172.30.0.1/24");
   }
 }
 
@@ -47,6 +50,22 @@ void DrawPublished(const jobs::Job& job, jobs::Group& group, Prng& prng) {
   port.set_udp(prng.Chance(1, 2));
 }
 
+// Sometimes switches `every_node`, and removes the settings that it excludes.
+void VaryEveryNode(const jobs::Job& job, uint64_t one_in, jobs::Group& group,
+                   Prng& prng) {
+  if (job.type() != jobs::JOB_TYPE_SERVICE || group.may_complete()) return;
+  if (prng.Chance(1, one_in)) group.set_every_node(!group.every_node());
+  if (!group.every_node()) return;
+  group.set_count(std::min(group.count(), 1U));
+  group.clear_rebalance();
+  group.mutable_update()->clear_canaries();
+  group.mutable_update()->clear_auto_promote();
+  for (jobs::VolumeRequest& request : *group.mutable_volumes()) {
+    if (request.per_alloc()) request.set_source("data");
+    request.clear_per_alloc();
+  }
+}
+
 // Keeps the group small and mostly sound, so that its dependents get to start.
 jobs::Group DrawStackGroup(const jobs::Job& job, Prng& prng) {
   jobs::Group group = DrawJob(job.id(), /*with_keys=*/false, prng).groups(0);
@@ -66,6 +85,7 @@ jobs::Group DrawStackGroup(const jobs::Job& job, Prng& prng) {
   if (group.may_complete() && prng.Chance(1, 2)) task.set_command("work");
   DrawMeshNetworks(job, group, prng);
   DrawPublished(job, group, prng);
+  VaryEveryNode(job, /*one_in=*/3, group, prng);
   return group;
 }
 
@@ -118,6 +138,20 @@ jobs::Job DrawStack(const std::string& id, Prng& prng) {
   return job;
 }
 
+jobs::Job DrawLargeMeshJob(Prng& prng) {
+  jobs::Job job = DrawJob("large", /*with_keys=*/false, prng);
+  job.clear_groups();
+  jobs::Group group = DrawStackGroup(job, prng);
+  group.set_count(static_cast<uint32_t>(prng.Between(50, 400)));
+  group.mutable_tasks(0)->set_memory_mb(100'000);
+  for (int i = 0; i < 60; ++i) {
+    group.mutable_network()->mutable_meshes(0)->add_aliases(
+        absl::StrCat(std::string(60, 'a'), i));
+  }
+  job.add_groups()->Swap(&group);
+  return job;
+}
+
 void AddMeshFeatures(jobs::Job& job, Prng& prng) {
   if (job.id() == "web0" || job.id() == "web1" || job.id() == "batch3") {
     job = DrawStack(job.id(), prng);
@@ -137,6 +171,7 @@ void AddMeshFeatures(jobs::Job& job, Prng& prng) {
 void VaryMeshFeatures(jobs::Job& job, Prng& prng) {
   const bool is_release = prng.Chance(1, 4);
   for (jobs::Group& group : *job.mutable_groups()) {
+    VaryEveryNode(job, /*one_in=*/12, group, prng);
     if (!jobs::UsesMesh(group)) continue;
     if (prng.Chance(1, 8)) DrawMeshNetworks(job, group, prng);
     if (prng.Chance(1, 8)) DrawPublished(job, group, prng);

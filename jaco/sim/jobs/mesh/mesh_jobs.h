@@ -28,9 +28,18 @@ std::string DrawMeshPool(Prng& prng);
 // batch job for `DrawJob`.
 jobs::Job DrawStack(const std::string& id, Prng& prng);
 
+// Returns a job that fits on no node, but is so large that the servers pace the
+// views of the mesh.
+jobs::Job DrawLargeMeshJob(Prng& prng);
+
+// Returns true for the generated aliases that are fixed addresses.
+inline bool IsFixedAlias(const std::string& alias) {
+  return alias.starts_with("172.30.");
+}
+
 // Replaces some jobs with stacks, and moves bridged groups into the mesh.
 void AddMeshFeatures(jobs::Job& job, Prng& prng);
-// Sometimes changes networks, routes, or the tasks of all groups.
+// Sometimes changes networks, routes, `every_node`, or the tasks of all groups.
 void VaryMeshFeatures(jobs::Job& job, Prng& prng);
 
 }  // namespace jaco::sim

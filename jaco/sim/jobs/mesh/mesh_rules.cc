@@ -11,9 +11,20 @@ ViewLines AppliedViewOf(AgentHost& host) {
   return DescribeView(host.networks().mesh(), host.ingress().spec());
 }
 
+std::vector<std::string> MeshGatewaysOf(const jobs::Group& group) {
+  std::vector<std::string> gateways;
+  for (const jobs::MeshNetwork& one : group.network().meshes()) {
+    if (!one.gateway().empty()) gateways.push_back(one.gateway());
+  }
+  return gateways;
+}
+
 std::string ForeignAddressOn(AgentHost& host, const jobs::JobTables& tables) {
   for (const auto& [id, network] : host.networks().networks()) {
     const jobs::Allocation* row = tables.FindAllocation(id.allocation);
+    if (row != nullptr &&
+        network.mesh.gateways != MeshGatewaysOf(tables.GroupOf(*row)))
+      return id.allocation + " has the wrong gateways";
     if (row != nullptr && row->mesh_address() == network.mesh.address) continue;
     return absl::StrCat(id.allocation, " uses the mesh address \"",
                         network.mesh.address, "\", which is not its own");

@@ -3,6 +3,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/sim/jobs/containers/volume_model.h"
+#include "jaco/sim/jobs/group_goal.h"
+#include "jaco/sim/jobs/mesh/mesh_jobs.h"
 #include "jaco/sim/jobs/mesh/view_model.h"
 #include "jaco/sim/jobs/models/job_entry.h"
 #include "jaco/sim/jobs/models/slot_model.h"
@@ -14,12 +17,15 @@ jobs::Job WithoutInPlaceMeshSettings(jobs::Job job) {
   for (jobs::Group& group : *job.mutable_groups()) {
     group.clear_dependencies();
     group.clear_may_complete();
+    group.clear_every_node();
     group.clear_routes();
     group.clear_ingress_ports();
     group.set_sticky_disk(group.sticky_disk() || group.migrate_disk());
     group.clear_migrate_disk();
     for (auto& network : *group.mutable_network()->mutable_meshes()) {
-      network.clear_aliases();
+      auto& aliases = *network.mutable_aliases();
+      aliases.erase(absl::c_stable_partition(aliases, IsFixedAlias),
+                    aliases.end());
     }
   }
   return job;
@@ -65,6 +71,33 @@ bool SatisfiesDependency(const jobs::Allocation& one, bool is_newest,
          IsLiveAndPassing(one, *jobs::FindGroup(version.job(), one.group()));
 }
 
+// One node must satisfy the dependency. So must every other node that could
+// take the group, and whose replica should run or has failed in this version.
+bool IsSatisfiedOnEveryNode(const jobs::JobTables& tables,
+                            const jobs::JobVersion& version,
+                            const jobs::Dependency& dependency) {
+  const jobs::Job& job = version.job();
+  const jobs::Group& group = *jobs::FindGroup(job, dependency.group());
+  bool any = false;
+  for (const auto& [id, host] : tables.hosts()) {
+    const auto all = tables.AllocationsIn(
+        job.id(), group.name(), jobs::HostPlacementKey(host.create_index(), 0));
+    if (all.empty()) continue;
+    const jobs::Allocation& newest = *all.back();
+    const bool satisfied = absl::c_any_of(all, [&](const auto* one) {
+      return SatisfiesDependency(*one, one == &newest, version, dependency);
+    });
+    any |= satisfied;
+    const bool has_failed = newest.version_index() == version.index() &&
+                            newest.status() == jobs::CLIENT_STATUS_FAILED;
+    if (!satisfied && (ShouldRun(newest) || has_failed) &&
+        jobs::IsSchedulable(host) && Meets(job, group, host) &&
+        OffersVolumes(tables, {job, group, 0, host}))
+      return false;
+  }
+  return any;
+}
+
 bool IsDependencySatisfied(const jobs::JobTables& tables,
                            const jobs::JobVersion& version,
                            const jobs::Dependency& dependency) {
@@ -75,6 +108,8 @@ bool IsDependencySatisfied(const jobs::JobTables& tables,
   }
   const jobs::Job& job = version.job();
   const jobs::Group& group = *jobs::FindGroup(job, dependency.group());
+  if (group.every_node() && group.count() > 0)
+    return IsSatisfiedOnEveryNode(tables, version, dependency);
   for (uint32_t slot = 0; slot < group.count(); ++slot) {
     const auto all = tables.AllocationsIn(job.id(), group.name(), slot);
     const auto satisfies = [&](const jobs::Allocation* one) {

@@ -10,6 +10,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/mesh.h"
 #include "jaco/sim/jobs/agent/allocation_rules.h"
+#include "jaco/sim/jobs/mesh/mesh_jobs.h"
 #include "jaco/sim/jobs/models/job_entry.h"
 
 namespace jaco::sim {
@@ -54,10 +55,10 @@ void PredictMember(const jobs::Allocation& one, const jobs::Group& group,
     if (!networks.contains(name)) continue;
     AddViewLine(lines, one.id(), " of ", one.job_id(), " is ", address, " in ",
                 name);
-    if (!HasAliases(one)) continue;
-    if (IsLiveAndPassing(one, group))
+    if (HasAliases(one) && IsLiveAndPassing(one, group))
       AddViewLine(lines, address, " is healthy");
     for (const std::string& alias : network.aliases()) {
+      if (!HasAliases(one) && !IsFixedAlias(alias)) continue;
       AddViewLine(lines, alias, " in ", name, " is ", address);
     }
   }
