@@ -85,6 +85,37 @@ TEST_F(EveryNodeTest, IsAwaitedOnAllNodes) {
   EXPECT_EQ(Count("one"), 1);
 }
 
+TEST_F(EveryNodeTest, AFailedReplicaIsAwaitedWhileItsNodeIsEligible) {
+  job_.mutable_groups(1)->add_dependencies()->set_group("g");
+  Launch(job_);
+  const Allocation failing = *tables.AllocationsOf("a").back();
+  StartOne();
+  Report(failing, "status: CLIENT_STATUS_FAILED");
+  EXPECT_EQ(tables.FindJob("a")->waiting_size(), 1);
+  Do("host_eligibility { host_id: '" + failing.host_id() + "' }");
+  EXPECT_EQ(tables.FindJob("a")->waiting_size(), 0);
+}
+
+TEST_F(EveryNodeTest, ASingleReplicaIsNoFallbackForAllNodes) {
+  Job single = testing::WithTask(job_, "args: 'old'");
+  single.mutable_groups(0)->clear_every_node();
+  Launch(single);
+  job_.mutable_groups(0)->add_dependencies()->set_group("one");
+  Launch(job_);
+  EXPECT_EQ(tables.FindJob("a")->waiting_size(), 1);
+  EXPECT_EQ(tables.AllocationsOf("a").size(), 2U);
+}
+
+TEST_F(EveryNodeTest, IsNoFallbackForReplicasAndNeedsNoCanary) {
+  Launch(job_);
+  Step();
+  job_.mutable_groups(0)->clear_every_node();
+  job_.mutable_groups(0)->mutable_update()->set_canaries(1);
+  Launch(testing::WithTask(job_, "args: 'new'"));
+  Step();
+  EXPECT_TRUE(IsStable());
+}
+
 TEST_F(EveryNodeTest, CanBeTurnedOnAndOff) {
   for (const bool every_node : {true, false, true}) {
     job_.mutable_groups(0)->set_every_node(every_node);

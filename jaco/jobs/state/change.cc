@@ -40,6 +40,13 @@ absl::Status Change::Run() {
   absl::Status status = CheckOverwrite(tables_, command_);
   if (status.ok()) status = RunCommand();
   if (!status.ok()) return status;
+  // A wait for a group on every node also depends on nodes and their volumes.
+  if (!command_.has_reports()) {
+    for (const std::string& job_id : tables_.index().waiting) {
+      if (tables_.index().on_every_host.contains(job_id))
+        ReviewWaitsLater(job_id);
+    }
+  }
   for (const std::string& job_id : waits_to_review_) ReviewWaits(job_id);
   SaveDeployments();
   return status;

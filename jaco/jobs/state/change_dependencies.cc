@@ -16,6 +16,8 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/free_capacity.h"
+#include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
 namespace {
@@ -33,7 +35,9 @@ std::optional<WaitingGroup> WaitOf(const JobTables& tables,
     if (!NeedsReplacing(running, version.job(), group.name())) {
       return std::nullopt;
     }
-    if (live.all > live.canaries) wait.set_fallback_index(index);
+    if (live.all > live.canaries &&
+        FindGroup(running, group.name())->every_node() == group.every_node())
+      wait.set_fallback_index(index);
   }
   for (const auto& [key, entry] : rows.slots) {
     if (HasDoneWorkOf(*entry.allocation, version)) return std::nullopt;
@@ -70,17 +74,31 @@ bool SlotMeets(const Dependency& dependency, const JobVersion& version,
          IsLive(newest) && RunsAndPassesChecks(newest, group);
 }
 
-// Nodes that take no new allocations may never get this version, so they do not
+bool TakesNewReplica(const JobTables& tables, const Job& job,
+                     const Group& group, const Host& host) {
+  return IsSchedulable(host) && IsInDatacenters(job, host) &&
+         FirstUnmet(job, group, host, /*matches_patterns=*/false).empty() &&
+         ChooseDevices(group, host.facts(), {}).unmet == nullptr &&
+         BindVolumes(tables, job, group, /*slot=*/0, host).unmet.empty();
+}
+
+// Nodes that take no new replica may never meet the condition, so they do not
 // prolong the wait.
 bool EveryNodeMeets(const JobTables& tables, const JobVersion& version,
                     const Dependency& dependency, const Group& group) {
-  const std::string& id = version.job().id();
-  bool any = group.count() == 0;
-  for (const auto& [key, entry] : tables.IndexOfGroup(id, group.name()).slots) {
-    if (SlotMeets(dependency, version, group, {entry.allocation})) {
+  const Job& job = version.job();
+  bool any = false;
+  for (const auto& [id, host] : tables.hosts()) {
+    const auto slot = tables.AllocationsIn(
+        job.id(), group.name(), HostPlacementKey(host.create_index(), 0));
+    if (slot.empty()) continue;
+    const Allocation& newest = *slot.back();
+    const bool failed = newest.status() == CLIENT_STATUS_FAILED &&
+                        newest.version_index() == version.index();
+    if (SlotMeets(dependency, version, group, slot)) {
       any = true;
-    } else if (IsLive(*entry.allocation) && entry.host->host != nullptr &&
-               IsSchedulable(*entry.host->host)) {
+    } else if ((IsLive(newest) || failed) &&
+               TakesNewReplica(tables, job, group, host)) {
       return false;
     }
   }
@@ -96,7 +114,7 @@ bool IsDependencyMet(const JobTables& tables, const JobVersion& version,
   }
   const Job& job = version.job();
   const Group& group = *FindGroup(job, dependency.group());
-  if (group.every_node())
+  if (group.every_node() && group.count() > 0)
     return EveryNodeMeets(tables, version, dependency, group);
   for (uint32_t slot = 0; slot < group.count(); ++slot) {
     if (!SlotMeets(dependency, version, group,

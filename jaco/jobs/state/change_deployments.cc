@@ -41,13 +41,19 @@ void SetCanariesAndFallback(const JobTables& tables, const JobVersion& version,
   const auto differs = [&](const JobVersion& other) {
     return MayNeedReplacing(other.job(), job, stage.name());
   };
+  const auto has_same_slots = [&](const JobVersion& other) {
+    const Group* group = FindGroup(other.job(), stage.name());
+    return group != nullptr && !group->every_node();
+  };
   const JobVersion* fallback = nullptr;
   uint32_t most = 0;
   for (const auto& [index, live] :
        tables.IndexOfGroup(job.id(), stage.name()).live) {
     const JobVersion& running = *tables.FindVersion(index);
     const uint32_t count = live.all - live.canaries;
-    if (count == 0 || index < version.job_create_index()) continue;
+    if (count == 0 || index < version.job_create_index() ||
+        !has_same_slots(running))
+      continue;
     if (!proven && differs(running))
       stage.set_desired_canaries(stage.update().canaries());
     if (count > most) fallback = &running;
@@ -55,9 +61,7 @@ void SetCanariesAndFallback(const JobTables& tables, const JobVersion& version,
   }
   if (fallback == nullptr) return;
   const JobVersion* stable = LastStable(tables, job.id());
-  if (stable != nullptr && FindGroup(stable->job(), stage.name()) != nullptr) {
-    fallback = stable;
-  }
+  if (stable != nullptr && has_same_slots(*stable)) fallback = stable;
   if (differs(*fallback)) stage.set_fallback_index(fallback->index());
 }
 
