@@ -27,7 +27,6 @@ table ip jaco_fixed {
   chain sent { type nat hook output priority -100; jump targets; }
   chain forwarded { type nat hook prerouting priority -101; jump targets; }
   chain arriving { type nat hook prerouting priority -99; }
-  chain unheard { type filter hook prerouting priority -90; }
   chain sources { type nat hook input priority 100; }
   chain unknown { type filter hook postrouting priority 0; }
   chain leaving { type nat hook postrouting priority 99; }
@@ -168,31 +167,34 @@ std::string FixedAddresses::PeerRules() const {
   return rules;
 }
 
-// A connection goes to a fixed address unless a socket takes it as it is. Of
-// several, it gets the one that is nearest to the peer's.
+// A connection goes to the address at which a socket listens. Of several fixed
+// ones, it prefers the nearest to the peer's.
 std::string FixedAddresses::OwnRules() const {
   if (own_.empty()) return "";
   std::string rules =
       FixedRule("arriving ip daddr != $0 accept", member_.address) +
-      FixedRule("arriving socket transparent 0 accept") +
-      FixedRule("unheard ct state != new accept") +
-      FixedRule("unheard socket transparent 0 accept");
+      FixedRule("arriving meta l4proto != { tcp, udp } accept") +
+      FixedRule("arriving socket transparent 0 accept");
+  // The socket lookup reads the packet, so the address is changed and restored.
+  const auto attempt = [&](absl::string_view source, uint32_t own) {
+    rules += FixedRule(
+        "arriving ip saddr $0 ip daddr set $1 socket transparent 0 ip daddr "
+        "set $2 dnat to $1",
+        source, Ipv4Text(own), member_.address);
+  };
   for (const auto& peer : sources_) {
     const uint32_t nearest = std::ranges::min(
         own_, {}, [&](uint32_t own) { return own ^ peer.second; });
-    if (nearest == *own_.begin()) continue;
-    rules += FixedRule("arriving ip saddr $0 dnat to $1", peer.first,
-                       Ipv4Text(nearest));
+    if (nearest != *own_.begin()) attempt(peer.first, nearest);
   }
-  rules += FixedRule("arriving dnat to $0", Ipv4Text(*own_.begin()));
   for (const uint32_t own : own_) {
-    // A flow that began before the task listens would keep a wrong guess.
-    rules += FixedRule("unheard iifname eth0 ip daddr $0 meta l4proto udp drop",
-                       Ipv4Text(own));
+    attempt("0.0.0.0/0", own);
     rules += FixedRule("leaving oifname eth0 ip saddr $0 snat to $1",
                        Ipv4Text(own), member_.address);
   }
-  return rules;
+  // A UDP flow that began before the task listens would never be translated.
+  return rules + FixedRule("arriving ip daddr set $0 meta l4proto udp drop",
+                           member_.address);
 }
 
 absl::Status FixedAddresses::AddOwnAddresses() const {
