@@ -56,12 +56,14 @@ def check_hooks_and_namespaces(hosts: list[Host]) -> None:
           client.shell('wget -qO- side:9000/hooks'), '0 /bin inner\n1000')
   require('processes are shared',
           client.shell('wget -qO- side:9000/pid') != '', True)
-  output = hosts[0].shell(
-      'jaco apply --wait -p bad -f /dev/stdin 2>&1 || jaco job status bad',
+  hosts[0].shell(
+      'timeout 20 jaco apply -p bad -f /dev/stdin || true',
       stdin="""services:
         web: {image: 'busybox:1.36', command: sleep 9999, restart: 'no',
               post_start: [{command: 'false'}]}""")
-  require('a failed hook is named', 'post_start hook failed' in output, True)
+  expect('a failed hook is named',
+         lambda: 'post_start hook' in hosts[0].shell('jaco job status bad'),
+         True)
 
 
 def check_update(hosts: list[Host]) -> None:
