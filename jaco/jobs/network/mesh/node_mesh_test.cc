@@ -401,5 +401,29 @@ TEST_F(NodeMeshTest, TheSelfTestNoticesRulesWithoutEffect) {
   EXPECT_EQ(umount(nft.c_str()), 0);
 }
 
+TEST_F(NodeMeshTest, FixedAddressesLeadToTheirSocketsWithinANetwork) {
+  Add(kWeb, {"shop", {"172.20.0.3"}});
+  Add(kBlog, {"blog"});
+  Add(kDb, {"shop", {"172.20.0.2", "172.20.0.5"}});
+  for (const char* address : {"172.20.0.2", "172.20.0.5", kDb})
+    EXPECT_TRUE(Delivers(kWeb, address, kDb, 150)) << address;
+  EXPECT_FALSE(Delivers(kBlog, "172.20.0.5", kDb, 1));
+}
+
+TEST_F(NodeMeshTest, AUdpFlowFollowsAFixedAddress) {
+  Add(kWeb, {"shop"});
+  const Descriptor client =
+      SocketIn(PathOf(kWeb), SOCK_DGRAM, connect, {"172.20.0.5", 99});
+  for (const char* holder : {kCache, kBlog}) {
+    members_.resize(1);
+    Add(holder, {"shop", {"172.20.0.5"}});
+    WriteAll(client.get(), holder);  // Nothing listens yet.
+    const Descriptor server =
+        SocketIn(PathOf(holder), SOCK_DGRAM, bind, {"172.20.0.5", 99});
+    WriteAll(client.get(), holder);
+    EXPECT_EQ(ReceiveOnce(server), holder);
+  }
+}
+
 }  // namespace
 }  // namespace jaco::env
