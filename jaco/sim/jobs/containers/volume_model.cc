@@ -23,6 +23,8 @@ void FindVolumeRows(const jobs::JobTables& tables, const SlotOnNode& at,
       use.oldest = &row;
   }
   if (use.request == nullptr || !use.request->sticky()) return;
+  // A claim from before a change of `every_node` does not pin all replicas.
+  if (at.group.every_node()) return;
   for (const auto& [id, claim] : tables.claims()) {
     if ((claim.job_id() == at.job.id() ||
          claim.job_id() == at.job.parent_id()) &&
