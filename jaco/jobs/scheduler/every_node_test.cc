@@ -96,6 +96,17 @@ TEST_F(EveryNodeTest, AFailedReplicaIsAwaitedWhileItsNodeIsEligible) {
   EXPECT_EQ(tables.FindJob("a")->waiting_size(), 0);
 }
 
+TEST_F(EveryNodeTest, KeepsItsDeadlineIfItIsAwaitedAndRunsNowhere) {
+  Group& waiter = *job_.add_groups();
+  waiter = job_.groups(1);
+  waiter.set_name("waiter");
+  waiter.add_dependencies()->set_group("g");
+  Launch(testing::WithTask(job_, "memory_mb: 5000"));
+  Step();
+  EXPECT_TRUE(NeedsProgress(
+      tables.FindDeployment(*tables.FindCurrent("a"))->groups(0)));
+}
+
 TEST_F(EveryNodeTest, ASingleReplicaIsNoFallbackForAllNodes) {
   Job single = testing::WithTask(job_, "args: 'old'");
   single.mutable_groups(0)->clear_every_node();

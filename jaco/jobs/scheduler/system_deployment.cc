@@ -1,10 +1,21 @@
 #include "jaco/jobs/scheduler/system_deployment.h"
 
 #include <algorithm>
+#include <string>
 
+#include "absl/algorithm/container.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
+namespace {
+
+bool IsAwaitedGroup(const JobRecord& job, const std::string& group) {
+  return absl::c_any_of(job.waiting(), [&group](const WaitingGroup& wait) {
+    return absl::c_linear_search(wait.awaited(), group);
+  });
+}
+
+}  // namespace
 
 uint32_t SystemCanaryCount(const Rolling& update, uint32_t candidates) {
   const uint32_t percent = std::min(update.canaries(), 100U);
@@ -69,13 +80,17 @@ void SystemDeployment::PlaceCanaries(
 }
 
 // A group may run nowhere, but a version that runs nowhere must not succeed.
-// Nor may a version whose group still waits for its dependencies.
+// Nor may a version whose group still waits for its dependencies. A group that
+// others wait for needs a replica, or no deadline would end their wait.
 void SystemDeployment::ReportTotals(const JobTables& tables, Plan& plan) const {
   if (active_ == nullptr) return;
   const GroupDeployment& stage = *FindGroup(*active_, group_.name());
   const bool runs = tables.IndexOfJob(version_.job().id())
                         .live_by_version.contains(version_.index());
-  const uint32_t total = std::max(expected_, runs && !stage.waits() ? 0U : 1U);
+  const bool may_be_empty =
+      runs && !stage.waits() &&
+      !IsAwaitedGroup(*tables.FindJob(version_.job().id()), group_.name());
+  const uint32_t total = std::max(expected_, may_be_empty ? 0U : 1U);
   const uint32_t canaries =
       awaits_promotion_ ? DesiredCanaries() : stage.desired_canaries();
   if (stage.desired_total() == total && stage.desired_canaries() == canaries) {
