@@ -123,6 +123,18 @@ TEST_F(DependenciesTest, ReplacesAnAllocationWhileItsDependencyIsDown) {
   EXPECT_EQ(Running(), "web:1");
 }
 
+TEST_F(DependenciesTest, ThePlanThatEndsAWaitPlacesNoOldVersion) {
+  Job job = Stack("STARTED", "1");
+  Launch(job);
+  Tell(Newest("a"), kHealthy);
+  job.mutable_groups(1)->mutable_tasks(0)->set_args(0, "2");
+  Register(job);
+  Do("allocation_stop { id: '" + Web().id() + "' }");
+  Settle();
+  EXPECT_EQ(Running(), "g:1 web:2");
+  EXPECT_EQ(tables.AllocationsIn("a", "web", 0).size(), 2U);
+}
+
 TEST_F(DependenciesTest, RunsTheOldVersionUntilAMigrationSucceeds) {
   const auto launch = [this](int version, bool deploys) {
     Job job = Stack("COMPLETED", absl::StrCat(version));

@@ -121,6 +121,7 @@ class Change {
   // Has ReviewWaits run at the end of the command, if a group of the job waits.
   void ReviewWaitsLater(const std::string& job_id);
   void ReviewWaits(const std::string& job_id);
+  bool AreDependenciesMet(const JobVersion& version, const Group& group) const;
 
   // Defined in mesh/change_mesh.cc.
   void JoinMesh(Host& host) const;

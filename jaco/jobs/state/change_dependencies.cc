@@ -148,6 +148,13 @@ void Change::BeginWaits(const JobVersion& version, JobRecord& job) const {
   }
 }
 
+bool Change::AreDependenciesMet(const JobVersion& version,
+                                const Group& group) const {
+  return absl::c_all_of(group.dependencies(), [&](const Dependency& one) {
+    return IsDependencyMet(tables_, version, one);
+  });
+}
+
 void Change::ReviewWaitsLater(const std::string& job_id) {
   if (tables_.index().waiting.contains(job_id)) waits_to_review_.insert(job_id);
 }

@@ -285,6 +285,8 @@ bool Change::Place(const Placement& placement, const Plan& plan,
       VersionFor(placement, rollout, current, predecessors);
   if (version == nullptr || !NameAllows(placement, predecessors, *version))
     return false;
+  // If this command ends the wait, the next plan can place the current version.
+  if (rollout.waits() && AreDependenciesMet(current, wanted)) return false;
   const Group& group = *FindGroup(version->job(), wanted.name());
   Predecessors leaving = predecessors;
   if (!AddVictims(tables_, placement, version->job(), leaving) ||
