@@ -62,7 +62,7 @@ bool IsBracketedAddress(absl::string_view text) {
 bool IsPrivateNetwork(uint32_t address, uint32_t prefix) {
   const auto is_in = [&](absl::string_view range, uint32_t bits) {
     return prefix >= bits &&
-           (address ^ *DottedAddress(range)) >> (32 - bits) == 0;
+           (address ^ DottedAddress(range).value_or(0)) >> (32 - bits) == 0;
   };
   return is_in("10.0.0.0", 8) || is_in("100.64.0.0", 10) ||
          is_in("172.16.0.0", 12) || is_in("192.168.0.0", 16);

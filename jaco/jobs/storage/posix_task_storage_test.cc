@@ -50,9 +50,9 @@ class TaskStorageTest : public testing::Test {
 
   // Calls a function of the storage and waits for its result.
   template <typename T = absl::Status, typename Method, typename... Arguments>
-  T Call(Method method, Arguments... arguments) {
+  T Call(Method method, const Arguments&... arguments) {
     T result;
-    (*storage_.*method)(std::move(arguments)..., [&](T value) {
+    (*storage_.*method)(arguments..., [&](T value) {
       result = std::move(value);
       loop_.Stop();
     });

@@ -144,9 +144,10 @@ RestartRule RestartRuleOf(MeshService& service) {
   if (IsOneOf(text, "always unless-stopped any")) return {"any"};
   if (IsOneOf(text, "no none false")) return {"none"};
   int32_t attempts = 0;
-  if (text != "on-failure" &&
-      !(absl::ConsumePrefix(&text, "on-failure:") &&
-        absl::SimpleAtoi(text, &attempts) && attempts >= 0))
+  const bool is_valid = text == "on-failure" ||
+                        (absl::ConsumePrefix(&text, "on-failure:") &&
+                         absl::SimpleAtoi(text, &attempts) && attempts >= 0);
+  if (!is_valid)
     document.Misfit(*word,
                     "no, always, unless-stopped, on-failure or on-failure:N",
                     word->text);

@@ -51,7 +51,8 @@ std::optional<int> MtuTowards(const std::string& host) {
   const bool is_ipv4 = found->ai_family == AF_INET;
   int mtu = kUnderlayMtuMax;
   socklen_t size = sizeof(mtu);
-  if (connect(probe.get(), found->ai_addr, found->ai_addrlen) == 0) {
+  if (probe.get() >= 0 &&
+      connect(probe.get(), found->ai_addr, found->ai_addrlen) == 0) {
     getsockopt(probe.get(), is_ipv4 ? SOL_IP : SOL_IPV6,
                is_ipv4 ? IP_MTU : IPV6_MTU, &mtu, &size);
   }
