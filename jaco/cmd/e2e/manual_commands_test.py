@@ -139,6 +139,8 @@ def job_around(snippet: str) -> str:
     word = snippet.split()[0]
     if word == 'mount':
         return job_around('config {\nimage = "i"\n%s}' % snippet)
+    if word == 'mesh':
+        return job_around('network {\nmode = "mesh"\n%s}' % snippet)
     if word == 'config':
         return JOB.replace('config { image = "i" }', snippet)
     snippet = snippet.replace('sha256:HEX', 'sha256:' + '0' * 64)
