@@ -178,6 +178,14 @@ class NodeMeshTest : public testing::Test {
     return DnsSummary(ReceiveOnce(file));
   }
 
+  // Waits for a new name, because dnsmasq reloads its hosts in the background.
+  std::string AwaitName(const std::string& member,
+                        const std::string& name) const {
+    for (int i = 0; i < 500 && Lookup(member, name) == "NXDOMAIN"; ++i)
+      poll(nullptr, 0, 20);
+    return Lookup(member, name);
+  }
+
   static void StopPrograms(size_t node) {
     const std::string directory =
         "/run/jaco-networks-mesh/" + MeshNameOf(RootOf(node)) + "/";
@@ -213,7 +221,7 @@ TEST_F(NodeMeshTest, OnlyMembersAndNodesReachAMember) {
         ip route replace $(ip route show default) src 10.248.0.2)");
     EXPECT_TRUE(IsBlocked(from, kCache) && IsBlocked(from, kDb)) << from;
   }
-  EXPECT_EQ(Lookup(kWeb, "db"), kDb);
+  EXPECT_EQ(AwaitName(kWeb, "db"), kDb);
   EXPECT_EQ(Lookup(kBlog, "db"), "NXDOMAIN");
   // The receiving node does not rely on the sender's view.
   members_.erase(members_.begin());
@@ -277,7 +285,7 @@ TEST_F(NodeMeshTest, DriftFailsClosedAndIsRepaired) {
   StopPrograms(0);
   On(0).RepairMesh(false, "");
   EXPECT_TRUE(Reaches(kDb, kWeb));
-  EXPECT_EQ(Lookup(kWeb, "db"), kDb);
+  EXPECT_EQ(AwaitName(kWeb, "db"), kDb);
 }
 
 TEST_F(NodeMeshTest, TheNextAgentAdoptsOrRebuildsTheMesh) {
@@ -288,7 +296,7 @@ TEST_F(NodeMeshTest, TheNextAgentAdoptsOrRebuildsTheMesh) {
   EXPECT_TRUE(Reaches(kWeb, kDb));
   members_.back().networks[0].aliases = {"pg"};
   SendViews();
-  EXPECT_EQ(Lookup(kWeb, "pg"), kDb);
+  EXPECT_EQ(AwaitName(kWeb, "pg"), kDb);
   EXPECT_TRUE(Reaches(kWeb, kDb) && IsBlocked(kBlog, kWeb));
   EXPECT_EQ(Children(), programs);
 
