@@ -322,8 +322,19 @@ void JobService::Serve(const Caller& caller, jobs::AgentCall call,
     asked.set_server_address(node_->api_address());
   }
   *asked.mutable_agent() = std::move(call);
-  if (asked.agent().has_poll()) return Poll(asked, std::move(reply));
-  AskLeader(asked, std::move(reply));
+  if (!asked.agent().has_poll()) return AskLeader(asked, std::move(reply));
+  if (node_->state().Has(fsm::Feature::kContainers))
+    return Poll(asked, std::move(reply));
+  // The leader's build may refuse newer facts. Drop them only if it does,
+  // because this server may just lag behind a cluster whose jobs rely on them.
+  Poll(asked, [this, asked, reply = std::move(reply)](
+                  absl::StatusOr<jobs::Work> work) mutable {
+    if (work.ok() || CodeOf(work.status()) != ErrorCode::kConfigMismatch)
+      return reply(std::move(work));
+    jobs::DropLevel8Facts(
+        asked.mutable_agent()->mutable_poll()->mutable_facts());
+    Poll(asked, std::move(reply));
+  });
 }
 
 // On a follower, polls may use only part of the forwarding capacity, so that
