@@ -90,7 +90,7 @@ absl::Status DecodeVariableRequest(absl::string_view body,
   const NomadFields fields(*object, &status);
   const std::string name_space = fields.String("Namespace");
   status.Update(CheckNamespace(name_space));
-  if (!name_space.empty() && name_space != "*" &&
+  if (status.ok() && !name_space.empty() && name_space != "*" &&
       request->name_space == "default")
     request->name_space = name_space;
   if (const auto* items = fields.Object("Items"))
