@@ -17,6 +17,22 @@ _LOCAL = {
     "rules_proto": "/usr/share/bazel/rules/proto",
 }
 
+# The web UI's libraries; see //third_party/web.
+_WEB = {
+    "debian_dygraphs": "/usr/share/javascript/dygraphs",
+    "debian_xterm": "/usr/share/nodejs/xterm/lib",
+}
+
+_WEB_BUILD = """
+exports_files(glob(["**/*.css", "**/*.js"]))
+
+filegroup(
+    name = "scripts",
+    srcs = glob(["**/*.js"]),
+    visibility = ["//visibility:public"],
+)
+"""
+
 def jaco_repositories():
     """Defines the repositories that the workspace does not have yet."""
     if not native.existing_rule("rules_cc"):
@@ -24,6 +40,13 @@ def jaco_repositories():
     for name, path in _LOCAL.items():
         if not native.existing_rule(name):
             native.local_repository(name = name, path = path)
+    for name, path in _WEB.items():
+        if not native.existing_rule(name):
+            native.new_local_repository(
+                name = name,
+                path = path,
+                build_file_content = _WEB_BUILD,
+            )
 
     # Every test depends on the coverage tools, though we never run them.
     if not native.existing_rule("remote_coverage_tools"):
