@@ -115,6 +115,8 @@ absl::Status Change::RunCommand() {
       return PutPool(command_.pool_put());
     case Command::kPoolDelete:
       return DeletePool(command_.pool_delete());
+    case Command::kJobTag:
+    case Command::kHostMeta:
     case Command::CHANGE_NOT_SET:
       break;
   }
