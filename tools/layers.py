@@ -78,7 +78,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/net/grpc/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF),
     ('jaco/net/http1/**', [
         'boost/beast/core/flat_buffer.hpp', 'boost/beast/http/*',
-        'boost/system/*',
+        'boost/system/*', 'openssl/sha.h', 'wslay/*',
     ]),
     ('jaco/kv/rocksdb/**', ['rocksdb/**'] + _PROTOBUF),
     ('jaco/variables/**', ['sodium.h'] + _PROTOBUF + _JSON),

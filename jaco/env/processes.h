@@ -3,6 +3,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/base/time.h"
+#include "jaco/env/byte_stream.h"
 
 namespace jaco::env {
 
@@ -302,6 +304,13 @@ class Processes {
   // of a script outlives the timeout.
   virtual void Ask(const ProcessId& id, Probe probe,
                    absl::AnyInvocable<void(ProbeResult)> done) = 0;
+
+  // Connects to a helper that runs one command inside the process's sandbox and
+  // speaks the protocol of jobs/exec/exec_frames.h. Closing the stream kills
+  // the command. Returns null if the process cannot be reached.
+  virtual std::unique_ptr<ByteStream> Exec(const ProcessId& /*id*/) {
+    return nullptr;
+  }
 
   // Reads part of a task's output. A stream without a file reads as empty.
   virtual void ReadLog(

@@ -7,8 +7,11 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/strings/string_view.h"
 
 namespace jaco::net {
+
+inline constexpr int kSwitchingProtocols = 101;
 
 // A stream is destroyed after its end was sent or when the client disconnects.
 // Must be used on the event loop thread.
@@ -29,6 +32,18 @@ class BodyStream {
   // Returns the bytes to send after a few idle seconds, so that both sides can
   // detect a dead connection. If empty, nothing is sent.
   virtual std::string Heartbeat() { return ""; }
+
+  // ---- A response with status 101 is a WebSocket. Each result of Next and
+  // Heartbeat is then one text message. The stream must do nothing before one
+  // of its methods is called, because the request may not be a valid upgrade.
+
+  // Takes a message from the client. Returns false to get no further messages
+  // until it has called `ready`.
+  virtual bool Receive(absl::string_view /*message*/, Ready /*ready*/) {
+    return true;
+  }
+  // Returns why the stream has ended, or an empty string after a normal end.
+  virtual std::string Failure() { return ""; }
 };
 
 }  // namespace jaco::net
