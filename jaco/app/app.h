@@ -17,6 +17,7 @@
 #include "jaco/kv/etcd/pages.h"
 #include "jaco/kv/service/retention.h"
 #include "jaco/net/api/http_types.h"
+#include "jaco/ops/monitor/daemon_status.h"
 #include "jaco/server/api.h"
 #include "jaco/server/options.h"
 
@@ -56,6 +57,9 @@ class App : public server::CallSource {
   virtual bool HandOver() = 0;
   virtual void Leave(Done done) = 0;
   virtual void EndWaits() = 0;
+  // These update the server's DaemonStatus.
+  virtual void Report(const server::BackupStatus& status) = 0;
+  virtual void Report(const server::BrowserTlsStatus& status) = 0;
 
   // Returns the underlying server, for read-only access.
   virtual ServerApp& inside() = 0;

@@ -84,6 +84,14 @@ void ServerApp::Leave(Done done) {
       });
 }
 
+void ServerApp::Report(const server::BackupStatus& status) {
+  server_.Get<server::DaemonStatus>().Set(status);
+}
+
+void ServerApp::Report(const server::BrowserTlsStatus& status) {
+  server_.Get<server::DaemonStatus>().Set(status);
+}
+
 void ServerApp::Collect(Metrics* metrics) {
   server_.Collect(metrics);
   etcd_.Collect(metrics);

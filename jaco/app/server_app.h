@@ -49,6 +49,8 @@ class ServerApp final : public App, public MetricsSource {
   bool HandOver() override { return server_.HandOver(); }
   void Leave(Done done) override;
   void EndWaits() override { server_.EndWaits(); }
+  void Report(const server::BackupStatus& status) override;
+  void Report(const server::BrowserTlsStatus& status) override;
   ServerApp& inside() override { return *this; }
 
   // Appends all metrics except the Raft metrics, which the router adds.

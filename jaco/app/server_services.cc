@@ -34,6 +34,7 @@
 #include "jaco/ops/backup/import_service.h"
 #include "jaco/ops/events/event_service.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
+#include "jaco/ops/monitor/daemon_status.h"
 #include "jaco/ops/overview/overview_service.h"
 #include "jaco/ops/redis/bootstrap_actions.h"
 #include "jaco/server/leader_call.pb.h"
@@ -78,6 +79,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
                        const IntegrityOptions& integrity,
                        const AccessOptions& access, Services* services) {
   services->Add<AccessSettings>(access);
+  services->Add<DaemonStatus>();
   services->Add<AuditService>(node);
   auto& tokens = services->Add<TokenService>(node, AgentWithSecret);
   services->Add<RoleService>(node);

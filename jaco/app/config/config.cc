@@ -248,6 +248,8 @@ absl::Status CheckSecrets(const std::string& path, bool key_inside,
            {"bootstrap_key", config->bootstrap_key_file},
            {"agent_token", token_inside ? path : ""},
            {"agent_token", config->agent.token_file},
+           {"backup passphrase", config->backups.passphrase_file},
+           {"web UI key", config->ui_key_file},
            {"seal key", config->seal_key_file}}) {
     if (file.empty()) continue;
     auto warning = host.CheckPrivate(what, file);

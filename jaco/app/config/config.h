@@ -17,6 +17,7 @@
 #include "jaco/app/config/etcd_config.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/time.h"
+#include "jaco/ops/backup/schedule_options.h"
 #include "jaco/ops/integrity/integrity_options.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/access_settings.h"
@@ -74,6 +75,9 @@ struct Config {
   int64_t keys_history_revisions = 0;
   server::IntegrityOptions integrity;
   server::AccessOptions access;
+  server::BackupScheduleOptions backups;
+  std::string ui_cert_file;  // If empty, the browser CA issues a certificate.
+  std::string ui_key_file;
   AgentConfig agent;
   DnsConfig dns;
   // The next two are as in server::JobOptions.

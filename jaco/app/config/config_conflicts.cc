@@ -227,6 +227,20 @@ absl::Status CheckAgent(const AgentConfig& agent) {
       "issue --agent`");
 }
 
+// ---- Scheduled backups and the web UI.
+
+absl::Status CheckOps(const Config& config) {
+  if (config.ui_cert_file.empty() != config.ui_key_file.empty()) {
+    return InvalidValue("ui_cert_file and ui_key_file must be set together");
+  }
+  if (config.backups.directory.empty() !=
+      config.backups.passphrase_file.empty()) {
+    return InvalidValue(
+        "backup_dir and backup_passphrase_file must be set together");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckSettingConflicts(Config* config) {
@@ -234,6 +248,7 @@ absl::Status CheckSettingConflicts(Config* config) {
   if (status.ok()) status = CheckBootstrap(*config);
   if (status.ok()) status = CheckEtcdPeers(config->etcd.peers);
   if (status.ok()) status = CheckAgent(config->agent);
+  if (status.ok()) status = CheckOps(*config);
   return status.ok() ? CheckEtcd(config) : status;
 }
 

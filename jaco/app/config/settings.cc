@@ -12,6 +12,7 @@
 #include "jaco/app/config/settings_etcd_peers.h"
 #include "jaco/app/config/settings_jobs.h"
 #include "jaco/app/config/settings_mesh.h"
+#include "jaco/app/config/settings_ops.h"
 #include "jaco/app/config/settings_tasks.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
@@ -421,6 +422,7 @@ absl::Span<const Setting> Settings() {
     all->insert(all->end(), MeshSettings().begin(), MeshSettings().end());
     all->insert(all->end(), AccessSettingRows().begin(),
                 AccessSettingRows().end());
+    all->insert(all->end(), OpsSettings().begin(), OpsSettings().end());
     return all;
   }();
   return *kAll;

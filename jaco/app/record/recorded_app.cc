@@ -215,6 +215,14 @@ void RecordedApp::EndWaits() {
   input_log().Enter(Input::kOrder, Order::kEndWaits);
 }
 
+void RecordedApp::Report(const server::BackupStatus& status) {
+  input_log().Enter(Input::kOrder, Order::kBackupStatus, status);
+}
+
+void RecordedApp::Report(const server::BrowserTlsStatus& status) {
+  input_log().Enter(Input::kOrder, Order::kBrowserTlsStatus, status);
+}
+
 void RecordedApp::OnOrder(Unpacker& arguments) {
   switch (arguments.Take<Order>()) {
     case Order::kEtcdUrls:
@@ -228,6 +236,10 @@ void RecordedApp::OnOrder(Unpacker& arguments) {
       return app_->Leave(Outward(done_));
     case Order::kEndWaits:
       return app_->EndWaits();
+    case Order::kBackupStatus:
+      return app_->Report(arguments.Take<server::BackupStatus>());
+    case Order::kBrowserTlsStatus:
+      return app_->Report(arguments.Take<server::BrowserTlsStatus>());
   }
 }
 

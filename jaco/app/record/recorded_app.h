@@ -49,6 +49,8 @@ class RecordedApp final : public app::App {
   bool HandOver() override;
   void Leave(Done done) override;
   void EndWaits() override;
+  void Report(const server::BackupStatus& status) override;
+  void Report(const server::BrowserTlsStatus& status) override;
   app::ServerApp& inside() override { return *app_; }
 
  private:
@@ -57,7 +59,9 @@ class RecordedApp final : public app::App {
     kReload,
     kHandOver,
     kLeave,
-    kEndWaits
+    kEndWaits,
+    kBackupStatus,
+    kBrowserTlsStatus
   };
   struct World;
 

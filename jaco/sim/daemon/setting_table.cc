@@ -271,6 +271,16 @@ struct SettingRowBuilder {
     Add("acme_email", "a@b.test|!a|!a b@c.test", agent.acme_email);
   }
 
+  void AddOpsRows() {
+    Add("backup_dir", kPath, config.backups.directory);
+    Add("backup_passphrase_file", kKeyFile, config.backups.passphrase_file);
+    Add("backup_interval", "1s>1000|8760h>31536000000|!0|!999ms|!8761h",
+        config.backups.interval, "21600000");
+    Add("backup_retain", "#1 10000", config.backups.retain, "28");
+    Add("ui_cert_file", kPath, config.ui_cert_file);
+    Add("ui_key_file", kKeyFile, config.ui_key_file);
+  }
+
   void AddAccessRows() {
     const auto& access = server.access;
     Add("allow_jobs_raw_exec", kBool, access.allow_jobs_raw_exec, "0");
@@ -299,6 +309,7 @@ std::vector<SettingRow> SettingRows(const cmd::Config& config,
   builder.AddTaskRows();
   builder.AddMeshRows();
   builder.AddAccessRows();
+  builder.AddOpsRows();
   return std::move(builder.rows);
 }
 

@@ -115,6 +115,10 @@ class SettingsModel {
 
   void PredictDependencies() {
     constexpr std::pair<const char*, const char*> kNeeds[] = {
+        {"backup_dir", "backup_passphrase_file"},
+        {"backup_passphrase_file", "backup_dir"},
+        {"ui_cert_file", "ui_key_file"},
+        {"ui_key_file", "ui_cert_file"},
         {"etcd_cert_file", "etcd_key_file"},
         {"etcd_key_file", "etcd_cert_file"},
         {"etcd_client_cert_auth", "etcd_trusted_ca_file"},
@@ -198,8 +202,9 @@ class SettingsModel {
     case_.RefuseIf(!bootstrap.empty() && bootstrap != "/key", bootstrap,
                    bootstrap == "/bad-key" ? ErrorCode::kValidationFailed
                                            : ErrorCode::kNotFound);
-    std::vector<std::string> files = {seal, bootstrap,
-                                      Value("agent_token_file")};
+    std::vector<std::string> files = {
+        seal, bootstrap, Value("agent_token_file"),
+        Value("backup_passphrase_file"), Value("ui_key_file")};
     for (const char* key : {"bootstrap_key", "agent_token"}) {
       if (case_.keys_in_file.contains(key)) files.push_back(case_.path);
     }
