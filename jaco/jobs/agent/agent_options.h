@@ -22,6 +22,10 @@ class TaskStorage;
 class TaskVault;
 }  // namespace jaco::env
 
+namespace jaco::inspect {
+class Inspector;
+}  // namespace jaco::inspect
+
 namespace jaco::agent {
 
 class Servers;
@@ -65,6 +69,7 @@ struct AgentDeps {
   env::TaskStorage* storage = nullptr;
   env::TaskVault* vault = nullptr;      // Null if the node has no Vault.
   env::TaskIngress* ingress = nullptr;  // Null if the node serves no ingress.
+  inspect::Inspector* inspector = nullptr;  // Null on a simulated node.
   // Called before the agent becomes a new node because a clone has taken over
   // its identity. May be null.
   std::function<void()> displaced = {};

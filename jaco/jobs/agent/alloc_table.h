@@ -52,6 +52,11 @@ class AllocTable {
 
   // Returns the allocation's runner, or null if it is not on this node.
   AllocRunner* Find(const std::string& id);
+  // Calls `visit` with the runner of each allocation.
+  template <typename Visit>
+  void ForEach(Visit visit) const {
+    for (const auto& [id, entry] : entries_) visit(*entry.runner);
+  }
   bool IsEmpty() const;
   // Returns true if an unfinished allocation uses the volume with this ID.
   bool UsesVolume(const std::string& id) const;

@@ -6,9 +6,11 @@
 #include <compare>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
+#include "jaco/jobs/inspect/full_disk.h"
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/model/dry_run_result.h"
@@ -91,6 +93,14 @@ class Jobs : public Service {
   // validation_failed or rate_limited.
   virtual void Send(jobs::AgentRequest agent_request,
                     Reply<jobs::AgentRequestResult> reply) = 0;
+
+  // Returns up to 1,000 nearly full disks of ready nodes, fullest first. Agents
+  // report to the leader, so the result is empty on other servers.
+  virtual std::vector<jobs::FullDisk> KnownFullDisks() const { return {}; }
+  // Asks the leader for its KnownFullDisks, without waiting for an election.
+  virtual void ListFullDisks(Reply<std::vector<jobs::FullDisk>> reply) {
+    reply(KnownFullDisks());
+  }
 
   // Asks the leader to collect garbage regardless of its age. Calls `done` once
   // the collection has started.
