@@ -9,6 +9,7 @@
 #include "jaco/app/server_gate.h"
 #include "jaco/auth/acl/acl_service.h"
 #include "jaco/auth/role/role_service.h"
+#include "jaco/auth/session/access_audit.h"
 #include "jaco/auth/token/token_service.h"
 #include "jaco/auth/user/user_service.h"
 #include "jaco/cluster/ca/certificates.h"
@@ -86,6 +87,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& alarms = services->Add<AlarmService>(node);
   services->Add<JobService>(node, keys, access);
   services->Add<AclService>(node);
+  services->Add<AccessAudit>(node);
   services->Add<VariableService>(node, HasNamespace);
   services->Add<EventService>(node);
   services->Add<UploadService>(node, keys, &keys->space());

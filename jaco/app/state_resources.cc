@@ -4,6 +4,7 @@
 
 #include "jaco/auth/acl/acl_state.h"
 #include "jaco/auth/role/role_state.h"
+#include "jaco/auth/session/session_state.h"
 #include "jaco/auth/token/token_state.h"
 #include "jaco/auth/user/user_state.h"
 #include "jaco/jobs/certificates/ingress_state.h"
@@ -31,6 +32,7 @@ ResourceList StateResources() {
       NamedState<RoleState>(),     NamedState<AlarmState>(),
       NamedState<JobState>(),      NamedState<AclState>(),
       NamedState<VariableState>(), NamedState<IngressState>(),
+      NamedState<SessionState>(),
   };
 }
 

@@ -53,6 +53,9 @@ enum class Feature : uint32_t {
   // Jobs may use containers, volumes, networks, secrets, lifecycle tasks,
   // namespaces and node pools.
   kContainers = 8,
+  // Exec sessions, actions, audited reads, browser sessions, ACL roles,
+  // permissions per job, and the other commands that operators use with them.
+  kOperations = 9,
 };
 
 }  // namespace jaco::fsm

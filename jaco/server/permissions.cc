@@ -63,32 +63,85 @@ std::optional<uint32_t> RuleDistance(const NamespaceRule& rule,
   return rule.distance + static_cast<uint32_t>(distance);
 }
 
+bool MatchesJob(absl::string_view glob, absl::string_view id) {
+  const size_t run = std::min(id.find("/periodic-"), id.find("/dispatch-"));
+  return !id.empty() &&
+         (MatchesGlob(glob, id) || MatchesGlob(glob, id.substr(0, run)));
+}
+
+// What a permission is needed for. An empty `job` means the whole namespace.
+struct PermissionScope {
+  absl::string_view name_space;
+  absl::string_view job = {};
+  bool any_job = false;
+};
+
+uint64_t GrantedBy(const NamespaceRule& rule, const PermissionScope& scope) {
+  uint64_t granted = rule.granted;
+  for (const JobRule& job : rule.jobs) {
+    if (scope.any_job || MatchesJob(job.glob, scope.job))
+      granted |= job.granted;
+  }
+  return granted;
+}
+
 struct NamespaceGrant {
-  uint32_t granted = 0;
+  uint64_t granted = 0;
   bool denied = false;
 };
 
 // Combines the roles with the rules that match the namespace most closely.
 NamespaceGrant GrantIn(const Permissions& rights,
-                       absl::string_view name_space) {
+                       const PermissionScope& scope) {
   NamespaceGrant grant{rights.granted};
   uint32_t closest = UINT32_MAX;
   for (const NamespaceRule& rule : rights.namespaces) {
-    const auto distance = RuleDistance(rule, name_space);
+    const auto distance = RuleDistance(rule, scope.name_space);
     if (!distance || *distance > closest) continue;
     if (*distance < closest) grant = {rights.granted};
     closest = *distance;
-    grant.granted |= rule.granted;
+    grant.granted |= GrantedBy(rule, scope);
     grant.denied |= rule.denies;
   }
   if (grant.denied) grant.granted &= kClusterWide;
   return grant;
 }
 
-uint32_t GrantedAnywhere(const Permissions& rights) {
-  uint32_t granted = rights.granted;
-  for (const NamespaceRule& rule : rights.namespaces) granted |= rule.granted;
+uint64_t GrantedAnywhere(const Permissions& rights) {
+  uint64_t granted = rights.granted;
+  for (const NamespaceRule& rule : rights.namespaces) {
+    granted |= GrantedBy(rule, {.any_job = true});
+  }
   return granted;
+}
+
+bool MayInScope(const Caller& caller, const PermissionScope& scope,
+                TokenPermission right) {
+  if (caller.rights == nullptr) return true;
+  uint64_t enough = right;
+  if ((right & kPartsOfSubmitting) != 0) enough |= kSubmitJobs;
+  if (right == kReadScaling || right == kReadUsage) enough |= kReadJobs;
+  if (right == kRunActions) enough |= kExecTasks;
+  const uint64_t granted = scope.name_space == kAllNamespaces
+                               ? GrantedAnywhere(*caller.rights)
+                               : GrantIn(*caller.rights, scope).granted;
+  return (granted & enough) != 0;
+}
+
+PermissionScope CurrentScope(const Caller& caller) {
+  if (caller.rights == nullptr) return {"default"};
+  return {caller.rights->name_space, caller.rights->job,
+          caller.rights->any_job};
+}
+
+Caller WithScope(Caller caller, const PermissionScope& scope) {
+  if (caller.rights == nullptr) return caller;
+  auto rights = std::make_shared<Permissions>(*caller.rights);
+  rights->name_space = std::string(scope.name_space);
+  rights->job = std::string(scope.job);
+  rights->any_job = scope.any_job;
+  caller.rights = std::move(rights);
+  return caller;
 }
 
 }  // namespace
@@ -101,6 +154,12 @@ bool AddRole(absl::string_view role, Permissions* rights) {
     rights->all_volumes = true;
   } else if (role == "raw-exec") {
     rights->granted |= kRunRawExec;
+  } else if (role == "exec") {
+    rights->granted |= kListJobs | kReadJobs | kExecTasks;
+  } else if (role == "node-exec") {
+    rights->granted |= kListJobs | kReadJobs | kExecTasks | kExecOnNodes;
+  } else if (role == "files") {
+    rights->granted |= kListJobs | kReadJobs | kReadLogs | kReadFiles;
   } else if (role == "variables") {
     rights->all_variables = true;
   } else if (absl::ConsumePrefix(&role, kKeyRolePrefix)) {
@@ -121,17 +180,25 @@ int GlobDistance(absl::string_view glob, absl::string_view text) {
 }
 
 Caller InNamespace(Caller caller, absl::string_view name_space) {
-  if (caller.rights == nullptr || caller.rights->name_space == name_space)
-    return caller;
-  auto rights = std::make_shared<Permissions>(*caller.rights);
-  rights->name_space = std::string(name_space);
-  caller.rights = std::move(rights);
-  return caller;
+  return WithScope(std::move(caller), {name_space});
+}
+
+Caller InJob(Caller caller, absl::string_view name_space,
+             absl::string_view job_id) {
+  return WithScope(std::move(caller), {name_space, job_id});
+}
+
+Caller InAnyJob(Caller caller, absl::string_view name_space) {
+  return WithScope(std::move(caller),
+                   {.name_space = name_space, .any_job = true});
+}
+
+Caller InScopeOf(Caller caller, const Caller& other) {
+  return WithScope(std::move(caller), CurrentScope(other));
 }
 
 bool May(const Caller& caller, TokenPermission right) {
-  return caller.rights == nullptr ||
-         MayIn(caller, caller.rights->name_space, right);
+  return MayInScope(caller, CurrentScope(caller), right);
 }
 
 bool May(const Caller& caller, VariableUse use, absl::string_view path) {
@@ -141,14 +208,12 @@ bool May(const Caller& caller, VariableUse use, absl::string_view path) {
 
 bool MayIn(const Caller& caller, absl::string_view name_space,
            TokenPermission right) {
-  if (caller.rights == nullptr) return true;
-  uint32_t enough = right;
-  if ((right & kPartsOfSubmitting) != 0) enough |= kSubmitJobs;
-  if (right == kReadScaling) enough |= kReadJobs;
-  const uint32_t granted = name_space == kAllNamespaces
-                               ? GrantedAnywhere(*caller.rights)
-                               : GrantIn(*caller.rights, name_space).granted;
-  return (granted & enough) != 0;
+  return MayInScope(caller, {name_space}, right);
+}
+
+bool MayForJob(const Caller& caller, absl::string_view name_space,
+               absl::string_view job_id, TokenPermission right) {
+  return MayInScope(caller, {name_space, job_id}, right);
 }
 
 // For variables, all matching namespace rules apply, each weighted by its
@@ -158,7 +223,7 @@ bool MayIn(const Caller& caller, absl::string_view name_space, VariableUse use,
   if (caller.rights == nullptr) return true;
   const Permissions& rights = *caller.rights;
   if (name_space == kAllNamespaces) name_space = "default";
-  if (GrantIn(rights, name_space).denied) return false;
+  if (GrantIn(rights, {name_space}).denied) return false;
   ClosestRules closest(path);
   closest.Add(rights.variables, 0);
   for (const NamespaceRule& rule : rights.namespaces) {
@@ -172,7 +237,8 @@ bool MayIn(const Caller& caller, absl::string_view name_space, VariableUse use,
 bool MaySee(const Caller& caller, absl::string_view name_space) {
   if (caller.rights == nullptr) return true;
   const Permissions& rights = *caller.rights;
-  const NamespaceGrant grant = GrantIn(rights, name_space);
+  const NamespaceGrant grant =
+      GrantIn(rights, {.name_space = name_space, .any_job = true});
   const auto has_variables = [name_space](const NamespaceRule& rule) {
     return !rule.variables.empty() && MatchesGlob(rule.glob, name_space);
   };

@@ -14,7 +14,7 @@ namespace jaco::server {
 
 // The values are bit flags. They are stored in policy rows and must never
 // change.
-enum TokenPermission : uint32_t {
+enum TokenPermission : uint64_t {
   kListJobs = 1U << 0,
   kParseJobs = 1U << 1,
   kReadJobs = 1U << 2,
@@ -48,10 +48,23 @@ enum TokenPermission : uint32_t {
   kCreateVolumes = 1U << 28,
   kDeleteVolumes = 1U << 29,
   kRunRawExec = 1U << 30,
+  // Policies store the following only from Feature::kOperations on.
+  kExecTasks = 1ULL << 32,
+  kExecOnNodes = 1ULL << 33,  // also needed for tasks without isolation
+  kRunActions = 1ULL << 34,   // kExecTasks implies this permission
+  kReadFiles = 1ULL << 35,
+  kReadUsage = 1ULL << 36,  // kReadJobs implies this permission
+  // kSubmitJobs implies each of the following.
+  kTagJobs = 1ULL << 37,
+  kCollectAllocations = 1ULL << 38,
+  kDeleteServices = 1ULL << 39,
+  kUnblockDeployments = 1ULL << 40,
 };
-inline constexpr uint32_t kPartsOfSubmitting = kReadScaling - kRegisterJobs;
+inline constexpr uint64_t kPartsOfSubmitting =
+    (kReadScaling - kRegisterJobs) | kTagJobs | kCollectAllocations |
+    kDeleteServices | kUnblockDeployments;
 // All other permissions are granted per namespace.
-inline constexpr uint32_t kClusterWide = kRegisterJobs - kReadHosts;
+inline constexpr uint64_t kClusterWide = kRegisterJobs - kReadHosts;
 
 // In a request, stands for every namespace that the caller may use.
 inline constexpr absl::string_view kAllNamespaces = "*";
@@ -70,19 +83,26 @@ struct VariableRule {
   uint32_t uses = 0;  // VariableUse bits
 };
 
+// A `job` block of a policy. It adds to the permissions of its namespace.
+struct JobRule {
+  std::string glob;      // matches job IDs
+  uint64_t granted = 0;  // `TokenPermission` bits
+};
+
 // A `namespace` block of a policy.
 struct NamespaceRule {
   std::string glob;
-  uint32_t granted = 0;  // `TokenPermission` bits
+  uint64_t granted = 0;  // `TokenPermission` bits
   bool denies = false;
   std::vector<VariableRule> variables = {};
   uint32_t distance = 0;  // is added to the GlobDistance of `glob`
+  std::vector<JobRule> jobs = {};
 };
 
 // `granted`, `all_variables` and `variables` apply in every namespace that no
 // rule denies.
 struct Permissions {
-  uint32_t granted = 0;                 // `TokenPermission` bits
+  uint64_t granted = 0;                 // `TokenPermission` bits
   bool all_variables = false;           // allows all that no rule denies
   std::vector<VariableRule> variables;  // the closest matching glob applies
   std::vector<std::string> key_roles;   // key store roles, sorted
@@ -91,8 +111,11 @@ struct Permissions {
   // The host volumes that jobs may mount. Uses the bits for reading, writing
   // and denying variables.
   std::vector<VariableRule> volumes = {};
-  bool all_volumes = false;            // allows all that no rule denies
-  std::string name_space = "default";  // see InNamespace
+  bool all_volumes = false;                // allows all that no rule denies
+  std::string name_space = "default";      // see InNamespace
+  std::string job = {};                    // see InJob
+  bool any_job = false;                    // see InAnyJob
+  std::vector<std::string> role_ids = {};  // of the token's ACL roles
 };
 
 // The prefix of a token role that refers to a key store role.
@@ -107,9 +130,17 @@ bool AddRole(absl::string_view role, Permissions* rights);
 // the number of characters that the stars match.
 int GlobDistance(absl::string_view glob, absl::string_view text);
 
-// Returns a copy of `caller` for which May answers about `name_space`. The
-// router passes such a copy to each handler.
+// Returns a copy of `caller` for which May answers about all of `name_space`.
 Caller InNamespace(Caller caller, absl::string_view name_space);
+// Returns a copy of `caller` for which May answers about one job.
+Caller InJob(Caller caller, absl::string_view name_space,
+             absl::string_view job_id);
+// Returns a copy of `caller` for which May is true if it is for some job. The
+// router passes such a copy to each handler, which must check the actual job.
+Caller InAnyJob(Caller caller, absl::string_view name_space);
+// Returns a copy of `caller` for which May answers about the same namespace and
+// job as for `other`.
+Caller InScopeOf(Caller caller, const Caller& other);
 
 // Returns true if the caller has the permission in the request's namespace.
 // Always returns true for operators, even read-only ones. A permission includes
@@ -124,6 +155,11 @@ bool MayIn(const Caller& caller, absl::string_view name_space,
            TokenPermission right);
 bool MayIn(const Caller& caller, absl::string_view name_space, VariableUse use,
            absl::string_view path);
+
+// Like MayIn, for one job. The rules for a job also cover its periodic and
+// dispatched runs.
+bool MayForJob(const Caller& caller, absl::string_view name_space,
+               absl::string_view job_id, TokenPermission right);
 
 // Returns true if the caller has any permission in the namespace.
 bool MaySee(const Caller& caller, absl::string_view name_space);

@@ -73,8 +73,8 @@ void KeepDefaultNamespace(fsm::Policy& policy) {
     fsm::PolicyRule& rule = *policy.add_rules();
     rule.set_of_namespace(true);
     rule.set_distance(static_cast<uint32_t>(distance));
-    rule.set_granted(block.granted());
-    if (block.denies()) rule.set_denied(~kClusterWide);
+    rule.set_granted(static_cast<uint32_t>(block.granted()));
+    if (block.denies()) rule.set_denied(static_cast<uint32_t>(~kClusterWide));
     *rule.mutable_variables() = block.variables();
   }
   policy.clear_namespaces();

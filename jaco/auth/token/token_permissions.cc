@@ -102,7 +102,7 @@ std::shared_ptr<const Permissions> PermissionsOf(
   if (!token.has_scope()) return nullptr;
   const auto rights = std::make_shared<Permissions>();
   for (const std::string& role : token.scope().roles()) AddRole(role, &*rights);
-  uint32_t denied = 0;
+  uint64_t denied = 0;
   const auto& policies = state.Get<fsm::AclState>().policies();
   for (const std::string& name : token.scope().policies()) {
     rights->policies.push_back(name);

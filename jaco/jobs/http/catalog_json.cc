@@ -61,7 +61,7 @@ std::map<std::string, TagsByService> TagsOf(const jobs::JobTables& tables,
     for (const jobs::Instance& one : jobs::InstancesOf(tables, it->first)) {
       if (!datacenter.empty() && one.datacenter() != datacenter) continue;
       const std::string name_space(jobs::NamespaceOf(one.job_id()));
-      if (!namespaces.Has(name_space)) continue;
+      if (!namespaces.HasJob(one.job_id())) continue;
       tags[name_space][it->first].insert(one.tags().begin(), one.tags().end());
     }
   }

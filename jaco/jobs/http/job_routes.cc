@@ -48,8 +48,8 @@ absl::StatusOr<JobRequest> AuthorizedJobOf(const RouteCall& call) {
   const std::string key = request.ok() ? request->registration.job().id() : "";
   const std::string name_space =
       NamespaceOfRequest(call.query, call.body, jobs::NamespaceOf(key));
-  const absl::Status may =
-      CheckAccess(call.access, InNamespace(call.caller, name_space));
+  const absl::Status may = CheckAccess(
+      call.access, InJob(call.caller, name_space, jobs::JobIdOf(key)));
   if (!may.ok()) return may;
   if (request.ok()) {
     request->registration.mutable_job()->set_id(
@@ -105,9 +105,8 @@ void StopJob(RouteCall call) {
   command.mutable_job_stop()->set_job_id(call.argument);
   command.mutable_job_stop()->set_purge(FlagOf(call, "purge", &status));
   if (command.job_stop().purge()) {
-    status.Update(CheckAccess(
-        Access::kPurgeJobs,
-        InNamespace(call.caller, jobs::NamespaceOf(call.argument))));
+    status.Update(
+        CheckJobAccess(Access::kPurgeJobs, call.caller, call.argument));
   }
   status.Update(RefuseFlag(call, "no_shutdown_delay"));
   if (!status.ok()) return call.answer.Fail(status);

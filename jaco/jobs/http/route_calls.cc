@@ -6,10 +6,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/auth/session/access_audit.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/http/job_json.h"
 #include "jaco/jobs/http/requests_json.h"
 #include "jaco/net/api/nomad_paths.h"
+#include "jaco/net/api/route_streams.h"
 
 namespace jaco::net {
 namespace {
@@ -54,7 +56,7 @@ absl::Status CheckTopicAccess(const jobs::JobTables& tables,
   if (caller.rights == nullptr) return absl::OkStatus();
   const std::string* const key = JobOfTopic(tables, topic);
   if (key == nullptr) return absl::OkStatus();
-  return CheckAccess(access, InNamespace(caller, jobs::NamespaceOf(*key)));
+  return CheckJobAccess(access, caller, *key);
 }
 
 }  // namespace
@@ -64,13 +66,59 @@ absl::StatusOr<std::string> KeyOfJob(const RouteCall& call,
   const std::string name_space =
       NamespaceOfRequest(call.query, call.body, jobs::kDefaultNamespace);
   absl::Status status = CheckNamespace(name_space);
-  status.Update(CheckAccess(call.access, InNamespace(call.caller, name_space)));
+  status.Update(CheckAccess(call.access, InJob(call.caller, name_space, id)));
   if (!status.ok()) return status;
   if (absl::StrContains(id, jobs::kJobKeySeparator)) {
     return MakeError(ErrorCode::kValidationFailed,
                      "a job ID cannot contain control characters");
   }
   return jobs::JobKey(name_space, id);
+}
+
+absl::Status CheckJobAccess(Access access, const server::Caller& caller,
+                            absl::string_view job_key) {
+  return CheckAccess(access, InJob(caller, jobs::NamespaceOf(job_key),
+                                   jobs::JobIdOf(job_key)));
+}
+
+void AuditRead(const RouteCall& call, absl::string_view what,
+               absl::string_view job_key) {
+  auto* const audit = call.services().Find<server::AccessAudit>();
+  if (audit == nullptr) return;
+  server::AccessAudit::Details subject = {{"read", std::string(what)}};
+  server::AccessAudit::Details details;
+  if (!job_key.empty()) {
+    subject.emplace("namespace", jobs::NamespaceOf(job_key));
+    subject.emplace("job", jobs::JobIdOf(job_key));
+  }
+  if (what == "logs" || what == "files") {
+    details = {{"allocation", call.argument},
+               {"task", call.query.First("task").value_or("")},
+               {"path", call.query.First("path").value_or("")}};
+  }
+  audit->RecordRead(call.caller, subject, std::move(details));
+}
+
+void ServeRow(RouteCall call, const server::JobTopic& topic, Handler handler) {
+  const auto* const jobs = call.services().Find<server::Jobs>();
+  if (jobs == nullptr) return call.answer.Fail(NoService());
+  const std::string* const key = JobOfTopic(jobs->tables(), topic);
+  if (key == nullptr) return handler(std::move(call));
+  const server::Caller caller =
+      InJob(call.caller, jobs::NamespaceOf(*key), jobs::JobIdOf(*key));
+  const absl::Status may = CheckAccess(call.access, caller);
+  if (!may.ok()) return call.answer.Fail(may);
+  if (call.access == Access::kReadLogs) AuditRead(call, "logs", *key);
+  if (call.access == Access::kReadFiles) AuditRead(call, "files", *key);
+  if (call.access == Access::kReadUsage &&
+      jobs->tables().FindJob(*key) != nullptr) {
+    AuditRead(call, "usage", *key);
+  }
+  call.answer.WrapReply([&](HttpReply reply) {
+    return ReauthorizeStreams(call.Get<server::RequestGate>(), caller,
+                              call.access, std::move(reply));
+  });
+  handler(std::move(call));
 }
 
 absl::Status CheckRowAccess(const RouteCall& call,
@@ -95,14 +143,19 @@ NamespaceFilter NamespaceFilter::All(const RouteCall& call,
 }
 
 bool NamespaceFilter::Has(absl::string_view name_space) const {
+  return Allows(name_space, "");
+}
+
+bool NamespaceFilter::HasJob(absl::string_view key) const {
+  return Allows(jobs::NamespaceOf(key), jobs::JobIdOf(key));
+}
+
+bool NamespaceFilter::Allows(absl::string_view name_space,
+                             absl::string_view job_id) const {
   if (requested_ != server::kAllNamespaces && requested_ != name_space)
     return false;
-  const auto [known, is_new] = allowed_.try_emplace(std::string(name_space));
-  if (is_new) {
-    const auto now = gate_->Reauthenticate(caller_);
-    known->second = now.ok() && MayIn(*now, name_space, right_);
-  }
-  return known->second;
+  if (!current_) current_ = gate_->Reauthenticate(caller_);
+  return current_->ok() && MayForJob(**current_, name_space, job_id, right_);
 }
 
 server::Jobs* JobsOf(RouteCall& call) {

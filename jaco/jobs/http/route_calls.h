@@ -4,7 +4,7 @@
 #define JACO_JOBS_HTTP_ROUTE_CALLS_H_
 
 #include <cstdint>
-#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +31,18 @@ server::Jobs* JobsOf(RouteCall& call);
 // if the caller lacks the route's access there.
 absl::StatusOr<std::string> KeyOfJob(const RouteCall& call,
                                      const std::string& id);
+// Returns permission_denied unless `caller` has `access` to the job.
+absl::Status CheckJobAccess(Access access, const server::Caller& caller,
+                            absl::string_view job_key);
+// Records in the audit log that the caller reads `what`, such as "usage".
+// `job_key` is empty if the read is not about one job. Does not wait.
+void AuditRead(const RouteCall& call, absl::string_view what,
+               absl::string_view job_key);
+// Runs `handler` if the caller has the route's access to the job of the row
+// that `topic` names. Audits reads of logs, files and usage, and ends a
+// streaming response when the caller loses that access.
+void ServeRow(RouteCall call, const server::JobTopic& topic, Handler handler);
+
 // Wraps the handler of a path with a job's ID, so that its argument is the
 // job's key.
 template <Handler kHandler>
@@ -38,18 +50,19 @@ void OfJob(RouteCall call) {
   auto key = KeyOfJob(call, call.argument);
   if (!key.ok()) return call.answer.Fail(key.status());
   call.argument = *std::move(key);
-  kHandler(std::move(call));
+  const server::JobTopic topic{Topic::kJob, call.argument};
+  ServeRow(std::move(call), topic, kHandler);
 }
 
-// Returns permission_denied unless the caller has the route's access in the
-// namespace of the row that `topic` names. A missing row is not an error.
+// Returns permission_denied unless the caller has the route's access to the
+// job of the row that `topic` names. A missing row is not an error.
 absl::Status CheckRowAccess(const RouteCall& call,
                             const server::JobTopic& topic);
 // Wraps the handler of a path with the ID of an allocation or a deployment.
 template <Topic kKind, Handler kHandler>
 void OfRow(RouteCall call) {
-  const absl::Status may = CheckRowAccess(call, {kKind, call.argument});
-  may.ok() ? kHandler(std::move(call)) : call.answer.Fail(may);
+  const server::JobTopic topic{kKind, call.argument};
+  ServeRow(std::move(call), topic, kHandler);
 }
 
 // Selects the namespaces that a list covers.
@@ -65,19 +78,21 @@ class NamespaceFilter {
   // Uses the caller's current permissions, which may have changed during a
   // blocking query.
   bool Has(absl::string_view name_space) const;
-  bool HasJob(absl::string_view key) const {
-    return Has(jobs::NamespaceOf(key));
-  }
+  // Unlike Has, also considers the permissions for single jobs.
+  bool HasJob(absl::string_view key) const;
 
   // Returns a namespace or "*".
   const std::string& requested() const { return requested_; }
 
  private:
+  bool Allows(absl::string_view name_space, absl::string_view job_id) const;
+
   const server::RequestGate* gate_;
   server::Caller caller_;
   server::TokenPermission right_;
   std::string requested_;
-  mutable std::map<std::string, bool> allowed_;
+  // The caller as of the first row.
+  mutable std::optional<absl::StatusOr<server::Caller>> current_;
 };
 
 // Builds the response to a read from the tables of `jobs`.

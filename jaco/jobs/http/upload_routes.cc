@@ -23,7 +23,7 @@ absl::StatusOr<UploadRequest> ReadUploadRequest(const RouteCall& call,
                                                 const std::string& parameter) {
   const std::string name_space = SingleNamespace(call.query);
   const absl::Status may =
-      CheckAccess(call.access, InNamespace(call.caller, name_space));
+      CheckAccess(call.access, InAnyJob(call.caller, name_space));
   if (!may.ok()) return may;
   const auto number = call.query.Number(parameter);
   if (!number.ok()) return number.status();

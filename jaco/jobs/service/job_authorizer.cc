@@ -29,7 +29,8 @@ jobs::Capabilities CapabilitiesOf(const Caller& caller,
                             0);
   powers.set_reads_nodes(May(caller, kReadHosts));
   powers.set_raw_exec(options.allow_jobs_raw_exec ||
-                      MayIn(caller, jobs::NamespaceOf(job_key), kRunRawExec));
+                      MayForJob(caller, jobs::NamespaceOf(job_key),
+                                jobs::JobIdOf(job_key), kRunRawExec));
   return powers;
 }
 
@@ -98,6 +99,19 @@ bool IsEtcdOpen(const fsm::ClusterState& state, const AccessOptions& options) {
 }
 
 }  // namespace
+
+absl::Status AuthorizeExec(const Caller& caller, const jobs::Job& job,
+                           bool isolated) {
+  if (!isolated && !MayForJob(caller, jobs::NamespaceOf(job.id()),
+                              jobs::JobIdOf(job.id()), kExecOnNodes)) {
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "the task is not isolated from its node, so this requires "
+                     "the role node-exec or the capability alloc-node-exec");
+  }
+  // Only the privileges of the job matter, not what its templates read.
+  return jobs::CheckCapabilities(
+      job, CapabilitiesOf({.privileged = caller.privileged}, {}, job.id()));
+}
 
 absl::Status AuthorizeJobCommand(const fsm::ClusterState& state,
                                  const AccessOptions& options,

@@ -18,6 +18,11 @@ absl::Status AuthorizeJobCommand(const fsm::ClusterState& state,
                                  const AccessOptions& options,
                                  const Caller& caller, jobs::Command& command);
 
+// Returns permission_denied if a command in a task of `job` would reach more
+// than the caller may. The caller must already have the access of the route.
+absl::Status AuthorizeExec(const Caller& caller, const jobs::Job& job,
+                           bool isolated);
+
 }  // namespace jaco::server
 
 #endif  // JACO_JOBS_SERVICE_JOB_AUTHORIZER_H_

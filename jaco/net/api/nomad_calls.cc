@@ -136,7 +136,7 @@ server::Reply<uint64_t> AfterWait(
              const absl::StatusOr<uint64_t>& index) mutable {
     if (!index.ok()) return answer.Fail(index.status());
     auto now = gate->Reauthenticate(caller);
-    if (now.ok()) *now = InNamespace(*now, name_space);
+    if (now.ok()) *now = InAnyJob(*now, name_space);
     const absl::Status may =
         now.ok() ? CheckAccess(access, *now) : now.status();
     if (!may.ok()) {
@@ -181,7 +181,7 @@ server::Caller CallerOfRequest(const server::Caller& caller, const Route* route,
   }
   const auto query = Query::Of(target);
   if (!query.ok() || !CheckJobQuery(*query).ok()) return caller;
-  return InNamespace(caller, RequestedNamespace(*query));
+  return InAnyJob(caller, RequestedNamespace(*query));
 }
 
 absl::Status CheckNamespace(absl::string_view name) {

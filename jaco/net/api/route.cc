@@ -82,6 +82,16 @@ constexpr NamedRight kRights[] = {
     {Access::kWriteServer, server::kWriteServer, "change the server"},
     {Access::kReadCluster, server::kReadCluster, "read the cluster"},
     {Access::kWriteCluster, server::kWriteCluster, "change the cluster"},
+    {Access::kExecTasks, server::kExecTasks, "exec in tasks"},
+    {Access::kRunActions, server::kRunActions, "run actions"},
+    {Access::kReadFiles, server::kReadFiles, "read files"},
+    {Access::kReadUsage, server::kReadUsage, "read usage"},
+    {Access::kTagJobs, server::kTagJobs, "tag versions"},
+    {Access::kCollectAllocations, server::kCollectAllocations,
+     "collect allocations"},
+    {Access::kDeleteServices, server::kDeleteServices, "delete services"},
+    {Access::kUnblockDeployments, server::kUnblockDeployments,
+     "unblock deployments"},
 };
 
 const NamedRight& RightOf(Access access) {
@@ -90,8 +100,19 @@ const NamedRight& RightOf(Access access) {
   return *found;
 }
 
+// A WebSocket opens with GET, but a command in a task can change anything.
+// Files may hold rendered secrets, which the role read-only does not include.
+bool ExceedsReadOnly(Access access, const server::Caller& caller) {
+  if (!caller.read_only) return false;
+  return access == Access::kExecTasks || access == Access::kRunActions ||
+         (access == Access::kReadFiles && caller.rights == nullptr &&
+          !caller.privileged);
+}
+
 absl::Status CheckRight(const NamedRight& right, const server::Caller& caller) {
-  if (May(caller, right.right)) return CheckToken(caller);
+  if (May(caller, right.right) && !ExceedsReadOnly(right.access, caller)) {
+    return CheckToken(caller);
+  }
   return Denied(
       absl::StrCat("the token of ", caller.identity, " may not ", right.name));
 }

@@ -69,6 +69,14 @@ enum class Access {
   kWriteServer,
   kReadCluster,
   kWriteCluster,
+  kExecTasks,
+  kRunActions,
+  kReadFiles,
+  kReadUsage,
+  kTagJobs,
+  kCollectAllocations,
+  kDeleteServices,
+  kUnblockDeployments,
 };
 // Returns the display name of `access`, such as "operator".
 absl::string_view AccessName(Access access);
@@ -123,6 +131,11 @@ class Answer {
   const ClientTraits& asker() const { return asker_; }
   // Formats later errors with `family`, which must outlive this object.
   void SetErrorFamily(const PathFamily* family) { family_ = family; }
+  // Replaces the callback that sends the response with `wrap(callback)`.
+  template <typename Wrap>
+  void WrapReply(Wrap wrap) {
+    reply_ = wrap(std::move(reply_));
+  }
 
   // Returns a callback for a service that converts its response with `make` and
   // sends it, or sends the error.

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "jaco/base/error.h"
 #include "jaco/net/api/body_stream.h"
 #include "jaco/server/permissions.h"
 #include "jaco/server/request_gate.h"
@@ -24,11 +25,7 @@ class ReauthorizedStream final : public BodyStream {
         inner_(std::move(inner)) {}
 
   std::optional<std::string> Next(Ready ready) override {
-    auto now = gate_->Reauthenticate(caller_);
-    if (now.ok() && caller_.rights != nullptr) {
-      *now = InNamespace(*now, caller_.rights->name_space);
-    }
-    if (!now.ok() || !CheckAccess(access_, *now).ok()) return std::nullopt;
+    if (!RecheckAccess(*gate_, caller_, access_).ok()) return std::nullopt;
     return inner_->Next(std::move(ready));
   }
   std::string Heartbeat() override { return inner_->Heartbeat(); }
@@ -42,11 +39,30 @@ class ReauthorizedStream final : public BodyStream {
 
 }  // namespace
 
+absl::Status RecheckAccess(const server::RequestGate& gate,
+                           const server::Caller& caller, Access access) {
+  const auto now = gate.Reauthenticate(caller);
+  if (!now.ok()) return now.status();
+  // An operator's request does not record which job it is about.
+  if (caller.rights == nullptr && now->rights != nullptr &&
+      access != Access::kAnyToken && access != Access::kByPermissions) {
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "the token is no longer an operator token");
+  }
+  return CheckAccess(access, InScopeOf(*now, caller));
+}
+
 HttpReply ReauthorizeStreams(const server::RequestGate& gate,
                              const server::Caller& caller, const Route* route,
                              HttpReply reply) {
   if (route == nullptr || route->from == ReadFrom::kNothing) return reply;
-  return [gate = &gate, caller, access = route->access,
+  return ReauthorizeStreams(gate, caller, route->access, std::move(reply));
+}
+
+HttpReply ReauthorizeStreams(const server::RequestGate& gate,
+                             const server::Caller& caller, Access access,
+                             HttpReply reply) {
+  return [gate = &gate, caller, access,
           reply = std::move(reply)](HttpResponse response) mutable {
     if (response.stream != nullptr) {
       response.stream = std::make_unique<ReauthorizedStream>(

@@ -15,6 +15,7 @@
 #include "jaco/net/api/body_stream.h"
 #include "jaco/net/api/http_error.h"
 #include "jaco/net/api/route_table.h"
+#include "jaco/net/http1/cross_site.h"
 #include "jaco/net/http1/http_connection.h"
 #include "jaco/net/http1/http_messages.h"
 
@@ -157,6 +158,9 @@ class Session final : public HttpSession,
   }
 
   void OnHeader() {
+    absl::Status site = CheckSameOrigin(http_);
+    if (listener_.authenticate == nullptr) site.Update(CheckNotRebound(http_));
+    if (!site.ok()) return Write(ErrorResponse(site));
     const RouteMatch match = routes_.Match("", http_.target());
     archive_ = match.archive;
     has_value_ = match.has_value;
