@@ -90,6 +90,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
      ['openssl/evp.h', 'openssl/hmac.h', 're2/re2.h']),
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
     ('jaco/ops/redis/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
+    ('jaco/net/filter/**', ['re2/re2.h'] + _JSON),
     ('jaco/net/api/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
     ('jaco/app/config/**', ['yaml-cpp/*'] + _PROTOBUF),
     ('jaco/app/record/**', ['boost/pfr/*', 'sodium.h'] + _PROTOBUF),

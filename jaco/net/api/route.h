@@ -183,6 +183,7 @@ struct RouteCall {
   absl::string_view content_type;
   Answer answer;
   Access access = Access::kOperator;  // of the route
+  bool handles_filter = false;        // set by handlers that apply ?filter
 
   const server::Services& services() const { return *context.services; }
   // Returns the service of class `S`, which must exist.
