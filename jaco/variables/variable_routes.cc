@@ -11,6 +11,7 @@
 #include "jaco/base/error.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/nomad_pages.h"
+#include "jaco/net/filter/filter.h"
 #include "jaco/server/access_settings.h"
 #include "jaco/server/permissions.h"
 #include "jaco/variables/identity_routes.h"
@@ -85,16 +86,17 @@ void List(RouteCall call) {
   };
   page->range.prefix =
       in_all ? "" : fsm::QualifiedPath(name_space, page->range.prefix);
+  const RowFilter filter = RowFilter::Take(call);
   Read(std::move(call), page->range.prefix, /*is_prefix=*/true,
-       [page = *page, is_listed](const Variables& variables,
-                                 const Caller& caller) -> Shown {
-         return ListPage(variables.state().variables().rows(), page,
-                         [&](const fsm::Variable& one) -> std::string {
-                           if (!is_listed(caller, one)) return "";
-                           return EncodeVariable(
-                               one, LockFor(caller, variables, one.path()),
-                               nullptr);
-                         });
+       [page = *page, filter, is_listed](const Variables& variables,
+                                         const Caller& caller) -> Shown {
+         return FilteredPage(variables.state().variables().rows(), page, filter,
+                             [&](const fsm::Variable& one) -> std::string {
+                               if (!is_listed(caller, one)) return "";
+                               return EncodeVariable(
+                                   one, LockFor(caller, variables, one.path()),
+                                   nullptr);
+                             });
        });
 }
 

@@ -329,6 +329,41 @@ void AddVolumes(const jobs::Allocation& allocation, json::object& object) {
   }
 }
 
+json::object NodeScoreValue(const jobs::Allocation& allocation,
+                            const jobs::PlacementScores::Node& node) {
+  constexpr int64_t kOne = 1'000'000;
+  const auto fraction = [](int64_t millionths) {
+    return static_cast<double>(millionths) / kOne;
+  };
+  const bool packs = allocation.scores().binpack();
+  return {
+      {"NodeID",
+       node.host_id().empty() ? allocation.host_id() : node.host_id()},
+      {"NormScore", fraction(node.affinity() + node.spread())},
+      {"Scores",
+       json::object{
+           {"node-affinity", fraction(node.affinity())},
+           {"allocation-spread", fraction(node.spread())},
+           {"job-anti-affinity", packs ? 0 : -int64_t{node.siblings()}},
+           {"binpack", fraction(packs ? node.load() : kOne - node.load())}}}};
+}
+
+// An allocation that was placed at an older feature level has no scores.
+json::object PlacementValue(const jobs::JobTables& tables,
+                            const jobs::Allocation& allocation) {
+  const jobs::PlacementScores& scores = allocation.scores();
+  jobs::Unplaced counts;
+  counts.set_hosts(std::max(scores.hosts(), 1U));
+  counts.set_evaluated(std::max(scores.evaluated(), 1U));
+  json::object metric =
+      MetricValue(counts, jobs::PoolOf(tables.VersionOf(allocation).job()));
+  json::array nodes;
+  for (const auto& node : scores.nodes())
+    nodes.push_back(NodeScoreValue(allocation, node));
+  if (!nodes.empty()) metric["ScoreMetaData"] = std::move(nodes);
+  return metric;
+}
+
 }  // namespace
 
 std::string EncodeAllocation(const jobs::JobTables& tables,
@@ -354,13 +389,7 @@ std::string EncodeAllocation(const jobs::JobTables& tables,
   AddNetworkStatus(allocation, object);
   AddMeshAddress(allocation, object);
   AddVolumes(allocation, object);
-  // The scheduler does not record which nodes it evaluated, so report only the
-  // chosen node.
-  jobs::Unplaced placed;
-  placed.set_hosts(1);
-  placed.set_evaluated(1);
-  object["Metrics"] =
-      MetricValue(placed, jobs::PoolOf(tables.VersionOf(allocation).job()));
+  object["Metrics"] = PlacementValue(tables, allocation);
   object["PreviousAllocation"] = allocation.previous_id();
   object["AllocModifyIndex"] = allocation.order_index();
   return json::serialize(object);

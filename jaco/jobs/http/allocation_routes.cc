@@ -29,7 +29,10 @@ void ListAllocations(RouteCall call) {
       RowsIn({call, server::kReadJobs}, &jobs::JobTables::FindAllocation);
   AnswerList(std::move(call), {Topic::kAllocation},
              WholeTable(&jobs::JobTables::allocations), std::move(stubs),
-             std::move(keep));
+             std::move(keep),
+             [](const jobs::JobTables& tables, const std::string& id) {
+               return EncodeAllocation(tables, *tables.FindAllocation(id));
+             });
 }
 
 template <std::string (*kEncode)(const jobs::JobTables&,
@@ -62,11 +65,13 @@ std::string EncodeUsage(const jobs::JobTables& /*tables*/,
 }
 
 void StopAllocation(RouteCall call) {
-  absl::Status status = RefuseFlag(call, "no_shutdown_delay");
+  absl::Status status;
+  const bool no_delay = FlagOf(call, "no_shutdown_delay", &status);
   if (!IsUuid(call.argument)) status.Update(NotFound(kNoAllocation));
   if (!status.ok()) return call.answer.Fail(status);
   jobs::Command command;
   command.mutable_allocation_stop()->set_id(call.argument);
+  command.mutable_allocation_stop()->set_no_shutdown_delay(no_delay);
   ChangeJob(std::move(call), std::move(command));
 }
 

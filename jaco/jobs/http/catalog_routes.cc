@@ -51,7 +51,8 @@ Wanted WantedOf(const RouteCall& call, const NamespaceFilter& namespaces,
           .name = call.argument,
           .passing = FlagOf(call, "passing", status),
           .datacenter = call.query.First("dc").value_or(""),
-          .tags = WantedTags(call.query, status)};
+          .tags = call.handles_filter ? WantedTags(call.query, status)
+                                      : call.query.All("tag")};
 }
 
 // Encodes an instance, or returns an empty string to omit it.
@@ -108,6 +109,8 @@ void Choose(const Choice& choice, std::vector<std::string>& ids) {
 void ListInstances(RouteCall call, const NamespaceFilter& namespaces,
                    decltype(&EncodeInstance) encode) {
   absl::Status status;
+  // Consul's route and ?choose take only the filter that `Wanted` applies.
+  call.handles_filter |= call.query.First("choose").has_value();
   const Wanted wanted = WantedOf(call, namespaces, &status);
   const std::optional<Choice> choice = ChoiceOf(call, &status);
   if (!status.ok()) return call.answer.Fail(status);
@@ -196,6 +199,7 @@ void ListCatalog(RouteCall call) {
 }
 
 void ShowHealth(RouteCall call) {
+  call.handles_filter = true;
   const auto namespaces = NamespaceFilter::All(call, server::kReadJobs);
   ListInstances(std::move(call), namespaces, EncodeHealth);
 }

@@ -177,6 +177,10 @@ void ListHosts(RouteCall call) {
         if (pool.empty() || pool == jobs::kAllPools) return true;
         const jobs::Host* const host = tables.FindHost(id);
         return host != nullptr && jobs::PoolOf(host->facts()) == pool;
+      },
+      [](const jobs::JobTables& tables, const std::string& id) {
+        const jobs::Host* const host = tables.FindHost(id);
+        return host == nullptr ? "" : EncodeHost(*host);
       });
 }
 

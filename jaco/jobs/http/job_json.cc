@@ -9,6 +9,7 @@
 #include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/model/validate.h"
+#include "jaco/jobs/state/version_tags.h"
 
 namespace jaco::net {
 namespace {
@@ -207,6 +208,9 @@ json::object JobValue(const jobs::JobTables& tables,
   job["CreateIndex"] = version.job_create_index();
   job["ModifyIndex"] = current ? record->modify_index() : version.index();
   job["JobModifyIndex"] = version.index();
+  const jobs::VersionTag* const tag =
+      exists ? jobs::TagOfVersion(*record, version.index()) : nullptr;
+  job["VersionTag"] = tag == nullptr ? json::value() : VersionTagValue(*tag);
   return job;
 }
 
@@ -265,15 +269,17 @@ std::string EncodeJobSummary(const jobs::JobTables& tables,
 
 std::string EncodeJobVersions(const jobs::JobTables& tables,
                               const jobs::JobRecord& job, bool with_diffs,
+                              const jobs::JobVersion* base,
                               Credentials credentials) {
   json::array versions;
   json::array diffs;
   for (int i = job.versions_size() - 1; i >= 0; --i) {
     const jobs::JobVersion& version = *tables.FindVersion(job.versions(i));
     versions.push_back(JobValue(tables, version, credentials));
-    if (!with_diffs || i == 0) continue;
-    diffs.push_back(DiffValue(tables.FindVersion(job.versions(i - 1)),
-                              version.job(), version.stop(), credentials));
+    if (!with_diffs || (i == 0 && base == nullptr)) continue;
+    diffs.push_back(DiffValue(
+        base != nullptr ? base : tables.FindVersion(job.versions(i - 1)),
+        version.job(), version.stop(), credentials));
   }
   json::object answer{{"Versions", std::move(versions)}, {"Diffs", nullptr}};
   if (!diffs.empty()) answer["Diffs"] = std::move(diffs);

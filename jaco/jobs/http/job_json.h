@@ -26,10 +26,11 @@ std::string EncodeJobStub(const jobs::JobTables& tables,
                           const jobs::JobRecord& job, bool with_meta);
 std::string EncodeJobSummary(const jobs::JobTables& tables,
                              const jobs::JobRecord& job);
-// Encodes the versions, newest first. Each diff compares a version with the
-// next older one.
+// Encodes the versions, newest first. Each diff compares a version with
+// `base`, or with the next older version if `base` is null.
 std::string EncodeJobVersions(const jobs::JobTables& tables,
                               const jobs::JobRecord& job, bool with_diffs,
+                              const jobs::JobVersion* base,
                               Credentials credentials);
 std::string EncodeSubmission(const jobs::JobVersion& version);
 

@@ -17,6 +17,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/validate.h"
+#include "jaco/jobs/state/version_tags.h"
 #include "jaco/net/api/protobuf_answer.h"
 
 namespace jaco::net {
@@ -108,7 +109,8 @@ void StopJob(RouteCall call) {
     status.Update(
         CheckJobAccess(Access::kPurgeJobs, call.caller, call.argument));
   }
-  status.Update(RefuseFlag(call, "no_shutdown_delay"));
+  command.mutable_job_stop()->set_no_shutdown_delay(
+      FlagOf(call, "no_shutdown_delay", &status));
   if (!status.ok()) return call.answer.Fail(status);
   ChangeJob(std::move(call), std::move(command));
 }
@@ -182,42 +184,17 @@ void ValidateJob(RouteCall call) {
 
 // ---- Reads.
 
-// Supports the two filters that Nomad's CLI uses to find periodic and
-// parameterized jobs.
-absl::StatusOr<KeepRow> FilterOf(const RouteCall& call) {
-  const std::string filter = call.query.First("filter").value_or("");
-  if (filter.empty()) return KeepRow();
-  const bool periodic = filter == "Periodic is not nil";
-  if (!periodic &&
-      filter != R"(ParentID == "" and ParameterizedJob is not nil)") {
-    return NotSupportedYet(
-        absl::StrCat("the `filter` ", QuotedForMessage(filter)));
-  }
-  return KeepRow(
-      [periodic](const jobs::JobTables& tables, const std::string& id) {
-        const jobs::JobVersion* const current = tables.FindCurrent(id);
-        return current != nullptr &&
-               (periodic ? current->job().has_periodic()
-                         : current->job().has_parameterized() &&
-                               current->job().parent_id().empty());
-      });
-}
-
 // The path's argument selects a node pool.
 void ListJobs(RouteCall call) {
   absl::Status status;
   const bool meta = FlagOf(call, "meta", &status);
-  absl::StatusOr<KeepRow> filter = FilterOf(call);
-  status.Update(filter.status());
   if (!status.ok()) return call.answer.Fail(status);
   OpenList open = JobsIn({call, server::kListJobs});
-  KeepRow keep = [pool = call.argument, filter = *std::move(filter)](
-                     const jobs::JobTables& tables,
-                     const std::string& id) mutable {
+  KeepRow keep = [pool = call.argument](const jobs::JobTables& tables,
+                                        const std::string& id) {
     const jobs::JobVersion* const current = tables.FindCurrent(id);
     return current != nullptr &&
-           (pool.empty() || jobs::PoolOf(current->job()) == pool) &&
-           (!filter || filter(tables, id));
+           (pool.empty() || jobs::PoolOf(current->job()) == pool);
   };
   AnswerList(
       std::move(call), {Topic::kJob}, std::move(open),
@@ -227,7 +204,10 @@ void ListJobs(RouteCall call) {
         if (job == nullptr) return std::nullopt;
         return EncodeJobStub(tables, *job, meta);
       },
-      std::move(keep));
+      std::move(keep),
+      [](const jobs::JobTables& tables, const std::string& id) {
+        return EncodeJob(tables, *tables.FindCurrent(id));
+      });
 }
 
 // `encode` builds the response body from the tables and the job named in the
@@ -267,19 +247,37 @@ void ShowSummary(RouteCall call) {
   ShowOfJob(std::move(call), "job not found", EncodeJobSummary);
 }
 
+// Returns the version that ?diff_tag or else ?diff_version names, or null if
+// the request has neither.
+absl::StatusOr<const jobs::JobVersion*> DiffBase(
+    const jobs::JobTables& tables, const jobs::JobRecord& job,
+    const std::string& name, std::optional<uint64_t> number) {
+  if (!name.empty()) {
+    const jobs::VersionTag* const tag = jobs::TagNamed(job, name);
+    if (tag != nullptr) return tables.FindVersion(tag->version_index());
+    return NotFound(absl::StrCat("tag ", QuotedForMessage(name), " not found"));
+  }
+  if (!number.has_value()) return nullptr;
+  if (const auto* version = tables.FindVersion(job, *number)) return version;
+  return NotFound(absl::StrCat("version ", *number, " not found"));
+}
+
 void ShowVersions(RouteCall call) {
   absl::Status status;
   const bool diffs = FlagOf(call, "diffs", &status);
   if (!status.ok()) return call.answer.Fail(status);
-  for (const char* name : {"diff_tag", "diff_version"}) {
-    if (call.query.First(name).value_or("").empty()) continue;
-    return call.answer.Fail(NotSupportedYet(absl::StrCat("`", name, "`")));
-  }
+  const std::string tag = call.query.First("diff_tag").value_or("");
+  const auto number = call.query.Number("diff_version");
+  if (!number.ok() && call.query.First("diff_version") != "")
+    return call.answer.Fail(number.status());
   const CredentialPolicy policy(call);
   ShowOfJob(std::move(call), "job versions not found",
-            [diffs, policy](const jobs::JobTables& tables,
-                            const jobs::JobRecord& job) {
-              return EncodeJobVersions(tables, job, diffs,
+            [diffs, tag, number = number.value_or(std::nullopt), policy](
+                const jobs::JobTables& tables,
+                const jobs::JobRecord& job) -> absl::StatusOr<std::string> {
+              const auto base = DiffBase(tables, job, tag, number);
+              if (!base.ok()) return base.status();
+              return EncodeJobVersions(tables, job, diffs, *base,
                                        policy.For(job.id()));
             });
 }
@@ -375,7 +373,7 @@ RouteList JobRoutes() {
                  RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
                  RoutesOfLogs(), RoutesOfCatalog(), RoutesOfSystem(),
                  RoutesOfNamespaces(), RoutesOfVolumes(), RoutesOfUploads(),
-                 RoutesOfIngress()});
+                 RoutesOfIngress(), RoutesOfLabels()});
   return {&kJobPaths, kAll};
 }
 

@@ -7,6 +7,7 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/net/api/nomad_pages.h"
+#include "jaco/net/filter/filter.h"
 
 namespace jaco::net {
 namespace {
@@ -33,9 +34,10 @@ template <typename Table>
 void ListNamed(RouteCall call) {
   const auto page = PageOf(call);
   if (!page.ok()) return call.answer.Fail(page.status());
-  Show show = [page = *page, caller = call.caller](server::Jobs& jobs) {
-    return ListPage(Table::Rows(jobs.tables(), caller), page,
-                    [](const auto& row) { return EncodeNamed(row); });
+  Show show = [page = *page, filter = RowFilter::Take(call),
+               caller = call.caller](server::Jobs& jobs) {
+    return FilteredPage(Table::Rows(jobs.tables(), caller), page, filter,
+                        [](const auto& row) { return EncodeNamed(row); });
   };
   AnswerRead(std::move(call), {Topic::kJob}, std::move(show));
 }

@@ -167,11 +167,7 @@ server::Jobs* JobsOf(RouteCall& call) {
 void AnswerRead(RouteCall call, server::JobTopic topic, Show show) {
   server::Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  // Accept ?filter when listing a service's instances, because those routes
-  // parse the filter themselves.
-  const auto wait = topic.kind == Topic::kService && !topic.id.empty()
-                        ? WaitBesideFilter(call)
-                        : WaitOf(call);
+  const auto wait = WaitOf(call);
   if (!wait.ok()) return call.answer.Fail(wait.status());
   auto checked = [jobs, topic, access = call.access, show = std::move(show)](
                      const server::Caller& caller) mutable -> Shown {

@@ -9,6 +9,7 @@
 #include "jaco/jobs/http/allocation_json.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/net/api/body_stream.h"
+#include "jaco/net/filter/filter.h"
 
 namespace jaco::net {
 namespace {
@@ -17,19 +18,43 @@ namespace {
 // NAMESPACE:ID. A colon within an ID is percent-encoded.
 constexpr absl::string_view kEncodedSeparator = "%1F";
 
+// A chunk or a page ends early once its filter has done this much work.
+constexpr size_t kFilterPieceCost = 256 << 10;
+constexpr size_t kFilterPageCost = 4 << 20;
+
+// Selects and encodes the rows of a list.
+struct ListedRows {
+  // Returns an empty string if the row is not listed.
+  std::string Encode(const jobs::JobTables& tables, const std::string& id) {
+    if (keep && !keep(tables, id)) return "";
+    if (!whole || filter.selects_all())
+      return filter.Select(show(tables, id).value_or(""));
+    if (filter.Select(whole(tables, id).value_or("")).empty()) return "";
+    return show(tables, id).value_or("");
+  }
+
+  bool Has(const jobs::JobTables& tables, const std::string& id) {
+    return filter.selects_all() ? !keep || keep(tables, id)
+                                : !Encode(tables, id).empty();
+  }
+
+  ShowRow show;
+  KeepRow keep;
+  ShowRow whole;
+  RowFilter filter;
+};
+
 class ListStream final : public BodyStream {
  public:
   // `jobs` must outlive this object.
-  ListStream(server::Jobs* jobs, IdCursor ids, ShowRow show, KeepRow keep)
-      : jobs_(jobs),
-        ids_(std::move(ids)),
-        show_(std::move(show)),
-        keep_(std::move(keep)) {
+  ListStream(server::Jobs* jobs, IdCursor ids, ListedRows rows)
+      : jobs_(jobs), ids_(std::move(ids)), rows_(std::move(rows)) {
     Fill();
   }
 
   // Returns true if the next chunk is the last one.
   bool ended() const { return ended_; }
+  const absl::Status& status() const { return rows_.filter.status(); }
 
   std::optional<std::string> Next(Ready /*ready*/) override {
     if (piece_.empty() && ended_) return std::nullopt;
@@ -40,18 +65,26 @@ class ListStream final : public BodyStream {
  private:
   void Fill() {
     const jobs::JobTables& tables = jobs_->tables();
+    rows_.filter.ResetCost();
     for (size_t rows = 0;
-         rows < kListPieceRows && piece_.size() < kListPieceBytes; ++rows) {
+         rows < kListPieceRows && piece_.size() < kListPieceBytes &&
+         rows_.filter.cost() < kFilterPieceCost;
+         ++rows) {
       const std::optional<std::string> id = ids_(tables);
       if (!id) {
         ended_ = true;
         piece_ += ']';
         return;
       }
-      if (keep_ && !keep_(tables, *id)) continue;
-      if (const auto row = show_(tables, *id)) {
-        absl::StrAppend(&piece_, std::exchange(separator_, ","), *row);
+      const std::string row = rows_.Encode(tables, *id);
+      if (!status().ok()) {
+        // The HTTP status may have been sent. Leave the JSON incomplete, so
+        // that the client cannot mistake it for the whole list.
+        ended_ = true;
+        return absl::StrAppend(&piece_, "\n", status().message());
       }
+      if (!row.empty())
+        absl::StrAppend(&piece_, std::exchange(separator_, ","), row);
     }
     // Send whitespace, because an empty chunk tells the caller to wait.
     if (piece_.empty()) piece_ = " ";
@@ -59,8 +92,7 @@ class ListStream final : public BodyStream {
 
   server::Jobs* const jobs_;
   IdCursor ids_;
-  ShowRow show_;
-  KeepRow keep_;
+  ListedRows rows_;
   std::string piece_ = "[";
   absl::string_view separator_;
   bool ended_ = false;
@@ -68,12 +100,13 @@ class ListStream final : public BodyStream {
 
 // Limits `ids` to one page. Returns the first ID of the next page, if any.
 std::optional<std::string> CutPage(const jobs::JobTables& tables, uint64_t rows,
-                                   KeepRow& keep, IdCursor& ids) {
+                                   ListedRows& listed, IdCursor& ids) {
   std::vector<std::string> page;
   std::optional<std::string> id = ids(tables);
-  for (size_t looks = 0; id && looks < kListPageLooksMax;
+  for (size_t looks = 0; id && looks < kListPageLooksMax &&
+                         listed.filter.cost() < kFilterPageCost;
        ++looks, id = ids(tables)) {
-    if (keep && !keep(tables, *id)) continue;
+    if (!listed.Has(tables, *id)) continue;
     if (page.size() == rows) break;
     page.push_back(*std::move(id));
   }
@@ -81,19 +114,20 @@ std::optional<std::string> CutPage(const jobs::JobTables& tables, uint64_t rows,
   return id;
 }
 
-HttpResponse ListResponse(server::Jobs& jobs, IdCursor ids, ShowRow show,
-                          KeepRow keep, uint64_t per_page) {
+Shown ListResponse(server::Jobs& jobs, IdCursor ids, ListedRows rows,
+                   uint64_t per_page) {
   HttpResponse response;
   if (per_page > 0) {
-    if (const auto next = CutPage(jobs.tables(), per_page, keep, ids)) {
+    if (const auto next = CutPage(jobs.tables(), per_page, rows, ids)) {
       // An ID may contain bytes that are not allowed in a header.
       response.headers.emplace_back(
           "X-Nomad-NextToken", absl::StrReplaceAll(PercentEncode(*next),
                                                    {{kEncodedSeparator, ":"}}));
     }
   }
-  auto stream = std::make_unique<ListStream>(&jobs, std::move(ids),
-                                             std::move(show), std::move(keep));
+  auto stream =
+      std::make_unique<ListStream>(&jobs, std::move(ids), std::move(rows));
+  if (!stream->status().ok()) return stream->status();
   if (stream->ended()) {
     response.body = stream->Next(nullptr).value_or("");
   } else {
@@ -105,7 +139,10 @@ HttpResponse ListResponse(server::Jobs& jobs, IdCursor ids, ShowRow show,
 }  // namespace
 
 void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
-                ShowRow show, KeepRow keep) {
+                ShowRow show, KeepRow keep, ShowRow whole) {
+  ListedRows rows{std::move(show), std::move(keep), std::move(whole),
+                  RowFilter::Take(call)};
+  if (!rows.filter.status().ok()) return call.answer.Fail(rows.filter.status());
   auto page = PageOf(call);
   if (!page.ok()) return call.answer.Fail(page.status());
   if (RequestedNamespace(call.query) != jobs::kDefaultNamespace) {
@@ -114,16 +151,15 @@ void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
         PercentDecode(absl::StrReplaceAll(token, {{":", kEncodedSeparator}}))
             .value_or("");
   }
-  AnswerRead(
-      std::move(call), std::move(topic),
-      [open = std::move(open), show = std::move(show), keep = std::move(keep),
-       range = std::move(page->range), per_page = page->rows](
-          server::Jobs& jobs) mutable -> absl::StatusOr<HttpResponse> {
-        auto ids = open(jobs.tables(), std::move(range));
-        if (!ids.ok()) return ids.status();
-        return ListResponse(jobs, *std::move(ids), std::move(show),
-                            std::move(keep), per_page);
-      });
+  AnswerRead(std::move(call), std::move(topic),
+             [open = std::move(open), rows = std::move(rows),
+              range = std::move(page->range), per_page = page->rows](
+                 server::Jobs& jobs) mutable -> absl::StatusOr<HttpResponse> {
+               auto ids = open(jobs.tables(), std::move(range));
+               if (!ids.ok()) return ids.status();
+               return ListResponse(jobs, *std::move(ids), std::move(rows),
+                                   per_page);
+             });
 }
 
 IdCursor CursorOver(std::vector<std::string> ids, const ListRange& range) {

@@ -42,8 +42,9 @@ using KeepRow = absl::AnyInvocable<bool(const jobs::JobTables& tables,
 
 // Like AnswerRead, but responds with an array. Supports ?prefix, ?reverse,
 // ?per_page and ?next_token. If `keep` is null, all rows are included.
+// ?filter is applied to what `whole` returns, or else to what `show` returns.
 void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
-                ShowRow show, KeepRow keep = nullptr);
+                ShowRow show, KeepRow keep = nullptr, ShowRow whole = nullptr);
 
 // Returns a cursor over the `ids` that are in `range`, in the given order.
 IdCursor CursorOver(std::vector<std::string> ids, const ListRange& range);

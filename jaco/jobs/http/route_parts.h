@@ -14,6 +14,7 @@ absl::Span<const Route> RoutesOfEvaluations();
 absl::Span<const Route> RoutesOfHosts();
 absl::Span<const Route> RoutesOfIngress();
 absl::Span<const Route> RoutesOfJobChanges();
+absl::Span<const Route> RoutesOfLabels();
 absl::Span<const Route> RoutesOfLogs();
 absl::Span<const Route> RoutesOfCatalog();
 absl::Span<const Route> RoutesOfSystem();

@@ -146,13 +146,11 @@ void ListNothing(RouteCall call) {
 
 // ---- Unsupported routes.
 
-constexpr char kTag[] = "tagging a version";
 constexpr char kUnblock[] = "a deployment over several regions";
 constexpr char kDeregister[] = "deleting an instance of a running service";
 constexpr char kExec[] = "running a command in an allocation";
 constexpr char kFiles[] = "reading an allocation's files other than its logs";
 constexpr char kUsage[] = "measuring the usage of a node";
-constexpr char kMeta[] = "changing or reading the meta of a running agent";
 constexpr char kServers[] = "changing or reading the servers of an agent";
 constexpr char kEvaluations[] = "deleting evaluations";
 constexpr char kFuzzy[] = "fuzzy search";
@@ -179,7 +177,6 @@ constexpr Route kSystemRoutes[] = {
               Access::kReadCluster),
     PutRoute("/v1/operator/scheduler/configuration", ConfigureScheduler,
              Access::kWriteCluster),
-    Later<kTag>("PUT", "/v1/job/{id...}/tag"),
     Later<kUnblock>("PUT", "/v1/deployment/unblock/{id}"),
     Later<kDeregister>("DELETE", "/v1/service/{name...}"),
     Later<kExec>("GET", "/v1/client/allocation/{id}/exec"),
@@ -190,8 +187,6 @@ constexpr Route kSystemRoutes[] = {
     Later<kFiles>("GET", "/v1/client/fs/stat/{id}"),
     Later<kFiles>("GET", "/v1/client/fs/stream/{id}"),
     Later<kUsage>("GET", "/v1/client/stats"),
-    Later<kMeta>("GET", "/v1/client/metadata"),
-    Later<kMeta>("PUT", "/v1/client/metadata"),
     Later<kServers>("GET", "/v1/agent/servers"),
     Later<kServers>("PUT", "/v1/agent/servers"),
     Later<kEvaluations>("DELETE", "/v1/evaluations"),

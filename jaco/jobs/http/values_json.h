@@ -48,6 +48,12 @@ inline boost::json::object PairsValue(const jobs::Pairs& pairs) {
   return object;
 }
 
+inline boost::json::object VersionTagValue(const jobs::VersionTag& tag) {
+  return {{"Name", tag.name()},
+          {"Description", tag.description()},
+          {"TaggedTime", UnixNanos(tag.unix_ms())}};
+}
+
 template <typename Texts>
 boost::json::array TextsValue(const Texts& texts) {
   boost::json::array array;

@@ -44,6 +44,7 @@ uint32_t CpuLimitOf(const Task& task, const HostFacts& facts) {
 Variables::Variables(const Place& place, const Job& job, const Group& group,
                      const Task* task, Values given)
     : facts_(place.facts),
+      overrides_(place.overrides),
       host_id_(place.host_id),
       values_(std::move(given)),
       is_compose_(FindValue(job.meta(), kComposeMeta) != nullptr) {
@@ -166,6 +167,14 @@ std::optional<absl::string_view> Variables::Find(absl::string_view name) const {
   const auto cleaned = values_.find(VariableName("", name));
   if (absl::StartsWith(name, "NOMAD_") && cleaned != values_.end()) {
     return cleaned->second;
+  }
+  if (absl::string_view key = name;
+      overrides_ != nullptr && absl::ConsumePrefix(&key, "meta.")) {
+    for (const MetaOverride& one : *overrides_) {
+      if (one.key() != key) continue;
+      if (!one.has_value()) return std::nullopt;
+      return one.value();
+    }
   }
   return HostValue(name, host_id_, facts_);
 }

@@ -26,8 +26,10 @@ class Variables {
  public:
   using Values = std::map<std::string, std::string>;
 
-  // Describes one allocation on its node. `host_id` and `facts` must outlive
-  // the `Variables`.
+  using MetaOverrides = google::protobuf::RepeatedPtrField<MetaOverride>;
+
+  // Describes one allocation on its node. `host_id`, `facts` and `overrides`
+  // must outlive the `Variables`.
   struct Place {
     absl::string_view host_id;
     const HostFacts& facts;
@@ -35,6 +37,7 @@ class Variables {
     uint32_t slot = 0;
     const google::protobuf::RepeatedPtrField<Port>& ports;
     absl::string_view address = {};  // Of the network namespace, if any.
+    const MetaOverrides* overrides = nullptr;  // Of the meta in `facts`.
   };
 
   // Starts with `given`, then adds the NOMAD_* variables and those from meta.
@@ -71,6 +74,7 @@ class Variables {
   void AddMeta(const Pairs& meta);
 
   const HostFacts& facts_;
+  const MetaOverrides* const overrides_;
   const absl::string_view host_id_;
   Values values_;
   const bool is_compose_;

@@ -454,6 +454,7 @@ class GroupScheduler {
     placement.mutable_ports()->Add(choice.ports.begin(), choice.ports.end());
     placement.mutable_devices()->Add(choice.devices.begin(),
                                      choice.devices.end());
+    *placement.mutable_scores() = choice.scores;
     placement.set_cause(vacancy.cause);
     placement.set_delay_ns(vacancy.delay.nanoseconds());
     placement.set_canary(vacancy.is_canary() || system_.awaits_promotion());

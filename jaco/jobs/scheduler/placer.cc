@@ -460,7 +460,8 @@ std::optional<uint32_t> Placer::FreePort(
   return std::nullopt;
 }
 
-void Placer::Take(const Choice& choice) {
+void Placer::Take(Choice& choice) {
+  RecordScores(choice);
   round_.Promise(*choice.host, resources_, choice.ports, choice.devices);
   pinned_ = round_.PromiseVolumes(*choice.host, job_, choice.volumes);
   ++placed_[choice.host];

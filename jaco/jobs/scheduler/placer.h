@@ -54,6 +54,7 @@ class Placer {
     std::vector<const Allocation*> victims = {};
     std::vector<VolumeBinding> volumes = {};
     std::vector<DeviceGroup> devices = {};
+    PlacementScores scores = {};
   };
   struct Hints {
     // The earlier allocations with the same name.
@@ -147,8 +148,13 @@ class Placer {
   std::string Fit(absl::Span<const Allocation* const> leaving, Choice& choice);
   std::optional<uint32_t> FreePort(absl::FunctionRef<bool(uint32_t)> is_free,
                                    const std::vector<uint32_t>& taken);
-  void Take(const Choice& choice);
+  void Take(Choice& choice);
   Choice Take(Pick pick);
+
+  // Defined in placer_scores.cc.
+  void RecordScores(Choice& choice);
+  // Returns the best other candidates seen so far, which may lack capacity.
+  std::vector<const HostIndex*> RunnersUp(const HostIndex& chosen) const;
 
   // Defined in rebalance.cc.
   std::optional<Choice> TryMove(const GroupIndex::Entry& entry);

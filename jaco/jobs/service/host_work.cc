@@ -24,6 +24,14 @@ bool Knows(const jobs::Poll& poll, const jobs::Allocation& allocation) {
                             MarkOf(allocation));
 }
 
+// Changing the group instead of sending a flag works with agents of any
+// version.
+void ClearShutdownDelays(jobs::Group& group) {
+  group.clear_shutdown_delay_ns();
+  for (jobs::Task& task : *group.mutable_tasks())
+    task.clear_shutdown_delay_ns();
+}
+
 void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
             jobs::Assignment* assignment) {
   const jobs::Job& job = tables.VersionOf(allocation).job();
@@ -40,6 +48,8 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   part.set_payload(job.payload());
   *part.mutable_meta() = job.meta();
   *part.add_groups() = group;
+  if (allocation.no_shutdown_delay())
+    ClearShutdownDelays(*part.mutable_groups(0));
   assignment->set_slot(allocation.slot());
   *assignment->mutable_ports() = allocation.ports();
   *assignment->mutable_volumes() = allocation.volumes();
@@ -108,6 +118,7 @@ void FillWork(const jobs::JobTables& tables, const jobs::HostIndex& host,
     if (bytes >= kAssignmentBytesMax || Knows(poll, *allocation)) continue;
     jobs::Assignment* assignment = work->add_assignments();
     Assign(tables, *allocation, assignment);
+    *assignment->mutable_dynamic_meta() = host.host->dynamic_meta();
     bytes += assignment->ByteSizeLong();
   }
 }

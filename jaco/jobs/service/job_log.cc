@@ -43,6 +43,12 @@ void DropLevel8Fields(jobs::Command& command) {
   }
 }
 
+void DropPlacementScores(jobs::Plans& plans) {
+  for (jobs::Plan& plan : *plans.mutable_plans()) {
+    for (jobs::Placement& one : *plan.mutable_placements()) one.clear_scores();
+  }
+}
+
 // Makes the checks that the state machine omits at the cluster's feature level.
 absl::Status CheckProposal(const NodeHandle& node,
                            const jobs::Command& command) {
@@ -70,6 +76,11 @@ int64_t WallMs(const NodeHandle& node) {
 // create the job's deployment. So do the commands and options that an older
 // server does not know. All other newer state results from these commands.
 fsm::Feature FeatureOf(const jobs::Command& command) {
+  if (command.has_job_tag() || command.has_host_meta() ||
+      command.job_stop().no_shutdown_delay() ||
+      command.allocation_stop().no_shutdown_delay()) {
+    return fsm::Feature::kOperations;
+  }
   if (command.change_case() >= jobs::Command::kVolumePut ||
       jobs::MeshPoolOf(command.scheduler_change().config()) !=
           jobs::kDefaultMeshPool) {
@@ -83,6 +94,8 @@ fsm::Feature FeatureOf(const jobs::Command& command) {
 
 fsm::Command ForLog(const NodeHandle& node, jobs::Command command) {
   if (!node.state().Has(fsm::Feature::kContainers)) DropLevel8Fields(command);
+  if (command.has_plans() && !node.state().Has(fsm::Feature::kOperations))
+    DropPlacementScores(*command.mutable_plans());
   command.clear_seed();
   AppendLittleEndian(env::DrawSeed(*node.env().entropy),
                      command.mutable_seed());

@@ -46,7 +46,7 @@ bool IsForOperators(jobs::Command::ChangeCase change) {
          (change >= jobs::Command::kJobRevert &&
           change <= jobs::Command::kSchedulerChange) ||
          (change >= jobs::Command::kVolumePut &&
-          change <= jobs::Command::kPoolDelete);
+          change <= jobs::Command::kHostMeta);
 }
 
 absl::Status CheckChange(const fsm::ClusterState& state,

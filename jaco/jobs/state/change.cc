@@ -116,7 +116,9 @@ absl::Status Change::RunCommand() {
     case Command::kPoolDelete:
       return DeletePool(command_.pool_delete());
     case Command::kJobTag:
+      return SetTag(command_.job_tag());
     case Command::kHostMeta:
+      return SetMeta(command_.host_meta());
     case Command::CHANGE_NOT_SET:
       break;
   }
@@ -193,6 +195,7 @@ Evaluation Change::NewEvaluation(const std::string& job_id,
 
 void Change::Ask(Evaluation evaluation) {
   evaluation.set_asked(true);
+  evaluation.set_no_shutdown_delay(command_.job_stop().no_shutdown_delay());
   outcome_.add_evaluation_ids(evaluation.id());
   outcome_.set_version_index(evaluation.version_index());
   Save(std::move(evaluation));

@@ -84,6 +84,9 @@ class Change {
   // Creates an evaluation for the client, unless the job is a parent.
   void AskAbout(const std::string& job_id, absl::string_view trigger);
 
+  // Defined in change_tags.cc.
+  absl::Status SetTag(const JobTag& request);
+
   // Defined in change_children.cc.
   absl::Status Dispatch(const JobDispatch& request);
   absl::Status Force(const JobForce& request);
@@ -149,6 +152,7 @@ class Change {
   absl::Status SetDrain(const HostDrain& request);
   absl::Status SetEligibility(const HostEligibility& request);
   absl::Status Evaluate(const HostEvaluate& request);
+  absl::Status SetMeta(const HostMeta& request);
   absl::Status Purge(const HostPurge& request);
   void Expire(const Expiries& expiries);
   void TouchServicesOn(const std::string& host_id);

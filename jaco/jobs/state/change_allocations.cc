@@ -70,7 +70,9 @@ absl::Status Change::StopAllocation(const AllocationStop& request) {
   }
   const std::string job_id = allocation->job_id();
   if (allocation->stop() == STOP_REASON_NONE) {
-    Halt(AllocationEdit(*allocation), STOP_REASON_OPERATOR);
+    const AllocationEdit stopped(*allocation);
+    stopped->set_no_shutdown_delay(request.no_shutdown_delay());
+    Halt(stopped, STOP_REASON_OPERATOR);
     context_.Audit(fsm::AUDIT_TYPE_ALLOCATION_STOP, "allocation", request.id());
   }
   Ask(NewEvaluation(job_id, "alloc-stop"));

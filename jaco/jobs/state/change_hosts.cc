@@ -15,6 +15,7 @@
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/jobs/state/mesh/addresses.h"
+#include "jaco/jobs/state/node_meta.h"
 
 namespace jaco::jobs {
 namespace {
@@ -144,8 +145,7 @@ bool WouldChangeHost(const JobTables& tables, const HostRegister& request) {
          JoinsMesh(tables, *host) ||
          host->start_count() != request.start_count() ||
          host->server_address() != request.server_address() ||
-         host->facts().SerializeAsString() !=
-             request.facts().SerializeAsString();
+         !HasReportedFacts(*host, request.facts());
 }
 
 void Change::Note(Host& host, absl::string_view subsystem,
@@ -174,8 +174,7 @@ absl::Status Change::Register(const HostRegister& request) {
   Host host;
   if (const Host* known = tables_.FindHost(request.host_id())) {
     host = *known;
-    if (host.facts().SerializeAsString() !=
-        request.facts().SerializeAsString()) {
+    if (!HasReportedFacts(host, request.facts())) {
       TouchServicesOn(host.id());
     }
     if (HasDrivers(host.facts()) != HasDrivers(request.facts())) {
@@ -199,7 +198,7 @@ absl::Status Change::Register(const HostRegister& request) {
     if (!request.empty()) host.set_down_index(index());
     Note(host, "Cluster", "Node registered");
   }
-  *host.mutable_facts() = request.facts();
+  SetReportedFacts(request.facts(), host);
   JoinMesh(host);
   host.set_server_address(request.server_address());
   host.set_start_count(request.start_count());
@@ -295,6 +294,19 @@ absl::Status Change::SetEligibility(const HostEligibility& request) {
   context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, word, host.facts().name());
   Save(std::move(host));
   if (request.eligible()) WakeSystemJobs(request.host_id());
+  return absl::OkStatus();
+}
+
+absl::Status Change::SetMeta(const HostMeta& request) {
+  const Host* known = tables_.FindHost(request.host_id());
+  if (known == nullptr) return NoSuchHost();
+  Host host = *known;
+  if (absl::Status status = OverrideMeta(request, host); !status.ok())
+    return status;
+  context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, "meta", host.facts().name());
+  TouchServicesOn(host.id());
+  Save(std::move(host));
+  WakeSystemJobs(request.host_id());
   return absl::OkStatus();
 }
 

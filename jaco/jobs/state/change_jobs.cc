@@ -20,6 +20,7 @@
 #include "jaco/jobs/state/machine.h"
 #include "jaco/jobs/state/mesh/published.h"
 #include "jaco/jobs/state/mesh/view.h"
+#include "jaco/jobs/state/version_tags.h"
 
 namespace jaco::jobs {
 namespace {
@@ -120,17 +121,21 @@ absl::Status CheckSuccession(const Job& before, const Job& after) {
                               "\" to \"", KindOf(after), "\"; purge it first"));
 }
 
-// Drops the oldest version. If that is the only stable version, drops the
-// second oldest instead.
+// Drops the oldest untagged version. If that is the latest stable version,
+// drops the next untagged one instead.
 void DropOldestVersion(const JobTables& tables, JobRecord& job) {
   const auto is_stable = [&tables](uint64_t index) {
     return tables.FindVersion(index)->stable();
   };
-  auto oldest = job.versions().begin();
+  const auto is_untagged = [&job](uint64_t index) {
+    return TagOfVersion(job, index) == nullptr;
+  };
+  auto oldest =
+      std::find_if(job.versions().begin(), job.versions().end(), is_untagged);
   if (is_stable(*oldest) &&
       std::none_of(oldest + 1, job.versions().end(), is_stable)) {
     JACO_RARE("jobs: the only stable version is the oldest");
-    ++oldest;
+    oldest = std::find_if(oldest + 1, job.versions().end(), is_untagged);
   }
   job.mutable_versions()->erase(oldest);
 }
@@ -315,7 +320,8 @@ void Change::AddVersion(JobVersion version, bool proven) {
                                     : MeshViewBytes(tables_, version.job()));
   BeginWaits(version, job);
   tables_.Put(std::move(version));
-  if (job.versions_size() > kVersionsKept) DropOldestVersion(tables_, job);
+  while (job.versions_size() > kVersionsKept + job.tags_size())
+    DropOldestVersion(tables_, job);
   tables_.Put(std::move(job));
   BeginDeployment(*tables_.FindVersion(index()), proven);
 }

@@ -190,6 +190,7 @@ void InitAllocation(const Placement& placement, const JobVersion& version,
         HostNetworkOn(group.ports(i), host));
   }
   *next.mutable_devices() = placement.devices();
+  if (placement.has_scores()) *next.mutable_scores() = placement.scores();
   next.set_host_id(placement.host_id());
   next.set_cause(placement.cause());
   next.set_previous_id(placement.previous_id());

@@ -21,6 +21,18 @@ std::vector<const Evaluation*> OpenOnes(const JobIndex& job,
   return found;
 }
 
+// Returns true if the job was stopped with no_shutdown_delay. The plan of any
+// evaluation may carry out that stop. `version` is null for a purged job.
+bool SkipsShutdownDelay(const JobIndex& job, const JobVersion* version) {
+  if (version != nullptr && !version->stop()) return false;
+  for (const auto& [key, open] : job.open) {
+    if (open->no_shutdown_delay() &&
+        (version == nullptr || open->version_index() == version->index()))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void Change::Carry(const Plan& plan) {
@@ -37,11 +49,15 @@ void Change::Carry(const Plan& plan) {
   if (plan.version_index() != (version == nullptr ? 0 : version->index())) {
     return;
   }
+  const bool skips_delay =
+      SkipsShutdownDelay(tables_.IndexOfJob(plan.job_id()), version);
   for (const Stop& stop : plan.stops()) {
     const Allocation* allocation = tables_.FindAllocation(stop.id());
     if (allocation == nullptr || !IsLive(*allocation)) continue;
-    if (stop.reason() != STOP_REASON_NONE)
-      Halt(AllocationEdit(*allocation), stop.reason());
+    if (stop.reason() == STOP_REASON_NONE) continue;
+    const AllocationEdit stopped(*allocation);
+    stopped->set_no_shutdown_delay(skips_delay);
+    Halt(stopped, stop.reason());
   }
   bool whole = !plan.more();
   if (version != nullptr && !version->stop()) {

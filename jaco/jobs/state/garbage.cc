@@ -63,6 +63,7 @@ bool IsGarbage(const JobTables& tables, const Evaluation& evaluation) {
 }
 
 bool IsGarbage(const JobTables& tables, const JobRecord& job) {
+  if (!job.tags().empty()) return false;
   const JobVersion* current = tables.FindCurrent(job.id());
   return tables.StatusOf(job.id()) == JobStatus::kDead &&
          (current == nullptr || current->stop() ||

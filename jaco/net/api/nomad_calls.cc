@@ -73,12 +73,6 @@ absl::Status NotSupportedYet(absl::string_view what) {
                    absl::StrCat(what, " is not supported yet"));
 }
 
-absl::Status RefuseFlag(const RouteCall& call, const std::string& name) {
-  absl::Status status;
-  if (!FlagOf(call, name, &status)) return status;
-  return NotSupportedYet(absl::StrCat("`", name, "`"));
-}
-
 absl::Status CheckText(const std::string& name) {
   if (IsUtf8(name)) return absl::OkStatus();
   return MakeError(ErrorCode::kValidationFailed,
@@ -96,8 +90,11 @@ bool FlagOf(const RouteCall& call, const std::string& name,
   return flag.value_or(false);
 }
 
-absl::StatusOr<server::Wait> WaitBesideFilter(const RouteCall& call) {
+absl::StatusOr<server::Wait> WaitOf(const RouteCall& call) {
   const Query& query = call.query;
+  if (!call.handles_filter && !query.First("filter").value_or("").empty()) {
+    return NotSupportedYet("`filter` on this endpoint");
+  }
   server::Wait wait{.limit = kWaitDefault, .stale = call.stale};
   const std::string index = query.First("index").value_or("");
   if (!index.empty() && !absl::SimpleAtoi(index, &wait.after)) {
@@ -114,17 +111,6 @@ absl::StatusOr<server::Wait> WaitBesideFilter(const RouteCall& call) {
         std::min(Nanoseconds(absl::ToInt64Nanoseconds(*limit)), kRouteWaitMax);
   }
   return wait;
-}
-
-absl::StatusOr<server::Wait> WaitOf(const RouteCall& call) {
-  // The job list parses its own filter.
-  if (call.access != Access::kListJobs &&
-      !call.query.First("filter").value_or("").empty()) {
-    return MakeError(ErrorCode::kValidationFailed,
-                     "`filter` is not supported yet; lists take `prefix`, and "
-                     "evaluations `job` and `status`");
-  }
-  return WaitBesideFilter(call);
 }
 
 server::Reply<uint64_t> AfterWait(

@@ -54,9 +54,6 @@ absl::Status NotFound(absl::string_view message);
 // Returns validation_failed with the message "`what` is not supported yet".
 absl::Status NotSupportedYet(absl::string_view what);
 
-// Returns the NotSupportedYet error if the query sets the flag `name`.
-absl::Status RefuseFlag(const RouteCall& call, const std::string& name);
-
 // Returns validation_failed unless `name` is valid UTF-8, which all strings in
 // commands must be.
 absl::Status CheckText(const std::string& name);
@@ -70,11 +67,8 @@ bool FlagOf(const RouteCall& call, const std::string& name,
             absl::Status* status);
 
 // Parses ?index and ?wait. Returns validation_failed if they are invalid or the
-// query has a ?filter.
+// query has a ?filter that the route does not handle.
 absl::StatusOr<server::Wait> WaitOf(const RouteCall& call);
-
-// Like WaitOf, for a route that handles ?filter itself.
-absl::StatusOr<server::Wait> WaitBesideFilter(const RouteCall& call);
 
 // AfterWait returns the callback for a blocking query. It sends the result of
 // `show` with Nomad's read headers. The caller is authorized again, because its

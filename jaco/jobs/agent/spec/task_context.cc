@@ -58,9 +58,10 @@ jobs::Variables TaskContext::BaseVariables() const {
   given["NOMAD_TASK_DIR"] = own + "/local";
   given["NOMAD_SECRETS_DIR"] = own + "/secrets";
   if (task.cores() > 0) given["NOMAD_CPU_CORES"] = CoreListText(Cores());
-  return jobs::Variables({host_id, options.facts, assignment.id(),
-                          assignment.slot(), assignment.ports(), address},
-                         assignment.job(), group(), &task, std::move(given));
+  return jobs::Variables(
+      {host_id, options.facts, assignment.id(), assignment.slot(),
+       assignment.ports(), address, &assignment.dynamic_meta()},
+      assignment.job(), group(), &task, std::move(given));
 }
 
 jobs::Variables TaskContext::VariablesWithEnv() const {
