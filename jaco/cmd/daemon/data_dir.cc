@@ -102,13 +102,17 @@ std::string FindForeign(const std::string& path) {
   for (std::filesystem::recursive_directory_iterator it(path, error), end;
        !error && it != end; it.increment(error)) {
     // The agent has its own rules, and its tasks may be other users.
-    if (it.depth() == 0 && it->path().filename() == "agent") {
+    // lost+found belongs to root if data_dir is a file system of its own.
+    if (it.depth() == 0 && (it->path().filename() == "agent" ||
+                            it->path().filename() == "lost+found")) {
       it.disable_recursion_pending();
       continue;
     }
     const std::string& name = it->path().native();
+    // The operator installs peers.json, and jacod only reads and deletes it.
+    const int mode = it->path().filename() == "peers.json" ? R_OK : R_OK | W_OK;
     if (lstat(name.c_str(), &info) == 0 && info.st_uid != geteuid() &&
-        !S_ISLNK(info.st_mode) && access(name.c_str(), R_OK | W_OK) != 0) {
+        !S_ISLNK(info.st_mode) && access(name.c_str(), mode) != 0) {
       return name;
     }
   }
@@ -123,6 +127,23 @@ absl::Status NotOurs(const std::string& path, const std::string& foreign) {
                                 ", but jacod runs as ", UserName(geteuid()),
                                 ": run `chown -R ", UserName(geteuid()), ": ",
                                 path, "` as root"));
+}
+
+// Returns an error if `path`, or else its nearest existing parent, is on a
+// read-only mount, as most paths are in the sandbox of jacod.service.
+absl::Status CheckNotReadOnly(const std::string& path) {
+  struct statvfs mount = {};
+  std::filesystem::path at = path;
+  while (statvfs(at.c_str(), &mount) != 0 && at.has_relative_path()) {
+    at = at.parent_path();
+  }
+  if ((mount.f_flag & ST_RDONLY) == 0) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kPermissionDenied,
+      absl::StrCat("data directory ", path,
+                   " cannot be written: Read-only file system. Under systemd, "
+                   "create the directory and add `ReadWritePaths=",
+                   path, "` to [Service] with `systemctl edit jacod`"));
 }
 
 }  // namespace
@@ -141,7 +162,8 @@ std::string ForeignOwner(const std::string& path) {
 
 absl::StatusOr<std::unique_ptr<env::FileLock>> AcquireDataDir(
     const std::string& path, env::FileSystem& files) {
-  absl::Status status = CreateParents(path);
+  absl::Status status = CheckNotReadOnly(path);
+  if (status.ok()) status = CreateParents(path);
   if (status.ok()) status = files.CreateDirectory(path);
   if (!status.ok()) return status;
   // A LOCK file that is there already would open even when nothing else can be
