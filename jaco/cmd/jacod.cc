@@ -23,6 +23,8 @@
 #include "jaco/cmd/daemon/agent_program.h"
 #include "jaco/cmd/daemon/daemon.h"
 #include "jaco/cmd/daemon/etcd_files.h"
+#include "jaco/cmd/daemon/ops/browser_tls.h"
+#include "jaco/cmd/daemon/ops/scheduled_backups.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/jobs/runtime/supervisor.h"
 #include "jaco/net/unix_socket.h"
@@ -54,6 +56,10 @@ absl::Status CheckFiles(const Config& config) {
   if (!etcd.ok()) return etcd;
   const absl::Status agent = CheckAgentFiles(config);
   if (!agent.ok()) return agent;
+  const absl::Status browser = CheckBrowserFiles(config);
+  if (!browser.ok()) return browser;
+  const absl::Status backups = CheckBackupFiles(config);
+  if (!backups.ok()) return backups;
   return ServerOptionsOf(config, 0, files, LocalHost()).status();
 }
 
@@ -76,6 +82,8 @@ int Check(Config config, bool agent) {
   }
   LeaveOutHidden(&config.seal_key_file);
   LeaveOutHidden(&config.bootstrap_key_file);
+  LeaveOutHidden(&config.backups.passphrase_file);
+  LeaveOutHidden(&config.ui_key_file);
   LeaveOutHidden(&config.etcd.key_file);
   if (config.etcd.key_file.empty()) config.etcd.cert_file.clear();
   const absl::Status status =

@@ -3,12 +3,14 @@
 #include <memory>
 #include <string>
 
+#include "jaco/base/error.h"
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cluster/cli/cli_operator_output.h"
 #include "jaco/cluster/cli/cluster_output.h"
 #include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cluster/http/operator_json.h"
+#include "jaco/net/api/json_fields.h"
 
 namespace jaco::cmd {
 namespace {
@@ -30,6 +32,19 @@ int Init(CliSession& session, const std::string& name) {
 int Status(CliSession& session) {
   return session.Show(session.Call({"GET", "/v1/cluster/status"}),
                       net::DecodeStatusResponse, FormatStatus);
+}
+
+int PrintBrowserCa(CliSession& session) {
+  const auto outcome = session.Call({"GET", "/v1/cluster/browser-ca"});
+  if (outcome.error) return session.Fail(*outcome.error);
+  const auto root = net::DecodeResponse<std::string>(
+      outcome.body,
+      [](net::ResponseReader& reader) { return reader.String("certificate"); });
+  if (!root.ok()) return session.Fail(root.status());
+  if (!root->empty()) return session.Say(*root);
+  return session.Fail(MakeError(ErrorCode::kConflict,
+                                "this server does not have the cluster's CA "
+                                "yet; check `jaco cluster status` and retry"));
 }
 
 int RotateAuthority(CliSession& session) {
@@ -61,6 +76,9 @@ void AddClusterCommands(CommandLine& line) {
            "Show whether this node is initialized, its leader and nodes",
            "cluster status -o json", Status)
       .Output();
+  line.Add("cluster browser-ca",
+           "Print the root certificate that browsers need for the web UI",
+           "cluster browser-ca", PrintBrowserCa);
   line.Add(
       "cluster rotate-ca",
       "Rotate the CA: sign new certificates with a new certificate authority",

@@ -5,7 +5,8 @@
 
 namespace jaco::cmd {
 
-// Adds `jaco cluster init`, `status`, `rotate-ca` and `retire-ca`.
+// Adds `jaco cluster init`, `status`, `browser-ca`, `rotate-ca` and
+// `retire-ca`.
 void AddClusterCommands(CommandLine& line);
 
 }  // namespace jaco::cmd

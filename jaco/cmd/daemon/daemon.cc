@@ -39,6 +39,8 @@
 #include "jaco/cmd/daemon/etcd_api.h"
 #include "jaco/cmd/daemon/log_ring.h"
 #include "jaco/cmd/daemon/measured_disk.h"
+#include "jaco/cmd/daemon/ops/browser_tls.h"
+#include "jaco/cmd/daemon/ops/scheduled_backups.h"
 #include "jaco/cmd/daemon/peer_authenticator.h"
 #include "jaco/cmd/daemon/peer_tls.h"
 #include "jaco/cmd/daemon/sd_notify.h"
@@ -284,6 +286,7 @@ class Daemon {
     if (!app.ok()) return app.status();
     app_ = *std::move(app);
     server_ = &app_->inside().server();
+    browser_tls_.emplace(&config_, Environment(), &*app_);
     Log(absl::StrCat("jacod ", kVersion, ", node ", config_.node_name,
                      ", data in ", config_.data_dir));
     Log(DescribeRaft(options->raft));
@@ -313,6 +316,7 @@ class Daemon {
       return;
     }
     network_->OnCredentials();
+    browser_tls_->Attach(tls_.api()->native_handle());
     credentials_ = credentials;
     UseForEtcd();
     const auto fingerprint = pki_.Fingerprint(credentials.bundle);
@@ -471,6 +475,8 @@ class Daemon {
       if (absl::Status shown = ShowMeanwhile(); !shown.ok()) return Fail(shown);
     }
     AllowBootstrap();
+    browser_tls_->Start();
+    backups_.emplace(config_, Environment(), &*app_);
     const std::string address = server_->peer_address();
     Log(absl::StrCat("ready, ", server::LifecycleName(server_->lifecycle())));
     Log(absl::StrCat("peers reach this server at ", address));
@@ -581,6 +587,8 @@ class Daemon {
   std::optional<net::PeerTransport> network_;
   std::unique_ptr<app::App> app_;
   server::Server* server_ = nullptr;  // of that, for looks
+  std::optional<BrowserTls> browser_tls_;
+  std::optional<ScheduledBackups> backups_;
   std::optional<net::HttpServer> local_http_, remote_http_;
   int answering_ = 2;  // of these, when it stops
   std::optional<net::SharedPort> shared_port_;

@@ -47,6 +47,43 @@ KeyPtr NewKey(env::Entropy& entropy) {
   return key;
 }
 
+// Returns the P-256 key with 255 bits of `secret`, which keeps it below the
+// order of the group, and erases `secret`.
+KeyPtr TakeP256Key(std::array<uint8_t, 32>& secret) {
+  // An ECPrivateKey (RFC 5915) in DER. OpenSSL computes the public key.
+  std::array<uint8_t, 51> der = {0x30, 0x31, 0x02, 0x01, 0x01, 0x04, 0x20};
+  constexpr uint8_t kCurve[] = {0xa0, 0x0a, 0x06, 0x08, 0x2a, 0x86,
+                                0x48, 0xce, 0x3d, 0x03, 0x01, 0x07};
+  secret[0] &= 0x7f;
+  std::ranges::copy(kCurve, std::ranges::copy(secret, der.begin() + 7).out);
+  const uint8_t* next = der.data();
+  KeyPtr key(d2i_PrivateKey(EVP_PKEY_EC, nullptr, &next, der.size()));
+  sodium_memzero(der.data(), der.size());
+  sodium_memzero(secret.data(), secret.size());
+  JACO_CHECK(key != nullptr);
+  return key;
+}
+
+// Returns null unless `authority` is an Ed25519 key. Changing the derivation
+// would invalidate the roots that browsers have imported.
+KeyPtr DeriveBrowserKey(const EVP_PKEY* authority) {
+  if (EVP_PKEY_id(authority) != EVP_PKEY_ED25519) return nullptr;
+  std::array<uint8_t, 32> seed;
+  std::array<uint8_t, 32> secret;
+  size_t size = seed.size();
+  JACO_CHECK(EVP_PKEY_get_raw_private_key(authority, seed.data(), &size) == 1);
+  crypto_kdf_derive_from_key(secret.data(), secret.size(), 1, "jaco-web",
+                             seed.data());
+  sodium_memzero(seed.data(), seed.size());
+  return TakeP256Key(secret);
+}
+
+env::CertificateInfo DatesOf(const X509* certificate) {
+  return {{},
+          ToTime(X509_get0_notBefore(certificate)),
+          ToTime(X509_get0_notAfter(certificate))};
+}
+
 std::string KeyToPem(EVP_PKEY* key) {
   const BioPtr out(BIO_new(BIO_s_secmem()));
   PEM_write_bio_PKCS8PrivateKey(out.get(), key, nullptr, nullptr, 0, nullptr,
@@ -122,6 +159,17 @@ void AddNodeExtensions(X509* certificate, X509* issuer,
   AddExtension(certificate, issuer, NID_authority_key_identifier, "keyid");
   X509_add1_ext_i2d(certificate, NID_subject_alt_name,
                     ToGeneralNames(names).get(), 0, X509V3_ADD_DEFAULT);
+}
+
+void AddBrowserExtensions(X509* certificate, X509* issuer) {
+  const bool is_root = certificate == issuer;
+  AddExtension(certificate, issuer, NID_basic_constraints,
+               is_root ? "critical,CA:TRUE,pathlen:0" : "critical,CA:FALSE");
+  AddExtension(certificate, issuer, NID_key_usage,
+               is_root ? "critical,keyCertSign" : "critical,digitalSignature");
+  AddExtension(certificate, issuer, NID_ext_key_usage, "serverAuth");
+  AddExtension(certificate, issuer, NID_subject_key_identifier, "hash");
+  AddExtension(certificate, issuer, NID_authority_key_identifier, "keyid");
 }
 
 // An authority with its certificate and key unpacked.
@@ -235,7 +283,7 @@ CertificatePtr NewCertificate(env::Entropy& entropy, const X509_NAME* subject,
 }
 
 absl::StatusOr<std::string> Signed(CertificatePtr certificate, EVP_PKEY* key) {
-  // Ed25519 hashes by itself.
+  // Ed25519 hashes by itself, and ECDSA defaults to SHA-256.
   if (X509_sign(certificate.get(), key, nullptr) == 0) {
     return absl::InternalError(
         absl::StrCat("cannot sign a certificate: ", TakeOpenSslError()));
@@ -365,6 +413,54 @@ absl::StatusOr<std::string> OpenSslPki::Fingerprint(
   X509_digest(parsed->front().get(), EVP_sha256(), digest.data(), &size);
   return absl::BytesToHexString(
       absl::string_view(reinterpret_cast<const char*>(digest.data()), size));
+}
+
+absl::StatusOr<env::Authority> OpenSslPki::DeriveBrowserAuthority(
+    const env::Authority& authority) const {
+  const auto parent = OpenAuthority(authority);
+  if (!parent.ok()) return parent.status();
+  const KeyPtr key = DeriveBrowserKey(parent->key.get());
+  if (key == nullptr) return RefuseRequest("authority", "it is not Ed25519");
+  // The start of the parent's fingerprint tells clusters and rotations apart.
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest = {};
+  X509_digest(parent->certificate.get(), EVP_sha256(), digest.data(), nullptr);
+  const absl::string_view id(reinterpret_cast<const char*>(digest.data()), 8);
+  X509_NAME* const name = X509_NAME_new();
+  FillSubject(name, "jaco", "jaco browser CA " + absl::BytesToHexString(id));
+  CertificatePtr root = NewCertificate(*entropy_, name, name, key.get(),
+                                       DatesOf(parent->certificate.get()));
+  X509_NAME_free(name);
+  AddBrowserExtensions(root.get(), root.get());
+  auto pem = Signed(std::move(root), key.get());
+  if (!pem.ok()) return pem.status();
+  return env::Authority{*std::move(pem), KeyToPem(key.get())};
+}
+
+absl::StatusOr<OpenSslPki::Leaf> OpenSslPki::IssueForBrowsers(
+    const env::Authority& browser_authority,
+    absl::string_view node_certificate) const {
+  const auto signer = OpenAuthority(browser_authority);
+  if (!signer.ok()) return signer.status();
+  const auto parsed = ParseCertificates(node_certificate);
+  if (!parsed.ok()) return parsed.status();
+  const X509* const node = parsed->front().get();
+  const auto names = NamesOf(node);
+  if (!names.ok()) return names.status();
+  std::array<uint8_t, 32> secret;
+  entropy_->Fill(absl::MakeSpan(secret));
+  const KeyPtr key = TakeP256Key(secret);
+  X509* const issuer = signer->certificate.get();
+  CertificatePtr leaf =
+      NewCertificate(*entropy_, X509_get_subject_name(node),
+                     X509_get_subject_name(issuer), key.get(), DatesOf(node));
+  AddBrowserExtensions(leaf.get(), issuer);
+  const GeneralNamesPtr hosts = ToGeneralNames(*names);
+  GENERAL_NAME_free(sk_GENERAL_NAME_shift(hosts.get()));  // The node URI.
+  X509_add1_ext_i2d(leaf.get(), NID_subject_alt_name, hosts.get(), 0,
+                    X509V3_ADD_DEFAULT);
+  auto pem = Signed(std::move(leaf), signer->key.get());
+  if (!pem.ok()) return pem.status();
+  return Leaf{*std::move(pem), KeyToPem(key.get())};
 }
 
 }  // namespace jaco::net

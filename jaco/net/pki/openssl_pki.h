@@ -55,6 +55,21 @@ class OpenSslPki final : public env::Pki {
   absl::StatusOr<std::string> Fingerprint(
       absl::string_view certificate) override;
 
+  // Returns a root with a P-256 key, for browsers. Its key, subject and
+  // validity depend only on `authority`, so the results of all servers are
+  // equivalent. The serial number and signature differ.
+  absl::StatusOr<env::Authority> DeriveBrowserAuthority(
+      const env::Authority& authority) const;
+  // Returns a new P-256 key and a server certificate with the hosts and
+  // validity of `node_certificate`. It is not a node certificate.
+  struct Leaf {
+    std::string certificate;
+    std::string key;  // secret
+  };
+  absl::StatusOr<Leaf> IssueForBrowsers(
+      const env::Authority& browser_authority,
+      absl::string_view node_certificate) const;
+
  private:
   env::Entropy* entropy_;
   const PkiOptions options_;
