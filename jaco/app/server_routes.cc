@@ -14,6 +14,7 @@
 #include "jaco/ops/backup/backup_routes.h"
 #include "jaco/ops/events/event_routes.h"
 #include "jaco/ops/monitor/agent_routes.h"
+#include "jaco/ops/monitor/browser_ca_routes.h"
 #include "jaco/ops/monitor/metrics_routes.h"
 #include "jaco/ops/overview/overview_routes.h"
 #include "jaco/ops/redis/bootstrap_routes.h"
@@ -30,7 +31,7 @@ const RouteTable& ServerRoutes() {
       NodeListRoutes(), NodeRoutes(),      TokenRoutes(),     UserRoutes(),
       AuditRoutes(),    AutopilotRoutes(), BackupRoutes(),    KvRoutes(),
       JobRoutes(),      AclRoutes(),       VariableRoutes(),  EventRoutes(),
-      OverviewRoutes(), PageRoutes(),
+      OverviewRoutes(), PageRoutes(),      BrowserCaRoutes(),
   });
   return table;
 }

@@ -15,6 +15,7 @@ cluster:
     GET /v1/version: [Returns the server's version., {out: {version: text}}]
     GET /v1/cluster/status: ['Returns the leader and the members, as this server knows them.', {out: Status}]
     GET /v1/cluster/overview: ['Returns the health and disk usage of the members, recent elections, and all current problems.', {out: Overview}]
+    GET /v1/cluster/browser-ca: ['Returns the root certificate for browsers, and whether this server presents ui_cert_file instead.', {out: {certificate: text, custom_certificate: bool}}]
     GET /v1/audit: [Returns the audit log., {query: since type limit after stale, at: '/v1/audit?since=24h', out: Audit}]
     GET /metrics: [Returns metrics in the Prometheus format., {out: text/plain}]
     GET /v1/metrics: [Returns metrics in Nomad's JSON format., {query: format, out: {Gauges: [any], Counters: [any], Samples: [any]}}]

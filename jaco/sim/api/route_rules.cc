@@ -40,6 +40,7 @@ constexpr RouteRule kRouteRules[] = {
     {"GET /v1/health", "anybody", 200, kJaco | kLocalRead},
     {"GET /v1/version", "token", 200, kJaco | kLocalRead},
     {"GET /v1/cluster/status", "token", 200, kJaco | kLocalRead},
+    {"GET /v1/cluster/browser-ca", "token", 200, kJaco | kLocalRead},
     {"GET /v1/cluster/overview", "operator:read", 200, kJaco | kLocalRead},
     {"GET /v1/audit", "operator", 200, kJaco},
     {"GET /metrics", "token", 200, kLocalRead},
