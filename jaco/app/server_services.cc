@@ -10,6 +10,7 @@
 #include "jaco/auth/acl/acl_service.h"
 #include "jaco/auth/role/role_service.h"
 #include "jaco/auth/session/access_audit.h"
+#include "jaco/auth/session/session_service.h"
 #include "jaco/auth/token/token_service.h"
 #include "jaco/auth/user/user_service.h"
 #include "jaco/cluster/ca/certificates.h"
@@ -87,6 +88,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& alarms = services->Add<AlarmService>(node);
   services->Add<JobService>(node, keys, access);
   services->Add<AclService>(node);
+  services->Add<SessionService>(node);
   services->Add<AccessAudit>(node);
   services->Add<VariableService>(node, HasNamespace);
   services->Add<EventService>(node);

@@ -18,6 +18,12 @@
 
 namespace jaco::server {
 
+// Names an ACL role by its ID, or else by its name.
+struct RoleLink {
+  std::string id;
+  std::string name;
+};
+
 struct TokenRequest {
   std::string accessor;  // the token to update; empty to create one
   std::string name;
@@ -29,6 +35,7 @@ struct TokenRequest {
   // set.
   Duration ttl;
   absl::Time expires_at = absl::InfiniteFuture();
+  std::vector<RoleLink> roles = {};
 };
 
 struct SavedToken {
@@ -48,7 +55,7 @@ class Acl : public Service {
   virtual const fsm::TokenState& tokens() const = 0;
   virtual const fsm::AclState& policies() const = 0;
 
-  enum class Topic { kTokens, kPolicies };
+  enum class Topic { kTokens, kPolicies, kRoles };
   virtual void Await(Topic topic, const Wait& wait, Reply<uint64_t> reply) = 0;
 
   // Creates the management token "Bootstrap Token", generating a secret if
@@ -64,6 +71,9 @@ class Acl : public Service {
   // validation_failed if the token does not exist.
   virtual void DeleteToken(const Caller& caller, std::string accessor,
                            Reply<uint64_t> reply) = 0;
+  // Updates a role, or creates one if it has no ID.
+  virtual void SaveRole(const Caller& caller, fsm::AclRole role,
+                        Reply<fsm::AclRole> reply) = 0;
   // Applies `change` and replies with the log index. acl_state.proto lists the
   // errors.
   virtual void ChangePolicy(const Caller& caller,

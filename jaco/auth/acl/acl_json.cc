@@ -2,6 +2,8 @@
 
 #include <boost/json.hpp>
 #include <cstdint>
+#include <set>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -31,6 +33,61 @@ std::string HashAt(uint64_t modify_index) {
   return absl::Base64Escape(absl::StrCat(modify_index));
 }
 
+// Reads a list of objects that have a name or an ID.
+std::vector<server::RoleLink> LinksIn(const NomadFields& fields,
+                                      absl::string_view name,
+                                      absl::Status* status) {
+  std::vector<server::RoleLink> links;
+  const boost::json::value* const list = fields.Find(name);
+  if (!IsSet(list)) return links;
+  if (list->is_array()) {
+    for (const boost::json::value& item : list->get_array()) {
+      if (!item.is_object()) break;
+      const NomadFields link(item.get_object(), status);
+      links.push_back({link.String("ID"), link.String("Name")});
+    }
+    if (links.size() == list->get_array().size()) return links;
+  }
+  status->Update(FieldError(
+      name, absl::StrCat("\"", name, "\" must be a list of objects")));
+  return links;
+}
+
+absl::Status ReadPolicyWorkload(const boost::json::value& value,
+                                fsm::PolicyWorkload& workload) {
+  if (!value.is_object()) {
+    return FieldError("JobACL", "\"JobACL\" must be an object");
+  }
+  absl::Status status;
+  const NomadFields fields(value.get_object(), &status);
+  workload.set_name_space(fields.String("Namespace"));
+  workload.set_job(fields.String("JobID"));
+  workload.set_group(fields.String("Group"));
+  workload.set_task(fields.String("Task"));
+  if (workload.name_space().empty() ||
+      (workload.job().empty() && !workload.group().empty()) ||
+      (workload.group().empty() && !workload.task().empty())) {
+    status.Update(FieldError("JobACL",
+                             "to attach a policy, a task needs a group, a "
+                             "group needs a job, and a job needs a namespace"));
+  }
+  return status;
+}
+
+boost::json::value RoleLinksValue(const fsm::Token& token,
+                                  const fsm::AclState* acl) {
+  if (token.scope().role_ids().empty()) return nullptr;
+  boost::json::array links;
+  for (const std::string& id : token.scope().role_ids()) {
+    const fsm::AclRole* const role =
+        acl == nullptr ? nullptr : acl->FindRole(id);
+    if (acl != nullptr && role == nullptr) continue;
+    links.push_back(boost::json::object{
+        {"ID", id}, {"Name", role == nullptr ? "" : role->name()}});
+  }
+  return links;
+}
+
 }  // namespace
 
 absl::StatusOr<server::TokenRequest> DecodeAclTokenRequest(
@@ -46,15 +103,13 @@ absl::StatusOr<server::TokenRequest> DecodeAclTokenRequest(
                                .management = type == "management",
                                .policies = fields.Strings("Policies"),
                                .global = fields.Bool("Global"),
-                               .ttl = fields.Time("ExpirationTTL")};
+                               .ttl = fields.Time("ExpirationTTL"),
+                               .roles = LinksIn(fields, "Roles", &status)};
   if (!status.ok()) return status;
   if (!request.management && type != "client") {
     return FieldError("Type", "token type must be client or management");
   }
-  if (IsSet(fields.Find("Roles"))) {
-    return FieldError("Roles",
-                      "ACL roles are not supported; list the policies instead");
-  }
+
   if (request.accessor.empty() && IsSet(fields.Find("SecretID"))) {
     return FieldError("SecretID",
                       "the server generates the secret of a new token");
@@ -97,17 +152,51 @@ absl::StatusOr<fsm::Policy> DecodePolicy(const std::string& name,
                       "request needs a token");
   }
   if (IsSet(fields.Find("JobACL"))) {
-    return FieldError("JobACL",
-                      "job policies are not supported: tasks have no tokens");
+    status =
+        ReadPolicyWorkload(*fields.Find("JobACL"), *policy.mutable_workload());
   }
   if (policy.source().size() <= fsm::AclState::kPolicyBytesMax) {
-    status = ReadPolicyRules(&policy);
+    status.Update(ReadPolicyRules(&policy));
   }
   if (!status.ok()) return status;
   return policy;
 }
 
-std::string EncodeAclToken(const fsm::Token& token, absl::string_view secret) {
+absl::StatusOr<fsm::AclRole> DecodeAclRole(absl::string_view body) {
+  const auto object = ParseObject(body);
+  if (!object.ok()) return object.status();
+  absl::Status status;
+  const NomadFields fields(*object, &status);
+  fsm::AclRole role;
+  role.set_id(fields.String("ID"));
+  role.set_name(fields.String("Name"));
+  role.set_description(fields.String("Description"));
+  std::set<std::string> seen;
+  for (const server::RoleLink& link : LinksIn(fields, "Policies", &status)) {
+    if (seen.insert(link.name).second) role.add_policies(link.name);
+  }
+  status.Update(fsm::CheckPolicyName(role.name()));
+  if (!status.ok()) return status;
+  return role;
+}
+
+std::string EncodeAclRole(const fsm::AclRole& role) {
+  boost::json::array policies;
+  for (const std::string& name : role.policies()) {
+    policies.push_back(boost::json::object{{"Name", name}});
+  }
+  return boost::json::serialize(
+      boost::json::object{{"ID", role.id()},
+                          {"Name", role.name()},
+                          {"Description", role.description()},
+                          {"Policies", std::move(policies)},
+                          {"Hash", HashAt(role.modify_index())},
+                          {"CreateIndex", role.create_index()},
+                          {"ModifyIndex", role.modify_index()}});
+}
+
+std::string EncodeAclToken(const fsm::Token& token, absl::string_view secret,
+                           const fsm::AclState* acl) {
   const bool management =
       !token.has_scope() && !token.read_only() && !token.agent();
   boost::json::value policies;
@@ -126,7 +215,7 @@ std::string EncodeAclToken(const fsm::Token& token, absl::string_view secret) {
       {"Name", token.has_label() ? token.label().name() : token.identity()},
       {"Type", management ? "management" : "client"},
       {"Policies", std::move(policies)},
-      {"Roles", nullptr},
+      {"Roles", RoleLinksValue(token, acl)},
       {"Global", token.label().global()},
       {"Hash", HashAt(token.modify_index())},
       {"CreateTime", TimeText(absl::FromUnixMillis(token.issued_at_unix_ms()))},
@@ -144,6 +233,13 @@ std::string EncodePolicy(const fsm::Policy& policy, bool with_rules) {
                              {"Hash", HashAt(policy.modify_index())},
                              {"CreateIndex", policy.create_index()},
                              {"ModifyIndex", policy.modify_index()}};
+  if (policy.has_workload()) {
+    const fsm::PolicyWorkload& workload = policy.workload();
+    object["JobACL"] = boost::json::object{{"Namespace", workload.name_space()},
+                                           {"JobID", workload.job()},
+                                           {"Group", workload.group()},
+                                           {"Task", workload.task()}};
+  }
   if (with_rules) object["Rules"] = policy.source();
   return boost::json::serialize(object);
 }

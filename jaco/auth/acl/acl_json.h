@@ -11,7 +11,7 @@
 
 namespace jaco::net {
 
-// The three decoders fail with parse_failed or validation_failed.
+// The decoders fail with parse_failed or validation_failed.
 absl::StatusOr<server::TokenRequest> DecodeAclTokenRequest(
     absl::string_view body);
 // Returns an empty string if the body contains no secret.
@@ -20,8 +20,13 @@ absl::StatusOr<std::string> DecodeBootstrapSecret(absl::string_view body);
 absl::StatusOr<fsm::Policy> DecodePolicy(const std::string& name,
                                          absl::string_view body);
 
-// Only hashes are stored, so `secret` is empty unless the token is new.
-std::string EncodeAclToken(const fsm::Token& token, absl::string_view secret);
+absl::StatusOr<fsm::AclRole> DecodeAclRole(absl::string_view body);
+
+// Only hashes are stored, so `secret` is empty unless the token is new. With
+// `acl`, roles get their names and deleted ones are omitted.
+std::string EncodeAclToken(const fsm::Token& token, absl::string_view secret,
+                           const fsm::AclState* acl = nullptr);
+std::string EncodeAclRole(const fsm::AclRole& role);
 std::string EncodePolicy(const fsm::Policy& policy, bool with_rules);
 
 }  // namespace jaco::net

@@ -8,6 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/auth/acl/acl_json.h"
+#include "jaco/auth/session/session_routes.h"
+#include "jaco/auth/session/session_service.h"
 #include "jaco/base/error.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/nomad_pages.h"
@@ -48,11 +50,13 @@ server::Reply<uint64_t> AnswerWithIndex(Answer answer) {
 
 // ---- Tokens.
 
-server::Reply<server::SavedToken> AnswerWithToken(Answer answer) {
+server::Reply<server::SavedToken> AnswerWithToken(const Acl* acl,
+                                                  Answer answer) {
   return std::move(answer).Then<server::SavedToken>(
-      [](const server::SavedToken& saved) {
-        return Changed(saved.token.modify_index(),
-                       EncodeAclToken(saved.token, saved.secret));
+      [acl](const server::SavedToken& saved) {
+        return Changed(
+            saved.token.modify_index(),
+            EncodeAclToken(saved.token, saved.secret, &acl->policies()));
       });
 }
 
@@ -62,7 +66,7 @@ void Bootstrap(RouteCall call) {
   auto secret = DecodeBootstrapSecret(call.body);
   if (!secret.ok()) return call.answer.Fail(secret.status());
   acl->Bootstrap(call.caller, *std::move(secret),
-                 AnswerWithToken(std::move(call.answer)));
+                 AnswerWithToken(acl, std::move(call.answer)));
 }
 
 void SaveToken(RouteCall call) {
@@ -76,7 +80,7 @@ void SaveToken(RouteCall call) {
                   "ACL token accessor does not match request path"));
   }
   acl->SaveToken(call.caller, *std::move(request),
-                 AnswerWithToken(std::move(call.answer)));
+                 AnswerWithToken(acl, std::move(call.answer)));
 }
 
 void DeleteToken(RouteCall call) {
@@ -92,8 +96,8 @@ void ListTokens(RouteCall call) {
   Read(std::move(call), Acl::Topic::kTokens,
        [page = *page](const Acl& acl, const Caller&) -> Shown {
          return ListPage(acl.tokens().by_accessor(), page,
-                         [](const fsm::Token* token) {
-                           return EncodeAclToken(*token, "");
+                         [&acl](const fsm::Token* token) {
+                           return EncodeAclToken(*token, "", &acl.policies());
                          });
        });
 }
@@ -111,20 +115,18 @@ void ShowToken(RouteCall call) {
                            "this token may not read other tokens");
         }
         if (it == tokens.end()) return NotFound("ACL token not found");
-        return HttpResponse{.body = EncodeAclToken(*it->second, "")};
+        return HttpResponse{
+            .body = EncodeAclToken(*it->second, "", &acl.policies())};
       });
 }
 
-// Users and callers on the unix socket have no token, so they are shown a
-// management token.
 void ShowOwnToken(RouteCall call) {
+  const auto* const sessions = call.services().Find<server::SessionService>();
+  if (sessions == nullptr) return call.answer.Fail(NoService());
   Read(std::move(call), Acl::Topic::kTokens,
-       [](const Acl& acl, const Caller& caller) -> Shown {
-         fsm::Token none;
-         none.set_identity(caller.identity);
-         const fsm::Token* token = acl.tokens().FindByHash(caller.token_hash);
-         return HttpResponse{
-             .body = EncodeAclToken(token == nullptr ? none : *token, "")};
+       [sessions](const Acl& acl, const Caller& caller) -> Shown {
+         return HttpResponse{.body = EncodeAclToken(sessions->TokenOf(caller),
+                                                    "", &acl.policies())};
        });
 }
 
@@ -192,16 +194,66 @@ void DeletePolicy(RouteCall call) {
   ChangePolicy(std::move(call), change);
 }
 
-void ListNoRoles(RouteCall call) {
-  Read(std::move(call), Acl::Topic::kPolicies,
-       [](const Acl&, const Caller&) -> Shown {
-         return HttpResponse{.body = "[]"};
+// ---- Roles.
+
+bool MaySeeRole(const Caller& caller, const fsm::AclRole* role) {
+  return caller.rights == nullptr ||
+         (role != nullptr &&
+          std::ranges::count(caller.rights->role_ids, role->id()) > 0);
+}
+
+void ListAclRoles(RouteCall call) {
+  const auto page = PageOf(call);
+  if (!page.ok()) return call.answer.Fail(page.status());
+  Read(std::move(call), Acl::Topic::kRoles,
+       [page = *page](const Acl& acl, const Caller& caller) -> Shown {
+         return ListPage(
+             acl.policies().roles(), page, [&caller](const fsm::AclRole& role) {
+               return MaySeeRole(caller, &role) ? EncodeAclRole(role) : "";
+             });
        });
 }
 
-void RefuseRole(RouteCall call) {
-  call.answer.Fail(NotSupportedYet("grouping policies into ACL roles"),
-                   /*http_status=*/501);
+template <bool kByName>
+void ShowAclRole(RouteCall call) {
+  const std::string key = call.argument;
+  Read(std::move(call), Acl::Topic::kRoles,
+       [key](const Acl& acl, const Caller& caller) -> Shown {
+         const fsm::AclRole* const role =
+             kByName ? acl.policies().FindRoleByName(key)
+                     : acl.policies().FindRole(key);
+         if (!MaySeeRole(caller, role)) {
+           return MakeError(ErrorCode::kPermissionDenied,
+                            "the token does not have this role");
+         }
+         if (role == nullptr) return NotFound("ACL role not found");
+         return HttpResponse{.body = EncodeAclRole(*role)};
+       });
+}
+
+void SaveAclRole(RouteCall call) {
+  Acl* const acl = AclOf(call);
+  if (acl == nullptr) return;
+  auto role = DecodeAclRole(call.body);
+  if (!role.ok()) return call.answer.Fail(role.status());
+  if (!call.argument.empty() && call.argument != role->id()) {
+    return call.answer.Fail(
+        MakeError(ErrorCode::kValidationFailed,
+                  "ACL role ID does not match request path"));
+  }
+  acl->SaveRole(
+      call.caller, *std::move(role),
+      std::move(call.answer).Then<fsm::AclRole>([](const fsm::AclRole& saved) {
+        return Changed(saved.modify_index(), EncodeAclRole(saved));
+      }));
+}
+
+void DeleteAclRole(RouteCall call) {
+  const absl::Status status = CheckText(call.argument);
+  if (!status.ok()) return call.answer.Fail(status);
+  fsm::PolicyChange change;
+  change.set_remove_role(call.argument);
+  ChangePolicy(std::move(call), change);
 }
 
 constexpr Route kRoutes[] = {
@@ -219,14 +271,21 @@ constexpr Route kRoutes[] = {
     PutRoute("/v1/acl/policy/{name}", PutPolicy, Access::kOperator),
     {"DELETE", "/v1/acl/policy/{name}", Access::kOperator, ReadFrom::kNothing,
      DeletePolicy},
-    ReadRoute("/v1/acl/roles", ListNoRoles, Access::kAnyToken),
-    PutRoute("/v1/acl/role", RefuseRole, Access::kAnyToken),
+    ReadRoute("/v1/acl/roles", ListAclRoles, Access::kByPermissions),
+    PutRoute("/v1/acl/role", SaveAclRole, Access::kOperator),
+    ReadRoute("/v1/acl/role/{id}", ShowAclRole<false>, Access::kByPermissions),
+    ReadRoute("/v1/acl/role/name/{name}", ShowAclRole<true>,
+              Access::kByPermissions),
+    PutRoute("/v1/acl/role/{id}", SaveAclRole, Access::kOperator),
+    {"DELETE", "/v1/acl/role/{id}", Access::kOperator, ReadFrom::kNothing,
+     DeleteAclRole},
 };
 
 }  // namespace
 
 RouteList AclRoutes() {
-  static const absl::Span<const Route> kAll = WithPosts({kRoutes});
+  static const absl::Span<const Route> kAll =
+      WithPosts({kRoutes, RoutesOfSessions()});
   return {&kJobPaths, kAll};
 }
 

@@ -1,5 +1,6 @@
 #include "jaco/auth/acl/acl_service.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -20,9 +21,10 @@ absl::Status Invalid(absl::string_view why) {
   return MakeError(ErrorCode::kValidationFailed, why);
 }
 
-fsm::Command NewCommand() {
+fsm::Command NewCommand(bool with_roles = false) {
   fsm::Command command;
-  command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kRights));
+  command.set_needs_level(static_cast<uint32_t>(
+      with_roles ? fsm::Feature::kOperations : fsm::Feature::kRights));
   return command;
 }
 
@@ -44,12 +46,14 @@ std::string IdentityFor(absl::string_view name, env::Entropy& entropy) {
 
 // Sets the roles of `command`, which is a TokenIssue or a TokenUpdate.
 template <typename Command>
-absl::Status FillPermissions(const TokenRequest& request, Command& command) {
+absl::Status FillPermissions(const TokenRequest& request,
+                             const fsm::AclState& acl, Command& command) {
   command.mutable_label()->set_name(request.name);
   command.mutable_label()->set_global(request.global);
   if (request.management) {
     command.clear_scope();
-    if (request.policies.empty()) return absl::OkStatus();
+    if (request.policies.empty() && request.roles.empty())
+      return absl::OkStatus();
     return Invalid(
         "management token cannot be associated with policies or roles");
   }
@@ -59,7 +63,21 @@ absl::Status FillPermissions(const TokenRequest& request, Command& command) {
     status.Update(fsm::CheckPolicyName(name));
     scope.add_policies(name);
   }
-  if (scope.policies().empty() && scope.roles().empty()) {
+  for (const RoleLink& link : request.roles) {
+    const fsm::AclRole* const role =
+        link.id.empty() ? acl.FindRoleByName(link.name) : acl.FindRole(link.id);
+    if (role == nullptr) {
+      return Invalid(absl::StrCat(
+          "cannot find role ",
+          absl::CHexEscape(
+              (link.id.empty() ? link.name : link.id).substr(0, 64))));
+    }
+    if (std::ranges::count(scope.role_ids(), role->id()) == 0) {
+      scope.add_role_ids(role->id());
+    }
+  }
+  if (scope.policies().empty() && scope.roles().empty() &&
+      request.roles.empty()) {
     return Invalid("client token missing policies or roles");
   }
   return status;
@@ -81,6 +99,31 @@ void KeepDefaultNamespace(fsm::Policy& policy) {
   policy.clear_host_volumes();
 }
 
+bool NeedsOperationsLevel(const fsm::PolicyChange& change) {
+  return change.has_remove_role() || change.put().has_workload() ||
+         std::ranges::any_of(change.put().namespaces(),
+                             [](const fsm::NamespaceBlock& block) {
+                               return !block.jobs().empty();
+                             });
+}
+
+// Removes the permissions that some servers cannot store, and returns the level
+// that the rest needs.
+fsm::Feature FitToCluster(const fsm::ClusterState& state,
+                          fsm::PolicyChange& change) {
+  if (state.Has(fsm::Feature::kOperations) || NeedsOperationsLevel(change)) {
+    return fsm::Feature::kOperations;
+  }
+  if (!change.has_put()) return fsm::Feature::kRights;
+  for (fsm::NamespaceBlock& block :
+       *change.mutable_put()->mutable_namespaces()) {
+    block.set_granted(block.granted() & UINT32_MAX);
+  }
+  if (state.Has(fsm::Feature::kContainers)) return fsm::Feature::kContainers;
+  KeepDefaultNamespace(*change.mutable_put());
+  return fsm::Feature::kRights;
+}
+
 }  // namespace
 
 // A server that has seen no change reports its applied index at the time of the
@@ -99,7 +142,8 @@ AclService::Watched::Watched(NodeHandle* node, absl::string_view table)
 AclService::AclService(NodeHandle* node)
     : node_(node),
       watched_{{{node, fsm::RowTraits<fsm::Token>::kPrefix},
-                {node, fsm::RowTraits<fsm::Policy>::kPrefix}}} {}
+                {node, fsm::RowTraits<fsm::Policy>::kPrefix},
+                {node, fsm::RowTraits<fsm::AclRole>::kPrefix}}} {}
 
 void AclService::Await(Topic topic, const Wait& wait, Reply<uint64_t> reply) {
   watched_[static_cast<size_t>(topic)].waiters.Await({.is_prefix = true}, wait,
@@ -168,9 +212,10 @@ absl::StatusOr<const fsm::Token*> AclService::TokenToChange(
 absl::StatusOr<fsm::Command> AclService::IssueOf(
     const Caller& caller, const TokenRequest& request,
     const std::string& secret) const {
-  fsm::Command command = NewCommand();
+  fsm::Command command = NewCommand(!request.roles.empty());
   fsm::TokenIssue& issue = *command.mutable_token_issue();
-  if (absl::Status status = FillPermissions(request, issue); !status.ok())
+  if (absl::Status status = FillPermissions(request, policies(), issue);
+      !status.ok())
     return status;
   issue.set_identity(IdentityFor(request.name, *node_->env().entropy));
   issue.set_token_hash(HashToken(secret));
@@ -198,7 +243,7 @@ absl::StatusOr<fsm::Command> AclService::UpdateOf(
         "the permissions of agent tokens and read-only tokens cannot be "
         "changed");
   }
-  fsm::Command command = NewCommand();
+  fsm::Command command = NewCommand(!request.roles.empty());
   fsm::TokenUpdate& update = *command.mutable_token_update();
   update.set_identity(token.identity());
   update.set_modify_index(token.modify_index());
@@ -207,7 +252,8 @@ absl::StatusOr<fsm::Command> AclService::UpdateOf(
       (token.has_scope() ? caller.privileged : token.allow_privileged()));
   *update.mutable_scope()->mutable_roles() = token.scope().roles();
   *update.mutable_label() = token.label();
-  if (absl::Status status = FillPermissions(request, update); !status.ok())
+  if (absl::Status status = FillPermissions(request, policies(), update);
+      !status.ok())
     return status;
   return command;
 }
@@ -264,22 +310,42 @@ void AclService::DeleteToken(const Caller& caller, std::string accessor,
       });
 }
 
+void AclService::SaveRole(const Caller& caller, fsm::AclRole role,
+                          Reply<fsm::AclRole> reply) {
+  fsm::PolicyChange change;
+  if (role.id().empty()) {
+    role.set_id(NewUuid(*node_->env().entropy));
+    *change.mutable_create_role() = std::move(role);
+  } else {
+    *change.mutable_update_role() = std::move(role);
+  }
+  node_->Propose(
+      caller,
+      CommandWith(NewCommand(/*with_roles=*/true), fsm::AclState::kCommand,
+                  change),
+      [reply = std::move(reply)](const absl::StatusOr<std::string>& row,
+                                 raft::LogIndex) mutable {
+        if (!row.ok()) return reply(row.status());
+        fsm::AclRole saved;
+        if (saved.ParseFromString(*row)) return reply(std::move(saved));
+        reply(absl::InternalError(
+            "the state machine's response does not contain a role"));
+      });
+}
+
 void AclService::ChangePolicy(const Caller& caller,
                               const fsm::PolicyChange& change,
                               Reply<uint64_t> reply) {
   const auto propose = [this, caller](fsm::PolicyChange stored,
                                       Reply<uint64_t> done) {
-    fsm::Command command = NewCommand();
-    if (node_->state().Has(fsm::Feature::kContainers)) {
-      command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kContainers));
-    } else if (stored.has_put()) {
-      KeepDefaultNamespace(*stored.mutable_put());
-    }
+    fsm::Command command;
+    command.set_needs_level(
+        static_cast<uint32_t>(FitToCluster(node_->state(), stored)));
     Propose(caller,
             CommandWith(std::move(command), fsm::AclState::kCommand, stored),
             std::move(done));
   };
-  if (node_->state().Has(fsm::Feature::kContainers)) {
+  if (node_->state().Has(fsm::Feature::kOperations)) {
     return propose(change, std::move(reply));
   }
   // This server may not have applied the cluster's feature level yet.

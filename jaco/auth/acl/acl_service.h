@@ -31,6 +31,8 @@ class AclService final : public Acl {
                    Reply<uint64_t> reply) override;
   void ChangePolicy(const Caller& caller, const fsm::PolicyChange& change,
                     Reply<uint64_t> reply) override;
+  void SaveRole(const Caller& caller, fsm::AclRole role,
+                Reply<fsm::AclRole> reply) override;
   void EndWaits() override;
 
  private:
@@ -56,7 +58,7 @@ class AclService final : public Acl {
                Reply<uint64_t> reply);
 
   NodeHandle* const node_;
-  std::array<Watched, 2> watched_;  // indexed by `Topic`
+  std::array<Watched, 3> watched_;  // indexed by `Topic`
 };
 
 }  // namespace jaco::server

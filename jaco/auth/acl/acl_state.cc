@@ -22,7 +22,7 @@ absl::Status CheckPolicyName(absl::string_view name) {
   return MakeError(
       ErrorCode::kValidationFailed,
       absl::StrCat("invalid name '", absl::CHexEscape(name.substr(0, 64)),
-                   "': a policy name has 1 to ", kNameBytesMax,
+                   "': a policy or role name has 1 to ", kNameBytesMax,
                    " letters, digits, \"-\" and \"_\""));
 }
 
@@ -36,12 +36,79 @@ void AclState::AddCommands(Commands* commands) {
               ErrorCode::kClusterUninitialized,
               "cannot change policies: the cluster is not initialized");
         }
-        const absl::Status status = change.has_put()
-                                        ? Put(context, change.put())
-                                        : Remove(context, change.remove());
+        const absl::Status status = Apply(context, change);
         if (!status.ok()) return status;
-        return "";
+        const AclRole* const role =
+            FindRole(change.has_create_role() ? change.create_role().id()
+                                              : change.update_role().id());
+        return role == nullptr ? "" : role->SerializeAsString();
       });
+}
+
+const AclRole* AclState::FindRoleByName(absl::string_view name) const {
+  for (const auto& [id, role] : roles()) {
+    if (role.name() == name) return &role;
+  }
+  return nullptr;
+}
+
+absl::Status AclState::Apply(const CommandContext& context,
+                             const PolicyChange& change) {
+  if (change.has_put()) return Put(context, change.put());
+  if (change.has_create_role()) return PutRole(context, change.create_role());
+  if (!change.has_update_role() && !change.has_remove_role()) {
+    return Remove(context, change.remove());
+  }
+  const AclRole* const known =
+      FindRole(change.has_update_role() ? change.update_role().id()
+                                        : change.remove_role());
+  if (known == nullptr) {
+    return MakeError(ErrorCode::kNotFound, "ACL role not found");
+  }
+  if (change.has_update_role()) return PutRole(context, change.update_role());
+  context.Audit(AUDIT_TYPE_ROLE_CHANGE, "removed", known->name());
+  roles_.Remove(change.remove_role());
+  return absl::OkStatus();
+}
+
+absl::Status AclState::CheckRoleRow(const AclRole& role) const {
+  absl::Status status = CheckPolicyName(role.name());
+  status.Update(ValidateName("role ID", role.id()));
+  const auto refuse = [&status](const auto&... why) {
+    status.Update(
+        MakeError(ErrorCode::kValidationFailed, absl::StrCat(why...)));
+  };
+  if (role.policies().empty() || role.policies_size() > kRolePoliciesMax ||
+      role.description().size() > kRoleDescriptionBytesMax) {
+    refuse("a role has 1 to ", kRolePoliciesMax,
+           " policies and a description of at most ", kRoleDescriptionBytesMax,
+           " bytes");
+  }
+  for (const std::string& name : role.policies()) {
+    status.Update(CheckPolicyName(name));
+    if (policies_.Find(name) == nullptr) refuse("cannot find policy ", name);
+  }
+  const AclRole* const other = FindRoleByName(role.name());
+  if (other != nullptr && other->id() != role.id()) {
+    refuse("role with name ", role.name(), " already exists");
+  }
+  return status;
+}
+
+absl::Status AclState::PutRole(const CommandContext& context, AclRole role) {
+  if (absl::Status status = CheckRoleRow(role); !status.ok()) return status;
+  const AclRole* const known = FindRole(role.id());
+  if (known == nullptr && roles().size() >= kRolesMax) {
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat("there are ", kRolesMax, " roles already; delete some"));
+  }
+  role.set_modify_index(context.index.value());
+  role.set_create_index(known == nullptr ? context.index.value()
+                                         : known->create_index());
+  context.Audit(AUDIT_TYPE_ROLE_CHANGE, "put", role.name());
+  roles_.Put(std::move(role));
+  return absl::OkStatus();
 }
 
 absl::Status AclState::Put(const CommandContext& context, Policy policy) {

@@ -24,15 +24,15 @@ using server::TokenPermission;
 
 struct Word {
   absl::string_view text;
-  uint32_t bits = 0;
+  uint64_t bits = 0;
 };
 
-constexpr uint32_t kDenial = 1U << 31;
-constexpr uint32_t kJobReader = server::kListJobs | server::kParseJobs |
+constexpr uint64_t kDenial = 1U << 31;
+constexpr uint64_t kJobReader = server::kListJobs | server::kParseJobs |
                                 server::kReadJobs | server::kReadVolumes;
-constexpr uint32_t kJobWriter = kJobReader | server::kSubmitJobs |
-                                server::kReadLogs | server::kSteerTasks |
-                                server::kCreateVolumes;
+constexpr uint64_t kJobWriter =
+    kJobReader | server::kSubmitJobs | server::kReadLogs | server::kSteerTasks |
+    server::kCreateVolumes | server::kReadFiles | server::kExecTasks;
 
 constexpr Word kNamespacePolicies[] = {
     {"read", kJobReader},
@@ -46,9 +46,11 @@ constexpr Word kNamespaceCapabilities[] = {
     {"read-job", server::kReadJobs},
     {"submit-job", server::kSubmitJobs | server::kParseJobs},
     {"read-logs", server::kReadLogs},
-    {"read-fs", server::kReadLogs},
+    {"read-fs", server::kReadLogs | server::kReadFiles},
+    {"read-usage", server::kReadUsage},
     {"alloc-lifecycle", server::kSteerTasks},
-    {"alloc-exec"},
+    {"alloc-exec", server::kExecTasks},
+    {"run-action", server::kRunActions},
     {"register-job", server::kRegisterJobs},
     {"revert-job", server::kRevertJobs},
     {"deregister-job", server::kStopJobs},
@@ -56,18 +58,18 @@ constexpr Word kNamespaceCapabilities[] = {
     {"plan-job", server::kPlanJobs},
     {"evaluate-job", server::kEvaluateJobs},
     {"stable-job", server::kMarkJobs},
-    {"tag-job-version"},
+    {"tag-job-version", server::kTagJobs},
     {"force-periodic-job", server::kLaunchJobs},
     {"fail-deployment", server::kFailDeployments},
     {"pause-deployment", server::kPauseDeployments},
     {"promote-deployment", server::kPromoteDeployments},
-    {"unblock-deployment"},
+    {"unblock-deployment", server::kUnblockDeployments},
     {"cancel-deployment"},
     {"set-alloc-health-deployment", server::kSetAllocationHealth},
-    {"gc-allocation"},
+    {"gc-allocation", server::kCollectAllocations},
     {"pause-allocation"},
-    {"delete-service-registration"},
-    {"alloc-node-exec", server::kRunRawExec},
+    {"delete-service-registration", server::kDeleteServices},
+    {"alloc-node-exec", server::kRunRawExec | server::kExecOnNodes},
     {"dispatch-job", server::kDispatchJobs},
     {"scale-job", server::kScaleJobs},
     {"read-job-scaling", server::kReadScaling},
@@ -95,7 +97,7 @@ constexpr Word kVariableCapabilities[] = {
     {"write", server::kWriteVariable},
     {"destroy", server::kDestroyVariable},
     {"deny", server::kDenyVariable}};
-constexpr uint32_t kMountWritable =
+constexpr uint64_t kMountWritable =
     server::kReadVariable | server::kWriteVariable;
 constexpr Word kVolumePolicies[] = {{"read", server::kReadVariable},
                                     {"write", kMountWritable},
@@ -165,7 +167,7 @@ class RuleReader {
                  jobs::file::DidYouMean(value.name, known));
   }
 
-  uint32_t BitsOf(const Value& value, absl::Span<const Word> words) {
+  uint64_t BitsOf(const Value& value, absl::Span<const Word> words) {
     std::vector<std::string> known;
     for (const Word& word : words) {
       if (value.IsScalar() && word.text == value.text) return word.bits;
@@ -176,16 +178,16 @@ class RuleReader {
     return 0;
   }
 
-  uint32_t BitsOfAll(const Value& list, absl::Span<const Word> words) {
+  uint64_t BitsOfAll(const Value& list, absl::Span<const Word> words) {
     if (list.kind != Value::kList)
       source_.Fail(list.line, "capabilities must be a list");
-    uint32_t bits = 0;
+    uint64_t bits = 0;
     for (const Value& item : list.items) bits |= BitsOf(item, words);
     return bits;
   }
 
   void ReadArea(const Area& area, const Value& block) {
-    const uint32_t both = area.read | area.write;
+    const uint64_t both = area.read | area.write;
     const Word words[] = {
         {"read", area.read}, {"write", both}, {"deny", kDenial}};
     for (const Value& member : MembersOf(block)) {
@@ -193,16 +195,17 @@ class RuleReader {
           member.name == "capabilities" && area.name == "operator";
       if (member.name != "policy" && !is_list)
         return Refuse(member, {"policy"});
-      const uint32_t bits = is_list ? BitsOfAll(member, kOperatorCapabilities)
+      const uint64_t bits = is_list ? BitsOfAll(member, kOperatorCapabilities)
                                     : BitsOf(member, words);
       fsm::PolicyRule& rule = *policy_.add_rules();
-      bits == kDenial ? rule.set_denied(both) : rule.set_granted(bits);
+      bits == kDenial ? rule.set_denied(static_cast<uint32_t>(both))
+                      : rule.set_granted(static_cast<uint32_t>(bits));
     }
   }
 
   void ReadNamespace(const std::string& name, const Value& block) {
     fsm::NamespaceBlock& rule = *policy_.add_namespaces();
-    uint32_t bits = 0;
+    uint64_t bits = 0;
     for (const Value& member : MembersOf(block)) {
       if (member.name == "policy") {
         bits |= BitsOf(member, kNamespacePolicies);
@@ -210,28 +213,58 @@ class RuleReader {
         bits |= BitsOfAll(member, kNamespaceCapabilities);
       } else if (member.name == "variables") {
         ReadVariables(member, rule);
+      } else if (member.name == "job") {
+        ReadJobs(member, rule);
       } else {
-        Refuse(member, {"policy", "capabilities", "variables"});
+        Refuse(member, {"policy", "capabilities", "variables", "job"});
       }
     }
     rule.set_glob(name);
     (bits & kDenial) != 0 ? rule.set_denies(true) : rule.set_granted(bits);
   }
 
-  void ReadVolume(const std::string& name, const Value& block) {
-    uint32_t bits = 0;
+  uint64_t BitsOfBlock(const Value& block, absl::Span<const Word> policies,
+                       absl::Span<const Word> capabilities) {
+    uint64_t bits = 0;
     for (const Value& member : MembersOf(block)) {
       if (member.name == "policy") {
-        bits |= BitsOf(member, kVolumePolicies);
+        bits |= BitsOf(member, policies);
       } else if (member.name == "capabilities") {
-        bits |= BitsOfAll(member, kVolumeCapabilities);
+        bits |= BitsOfAll(member, capabilities);
       } else {
         Refuse(member, {"policy", "capabilities"});
       }
     }
+    return bits;
+  }
+
+  void ReadJobs(const Value& block, fsm::NamespaceBlock& rule) {
+    // Volumes belong to the namespace.
+    constexpr uint64_t kVolumes =
+        server::kReadVolumes | server::kCreateVolumes | server::kDeleteVolumes;
+    if (block.block ? !block.label : block.kind != Value::kObject) {
+      source_.Fail(block.line, "job must be a block with a label");
+    }
+    for (const auto& [glob, one] : Labelled(block)) {
+      const uint64_t bits =
+          BitsOfBlock(*one, kNamespacePolicies, kNamespaceCapabilities);
+      if ((bits & kDenial) != 0) {
+        source_.Fail(one->line,
+                     "a job block can only add permissions; grant less in the "
+                     "namespace instead");
+      }
+      fsm::JobBlock& job = *rule.add_jobs();
+      job.set_glob(glob);
+      job.set_granted(bits & ~kVolumes);
+    }
+  }
+
+  void ReadVolume(const std::string& name, const Value& block) {
+    const uint64_t bits =
+        BitsOfBlock(block, kVolumePolicies, kVolumeCapabilities);
     fsm::PathRule& rule = *policy_.add_host_volumes();
     rule.set_glob(name);
-    rule.set_uses(bits);
+    rule.set_uses(static_cast<uint32_t>(bits));
   }
 
   void ReadVariables(const Value& block, fsm::NamespaceBlock& rule) {
@@ -248,7 +281,8 @@ class RuleReader {
         for (const Value& member : MembersOf(*one)) {
           if (member.name != "capabilities")
             return Refuse(member, {"capabilities"});
-          path.set_uses(BitsOfAll(member, kVariableCapabilities));
+          path.set_uses(
+              static_cast<uint32_t>(BitsOfAll(member, kVariableCapabilities)));
         }
       }
     }

@@ -34,7 +34,7 @@ std::string PermissionsOf(const server::TokenInfo& token) {
   for (const std::string& policy : token.policies) {
     words.push_back("policy:" + Printable(policy));
   }
-  return words.empty() ? "-" : absl::StrJoin(words, ",");
+  return words.empty() ? "operator" : absl::StrJoin(words, ",");
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ std::string FormatTokens(const server::ListTokensResponse& response) {
   bool expire = false, differ = false;
   for (const server::TokenInfo& token : response.tokens) {
     expire = expire || token.expires_at != absl::InfiniteFuture();
-    differ = differ || PermissionsOf(token) != "-";
+    differ = differ || PermissionsOf(token) != "operator";
   }
   std::string out;
   const auto line = [&](absl::string_view identity, absl::string_view issued,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/auth/acl/acl_state.h"
 #include "jaco/base/error.h"
@@ -24,15 +25,16 @@ void SortNames(std::vector<std::string>& names) {
 absl::Status CheckRole(const std::string& role) {
   Permissions unused;
   if (role.size() <= fsm::kNameBytesMax && IsUtf8(role) &&
-      AddRole(role, &unused)) {
+      (absl::StartsWith(role, kAclRolePrefix) || AddRole(role, &unused))) {
     return absl::OkStatus();
   }
   return MakeError(
       ErrorCode::kValidationFailed,
       absl::StrCat(
           "unknown role \"", absl::CHexEscape(role.substr(0, 64)),
-          "\"; valid roles are read-only, metrics, jobs, raw-exec, variables, "
-          "keys:ROLE, agent, operator and privileged"));
+          "\"; valid roles are read-only, metrics, jobs, raw-exec, exec, "
+          "node-exec, files, variables, keys:ROLE, acl:ROLE, agent, operator "
+          "and privileged"));
 }
 
 template <typename Rows>
@@ -60,6 +62,9 @@ uint32_t AddPolicyRules(const fsm::Policy& policy, Permissions* rights) {
   for (const fsm::NamespaceBlock& block : policy.namespaces()) {
     rights->namespaces.push_back({block.glob(), block.granted(), block.denies(),
                                   PathRulesOf(block.variables())});
+    for (const fsm::JobBlock& job : block.jobs()) {
+      rights->namespaces.back().jobs.push_back({job.glob(), job.granted()});
+    }
   }
   for (const fsm::PathRule& volume : policy.host_volumes()) {
     rights->volumes.push_back({volume.glob(), volume.uses()});
@@ -103,14 +108,40 @@ std::shared_ptr<const Permissions> PermissionsOf(
   const auto rights = std::make_shared<Permissions>();
   for (const std::string& role : token.scope().roles()) AddRole(role, &*rights);
   uint64_t denied = 0;
-  const auto& policies = state.Get<fsm::AclState>().policies();
-  for (const std::string& name : token.scope().policies()) {
-    rights->policies.push_back(name);
+  const auto& acl = state.Get<fsm::AclState>();
+  std::vector<std::string>& names = rights->policies;
+  names.assign(token.scope().policies().begin(),
+               token.scope().policies().end());
+  for (const std::string& id : token.scope().role_ids()) {
+    const fsm::AclRole* const role = acl.FindRole(id);
+    if (role == nullptr) continue;
+    rights->role_ids.push_back(id);
+    names.insert(names.end(), role->policies().begin(), role->policies().end());
+  }
+  SortNames(names);
+  const auto& policies = acl.policies();
+  for (const std::string& name : names) {
     const auto policy = policies.find(name);
     if (policy == policies.end()) continue;
     denied |= AddPolicyRules(policy->second, &*rights);
   }
   rights->granted &= ~denied;
+  return rights;
+}
+
+Permissions PermissionsOfTask(const fsm::PolicyWorkload& task,
+                              const fsm::AclState& acl) {
+  const auto covers = [](const std::string& wanted, const std::string& name) {
+    return wanted.empty() || wanted == name;
+  };
+  Permissions rights;
+  for (const auto& [name, policy] : acl.policies()) {
+    const fsm::PolicyWorkload& to = policy.workload();
+    if (to.name_space() == task.name_space() && covers(to.job(), task.job()) &&
+        covers(to.group(), task.group()) && covers(to.task(), task.task())) {
+      AddPolicyRules(policy, &rights);
+    }
+  }
   return rights;
 }
 

@@ -4,7 +4,10 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/auth/session/session_service.h"
 #include "jaco/auth/token/token_permissions.h"
 #include "jaco/auth/token/token_state.h"
 #include "jaco/auth/user/user_state.h"
@@ -19,7 +22,7 @@ namespace {
 
 // `info` must have its default values.
 void FillTokenInfo(const std::string& identity, const fsm::Token& token,
-                   TokenInfo* info) {
+                   const fsm::AclState& acl, TokenInfo* info) {
   info->identity = identity;
   info->issued_at = absl::FromUnixMillis(token.issued_at_unix_ms());
   if (token.revoked_at_unix_ms() != 0) {
@@ -37,6 +40,32 @@ void FillTokenInfo(const std::string& identity, const fsm::Token& token,
   const fsm::TokenScope& scope = token.scope();
   info->roles.assign(scope.roles().begin(), scope.roles().end());
   info->policies.assign(scope.policies().begin(), scope.policies().end());
+  for (const std::string& id : scope.role_ids()) {
+    const fsm::AclRole* const role = acl.FindRole(id);
+    info->roles.push_back(absl::StrCat(
+        kAclRolePrefix, role == nullptr ? "(deleted)" : role->name()));
+  }
+}
+
+bool NamesAclRole(const std::string& role) {
+  return absl::StartsWith(role, kAclRolePrefix);
+}
+
+// Replaces the names of ACL roles in `scope` with their IDs.
+absl::Status LinkAclRoles(const fsm::AclState& acl, fsm::TokenScope& scope) {
+  for (const std::string& name : std::exchange(*scope.mutable_roles(), {})) {
+    if (!NamesAclRole(name)) {
+      scope.add_roles(name);
+    } else if (const fsm::AclRole* role =
+                   acl.FindRoleByName(name.substr(kAclRolePrefix.size()))) {
+      scope.add_role_ids(role->id());
+    } else {
+      return MakeError(ErrorCode::kValidationFailed,
+                       absl::StrCat("unknown role \"", absl::CHexEscape(name),
+                                    "\"; see `jaco acl role list`"));
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -93,7 +122,26 @@ void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
                                   request.policies.end());
     command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kRights));
   }
+  if (std::ranges::any_of(request.roles, NamesAclRole)) {
+    return ProposeWithAclRoles(caller, std::move(command), std::move(secret),
+                               std::move(reply));
+  }
   Propose(caller, std::move(command), std::move(secret), std::move(reply));
+}
+
+void TokenService::ProposeWithAclRoles(const Caller& caller,
+                                       fsm::Command command, std::string secret,
+                                       Reply<IssueTokenResponse> reply) {
+  command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kOperations));
+  node_->Read([this, caller, command = std::move(command),
+               secret = std::move(secret),
+               reply = std::move(reply)](absl::Status status) mutable {
+    status.Update(
+        LinkAclRoles(node_->state().Get<fsm::AclState>(),
+                     *command.mutable_token_issue()->mutable_scope()));
+    if (!status.ok()) return reply(std::move(status));
+    Propose(caller, std::move(command), std::move(secret), std::move(reply));
+  });
 }
 
 void TokenService::Rotate(const Caller& caller, RotateTokenRequest request,
@@ -216,9 +264,10 @@ ListTokensResponse TokenService::All() const {
   ListTokensResponse response;
   response.index = node_->state().applied().value();
   const auto& tokens = node_->state().Get<fsm::TokenState>().tokens();
+  const auto& acl = node_->state().Get<fsm::AclState>();
   response.tokens.reserve(tokens.size());
   for (const auto& [identity, token] : tokens) {
-    FillTokenInfo(identity, token, &response.tokens.emplace_back());
+    FillTokenInfo(identity, token, acl, &response.tokens.emplace_back());
   }
   return response;
 }
@@ -276,6 +325,25 @@ absl::Status TokenService::NoToken() const {
 }
 
 absl::StatusOr<Caller> TokenService::BearerOf(
+    const std::string& hash, const fsm::ClusterState& state) const {
+  const fsm::BrowserSession* const session =
+      state.Get<fsm::SessionState>().Find(hash);
+  if (session == nullptr || session->one_time()) {
+    return BearerOfToken(hash, state);
+  }
+  if (node_->env().clock->WallNow() >=
+      absl::FromUnixMillis(session->expires_at_unix_ms())) {
+    return MakeError(ErrorCode::kTokenInvalid,
+                     "the session has expired; run `jaco ui` for a new link");
+  }
+  auto caller = session->token_hash().empty()
+                    ? CreatorWithoutToken(*session, state)
+                    : BearerOfToken(session->token_hash(), state);
+  if (caller.ok()) caller->token_hash = hash;
+  return caller;
+}
+
+absl::StatusOr<Caller> TokenService::BearerOfToken(
     const std::string& hash, const fsm::ClusterState& state) const {
   // A server that was just admitted knows none: that is no fault of the token.
   if (!state.cluster().has_value()) {

@@ -38,6 +38,8 @@ class TokenService final : public Tokens {
   bool Recognizes(absl::string_view token) const;
 
  private:
+  void ProposeWithAclRoles(const Caller& caller, fsm::Command command,
+                           std::string secret, Reply<IssueTokenResponse> reply);
   void Propose(const Caller& caller, fsm::Command command, std::string secret,
                Reply<IssueTokenResponse> reply);
   absl::StatusOr<fsm::TokenRotate> RotationOf(
@@ -46,6 +48,9 @@ class TokenService final : public Tokens {
   absl::Status NoToken() const;
   absl::StatusOr<Caller> BearerOf(const std::string& hash,
                                   const fsm::ClusterState& state) const;
+  // Like BearerOf, but does not accept browser sessions.
+  absl::StatusOr<Caller> BearerOfToken(const std::string& hash,
+                                       const fsm::ClusterState& state) const;
 
   NodeHandle* const node_;
   const AgentLookup find_agent_;

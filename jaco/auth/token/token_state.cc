@@ -34,8 +34,8 @@ bool IsOver(const Token& token, int64_t time_unix_ms) {
 template <typename Request>
 absl::Status CopyPermissions(const Request& request, Token* token) {
   const TokenScope& scope = request.scope();
-  if (std::max(scope.roles_size(), scope.policies_size()) >
-          TokenState::kScopeNamesMax ||
+  if (std::max(scope.roles_size() + scope.role_ids_size(),
+               scope.policies_size()) > TokenState::kScopeNamesMax ||
       request.label().name().size() > TokenState::kLabelBytesMax) {
     return MakeError(
         ErrorCode::kValidationFailed,

@@ -41,6 +41,7 @@ struct Event {
   // Additional keys by which a subscription can select this event.
   std::vector<std::string> other_keys = {};
   std::string name_space = {};  // Empty for a row that belongs to none.
+  std::string job = {};         // Likewise.
 };
 
 std::string PlainId(absl::string_view key) {
@@ -68,6 +69,19 @@ absl::string_view NamespaceOfRow(const jobs::Volume& row) {
 absl::string_view NamespaceOfRow(const fsm::Variable& row) {
   return jobs::NamespaceOf(row.path());
 }
+
+template <typename Row>
+std::string JobOfRow(const Row& row) {
+  if constexpr (requires { row.job_id(); }) {
+    return PlainId(row.job_id());
+  } else {
+    return "";
+  }
+}
+std::string JobOfRow(const jobs::JobVersion& row) {
+  return PlainId(row.job().id());
+}
+std::string JobOfRow(const jobs::JobRecord& row) { return PlainId(row.id()); }
 
 // One change of a row.
 template <typename Row>
@@ -194,7 +208,8 @@ Events OfServices(const Tables& tables, const fsm::RowChange& bytes) {
          one.id(),
          [&tables, row, one] { return EncodeInstance(tables, row, one); },
          {PlainId(row.job_id()), one.name()},
-         std::string(NamespaceOfRow(row))});
+         std::string(NamespaceOfRow(row)),
+         JobOfRow(row)});
   };
   if (!change.is_gone) {
     for (const jobs::Instance& now : FormerInstancesOf(tables, change.row)) {
@@ -312,6 +327,7 @@ constexpr Source From(absl::string_view topic,
             const Changed<Row> changed(change);
             if (MaybeEvent event = Of(tables, changed)) {
               event->name_space = std::string(NamespaceOfRow(changed.row));
+              event->job = JobOfRow(changed.row);
               events.push_back(*std::move(event));
             }
             return events;
@@ -373,7 +389,7 @@ bool IsVisible(const Source& source, const Event& event,
   }
   return source.topic == "Variable"
              ? MayIn(caller, event.name_space, server::kListVariable, event.key)
-             : source.may_see(InNamespace(caller, event.name_space));
+             : source.may_see(InJob(caller, event.name_space, event.job));
 }
 
 std::string Quote(absl::string_view text) {
@@ -423,7 +439,7 @@ std::string EncodeEvents(const fsm::ClusterState& state,
                          const Subscription& wanted,
                          const server::Caller& caller,
                          absl::string_view name_space) {
-  const server::Caller reader = InNamespace(caller, name_space);
+  const server::Caller reader = InAnyJob(caller, name_space);
   const Tables& tables = state.Get<fsm::JobState>().tables();
   std::string events;
   for (const fsm::RowChange& change : batch.changes) {

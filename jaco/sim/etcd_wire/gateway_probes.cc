@@ -66,6 +66,14 @@ std::pair<int, std::string> PredictRoute(const Exchange& request,
       !absl::StartsWith(request.target, "/v3")) {
     return {404, "404 page not found\n"};
   }
+  for (const auto& [name, value] : request.fields) {
+    if (name == "Origin" &&
+        std::ranges::count(settings.cors_origins, value) +
+                std::ranges::count(settings.cors_origins, "*") ==
+            0) {
+      return {403, "the origin is not in etcd_cors_origins\n"};
+    }
+  }
   if (request.target != "/v3/kv/range") return {404, "Not Found\n"};
   if (request.method != "POST") return {405, "Method Not Allowed\n"};
   return {200, "{}"};

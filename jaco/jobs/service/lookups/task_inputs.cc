@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,8 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/auth/token/token_permissions.h"
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/service/lookups/input_mark.h"
 #include "jaco/jobs/service/lookups/workload.h"
@@ -65,9 +69,26 @@ class TaskInputUpdate {
     return row;
   }
 
+  // Returns a caller with the policies that are attached to the task. With
+  // `unless_denied`, it may use every variable that they do not deny.
+  Caller AttachedPolicies(bool unless_denied) const {
+    fsm::PolicyWorkload task;
+    task.set_name_space(std::string(workload_.name_space()));
+    task.set_job(std::string(workload_.job_id()));
+    task.set_group(workload_.allocation.group());
+    task.set_task(workload_.task.name());
+    const auto rights = std::make_shared<Permissions>(
+        PermissionsOfTask(task, node_->state().Get<fsm::AclState>()));
+    rights->name_space = task.name_space();
+    rights->all_variables = unless_denied;
+    return {.rights = rights};
+  }
+
   void ReadVariable(absl::string_view path) {
     const std::vector<std::string> own = workload_.VariablePaths();
-    if (std::find(own.begin(), own.end(), path) == own.end()) {
+    const bool is_own = std::find(own.begin(), own.end(), path) != own.end();
+    if (!May(AttachedPolicies(is_own), kReadVariable, path)) {
+      if (is_own) return Refuse("permission denied by a policy of the job");
       return Refuse(absl::StrCat("permission denied; the task may read only ",
                                  own.back(), " and the paths above it"));
     }
@@ -82,10 +103,37 @@ class TaskInputUpdate {
     }
   }
 
-  void ListVariables(absl::string_view prefix) {
-    for (const std::string& path : workload_.VariablePaths()) {
-      if (absl::StartsWith(path, prefix)) Describe(path);
+  std::set<std::string> PathsListedByPolicies(absl::string_view prefix) const {
+    constexpr size_t kListedMax = 1'000;
+    std::set<std::string> paths;
+    const Caller task = AttachedPolicies(/*unless_denied=*/false);
+    if (task.rights->namespaces.empty()) return paths;
+    const std::string first =
+        fsm::QualifiedPath(workload_.name_space(), prefix);
+    const auto& rows = state_.variables().rows();
+    for (auto it = rows.lower_bound(first);
+         it != rows.end() && it->first.starts_with(first) &&
+         paths.size() < kListedMax;
+         ++it) {
+      // A variable's stored path has the form of a job's key.
+      const absl::string_view path = jobs::JobIdOf(it->first);
+      if (jobs::NamespaceOf(it->first) == workload_.name_space() &&
+          May(task, kListVariable, path)) {
+        paths.emplace(path);
+      }
     }
+    return paths;
+  }
+
+  void ListVariables(absl::string_view prefix) {
+    std::set<std::string> paths = PathsListedByPolicies(prefix);
+    const Caller owner = AttachedPolicies(/*unless_denied=*/true);
+    for (const std::string& path : workload_.VariablePaths()) {
+      if (absl::StartsWith(path, prefix) && May(owner, kListVariable, path)) {
+        paths.insert(path);
+      }
+    }
+    for (const std::string& path : paths) Describe(path);
     ChangeMark(input_, described_);
   }
 
