@@ -4,6 +4,9 @@ set -euo pipefail
 unit="$1"
 manual="$2"
 agent_unit="$3"
+# A restart must not trigger leave_on_terminate.
+grep -qx 'KillSignal=SIGINT' "$unit"
+grep -qx 'ProtectSystem=strict' "$unit"
 # Tasks outlive a stop of the agent, and the agent one of the server.
 grep -qx 'KillMode=process' "$agent_unit"
 if grep -E '^(Requires|Requisite|BindsTo|PartOf)=' "$agent_unit"; then exit 1; fi
