@@ -79,8 +79,9 @@ class RunbookTest(PageTest):
             self.on(old), directory=self.desk)
         for host in left:
             self.page.run(
-                'install -m 0644 peers.json /var/lib/jaco/raft/peers.json',
-                self.on(host), {DATA_DIR: host.data}, self.desk)
+                'install -o jaco -g jaco -m 0600 peers.json '
+                '/var/lib/jaco/raft/peers.json', self.on(host),
+                {'-o jaco -g jaco ': '', DATA_DIR: host.data}, self.desk)
         for host in left:
             self.page.do('systemctl start jacod', host.start)
         self.assertIs(agreed_leader(left), heir)
