@@ -40,6 +40,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/network/posix_task_networks.h"
 #include "jaco/jobs/runtime/agent_link.h"
+#include "jaco/jobs/runtime/inspect/posix_inspector.h"
 #include "jaco/jobs/runtime/posix_processes.h"
 #include "jaco/jobs/storage/posix_task_storage.h"
 #include "jaco/net/pki/openssl_handles.h"
@@ -186,6 +187,7 @@ class AgentProgram {
                                               .storage = storage_.get(),
                                               .vault = vault_.get(),
                                               .ingress = ingress_.get(),
+                                              .inspector = inspector_.get(),
                                               .displaced = [this] {
                                                 monitor_->ReplaceMeshKey();
                                               }});
@@ -202,6 +204,8 @@ class AgentProgram {
     auto storage = env::OpenPosixTaskStorage(StorageOf(config_), &loop_);
     if (!storage.ok()) return storage.status();
     storage_ = *std::move(storage);
+    inspector_ = inspect::NewPosixInspector(
+        directory_, StorageOf(config_).volume_dir, &loop_);
     networks_ =
         env::OpenPosixTaskNetworks(NetworkOf(config_), &loop_, &logger_);
     monitor_.emplace(
@@ -317,6 +321,7 @@ class AgentProgram {
   std::unique_ptr<env::TaskNetworks> networks_;
   std::unique_ptr<env::TaskIngress> ingress_;
   std::unique_ptr<env::TaskVault> vault_;
+  std::unique_ptr<inspect::Inspector> inspector_;
   std::optional<FactsMonitor> monitor_;
   net::AgentLink link_{config_.unix_socket, &env::CheckSocketPath, &loop_};
   std::optional<agent::Agent> agent_;

@@ -18,6 +18,7 @@
 #include "jaco/jobs/agent/mesh/view_tracker.h"
 #include "jaco/jobs/agent/server_selector.h"
 #include "jaco/jobs/agent/service_source.h"
+#include "jaco/jobs/inspect/inspector.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::agent {
@@ -118,7 +119,28 @@ class Agent::Impl final : AgentServices {
                    [this] { alloc_table_.OnView(); });
     alloc_table_.Restore(std::move(records));
     views_->Restore(view);
+    if (outside_.inspector != nullptr)
+      outside_.inspector->Start([this] { return UsageTargets(); });
     Poll();
+  }
+
+  inspect::Targets UsageTargets() const {
+    const jobs::HostFacts& facts = options_.facts;
+    inspect::Targets targets;
+    targets.core_mhz = facts.capacity().cpu_mhz() / std::max(facts.cores(), 1U);
+    for (const jobs::StaticVolume& volume : facts.volumes())
+      targets.static_volumes[volume.name()] = volume.path();
+    alloc_table_.ForEach([&targets](const AllocRunner& runner) {
+      auto& allocation = targets.allocations[runner.assignment().id()];
+      allocation.finished = runner.IsOver();
+      if (allocation.finished) return;
+      for (const auto& task : runner.assignment().job().groups(0).tasks()) {
+        const jobs::TaskState* state = runner.FindTask(task.name());
+        if (state != nullptr && state->phase() == jobs::TASK_PHASE_RUNNING)
+          allocation.running[task.name()] = state->start_unix_ms();
+      }
+    });
+    return targets;
   }
 
   // Removes an allocation whose record is corrupt. Removing its files stops its
@@ -202,6 +224,8 @@ class Agent::Impl final : AgentServices {
     poll.set_down_index(down_index_);
     alloc_table_.Describe(&poll);
     views_->Describe(&poll);
+    if (outside_.inspector != nullptr)
+      poll.set_usage(outside_.inspector->TakeReport());
     // The marks are the fingerprints of the agent's assignments. No assignment
     // has the mark 0, so adding it forces the server to send the full list.
     if (++polls_ % kPollsPerList == 0 && !poll.marks().empty()) {

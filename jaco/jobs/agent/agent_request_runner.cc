@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/jobs/inspect/inspector.h"
 #include "jaco/jobs/model/limits.h"
 
 namespace jaco::agent {
@@ -41,6 +42,10 @@ void AgentRequestRunner::Run(const jobs::AgentRequest& agent_request) {
     return ChangeVolume(agent_request);
   }
   AllocRunner* runner = alloc_table_.Find(agent_request.allocation_id());
+  if (agent_request.has_inspect() && context_.outside.inspector != nullptr &&
+      (runner != nullptr || agent_request.allocation_id().empty())) {
+    return Inspect(agent_request);
+  }
   absl::Status status =
       MakeError(ErrorCode::kValidationFailed,
                 "the agent does not support this request; upgrade the agent");
@@ -105,6 +110,16 @@ void AgentRequestRunner::ReadDisk(const jobs::AgentRequest& agent_request) {
                             }
                             Answer(std::move(result), chunk.status());
                           });
+}
+
+void AgentRequestRunner::Inspect(const jobs::AgentRequest& agent_request) {
+  context_.outside.inspector->Serve(
+      agent_request.allocation_id(), agent_request.inspect(),
+      [this, result = ResultOf(agent_request)](
+          const absl::StatusOr<std::string>& data) mutable {
+        if (data.ok()) result.set_data(*data);
+        Answer(std::move(result), data.status());
+      });
 }
 
 // An allocation that the servers consider lost may still use a volume.

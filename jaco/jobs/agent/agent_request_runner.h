@@ -31,6 +31,7 @@ class AgentRequestRunner {
   void ReadLog(const jobs::AgentRequest& agent_request,
                const AllocRunner& runner);
   void ReadDisk(const jobs::AgentRequest& agent_request);
+  void Inspect(const jobs::AgentRequest& agent_request);
   void ChangeVolume(const jobs::AgentRequest& agent_request);
   void Answer(jobs::AgentRequestResult result, const absl::Status& status);
 

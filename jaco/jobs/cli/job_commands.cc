@@ -8,6 +8,7 @@
 #include "jaco/jobs/cli/drain_commands.h"
 #include "jaco/jobs/cli/host_commands.h"
 #include "jaco/jobs/cli/ingress_commands.h"
+#include "jaco/jobs/cli/inspect_commands.h"
 #include "jaco/jobs/cli/log_commands.h"
 #include "jaco/jobs/cli/namespace_commands.h"
 #include "jaco/jobs/cli/output/command_client.h"
@@ -45,6 +46,7 @@ void AddJobCommands(CommandLine& line) {
   AddCatalogCommands(line);
   AddSchedulerCommands(line);
   AddAllocCommands(line);
+  AddInspectCommands(line);
   AddHostCommands(line);
   AddDrainCommands(line);
   AddNamespaceCommands(line);

@@ -13,6 +13,7 @@
 #include "jaco/cli/io/input_file.h"
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/cli/output/command_usage.h"
 #include "jaco/jobs/cli/volume_spec.h"
 
 namespace jaco::cmd {
@@ -151,6 +152,7 @@ int ShowVolumes(JobClient& client, const VolumeOptions& options) {
   }
   return client.Say(
       Columns(rows) +
+      Section("Measured usage", FetchVolumeUsage(client, volume)) +
       Section("Allocations",
               FormatAllocations(volume["Allocations"], absl::Now())));
 }

@@ -57,13 +57,6 @@ std::string EncodeInstances(const jobs::JobTables& tables,
   return absl::StrCat("[", absl::StrJoin(rows, ","), "]");
 }
 
-// Returns empty statistics, because agents do not measure resource usage.
-std::string EncodeUsage(const jobs::JobTables& /*tables*/,
-                        const jobs::Allocation& /*allocation*/) {
-  return R"({"ResourceUsage":{"CpuStats":{"Measured":[]},)"
-         R"("MemoryStats":{"Measured":[]}},"Tasks":{},"Timestamp":0})";
-}
-
 void StopAllocation(RouteCall call) {
   absl::Status status;
   const bool no_delay = FlagOf(call, "no_shutdown_delay", &status);
@@ -131,8 +124,6 @@ constexpr Route kAllocationRoutes[] = {
               ShowOfAllocation<EncodeInstances>),
     ReadRoute("/v1/client/allocation/{id}/checks",
               ShowOfAllocation<EncodeChecks>),
-    ReadRoute("/v1/client/allocation/{id}/stats",
-              ShowOfAllocation<EncodeUsage>),
     PutRoute("/v1/client/allocation/{id}/restart",
              OfRow<Topic::kAllocation, RestartTasks>, Access::kSteerTasks),
     PutRoute("/v1/client/allocation/{id}/signal",

@@ -286,6 +286,7 @@ void ShowSubmission(RouteCall call) {
   static constexpr absl::string_view kAbsent = "job source not found";
   const auto number = call.query.Number("version");
   if (!number.ok()) return call.answer.Fail(number.status());
+  AuditRead(call, "inspect", call.argument);
   const CredentialPolicy policy(call);
   ShowOfJob(
       std::move(call), kAbsent,
@@ -371,9 +372,9 @@ RouteList JobRoutes() {
   static const absl::Span<const Route> kAll =
       WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfDeployments(),
                  RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
-                 RoutesOfLogs(), RoutesOfCatalog(), RoutesOfSystem(),
-                 RoutesOfNamespaces(), RoutesOfVolumes(), RoutesOfUploads(),
-                 RoutesOfIngress(), RoutesOfLabels()});
+                 RoutesOfLogs(), RoutesOfInspection(), RoutesOfCatalog(),
+                 RoutesOfSystem(), RoutesOfNamespaces(), RoutesOfVolumes(),
+                 RoutesOfUploads(), RoutesOfIngress(), RoutesOfLabels()});
   return {&kJobPaths, kAll};
 }
 

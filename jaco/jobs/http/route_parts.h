@@ -13,6 +13,7 @@ absl::Span<const Route> RoutesOfDeployments();
 absl::Span<const Route> RoutesOfEvaluations();
 absl::Span<const Route> RoutesOfHosts();
 absl::Span<const Route> RoutesOfIngress();
+absl::Span<const Route> RoutesOfInspection();
 absl::Span<const Route> RoutesOfJobChanges();
 absl::Span<const Route> RoutesOfLabels();
 absl::Span<const Route> RoutesOfLogs();

@@ -149,8 +149,6 @@ void ListNothing(RouteCall call) {
 constexpr char kUnblock[] = "a deployment over several regions";
 constexpr char kDeregister[] = "deleting an instance of a running service";
 constexpr char kExec[] = "running a command in an allocation";
-constexpr char kFiles[] = "reading an allocation's files other than its logs";
-constexpr char kUsage[] = "measuring the usage of a node";
 constexpr char kServers[] = "changing or reading the servers of an agent";
 constexpr char kEvaluations[] = "deleting evaluations";
 constexpr char kFuzzy[] = "fuzzy search";
@@ -181,12 +179,6 @@ constexpr Route kSystemRoutes[] = {
     Later<kDeregister>("DELETE", "/v1/service/{name...}"),
     Later<kExec>("GET", "/v1/client/allocation/{id}/exec"),
     Later<kExec>("GET", "/v1/job/{id...}/action"),
-    Later<kFiles>("GET", "/v1/client/fs/cat/{id}"),
-    Later<kFiles>("GET", "/v1/client/fs/ls/{id}"),
-    Later<kFiles>("GET", "/v1/client/fs/readat/{id}"),
-    Later<kFiles>("GET", "/v1/client/fs/stat/{id}"),
-    Later<kFiles>("GET", "/v1/client/fs/stream/{id}"),
-    Later<kUsage>("GET", "/v1/client/stats"),
     Later<kServers>("GET", "/v1/agent/servers"),
     Later<kServers>("PUT", "/v1/agent/servers"),
     Later<kEvaluations>("DELETE", "/v1/evaluations"),

@@ -143,6 +143,23 @@ void TakeBrand(uint64_t brand) {
 
 bool KillBranded(uint64_t brand) { return KillBrandedAmong(AllPids(), brand); }
 
+PidsByBrand BrandedProcesses() {
+  PidsByBrand found;
+  for (const std::string& name : AllPids()) {
+    pid_t pid = 0;
+    if (!absl::SimpleAtoi(name, &pid)) continue;
+    // The system call is cheaper, but needs a capability for other users. Only
+    // root has tasks of other users.
+    rlimit limit = {};
+    if (prlimit(pid, RLIMIT_LOCKS, nullptr, &limit) != 0 && geteuid() == 0)
+      limit.rlim_cur =
+          BrandOf(OpenDirectoryAt(AT_FDCWD, "/proc/" + name).get());
+    if (limit.rlim_cur >= kBrandMin && limit.rlim_cur < kBrandMax)
+      found[limit.rlim_cur].push_back(pid);
+  }
+  return found;
+}
+
 bool KillBrandedIn(const std::string& cgroup, uint64_t brand) {
   return KillBrandedAmong(PidsInCgroup(cgroup), brand);
 }

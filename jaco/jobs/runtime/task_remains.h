@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,10 @@ uint64_t NewBrand();
 void TakeBrand(uint64_t brand);
 // Sends SIGKILL to all processes with `brand`. Returns false if none was alive.
 bool KillBranded(uint64_t brand);
+
+// Returns all processes that have a brand.
+using PidsByBrand = std::map<uint64_t, std::vector<pid_t>>;
+PidsByBrand BrandedProcesses();
 
 // Like KillBranded, but only for the processes in the cgroup directory
 // `cgroup`.

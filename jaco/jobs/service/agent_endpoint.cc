@@ -188,6 +188,11 @@ void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
     return AcceptAgentRequest(std::move(*call.mutable_agent_request()),
                               std::move(done));
   }
+  if (call.full_disks()) {
+    return done(
+        Answer(usage_.FullDisks(JobTablesOf(*node_), node_->env().clock->Now())
+                   .SerializeAsString()));
+  }
   if (!call.collect()) {
     return done(MakeError(ErrorCode::kValidationFailed,
                           "the leader does not support this request"));
@@ -218,6 +223,8 @@ void AgentEndpoint::TakePoll(jobs::LeaderCall call, ProposeDone done) {
   leader_->OnHeartbeat(host_id);
   jobs::Poll poll = std::move(*call.mutable_agent()->mutable_poll());
   poll.clear_facts();
+  if (!poll.usage().empty())
+    usage_.Put(host_id, poll.usage(), node_->env().clock->Now());
   std::sort(poll.mutable_marks()->begin(), poll.mutable_marks()->end());
   if (!jobs::WouldChangeHost(tables, command.host_register())) {
     return Hold(host_id, std::move(poll), std::move(done));

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/service/job_leader.h"
+#include "jaco/jobs/service/usage/usage_table.h"
 #include "jaco/server/node_handle.h"
 
 namespace jaco::server {
@@ -33,6 +34,7 @@ class AgentEndpoint {
   // Handles a serialized jobs::LeaderCall.
   void Serve(const std::string& bytes, ProposeDone done);
 
+  const UsageTable& usage() const { return usage_; }
   bool has_polls() const { return !polls_.empty(); }
   // Call this when a node's row or one of its allocations has changed. Neither
   // this method nor OnStateMoved runs callbacks synchronously.
@@ -77,6 +79,7 @@ class AgentEndpoint {
 
   NodeHandle* const node_;
   JobLeader* const leader_;
+  UsageTable usage_;
   std::map<std::string, WaitingPoll> polls_;  // Keyed by node ID.
   std::set<std::string> changed_;  // Changed nodes that have a waiting poll.
   // Calls whose linearizable read has completed.

@@ -257,8 +257,9 @@ template <typename Answer>
 void JobService::AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply) {
   hold_.Run<Answer>(
       [this, call = std::move(call)](Reply<Answer> done) {
-        const bool may_repeat =
-            call.collect() || call.agent_request().has_log();
+        const bool may_repeat = call.collect() ||
+                                call.agent_request().has_log() ||
+                                call.agent_request().has_inspect();
         AskLeader<Answer>(call, [may_repeat, done = std::move(done)](
                                     absl::StatusOr<Answer> answer) mutable {
           if (may_repeat && !answer.ok() &&
@@ -277,6 +278,14 @@ void JobService::Send(jobs::AgentRequest agent_request,
   if (absl::Status status = ValidateAgentRequest(agent_request); !status.ok()) {
     return node_->Refuse(std::move(status), std::move(reply));
   }
+  if (agent_request.has_inspect() &&
+      node_->KnownState().cluster().has_value() &&
+      !node_->KnownState().Has(fsm::Feature::kOperations)) {
+    return node_->Refuse(
+        MakeError(ErrorCode::kConfigMismatch,
+                  "files and usage need feature level 9: upgrade all servers"),
+        std::move(reply));
+  }
   jobs::LeaderCall call;
   *call.mutable_agent_request() = std::move(agent_request);
   AskAnyLeader<jobs::AgentRequestResult>(
@@ -288,6 +297,24 @@ void JobService::Send(jobs::AgentRequest agent_request,
         }
         const auto code = ErrorCodeFromName(result->error_code());
         reply(MakeError(code.value_or(ErrorCode::kInternal), result->error()));
+      });
+}
+
+std::vector<jobs::FullDisk> JobService::KnownFullDisks() const {
+  if (!leader_.IsLeader()) return {};
+  return FullDisksIn(
+      agent_endpoint_.usage().FullDisks(tables(), node_->env().clock->Now()));
+}
+
+void JobService::ListFullDisks(Reply<std::vector<jobs::FullDisk>> reply) {
+  if (leader_.IsLeader() || !node_->state().Has(fsm::Feature::kOperations))
+    return reply(KnownFullDisks());
+  jobs::LeaderCall call;
+  call.set_full_disks(true);
+  AskLeader<inspect::FullDisks>(
+      call, [reply = std::move(reply)](
+                const absl::StatusOr<inspect::FullDisks>& disks) mutable {
+        disks.ok() ? reply(FullDisksIn(*disks)) : reply(disks.status());
       });
 }
 
@@ -306,6 +333,8 @@ void JobService::Serve(const Caller& caller, jobs::AgentCall call,
                        Reply<jobs::Work> reply) {
   // Unknown fields from a newer agent must not reach the Raft log.
   call.DiscardUnknownFields();
+  if (call.has_poll() && !node_->state().Has(fsm::Feature::kOperations))
+    call.mutable_poll()->clear_usage();
   absl::Status status = ending_ ? Stopping() : CheckCall(call);
   if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
   call.set_secret(HashToken(call.secret()));
@@ -381,6 +410,7 @@ void JobService::Collect(Metrics* metrics) {
   if (!leader_.IsLeader()) return;
   CollectJobMetrics(tables(), metrics);
   ingress_.Collect(metrics);
+  agent_endpoint_.usage().Collect(tables(), node_->env().clock->Now(), metrics);
 }
 
 void JobService::EndWaits() {

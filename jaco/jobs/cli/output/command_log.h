@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
@@ -27,6 +28,12 @@ class TaskLog {
   // prefixed with the label.
   TaskLog(const std::string& allocation_id, const std::string& task,
           const Options& options, std::string label = "");
+  // Reads any route that sends such frames. `target` must have a query.
+  TaskLog(std::string target, std::optional<uint64_t> tail)
+      : target_(std::move(target)), tail_(tail) {}
+
+  // Makes later reads use `target`, from the current offset.
+  void set_target(std::string target) { target_ = std::move(target); }
 
   // Prints the output that is new since the last call. Errors are returned but
   // not printed, and the call may be retried.
@@ -42,7 +49,7 @@ class TaskLog {
   CliSession::Outcome PrintTail(JobClient& client);
   bool Write(JobClient& client, absl::string_view data);
 
-  const std::string target_;
+  std::string target_;
   const std::string label_;
   std::optional<uint64_t> tail_;
   uint64_t offset_ = 0;

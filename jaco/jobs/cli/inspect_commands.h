@@ -1,0 +1,14 @@
+// The commands `alloc fs` and `job inspect`.
+
+#ifndef JACO_JOBS_CLI_INSPECT_COMMANDS_H_
+#define JACO_JOBS_CLI_INSPECT_COMMANDS_H_
+
+#include "jaco/cli/command_line.h"
+
+namespace jaco::cmd {
+
+void AddInspectCommands(CommandLine& line);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_INSPECT_COMMANDS_H_

@@ -1,0 +1,25 @@
+// Fetches and formats measured resource usage for the status commands.
+
+#ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_USAGE_H_
+#define JACO_JOBS_CLI_OUTPUT_COMMAND_USAGE_H_
+
+#include <cstdint>
+#include <string>
+
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+
+// Returns, for example, "512 B" or "1.5 GiB".
+std::string BinarySize(int64_t bytes);
+
+// These return a table, or a line that says why the agent has not responded.
+// The result is empty if nothing runs, if the servers do not measure usage, or
+// if the token may not read it.
+std::string FetchAllocationUsage(JobClient& client, const Json& allocation);
+std::string FetchHostUsage(JobClient& client, const Json& host);
+std::string FetchVolumeUsage(JobClient& client, const Json& volume);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_USAGE_H_

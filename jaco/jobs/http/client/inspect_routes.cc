@@ -1,0 +1,188 @@
+// The routes for the files of allocations and for measured resource usage.
+
+#include <memory>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/http/client/file_cursor.h"
+#include "jaco/jobs/http/client/inspect_json.h"
+#include "jaco/jobs/http/route_calls.h"
+#include "jaco/jobs/http/route_parts.h"
+
+namespace jaco::net {
+namespace {
+
+constexpr size_t kAllocPathBytesMax = 4096;
+
+using AgentResult = absl::StatusOr<jobs::AgentRequestResult>;
+using InspectCall = void (*)(RouteCall, const inspect::Request&);
+
+absl::Status BadInspectQuery(absl::string_view why) {
+  return MakeError(ErrorCode::kValidationFailed, why);
+}
+
+template <typename Message>
+void AnswerInspected(Answer& answer, const AgentResult& result) {
+  if (!result.ok()) return answer.Fail(result.status());
+  Message message;
+  if (!message.ParseFromString(result->data()))
+    return answer.Fail(absl::InternalError("the agent's response is invalid"));
+  HttpResponse response{.body = EncodeInspected(message)};
+  if constexpr (std::is_same_v<Message, inspect::Listing>) {
+    if (message.truncated())
+      response.headers.emplace_back("X-Jaco-Truncated", "true");
+  }
+  answer.Send(std::move(response));
+}
+
+template <typename Message>
+void InspectAllocation(RouteCall call, const inspect::Request& request) {
+  server::Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  jobs::AgentRequest wrapped;
+  wrapped.set_allocation_id(call.argument);
+  wrapped.set_inspect(request.SerializeAsString());
+  jobs->Send(
+      std::move(wrapped),
+      [jobs, id = call.argument,
+       is_usage = request.has_usage() || request.has_history(),
+       answer = std::move(call.answer)](const AgentResult& result) mutable {
+        // There are no measurements before the agent knows the allocation,
+        // after it has deleted the files, and while servers are upgraded.
+        const bool is_empty =
+            is_usage && !result.ok() &&
+            (CodeOf(result.status()) == ErrorCode::kNotFound ||
+             CodeOf(result.status()) == ErrorCode::kConfigMismatch);
+        if (!is_empty) return AnswerInspected<Message>(answer, result);
+        if (jobs->tables().FindAllocation(id) == nullptr)
+          return answer.Fail(NotFound("alloc not found"));
+        AnswerInspected<Message>(answer, jobs::AgentRequestResult());
+      });
+}
+
+template <typename Message>
+void InspectNode(RouteCall call, const inspect::Request& request) {
+  server::Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  const std::string id = call.query.First("node_id").value_or("");
+  if (id.empty())
+    return call.answer.Fail(BadInspectQuery("must provide node_id"));
+  if (jobs->tables().FindHost(id) == nullptr)
+    return call.answer.Fail(NotFound("node not found"));
+  AuditRead(call, "usage", "");
+  jobs::AgentRequest wrapped;
+  wrapped.set_host_id(id);
+  wrapped.set_inspect(request.SerializeAsString());
+  jobs->Send(std::move(wrapped), [answer = std::move(call.answer)](
+                                     const AgentResult& result) mutable {
+    // An older agent looks for an allocation in every request.
+    if (!result.ok() && CodeOf(result.status()) == ErrorCode::kNotFound) {
+      return answer.Fail(BadInspectQuery(
+          "the agent does not measure usage; upgrade the agent"));
+    }
+    AnswerInspected<Message>(answer, result);
+  });
+}
+
+template <InspectCall kInspect>
+void ShowCurrentUsage(RouteCall call) {
+  inspect::Request request;
+  request.set_usage(true);
+  kInspect(std::move(call), request);
+}
+
+template <InspectCall kInspect>
+void ShowUsageHistory(RouteCall call) {
+  const std::string range = call.query.First("range").value_or("hour");
+  if (range != "hour" && range != "day")
+    return call.answer.Fail(BadInspectQuery("range must be hour or day"));
+  inspect::Request request;
+  request.set_history(range == "day" ? inspect::TIME_RANGE_DAY
+                                     : inspect::TIME_RANGE_HOUR);
+  kInspect(std::move(call), request);
+}
+
+std::string AllocPathOf(const RouteCall& call) {
+  return call.query.First("path").value_or("/");
+}
+
+void ListAllocDirectory(RouteCall call) {
+  inspect::Request request;
+  request.set_list(AllocPathOf(call));
+  InspectAllocation<inspect::Listing>(std::move(call), request);
+}
+
+void StatAllocPath(RouteCall call) {
+  inspect::Request request;
+  request.set_stat(AllocPathOf(call));
+  InspectAllocation<inspect::FileInfo>(std::move(call), request);
+}
+
+template <bool kFramed>
+void SendAllocFile(RouteCall call) {
+  const auto offset = call.query.Number("offset");
+  absl::Status status = offset.status();
+  const std::string origin = call.query.First("origin").value_or("");
+  if (!origin.empty() && origin != "start" && origin != "end")
+    status.Update(BadInspectQuery("origin must be start or end"));
+  int64_t limit = 0;  // Nomad's CLI sends -1 for no limit.
+  if (!absl::SimpleAtoi(call.query.First("limit").value_or("0"), &limit))
+    status.Update(BadInspectQuery("limit must be a number"));
+  const bool follow = kFramed && (!call.query.First("follow") ||
+                                  FlagOf(call, "follow", &status));
+  if (!status.ok()) return call.answer.Fail(status);
+  auto cursor = std::make_unique<AllocFileCursor>(AllocFileCursor::Options{
+      .allocation_id = call.argument,
+      .path = AllocPathOf(call),
+      .offset = offset->value_or(0),
+      .from_end = origin == "end",
+      .limit = limit > 0 ? static_cast<uint64_t>(limit) : UINT64_MAX,
+      .framed = kFramed,
+      .follow = follow});
+  StreamFromAgent(std::move(call), std::move(cursor));
+}
+
+template <Handler kHandler>
+void OfInspectedAllocation(RouteCall call) {
+  if (!IsUuid(call.argument))
+    return call.answer.Fail(NotFound("alloc not found"));
+  if (AllocPathOf(call).size() > kAllocPathBytesMax) {
+    return call.answer.Fail(BadInspectQuery(
+        absl::StrCat("path can be at most ", kAllocPathBytesMax, " bytes")));
+  }
+  OfRow<Topic::kAllocation, kHandler>(std::move(call));
+}
+
+template <Handler kHandler>
+constexpr Route InspectRoute(absl::string_view path,
+                             Access access = Access::kReadFiles) {
+  return {"GET", path, access, ReadFrom::kLeader,
+          OfInspectedAllocation<kHandler>};
+}
+
+constexpr Route kInspectRoutes[] = {
+    InspectRoute<ListAllocDirectory>("/v1/client/fs/ls/{id}"),
+    InspectRoute<StatAllocPath>("/v1/client/fs/stat/{id}"),
+    InspectRoute<SendAllocFile<false>>("/v1/client/fs/cat/{id}"),
+    InspectRoute<SendAllocFile<false>>("/v1/client/fs/readat/{id}"),
+    InspectRoute<SendAllocFile<true>>("/v1/client/fs/stream/{id}"),
+    InspectRoute<ShowCurrentUsage<InspectAllocation<inspect::AllocationUsage>>>(
+        "/v1/client/allocation/{id}/stats", Access::kReadUsage),
+    InspectRoute<ShowUsageHistory<InspectAllocation<inspect::History>>>(
+        "/v1/client/allocation/{id}/stats/history", Access::kReadUsage),
+    {"GET", "/v1/client/stats", Access::kReadHosts, ReadFrom::kLeader,
+     ShowCurrentUsage<InspectNode<inspect::NodeUsage>>},
+    {"GET", "/v1/client/stats/history", Access::kReadHosts, ReadFrom::kLeader,
+     ShowUsageHistory<InspectNode<inspect::History>>},
+};
+
+}  // namespace
+
+absl::Span<const Route> RoutesOfInspection() { return kInspectRoutes; }
+
+}  // namespace jaco::net
