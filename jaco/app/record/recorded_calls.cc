@@ -142,6 +142,19 @@ class RecordedStreams::Outer final : public net::BodyStream {
     streams_->input_log_->Enter(Input::kStream, Step::kHeartbeat, number_);
     return streams_->piece_.value_or("");
   }
+  bool Receive(absl::string_view message, Ready ready) override {
+    streams_->ready_ = std::move(ready);
+    streams_->input_log_->Enter(Input::kStream, Step::kReceive, number_,
+                                message);
+    return streams_->takes_more_;
+  }
+  bool IsBroken() const override {
+    return streams_->streams_.at(number_)->IsBroken();
+  }
+  std::string Failure() override {
+    streams_->input_log_->Enter(Input::kStream, Step::kFailure, number_);
+    return streams_->piece_.value_or("");
+  }
 
  private:
   RecordedStreams* const streams_;
@@ -165,16 +178,21 @@ void RecordedStreams::Hear(Unpacker& arguments) {
   const auto it = streams_.find(arguments.Take<uint64_t>());
   if (it == streams_.end())
     return input_log_->Diverge("the server has not opened this stream");
+  auto outward = [input_log = input_log_,
+                  ready = std::exchange(ready_, nullptr)]() mutable {
+    input_log->CallOut([&ready] { ready(); });
+  };
   if (step == Step::kEnd) {
     streams_.erase(it);
   } else if (step == Step::kHeartbeat) {
     piece_ = it->second->Heartbeat();
+  } else if (step == Step::kFailure) {
+    piece_ = it->second->Failure();
+  } else if (step == Step::kReceive) {
+    takes_more_ = it->second->Receive(arguments.Take<absl::string_view>(),
+                                      std::move(outward));
   } else {
-    piece_ =
-        it->second->Next([input_log = input_log_,
-                          ready = std::exchange(ready_, nullptr)]() mutable {
-          input_log->CallOut([&ready] { ready(); });
-        });
+    piece_ = it->second->Next(std::move(outward));
   }
 }
 

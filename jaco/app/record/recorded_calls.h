@@ -54,7 +54,7 @@ class RecordedStreams {
       std::unique_ptr<net::BodyStream> stream);
 
  private:
-  enum class Step : uint8_t { kNext, kHeartbeat, kEnd };
+  enum class Step : uint8_t { kNext, kHeartbeat, kEnd, kReceive, kFailure };
   class Outer;
 
   void Hear(Unpacker& arguments);
@@ -64,6 +64,7 @@ class RecordedStreams {
   std::map<uint64_t, std::unique_ptr<net::BodyStream>> streams_;
   net::BodyStream::Ready ready_;      // for the step being submitted
   std::optional<std::string> piece_;  // the result of that step
+  bool takes_more_ = true;            // the result of kReceive
 };
 
 }  // namespace jaco::record

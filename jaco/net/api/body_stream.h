@@ -33,6 +33,10 @@ class BodyStream {
   // detect a dead connection. If empty, nothing is sent.
   virtual std::string Heartbeat() { return ""; }
 
+  // Returns true if the body has ended early and cannot say so itself. The
+  // connection then closes without the final chunk.
+  virtual bool IsBroken() const { return false; }
+
   // ---- A response with status 101 is a WebSocket. Each result of Next and
   // Heartbeat is then one text message. The stream must do nothing before one
   // of its methods is called, because the request may not be a valid upgrade.

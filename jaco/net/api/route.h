@@ -211,6 +211,8 @@ struct RouteTraits {
   // The handler neither changes the server nor waits for it, so recordings omit
   // the request.
   bool skips_recording = false;
+  // The route responds with a WebSocket. See BodyStream.
+  bool websocket = false;
 };
 
 struct Route {

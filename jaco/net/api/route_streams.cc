@@ -29,6 +29,7 @@ class ReauthorizedStream final : public BodyStream {
     return inner_->Next(std::move(ready));
   }
   std::string Heartbeat() override { return inner_->Heartbeat(); }
+  bool IsBroken() const override { return inner_->IsBroken(); }
 
  private:
   const server::RequestGate* const gate_;
@@ -64,7 +65,8 @@ HttpReply ReauthorizeStreams(const server::RequestGate& gate,
                              HttpReply reply) {
   return [gate = &gate, caller, access,
           reply = std::move(reply)](HttpResponse response) mutable {
-    if (response.stream != nullptr) {
+    // A WebSocket checks its caller itself, because it must also stop input.
+    if (response.stream != nullptr && response.status != kSwitchingProtocols) {
       response.stream = std::make_unique<ReauthorizedStream>(
           gate, caller, access, std::move(response.stream));
     }

@@ -6,6 +6,7 @@
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -30,6 +31,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
 #include "jaco/net/http/http2_socket.h"
+#include "jaco/net/http/upgraded_connection.h"
 #include "jaco/net/http1/beast_limits.h"
 #include "jaco/net/interrupt.h"
 #include "jaco/net/name_lookup.h"
@@ -79,6 +81,21 @@ class Channel {
   virtual absl::StatusOr<size_t> Read(char* out, size_t size) = 0;
 };
 
+// Reads one byte at a time, so that a parser leaves what follows its message.
+class UnbufferedChannel final : public Channel {
+ public:
+  explicit UnbufferedChannel(Channel& inner) : inner_(inner) {}
+  absl::Status Write(absl::string_view data) override {
+    return inner_.Write(data);
+  }
+  absl::StatusOr<size_t> Read(char* out, size_t /*size*/) override {
+    return inner_.Read(out, 1);
+  }
+
+ private:
+  Channel& inner_;
+};
+
 // A non-blocking socket whose calls wait until a deadline.
 class Connection final : public Channel {
  public:
@@ -91,6 +108,7 @@ class Connection final : public Channel {
         interrupt_fd_(interrupt == nullptr ? -1 : interrupt->fd()) {}
   ~Connection() override { close(fd_); }
 
+  int fd() const { return fd_; }
   void DisableNagle() const {
     const int on = 1;
     setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
@@ -389,6 +407,8 @@ class TlsChannel final : public Channel {
     }
     return Handshake();
   }
+
+  SSL* ssl() const { return ssl_.get(); }
 
   // Whoever it is: only to look at what it shows.
   absl::Status OpenUnverified() {
@@ -697,6 +717,36 @@ absl::StatusOr<HttpAnswer> HttpConversation::Send(const std::string& request,
   auto answer = Exchange(open_->channel(), name_, request);
   if (!answer.ok()) open_.reset();
   return answer;
+}
+
+absl::StatusOr<UpgradedConnection> RequestUpgrade(const HttpRemote* remote,
+                                                  const std::string& path,
+                                                  absl::string_view target,
+                                                  absl::Duration timeout) {
+  const absl::Time deadline = absl::Now() + timeout;
+  const std::string name =
+      remote ? JoinHostPort(remote->host, remote->port) : path;
+  auto opened = remote ? Open(*remote, name, deadline)
+                       : OpenLocal(name, nullptr, deadline);
+  if (!opened.ok()) return opened.status();
+  const std::shared_ptr<OpenRemote> open = *std::move(opened);
+  open->connection->DisableNagle();
+  std::string key(16, '\0');
+  RAND_bytes(reinterpret_cast<uint8_t*>(key.data()),
+             static_cast<int>(key.size()));
+  UnbufferedChannel channel(open->channel());
+  auto answer = Exchange(
+      channel, name,
+      absl::StrCat(
+          "GET ", target, " HTTP/1.1\r\nHost: ", remote ? name : "localhost",
+          remote ? "\r\nAuthorization: " + AuthorizationOf(*remote) : "",
+          "\r\nAccept: application/json\r\nConnection: Upgrade"
+          "\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13"
+          "\r\nSec-WebSocket-Key: ",
+          absl::Base64Escape(key), "\r\n\r\n"));
+  if (!answer.ok()) return answer.status();
+  return UpgradedConnection{*std::move(answer), open->connection->fd(),
+                            open->tls ? open->tls->ssl() : nullptr, open};
 }
 
 Http2Socket::Http2Socket(HttpRemote remote)

@@ -18,6 +18,8 @@
 #include "jaco/net/http1/cross_site.h"
 #include "jaco/net/http1/http_connection.h"
 #include "jaco/net/http1/http_messages.h"
+#include "jaco/net/http1/websocket/websocket_session.h"
+#include "jaco/net/http1/websocket/websocket_upgrade.h"
 
 namespace jaco::net {
 namespace {
@@ -62,6 +64,7 @@ class Session final : public HttpSession,
       JACO_RARE("http: shutdown during a request");
     }
     finishing_ = true;
+    if (websocket_ != nullptr) return websocket_->Finish();
     if (streaming_) return End();
     http_.CloseAfterResponse();
     if (!AwaitsRequest()) return;
@@ -76,6 +79,7 @@ class Session final : public HttpSession,
     reply_timer_->Cancel();
     body_.reset();
     streaming_ = false;
+    if (websocket_ != nullptr) websocket_->Stop();
     stream_->Close();
     archive_place_.reset();
   }
@@ -149,7 +153,7 @@ class Session final : public HttpSession,
     using Event = HttpConnection::Event;
     const Event event = http_.Poll();
     if (event == Event::kHeader) return OnHeader();
-    if (event == Event::kRequest) return Dispatch();
+    if (event == Event::kRequest) return OnRequest();
     if (event == Event::kError) return Reject(http_.error());
     JACO_CHECK(event == Event::kNeedInput);
     Receive([](Session& self, const absl::Status& status) {
@@ -235,6 +239,22 @@ class Session final : public HttpSession,
                                    : RequestErrorResponse(error));
   }
 
+  void OnRequest() {
+    if (!IsWebSocketUpgrade(http_) || !SendsTokenAsMessage(http_))
+      return Dispatch();
+    const Route* const route = routes_.Match("GET", http_.target()).route;
+    if (route == nullptr || !route->traits.websocket) return Dispatch();
+    Upgrade();
+    websocket_->AwaitMessage(options_.header_timeout,
+                             [this](const std::string& message) {
+                               const auto token = TokenOfMessage(message);
+                               if (!token.ok())
+                                 return Write(ErrorResponse(token.status()));
+                               message_token_ = *token;
+                               Dispatch();
+                             });
+  }
+
   void Dispatch() {
     Identify([](Session& self, absl::StatusOr<server::Caller> caller,
                 int64_t wait_seconds) {
@@ -265,8 +285,8 @@ class Session final : public HttpSession,
       return Welcome(next);
     }
     owner_->Identify(
-        *listener_.authenticate, listener_.address, TokenOf(http_),
-        IsLocalRead(),
+        *listener_.authenticate, listener_.address,
+        message_token_.empty() ? TokenOf(http_) : message_token_, IsLocalRead(),
         [weak = weak_from_this(), request, next, held](
             absl::StatusOr<server::Caller> caller, int64_t wait_seconds) {
           const auto self = weak.lock();
@@ -325,7 +345,7 @@ class Session final : public HttpSession,
 
   void AwaitReply() {
     // The handler has its own limit: the stream's must not end the wait.
-    stream_->ClearTimeout();
+    if (websocket_ == nullptr) stream_->ClearTimeout();
     awaiting_reply_ = true;
     LimitReply();
   }
@@ -371,8 +391,11 @@ class Session final : public HttpSession,
     if (routes_.MayWait(http_.method(), http_.target())) {
       AllowWait(requests_, kRouteWaitMax);
     }
+    HttpRequest handled = RequestOf(http_);
+    // Nomad's plain errors omit the reason, which a terminal should show.
+    if (websocket_ != nullptr) handled.wants_json = true;
     owner_->Handle(
-        this, RequestOf(http_), caller,
+        this, handled, caller,
         [weak = weak_from_this(), request = requests_,
          anonymous = caller.anonymous](HttpResponse response) {
           if (const auto self = weak.lock()) {
@@ -404,7 +427,15 @@ class Session final : public HttpSession,
 
   void Write(HttpResponse response) {
     SetIdle(false);
+    if (response.status == kSwitchingProtocols && !IsWebSocketUpgrade(http_))
+      response = UpgradeRequired();
     owner_->OnAnswer(response.status);
+    if (response.status == kSwitchingProtocols) {
+      if (websocket_ == nullptr) Upgrade();
+      return websocket_->Serve(std::move(response.stream));
+    }
+    if (websocket_ != nullptr)
+      return websocket_->Close(FailureOfResponse(response));
     body_ = SendApiResponse(std::move(response), reactor_->WallNow(),
                             options_.version, &http_);
     if (body_ != nullptr && http_.method() == "HEAD") EndBody();
@@ -412,6 +443,14 @@ class Session final : public HttpSession,
     streaming_ = true;
     WatchClient();
     Send(&Session::SendMore);
+  }
+
+  void Upgrade() {
+    websocket_ = std::make_shared<WebSocketSession>(
+        stream_, reactor_, UpgradeResponse(http_),
+        [self = shared_from_this()] { self->End(); });
+    websocket_->Start();
+    if (finishing_) websocket_->Finish();
   }
 
   void Send(void (Session::*next)()) {
@@ -478,6 +517,7 @@ class Session final : public HttpSession,
       if (const auto self = weak.lock()) self->SendMore();
     });
     if (!bytes.has_value()) {
+      if (body_->IsBroken()) return End();
       EndBody();
       return Send(&Session::OnStreamSent);
     }
@@ -533,7 +573,7 @@ class Session final : public HttpSession,
   HttpSessionOwner* owner_;  // nullptr once closed
   HttpListener listener_;
   absl::AnyInvocable<void(HttpSession*)> on_end_;
-  const std::unique_ptr<env::ClientStream> stream_;
+  const std::shared_ptr<env::ClientStream> stream_;
   env::Reactor* const reactor_;
   const std::unique_ptr<env::Timer> reply_timer_;
   const RouteTable& routes_ = RouteTable::OrEmpty(options_.routes);
@@ -543,7 +583,9 @@ class Session final : public HttpSession,
   std::optional<HttpOutput> sending_;  // set during a write
   size_t sent_ = 0;                    // bytes of sending_
   void (Session::*after_send_)() = nullptr;
-  std::unique_ptr<BodyStream> body_;  // null after its end
+  std::unique_ptr<BodyStream> body_;             // null after its end
+  std::shared_ptr<WebSocketSession> websocket_;  // null before an upgrade
+  std::string message_token_;                    // see SendsTokenAsMessage
   std::unique_ptr<DiscardBuffer> discarded_;
   std::shared_ptr<void> archive_place_;  // while an archive takes room here
   uint64_t requests_ = 0;
