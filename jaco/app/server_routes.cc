@@ -8,6 +8,7 @@
 #include "jaco/cluster/http/cluster_routes.h"
 #include "jaco/cluster/http/node_routes.h"
 #include "jaco/cluster/http/raft_routes.h"
+#include "jaco/jobs/http/exec/exec_routes.h"
 #include "jaco/jobs/http/job_routes.h"
 #include "jaco/kv/etcd/kv_routes.h"
 #include "jaco/ops/audit/audit_routes.h"
@@ -31,7 +32,7 @@ const RouteTable& ServerRoutes() {
       NodeListRoutes(), NodeRoutes(),      TokenRoutes(),     UserRoutes(),
       AuditRoutes(),    AutopilotRoutes(), BackupRoutes(),    KvRoutes(),
       JobRoutes(),      AclRoutes(),       VariableRoutes(),  EventRoutes(),
-      OverviewRoutes(), PageRoutes(),      BrowserCaRoutes(),
+      OverviewRoutes(), PageRoutes(),      ExecRoutes(),      BrowserCaRoutes(),
   });
   return table;
 }

@@ -158,6 +158,12 @@ void ApiClient::Choose() {
   }
 }
 
+absl::StatusOr<net::UpgradedConnection> ApiClient::Upgrade(
+    absl::string_view target, absl::Duration timeout) const {
+  return net::RequestUpgrade(remotes_.empty() ? nullptr : &remotes_[remote_],
+                             name_, target, timeout);
+}
+
 void ApiClient::TryNext() {
   if (remotes_.size() < 2 || kept_ != nullptr) return;
   remote_ = (remote_ + 1) % remotes_.size();

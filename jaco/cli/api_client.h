@@ -14,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/net/http/http_client.h"
+#include "jaco/net/http/upgraded_connection.h"
 
 namespace jaco::cmd {
 
@@ -48,6 +49,10 @@ class ApiClient {
                                        absl::string_view body,
                                        absl::Duration timeout,
                                        const net::TakePiece& take = nullptr);
+
+  // Asks the server of the last call for a WebSocket.
+  absl::StatusOr<net::UpgradedConnection> Upgrade(absl::string_view target,
+                                                  absl::Duration timeout) const;
 
   // From here on, calls go to the next of several servers that answers.
   void TryNext();

@@ -103,6 +103,12 @@ Command& Command::Words(const std::string& name, std::vector<std::string>* to,
   return *this;
 }
 
+Command& Command::Program(const std::string& name, std::vector<std::string>* to,
+                          const std::string& help) {
+  traits_->words_are_program = true;
+  return Words(name, to, help);
+}
+
 Command& Command::Output() {
   return Choice("-o,--output", output_, {"table", "json", "yaml"},
                 "table, json or yaml");
@@ -170,8 +176,32 @@ void CommandLine::Finish() {
   }
 }
 
+// Inserts `--` before the name of a Command::Program.
+void CommandLine::MarkProgram(std::vector<std::string>* arguments) const {
+  CommandParser parser = parser_;
+  const auto takes_program = [&parser](const Added& command) {
+    return command.traits.words_are_program &&
+           command.parser.path() == parser.path();
+  };
+  bool is_value = false, has_positional = false;
+  for (auto word = arguments->begin();
+       word != arguments->end() && *word != "--"; ++word) {
+    if (std::exchange(is_value, false)) continue;
+    if (word->starts_with('-')) {
+      is_value = parser.HasOptionWithValue(*word);
+    } else if (const auto command = parser.Command(*word)) {
+      parser = *command;
+    } else if (std::exchange(has_positional, true)) {
+      if (std::ranges::any_of(commands_, takes_program))
+        arguments->insert(word, "--");
+      return;
+    }
+  }
+}
+
 void CommandLine::ExtractTrailingArguments(
     std::vector<std::string>* arguments) {
+  MarkProgram(arguments);
   const auto mark = std::find(arguments->begin(), arguments->end(), "--");
   if (mark == arguments->end()) return;
   std::string path;

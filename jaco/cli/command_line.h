@@ -43,6 +43,7 @@ struct CommandTraits {
   // Whether a remote server requires a token for this command.
   bool token_needed = true;
   std::vector<std::string>* words = nullptr;  // See Command::Words.
+  bool words_are_program = false;             // See Command::Program.
 };
 
 // A builder for the options and arguments of one command. `names` has the form
@@ -90,6 +91,10 @@ class Command {
   // after `--` are passed through unchanged.
   Command& Words(const std::string& name, std::vector<std::string>* to,
                  const std::string& help);
+  // Like `Words`, for a program that follows one positional argument. Options
+  // after the program's name belong to the program, even without `--`.
+  Command& Program(const std::string& name, std::vector<std::string>* to,
+                   const std::string& help);
   // Adds -o table|json|yaml, which CliSession::Show and similar functions use.
   Command& Output();
 
@@ -139,6 +144,7 @@ class CommandLine {
   };
 
   std::optional<CommandParser> Find(const std::string& path) const;
+  void MarkProgram(std::vector<std::string>* arguments) const;
   void AddExample(const std::string& path, const std::string& line);
 
   ApiClientOptions* const api_;

@@ -68,6 +68,8 @@ class AllocRunner final : AllocSetup::Listener {
   // Stops all tasks, and starts them again in order, including the completed
   // hooks. Returns conflict if the allocation is stopping or over.
   absl::Status RestartAll();
+  // See env::Processes::Exec. Returns null unless the task is running.
+  std::unique_ptr<env::ByteStream> Exec(const std::string& task) const;
 
   const jobs::Assignment& assignment() const { return record_.assignment(); }
   // Returns a status report. The caller sets its revision.

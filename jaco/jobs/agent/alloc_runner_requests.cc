@@ -52,6 +52,13 @@ absl::Status AllocRunner::RestartAll() {
   return absl::OkStatus();
 }
 
+std::unique_ptr<env::ByteStream> AllocRunner::Exec(
+    const std::string& task) const {
+  const auto running = Running(task);
+  if (task.empty() || !running.ok()) return nullptr;
+  return context_.outside.processes->Exec(IdOf(running->front()));
+}
+
 absl::Status AllocRunner::Signal(const std::string& task,
                                  const std::string& signal) {
   const auto running = Running(task);

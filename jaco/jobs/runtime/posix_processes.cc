@@ -69,6 +69,11 @@ class PosixProcesses final : public Processes {
     if (SupervisorClient* follower = Find(id)) follower->Renew(lease);
   }
 
+  std::unique_ptr<ByteStream> Exec(const ProcessId& id) override {
+    SupervisorClient* const follower = Find(id);
+    return follower == nullptr ? nullptr : follower->Exec();
+  }
+
   void ReadLog(
       absl::string_view allocation, absl::string_view task, LogRange range,
       absl::AnyInvocable<void(absl::StatusOr<LogPiece>)> done) override {

@@ -23,6 +23,7 @@
 #include "jaco/jobs/runtime/bundle/joined_namespaces.h"
 #include "jaco/jobs/runtime/bundle/task_bundle.h"
 #include "jaco/jobs/runtime/bundle/task_root.h"
+#include "jaco/jobs/runtime/exec/exec_helper.h"
 #include "jaco/jobs/runtime/task_remains.h"
 #include "jaco/jobs/runtime/task_script.h"
 
@@ -201,14 +202,26 @@ void Sandbox::ForkScriptWithin(int channel) const {
     return RunDetached(BundlePath(launch_spec_), "exec", *command,
                        {input.get(), out, out});
   };
-  const auto sweep = [&] {
-    for (int i = 0; i < kSweepsMax && !cgroups_.empty() &&
-                    KillBrandedIn(cgroups_.front(), brand);
-         ++i) {
-      usleep(kSweepPauseMicroseconds);
-    }
+  ForkScript(channel, {start, [&] { Sweep(brand); }});
+}
+
+void Sandbox::ForkExecWithin(int channel) const {
+  const uint64_t brand = NewBrand();
+  const auto start = [&](const ExecCommand& command) {
+    TakeBrand(brand);
+    umask(022);
+    EnterMountNamespace().IgnoreError();
+    return StartExecInSandbox(launch_spec_, command);
   };
-  ForkScript(channel, {start, sweep});
+  ForkExec(channel, {start, [&] { Sweep(brand); }});
+}
+
+void Sandbox::Sweep(uint64_t brand) const {
+  for (int i = 0; i < kSweepsMax && !cgroups_.empty() &&
+                  KillBrandedIn(cgroups_.front(), brand);
+       ++i) {
+    usleep(kSweepPauseMicroseconds);
+  }
 }
 
 void Sandbox::End() const {

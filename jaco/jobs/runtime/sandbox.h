@@ -50,6 +50,8 @@ class Sandbox {
   bool HasRunOutOfMemory() const;
   // Like ForkScript, but runs the script inside the sandbox.
   void ForkScriptWithin(int channel) const;
+  // Like ForkExec, but runs the command inside the sandbox.
+  void ForkExecWithin(int channel) const;
 
   // Removes the cgroups, and the files of an unfinished pull. Call this after
   // all processes have exited.
@@ -57,6 +59,8 @@ class Sandbox {
 
  private:
   absl::StatusOr<pid_t> RunTask(const TaskLaunch& launch) const;
+  // Kills the processes in the task's cgroup that have `brand`.
+  void Sweep(uint64_t brand) const;
 
   const LaunchSpec& launch_spec_;
   const uint64_t brand_;

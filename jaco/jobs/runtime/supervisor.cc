@@ -31,6 +31,7 @@
 #include "jaco/jobs/isolation/secrets_directory.h"
 #include "jaco/jobs/isolation/signal_names.h"
 #include "jaco/jobs/runtime/bundle/task_hooks.h"
+#include "jaco/jobs/runtime/exec/exec_helper.h"
 #include "jaco/jobs/runtime/log_pump.h"
 #include "jaco/jobs/runtime/sandbox.h"
 #include "jaco/jobs/runtime/task_inputs.h"
@@ -242,6 +243,8 @@ class Supervisor {
       Signal(SignalNumber(rest.first));
     } else if (message.word == kScriptWord && running_ && task_ != 0) {
       StartScript(message.file.get());
+    } else if (message.word == kExecWord && running_ && task_ != 0) {
+      StartExec(message.file.get());
     } else if (message.word == kLeaseWord &&
                absl::SimpleAtoi(rest.first, &number)) {
       lease_ = Instant::FromNanoseconds(number);
@@ -256,9 +259,17 @@ class Supervisor {
     if (sandbox_) return sandbox_->ForkScriptWithin(channel);
     ForkScript(channel, {[this](const ProcessSpec& script, int out) {
                            return StartLikeTask(launch_spec_, user_, brand_,
-                                                script, out);
+                                                script, {-1, out, out});
                          },
                          [] {}});
+  }
+
+  void StartExec(int channel) {
+    if (sandbox_) return sandbox_->ForkExecWithin(channel);
+    const auto start = [this](const ExecCommand& command) {
+      return StartExecOnHost(launch_spec_, user_, brand_, command);
+    };
+    ForkExec(channel, {start, [] {}});
   }
 
   void HearLaunch() {

@@ -16,6 +16,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/jobs/isolation/store_files.h"
+#include "jaco/jobs/runtime/exec/exec_stream.h"
 #include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {
@@ -79,6 +80,16 @@ void SupervisorClient::Script(Descriptor launch_spec) {
     scripts_.push_back(std::move(launch_spec));
   }
   Flush();
+}
+
+std::unique_ptr<ByteStream> SupervisorClient::Exec() {
+  Descriptor theirs;
+  auto stream = OpenExecStream(outside_.loop->io_context(), &theirs);
+  if (stream == nullptr || !socket_.is_open() ||
+      !SendTaskMessage(socket_.native_handle(), kExecWord, "", theirs.get())) {
+    return nullptr;
+  }
+  return stream;
 }
 
 void SupervisorClient::WhenStarted(absl::AnyInvocable<void(bool)> step) {

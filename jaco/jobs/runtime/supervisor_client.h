@@ -51,6 +51,7 @@ class SupervisorClient : public std::enable_shared_from_this<SupervisorClient> {
   void Signal(absl::string_view signal);
   void Renew(Instant lease);
   void Script(Descriptor launch_spec);
+  std::unique_ptr<ByteStream> Exec();
   // Calls `step(true)` once the supervisor has written the task's initial
   // files, or `step(false)` if the process ends without having run.
   void WhenStarted(absl::AnyInvocable<void(bool)> step);

@@ -9,6 +9,7 @@
 #include <pwd.h>
 #include <sched.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -431,7 +432,8 @@ void BecomeTask(const LaunchSpec& launch_spec, const TaskUser& user,
 
 absl::StatusOr<pid_t> StartLikeTask(LaunchSpec launch_spec,
                                     const TaskUser& user, uint64_t brand,
-                                    const ProcessSpec& script, int out) {
+                                    const ProcessSpec& script,
+                                    const std::array<int, 3>& streams) {
   launch_spec.spec.command = script.command;
   launch_spec.spec.args = script.args;
   int ends[2];
@@ -439,10 +441,15 @@ absl::StatusOr<pid_t> StartLikeTask(LaunchSpec launch_spec,
     return Cannot("make", "a socket");
   }
   const Descriptor report(ends[0]);
-  std::ignore = fchown(out, user.uid, user.gid);
-  const TaskLaunch launch = {getpid(), brand, out, out, ends[1]};
+  for (const int fd : streams) std::ignore = fchown(fd, user.uid, user.gid);
+  const TaskLaunch launch = {getpid(), brand, streams[1], streams[2], ends[1]};
   const pid_t pid = fork();
-  if (pid == 0) BecomeTask(launch_spec, user, launch);
+  if (pid == 0) {
+    if (streams[0] >= 0) dup2(streams[0], STDIN_FILENO);
+    if (isatty(STDIN_FILENO) != 0 && setsid() > 0)
+      ioctl(STDIN_FILENO, TIOCSCTTY, 0);
+    BecomeTask(launch_spec, user, launch);
+  }
   close(ends[1]);
   if (pid < 0) return Cannot("fork", "the script");
   for (pollfd entry = {report.get(), POLLIN};; poll(&entry, 1, -1)) {

@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -58,10 +59,12 @@ struct TaskLaunch {
                              const TaskUser& user, const TaskLaunch& launch);
 
 // Starts the command of `script` in the same way as the task of `launch_spec`,
-// with stdout and stderr redirected to `out`. Returns its pid.
+// with `streams` as its stdin (-1 for none), stdout and stderr. A terminal
+// becomes its controlling terminal. Returns its pid.
 absl::StatusOr<pid_t> StartLikeTask(LaunchSpec launch_spec,
                                     const TaskUser& user, uint64_t brand,
-                                    const ProcessSpec& script, int out);
+                                    const ProcessSpec& script,
+                                    const std::array<int, 3>& streams);
 
 }  // namespace jaco::env
 

@@ -54,6 +54,9 @@ inline constexpr absl::string_view kLeaseWord = "lease";
 inline constexpr absl::string_view kScriptWord = "script";
 inline constexpr absl::string_view kPassedWord = "passed";
 inline constexpr absl::string_view kFailedWord = "failed";
+// kExecWord carries a stream socket for the frames of exec_frames.h. An older
+// supervisor closes that socket.
+inline constexpr absl::string_view kExecWord = "exec";
 // The supervisor sends the next three messages. kRunningWord carries the
 // task's secrets/ directory if that is a tmpfs.
 inline constexpr absl::string_view kRunningWord = "running";

@@ -45,24 +45,6 @@ bool AwaitScript(pid_t pid, int out, int channel, Instant until,
   return true;
 }
 
-// Kills the script's process group and returns its exit code. The script has
-// not been reaped yet, so its group ID cannot have been reused.
-int EndScript(pid_t pid) {
-  kill(-pid, SIGKILL);
-  kill(pid, SIGKILL);
-  int status = 0;
-  waitpid(pid, &status, 0);
-  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-}
-
-void EndOrphans() {
-  for (pid_t pid = 0; (pid = waitpid(-1, nullptr, WNOHANG)) >= 0;) {
-    if (pid > 0) continue;
-    KillChildren();
-    usleep(kScriptKillPauseMicroseconds);
-  }
-}
-
 ProbeResult RunScript(int channel, const ScriptRunner& way) {
   std::string text(kScriptOrderBytesMax, '\0');
   const ssize_t size = recv(channel, text.data(), text.size(), MSG_DONTWAIT);
@@ -91,15 +73,37 @@ ProbeResult RunScript(int channel, const ScriptRunner& way) {
 
 }  // namespace
 
+// The script has not been reaped yet, so its group ID cannot have been reused.
+int EndScript(pid_t pid) {
+  kill(-pid, SIGKILL);
+  kill(pid, SIGKILL);
+  int status = 0;
+  waitpid(pid, &status, 0);
+  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+void EndOrphans() {
+  for (pid_t pid = 0; (pid = waitpid(-1, nullptr, WNOHANG)) >= 0;) {
+    if (pid > 0) continue;
+    KillChildren();
+    usleep(kScriptKillPauseMicroseconds);
+  }
+}
+
 // Forking is safe here: the supervisor's other thread only takes malloc's
 // locks, which fork releases in the child.
-void ForkScript(int channel, const ScriptRunner& way) {
+bool ForkHelper(int channel) {
   const pid_t supervisor = getpid();
-  if (fork() != 0) return;
+  if (fork() != 0) return false;
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   if (getppid() != supervisor) _exit(1);
   KeepOnly({channel});
+  return true;
+}
+
+void ForkScript(int channel, const ScriptRunner& way) {
+  if (!ForkHelper(channel)) return;
   const ProbeResult result = RunScript(channel, way);
   way.sweep();
   EndOrphans();

@@ -27,6 +27,16 @@ struct ScriptRunner {
 // process exits early if the other end of `channel` is closed.
 void ForkScript(int channel, const ScriptRunner& way);
 
+// ---- Steps that exec sessions share.
+
+// Forks a subreaper that dies with the supervisor and keeps only `channel`
+// open. Returns true in the child.
+bool ForkHelper(int channel);
+// Kills a child and its process group, and returns the child's exit code.
+int EndScript(pid_t pid);
+// Kills and reaps all descendants.
+void EndOrphans();
+
 }  // namespace jaco::env
 
 #endif  // JACO_JOBS_RUNTIME_TASK_SCRIPT_H_
