@@ -32,7 +32,9 @@ net::EtcdBackend MakeEtcdBackend(const net::EtcdWireSettings& settings,
             // This port requires no token, so omit the metrics that contain
             // job names.
             std::erase_if(*metrics, [](const Metric& metric) {
-              return metric.name.starts_with("nomad_");
+              return metric.name.starts_with("nomad_") ||
+                     metric.name.ends_with("_problem") ||
+                     metric.name.starts_with("jaco_service_");
             });
           },
       .grpc = net::SessionOptionsOf(settings),

@@ -124,7 +124,8 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& monitor =
       services->Add<IntegrityMonitor>(node, keys, &alarms, integrity);
   services->Add<OverviewService>(OverviewSources{
-      node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor});
+      node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor,
+      &services->Get<Jobs>(), &services->Get<DaemonStatus>()});
   services->Add<ServerGate>(node, &tokens, &bootstrap, &actions);
 }
 

@@ -132,6 +132,7 @@ jobs:
     PUT /v1/job/{id}/plan: ['Shows what registering a job would change, as a dry run.', {query: namespace, at: /v1/job/web/plan, in: JobRequest, curl: -d @web.json, out: {JobModifyIndex: int}}]
     PUT /v1/jobs: [Registers a job., {query: namespace, in: JobRequest, curl: -d @web.json, out: JobOutcome}]
     PUT /v1/job/{id}: [Registers the job with this ID., {query: namespace, at: /v1/job/report, in: JobRequest, curl: -d @report.json, out: JobOutcome}]
+    GET /v1/jobs/health: ['Returns the health and the problems of the jobs that the token may list or read.', {query: namespace job node_id replicas read, out: {jobs: [JobHealth]}}]
     GET /v1/jobs: [Lists all jobs., {query: namespace list meta, out: [JobStub]}]
     GET /v1/job/{id}: [Returns a job., {query: namespace read, at: /v1/job/web, out: Job}]
     GET /v1/job/{id}/summary: [Returns the allocation counts of a job., {query: namespace read, at: /v1/job/web/summary, out: JobSummary}]

@@ -40,6 +40,7 @@ parameters:
   prefix: [text, Return only results that begin with this prefix.]
   purge: [bool, Remove the job from the state immediately.]
   related: [bool, Include the preceding and following evaluations.]
+  replicas: [bool, Include the health of every replica. This is implied by `job`.]
   resources: [bool, Include resource information.]
   reverse: [bool, Return the results in reverse order.]
   since: [text, 'Return only events since this time, or within this duration.']
@@ -64,7 +65,14 @@ schemas:
   Status:
     {initialized: bool, lifecycle: text, node_name: text, leader: text, raft_index: int,
      nodes: [{hostname: text, address: text, status: text, suffrage: text}]}
-  Problem: {severity: text, code: text, what: text, next: text}
+  ReplicaHealth: {allocation: text, name: text, node: text, health: text, task: text, why: text, link: text}
+  Problem:
+    {severity: text, code: text, what: text, next: text, link: text, namespace: text, job: text,
+     replicas: [ReplicaHealth]}
+  HealthCount: {name: text, healthy: int, desired: int}
+  JobHealth:
+    {id: text, namespace: text, link: text, health: text, healthy: int, desired: int,
+     groups: [HealthCount], services: [HealthCount], problems: [Problem], replicas: [ReplicaHealth]}
   Vitals:
     {disk_bytes: int, disk_free_bytes: int, keys_bytes: int, clock_ahead_ms: int,
      round_trip_ms: int, certificate_end: 'time?'}

@@ -67,19 +67,29 @@ std::optional<Config> DiagnoseSettings(const std::optional<std::string>& file,
   return std::nullopt;
 }
 
+Problem ParseProblem(const Json& json) {
+  const std::string severity = json["severity"].Text();
+  Problem problem{.severity = severity == "broken"    ? Severity::kBroken
+                              : severity == "warning" ? Severity::kWarning
+                                                      : Severity::kNote,
+                  .code = json["code"].Text(),
+                  .what = json["what"].Text(),
+                  .next = json["next"].Text(),
+                  .link = json["link"].Text()};
+  for (const Json& one : json["replicas"].Items()) {
+    problem.replicas.push_back({one["allocation"].Text(), one["name"].Text(),
+                                one["node"].Text(), jobs::Health::kFailing,
+                                one["task"].Text(), one["why"].Text()});
+  }
+  return problem;
+}
+
 // Adds the findings of the server's cluster overview. Returns the other
 // members.
 std::vector<PeerEndpoint> TakeOverview(const Json& overview,
                                        Findings* findings) {
-  for (const Json& problem : overview["problems"].Items()) {
-    const std::string severity = problem["severity"].Text();
-    findings->problems.push_back({severity == "broken"    ? Severity::kBroken
-                                  : severity == "warning" ? Severity::kWarning
-                                                          : Severity::kNote,
-                                  problem["code"].Text(),
-                                  problem["what"].Text(),
-                                  problem["next"].Text()});
-  }
+  for (const Json& problem : overview["problems"].Items())
+    findings->problems.push_back(ParseProblem(problem));
   const std::string name = overview["node_name"].Text();
   findings->good.push_back(name + " is running and responding");
   std::vector<PeerEndpoint> peers;
@@ -191,10 +201,21 @@ std::string AsText(const Findings& findings) {
   };
   for (const Problem& problem : findings.problems) {
     add(absl::AsciiStrToUpper(SeverityName(problem.severity)), problem.what);
+    for (const jobs::ReplicaHealth& one : problem.replicas) {
+      add("", absl::StrCat(one.name, " (", one.allocation_id.substr(0, 8),
+                           ") on ", one.node, ": ", one.why));
+    }
     if (!problem.next.empty()) add("", "Next: " + problem.next);
   }
   for (const std::string& good : findings.good) add("ok", good);
   return text;
+}
+
+void AppendReplicaJson(std::string* out, const jobs::ReplicaHealth& one) {
+  absl::StrAppend(out, R"({"allocation":)", JsonString(one.allocation_id),
+                  R"(,"name":)", JsonString(ShowText(one.name)), R"(,"node":)",
+                  JsonString(ShowText(one.node)), R"(,"why":)",
+                  JsonString(ShowText(one.why)), "}");
 }
 
 std::string AsJson(const Findings& findings) {
@@ -203,7 +224,9 @@ std::string AsJson(const Findings& findings) {
                     JsonString(SeverityName(one.severity)), R"(,"code":)",
                     JsonString(one.code), R"(,"what":)",
                     JsonString(ShowText(one.what)), R"(,"next":)",
-                    JsonString(ShowText(one.next)), "}");
+                    JsonString(ShowText(one.next)), R"(,"link":)",
+                    JsonString(one.link), R"(,"replicas":[)",
+                    absl::StrJoin(one.replicas, ",", AppendReplicaJson), "]}");
   };
   const auto good = [](std::string* out, const std::string& one) {
     *out += JsonString(ShowText(one));

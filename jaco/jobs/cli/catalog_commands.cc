@@ -1,8 +1,10 @@
 #include "jaco/jobs/cli/catalog_commands.h"
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -20,20 +22,52 @@ struct ServiceOptions {
   bool passing = false;
 };
 
+struct ListedService {
+  std::string tags;
+  int64_t healthy = 0;
+  int64_t desired = 0;
+};
+// Keyed by namespace and name.
+using ListedServices =
+    std::map<std::pair<std::string, std::string>, ListedService>;
+
+// The report adds the services that have no instance in the catalog.
+ListedServices MergeServices(const Json& spaces, const HealthReport& report) {
+  ListedServices services;
+  for (const Json& space : spaces.Items()) {
+    for (const Json& one : space["Services"].Items())
+      services[{space["Namespace"].Text(), one["ServiceName"].Text()}].tags =
+          Joined(one["Tags"]);
+  }
+  for (const Json& job : report.jobs()) {
+    for (const Json& one : job["services"].Items()) {
+      ListedService& service =
+          services[{job["namespace"].Text(), one["name"].Text()}];
+      service.healthy += one["healthy"].Number();
+      service.desired += one["desired"].Number();
+    }
+  }
+  return services;
+}
+
 int ListServices(JobClient& client) {
   const auto spaces = client.Get("/v1/services");
   if (!spaces) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(spaces->Serialize());
-  Rows rows = {{"NAME", "TAGS"}};
-  std::vector<Json> space_of_row;
-  for (const Json& space : spaces->Items()) {
-    for (const Json& one : space["Services"].Items()) {
-      rows.push_back({one["ServiceName"].Text(), Joined(one["Tags"])});
-      space_of_row.push_back(space);
-    }
+  const HealthReport report = HealthReport::Fetch(client);
+  const ListedServices services = MergeServices(*spaces, report);
+  Rows rows = {{"NAME", "TAGS", "NAMESPACE", "HEALTHY"}};
+  bool has_namespaces = false;
+  for (const auto& [key, one] : services) {
+    rows.push_back({key.second, one.tags, key.first,
+                    absl::StrCat(one.healthy, "/", one.desired)});
+    has_namespaces |= !key.first.empty() && key.first != "default";
   }
-  AddNamespaceColumn(space_of_row, rows);
+  for (auto& row : rows) {
+    if (report.jobs().empty()) row.pop_back();
+    if (!has_namespaces) row.erase(row.begin() + 2);
+  }
   if (rows.size() > 1) return client.Say(Columns(rows));
   return client.Say(
       "No services. Running jobs register the services in their `service` "

@@ -177,14 +177,16 @@ int ShowHost(JobClient& client, const std::string& name) {
     return client.session().PrintBody(
         JsonObject({{"Node", *host}, {"Allocations", *all}}));
   }
-  return client.Say(
-      absl::StrCat(FormatHostHead(*host, LoadsOf(*all)[id]),
-                   Section("Allocations", FormatAllocations(*all, absl::Now())),
-                   Section("Devices", FormatHostDevices(*host, *all)),
-                   Section("Volumes", FormatHostVolumes(*host)),
-                   Section("Host networks", FormatHostNetworks(*host)),
-                   Section("Events", FormatHostEvents(*host)),
-                   Section("Attributes", FormatAttributes(*host))));
+  const auto report =
+      HealthReport::Fetch(client, "?namespace=*&replicas=true&node_id=" + id);
+  return client.Say(absl::StrCat(
+      FormatHostHead(*host, LoadsOf(*all)[id]),
+      Section("Allocations", FormatAllocations(*all, absl::Now(), report)),
+      Section("Devices", FormatHostDevices(*host, *all)),
+      Section("Volumes", FormatHostVolumes(*host)),
+      Section("Host networks", FormatHostNetworks(*host)),
+      Section("Events", FormatHostEvents(*host)),
+      Section("Attributes", FormatAttributes(*host))));
 }
 
 }  // namespace

@@ -39,7 +39,8 @@ std::string SumOverGroups(const Json& summary, absl::string_view count) {
   return absl::StrCat(sum);
 }
 
-std::string FormatJobs(const std::vector<Json>& jobs) {
+std::string FormatJobs(const std::vector<Json>& jobs,
+                       const HealthReport& report) {
   Rows rows = {{"ID", "TYPE", "STATUS", "RUNNING", "UNPLACED", "COMPLETE",
                 "FAILED", "SUBMITTED"}};
   for (const Json& job : jobs) {
@@ -51,6 +52,10 @@ std::string FormatJobs(const std::vector<Json>& jobs) {
     rows.back().push_back(Ago(job["SubmitTime"], absl::Now()));
   }
   AddNamespaceColumn(jobs, rows);
+  if (report.jobs().empty()) return Columns(rows);
+  rows[0].emplace_back("HEALTH");
+  for (size_t i = 0; i < jobs.size(); ++i)
+    rows[i + 1].push_back(FormatJobHealth(report.OfJob(jobs[i])));
   return Columns(rows);
 }
 
@@ -73,7 +78,7 @@ int ListJobs(JobClient& client) {
     return job["Status"].Text() == "dead" &&
            ids.contains(job["ParentID"].Text());
   });
-  return client.Say(FormatJobs(shown) +
+  return client.Say(FormatJobs(shown, HealthReport::Fetch(client)) +
                     (ended == 0
                          ? ""
                          : Line("Finished child jobs: ", ended,
@@ -85,7 +90,7 @@ void AddUnlessDefault(const char* label, const Json& value, Rows& rows) {
   if (!text.empty() && text != "default") rows.push_back({label, text});
 }
 
-std::string FormatJobHead(const Json& job, absl::Time now) {
+std::string FormatJobHead(const Json& job, const Json& health, absl::Time now) {
   Rows rows = {{"ID:", job["ID"].Text()},
                {"Type:", KindOf(job)},
                {"Status:", StatusOfJob(job)},
@@ -93,6 +98,7 @@ std::string FormatJobHead(const Json& job, absl::Time now) {
                {"Priority:", absl::StrCat(job["Priority"].Number())},
                {"Datacenters:", Joined(job["Datacenters"])},
                {"Submitted:", Moment(job["SubmitTime"])}};
+  if (!health.IsNull()) rows.push_back({"Health:", FormatJobHealth(health)});
   AddUnlessDefault("Namespace:", job["Namespace"], rows);
   AddUnlessDefault("Node pool:", job["NodePool"], rows);
   std::ranges::move(FamilyOf(job, now), std::back_inserter(rows));
@@ -120,18 +126,23 @@ std::string FormatGroups(const Json& job, const Json& summary) {
 int ShowParent(JobClient& client, const Json& job) {
   auto children = ChildrenOf(client, job["ID"].Text());
   if (!children) return 1;
+  const HealthReport report = HealthReport::Fetch(client);
+  const Json health = report.OfJob(job);
   if (!client.wants_table()) {
     const auto list =
         absl::StrJoin(*children, ",", [](std::string* to, const Json& child) {
           to->append(child.Serialize());
         });
-    return client.session().PrintBody(absl::StrCat(
-        R"({"Job":)", job.Serialize(), R"(,"Children":[)", list, "]}"));
+    return client.session().PrintBody(
+        absl::StrCat(R"({"Job":)", job.Serialize(), R"(,"Children":[)", list,
+                     R"(],"Health":)", health.Serialize(), "}"));
   }
   const absl::Time now = absl::Now();
-  return client.Say(FormatJobHead(job, now) +
+  const std::string troubles = FormatJobProblems(health, "");
+  return client.Say(troubles + (troubles.empty() ? "" : "\n") +
+                    FormatJobHead(job, health, now) +
                     (!children->empty()
-                         ? Section("Children", FormatJobs(*children))
+                         ? Section("Children", FormatJobs(*children, report))
                      : job["Stop"].IsTrue()
                          ? ""
                          : "\nIt has no children.\n" + NextChildOf(job, now)));
@@ -152,23 +163,28 @@ int ShowJob(JobClient& client, const std::string& id) {
   const auto summary =
       client.Get(PathOf("job", (*job)["ID"].Text(), "/summary"));
   if (!summary) return 1;
+  const auto report = HealthReport::FetchJob(client, (*job)["ID"].Text());
+  const Json health = report.OfJob(*job);
   if (!client.wants_table()) {
     return client.session().PrintBody(
         JsonObject({{"Job", *job},
                     {"Summary", *summary},
                     {"Allocations", view->allocations},
                     {"Evaluations", view->evaluations},
-                    {"LatestDeployment", view->deployment}}));
+                    {"LatestDeployment", view->deployment},
+                    {"Health", health}}));
   }
   const absl::Time now = absl::Now();
   const auto checks = FailingChecksOf(client, *view);
   if (!checks) return 1;
-  const std::string troubles = *checks + DescribeProblemsOf(*view, now);
+  const std::string troubles =
+      FormatJobProblems(health, *checks + DescribeProblemsOf(*view, now));
   return client.Say(absl::StrCat(
-      troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, now),
+      troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, health, now),
       Section("Groups", FormatGroups(*job, *summary)),
       FormatLatest(view->deployment),
-      Section("Allocations", FormatAllocations(view->allocations, now))));
+      Section("Allocations",
+              FormatAllocations(view->allocations, now, report))));
 }
 
 int ListAllocations(JobClient& client) {
@@ -176,7 +192,8 @@ int ListAllocations(JobClient& client) {
   if (!all) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(all->Serialize());
-  const std::string table = FormatAllocations(*all, absl::Now());
+  const std::string table = FormatAllocations(
+      *all, absl::Now(), HealthReport::Fetch(client, "?replicas=true"));
   return client.Say(table.empty() ? "No allocations.\n" : table);
 }
 
@@ -185,7 +202,7 @@ std::string Described(const Json& status, const Json& description) {
   return absl::StrCat(status.Text(), " (", description.Text(), ")");
 }
 
-std::string FormatAllocationHead(const Json& one) {
+std::string FormatAllocationHead(const Json& one, const Json& health) {
   Load load;
   load.Add(one);
   Rows rows = {
@@ -204,6 +221,7 @@ std::string FormatAllocationHead(const Json& one) {
     if (!value.empty()) rows.push_back({name, value});
   };
   AddUnlessDefault("Namespace:", one["Namespace"], rows);
+  add("Health:", Described(health["health"], health["why"]));
   add("Address:", one["NetworkStatus"]["Address"].Text());
   add("Deployment:", ShortId(one["DeploymentID"]));
   add("Judged:", HealthOf(one));
@@ -284,7 +302,8 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
           : client.GetIfAny(
                 PathOf("client/allocation", (*one)["ID"].Text(), "/checks"));
   if (!checks) return 1;
-  std::string text = FormatAllocationHead(*one) +
+  const auto report = HealthReport::FetchJob(client, (*one)["JobID"].Text());
+  std::string text = FormatAllocationHead(*one, report.OfAllocation(*one)) +
                      Section("Ports", FormatPorts(*one)) +
                      Section("Devices", FormatAllocatedDevices(*one)) +
                      Section("Volumes", FormatMountedVolumes(*one)) +

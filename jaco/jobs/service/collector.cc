@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "jaco/jobs/health/job_health.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/garbage.h"
 
@@ -22,6 +23,9 @@ int64_t ChangedAt(const jobs::JobTables& /*tables*/, const Row& row) {
 }
 
 int64_t ChangedAt(const jobs::JobTables& tables, const jobs::JobRecord& job) {
+  // Such a run does not age, so only a forced collection removes it.
+  if (jobs::IsLatestFailedRun(tables, job))
+    return std::numeric_limits<int64_t>::max() - 1;
   const jobs::JobVersion* current = tables.FindCurrent(job.id());
   int64_t last = current == nullptr ? 0 : current->submit_unix_ms();
   for (const jobs::Allocation* allocation : tables.AllocationsOf(job.id())) {

@@ -34,16 +34,24 @@ uint32_t QueuedIn(const jobs::JobIndex& job, const std::string& group) {
 
 void CollectSummaries(const jobs::JobTables& tables, Metrics* metrics) {
   std::vector<Summary> summaries;
+  size_t omitted = 0;
   for (const auto& [id, record] : tables.jobs()) {
-    for (const jobs::Group& group : tables.FindCurrent(id)->job().groups()) {
+    const jobs::Job& job = tables.FindCurrent(id)->job();
+    if (summaries.size() >= kSummariesMax) {
+      omitted += job.groups_size();
+      continue;
+    }
+    for (const jobs::Group& group : job.groups()) {
       summaries.push_back({{{"job", std::string(jobs::JobIdOf(id))},
                             {"namespace", std::string(jobs::NamespaceOf(id))},
                             {"task_group", group.name()}},
                            &tables.IndexOfGroup(id, group.name()),
                            QueuedIn(tables.IndexOfJob(id), group.name())});
     }
-    if (summaries.size() >= kSummariesMax) break;
   }
+  AddGauge("jaco_job_summaries_omitted",
+           "Task groups that the job_summary metrics leave out.", omitted,
+           metrics);
   for (const Summary& summary : summaries) {
     AddGauge("nomad_nomad_job_summary_queued",
              "Allocations that are waiting to be placed.", summary.queued,

@@ -265,6 +265,12 @@ bool RunsAndPassesChecks(const Allocation& allocation, const Group& group) {
   return allocation.status() == CLIENT_STATUS_RUNNING;
 }
 
+bool IsHealthyInstance(const Allocation& allocation, const Group& group,
+                       int position) {
+  return IsLive(allocation) && !allocation.tasks().empty() &&
+         IsHealthy(allocation, group, position);
+}
+
 const CheckState& StateOf(const Allocation& allocation, const Group& group,
                           int service, int check) {
   for (int i = 0; i < service; ++i) check += group.services(i).checks_size();

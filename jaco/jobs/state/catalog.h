@@ -44,6 +44,11 @@ void KeepNearestNamespace(absl::string_view name_space,
 // those of the group. Unlike `Allocation.healthy`, this needs no minimum time.
 bool RunsAndPassesChecks(const Allocation& allocation, const Group& group);
 
+// Returns true if the service at index `position` in the group has a healthy
+// instance in this allocation.
+bool IsHealthyInstance(const Allocation& allocation, const Group& group,
+                       int position);
+
 // Returns the state of a check, which is pending until the agent reports it.
 // `service` is an index into the group's services, and `check` is an index into
 // that service's checks.

@@ -4,6 +4,7 @@
 #ifndef JACO_OPS_OVERVIEW_OVERVIEW_H_
 #define JACO_OPS_OVERVIEW_OVERVIEW_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -13,10 +14,17 @@
 #include "absl/time/time.h"
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/operator_api.h"
+#include "jaco/jobs/health/health.h"
 #include "jaco/server/api.h"
 #include "jaco/server/service.h"
 
+namespace jaco::jobs {
+class JobRecord;
+}  // namespace jaco::jobs
+
 namespace jaco::server {
+
+using Problem = jobs::Problem;
 
 // Statistics that each server reports about itself.
 struct ServerStats {
@@ -34,6 +42,8 @@ struct ServerStats {
   // number of findings that it has repaired since it started.
   std::vector<std::string> corruption;
   uint64_t corruption_repaired = 0;
+  // The problems that only this server knows, such as a failed backup.
+  std::vector<Problem> problems = {};
 };
 
 struct MemberView {
@@ -73,29 +83,19 @@ struct ClusterView {
 
   uint64_t jobs = 0;
   uint64_t hosts = 0;
-  // This list and the next two hold job keys.
-  std::vector<std::string> jobs_blocked;
-  std::vector<std::string> jobs_failing;
-  std::vector<std::string> jobs_not_deployed;
-  std::vector<std::string> hosts_down;  // Node names.
+  // The problems of jobs, nodes and ingress certificates.
+  std::vector<Problem> workload_problems;
   // The identities of the tokens that expire within a week.
   std::vector<std::string> tokens_ending;
 };
 
-struct Problem {
-  enum class Severity { kBroken, kWarning, kNote };
-
-  Severity severity = Severity::kBroken;
-  std::string code;  // An identifier for scripts, such as "member_down".
-  std::string what;
-  // How to fix the problem; empty if `what` already explains the fix.
-  std::string next;
-};
-// Returns the lower-case name, such as "broken".
-absl::string_view SeverityName(Problem::Severity severity);
-
 // Returns the problems in `view`, most severe first.
 std::vector<Problem> ProblemsOf(const ClusterView& view);
+
+inline constexpr size_t kListedProblemsMax = 200;
+// Like ProblemsOf, but replaces the problems that `caller` may not read with
+// one that counts them, and likewise those beyond kListedProblemsMax.
+std::vector<Problem> ProblemsFor(const Caller& caller, const ClusterView& view);
 
 // Two checks of ProblemsOf that can also be used for a server that is not
 // running.
@@ -114,6 +114,11 @@ class Overview : public Service {
   // Queries all members and replies within a second with the responses received
   // so far. Works without a leader or a cluster, and never fails.
   virtual void Look(Reply<ClusterView> reply) = 0;
+
+  // Returns jobs::AssessJob for a row of this server's tables, as of now.
+  virtual jobs::JobHealth HealthOf(
+      const jobs::JobRecord& job,
+      std::vector<jobs::ReplicaHealth>* replicas) = 0;
 };
 
 }  // namespace jaco::server

@@ -1,10 +1,12 @@
 #include "jaco/ops/overview/overview_json.h"
 
 #include <boost/json.hpp>
+#include <map>
 #include <optional>
 #include <utility>
 
 #include "jaco/cluster/cluster_api.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/net/api/json_fields.h"
 
 namespace jaco::net {
@@ -50,17 +52,68 @@ json::object MemberValue(const server::MemberView& member) {
           {"vitals", VitalsValue(member.vitals)}};
 }
 
+json::array ReplicasValue(const std::vector<jobs::ReplicaHealth>& replicas) {
+  json::array list;
+  for (const jobs::ReplicaHealth& one : replicas) {
+    list.push_back(
+        json::object{{"allocation", one.allocation_id},
+                     {"name", one.name},
+                     {"node", one.node},
+                     {"health", Text(HealthName(one.health))},
+                     {"task", one.task},
+                     {"why", one.why},
+                     {"link", jobs::AllocationLink(one.allocation_id)}});
+  }
+  return list;
+}
+
+json::array ProblemsValue(const std::vector<jobs::Problem>& problems) {
+  json::array list;
+  for (const jobs::Problem& one : problems) {
+    list.push_back(json::object{{"severity", Text(SeverityName(one.severity))},
+                                {"code", one.code},
+                                {"what", one.what},
+                                {"next", one.next},
+                                {"link", one.link},
+                                {"namespace", one.name_space},
+                                {"job", one.job},
+                                {"replicas", ReplicasValue(one.replicas)}});
+  }
+  return list;
+}
+
+json::array HealthCountsValue(
+    const std::map<std::string, jobs::HealthCount>& counts) {
+  json::array list;
+  for (const auto& [name, count] : counts) {
+    list.push_back(json::object{{"name", name},
+                                {"healthy", count.healthy},
+                                {"desired", count.desired}});
+  }
+  return list;
+}
+
 }  // namespace
 
-std::string EncodeOverview(const server::ClusterView& view) {
-  json::array problems, members, elections;
-  for (const server::Problem& problem : ProblemsOf(view)) {
-    problems.push_back(
-        json::object{{"severity", Text(SeverityName(problem.severity))},
-                     {"code", problem.code},
-                     {"what", problem.what},
-                     {"next", problem.next}});
-  }
+std::string EncodeJobHealth(const std::string& job_key,
+                            const jobs::JobHealth& health,
+                            const std::vector<jobs::ReplicaHealth>& replicas) {
+  return json::serialize(
+      json::object{{"id", Text(jobs::JobIdOf(job_key))},
+                   {"namespace", Text(jobs::NamespaceOf(job_key))},
+                   {"link", jobs::JobLink(job_key)},
+                   {"health", Text(HealthName(health.health))},
+                   {"healthy", health.total.healthy},
+                   {"desired", health.total.desired},
+                   {"groups", HealthCountsValue(health.groups)},
+                   {"services", HealthCountsValue(health.services)},
+                   {"problems", ProblemsValue(health.problems)},
+                   {"replicas", ReplicasValue(replicas)}});
+}
+
+std::string EncodeOverview(const server::Caller& caller,
+                           const server::ClusterView& view) {
+  json::array members, elections;
   for (const server::MemberView& member : view.members)
     members.push_back(MemberValue(member));
   for (const server::ElectionView& election : view.elections) {
@@ -80,7 +133,7 @@ std::string EncodeOverview(const server::ClusterView& view) {
                    {"raft_index", status.raft_index},
                    {"raft_term", status.raft_term},
                    {"failure_tolerance", OrNull(view.failure_tolerance)},
-                   {"problems", std::move(problems)},
+                   {"problems", ProblemsValue(ProblemsFor(caller, view))},
                    {"members", std::move(members)},
                    {"elections", std::move(elections)},
                    {"keys_revision", view.keys_revision},

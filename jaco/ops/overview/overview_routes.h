@@ -5,7 +5,7 @@
 
 namespace jaco::net {
 
-// Returns the route for GET /v1/cluster/overview.
+// Returns the route for GET /v1/cluster/overview and GET /v1/jobs/health.
 RouteList OverviewRoutes();
 
 }  // namespace jaco::net

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "jaco/auth/token/token_state.h"
-#include "jaco/jobs/state/job_state.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/server/leader_call.pb.h"
@@ -15,6 +14,32 @@ namespace jaco::server {
 namespace {
 
 constexpr Duration kProbeTimeout = Seconds(1);
+
+void AddToReply(const Problem& problem, VitalsReply& reply) {
+  VitalsReply::Problem& one = *reply.add_problems();
+  one.set_is_broken(problem.severity == Problem::Severity::kBroken);
+  one.set_code(problem.code);
+  one.set_what(problem.what);
+  one.set_next(problem.next);
+  one.set_link(problem.link);
+  one.set_name_space(problem.name_space);
+}
+
+std::vector<Problem> ProblemsIn(const VitalsReply& reply) {
+  std::vector<Problem> problems;
+  problems.reserve(reply.problems_size());
+  for (const VitalsReply::Problem& one : reply.problems()) {
+    problems.push_back({.severity = one.is_broken()
+                                        ? Problem::Severity::kBroken
+                                        : Problem::Severity::kWarning,
+                        .code = one.code(),
+                        .what = one.what(),
+                        .next = one.next(),
+                        .link = one.link(),
+                        .name_space = one.name_space()});
+  }
+  return problems;
+}
 
 ServerStats VitalsOf(const VitalsReply& said, absl::Time asked,
                      absl::Duration round_trip) {
@@ -30,7 +55,8 @@ ServerStats VitalsOf(const VitalsReply& said, absl::Time asked,
                   : absl::FromUnixMillis(said.certificate_end_unix_ms()),
           .repair = said.repair(),
           .corruption = {said.corruption().begin(), said.corruption().end()},
-          .corruption_repaired = said.corruption_repaired()};
+          .corruption_repaired = said.corruption_repaired(),
+          .problems = ProblemsIn(said)};
 }
 
 void FillStores(const fsm::ClusterState& state, const ReplicatedKv& keys,
@@ -48,45 +74,6 @@ void FillStores(const fsm::ClusterState& state, const ReplicatedKv& keys,
   view.variables_filled = std::max(
       static_cast<double>(view.variables) / fsm::VariableState::kVariablesMax,
       static_cast<double>(variables.bytes()) / fsm::VariableState::kBytesMax);
-}
-
-// Returns true if a task of `job` is waiting to restart. Decrements `looks` for
-// each allocation examined and gives up at 0, which bounds the work.
-bool HasRestartingTask(const jobs::JobIndex& job, int& looks) {
-  for (const auto& [name, group] : job.groups) {
-    if (group.by_status[jobs::CLIENT_STATUS_PENDING] == 0) continue;
-    for (const auto& [slot, entry] : group.slots) {
-      if (--looks < 0) return false;
-      for (const jobs::TaskState& task : entry.allocation->tasks()) {
-        if (task.phase() == jobs::TASK_PHASE_PENDING && task.restarts() > 0)
-          return true;
-      }
-    }
-  }
-  return false;
-}
-
-void FillJobs(const jobs::JobTables& tables, ClusterView& view) {
-  view.jobs = tables.jobs().size();
-  view.hosts = tables.hosts().size();
-  for (const auto* blocked : tables.index().blocked)
-    view.jobs_blocked.push_back(blocked->job_id());
-  for (const auto* delayed : tables.index().delayed)
-    view.jobs_failing.push_back(delayed->job_id());
-  int looks = 10'000;
-  for (const auto& [id, job] : tables.jobs()) {
-    if (HasRestartingTask(tables.IndexOfJob(id), looks))
-      view.jobs_failing.push_back(id);
-    const auto* deployment = tables.FindDeployment(*tables.FindCurrent(id));
-    if (deployment && deployment->status() == jobs::DEPLOYMENT_STATUS_FAILED)
-      view.jobs_not_deployed.push_back(id);
-  }
-  std::vector<std::string>& failing = view.jobs_failing;
-  std::ranges::sort(failing);
-  failing.erase(std::unique(failing.begin(), failing.end()), failing.end());
-  for (const auto& [id, host] : tables.hosts()) {
-    if (host.down_index() != 0) view.hosts_down.push_back(host.facts().name());
-  }
 }
 
 // Lists the tokens that expire within a week, except those that were issued as
@@ -136,6 +123,8 @@ void OverviewService::TellVitals(ProposeDone done) {
           reply.add_corruption(finding);
         }
         reply.set_corruption_repaired(parts_.integrity->Repaired());
+        for (const Problem& problem : LocalProblems())
+          AddToReply(problem, reply);
         Applied applied;
         applied.result.reply = reply.SerializeAsString();
         done(std::move(applied));
@@ -229,7 +218,7 @@ void OverviewService::Finish() {
          absl::Nanoseconds(election.leaderless.nanoseconds())});
   }
   FillStores(node.state(), *parts_.keys, view);
-  FillJobs(node.state().Get<fsm::JobState>().tables(), view);
+  FillWorkloads(view);
   FillTokens(node.state().Get<fsm::TokenState>(), view);
   ++round_;
   health_.reset();

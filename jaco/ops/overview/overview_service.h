@@ -11,8 +11,11 @@
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/membership/autopilot.h"
 #include "jaco/cluster/operator_api.h"
+#include "jaco/jobs/health/job_health.h"
+#include "jaco/jobs/service/jobs.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
+#include "jaco/ops/monitor/daemon_status.h"
 #include "jaco/ops/overview/overview.h"
 #include "jaco/server/node/node.h"
 
@@ -28,6 +31,8 @@ struct OverviewSources {
   const Certificates* certificates;
   Autopilot* autopilot;
   const IntegrityMonitor* integrity;
+  const Jobs* job_service;
+  const DaemonStatus* daemon;
 };
 
 class OverviewService final : public Overview {
@@ -37,6 +42,8 @@ class OverviewService final : public Overview {
 
   // Calls that arrive while the members are being queried share the responses.
   void Look(Reply<ClusterView> reply) override;
+  jobs::JobHealth HealthOf(const jobs::JobRecord& job,
+                           std::vector<jobs::ReplicaHealth>* replicas) override;
   // Defined in overview_service_metrics.cc.
   void Collect(Metrics* metrics) override;
 
@@ -47,6 +54,13 @@ class OverviewService final : public Overview {
   void Finish();
   void FillMembers(ClusterView& view) const;
 
+  // These and HealthOf are defined in overview_service_health.cc.
+  std::vector<Problem> LocalProblems() const;
+  void AddNodeAndIngressProblems(std::vector<Problem>& problems) const;
+  void FillWorkloads(ClusterView& view);
+  void CollectJobHealth(Metrics* metrics);
+  void CollectHealth(Metrics* metrics);
+
   const OverviewSources parts_;
   std::vector<Reply<ClusterView>> replies_;
   // The number of the current query round. Responses from earlier rounds are
@@ -56,6 +70,7 @@ class OverviewService final : public Overview {
   env::TimerId timer_ = 0;
   std::optional<AutopilotHealth> health_;
   std::map<uint64_t, ServerStats> vitals_;
+  jobs::JobHealthCache job_health_;
 };
 
 }  // namespace jaco::server

@@ -105,6 +105,7 @@ void OverviewService::Collect(Metrics* metrics) {
            !node.Repair().empty(), metrics);
   CollectAutopilot(parts_.autopilot->Judge(), metrics);
   CollectKeys(*parts_.keys, node.state(), metrics);
+  CollectHealth(metrics);
   AddGauge("jaco_tokens", "Number of tokens that are not revoked.",
            node.state().Get<fsm::TokenState>().unrevoked(), metrics);
   AddExpiry("jaco_certificate_expiry_seconds",

@@ -10,10 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "jaco/cluster/cluster_api.h"
-#include "jaco/jobs/model/job_key.h"
 #include "jaco/ops/overview/overview.h"
+#include "jaco/server/permissions.h"
 
 namespace jaco::server {
 namespace {
@@ -36,15 +35,6 @@ std::string Some(const std::vector<std::string>& names) {
   return absl::StrCat(
       absl::StrJoin(names.begin(), names.begin() + kNamed, ", "), " and ",
       names.size() - kNamed, " more");
-}
-
-// Returns `text` if it is safe in a shell command, and otherwise the
-// placeholder NAME.
-std::string Word(const std::string& text) {
-  const bool is_plain = text.find_first_not_of(
-                            "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWX"
-                            "YZ0123456789._-/@:") == text.npos;
-  return is_plain ? text : "NAME";
 }
 
 void AddLifecycle(const StatusResponse& status, Problems& problems) {
@@ -99,6 +89,8 @@ void AddVitals(const std::string& name, const ServerStats& vitals,
         CertificateProblem(name, vitals.certificate_end, now)}) {
     if (problem) problems.push_back(*std::move(problem));
   }
+  problems.insert(problems.end(), vitals.problems.begin(),
+                  vitals.problems.end());
   if (absl::AbsDuration(vitals.clock_ahead) - vitals.round_trip / 2 >
       kClockErrorMax) {
     problems.push_back(
@@ -229,53 +221,26 @@ void AddStores(const ClusterView& view, Problems& problems) {
   }
 }
 
-void AddJobProblem(const std::vector<std::string>& keys, const char* code,
-                   const char* what, Problems& problems) {
-  if (keys.empty()) return;
-  std::vector<std::string> names;
-  names.reserve(keys.size());
-  for (const std::string& key : keys) {
-    names.push_back(absl::StrReplaceAll(key, {{jobs::kJobKeySeparator, "/"}}));
-  }
-  const absl::string_view name_space = jobs::NamespaceOf(keys.front());
+void AddTokens(const std::vector<std::string>& ending, Problems& problems) {
+  if (ending.empty()) return;
   problems.push_back(
-      {Severity::kWarning, code, what + Some(names),
-       absl::StrCat("`jaco job status ",
-                    Word(std::string(jobs::JobIdOf(keys.front()))),
-                    name_space == jobs::kDefaultNamespace
-                        ? ""
-                        : absl::StrCat(" --namespace ", name_space),
-                    "`")});
+      {Severity::kWarning, "token_ending",
+       "tokens expire within a week: " + Some(ending),
+       absl::StrCat("`jaco token rotate ", jobs::WordForShell(ending.front()),
+                    " --grace 24h`")});
 }
 
-void AddNamed(const ClusterView& view, Problems& problems) {
-  const auto add = [&problems](const std::vector<std::string>& names,
-                               const char* code, const char* what,
-                               const char* command, const char* rest = "") {
-    if (names.empty()) return;
-    problems.push_back(
-        {Severity::kWarning, code, what + Some(names),
-         absl::StrCat("`jaco ", command, " ", Word(names.front()), rest, "`")});
-  };
-  AddJobProblem(
-      view.jobs_blocked, "job_blocked",
-      "jobs have tasks that cannot be placed on any node: ", problems);
-  AddJobProblem(
-      view.jobs_failing, "job_failing",
-      "jobs have failed tasks that are waiting to be retried: ", problems);
-  AddJobProblem(view.jobs_not_deployed, "deployment_failed",
-                "jobs have a failed deployment: ", problems);
-  add(view.hosts_down, "host_down", "agents are down: ", "node status");
-  add(view.tokens_ending, "token_ending",
-      "tokens expire within a week: ", "token rotate", " --grace 24h");
+bool MayReadProblem(const Caller& caller, const Problem& problem) {
+  if (!problem.job.empty())
+    return MayForJob(caller, problem.name_space, problem.job, kReadJobs);
+  if (!problem.name_space.empty())
+    return MayIn(caller, problem.name_space, kReadVolumes);
+  const bool is_of_node =
+      problem.code == "host_down" || problem.code == "volume_full";
+  return !is_of_node || May(caller, kReadHosts);
 }
 
 }  // namespace
-
-absl::string_view SeverityName(Severity severity) {
-  if (severity == Severity::kBroken) return "broken";
-  return severity == Severity::kWarning ? "warning" : "note";
-}
 
 std::string FormatByteSize(uint64_t bytes) {
   auto size = static_cast<double>(bytes) / 1024;
@@ -320,10 +285,37 @@ std::vector<Problem> ProblemsOf(const ClusterView& view) {
   if (view.status.lifecycle == Lifecycle::kMember) {
     AddMembers(view, problems);
     AddStores(view, problems);
-    AddNamed(view, problems);
+    AddTokens(view.tokens_ending, problems);
+    problems.insert(problems.end(), view.workload_problems.begin(),
+                    view.workload_problems.end());
   }
   std::ranges::stable_sort(problems, {}, &Problem::severity);
   return problems;
+}
+
+std::vector<Problem> ProblemsFor(const Caller& caller,
+                                 const ClusterView& view) {
+  Problems listed, hidden, more;
+  for (Problem& problem : ProblemsOf(view)) {
+    (!MayReadProblem(caller, problem)     ? hidden
+     : listed.size() < kListedProblemsMax ? listed
+                                          : more)
+        .push_back(std::move(problem));
+  }
+  if (!more.empty()) {
+    listed.push_back(
+        {more.front().severity, "more_problems",
+         absl::StrCat("further problems that are not listed: ", more.size()),
+         "`jaco job status --namespace '*'`, `jaco node status`", "/ui/jobs"});
+  }
+  if (!hidden.empty()) {
+    listed.push_back(
+        {hidden.front().severity, "hidden_problems",
+         absl::StrCat("problems that this token may not read: ", hidden.size()),
+         "use a token that may read all jobs, volumes and nodes"});
+  }
+  std::ranges::stable_sort(listed, {}, &Problem::severity);
+  return listed;
 }
 
 }  // namespace jaco::server

@@ -1,10 +1,12 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/ops/overview/overview.h"
+#include "jaco/server/permissions.h"
 
 namespace jaco::server {
 namespace {
@@ -33,9 +35,20 @@ TEST(ProblemsTest, HealthyServersHaveNoProblems) {
   EXPECT_EQ(After([](auto&) {}), "");
 }
 
-TEST(ProblemsTest, ReportsFailedDeployment) {
-  EXPECT_EQ(After([](ClusterView& view) { view.jobs_not_deployed = {"web"}; }),
-            "warning deployment_failed;");
+TEST(ProblemsTest, CountsWhatItDoesNotList) {
+  ClusterView view{.status = {.lifecycle = Lifecycle::kMember, .leader = "a"}};
+  view.workload_problems.assign(
+      kListedProblemsMax + 3,
+      {.code = "crash_loop", .name_space = "team", .job = "web"});
+  const auto all = ProblemsFor(Caller::Local(), view);
+  ASSERT_EQ(all.size(), kListedProblemsMax + 1);
+  EXPECT_EQ(all.back().what, "further problems that are not listed: 3");
+
+  const auto none =
+      ProblemsFor({.rights = std::make_shared<Permissions>()}, view);
+  ASSERT_EQ(none.size(), 1U);
+  EXPECT_EQ(none[0].code, "hidden_problems");
+  EXPECT_EQ(none[0].severity, Problem::Severity::kBroken);
 }
 
 TEST(ProblemsTest, TheWorstComeFirst) {

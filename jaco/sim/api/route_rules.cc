@@ -42,6 +42,7 @@ constexpr RouteRule kRouteRules[] = {
     {"GET /v1/cluster/status", "token", 200, kJaco | kLocalRead},
     {"GET /v1/cluster/browser-ca", "token", 200, kJaco | kLocalRead},
     {"GET /v1/cluster/overview", "operator:read", 200, kJaco | kLocalRead},
+    {"GET /v1/jobs/health", "token", 200, kJaco},
     {"GET /v1/audit", "operator", 200, kJaco},
     {"GET /metrics", "token", 200, kLocalRead},
     {"GET /v1/metrics", "token", 200, kLocalRead},

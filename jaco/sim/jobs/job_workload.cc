@@ -35,6 +35,7 @@
 #include "jaco/sim/jobs/job_tracks.h"
 #include "jaco/sim/jobs/mesh/mesh_jobs.h"
 #include "jaco/sim/jobs/mesh/mesh_rules.h"
+#include "jaco/sim/jobs/models/health_goal.h"
 #include "jaco/sim/jobs/models/job_models.h"
 #include "jaco/sim/jobs/models/node_conditions.h"
 #include "jaco/sim/jobs/outage_drill.h"
@@ -217,6 +218,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     }
     std::string unmet = UnmetGoal(tables());
     if (unmet.empty()) unmet = processes_.Mismatch();
+    if (unmet.empty())
+      unmet = HealthMismatch(tables(), processes_.RunningAllocations());
     if (unmet.empty() && mesh_.has_value())
       unmet = mesh_->WhyNotConverged(tables());
     for (const auto& host : hosts_) {

@@ -62,6 +62,12 @@ class ProcessRules {
   // Returns how the running processes differ from the tasks of unfinished
   // allocations, or an empty string if they match.
   std::string Mismatch() const;
+  // Returns the IDs of the allocations that have a process.
+  std::set<std::string> RunningAllocations() const {
+    std::set<std::string> ids;
+    for (const auto& [task, process] : running_) ids.insert(task.first);
+    return ids;
+  }
   uint64_t starts() const { return starts_; }
 
  private:

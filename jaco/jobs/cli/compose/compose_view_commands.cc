@@ -118,6 +118,7 @@ std::optional<std::vector<JobStatusView>> StatusViewsOf(
     const auto view = job ? FetchJobStatusView(client, *job) : std::nullopt;
     if (!view) return std::nullopt;
     views.push_back(*view);
+    views.back().health = HealthReport::FetchJob(client, id);
   }
   return views;
 }
@@ -129,7 +130,10 @@ std::string StateOf(const JobStatusView& view) {
   if (update == "paused") return update;
   if (!UnplacedOf(view.evaluations).Members().empty()) return "pending";
   if (update == "running") return "updating";
-  if (!FailingOf(view.job, view.allocations).empty()) return "degraded";
+  const Json health = view.health.OfJob(view.job);
+  if (health.IsNull() ? !FailingOf(view.job, view.allocations).empty()
+                      : !health["problems"].Items().empty())
+    return "degraded";
   return view.job["WaitingGroups"].IsNull() ? "active" : "updating";
 }
 
@@ -142,8 +146,10 @@ std::string StateOfReplica(const Json& allocation, const Json& task) {
   return task["Failed"].IsTrue() ? "failed" : "complete";
 }
 
-// A deployment's verdict remains after a healthy replica begins to fail.
-std::string HealthOfReplica(const Json& allocation) {
+std::string HealthOfReplica(const Json& allocation,
+                            const HealthReport& report) {
+  if (!report.jobs().empty()) return HealthOf(allocation, report);
+  // An older server has only the deployment's verdict, which never changes.
   return IsHealthy(allocation) && !WhyItFails(allocation).empty()
              ? "failing"
              : HealthOf(allocation);
@@ -154,12 +160,12 @@ void AddReplicaRows(const JobStatusView& view, const ViewOptions& options,
   for (const Json& one : ReplicasOf(view.job, view.allocations, options)) {
     for (const std::string& service : options.ServicesIn(view.job, one)) {
       const Json task = one["TaskStates"][service];
-      rows.push_back({ReplicaName(view.job, service, one), ShortId(one["ID"]),
-                      one["NodeName"].Text(),
-                      absl::StrCat(RevisionOf(one["JobVersion"])),
-                      StateOfReplica(one, task), HealthOfReplica(one),
-                      absl::StrCat(task["Restarts"].Number()),
-                      HasEnded(one) ? "" : one["MeshAddress"].Text()});
+      rows.push_back(
+          {ReplicaName(view.job, service, one), ShortId(one["ID"]),
+           one["NodeName"].Text(), absl::StrCat(RevisionOf(one["JobVersion"])),
+           StateOfReplica(one, task), HealthOfReplica(one, view.health),
+           absl::StrCat(task["Restarts"].Number()),
+           HasEnded(one) ? "" : one["MeshAddress"].Text()});
     }
   }
 }
@@ -167,14 +173,17 @@ void AddReplicaRows(const JobStatusView& view, const ViewOptions& options,
 std::string FormatTables(const std::vector<JobStatusView>& views,
                          const ViewOptions& options) {
   if (views.empty()) return "No deployments\n";
-  Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS"}};
+  Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS", "HEALTH"}};
   Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
                     "HEALTH", "RESTARTS", "ADDRESS"}};
   for (const JobStatusView& view : views) {
-    deployments.push_back({view.job["ID"].Text(),
-                           absl::StrCat(RevisionOf(view.job["Version"])),
-                           StateOf(view)});
+    deployments.push_back(
+        {view.job["ID"].Text(), absl::StrCat(RevisionOf(view.job["Version"])),
+         StateOf(view), FormatJobHealth(view.health.OfJob(view.job))});
     AddReplicaRows(view, options, replicas);
+  }
+  if (views.front().health.jobs().empty()) {
+    for (auto& row : deployments) row.pop_back();
   }
   if (std::all_of(replicas.begin() + 1, replicas.end(),
                   [](const auto& row) { return row.back().empty(); })) {
@@ -206,8 +215,10 @@ std::optional<std::string> FormatTroubles(
   for (const JobStatusView& view : views) {
     const auto checks = FailingChecksOf(client, view);
     if (!checks) return std::nullopt;
-    text += Section("Problems of " + view.job["ID"].Text(),
-                    *checks + DescribeProblemsOf(view, absl::Now()));
+    text += Section(
+        "Problems of " + view.job["ID"].Text(),
+        FormatJobProblems(view.health.OfJob(view.job),
+                          *checks + DescribeProblemsOf(view, absl::Now())));
   }
   return text;
 }
@@ -218,6 +229,7 @@ std::string JsonOfStatusViews(const std::vector<JobStatusView>& views,
   std::vector<std::string> items;
   for (size_t i = 0; i < views.size(); ++i) {
     const JobStatusView& view = views[i];
+    const Json health = view.health.OfJob(view.job);
     const Json waiting = view.job["WaitingGroups"];
     std::vector<std::string> replicas;
     for (const Json& one : ReplicasOf(view.job, view.allocations, options))
@@ -228,7 +240,8 @@ std::string JsonOfStatusViews(const std::vector<JobStatusView>& views,
         JsonString(StateOf(view)), R"(,"Allocations":[)",
         absl::StrJoin(replicas, ","), "]",
         waiting.IsNull() ? "" : R"(,"Waiting":)" + waiting.Serialize(),
-        JsonMembersOf(endpoints[i]), "}"));
+        JsonMembersOf(endpoints[i]),
+        health.IsNull() ? "" : R"(,"Health":)" + health.Serialize(), "}"));
   }
   return absl::StrCat("[", absl::StrJoin(items, ","), "]");
 }

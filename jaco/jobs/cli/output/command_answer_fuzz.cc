@@ -40,7 +40,9 @@ void CheckWords(const Json& json) {
       FormatDryRunResult(json) + FormatProgress(view.deployment) +
       FormatChecks(json["Checks"]) + NextChildOf(view.job, absl::UnixEpoch()) +
       Columns(FamilyOf(view.job, absl::UnixEpoch())) +
-      FormatAllocations(view.allocations, absl::UnixEpoch());
+      FormatJobProblems(json["Health"], "") +
+      FormatAllocations(view.allocations, absl::UnixEpoch(),
+                        HealthReport(json));
   JACO_CHECK(std::none_of(text.begin(), text.end(), [](unsigned char c) {
     return (c < ' ' && c != '\n') || c == 0x7f;
   }));

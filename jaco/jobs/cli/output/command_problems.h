@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "jaco/cli/command_answer.h"
 #include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_health.h"
 
 namespace jaco::cmd {
 
@@ -87,8 +88,9 @@ struct JobStatusView {
   Json job;
   Json allocations;
   Json evaluations;
-  Json hosts;            // Null unless an allocation is unplaced.
-  Json deployment = {};  // Null if the job has no deployment.
+  Json hosts;                // Null unless an allocation is unplaced.
+  Json deployment = {};      // Null if the job has no deployment.
+  HealthReport health = {};  // FetchJobStatusView leaves this empty.
 };
 std::optional<JobStatusView> FetchJobStatusView(JobClient& client,
                                                 const Json& job);

@@ -18,15 +18,19 @@ void Load::Add(const Json& allocation) {
   }
 }
 
-std::string HealthOf(const Json& allocation) {
+std::string HealthOf(const Json& allocation, const HealthReport& report) {
+  const std::string present = report.OfAllocation(allocation)["health"].Text();
   const std::string verdict = IsUnhealthy(allocation) ? "unhealthy"
+                              : present == "failing" || present == "starting"
+                                  ? present
                               : IsHealthy(allocation) ? "healthy"
                                                       : "";
   if (!IsCanary(allocation)) return verdict;
   return verdict.empty() ? "canary" : "canary, " + verdict;
 }
 
-std::string FormatAllocations(const Json& allocations, absl::Time now) {
+std::string FormatAllocations(const Json& allocations, absl::Time now,
+                              const HealthReport& report) {
   Rows rows = {{"ID", "NAME", "NODE", "VERSION", "DESIRED", "STATUS", "HEALTH",
                 "RESTARTS", "CREATED"}};
   const std::vector<Json> sorted = InOrder(allocations);
@@ -40,7 +44,7 @@ std::string FormatAllocations(const Json& allocations, absl::Time now) {
     rows.push_back({ShortId(one["ID"]), one["Name"].Text(),
                     one["NodeName"].Text(), absl::StrCat(version.Number()),
                     one["DesiredStatus"].Text(), one["ClientStatus"].Text(),
-                    HealthOf(one), absl::StrCat(restarts),
+                    HealthOf(one, report), absl::StrCat(restarts),
                     Ago(one["CreateTime"], now)});
   }
   AddNamespaceColumn(sorted, rows);

@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "jaco/cli/command_answer.h"
 #include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_health.h"
 
 namespace jaco::cmd {
 
@@ -27,10 +28,12 @@ struct Load {
 
 // Returns, for example, "healthy" or "canary, unhealthy", or an empty string if
 // nothing is known.
-std::string HealthOf(const Json& allocation);
+// The present health in `report` takes precedence over a deployment's verdict.
+std::string HealthOf(const Json& allocation, const HealthReport& report = {});
 
 // Returns a table with a header and one row per allocation.
-std::string FormatAllocations(const Json& allocations, absl::Time now);
+std::string FormatAllocations(const Json& allocations, absl::Time now,
+                              const HealthReport& report = {});
 
 // Adds a column with the namespace of each item, unless all are in the default
 // namespace. `rows` has a header and one row for each item.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <limits>
 #include <map>
 #include <set>
 
@@ -92,6 +93,25 @@ std::set<uint64_t> VersionsInUse(const jobs::JobTables& tables) {
   return used;
 }
 
+// Makes the last finished run of each periodic job last forever if it failed.
+void KeepFailedRuns(const jobs::JobTables& tables, UnneededRows& rows) {
+  std::map<std::string, std::map<uint64_t, std::string>> runs_by_parent;
+  for (const auto& [id, job] : tables.jobs()) {
+    const jobs::JobRecord* parent = tables.FindJob(job.parent_id());
+    if (parent != nullptr && parent->launches() && rows.contains(id) &&
+        !tables.FindCurrent(id)->stop())
+      runs_by_parent[job.parent_id()][job.create_index()] = id;
+  }
+  for (const auto& [parent, runs] : runs_by_parent) {
+    const std::string& id = runs.rbegin()->second;
+    for (const jobs::Allocation* one : tables.AllocationsOf(id)) {
+      if (one->status() > jobs::CLIENT_STATUS_COMPLETE &&
+          one->next_id().empty())
+        rows.at(id) = std::numeric_limits<int64_t>::max();
+    }
+  }
+}
+
 UnneededRows UnneededJobs(const jobs::JobTables& tables, Duration retention) {
   UnneededRows rows;
   for (const auto& [id, job] : tables.jobs()) {
@@ -104,6 +124,7 @@ UnneededRows UnneededJobs(const jobs::JobTables& tables, Duration retention) {
       changed_ms = std::max(changed_ms, one->modify_unix_ms());
     rows[id] = changed_ms + retention.milliseconds();
   }
+  KeepFailedRuns(tables, rows);
   return rows;
 }
 

@@ -1,0 +1,431 @@
+#include "jaco/jobs/health/job_health.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/base/time.h"
+#include "jaco/jobs/health/allocation_health.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/state/catalog.h"
+
+namespace jaco::jobs {
+namespace {
+
+using Severity = Problem::Severity;
+
+constexpr int64_t kStuckAfterMs = 900'000;
+constexpr size_t kNamedServicesMax = 32;
+constexpr uint32_t kCachedAllocationsMin = 100;
+
+bool HasFailedOrIsLost(const Allocation& allocation) {
+  return allocation.status() == CLIENT_STATUS_FAILED ||
+         allocation.status() == CLIENT_STATUS_LOST;
+}
+
+// Returns true if the allocation, the newest in its slot, is one that `version`
+// relies on.
+bool IsReplica(const JobTables& tables, const JobVersion& version,
+               const Group& group, const Allocation& one) {
+  if (one.version_index() < version.job_create_index() ||
+      (one.host_seat() != 0) != IsOnEveryHost(version.job(), group))
+    return false;
+  const bool is_current = one.version_index() == version.index();
+  if (IsServiceCanary(one))
+    return IsLive(one) || (is_current && one.stop() == STOP_REASON_NONE &&
+                           one.next_id().empty() && HasFailedOrIsLost(one));
+  if (one.slot() >= group.count()) return false;
+  if (IsLive(one) || HasDoneWorkOf(one, version)) return true;
+  return HasFailedOrIsLost(one) &&
+         (one.host_seat() == 0 ||
+          (is_current && tables.FindHost(one.host_id()) != nullptr));
+}
+
+std::vector<const Allocation*> ReplicasOf(const JobTables& tables,
+                                          const JobVersion& version,
+                                          const Group& group) {
+  std::vector<const Allocation*> replicas;
+  for (const auto& [key, entry] :
+       tables.IndexOfGroup(version.job().id(), group.name()).slots) {
+    if (replicas.empty() || PlacementKeyOf(*replicas.back()) != key.first) {
+      replicas.push_back(entry.allocation);
+    } else if (IsLive(*entry.allocation) ||
+               !(IsLive(*replicas.back()) ||
+                 HasDoneWorkOf(*replicas.back(), version))) {
+      replicas.back() = entry.allocation;
+    }
+  }
+  std::erase_if(replicas, [&](const Allocation* one) {
+    return !IsReplica(tables, version, group, *one);
+  });
+  // A node that is down needs no replica of a system job, unless it was the
+  // last node.
+  const auto left_with_node = [](const Allocation* one) {
+    return one->host_seat() != 0 && one->status() == CLIENT_STATUS_LOST;
+  };
+  if (!absl::c_all_of(replicas, left_with_node))
+    std::erase_if(replicas, left_with_node);
+  return replicas;
+}
+
+// Returns why replicas of the group wait for a node, or an empty string.
+std::string WhyUnplaced(const JobIndex& job, const Group& group) {
+  for (const auto& [key, evaluation] : job.open) {
+    for (const Unplaced& one : evaluation->unplaced()) {
+      if (one.group() != group.name()) continue;
+      if (!one.exhausted().empty())
+        return "resources are exhausted: " + one.exhausted(0).name();
+      if (!one.constraints().empty())
+        return "nodes are ruled out by " + one.constraints(0).name();
+      return one.hosts() == 0 ? "no node is ready and eligible"
+                              : "no node is in its datacenters and node pool";
+    }
+  }
+  return "";
+}
+
+Problem ProblemOfJob(const std::string& key, Severity severity,
+                     const std::string& code, const std::string& what) {
+  const absl::string_view name_space = NamespaceOf(key);
+  return {.severity = severity,
+          .code = code,
+          .what = absl::StrCat("job ", JobLabel(key), ": ", what),
+          .next = absl::StrCat("`jaco job status ", WordForShell(JobIdOf(key)),
+                               name_space == kDefaultNamespace
+                                   ? ""
+                                   : absl::StrCat(" --namespace ", name_space),
+                               "`"),
+          .link = JobLink(key),
+          .name_space = std::string(name_space),
+          .job = std::string(JobIdOf(key))};
+}
+
+// Sorts the problems and lets the worst one decide the job's health.
+void Conclude(JobHealth& job) {
+  if (job.problems.empty()) return;
+  std::ranges::stable_sort(job.problems, {}, &Problem::severity);
+  const Problem& worst = job.problems.front();
+  job.health = worst.severity == Severity::kBroken || worst.code == "run_failed"
+                   ? Health::kFailing
+                   : Health::kDegraded;
+}
+
+// Assesses a job that is neither stopped nor a parent.
+class JobAssessor {
+ public:
+  JobAssessor(const JobTables& tables, const JobVersion& version,
+              int64_t now_ms, std::vector<ReplicaHealth>* replicas)
+      : tables_(tables),
+        version_(version),
+        key_(version.job().id()),
+        is_batch_(IsBatch(version.job().type())),
+        now_ms_(now_ms),
+        replicas_(replicas) {}
+
+  JobHealth Run() && {
+    // Groups may share a service, so count all of them first.
+    std::vector<GroupTally> tallies;
+    tallies.reserve(version_.job().groups_size());
+    for (const Group& group : version_.job().groups())
+      tallies.push_back(CountGroup(group));
+    for (const GroupTally& tally : tallies) ReportGroup(tally);
+    if (const Deployment* deployment = tables_.FindDeployment(version_))
+      ReportDeployment(*deployment);
+    if (result_.total.healthy < result_.total.desired) {
+      result_.health = Health::kStarting;
+    } else if (complete_ == result_.total.desired) {
+      result_.health = complete_ == 0 ? Health::kStopped : Health::kComplete;
+    }
+    Conclude(result_);
+    return std::move(result_);
+  }
+
+ private:
+  struct GroupTally {
+    std::string name;
+    HealthCount count;
+    uint32_t placed = 0;
+    uint32_t canaries = 0;
+    uint32_t failing = 0;      // Includes canaries.
+    bool has_healthy = false;  // Includes canaries.
+    bool crash_loops = false;
+    std::vector<ReplicaHealth> examples;
+    std::string why_unplaced;
+    // The services that lack an instance because it fails or has no node.
+    std::set<std::string> impaired;
+  };
+
+  GroupTally CountGroup(const Group& group) {
+    GroupTally tally;
+    tally.name = group.name();
+    for (const Allocation* one : ReplicasOf(tables_, version_, group))
+      CountReplica(*one, tally);
+    tally.count.desired = std::max(group.count(), tally.placed);
+    tally.why_unplaced = WhyUnplaced(tables_.IndexOfJob(key_), group);
+    const uint32_t missing = tally.count.desired - tally.placed;
+    for (const Service& service : group.services()) {
+      if (missing == 0 || IsOneShotHook(group, service.task()) ||
+          absl::StrContains(service.name(), "${"))
+        continue;
+      result_.services[service.name()].desired += missing;
+      if (!tally.why_unplaced.empty()) tally.impaired.insert(service.name());
+    }
+    result_.groups[group.name()] = tally.count;
+    result_.total.healthy += tally.count.healthy;
+    result_.total.desired += tally.count.desired;
+    return tally;
+  }
+
+  void CountReplica(const Allocation& one, GroupTally& tally) {
+    const AllocationHealth state = AssessAllocation(tables_, one, now_ms_);
+    const bool is_complete = state.health == Health::kComplete;
+    const bool works = is_complete || state.health == Health::kHealthy;
+    const bool fails = state.health == Health::kFailing;
+    if (IsServiceCanary(one)) {
+      ++tally.canaries;
+    } else {
+      ++tally.placed;
+      tally.count.healthy += works ? 1 : 0;
+      complete_ += is_complete ? 1 : 0;
+    }
+    tally.has_healthy |= works;
+    tally.crash_loops |= state.crash_loops;
+    if (fails && ++tally.failing <= Problem::kReplicasMax)
+      tally.examples.push_back(Describe(one, state));
+    if (replicas_ != nullptr) replicas_->push_back(Describe(one, state));
+    if (!is_complete) CountInstances(one, fails, tally);
+    has_rejected_replica_ |= one.verdict() == VERDICT_UNHEALTHY &&
+                             one.version_index() == version_.index();
+  }
+
+  void CountInstances(const Allocation& one, bool fails, GroupTally& tally) {
+    const Group& group = tables_.GroupOf(one);
+    for (int i = 0; i < group.services_size(); ++i) {
+      if (IsOneShotHook(group, group.services(i).task())) continue;
+      const std::string& name = ServiceNameOf(one, group, i);
+      HealthCount& count = result_.services[name];
+      ++count.desired;
+      count.healthy += IsHealthyInstance(one, group, i) ? 1 : 0;
+      if (fails && !IsServiceCanary(one)) tally.impaired.insert(name);
+    }
+  }
+
+  ReplicaHealth Describe(const Allocation& one,
+                         const AllocationHealth& state) const {
+    const Host* const host = tables_.FindHost(one.host_id());
+    return {one.id(),
+            NameOf(one),
+            host == nullptr ? one.host_id() : host->facts().name(),
+            state.health,
+            state.task,
+            state.why};
+  }
+
+  Problem& Report(Severity severity, const std::string& code,
+                  const std::string& what) {
+    return result_.problems.emplace_back(
+        ProblemOfJob(key_, severity, code, what));
+  }
+
+  // Returns true if a service of the group is down.
+  bool ReportServices(const GroupTally& group) {
+    std::vector<std::string> down;
+    for (const std::string& name : group.impaired) {
+      if (result_.services[name].healthy == 0 &&
+          down.size() < kNamedServicesMax)
+        down.push_back(name);
+    }
+    if (down.empty()) return false;
+    Report(Severity::kBroken, "service_down",
+           absl::StrCat("no instance of service ", absl::StrJoin(down, " or "),
+                        " is healthy"))
+        .replicas = group.examples;
+    return true;
+  }
+
+  void ReportGroup(const GroupTally& group) {
+    const bool is_service_down = !is_batch_ && ReportServices(group);
+    const Severity severity =
+        is_batch_ || group.has_healthy ? Severity::kWarning : Severity::kBroken;
+    if (!group.why_unplaced.empty()) {
+      Report(group.placed > group.failing ? Severity::kWarning : severity,
+             "job_blocked",
+             absl::StrCat("replicas of group ", group.name,
+                          " cannot be placed, because ", group.why_unplaced));
+    } else if (group.placed < group.count.desired && IsSettled()) {
+      Report(Severity::kWarning, "job_blocked",
+             absl::StrCat("group ", group.name, " has only ", group.placed,
+                          " of ", group.count.desired, " replicas",
+                          tables_.index().waiting.contains(key_)
+                              ? ", because it waits for other groups"
+                              : ", and no more are being placed"));
+    }
+    if (group.failing == 0 || (is_service_down && !group.crash_loops)) return;
+    const bool gave_up =
+        is_batch_ && tables_.StatusOf(key_) == JobStatus::kDead;
+    const auto [code, verb] = gave_up ? std::pair("run_failed", " has failed")
+                              : group.crash_loops
+                                  ? std::pair("crash_loop", " keeps crashing")
+                                  : std::pair("job_failing", " is failing");
+    Report(
+        severity, code,
+        absl::StrCat("group ", group.name, verb, " in ", group.failing, " of ",
+                     group.count.desired + group.canaries, " replicas"))
+        .replicas = group.examples;
+  }
+
+  // Returns true if missing replicas are unlikely to come by themselves, and no
+  // deployment accounts for them.
+  bool IsSettled() const {
+    const Deployment* const deployment = tables_.FindDeployment(version_);
+    if (deployment != nullptr &&
+        deployment->status() != DEPLOYMENT_STATUS_SUCCESSFUL)
+      return false;
+    if (tables_.index().waiting.contains(key_))
+      return !is_batch_ && now_ms_ - version_.submit_unix_ms() >= kStuckAfterMs;
+    return tables_.IndexOfJob(key_).open.empty();
+  }
+
+  // Returns an empty string if the active deployment makes progress.
+  std::string WhyStuck(const Deployment& deployment) const {
+    if (has_rejected_replica_) return "a new replica did not become healthy";
+    bool awaits_promotion = false;
+    for (const GroupDeployment& group : deployment.groups()) {
+      const Duration deadline =
+          Nanoseconds(group.update().progress_deadline_ns());
+      if (now_ms_ -
+              std::max(group.progress_unix_ms(), deployment.create_unix_ms()) <
+          std::max(kStuckAfterMs, deadline.milliseconds()))
+        return "";
+      awaits_promotion |= AwaitsPromotion(group) && !NeedsProgress(group);
+    }
+    if (deployment.status() == DEPLOYMENT_STATUS_PAUSED) return "it is paused";
+    return awaits_promotion ? "its canaries have not been promoted"
+                            : "no replica has become healthy for 15 minutes";
+  }
+
+  void ReportDeployment(const Deployment& deployment) {
+    const std::string which =
+        absl::StrCat("the deployment of version ", version_.number());
+    if (deployment.status() == DEPLOYMENT_STATUS_FAILED) {
+      Report(Severity::kWarning, "deployment_failed",
+             absl::StrCat(which, " has failed: ", deployment.description()));
+    } else if (IsActive(deployment)) {
+      const std::string why = WhyStuck(deployment);
+      if (why.empty()) return;
+      Report(Severity::kWarning, "deployment_stuck",
+             absl::StrCat(which, " is stuck, because ", why));
+    }
+  }
+
+  const JobTables& tables_;
+  const JobVersion& version_;
+  const std::string& key_;
+  const bool is_batch_;
+  const int64_t now_ms_;
+  std::vector<ReplicaHealth>* const replicas_;
+  JobHealth result_;
+  uint32_t complete_ = 0;
+  bool has_rejected_replica_ = false;
+};
+
+// Returns true if the job has finished without being stopped.
+bool HasRunToEnd(const JobTables& tables, const std::string& key) {
+  return tables.StatusOf(key) == JobStatus::kDead &&
+         !tables.FindCurrent(key)->stop();
+}
+
+// Reports the latest finished run and one problem of each kind among the
+// unfinished runs.
+JobHealth AssessParent(const JobTables& tables, const JobRecord& parent,
+                       int64_t now_ms) {
+  JobHealth result;
+  std::set<std::string> codes;
+  const auto adopt = [&](const JobRecord& run) {
+    for (Problem& problem : AssessJob(tables, run, now_ms).problems) {
+      if (!codes.insert(problem.code).second) continue;
+      if (parent.launches() && problem.code == "run_failed")
+        problem.severity = Severity::kBroken;
+      problem.job = std::string(JobIdOf(parent.id()));
+      problem.link = JobLink(parent.id());
+      result.problems.push_back(std::move(problem));
+    }
+  };
+  const JobRecord* latest = nullptr;
+  for (const std::string& key : tables.ChildrenOf(parent.id())) {
+    const JobRecord& run = *tables.FindJob(key);
+    if (run.create_index() < parent.create_index()) continue;
+    if (!HasRunToEnd(tables, key)) {
+      adopt(run);
+    } else if (latest == nullptr ||
+               run.create_index() > latest->create_index()) {
+      latest = &run;
+    }
+  }
+  if (latest != nullptr) adopt(*latest);
+  Conclude(result);
+  return result;
+}
+
+}  // namespace
+
+JobHealth AssessJob(const JobTables& tables, const JobRecord& job,
+                    int64_t now_unix_ms, std::vector<ReplicaHealth>* replicas) {
+  const JobVersion& version = *tables.FindCurrent(job.id());
+  if (version.stop()) return {.health = Health::kStopped};
+  if (IsParent(version.job())) return AssessParent(tables, job, now_unix_ms);
+  return JobAssessor(tables, version, now_unix_ms, replicas).Run();
+}
+
+bool IsReportedByParent(const JobTables& tables, const JobRecord& job) {
+  if (job.parent_id().empty()) return false;
+  // Stopping or purging a parent also dismisses its finished runs.
+  if (tables.StatusOf(job.id()) == JobStatus::kDead) return true;
+  const JobVersion* const parent = tables.FindCurrent(job.parent_id());
+  return parent != nullptr && !parent->stop() && IsParent(parent->job()) &&
+         parent->job_create_index() < job.create_index();
+}
+
+bool IsLatestFailedRun(const JobTables& tables, const JobRecord& job) {
+  const JobRecord* const parent = tables.FindJob(job.parent_id());
+  if (parent == nullptr || !parent->launches() ||
+      !HasRunToEnd(tables, job.id()))
+    return false;
+  const std::set<std::string>& runs = tables.ChildrenOf(parent->id());
+  const auto supersedes = [&](const std::string& key) {
+    return tables.FindJob(key)->create_index() > job.create_index() &&
+           HasRunToEnd(tables, key);
+  };
+  return std::none_of(runs.rbegin(), runs.rend(), supersedes) &&
+         absl::c_any_of(
+             tables.AllocationsOf(job.id()), [](const Allocation* one) {
+               return HasFailedOrIsLost(*one) && one->next_id().empty();
+             });
+}
+
+JobHealth JobHealthCache::Assess(const JobTables& tables, const JobRecord& job,
+                                 int64_t now_unix_ms) {
+  const JobIndex& rows = tables.IndexOfJob(job.id());
+  if (rows.unfinished < kCachedAllocationsMin)
+    return AssessJob(tables, job, now_unix_ms);
+  const std::pair indexes(job.modify_index(), rows.changed);
+  const auto known = entries_.find(job.id());
+  if (known != entries_.end() && known->second.indexes == indexes)
+    return known->second.health;
+  JobHealth health = AssessJob(tables, job, now_unix_ms);
+  const Deployment* const deployment =
+      tables.FindDeployment(*tables.FindCurrent(job.id()));
+  // Any other result can change through the passage of time alone.
+  if (health.health == Health::kHealthy &&
+      (deployment == nullptr || !IsActive(*deployment))) {
+    if (entries_.size() > 2 * tables.jobs().size()) entries_.clear();
+    entries_[job.id()] = {indexes, health};
+  }
+  return health;
+}
+
+}  // namespace jaco::jobs

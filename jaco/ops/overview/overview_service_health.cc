@@ -1,0 +1,142 @@
+// Gathers the health of jobs and resources for the overview and the metrics.
+
+#include <array>
+#include <cstddef>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "jaco/jobs/certificates/ingress_state.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/service/jobs.h"
+#include "jaco/ops/overview/overview_service.h"
+#include "jaco/ops/overview/resource_problems.h"
+
+namespace jaco::server {
+namespace {
+
+void AddIfAny(std::optional<Problem> problem, std::vector<Problem>& problems) {
+  if (problem) problems.push_back(*std::move(problem));
+}
+
+// Adds one series for each distinct set of labels.
+void AddProblemGauges(const char* name, const char* help,
+                      const std::vector<Problem>& problems, Metrics* metrics) {
+  std::set<Metric::Labels> series;
+  for (const Problem& problem : problems) {
+    Metric::Labels labels = {
+        {"code", problem.code},
+        {"level", std::string(SeverityName(problem.severity))},
+        {"job", problem.job},
+        {"namespace", problem.name_space},
+        {"subject", problem.subject},
+        {"path", problem.link}};
+    std::erase_if(labels, [](const auto& one) { return one.second.empty(); });
+    series.insert(std::move(labels));
+  }
+  for (const Metric::Labels& labels : series)
+    AddGauge(name, help, 1, metrics, labels);
+}
+
+}  // namespace
+
+jobs::JobHealth OverviewService::HealthOf(
+    const jobs::JobRecord& job, std::vector<jobs::ReplicaHealth>* replicas) {
+  const jobs::JobTables& tables = parts_.job_service->tables();
+  const int64_t now = absl::ToUnixMillis(parts_.node->env().clock->WallNow());
+  return replicas == nullptr ? job_health_.Assess(tables, job, now)
+                             : jobs::AssessJob(tables, job, now, replicas);
+}
+
+std::vector<Problem> OverviewService::LocalProblems() const {
+  const Node& node = *parts_.node;
+  if (node.raft() == nullptr) return {};
+  const absl::Time now = node.env().clock->WallNow();
+  const std::string name = node.NameOf(node.raft()->id());
+  const auto& browser = parts_.daemon->browser();
+  std::vector<Problem> problems;
+  AddIfAny(BackupProblem(name, parts_.daemon->backup(), now), problems);
+  AddIfAny(BrowserCertificateProblem(name, browser.expiry, browser.error, now),
+           problems);
+  for (const jobs::FullDisk& disk : parts_.job_service->KnownFullDisks())
+    AddIfAny(VolumeProblem(parts_.job_service->tables(), disk), problems);
+  return problems;
+}
+
+void OverviewService::AddNodeAndIngressProblems(
+    std::vector<Problem>& problems) const {
+  const jobs::JobTables& tables = parts_.job_service->tables();
+  for (const auto& [id, host] : tables.hosts())
+    AddIfAny(NodeProblem(host), problems);
+  const auto& state = parts_.node->state().Get<fsm::IngressState>();
+  for (const auto& [domain, use] : HttpsDomainsOf(tables)) {
+    AddIfAny(IngressProblem(domain, use, state.CertificateFor(domain),
+                            state.orders().Find(domain),
+                            parts_.node->env().clock->WallNow()),
+             problems);
+  }
+}
+
+void OverviewService::FillWorkloads(ClusterView& view) {
+  const jobs::JobTables& tables = parts_.job_service->tables();
+  view.jobs = tables.jobs().size();
+  view.hosts = tables.hosts().size();
+  AddNodeAndIngressProblems(view.workload_problems);
+  for (const auto& [key, job] : tables.jobs()) {
+    if (jobs::IsReportedByParent(tables, job)) continue;
+    std::ranges::move(HealthOf(job, nullptr).problems,
+                      std::back_inserter(view.workload_problems));
+  }
+}
+
+void OverviewService::CollectJobHealth(Metrics* metrics) {
+  const jobs::JobTables& tables = parts_.job_service->tables();
+  std::array<size_t, static_cast<size_t>(jobs::Health::kStopped) + 1> counts{};
+  std::vector<Problem> problems;
+  Metrics desired;
+  for (const auto& [key, job] : tables.jobs()) {
+    if (jobs::IsReportedByParent(tables, job)) continue;
+    jobs::JobHealth health = HealthOf(job, nullptr);
+    ++counts.at(static_cast<size_t>(health.health));
+    std::ranges::move(health.problems, std::back_inserter(problems));
+    for (const auto& [name, count] : health.services) {
+      const Metric::Labels labels = {
+          {"job", std::string(jobs::JobIdOf(key))},
+          {"namespace", std::string(jobs::NamespaceOf(key))},
+          {"service", name}};
+      AddGauge("jaco_service_instances_healthy",
+               "Instances of the service that run and pass their checks.",
+               count.healthy, metrics, labels);
+      AddGauge("jaco_service_instances_desired",
+               "Instances that the service should have.", count.desired,
+               &desired, labels);
+    }
+  }
+  std::ranges::move(desired, std::back_inserter(*metrics));
+  for (size_t i = 0; i < counts.size(); ++i) {
+    AddGauge(
+        "jaco_jobs", "Jobs by health, not counting child jobs.", counts[i],
+        metrics,
+        {{"health", std::string(HealthName(static_cast<jobs::Health>(i)))}});
+  }
+  AddProblemGauges("jaco_job_problem", "1 while the job has the problem.",
+                   problems, metrics);
+}
+
+// Only the leader reports what is replicated, so that each alert fires once.
+void OverviewService::CollectHealth(Metrics* metrics) {
+  std::vector<Problem> problems = LocalProblems();
+  if (parts_.node->raft()->leader() == parts_.node->raft()->id()) {
+    AddNodeAndIngressProblems(problems);
+    CollectJobHealth(metrics);
+  }
+  AddProblemGauges(
+      "jaco_problem",
+      "1 while a node, volume, certificate or backup has the problem.",
+      problems, metrics);
+}
+
+}  // namespace jaco::server

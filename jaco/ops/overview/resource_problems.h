@@ -1,0 +1,40 @@
+// The problems of nodes, volumes, certificates and backups. These are pure
+// functions, whose results go to the overview and to the metrics.
+
+#ifndef JACO_OPS_OVERVIEW_RESOURCE_PROBLEMS_H_
+#define JACO_OPS_OVERVIEW_RESOURCE_PROBLEMS_H_
+
+#include <optional>
+#include <string>
+
+#include "absl/time/time.h"
+#include "jaco/jobs/certificates/ingress.pb.h"
+#include "jaco/jobs/inspect/full_disk.h"
+#include "jaco/jobs/service/ingress/order_schedule.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/ops/monitor/daemon_status.h"
+#include "jaco/ops/overview/overview.h"
+
+namespace jaco::server {
+
+std::optional<Problem> NodeProblem(const jobs::Host& host);
+std::optional<Problem> VolumeProblem(const jobs::JobTables& tables,
+                                     const jobs::FullDisk& disk);
+// `certificate` and `order` are null if the domain has none.
+std::optional<Problem> IngressProblem(const std::string& domain,
+                                      const HttpsDomain& use,
+                                      const ingress::Certificate* certificate,
+                                      const ingress::Order* order,
+                                      absl::Time now);
+// `name` is the name of the server.
+std::optional<Problem> BackupProblem(const std::string& name,
+                                     const BackupStatus& backup,
+                                     absl::Time now);
+std::optional<Problem> BrowserCertificateProblem(const std::string& name,
+                                                 absl::Time expiry,
+                                                 const std::string& error,
+                                                 absl::Time now);
+
+}  // namespace jaco::server
+
+#endif  // JACO_OPS_OVERVIEW_RESOURCE_PROBLEMS_H_
