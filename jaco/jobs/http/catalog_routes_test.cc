@@ -178,11 +178,12 @@ TEST_F(CatalogRoutesTest, HealthDependsOnlyOnLongRunningTasks) {
   EXPECT_EQ(Get("/v1/service/db?namespace=test").At("/0/Healthy"), "false");
 }
 
-TEST_F(CatalogRoutesTest, AFilterMayAskForOneTag) {
+TEST_F(CatalogRoutesTest, AFilterSelectsInstances) {
   const std::string target = "/v1/service/www?filter=Tags+contains+%22";
   EXPECT_THAT(Get(target + "a%22").Ids(), SizeIs(2));
   EXPECT_EQ(Get(target + "traefik.enable%3Dtrue%22").Said(), "200 []");
-  EXPECT_EQ(Get(target + "a%22+or+Tags+contains+%22b%22").status, 400);
+  EXPECT_THAT(Get(target + "x%22+or+a+in+Tags").Ids(), SizeIs(2));
+  EXPECT_EQ(Get(target + "x%22+or+a+in+Tags&choose=1|k").status, 400);
   EXPECT_EQ(Get("/v1/services?filter=Tags+contains+%22a%22").status, 400);
 }
 

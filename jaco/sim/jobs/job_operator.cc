@@ -161,8 +161,9 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
     command = RunCommandFor(id, prng);
   } else if (what == "job-volume") {
     command = DrawVolumeCommand(tables_, prng);
-  } else if (what == "job-stop") {
+  } else if (what == "job-stop" || what == "job-stop-now") {
     command = StopOf(id, /*purge=*/prng.Chance(1, 2));
+    command.mutable_job_stop()->set_no_shutdown_delay(what != "job-stop");
   } else if (what == "job-evaluate") {
     command.mutable_job_evaluate()->set_job_id(id);
     command.mutable_job_evaluate()->set_force_reschedule(prng.Chance(1, 2));
@@ -173,8 +174,10 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
     DrawConfig(config, prng);
     if (HasMesh(world_.options()) && prng.Chance(1, 2))
       config.set_mesh_pool(DrawMeshPool(prng));
-  } else if (what == "task-move" && allocation != nullptr) {
+  } else if (what.starts_with("task-move") && allocation != nullptr) {
     command.mutable_allocation_stop()->set_id(allocation->id());
+    command.mutable_allocation_stop()->set_no_shutdown_delay(what !=
+                                                             "task-move");
   } else if (what == "host-drain" && host != nullptr) {
     command.mutable_host_drain()->set_host_id(host->id());
     DrawDrain(*command.mutable_host_drain(), prng);

@@ -88,6 +88,7 @@ bool ServiceRules::OnStop(const env::ProcessId& id, Instant now) {
     return true;
   }
   if (!jobs::IsLive(allocation) && !jobs::IsFinished(allocation) &&
+      !allocation.no_shutdown_delay() &&
       now - withdrawn_.at(id.allocation) <
           Nanoseconds(group.shutdown_delay_ns())) {
     Fail("task_delay", id.allocation, "was stopped within its shutdown_delay");

@@ -38,7 +38,7 @@ constexpr BadRequest kBadRequests[] = {
     {"GET /v1/job/{}", "a%1Fb", ""},
     {"GET /v1/allocations", "", "filter=x"},
     {"GET /v1/job/{}", "%zz", ""},
-    {"GET /v1/job/{}/versions", "x", "diff_tag=x"},
+    {"GET /v1/job/{}/versions", "x", "diff_version=x"},
     {"GET /v1/service/{}", "x", "choose=1"},
     {"GET /v1/service/{}", "x", "filter=x"},
     {"GET /v1/health/service/{}", "x", "near=x"},

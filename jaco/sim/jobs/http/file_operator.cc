@@ -54,6 +54,24 @@ void DrawDeploymentArguments(const jobs::JobTables& tables,
   change.mutable_verdicts()->add_unhealthy(all[prng.Below(all.size())]->id());
 }
 
+void DrawTagArguments(uint64_t number, jobs::JobTag& tag, Prng& prng) {
+  tag.set_name(DrawWord({"gold", "v1.0"}, prng));
+  tag.set_remove(prng.Chance(1, 3));
+  if (tag.remove()) return;
+  tag.set_description(DrawWord({"", "tested"}, prng));
+  if (prng.Chance(2, 3)) tag.set_number(number);
+}
+
+// No job depends on these keys, and they sort after the agents' "rack".
+void DrawMetaOverrides(jobs::HostMeta& request, Prng& prng) {
+  for (const char* key : {"zone", "team.name"}) {
+    jobs::MetaOverride& one = *request.add_overrides();
+    one.set_key(key);
+    if (prng.Chance(2, 3)) one.set_value(DrawWord({"", "a", "b"}, prng));
+    if (prng.Chance(1, 2)) return;
+  }
+}
+
 }  // namespace
 
 FileOperator::FileOperator(World& world, JobModels& models, JobOperator& basic,
@@ -187,6 +205,15 @@ std::optional<jobs::Command> FileOperator::DrawCommand(const std::string& what,
   std::optional<jobs::Command> command = jobs::Command();
   if (what == "job-draft") {
     *command->mutable_job_register()->mutable_job() = DrawDraftJob(prng);
+  } else if (what == "job-tag") {
+    command->mutable_job_tag()->set_job_id(id);
+    DrawTagArguments(recent, *command->mutable_job_tag(), prng);
+  } else if (what == "host-meta") {
+    const auto of_node = basic_.CommandFor("host-evaluate", id, prng);
+    if (!of_node.has_value()) return std::nullopt;
+    command->mutable_host_meta()->set_host_id(
+        of_node->host_evaluate().host_id());
+    DrawMetaOverrides(*command->mutable_host_meta(), prng);
   } else if (what == "job-stable") {
     command->mutable_job_stable()->set_job_id(id);
     command->mutable_job_stable()->set_number(recent);

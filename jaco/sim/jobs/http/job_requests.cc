@@ -98,6 +98,35 @@ ApiRequest SchedulerRequest(const jobs::SchedulerChange& change) {
        {"PreemptionConfig", preemption}});
 }
 
+ApiRequest JobStopRequest(const jobs::JobStop& stop, Prng& prng) {
+  std::string query =
+      stop.purge() ? "?purge=true" : DrawWord({"", "?purge=false"}, prng);
+  if (stop.no_shutdown_delay())
+    absl::StrAppend(&query, query.empty() ? "?" : "&",
+                    "no_shutdown_delay=true");
+  return {.method = "DELETE",
+          .target = absl::StrCat("/v1/job/", stop.job_id(), query)};
+}
+
+ApiRequest JobTagRequest(const jobs::JobTag& tag) {
+  const std::string target =
+      absl::StrCat("/v1/job/", tag.job_id(), "/versions/", tag.name(), "/tag");
+  if (tag.remove()) return {.method = "DELETE", .target = target};
+  return JobPutRequest(target, {{"Version", tag.number()},
+                                {"Latest", !tag.has_number()},
+                                {"Description", tag.description()}});
+}
+
+ApiRequest NodeMetaRequest(const jobs::HostMeta& request) {
+  boost::json::object meta;
+  for (const jobs::MetaOverride& one : request.overrides()) {
+    meta[one.key()] = nullptr;
+    if (one.has_value()) meta[one.key()] = one.value();
+  }
+  return JobPutRequest("/v1/client/metadata",
+                       {{"NodeID", request.host_id()}, {"Meta", meta}});
+}
+
 ApiRequest JobChangeRequest(const jobs::Command& command) {
   boost::json::object body;
   const auto put = [&body](const std::string& id, absl::string_view verb) {
@@ -153,12 +182,11 @@ ApiRequest RequestForCommand(const jobs::Command& command,
     case jobs::Command::kJobRegister:
       return RegisterRequest(command.job_register(), job, prng);
     case jobs::Command::kJobStop:
-      return {
-          .method = "DELETE",
-          .target = absl::StrCat("/v1/job/", command.job_stop().job_id(),
-                                 command.job_stop().purge()
-                                     ? "?purge=true"
-                                     : DrawWord({"", "?purge=false"}, prng))};
+      return JobStopRequest(command.job_stop(), prng);
+    case jobs::Command::kJobTag:
+      return JobTagRequest(command.job_tag());
+    case jobs::Command::kHostMeta:
+      return NodeMetaRequest(command.host_meta());
     case jobs::Command::kDeploymentChange:
       return DeploymentRequest(command.deployment_change());
     case jobs::Command::kSchedulerChange:
@@ -166,7 +194,10 @@ ApiRequest RequestForCommand(const jobs::Command& command,
     case jobs::Command::kAllocationStop:
       return JobPutRequest(
           absl::StrCat("/v1/allocation/", command.allocation_stop().id(),
-                       "/stop"),
+                       "/stop",
+                       command.allocation_stop().no_shutdown_delay()
+                           ? "?no_shutdown_delay=true"
+                           : ""),
           {});
     case jobs::Command::kHostDrain:
       return NodeDrainRequest(command.host_drain(), prng);
@@ -196,6 +227,8 @@ boost::json::object PredictResponse(const jobs::Command& command,
                                     uint64_t index) {
   if (command.has_scheduler_change())
     return {{"Index", index}, {"Updated", !outcome.unchanged()}};
+  if (command.has_job_tag() || command.has_host_meta())
+    return boost::json::object({{"Index", index}}, /*min_capacity=*/1);
   const bool evaluated = !outcome.evaluation_ids().empty();
   boost::json::object body{{"Index", index},
                            {"EvalCreateIndex", evaluated ? index : 0}};

@@ -83,6 +83,16 @@ jobs::Reschedule RescheduleAfter(const JobEntry& entry,
   return event;
 }
 
+bool IsStoppedWithoutDelay(const JobEntry& entry, const jobs::Plan& plan) {
+  return absl::c_any_of(entry.before.evaluations(), [&](const auto& row) {
+    const jobs::Evaluation& one = row.second;
+    return one.no_shutdown_delay() && one.job_id() == plan.job_id() &&
+           one.status() == jobs::EVALUATION_STATUS_PENDING &&
+           (plan.version_index() == 0 ||
+            plan.version_index() == one.version_index());
+  });
+}
+
 class AllocationPredictor {
  public:
   AllocationPredictor(const JobEntry& entry, const jobs::Allocation& before,
@@ -104,7 +114,9 @@ class AllocationPredictor {
       OnLost();
     if (absl::c_linear_search(command.expiries().fences(), id))
       next_.set_fence_ns(0);
-    if (command.allocation_stop().id() == id) Stop(jobs::STOP_REASON_OPERATOR);
+    if (command.allocation_stop().id() == id)
+      Stop(jobs::STOP_REASON_OPERATOR,
+           command.allocation_stop().no_shutdown_delay());
     const auto& verdicts = command.deployment_change().verdicts();
     if (absl::c_linear_search(verdicts.healthy(), id))
       SetVerdict(jobs::VERDICT_HEALTHY);
@@ -152,7 +164,8 @@ class AllocationPredictor {
   void OnPlan(const jobs::Plan& plan) {
     const std::string& id = before_.id();
     for (const jobs::Stop& stop : plan.stops()) {
-      if (stop.id() == id && ShouldRun(next_)) Stop(stop.reason());
+      if (stop.id() == id && ShouldRun(next_))
+        Stop(stop.reason(), IsStoppedWithoutDelay(entry_, plan));
     }
     if (ShouldRun(next_) && absl::c_linear_search(plan.updates(), id))
       OnUpdateInPlace();
@@ -201,9 +214,10 @@ class AllocationPredictor {
     next_.set_finish_unix_ms(entry_.unix_ms);
   }
 
-  void Stop(jobs::StopReason reason) {
+  void Stop(jobs::StopReason reason, bool no_delay = false) {
     if (next_.stop() != jobs::STOP_REASON_NONE) return;
     next_.set_stop(reason);
+    next_.set_no_shutdown_delay(no_delay);
     next_.set_order_index(entry_.index);
     // The same command may have released the allocation before stopping it.
     if (before_.held() && (after_.held() || !IsUnfinished(after_)))
@@ -322,6 +336,7 @@ jobs::Allocation PredictNewAllocation(const JobEntry& entry,
   one.set_group(job.groups(static_cast<int>(placement.group())).name());
   one.set_slot(placement.slot());
   one.set_canary(placement.canary());
+  if (placement.has_scores()) *one.mutable_scores() = placement.scores();
   one.set_cause(placement.cause());
   one.set_host_id(placement.host_id());
   if (jobs::IsOnEveryHost(job.type()))

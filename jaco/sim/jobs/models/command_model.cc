@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -43,7 +44,7 @@ std::string JobNamedBy(const jobs::Command& command) {
       command.job_evaluate().job_id(), command.job_revert().job_id(),
       command.job_stable().job_id(), command.job_scale().job_id(),
       command.job_dispatch().job_id(), command.job_force().job_id(),
-      command.launch().job_id());
+      command.launch().job_id(), command.job_tag().job_id());
 }
 
 JobRefusal RefusalOfDispatch(const jobs::JobVersion& parent,
@@ -64,6 +65,22 @@ JobRefusal RefusalOfDispatch(const jobs::JobVersion& parent,
                                            : jobs::PAYLOAD_RULE_FORBIDDEN));
 }
 
+JobRefusal RefusalOfTag(const jobs::JobTables& tables,
+                        const jobs::JobVersion& current,
+                        const jobs::JobTag& request) {
+  uint64_t tagged = 0;
+  for (const jobs::VersionTag& tag : tables.FindJob(request.job_id())->tags()) {
+    if (tag.name() == request.name()) tagged = tag.version_index();
+  }
+  if (request.remove()) return RefusedIf(tagged == 0, ErrorCode::kNotFound);
+  const jobs::JobVersion* version =
+      request.has_number()
+          ? VersionNumbered(tables, request.job_id(), request.number())
+          : &current;
+  if (version == nullptr) return ErrorCode::kNotFound;
+  return RefusedIf(tagged != 0 && tagged != version->index());
+}
+
 JobRefusal RefusalOfJobChange(const jobs::JobTables& tables,
                               const jobs::JobVersion& current,
                               const jobs::Command& command) {
@@ -75,6 +92,8 @@ JobRefusal RefusalOfJobChange(const jobs::JobTables& tables,
   if (command.has_job_force())
     return RefusedIf(current.stop() || !job.has_periodic() ||
                      job.has_parameterized() || job.periodic().disabled());
+  if (command.has_job_tag())
+    return RefusalOfTag(tables, current, command.job_tag());
   if (command.has_job_stable())
     return RefusedIf(VersionNumbered(tables, job.id(),
                                      command.job_stable().number()) == nullptr,
@@ -329,12 +348,18 @@ std::string CheckVersionHistory(const JobEntry& entry,
     if (stable) latest_stable = version.number();
     expected.emplace_back(version.number(), stable);
   }
-  if (*after.versions().rbegin() == entry.index)
+  if (*after.versions().rbegin() == entry.index) {
     expected.emplace_back(expected.back().first + 1, false);
-  if (expected.size() > kVersions)
-    expected.erase(
-        expected.begin() +
-        (expected.front() == std::pair(latest_stable, true) ? 1 : 0));
+    std::set<uint64_t> tagged;
+    for (const jobs::VersionTag& tag : before.tags())
+      tagged.insert(entry.before.FindVersion(tag.version_index())->number());
+    for (auto it = expected.begin();
+         expected.size() > kVersions + tagged.size();) {
+      const bool kept =
+          tagged.contains(it->first) || *it == std::pair(latest_stable, true);
+      it = kept ? it + 1 : expected.erase(it);
+    }
+  }
   std::vector<std::pair<uint64_t, bool>> actual;
   for (const uint64_t index : after.versions()) {
     const jobs::JobVersion* version = entry.after.FindVersion(index);
@@ -386,7 +411,8 @@ std::optional<ErrorCode> PredictRefusal(const jobs::JobTables& tables,
   }
   const std::string host_id = absl::StrCat(
       command.host_drain().host_id(), command.host_eligibility().host_id(),
-      command.host_evaluate().host_id(), command.host_purge().host_id());
+      command.host_evaluate().host_id(), command.host_purge().host_id(),
+      command.host_meta().host_id());
   if (host_id.empty()) return std::nullopt;
   const jobs::Host* host = tables.FindHost(host_id);
   if (host == nullptr) return ErrorCode::kNotFound;

@@ -124,7 +124,8 @@ class EvaluationCauseFinder {
         absl::c_linear_search(command.expiries().drains(),
                               host.drain().index()))
       AddJobsOn(id, "node-drain");
-    if (evaluated || (drains && !command.host_drain().enable()) ||
+    if (evaluated || command.host_meta().host_id() == id ||
+        (drains && !command.host_drain().enable()) ||
         (command.host_eligibility().host_id() == id &&
          command.host_eligibility().eligible() && host.ineligible()))
       AddSystemJobs(id);
@@ -198,6 +199,8 @@ class EvaluationChecker {
           *entry_.after.FindEvaluation(entry_.outcome.evaluation_ids(0)),
           trigger);
       asked.set_asked(true);
+      asked.set_no_shutdown_delay(
+          entry_.command.job_stop().no_shutdown_delay());
       asked.set_force_reschedule(
           entry_.command.job_evaluate().force_reschedule());
     }

@@ -53,6 +53,27 @@ void PredictScalingEvent(const JobEntry& entry, jobs::JobRecord& record) {
   event.set_unix_ms(entry.unix_ms);
 }
 
+void PredictTags(const JobEntry& entry, jobs::JobRecord& record) {
+  const jobs::JobTag& request = entry.command.job_tag();
+  jobs::VersionTag added;
+  added.set_name(request.name());
+  added.set_description(request.description());
+  added.set_unix_ms(entry.unix_ms);
+  for (const uint64_t index : record.versions()) {
+    if (!request.has_number() ||
+        entry.before.FindVersion(index)->number() == request.number())
+      added.set_version_index(index);
+  }
+  record.clear_tags();
+  for (const jobs::VersionTag& tag :
+       entry.before.FindJob(record.id())->tags()) {
+    if (request.remove() ? tag.name() != request.name()
+                         : tag.version_index() != added.version_index())
+      *record.add_tags() = tag;
+  }
+  if (!request.remove()) *record.add_tags() = added;
+}
+
 // Returns the ID of the child that the launch creates, or an empty string.
 std::string PredictLaunch(const JobEntry& entry, jobs::JobRecord& record) {
   const jobs::Launch& launch = entry.command.launch();
@@ -82,8 +103,9 @@ std::string CheckJobRecordChanges(const JobEntry& entry) {
   for (const auto& [id, after] : entry.after.jobs()) {
     const bool scales = entry.command.job_scale().job_id() == id;
     const bool launches = entry.command.launch().job_id() == id;
+    const bool tags = entry.command.job_tag().job_id() == id;
     // A job shows the stability of its versions and the number of its children.
-    const bool touched = entry.command.job_stable().job_id() == id ||
+    const bool touched = tags || entry.command.job_stable().job_id() == id ||
                          (child != nullptr && child->parent_id() == id);
     if (after.modify_index() != entry.index && !scales && !launches && !touched)
       continue;
@@ -95,6 +117,7 @@ std::string CheckJobRecordChanges(const JobEntry& entry) {
     const jobs::JobVersion& current = *entry.after.FindCurrent(id);
     if (current.index() == entry.index)
       PredictNewVersionOfRecord(entry, current, record);
+    if (tags) PredictTags(entry, record);
     if (scales) PredictScalingEvent(entry, record);
     if (launches && PredictLaunch(entry, record) != entry.outcome.child_id())
       return absl::StrCat(id,

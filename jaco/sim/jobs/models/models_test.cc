@@ -101,6 +101,8 @@ TEST_F(JobModelsTest, Allocation) {
   JobEntry entry =
       Apply("allocation_stop { id: '" + before_.Newest("a").id() + "' }");
   EXPECT_EQ(CheckAllocationChanges(entry), "");
+  entry.command.mutable_allocation_stop()->set_no_shutdown_delay(true);
+  EXPECT_NE(CheckAllocationChanges(entry), "");
   entry.command.mutable_allocation_stop()->set_id("other");
   EXPECT_NE(CheckAllocationChanges(entry), "");
 }
@@ -128,6 +130,23 @@ TEST_F(JobModelsTest, JobRecord) {
   EXPECT_EQ(CheckJobRecordChanges(entry), "");
   ++entry.index;
   EXPECT_NE(CheckJobRecordChanges(entry), "");
+}
+
+TEST_F(JobModelsTest, Tag) {
+  JobEntry entry = Apply("job_tag { job_id: 'a' name: 'gold' }");
+  EXPECT_EQ(CheckCommand(entry) + CheckJobRecordChanges(entry), "");
+  entry.command.mutable_job_tag()->set_remove(true);
+  EXPECT_NE(CheckCommand(entry), "");
+  EXPECT_NE(CheckJobRecordChanges(entry), "");
+}
+
+TEST_F(JobModelsTest, NodeMeta) {
+  JobEntry entry =
+      Apply("host_meta { overrides { key: 'a' value: '' } host_id: '" +
+            jobs::testing::JobRig::HostId(1) + "' }");
+  EXPECT_EQ(CheckNodeChanges(entry), "");
+  entry.command.mutable_host_meta()->mutable_overrides(0)->clear_value();
+  EXPECT_NE(CheckNodeChanges(entry), "");
 }
 
 TEST_F(JobModelsTest, ModifyIndex) {

@@ -1,3 +1,4 @@
+#include <map>
 #include <string>
 
 #include "absl/algorithm/container.h"
@@ -46,6 +47,30 @@ bool OffersDriver(const jobs::HostFacts& facts) {
   });
 }
 
+// Applies the node's overrides, and those of the command, to the agent's meta.
+void PredictNodeMeta(const JobEntry& entry, const jobs::Pairs& reported,
+                     jobs::Host& host) {
+  std::map<std::string, std::string> meta;
+  for (const jobs::Pair& pair : reported) meta[pair.key()] = pair.value();
+  std::map<std::string, jobs::MetaOverride> overrides;
+  for (const auto& one : host.dynamic_meta()) overrides[one.key()] = one;
+  for (const auto& one : entry.command.host_meta().overrides()) {
+    overrides[one.key()] = one;
+    if (!one.has_value() && !meta.contains(one.key()))
+      overrides.erase(one.key());
+  }
+  *host.mutable_static_meta() = overrides.empty() ? jobs::Pairs() : reported;
+  host.clear_dynamic_meta();
+  for (const auto& [key, one] : overrides) {
+    *host.add_dynamic_meta() = one;
+    meta[key] = one.value();
+    if (!one.has_value()) meta.erase(key);
+  }
+  host.mutable_facts()->clear_meta();
+  for (const auto& [key, value] : meta)
+    jobs::SetValue(key, value, host.mutable_facts()->mutable_meta());
+}
+
 void PredictNodeRegistration(const JobEntry& entry, jobs::Host& host) {
   const jobs::HostRegister& request = entry.command.host_register();
   if (host.id().empty()) {
@@ -66,6 +91,7 @@ void PredictNodeRegistration(const JobEntry& entry, jobs::Host& host) {
     SetNodeStatus(entry, /*down=*/false, "Node reregistered by heartbeat",
                   host);
   *host.mutable_facts() = request.facts();
+  PredictNodeMeta(entry, request.facts().meta(), host);
   host.set_server_address(request.server_address());
   host.set_start_count(request.start_count());
   host.set_start_nonce(request.start_nonce());
@@ -110,6 +136,11 @@ jobs::Host PredictNode(const JobEntry& entry, const jobs::Host& after) {
                                    : "Node marked as eligible for scheduling",
                  host);
   }
+  if (command.host_meta().host_id() == id)
+    PredictNodeMeta(
+        entry,
+        host.dynamic_meta().empty() ? host.facts().meta() : host.static_meta(),
+        host);
   if (command.host_drain().host_id() == id) PredictDrainRequest(entry, host);
   if (!host.has_drain()) return host;
   const bool expires =
@@ -131,6 +162,7 @@ std::string CheckNodeChanges(const JobEntry& entry) {
   const jobs::Command& command = entry.command;
   for (const auto& [id, after] : entry.after.hosts()) {
     const bool named = command.has_expiries() ||
+                       id == command.host_meta().host_id() ||
                        id == command.host_register().host_id() ||
                        id == command.host_drain().host_id() ||
                        id == command.host_eligibility().host_id();
