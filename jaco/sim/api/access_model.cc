@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "jaco/auth/acl/acl_state.h"
+#include "jaco/auth/session/session_state.h"
 #include "jaco/auth/token/token_state.h"
 #include "jaco/auth/user/user_state.h"
 #include "jaco/server/crypto/token.h"
@@ -32,6 +33,11 @@ constexpr std::pair<absl::string_view, absl::string_view> kImplied[] = {
      "parse-job register-job plan-job evaluate-job purge-job revert-job "
      "stable-job scale-job dispatch-job force-periodic-job fail-deployment "
      "pause-deployment promote-deployment set-alloc-health-deployment"},
+    {"submit-job",
+     "tag-job-version gc-allocation delete-service-registration "
+     "unblock-deployment"},
+    {"alloc-exec", "run-action"},
+    {"read-job", "read-usage"},
     {"purge-job", "deregister-job"},
     {"read-job", "read-job-scaling"},
     {"read-fs", "read-logs"}};
@@ -66,6 +72,13 @@ void GrantNamespace(Principal& principal) {
     closest = std::min(closest, distance);
   }
   if (principal.roles.contains("jobs")) Grant("write", principal.capabilities);
+  for (const auto& [role, word] :
+       {std::pair("exec", "alloc-exec"), std::pair("files", "read-fs")}) {
+    if (!principal.roles.contains(role)) continue;
+    for (const char* one : {"list-jobs", "read-job", word}) {
+      Grant(one, principal.capabilities);
+    }
+  }
   if (principal.roles.contains("raw-exec")) {
     Grant("alloc-node-exec", principal.capabilities);
   }
@@ -111,6 +124,25 @@ Principal Principal::Local() {
   return principal;
 }
 
+bool Principal::HasForJob(const std::string& capability,
+                          absl::string_view job) const {
+  if (namespace_denied || job.empty()) return Has(capability);
+  size_t closest = SIZE_MAX;
+  for (const auto& [distance, block] : namespaces) {
+    closest = std::min(closest, distance);
+  }
+  std::set<std::string> granted;
+  for (const auto& [distance, block] : namespaces) {
+    for (const auto& [pattern, word] : block->jobs) {
+      if (distance == closest && (GlobMatches(pattern, job) ||
+                                  GlobMatches(pattern + "/periodic-*", job))) {
+        Grant(word, granted);
+      }
+    }
+  }
+  return Has(capability) || granted.contains(capability);
+}
+
 bool Principal::MayUse(const std::string& use, const std::string& path) const {
   if (is_operator) return true;
   if (namespace_denied) return false;
@@ -130,7 +162,41 @@ bool Principal::MayUse(const std::string& use, const std::string& path) const {
 }
 
 void AccessModel::AddPolicy(const std::string& text, PolicySpec spec) {
+  PolicySpec older = spec;
+  for (auto& [pattern, block] : older.namespaces) {
+    block.capabilities.erase("alloc-exec");
+    if (block.capabilities.erase("read-fs") > 0) {
+      block.capabilities.insert("read-logs");
+    }
+  }
+  for (auto& [pattern, block] : spec.namespaces) {
+    if (block.policy != "write") continue;
+    block.capabilities.insert("alloc-exec");
+    block.capabilities.insert("read-fs");
+  }
+  older_policies_.emplace(text, std::move(older));
   policies_.emplace(text, std::move(spec));
+}
+
+Principal AccessModel::IdentifySession(const std::string& secret,
+                                       const StateAt& state, int64_t unix_ms,
+                                       absl::string_view name_space) const {
+  const auto* const row =
+      state.Find<fsm::BrowserSession>(server::HashToken(secret));
+  const std::string& creator = creators_.at(secret);
+  Principal principal;
+  principal.index = state.index();
+  if (row == nullptr) {
+    principal.status = Principal::Status::kUnknown;
+  } else if (unix_ms >= row->expires_at_unix_ms()) {
+    principal.status = Principal::Status::kExpired;
+  } else if (creator.empty()) {
+    principal.identity = "local:ui";
+    principal.is_operator = principal.privileged = true;
+  } else {
+    return Identify(creator, state, unix_ms, name_space);
+  }
+  return principal;
 }
 
 void AccessModel::AddSecret(const std::string& secret,
@@ -154,6 +220,9 @@ bool AccessModel::IsNeverPrivileged(const std::string& secret) const {
 Principal AccessModel::Identify(const std::string& secret, const StateAt& state,
                                 int64_t unix_ms,
                                 absl::string_view name_space) const {
+  if (creators_.contains(secret)) {
+    return IdentifySession(secret, state, unix_ms, name_space);
+  }
   Principal principal;
   principal.index = state.index();
   if (const auto login = logins_.find(secret); login != logins_.end()) {
@@ -180,6 +249,13 @@ Principal AccessModel::Identify(const std::string& secret, const StateAt& state,
   const fsm::TokenScope& scope = token->scope();
   principal.roles.insert(scope.roles().begin(), scope.roles().end());
   principal.policies.insert(scope.policies().begin(), scope.policies().end());
+  for (const std::string& id : scope.role_ids()) {
+    if (const auto* const role = state.Find<fsm::AclRole>(id)) {
+      principal.role_ids.insert(id);
+      principal.policies.insert(role->policies().begin(),
+                                role->policies().end());
+    }
+  }
   AddPermissions(state, name_space, principal);
   return principal;
 }
@@ -191,8 +267,15 @@ void AccessModel::AddPermissions(const StateAt& state,
   if (principal.roles.contains("jobs")) blocks["node"].insert("read");
   for (const std::string& name : principal.policies) {
     const auto* const row = state.Find<fsm::Policy>(name);
-    const auto policy = policies_.find(row == nullptr ? "" : row->source());
-    if (policy == policies_.end()) continue;
+    if (row == nullptr) continue;
+    // Only a policy that was applied at level 9 has more than 32 bits.
+    const bool is_recent = std::ranges::any_of(
+        row->namespaces(), [](const fsm::NamespaceBlock& block) {
+          return block.granted() > UINT32_MAX;
+        });
+    const auto& specs = is_recent ? policies_ : older_policies_;
+    const auto policy = specs.find(row->source());
+    if (policy == specs.end()) continue;
     for (const auto& [pattern, block] : policy->second.namespaces) {
       // A policy that was applied before all servers had namespaces covers only
       // the default namespace.
@@ -202,6 +285,9 @@ void AccessModel::AddPermissions(const StateAt& state,
       }
       if (block.policy != "deny" && !block.capabilities.contains("deny")) {
         GrantBlock(block, principal.anywhere);
+      }
+      for (const auto& [job, word] : block.jobs) {
+        Grant(word, principal.anywhere);
       }
       if (!GlobMatches(pattern, name_space)) continue;
       principal.namespaces.emplace_back(Distance(pattern, name_space), &block);

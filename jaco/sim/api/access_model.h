@@ -25,6 +25,7 @@ struct PolicySpec {
     std::string policy;  // May be empty.
     std::set<std::string> capabilities;
     std::map<std::string, std::set<std::string>> paths;  // By pattern.
+    std::map<std::string, std::string> jobs;  // One capability, by pattern.
   };
 
   std::map<std::string, Namespace> namespaces;  // By pattern.
@@ -44,6 +45,8 @@ struct Principal {
   }
   // `use` is list, read, write or destroy.
   bool MayUse(const std::string& use, const std::string& path) const;
+  // Like Has, but includes the `job` blocks that match `job`.
+  bool HasForJob(const std::string& capability, absl::string_view job) const;
   bool valid() const { return status == Status::kValid; }
 
   Status status = Status::kValid;
@@ -54,6 +57,7 @@ struct Principal {
   bool read_only = false;
   bool agent = false;
   std::set<std::string> roles;
+  std::set<std::string> role_ids;
   std::set<std::string> policies;
   std::set<std::string> capabilities;
   // The capabilities that a role or block grants in any namespace.
@@ -82,6 +86,10 @@ class AccessModel {
   // Records the Authorization header for the password that was set at `index`.
   void AddLogin(const std::string& header, const std::string& user,
                 uint64_t index);
+  // Records a session. `creator` is a secret, or empty for the unix socket.
+  void AddSession(const std::string& secret, const std::string& creator) {
+    creators_[secret] = creator;
+  }
   // Returns true if no server, however stale, grants privileges to `secret`.
   bool IsNeverPrivileged(const std::string& secret) const;
   // Returns all recorded secrets, oldest first.
@@ -99,11 +107,17 @@ class AccessModel {
     bool may_be_privileged = false;
   };
 
+  Principal IdentifySession(const std::string& secret, const StateAt& state,
+                            int64_t unix_ms,
+                            absl::string_view name_space) const;
   void AddPermissions(const StateAt& state, absl::string_view name_space,
                       Principal& principal) const;
 
   std::map<std::string, PolicySpec> policies_;  // By text.
-  std::map<std::string, Owner> owners_;         // By secret.
+  // The same policies as they take effect below feature level 9.
+  std::map<std::string, PolicySpec> older_policies_;
+  std::map<std::string, std::string> creators_;  // By session secret.
+  std::map<std::string, Owner> owners_;          // By secret.
   std::vector<std::string> secrets_;
   // The user and the index, by header.
   std::map<std::string, std::pair<std::string, uint64_t>> logins_;

@@ -33,7 +33,9 @@
 #include "jaco/sim/api/calls/log_reads.h"
 #include "jaco/sim/api/calls/metric_reads.h"
 #include "jaco/sim/api/calls/probe_calls.h"
+#include "jaco/sim/api/calls/role_calls.h"
 #include "jaco/sim/api/calls/service_reads.h"
+#include "jaco/sim/api/calls/session_calls.h"
 #include "jaco/sim/api/calls/variable_calls.h"
 #include "jaco/sim/api/change_ledger.h"
 #include "jaco/sim/api/checked_client.h"
@@ -312,6 +314,8 @@ class ApiWorkload final : public ExtraWorkload {
     }
     if (what == "api-token") return acl_.DrawTokenChange(now, prng);
     if (what == "api-user") return acl_.DrawUserCall(prng);
+    if (what == "api-role") return DrawRoleCall(now, prng);
+    if (what == "api-session") return sessions_.Draw(prng);
     if (what == "api-acl") return DrawAclRead(now, prng);
     if (what == "api-audit") return DrawAuditRead(now, prng);
     if (what == "api-var-write")
@@ -352,6 +356,7 @@ class ApiWorkload final : public ExtraWorkload {
   ChangeLedger ledger_{history_};
   AccessModel access_;
   AclCalls acl_;
+  SessionCalls sessions_{access_};
   VariableCalls variables_;
   MetricReads metrics_;
   std::deque<CheckedClient> clients_;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "google/protobuf/unknown_field_set.h"
+#include "jaco/auth/acl/acl_state.pb.h"
 #include "jaco/auth/role/role_state.pb.h"
 #include "jaco/base/version.h"
 #include "jaco/fsm/command.pb.h"
@@ -43,6 +44,16 @@ uint32_t LevelOfAccessChange(const std::string& payload) {
              : 4;
 }
 
+uint32_t LevelOfPolicyChange(const std::string& payload) {
+  fsm::PolicyChange change;
+  change.ParseFromString(payload);
+  if (change.change_case() > 2 || change.put().has_workload()) return 9;
+  for (const fsm::NamespaceBlock& block : change.put().namespaces()) {
+    if (!block.jobs().empty() || block.granted() > UINT32_MAX) return 9;
+  }
+  return change.put().namespaces().empty() ? 6 : 8;
+}
+
 uint32_t LevelOfFeatureField(int number, const std::string& payload) {
   if (number == 1001) return LevelOfAccessChange(payload);
   if (number == 1002) {
@@ -57,7 +68,9 @@ uint32_t LevelOfFeatureField(int number, const std::string& payload) {
                ? 7
                : 5;
   }
-  return number == 1004 || number == 1005 ? 6 : kFeatureLevel;
+  if (number == 1004) return LevelOfPolicyChange(payload);
+  if (number == 1006 || number == 1007) return 8;
+  return number == 1005 ? 6 : kFeatureLevel;
 }
 
 }  // namespace
@@ -75,6 +88,9 @@ uint32_t LevelOfCommand(const std::string& command) {
   if (parsed.has_member_change() || parsed.join_token_issue().node_id() != 0)
     return 8;
   const fsm::TokenIssue& token = parsed.token_issue();
+  if (!token.scope().role_ids().empty() ||
+      !parsed.token_update().scope().role_ids().empty())
+    return 9;
   if (parsed.has_token_rotate() || parsed.has_token_update() ||
       token.has_scope() || token.has_label())
     return 6;

@@ -120,6 +120,8 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
           {"api-issue", 7},
           {"api-token", 6},
           {"api-user", 3},
+          {"api-role", 6},
+          {"api-session", 12},
           {"api-acl", 12},
           {"api-audit", 4},
           {"api-var-write", 22},

@@ -133,8 +133,8 @@ fsm::Token DrawTokenPermissions(Prng& prng) {
   token.set_read_only(kind != 0 && prng.Chance(1, 5));
   if (kind < 5) return token;
   fsm::TokenScope& scope = *token.mutable_scope();
-  for (const char* role :
-       {"jobs", "keys:none", "keys:root", "metrics", "raw-exec", "variables"}) {
+  for (const char* role : {"exec", "files", "jobs", "keys:none", "keys:root",
+                           "metrics", "raw-exec", "variables"}) {
     if (prng.Chance(1, 4)) scope.add_roles(role);
   }
   if (scope.roles().empty() || prng.Chance(2, 3)) {
@@ -216,6 +216,7 @@ CallPlan UpdateToken(const fsm::Token& known, Prng& prng) {
     token.mutable_label()->set_global(false);
     token.mutable_scope()->mutable_policies()->Assign(policies.begin(),
                                                       policies.end());
+    token.mutable_scope()->clear_role_ids();
     if (management) token.clear_scope();
     token.set_allow_privileged(
         management &&
@@ -283,7 +284,7 @@ CallPlan AclCalls::DrawPolicyChange(Prng& prng) {
 
 CallPlan AclCalls::DrawIssue(const StateAt& now, int64_t unix_ms, Prng& prng) {
   if (prng.Chance(1, 12)) return Bootstrap(now.history());
-  return prng.Chance(1, 3) ? IssueAsNomad(now.history(), prng)
+  return prng.Chance(1, 3) ? IssueAsNomad(now, prng)
                            : Issue(now, unix_ms, prng);
 }
 
@@ -323,7 +324,7 @@ CallPlan AclCalls::Issue(const StateAt& now, int64_t unix_ms, Prng& prng) {
   return plan;
 }
 
-CallPlan AclCalls::IssueAsNomad(const StateHistory& history, Prng& prng) {
+CallPlan AclCalls::IssueAsNomad(const StateAt& now, Prng& prng) {
   fsm::Token wanted;
   auto& label = *wanted.mutable_label();
   label.set_name(absl::StrCat(kOwnAclPrefix, "n", prng.Below(8)));
@@ -338,23 +339,36 @@ CallPlan AclCalls::IssueAsNomad(const StateHistory& history, Prng& prng) {
       wanted.mutable_scope()->add_policies(name);
     }
   }
+  json::array links;
+  if (const auto roles = now.All<fsm::AclRole>();
+      !roles.empty() && prng.Chance(2, 3)) {
+    const std::string& id = Pick(prng, roles)->id();
+    wanted.mutable_scope()->add_role_ids(id);
+    links.push_back(json::object{{"ID", id}});
+  }
   json::object body{{"Name", label.name()},
                     {"Global", label.global()},
                     {"Type", wanted.has_scope() ? "client" : "management"},
                     {"Policies", ArrayOf(wanted.scope().policies())},
-                    {"Roles", json::array()},
+                    {"Roles", links},
                     {"ExpirationTTL", label.ttl_ns()}};
   if (prng.Chance(1, 2)) body["ExpirationTTL"] = absl::StrCat(ttl_ms, "ms");
   CallPlan plan = AclWrite("PUT /v1/acl/token", "",
                            ChangeLedger::TokenObject(label.name()), body);
   plan.model = [wanted, ttl_ms](const View& view) {
+    for (const std::string& id : wanted.scope().role_ids()) {
+      if (view.state.Find<fsm::AclRole>(id) == nullptr &&
+          view.exchange.response.status != 200) {
+        return Expected{400};
+      }
+    }
     fsm::Token token = wanted;
     token.set_identity(WrittenAt<fsm::Token>(view.next).identity());
     token.set_allow_privileged(!token.has_scope() && view.caller.privileged);
     if (ttl_ms != 0) SetLifetime(view, ttl_ms, token);
     return StoresNomadToken(view, std::move(token));
   };
-  KeepSecret(history, "SecretID", plan);
+  KeepSecret(now.history(), "SecretID", plan);
   return plan;
 }
 
@@ -381,7 +395,7 @@ CallPlan AclCalls::Bootstrap(const StateHistory& history) {
 
 CallPlan AclCalls::DrawTokenChange(const StateAt& now, Prng& prng) {
   auto tokens = now.All<fsm::Token>(kOwnAclPrefix);
-  if (tokens.empty()) return IssueAsNomad(now.history(), prng);
+  if (tokens.empty()) return IssueAsNomad(now, prng);
   // The most recently changed tokens are those that other clients are using.
   std::ranges::stable_sort(tokens, std::ranges::greater(),
                            &fsm::Token::modify_index);

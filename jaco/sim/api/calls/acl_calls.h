@@ -34,7 +34,7 @@ class AclCalls {
 
  private:
   CallPlan Issue(const StateAt& now, int64_t unix_ms, Prng& prng);
-  CallPlan IssueAsNomad(const StateHistory& history, Prng& prng);
+  CallPlan IssueAsNomad(const StateAt& now, Prng& prng);
   CallPlan Bootstrap(const StateHistory& history);
   CallPlan Rotate(const StateHistory& history, const fsm::Token& known,
                   Prng& prng);

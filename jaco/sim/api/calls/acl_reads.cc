@@ -107,7 +107,12 @@ CallPlan ListAclTokens(const fsm::Token& known, Prng& prng) {
   return plan;
 }
 
-json::object TokenPattern(const fsm::Token& token) {
+json::object TokenPattern(const StateAt& state, const fsm::Token& token) {
+  json::array roles = ArrayOf(token.scope().roles());
+  for (const std::string& id : token.scope().role_ids()) {
+    const auto* const role = state.Find<fsm::AclRole>(id);
+    roles.emplace_back("acl:" + (role == nullptr ? "(deleted)" : role->name()));
+  }
   return Closed({{"identity", token.identity()},
                  {"issued_at", token.issued_at_unix_ms() == 0
                                    ? kAny
@@ -117,7 +122,7 @@ json::object TokenPattern(const fsm::Token& token) {
                  {"allow_privileged", token.allow_privileged()},
                  {"read_only", token.read_only()},
                  {"agent", token.agent() ? json::value(true) : json::value()},
-                 {"roles", OrNull(ArrayOf(token.scope().roles()))},
+                 {"roles", OrNull(std::move(roles))},
                  {"policies", OrNull(ArrayOf(token.scope().policies()))},
                  {"create_index", token.create_index()},
                  {"modify_index", token.modify_index()}});
@@ -131,8 +136,11 @@ CallPlan ListTokens(const fsm::Token& known, Prng& prng) {
   plan.AddQuery("per_page", query.per_page);
   plan.AddQuery("next_token", query.from);
   plan.model = [query](const View& view) -> Expected {
-    Expected page = query.Page(view.state.All<fsm::Token>(),
-                               &fsm::Token::identity, TokenPattern);
+    Expected page =
+        query.Page(view.state.All<fsm::Token>(), &fsm::Token::identity,
+                   [&view](const fsm::Token& token) {
+                     return TokenPattern(view.state, token);
+                   });
     return {200, json::object{
                      {"tokens", page.body},
                      {"next_token", OrNull(page.headers["x-nomad-nexttoken"])},

@@ -56,6 +56,13 @@ std::string PolicyAsJson(const PolicySpec& spec) {
     json::object& object = namespaces[name].emplace_object();
     if (!block.policy.empty()) object["policy"] = block.policy;
     object["capabilities"] = ArrayOf(block.capabilities);
+    json::object& jobs = object["job"].emplace_object();
+    for (const auto& [pattern, word] : block.jobs) {
+      jobs[pattern]
+          .emplace_object()["capabilities"]
+          .emplace_array()
+          .emplace_back(word);
+    }
     json::object& paths =
         object["variables"].emplace_object()["path"].emplace_object();
     for (const auto& [pattern, uses] : block.paths) {
@@ -84,6 +91,12 @@ PolicySpec DrawPolicy(Prng& prng) {
                      "*", "def", "*x"});
     spec.namespaces[name] = DrawNamespace(prng);
   } while (prng.Chance(1, 3));
+  // The models of lists expect no job blocks in the default namespace.
+  while (prng.Chance(1, 3)) {
+    const std::string job = OneOf(prng, {"web", "web*", "*"});
+    spec.namespaces["def"].jobs[job] =
+        OneOf(prng, {"read-job", "submit-job", "read-fs", "alloc-exec"});
+  }
   for (const char* name : {"node", "agent", "operator"}) {
     if (prng.Chance(1, 2)) continue;
     spec.blocks[name] = OneOf(prng, {"read", "read", "write", "deny"});
@@ -98,6 +111,10 @@ std::string PolicyText(const PolicySpec& spec, bool as_json) {
     absl::StrAppend(&text, "namespace \"", name, "\" {\n");
     if (!block.policy.empty()) {
       absl::StrAppend(&text, "policy = \"", block.policy, "\"\n");
+    }
+    for (const auto& [pattern, word] : block.jobs) {
+      absl::StrAppend(&text, "job \"", pattern, "\" {\n",
+                      CapabilitiesLine({word}), "}\n");
     }
     absl::StrAppend(&text, CapabilitiesLine(block.capabilities),
                     "variables {\n");
