@@ -17,6 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   jaco::net::ReadPolicyRules(&policy).IgnoreError();
   jaco::net::DecodePolicy("a", bytes).IgnoreError();
   jaco::net::DecodeAclTokenRequest(bytes).IgnoreError();
+  jaco::net::DecodeAclRole(bytes).IgnoreError();
   jaco::net::DecodeBootstrapSecret(bytes).IgnoreError();
   using Verb = jaco::server::VariableRequest::Verb;
   for (const Verb verb : {Verb::kPut, Verb::kAcquire, Verb::kRelease}) {

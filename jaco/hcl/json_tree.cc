@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_format.h"
 #include "jaco/hcl/data_tree.h"
 
@@ -94,6 +96,18 @@ class JsonWalk {
   size_t next_ = 0;
 };
 
+// Names a common cause of a syntax error at `offset`, or returns "".
+absl::string_view JsonErrorCause(absl::string_view text, size_t offset) {
+  if (offset >= text.size()) return "";
+  const char found = text[offset];
+  if (found == '/' || found == '#') return "; JSON does not allow comments";
+  const absl::string_view before =
+      absl::StripTrailingAsciiWhitespace(text.substr(0, offset));
+  return (found == '}' || found == ']') && absl::EndsWith(before, ",")
+             ? "; remove the trailing comma before the closing bracket"
+             : "";
+}
+
 }  // namespace
 
 Value ReadJson(Source& source) {
@@ -110,7 +124,8 @@ Value ReadJson(Source& source) {
     if (error == boost::json::error::too_deep) {
       source.Allows(line, kDepthMax + 1);
     }
-    source.Fail(line, "invalid JSON: ", error.message());
+    source.Fail(line, "invalid JSON: ", error.message(),
+                JsonErrorCause(text, read));
     return {};
   }
   return JsonWalk(source, LinesOfKeys(source)).Of(parser.release(), 1, 0);

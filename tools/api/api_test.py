@@ -111,6 +111,9 @@ class ExamplesTest(unittest.TestCase):
         'ACCESSOR': lambda: self.first(
             '/v1/acl/tokens',
             lambda one: one['Name'] == 'reader')['AccessorID'],
+        'ROLE': lambda: self.first('/v1/acl/roles')['ID'],
+        'ONE_TIME': lambda: self.server.call('PUT', '/v1/acl/token/onetime')[1][
+            'OneTimeToken']['OneTimeSecretID'],
         'EVALUATION': lambda: self.first('/v1/evaluations')['ID'],
         'DEPLOYMENT': lambda: self.first('/v1/deployments')['ID'],
         'PERIODIC_JOB': lambda: self.first('/v1/jobs?prefix=report/')['ID'],

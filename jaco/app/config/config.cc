@@ -13,6 +13,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "jaco/app/config/config_conflicts.h"
 #include "jaco/app/config/raft_settings.h"
 #include "jaco/app/config/setting_values.h"
@@ -163,9 +164,21 @@ class FileParser {
       return MakeError(
           ErrorCode::kParseFailed,
           absl::StrCat(path_, ":", std::max(0, error.mark.line) + 1, ": ",
-                       error.msg));
+                       error.msg, DescribeTab(text)));
     }
     return absl::OkStatus();
+  }
+
+  static std::string DescribeTab(absl::string_view text) {
+    int number = 0;
+    for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+      ++number;
+      if (absl::StrContains(line.substr(0, line.find_first_not_of(" \t")),
+                            '\t')) {
+        return absl::StrCat("; line ", number, " is indented with a tab");
+      }
+    }
+    return "";
   }
 
   static ptrdiff_t CountLines(absl::string_view text) {

@@ -259,10 +259,9 @@ constexpr Setting kEtcdSettings[] = {
            return ParseText(value, &config->etcd.cors_origins.emplace_back());
          },
      .list = true,
-     .fallback = "all",
+     .fallback = "none",
      .example = "[https://app.example.net]",
-     .help =
-         "List of the web origins that may read responses of the JSON gateway"},
+     .help = "List of the web origins that may call the JSON gateway, or `*`"},
     {.key = "etcd_allowed_hosts",
      .parse =
          [](const std::string& value, Config* config) {

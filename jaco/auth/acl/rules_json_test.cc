@@ -39,7 +39,7 @@ TEST(RulesJsonTest, UnsupportedCapabilitiesGrantNothing) {
   EXPECT_EQ(Read(R"(quota { policy = "read" })"), "");
   EXPECT_EQ(
       Read(
-          R"(namespace "def*" { capabilities = ["alloc-exec", "gc-allocation"] })"),
+          R"(namespace "def*" { capabilities = ["csi-read-volume", "pause-allocation"] })"),
       R"(namespaces { glob: "def*" })");
 }
 
@@ -54,6 +54,10 @@ TEST(RulesJsonTest, MistakesAreNamedWithTheirLine) {
   EXPECT_THAT(Read("nodes { policy = \"read\" }"),
               HasSubstr("did you mean \"node\""));
   EXPECT_THAT(Read("node = \"read\""), HasSubstr("must be a block"));
+  EXPECT_THAT(Read("namespace \"a\" {\njob \"b\" { policy = \"deny\" }\n}"),
+              HasSubstr("rules:2: a job block can only add"));
+  EXPECT_THAT(Read("{\"node\": {},\n}"), HasSubstr("trailing comma"));
+  EXPECT_THAT(Read("{ // why\n}"), HasSubstr("does not allow comments"));
   EXPECT_THAT(Read(""), HasSubstr("no rules"));
 }
 

@@ -8,10 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "jaco/auth/cli/acl_commands.h"
 #include "jaco/auth/cli/token_output.h"
 #include "jaco/auth/token/token_json.h"
 #include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
+#include "jaco/cli/call_status.h"
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/io/time_argument.h"
@@ -25,6 +27,7 @@ struct Options {
   bool allow_privileged = false;
   bool read_only = false;
   bool agent = false;
+  bool allow_missing = false;
   std::string expires;
   std::vector<std::string> roles;
   std::vector<std::string> policies;
@@ -65,6 +68,11 @@ int Issue(CliSession& session, const Options& options) {
     const auto end = ParseExpiryTime(options.expires, absl::Now());
     if (!end.ok()) return session.Fail(end.status());
     request.expires_at = *end;
+  }
+  if (!options.allow_missing) {
+    const absl::Status known =
+        CheckTokenNames(session, options.policies, options.roles);
+    if (!known.ok()) return Fail(session, known);
   }
   session.IfLost(absl::StrCat("the new token of ", options.identity,
                               " is lost: `jaco token revoke ", options.identity,
@@ -132,9 +140,12 @@ void AddTokenCommands(CommandLine& line) {
             "Allow only agents to join with the token")
       .List("--role", &options->roles,
             "Limit the token to these roles: read-only, metrics, jobs, "
-            "raw-exec, variables, keys:ROLE, agent, operator, privileged")
+            "raw-exec, exec, node-exec, files, variables, keys:ROLE, acl:ROLE, "
+            "agent, operator, privileged")
       .List("--policy", &options->policies,
-            "Attach this Nomad ACL policy to the token")
+            "Attach this policy to the token (see `jaco acl policy`)")
+      .Flag("--allow-missing", &options->allow_missing,
+            "Accept policies and key roles that do not exist yet")
       .Option("--expires", &options->expires,
               "Expire the token after a duration, such as 30d or 12h, or on a "
               "date, such as 2027-01-02")

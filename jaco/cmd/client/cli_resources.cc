@@ -1,5 +1,6 @@
 #include "jaco/cmd/client/cli_resources.h"
 
+#include "jaco/auth/cli/acl_commands.h"
 #include "jaco/auth/cli/token_commands.h"
 #include "jaco/auth/cli/user_commands.h"
 #include "jaco/cluster/cli/autopilot_commands.h"
@@ -31,6 +32,7 @@ void AddResources(CommandLine& line) {
   AddNodeCommands(line);
   AddJobCommands(line);
   AddTokenCommands(line);
+  AddAclCommands(line);
   AddUserCommands(line);
   AddRoleCommands(line);
   AddKvCommands(line);

@@ -115,8 +115,9 @@ void AddRoleCommands(CommandLine& line) {
     command.Required("role", &options->role, "Name of the role");
     return command;
   };
-  line.Group("role",
-             "Manage roles (RBAC), which give tokens and users access to keys");
+  line.Group(
+      "role",
+      "Manage key roles (RBAC), which give tokens and users access to keys");
   Command grant =
       add("grant",
           "Grant a role access to keys; creates the role if it does not exist",
