@@ -20,6 +20,7 @@
 #include "jaco/ops/overview/overview_routes.h"
 #include "jaco/ops/redis/bootstrap_routes.h"
 #include "jaco/ops/redis/node_list_routes.h"
+#include "jaco/ops/ui/compose_routes.h"
 #include "jaco/ops/ui/page_routes.h"
 #include "jaco/variables/variable_routes.h"
 
@@ -27,12 +28,15 @@ namespace jaco::net {
 
 const RouteTable& ServerRoutes() {
   static const auto& table = *new RouteTable({
-      ClusterRoutes(),  SnapshotRoutes(),  FormationRoutes(), AgentRoutes(),
-      RaftRoutes(),     BootstrapRoutes(), MetricsRoutes(),   AgentCallRoutes(),
-      NodeListRoutes(), NodeRoutes(),      TokenRoutes(),     UserRoutes(),
-      AuditRoutes(),    AutopilotRoutes(), BackupRoutes(),    KvRoutes(),
-      JobRoutes(),      AclRoutes(),       VariableRoutes(),  EventRoutes(),
-      OverviewRoutes(), PageRoutes(),      ExecRoutes(),      BrowserCaRoutes(),
+      ClusterRoutes(),   SnapshotRoutes(),  FormationRoutes(),
+      AgentRoutes(),     RaftRoutes(),      BootstrapRoutes(),
+      MetricsRoutes(),   AgentCallRoutes(), NodeListRoutes(),
+      NodeRoutes(),      TokenRoutes(),     UserRoutes(),
+      AuditRoutes(),     AutopilotRoutes(), BackupRoutes(),
+      KvRoutes(),        JobRoutes(),       AclRoutes(),
+      VariableRoutes(),  EventRoutes(),     OverviewRoutes(),
+      PageRoutes(),      ComposeRoutes(),   ExecRoutes(),
+      BrowserCaRoutes(),
   });
   return table;
 }

@@ -50,6 +50,7 @@ cluster:
     GET /v1/cluster: [Describes the cluster in Redis Enterprise's format., {out: {name: text}}]
     GET /v1/cluster/check: [Returns a cluster health check in Redis Enterprise's format., {out: {cluster_test_result: bool}}]
     GET /ui/: [Serves the web UI., {out: text/html}]
+    GET /ui/{path}: [Serves a page or file of the web UI., {at: /ui/jobs, out: text/html}]
     GET /ui/page.css: [Serves the web UI's style sheet., {out: text/css}]
     GET /ui/page.js: [Serves the web UI's script., {out: text/javascript}]
     GET /ui: [Redirects to the web UI., {status: 307}]
@@ -128,6 +129,7 @@ jobs:
       {"Job": {"ID": "report", "Type": "batch", "ParameterizedJob": {"MetaRequired": ["shop"]}, "Periodic": {"Specs": ["@yearly"]}, "TaskGroups": [{"Name": "report", "Tasks": [{"Name": "report", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}]}]}}
   operations:
     PUT /v1/jobs/parse: [Converts a job file to JSON., {query: namespace, in: {JobHCL: text}, body: '{"JobHCL": "job \"a\" {\n task \"a\" {\n driver = \"raw_exec\"\n config { command = \"/bin/true\" }\n}\n}"}', out: Job}]
+    PUT /v1/compose/parse: ['Converts a Compose file without builds, secrets or mounted project files to a job.', {in: {Name: text, Compose: text, Overlay: text, Env: text, HostNetwork: bool}, body: '{"Name": "shop", "Compose": "services: {web: {image: nginx}}", "Overlay": "", "Env": "", "HostNetwork": false}', out: {Job: Job}}]
     PUT /v1/validate/job: [Validates a job., {query: namespace, in: JobRequest, curl: -d @web.json, out: {Error: text}}]
     PUT /v1/job/{id}/plan: ['Shows what registering a job would change, as a dry run.', {query: namespace, at: /v1/job/web/plan, in: JobRequest, curl: -d @web.json, out: {JobModifyIndex: int}}]
     PUT /v1/jobs: [Registers a job., {query: namespace, in: JobRequest, curl: -d @web.json, out: JobOutcome}]

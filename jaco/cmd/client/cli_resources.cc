@@ -21,6 +21,7 @@
 #include "jaco/ops/cli/copy_commands.h"
 #include "jaco/ops/cli/monitor_commands.h"
 #include "jaco/ops/cli/snapshot_commands.h"
+#include "jaco/ops/cli/ui_commands.h"
 #include "jaco/variables/cli/variable_commands.h"
 
 namespace jaco::cmd {
@@ -47,6 +48,7 @@ void AddResources(CommandLine& line) {
   AddRaftCommands(line);
   AddBootstrapCommands(line);
   AddMonitorCommands(line);
+  AddUiCommands(line);
   AddDoctorCommands(line);
   AddApiCommands(line);
 }

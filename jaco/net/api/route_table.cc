@@ -14,7 +14,9 @@ namespace jaco::net {
 namespace {
 
 // Returns the first two segments of `path`, which never contain a {name}.
+// All paths of the web UI have the same stem.
 absl::string_view StemOf(absl::string_view path) {
+  if (absl::StartsWith(path, "/ui/")) return "/ui/";
   const size_t second = path.find('/', 1);
   return second == path.npos ? path
                              : path.substr(0, path.find('/', second + 1));

@@ -1,56 +1,80 @@
 #include "jaco/ops/ui/page_routes.h"
 
+#include <cstddef>
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
 
 namespace jaco::net {
 namespace {
 
 struct PageFile {
   absl::string_view name;
-  absl::string_view text;
+  const char* text;
 };
 constexpr PageFile kPageFiles[] = {
 #include "jaco/ops/ui/page_files.inc"
 };
 
-// The Content-Security-Policy. The web UI holds a token, so only its own script
-// may run.
+// The Content-Security-Policy. The web UI holds a token, so only its own
+// scripts may run.
 constexpr char kPolicy[] =
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src "
-    "'self'; "
-    "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors "
-    "'none'";
+    "default-src 'none'; script-src 'self'; style-src 'self'; "
+    "connect-src 'self'; img-src data: blob:; base-uri 'none'; "
+    "form-action 'none'; frame-ancestors 'none'";
 
-// Sends all files with the extension `ending` concatenated in one response.
-void SendFiles(RouteCall call, absl::string_view ending,
-               absl::string_view type) {
-  HttpResponse response{.content_type = absl::StrCat(type, "; charset=utf-8"),
-                        .headers = {{"Content-Security-Policy", kPolicy},
-                                    {"X-Content-Type-Options", "nosniff"},
-                                    {"Referrer-Policy", "no-referrer"}}};
+// The document refers to its files by relative paths, so that it also works
+// under a proxy's path prefix. This directory therefore exists at every depth.
+constexpr absl::string_view kAssetDirectory = "~assets/";
+
+const char* PageFileType(absl::string_view name) {
+  if (absl::EndsWith(name, ".js")) return "text/javascript";
+  return absl::EndsWith(name, ".css") ? "text/css" : "text/html";
+}
+
+void SendPageFile(Answer& answer, absl::string_view name) {
   for (const PageFile& file : kPageFiles) {
-    if (absl::EndsWith(file.name, ending))
-      absl::StrAppend(&response.body, file.text);
+    if (file.name != name) continue;
+    HttpResponse response{
+        .content_type = absl::StrCat(PageFileType(name), "; charset=utf-8"),
+        .headers = {{"Content-Security-Policy", kPolicy},
+                    {"X-Content-Type-Options", "nosniff"},
+                    {"Referrer-Policy", "no-referrer"}}};
+    response.body = file.text;
+    return answer.Send(std::move(response));
   }
-  call.answer.Send(std::move(response));
+  answer.Fail(MakeError(ErrorCode::kNotFound, "the web UI has no such file"));
 }
 
-void Markup(RouteCall call) {
-  SendFiles(std::move(call), ".html", "text/html");
+// Every page has the same document, whose script reads the address.
+void PageOrAsset(RouteCall call) {
+  const absl::string_view path = call.argument;
+  const size_t at = path.rfind(kAssetDirectory);
+  SendPageFile(call.answer, at == absl::string_view::npos
+                                ? "page.html"
+                                : path.substr(at + kAssetDirectory.size()));
 }
-void Style(RouteCall call) { SendFiles(std::move(call), ".css", "text/css"); }
-void Script(RouteCall call) {
-  SendFiles(std::move(call), ".js", "text/javascript");
-}
+void Style(RouteCall call) { SendPageFile(call.answer, "page.css"); }
+void Script(RouteCall call) { SendPageFile(call.answer, "page.js"); }
 
 // The Location header is relative, because a proxy may serve the API under a
 // path prefix.
 void Redirect(RouteCall call) {
-  call.answer.Send({.status = 307, .headers = {{"Location", "ui/"}}});
+  std::string target = "ui/";
+  // `nomad ui -authenticate` puts a one-time token in the query.
+  const std::string secret = call.query.First("ott").value_or("");
+  const auto is_plain = [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
+  };
+  if (!secret.empty() && absl::c_all_of(secret, is_plain)) {
+    absl::StrAppend(&target, "?ott=", secret);
+  }
+  call.answer.Send({.status = 307, .headers = {{"Location", target}}});
 }
 
 constexpr Route FileRoute(absl::string_view path, void (*handler)(RouteCall)) {
@@ -63,9 +87,9 @@ constexpr Route FileRoute(absl::string_view path, void (*handler)(RouteCall)) {
 }
 
 constexpr Route kPageRoutes[] = {
-    FileRoute("/", Redirect), FileRoute("/ui", Redirect),
-    FileRoute("/ui/", Markup), FileRoute("/ui/page.css", Style),
-    FileRoute("/ui/page.js", Script)};
+    FileRoute("/", Redirect),         FileRoute("/ui", Redirect),
+    FileRoute("/ui/", PageOrAsset),   FileRoute("/ui/{path...}", PageOrAsset),
+    FileRoute("/ui/page.css", Style), FileRoute("/ui/page.js", Script)};
 
 }  // namespace
 

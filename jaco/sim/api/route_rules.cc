@@ -78,6 +78,7 @@ constexpr RouteRule kRouteRules[] = {
     {"GET /v1/cluster", "operator", 200, kRedis | kLocalRead},
     {"GET /v1/cluster/check", "operator", 200, kRedis},
     {"GET /ui/", "anybody", 200, kJaco | kLocalRead},
+    {"GET /ui/{}", "anybody", 200, kJaco | kLocalRead},
     {"GET /ui/page.css", "anybody", 200, kJaco | kLocalRead},
     {"GET /ui/page.js", "anybody", 200, kJaco | kLocalRead},
     {"GET /ui", "anybody", 307, kJaco | kLocalRead},
@@ -122,6 +123,7 @@ constexpr RouteRule kRouteRules[] = {
     {"GET /v1/event/stream", "token", 400, 0, "namespace=x.y"},
     // Jobs and nodes.
     {"PUT /v1/jobs/parse", "parse-job", 400, kReadOnly},
+    {"PUT /v1/compose/parse", "parse-job", 400, kReadOnly},
     {"PUT /v1/validate/job", "read-job", 400, kReadOnly},
     {"PUT /v1/job/{}/plan", "plan-job", 400, kReadOnly},
     {"PUT /v1/jobs", "register-job", 400},

@@ -1,0 +1,85 @@
+#include "jaco/ops/cli/ui_commands.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/printable.h"
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+namespace {
+
+struct UiOptions {
+  std::string job;
+  bool no_sign_in = false;
+};
+
+// Returns the address of the server that the client is connected to.
+std::optional<std::string> UiAddress(JobClient& client) {
+  const auto status = client.Get("/v1/cluster/status");
+  if (!status) return std::nullopt;
+  std::string remote = client.session().client().remote_address();
+  if (!remote.empty()) return remote;
+  for (const Json& node : (*status)["nodes"].Items()) {
+    if (node["hostname"].Text() == (*status)["node_name"].Text()) {
+      return node["address"].Text();
+    }
+  }
+  client.Fail(ErrorCode::kNotFound,
+              "this server is not a member of a cluster; run `jaco cluster "
+              "init` or `jaco node join`");
+  return std::nullopt;
+}
+
+// Returns the query that signs the browser in, or nothing. The link must also
+// be printed when the cluster has no leader.
+std::string UiSignInQuery(CliSession& session) {
+  const auto outcome = session.Call({"POST", "/v1/acl/token/onetime", ""});
+  if (outcome.error) {
+    session.Tell(
+        absl::StrCat("The web UI will ask for a token, because no sign-in link "
+                     "is available: ",
+                     Printable(outcome.error->message), "\n"));
+    return "";
+  }
+  session.Tell(
+      "This link signs in with your permissions. It works once, within 10 "
+      "minutes.\n");
+  const Json response = Json::Parse(outcome.body).value_or(Json());
+  return "?ott=" + response["OneTimeToken"]["OneTimeSecretID"].Text();
+}
+
+int PrintUiLink(JobClient& client, const UiOptions& options) {
+  const auto address = UiAddress(client);
+  if (!address) return 1;
+  std::string link = absl::StrCat("https://", *address, "/ui/");
+  if (!options.job.empty()) {
+    const auto job = client.FindJob(options.job);
+    if (!job) return 1;
+    const std::string path = PathOf("jobs", (*job)["ID"].Text());
+    absl::StrAppend(&link, absl::StripPrefix(path, "/v1/"), "@",
+                    (*job)["Namespace"].Text());
+  }
+  CliSession& session = client.session();
+  if (!options.no_sign_in) link += UiSignInQuery(session);
+  session.Tell(
+      "If the browser does not trust the server, import the CA that `jaco "
+      "cluster browser-ca` prints.\n");
+  return session.Say(Printable(link) + "\n");
+}
+
+}  // namespace
+
+void AddUiCommands(CommandLine& line) {
+  const auto options = std::make_shared<UiOptions>();
+  AddNamespaced(line, "ui", "Print a link that opens the web UI in a browser",
+                "ui web", WithOptions(options, PrintUiLink))
+      .Option("job", &options->job, "Job or Compose stack to open")
+      .Flag("--no-sign-in", &options->no_sign_in,
+            "Print a link without a one-time token, which is safe to share");
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,133 @@
+// Keeps parts of a page up to date, and marks them when that fails.
+
+import {ApiError, request, sleep} from './api.js';
+import {h, show} from './dom.js';
+import {messageOf} from './format.js';
+import {notice, quiet} from './widgets.js';
+
+// Health produces no events, so everything is also polled at this interval.
+const REFRESH_MS = 3000;
+// The minimum interval between refreshes that events trigger.
+const EVENTS_MS = 700;
+
+const triggers = new EventTarget();
+
+/** Reloads all live data now. */
+export function refresh() {
+  if (!document.hidden) triggers.dispatchEvent(new Event('refresh'));
+}
+
+/**
+ * Calls `update` now and on every refresh, but never concurrently.
+ * @param {() => Promise<void>} update
+ * @param {AbortSignal} signal
+ */
+export function onRefresh(update, signal) {
+  let busy = false;
+  let again = false;
+  const run = async () => {
+    again = busy;
+    if (busy || signal.aborted) return;
+    busy = true;
+    await update().finally(() => busy = false);
+    if (again) setTimeout(run, EVENTS_MS);
+  };
+  triggers.addEventListener('refresh', run, {signal});
+  return run();
+}
+
+/**
+ * Returns whether repeating the request would give the same error.
+ * @param {unknown} error
+ */
+export function isPermanent(error) {
+  return !(error instanceof ApiError) || [400, 403, 404].includes(error.status);
+}
+
+/** @param {unknown} error */
+export function errorNotice(error) {
+  if (!(error instanceof ApiError)) console.error(error);
+  const status = error instanceof ApiError ? error.status : 0;
+  const title = {403: 'Not allowed', 404: 'Not found'}[status] ?? 'Cannot load';
+  return notice(
+      status === 403 ? 'info' : 'warn', h('b', {}, `${title}: `),
+      messageOf(error));
+}
+
+/**
+ * Appends an element to `parent` that shows the latest result of `load`. While
+ * `load` fails temporarily, the old content stays and is marked as stale.
+ * @template T
+ * @param {HTMLElement} parent
+ * @param {AbortSignal} signal
+ * @param {() => Promise<T>} load
+ * @param {(data: T, redraw: () => void) => import('./dom.js').Child} draw
+ */
+export function live(parent, signal, load, draw) {
+  const warning = h('div', {class: 'stale-warning'});
+  const content = h('div', {class: 'stack'}, quiet('Loading…'));
+  parent.append(warning, content);
+  let loaded = '';
+  return onRefresh(async () => {
+    try {
+      const data = await load();
+      if (signal.aborted) return;
+      const redraw = () => show(content, draw(data, redraw));
+      redraw();
+      loaded = new Date().toLocaleTimeString('sv');
+      show(warning);
+    } catch (error) {
+      if (isPermanent(error)) loaded = '';
+      if (!loaded) show(content, errorNotice(error));
+      show(
+          warning,
+          loaded &&
+              notice(
+                  'warn', `This data is from ${loaded}: ${messageOf(error)}`));
+    }
+  }, signal);
+}
+
+/**
+ * Refreshes after events until the stream ends. Browsers allow six connections
+ * to a server, so only the window that has the focus holds a stream.
+ * @param {AbortSignal} signal
+ */
+async function followEvents(signal) {
+  const stream = new AbortController();
+  const stop = () => stream.abort();
+  signal.addEventListener('abort', stop, {signal: stream.signal});
+  window.addEventListener('blur', stop, {signal: stream.signal});
+  try {
+    const query = {stale: true, namespace: '*'};
+    const {body} =
+        await request('event/stream', {query, signal: stream.signal});
+    const reader = /** @type {ReadableStream} */ (body).getReader();
+    let due = 0;
+    for (let piece; !(piece = await reader.read()).done;) {
+      const now = performance.now();
+      if (piece.value.length <= '{}\n'.length || now < due) continue;
+      due = now + EVENTS_MS;
+      setTimeout(refresh, EVENTS_MS);
+    }
+  } finally {
+    stop();
+  }
+}
+
+/**
+ * Triggers refreshes until `signal` aborts.
+ * @param {AbortSignal} signal
+ */
+export async function keepRefreshing(signal) {
+  const timer = setInterval(refresh, REFRESH_MS);
+  signal.addEventListener('abort', () => clearInterval(timer));
+  document.addEventListener('visibilitychange', refresh, {signal});
+  for (; !signal.aborted; await sleep(REFRESH_MS)) {
+    try {
+      if (document.hasFocus()) await followEvents(signal);
+    } catch (error) {
+      if (error instanceof ApiError && isPermanent(error)) return;
+    }
+  }
+}

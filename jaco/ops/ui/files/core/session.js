@@ -1,0 +1,104 @@
+// Signing in and out, and what the user may do. Permissions only decide which
+// controls are shown; the server checks every request.
+
+import {read, request, send, timeout, TOKEN_KEY} from './api.js';
+import {refresh} from './live.js';
+
+const SESSION_TIMEOUT_MS = 3000;
+const PERMISSIONS_MAX_AGE_MS = 60e3;
+
+/** @type {{Identity: string, Operator: boolean, Capabilities: string[]}?} */
+let user = null;
+/** @type {Map<string, {names: string[], at: number, done: Promise<void>}>} */
+const scopes = new Map();
+
+export function identity() {
+  return user?.Identity ?? '';
+}
+
+/** Reads who is signed in. Fails if the token is no longer valid. */
+export async function loadUser() {
+  user = await read('acl/permissions', {namespace: '*'});
+}
+
+/**
+ * Reads the capabilities for a job or namespace, unless they are known.
+ * @param {string} namespace
+ * @param {string} job
+ */
+export async function loadPermissions(namespace, job = '') {
+  if (user?.Operator) return;
+  const key = `${namespace}/${job}`;
+  const scope = scopes.get(key) ?? {names: [], at: 0, done: Promise.resolve()};
+  if (Date.now() - scope.at > PERMISSIONS_MAX_AGE_MS) {
+    scope.at = Date.now();
+    scope.done = read('acl/permissions', {namespace, job})
+                     .then(
+                         ({Capabilities}) => {
+                           scope.names = Capabilities;
+                           refresh();
+                         },
+                         () => {
+                           scope.at = 0;
+                         });
+    scopes.set(key, scope);
+  }
+  await scope.done;
+}
+
+/**
+ * Returns whether the user has a capability, by default for any job. While the
+ * answer is being read, returns false, and then refreshes the page.
+ * @param {string} capability
+ * @param {string} namespace
+ * @param {string} job
+ */
+export function can(capability, namespace = '*', job = '') {
+  if (!user?.Capabilities.includes(capability)) return false;
+  if (user.Operator || namespace === '*') return true;
+  loadPermissions(namespace, job);
+  return Boolean(scopes.get(`${namespace}/${job}`)?.names.includes(capability));
+}
+
+/**
+ * Exchanges a one-time token for a session, which all tabs share.
+ * @param {string} secret
+ */
+export async function redeem(secret) {
+  const response = await request(
+      'acl/token/onetime/exchange',
+      {method: 'POST', body: {OneTimeSecretID: secret}, token: ''});
+  localStorage.setItem(TOKEN_KEY, (await response.json()).Token.SecretID);
+  sessionStorage.removeItem(TOKEN_KEY);
+}
+
+/**
+ * Starts a session, so that the browser need not store `token`. If the cluster
+ * cannot start one, as without a leader, keeps `token` for this tab only.
+ * @param {string} token
+ */
+export async function signIn(token) {
+  await request('acl/permissions', {token, query: {stale: true}});
+  try {
+    const response = await request(
+        'acl/token/onetime',
+        {method: 'POST', token, signal: timeout(SESSION_TIMEOUT_MS)});
+    await redeem((await response.json()).OneTimeToken.OneTimeSecretID);
+  } catch (noSession) {
+    sessionStorage.setItem(TOKEN_KEY, token);
+  }
+}
+
+export function forgetSession() {
+  sessionStorage.removeItem(TOKEN_KEY);
+  localStorage.removeItem(TOKEN_KEY);
+  user = null;
+  scopes.clear();
+}
+
+/** Ends the session in this browser and, if it responds, in the cluster. */
+export async function signOut() {
+  const ended = send('DELETE', 'acl/session').catch(() => {});
+  forgetSession();
+  await ended;
+}

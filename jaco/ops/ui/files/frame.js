@@ -1,0 +1,127 @@
+// The menu, and the banner that warns when the data cannot be trusted.
+
+import {byId, h, show} from './core/dom.js';
+import {plain} from './core/format.js';
+import {href} from './core/location.js';
+import {can, identity} from './core/session.js';
+import {badge, button, link, notice} from './core/widgets.js';
+import {openSearch} from './pages/search.js';
+import {currentPlace} from './router.js';
+
+// The path, title and required capability of each entry, by group.
+const MENU = {
+  '': [['', 'Overview']],
+  'Workloads': [
+    ['jobs', 'Jobs', 'list-jobs'],
+    ['stacks', 'Stacks', 'list-jobs'],
+    ['services', 'Services', 'read-job'],
+    ['ingress', 'Ingress', 'read-job'],
+    ['evaluations', 'Evaluations', 'read-job'],
+  ],
+  'Data': [
+    ['keys', 'Keys', 'keys'],
+    ['variables', 'Variables', 'variables'],
+    ['volumes', 'Volumes', 'read-job'],
+  ],
+  'Cluster': [
+    ['clients', 'Nodes', 'node:read'],
+    ['servers', 'Servers', 'operator:read'],
+    ['timeline', 'Timeline', 'operator:read'],
+    ['log', 'Server log', 'agent:read'],
+  ],
+};
+
+/**
+ * @typedef {object} Connection
+ * @property {any} cluster The latest overview, if the user may read it.
+ * @property {string} updated The time of the last response.
+ * @property {string} failure Why the last request failed, or ''.
+ */
+
+/** @param {string[][]} entries */
+function permitted(entries) {
+  return entries.filter(([, , capability]) => !capability || can(capability));
+}
+
+export function search() {
+  openSearch(permitted(Object.values(MENU).flat())
+                 .map(([path, name]) => ({path, name, kind: 'page'})));
+}
+
+/** @param {import('./core/dom.js').Child} problemCount */
+function menu(problemCount) {
+  const section = currentPlace().section.replace('allocations', 'jobs');
+  const entry = (/** @type {string[]} */[path, title]) =>
+      h('a',
+        {'href': href(path), 'aria-current': path === section ? 'page' : null},
+        title, path === '' && problemCount);
+  return h(
+      'nav', {'aria-label': 'Pages'},
+      Object.entries(MENU).map(([group, all]) => {
+        const entries = permitted(all).map(entry);
+        return [group && entries.length > 0 && h('p', {}, group), entries];
+      }));
+}
+
+/** @param {Connection} connection */
+function banner({cluster, updated, failure}) {
+  if (!failure) {
+    return cluster && !cluster.leader &&
+        notice('bad', h('b', {}, 'This server has no leader. '),
+               'The data may be out of date, and changes fail. ',
+               link('servers', 'Show the servers'));
+  }
+  /** @type {any[]} */
+  const members = cluster?.members ?? [];
+  const others =
+      members.filter(({name}) => name !== cluster.node_name)
+          .map(
+              ({name, address}) =>
+                  [' ',
+                   h('a', {
+                     href:
+                         `${location.protocol}//${address}${location.pathname}`
+                   },
+                     plain(name))]);
+  return notice(
+      'bad',
+      h('b', {}, plain(`No connection to ${cluster?.node_name ?? 'jaco'}: `)),
+      `${failure}. `, updated && `The data is from ${updated}. `, 'Retrying.',
+      others.length > 0 && [' Other servers:', others]);
+}
+
+/**
+ * @param {Connection} connection
+ * @param {() => any} signOut
+ */
+export function showFrame(connection, signOut) {
+  const {cluster, failure} = connection;
+  /** @type {any[]} */
+  const problems = cluster?.problems ?? [];
+  const count = problems.filter(({severity}) => severity !== 'note').length;
+  const broken = problems.some(({severity}) => severity === 'broken');
+  const sidebar = byId('sidebar');
+  const toggle = () => {
+    sidebar.classList.toggle('open');
+    showFrame(connection, signOut);
+  };
+  show(
+      sidebar,
+      h('div', {class: 'brand'}, 'jaco', h('small', {}, cluster?.cluster_name)),
+      button('Search', search, {'id': 'jump', 'aria-keyshortcuts': '/'}),
+      button('Menu', toggle, {
+        'id': 'menu-toggle',
+        'aria-expanded': sidebar.classList.contains('open')
+      }),
+      menu(count > 0 && badge(broken ? 'bad' : 'warn', `${count}`)),
+      h('footer', {},
+        h('small', {}, plain(identity()),
+          cluster && ` on ${cluster.node_name}`),
+        button('Sign out', signOut)));
+  show(byId('banner'), banner(connection));
+  document.body.classList.toggle('offline', failure !== '');
+  const {section, id} = currentPlace();
+  const state = failure ? 'Offline: ' : broken ? 'Broken: ' : '';
+  document.title = `${state}${id || section || 'overview'} · jaco ${
+      cluster?.cluster_name ?? ''}`;
+}

@@ -1,0 +1,108 @@
+// The table of allocations on the pages of jobs and nodes.
+
+import {h} from '../core/dom.js';
+import {age, plain} from '../core/format.js';
+import {compareText} from '../core/list.js';
+import {can} from '../core/session.js';
+import {badge, link, linkButton, toolbar} from '../core/widgets.js';
+
+import {healthRank, replicaOf} from './health.js';
+import {isActive, isStack, newestFirst} from './job_model.js';
+
+/**
+ * Returns the health of a current replica, and the status of any other.
+ * @param {any} alloc
+ * @return {string}
+ */
+export function stateOf(alloc) {
+  return alloc.replica?.health ?? alloc.ClientStatus;
+}
+
+/**
+ * Returns the allocations with their `replica` verdicts, the worst first and
+ * the replaced ones last.
+ * @param {any[]} allocations
+ * @param {any} report
+ */
+export function withVerdicts(allocations, report) {
+  const all = newestFirst(allocations)
+                  .map((one) => ({...one, replica: replicaOf(report, one.ID)}));
+  const current = all.filter((one) => one.replica);
+  current.sort(
+      (a, b) => healthRank(stateOf(a)) - healthRank(stateOf(b)) ||
+          compareText(a.Name, b.Name));
+  const rest = all.filter((one) => !one.replica);
+  rest.sort((a, b) => Number(isActive(b)) - Number(isActive(a)));
+  return [...current, ...rest];
+}
+
+/** @param {any} alloc */
+export function stateBadges(alloc) {
+  // A process that runs is not necessarily healthy, so it is not green.
+  const state = stateOf(alloc);
+  return [
+    badge(state === 'running' ? 'info' : state, state),
+    alloc.DeploymentStatus?.Canary && badge('canary')
+  ];
+}
+
+/** @param {any} alloc */
+function restartsOf(alloc) {
+  return Object.values(alloc.TaskStates ?? {})
+      .reduce((sum, task) => sum + task.Restarts, 0);
+}
+
+/** @param {any} alloc */
+function toolLinks({ID, Namespace, JobID, ClientStatus, replica}) {
+  const query = {task: replica?.task};
+  return toolbar(
+      can('read-logs', Namespace, JobID) &&
+          linkButton(`allocations/${ID}/logs`, 'Logs', query),
+      can('alloc-exec', Namespace, JobID) && ClientStatus === 'running' &&
+          linkButton(`allocations/${ID}/exec`, 'Shell', query));
+}
+
+/**
+ * @param {any[]} items The result of `withVerdicts`.
+ * @param {any} job The job of all items, or null on a node's page.
+ * @return {import('../core/list.js').List}
+ */
+export function allocationList(items, job) {
+  const stack = Boolean(job && isStack(job));
+  const row = (/** @type {any} */ one) => [
+      [
+        link(`allocations/${one.ID}`, one.Name),
+        h('small', {class: 'mono'}, one.ID.slice(0, 8))
+      ],
+      [
+        stateBadges(one),
+        h('small', {class: stateOf(one) === 'failing' && 'reason'},
+          plain(one.replica?.why || one.DesiredDescription))
+      ],
+      job ? link(`clients/${one.NodeID}`, one.NodeName) : one.Namespace,
+      one.JobVersion + Number(stack),
+      restartsOf(one),
+      age(one.CreateTime),
+      toolLinks(one),
+  ];
+  return {
+    noun: 'allocations',
+    items,
+    text: (one) => `${one.ID} ${one.Name} ${one.NodeName}`,
+    filters: {
+      status: stateOf,
+      group: (one) => one.TaskGroup,
+      node: (one) => one.NodeName
+    },
+    sorts: {
+      Name: (one) => one.Name,
+      Restarts: restartsOf,
+      Created: (one) => one.CreateIndex
+    },
+    columns: [
+      'Name', 'Status', job ? 'Node' : 'Namespace',
+      stack ? 'Revision' : 'Version', 'Restarts', 'Created', ''
+    ],
+    row,
+  };
+}

@@ -1,0 +1,246 @@
+// The editor that plans and runs a job file or a Compose file.
+
+import {get, optional, send} from '../core/api.js';
+import {confirmAction} from '../core/dialog.js';
+import {h, show} from '../core/dom.js';
+import {messageOf, plain, withCode} from '../core/format.js';
+import {jobPath, navigate} from '../core/location.js';
+import {button, crumbs, field, heading, link, notice, quiet, toolbar} from '../core/widgets.js';
+
+import {isStack, jobApi, jobLink, qualified} from './job_model.js';
+import {planJob, planView} from './plan.js';
+import {definitionJson, readSource, variablesOf} from './versions.js';
+
+const JOB_EXAMPLE = `job "hello" {
+  group "hello" {
+    task "hello" {
+      driver = "docker"
+      config {
+        image   = "busybox:1"
+        command = "sh"
+        args    = ["-c", "while sleep 1; do date; done"]
+      }
+    }
+  }
+}
+`;
+const STACK_EXAMPLE = `services:
+  web:
+    image: nginx:alpine
+    ports: ["8080:80"]
+`;
+
+/** @typedef {Record<string, string>} Draft The form's values by name. */
+/** @typedef {{job: any, warnings: string[], submission: object}} Parsed */
+
+/** @type {Map<string, Draft>} Text that was not submitted, by page. */
+const drafts = new Map();
+
+/**
+ * @param {Draft} draft
+ * @return {Promise<Parsed>}
+ */
+async function parseJob({source, variables, namespace}) {
+  const json = source.trimStart().startsWith('{');
+  const parsed = json ?
+      JSON.parse(source) :
+      await send(
+          'PUT', 'jobs/parse', {JobHCL: source, Variables: variables},
+          {namespace});
+  const job = parsed.Job ?? parsed;
+  return {
+    job: {...job, Namespace: namespace || job.Namespace || 'default'},
+    warnings: [],
+    submission:
+        {Source: source, Variables: variables, Format: json ? 'json' : 'hcl2'},
+  };
+}
+
+/**
+ * Translates a Compose file. An existing stack stays on its network.
+ * @param {Draft} draft
+ * @return {Promise<Parsed>}
+ */
+async function parseStack({source, variables, env, project}) {
+  const files = {Name: project, Compose: source, Overlay: variables, Env: env};
+  let parsed = await send('PUT', 'compose/parse', files);
+  /** @type {{ID: string, TaskGroups: any[]}?} */
+  const deployed = await optional(get(jobApi(parsed.Job)));
+  if (deployed && !isStack(deployed)) {
+    throw new Error(`The job ${deployed.ID} is not a stack. Use another name.`);
+  }
+  const tasks = deployed?.TaskGroups.flatMap((group) => group.Tasks) ?? [];
+  if (tasks.some(
+          (task) =>
+              JSON.stringify(task.Templates ?? []).includes('nomadVar'))) {
+    throw new Error(
+        'This stack has stored secrets or registry logins. ' +
+        'Update it with `jaco apply`, or edit its definition.');
+  }
+  if (tasks.some((task) => task.Driver !== 'docker')) {
+    parsed = await send('PUT', 'compose/parse', {...files, HostNetwork: true});
+  }
+  return {
+    job: parsed.Job,
+    warnings: parsed.Warnings ?? [],
+    submission: {Source: source, Variables: variables, Format: 'compose'},
+  };
+}
+
+/**
+ * Shows the plan, and submits the job unless it has changed since the plan.
+ * @param {Parsed} parsed
+ * @param {any} edited The job as it was when the editor opened, or null.
+ */
+async function planAndRun({job, warnings, submission}, edited) {
+  const plan = await planJob(job);
+  const {JobModifyIndex} = plan;
+  if (edited?.ID === job.ID && edited.JobModifyIndex !== JobModifyIndex) {
+    warnings.push('The job has changed since you opened the editor.');
+  }
+  return confirmAction({
+    title: `${JobModifyIndex ? 'Update' : 'Create'} ${
+        qualified(job.ID, job.Namespace)}?`,
+    body: planView(plan, warnings),
+    verb: 'Run',
+    run: async () => {
+      const body = {
+        Job: job,
+        Submission: submission,
+        EnforceIndex: true,
+        JobModifyIndex
+      };
+      await send('PUT', 'jobs', body, {namespace: job.Namespace});
+      drafts.delete(location.pathname);
+      navigate(jobPath(job.ID, job.Namespace));
+      return `Submitted ${job.ID}.`;
+    },
+  });
+}
+
+/**
+ * Returns a text area that can also be filled from a file.
+ * @param {string} label
+ * @param {string} name
+ * @param {Draft} draft
+ * @param {string} example If given, this is the main file.
+ */
+function fileField(label, name, draft, example = '') {
+  const area =
+      h('textarea', {
+        name,
+        'rows': example ? 20 : 3,
+        'required': Boolean(example),
+        'wrap': 'off',
+        'spellcheck': 'false',
+        'autocapitalize': 'none',
+        'aria-label': label,
+      },
+        draft[name]);
+  const fill = (/** @type {string} */ text) => {
+    area.value = text;
+    area.dispatchEvent(new Event('input', {bubbles: true}));
+  };
+  const onchange = async (/** @type {any} */ {target}) => {
+    for (const file of target.files) fill(await file.text());
+    chooser.value = '';
+  };
+  const chooser = h('input', {type: 'file', hidden: true, onchange});
+  return [
+    h('h2', {}, label,
+      toolbar(
+          example && !draft[name] &&
+              button('Insert an example', () => fill(area.value + example)),
+          button('Open a file', () => chooser.click()))),
+    chooser, area
+  ];
+}
+
+/** @param {Draft} draft */
+function stackFields(draft) {
+  return [
+    field('Name', h('input', {
+            name: 'project',
+            value: draft.project,
+            required: true,
+            autocapitalize: 'none'
+          })),
+    fileField('compose.yaml', 'source', draft, STACK_EXAMPLE),
+    fileField('jaco.yaml (optional)', 'variables', draft),
+    fileField('.env (optional; enter it again for each update)', 'env', draft),
+    quiet(withCode(
+        'Builds, secrets and mounted project files need `jaco apply`.')),
+  ];
+}
+
+/** @param {Draft} draft */
+function jobFields(draft) {
+  return [
+    fileField('Job file (HCL or JSON)', 'source', draft, JOB_EXAMPLE),
+    fileField('HCL variables (optional)', 'variables', draft),
+    field('Namespace', h('input', {
+            name: 'namespace',
+            value: draft.namespace,
+            placeholder: 'As in the job file',
+            autocapitalize: 'none'
+          })),
+  ];
+}
+
+/**
+ * @param {any} job
+ * @param {any} source
+ * @return {Draft}
+ */
+function draftOf(job, source) {
+  return {
+    source: source?.Source ?? definitionJson(job),
+    variables: variablesOf(source),
+    namespace: job.Namespace,
+    project: job.ID,
+  };
+}
+
+/** @type {import('../router.js').Page} */
+export async function editorPage(root, {section, id, namespace, tab}) {
+  const job = tab === 'edit' ? await get(jobApi({ID: id}), {namespace}) : null;
+  const source = job && await readSource(job);
+  const stack = job ? source?.Format === 'compose' : section === 'stacks';
+  const page = location.pathname;
+  const saved = drafts.get(page);
+  const draft = saved ?? (job ? draftOf(job, source) : {});
+  const failure = h('div', {role: 'alert'});
+  const values = () =>
+      /** @type {Draft} */ (Object.fromEntries(new FormData(form)));
+  const plan = async () => {
+    if (!form.reportValidity()) return;
+    show(failure);
+    try {
+      await planAndRun(await (stack ? parseStack : parseJob)(values()), job);
+    } catch (error) {
+      show(failure, notice('bad', withCode(messageOf(error))));
+    }
+  };
+  const discard = () => {
+    drafts.delete(page);
+    navigate(job ? jobPath(id, namespace) : section);
+  };
+  /** @type {HTMLFormElement} */
+  const form =
+      h('form', {
+        class: 'card',
+        oninput: () => drafts.set(page, values()),
+        onsubmit: (event) => event.preventDefault(),
+      },
+        (stack ? stackFields : jobFields)(draft));
+  show(
+      root,
+      crumbs(
+          stack ? link('stacks', 'Stacks') : link('jobs', 'Jobs'),
+          job && jobLink(id, namespace)),
+      heading(
+          job ? plain(`Edit ${id}`) : `Run a ${stack ? 'stack' : 'job'}`,
+          button('Discard', discard), button('Plan', plan, {class: 'primary'})),
+      saved && notice('info', 'This is the draft that you left earlier.'),
+      failure, form);
+}

@@ -1,0 +1,124 @@
+// Reads and shows the server's verdicts. The web UI never judges health itself.
+
+import {optional, read} from '../core/api.js';
+import {h} from '../core/dom.js';
+import {counted, plain, withCode} from '../core/format.js';
+import {href, jobPath} from '../core/location.js';
+import {can} from '../core/session.js';
+import {badge, collapsed, gauge, link, linkButton, toneOf} from '../core/widgets.js';
+
+const PROBLEMS_SHOWN = 5;
+const WORST_FIRST =
+    ['failing', 'degraded', 'starting', 'healthy', 'complete', 'stopped'];
+/** @type {Record<string, string>} */
+const SEVERITIES = {
+  broken: 'Broken',
+  warning: 'Warning',
+  note: 'Note'
+};
+
+/** @param {string} health */
+export function healthRank(health) {
+  return WORST_FIRST.indexOf(health);
+}
+
+/**
+ * Returns the health of a job and its replicas, or undefined.
+ * @param {string} job
+ * @param {string} namespace
+ */
+export async function readJobHealth(job, namespace) {
+  return (await optional(read('jobs/health', {namespace, job})))?.jobs[0];
+}
+
+/**
+ * Returns job stubs, each with its `report` and its `health` as a word.
+ * @param {string} namespace
+ * @param {string} prefix
+ * @return {Promise<any[]>}
+ */
+export async function readJobs(namespace = '*', prefix = '') {
+  const [jobs, health] = await Promise.all([
+    read('jobs', {namespace, prefix, meta: true}),
+    optional(read('jobs/health', {namespace})),
+  ]);
+  const reports = new Map();
+  for (const one of health?.jobs ?? []) {
+    reports.set(jobPath(one.id, one.namespace), one);
+  }
+  for (const job of jobs) {
+    job.report = reports.get(jobPath(job.ID, job.Namespace));
+    job.health = job.report?.health ?? job.Status;
+  }
+  return jobs;
+}
+
+/**
+ * Returns the verdict on an allocation, or undefined if it has been replaced.
+ * @param {{replicas: any[]}|undefined} report
+ * @param {string} id
+ */
+export function replicaOf(report, id) {
+  return report?.replicas?.find(({allocation}) => allocation === id);
+}
+
+/** @param {{healthy: number, desired: number}|undefined} counts */
+export function healthyGauge(counts) {
+  if (!counts?.desired) return null;
+  const {healthy, desired} = counts;
+  return gauge(healthy, desired, `${healthy} of ${desired}`, 'good');
+}
+
+/**
+ * Returns one badge with a count for each distinct state.
+ * @param {string[]} states
+ */
+export function tally(states) {
+  return [...new Set(states)].map(
+      (state) => badge(
+          state, `${states.filter((one) => one === state).length} ${state}`));
+}
+
+/**
+ * @param {any} problem
+ * @param {boolean} onJobPage If true, the page has the replicas and actions.
+ */
+function problemNotice(problem, onJobPage) {
+  const {severity, what, next, job, namespace} = problem;
+  const path = problem.link?.replace('/ui/', '');
+  /** @type {any[]} */
+  const replicas = onJobPage ? [] : problem.replicas ?? [];
+  const text =
+      h('div', {}, h('b', {}, SEVERITIES[severity]), ' ', withCode(what),
+        replicas.slice(0, 2).map(
+            ({allocation, name, node, why}) =>
+                h('p', {}, link(`allocations/${allocation}`, name),
+                  plain(` on ${node}: ${why}`))),
+        next && !problem.replicas?.length &&
+            h('p', {class: 'quiet'}, 'Next: ', withCode(next)));
+  const [first] = problem.replicas ?? [];
+  return h(
+      'div', {class: `problem notice ${toneOf(severity)}`}, text,
+      first && can('read-logs', namespace, job) &&
+          linkButton(
+              `allocations/${first.allocation}/logs`, 'Read logs',
+              {task: first.task}),
+      path && !onJobPage && href(path) !== location.pathname &&
+          linkButton(path, job ? 'Open job' : 'Open'));
+}
+
+/**
+ * @param {any[]} problems
+ * @param {boolean} onJobPage
+ */
+export function problemList(problems = [], onJobPage = false) {
+  const notices = problems.map((one) => problemNotice(one, onJobPage));
+  const rest = notices.splice(PROBLEMS_SHOWN);
+  return h(
+      'div', {'class': 'stack', 'id': 'problems', 'data-key': 'problems'},
+      notices,
+      rest.length > 0 &&
+          collapsed(
+              counted(rest.length, 'more problem'),
+              h('div', {class: 'stack'}, rest)));
+}

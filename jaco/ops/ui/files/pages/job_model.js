@@ -1,0 +1,77 @@
+// Facts about the JSON of jobs and allocations.
+
+import {jobPath} from '../core/location.js';
+import {link} from '../core/widgets.js';
+
+/** @param {any} job */
+export function isStack(job) {
+  return Boolean(job.Meta?.['jaco.compose']);
+}
+
+/**
+ * Returns whether the job only launches other jobs.
+ * @param {any} job
+ */
+export function isParent(job) {
+  return !job.ParentID && Boolean(job.Periodic || job.ParameterizedJob);
+}
+
+/** @param {any} job */
+export function typeOf(job) {
+  if (isStack(job)) return 'stack';
+  if (!isParent(job)) return job.Type;
+  return job.ParameterizedJob ? 'parameterized' : 'periodic';
+}
+
+/**
+ * Names a version as the job's commands do. Revisions of stacks count from 1.
+ * @param {any} job
+ * @param {number} version
+ */
+export function versionName(job, version = job.Version) {
+  return isStack(job) ? `revision ${version + 1}` : `version ${version}`;
+}
+
+/**
+ * Returns the job's path in the API.
+ * @param {{ID: string}} job
+ * @param {string} rest
+ */
+export function jobApi(job, rest = '') {
+  return `job/${encodeURIComponent(job.ID)}${rest}`;
+}
+
+/**
+ * Returns `name`, followed by its namespace unless that is the default one.
+ * @param {string} name
+ * @param {string} namespace
+ */
+export function qualified(name, namespace) {
+  return namespace === 'default' ? name : `${name} (${namespace})`;
+}
+
+/**
+ * @param {string} id
+ * @param {string} namespace
+ */
+export function jobLink(id, namespace) {
+  return link(jobPath(id, namespace), qualified(id, namespace));
+}
+
+/** @param {any} alloc */
+export function isActive(alloc) {
+  return ['pending', 'running'].includes(alloc.ClientStatus);
+}
+
+/** @param {any[]} rows */
+export function newestFirst(rows) {
+  return [...rows].sort((a, b) => b.CreateIndex - a.CreateIndex);
+}
+
+/**
+ * Returns the image or the command of a task.
+ * @param {any} task
+ */
+export function programOf(task) {
+  return task.Config?.image ?? task.Config?.command ?? task.Driver;
+}

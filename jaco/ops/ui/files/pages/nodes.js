@@ -1,0 +1,264 @@
+// The list of nodes, and the page of a node.
+
+import {ApiError, optional, read, send} from '../core/api.js';
+import {confirmAction} from '../core/dialog.js';
+import {h} from '../core/dom.js';
+import {age, counted, moment, plain, size, withCode} from '../core/format.js';
+import {compareText, listCard} from '../core/list.js';
+import {live} from '../core/live.js';
+import {can} from '../core/session.js';
+import {badge, button, card, checkbox, crumbs, facts, field, gauge, heading, link, notice, picker, table, tabs} from '../core/widgets.js';
+import {mountNodeUsage} from '../tools/charts.js';
+
+import {allocationList, withVerdicts} from './allocation_list.js';
+import {problemList} from './health.js';
+import {isActive} from './job_model.js';
+
+const NODE_COLUMNS = [
+  'Name', 'Status', 'Datacenter', 'Allocations', 'Reserved CPU',
+  'Reserved memory'
+];
+// In seconds.
+const DEADLINES = [
+  ['3600', 'After 1 hour'], ['600', 'After 10 minutes'], ['-1', 'At once'],
+  ['0', 'Never']
+];
+
+/** @param {any} node */
+export function nodeState(node) {
+  if (node.Status !== 'ready') return node.Status;
+  if (node.Drain) return 'draining';
+  return node.SchedulingEligibility === 'eligible' ? 'ready' : 'ineligible';
+}
+
+/** Returns all nodes, each with the `active` allocations that may be read. */
+async function readNodes() {
+  /** @type {[any[], any[]?]} */
+  const [nodes, allocations] = await Promise.all([
+    read('nodes', {resources: true}),
+    optional(read(
+        'allocations', {namespace: '*', resources: true, task_states: false})),
+  ]);
+  const byId = new Map(nodes.map((node) => [node.ID, {...node, active: []}]));
+  for (const one of allocations?.filter(isActive) ?? []) {
+    byId.get(one.NodeID)?.active.push(one);
+  }
+  return [...byId.values()].sort((a, b) => compareText(a.Name, b.Name));
+}
+
+/** @param {{active: any[], Resources: any}} node */
+function reservations({active, Resources: {CPU, MemoryMB}}) {
+  const tasks = active.flatMap(
+      (one) => Object.values(one.AllocatedResources?.Tasks ?? {}));
+  const cpu = tasks.reduce((sum, task) => sum + task.Cpu.CpuShares, 0);
+  const memory = tasks.reduce((sum, task) => sum + task.Memory.MemoryMB, 0);
+  return [
+    gauge(cpu, CPU, `${cpu} of ${CPU} MHz`),
+    gauge(
+        memory, MemoryMB,
+        `${size(memory * 2 ** 20)} of ${size(MemoryMB * 2 ** 20)}`),
+  ];
+}
+
+/** @param {any} node */
+function nodeRow(node) {
+  return [
+    [link(`clients/${node.ID}`, node.Name), h('small', {}, node.Address)],
+    badge(nodeState(node)), node.Datacenter, node.active.length,
+    ...reservations(node)
+  ];
+}
+
+/** @type {import('../router.js').Page} */
+export function nodesPage(root, place, signal) {
+  root.append(heading('Nodes'));
+  /** @type {Omit<import('../core/list.js').List, 'items'>} */
+  const list = {
+    noun: 'nodes',
+    text: (node) => `${node.Name} ${node.ID} ${node.Address}`,
+    filters: {
+      status: nodeState,
+      datacenter: (node) => node.Datacenter,
+      pool: (node) => node.NodePool,
+      class: (node) => node.NodeClass,
+      version: (node) => node.Version,
+    },
+    sorts: {
+      Name: (node) => node.Name,
+      Status: nodeState,
+      Allocations: (node) => node.active.length
+    },
+    columns: NODE_COLUMNS,
+    row: nodeRow,
+  };
+  return live(
+      root, signal, readNodes,
+      (items, redraw) => listCard({...list, items}, redraw));
+}
+
+/** @param {any} node */
+async function drain(node) {
+  /** @type {string[]} */
+  const warnings =
+      (await read(`node/${node.ID}/drain/plan`)).DataWarnings ?? [];
+  return confirmAction({
+    title: `Drain ${node.Name}?`,
+    body: [
+      `This stops ${counted(node.active.length, 'allocation')} here. ` +
+          'Replacements start on other nodes, if those have capacity.',
+      warnings.map((text) => notice('warn', withCode(text))),
+      field(
+          'Stop allocations that have not moved',
+          picker('deadline', DEADLINES, '')),
+      checkbox('keep', 'Keep system jobs running'),
+    ],
+    verb: 'Drain',
+    danger: true,
+    run: async (form) => {
+      const DrainSpec = {
+        Deadline: Number(form.get('deadline')) * 1e9,
+        IgnoreSystemJobs: form.has('keep')
+      };
+      await send('PUT', `node/${node.ID}/drain`, {DrainSpec});
+      return `Draining ${node.Name}.`;
+    },
+  });
+}
+
+/** @param {any} node */
+function nodeButtons(node) {
+  const eligible = node.SchedulingEligibility === 'eligible';
+  const Eligibility = eligible ? 'ineligible' : 'eligible';
+  const verb = node.Drain ? 'Stop the drain' : `Mark ${Eligibility}`;
+  const action = {
+    title: `${verb}: ${node.Name}`,
+    body: eligible ? 'The node keeps its allocations, but gets no new ones.' :
+                     'The node can get new allocations again.',
+    verb,
+    run: () => node.Drain ?
+        send('PUT', `node/${node.ID}/drain`, {MarkEligible: true}) :
+        send('PUT', `node/${node.ID}/eligibility`, {Eligibility}),
+  };
+  return [
+    button(verb, () => confirmAction(action)),
+    !node.Drain && button('Drain', () => drain(node), {class: 'danger'})
+  ];
+}
+
+/** @param {any} node */
+function summaryView(node) {
+  const [cpu, memory] = reservations(node);
+  const deadline = node.DrainStrategy?.ForceDeadline;
+  return [
+    problemList(node.problems),
+    node.Drain &&
+        notice(
+            'warn',
+            `Draining, with ${
+                counted(node.active.length, 'allocation')} left. `,
+            deadline && ['The deadline is ', age(deadline), '.']),
+    card(
+        '', facts({
+          'ID': h('span', {class: 'mono', title: node.ID}, node.ID.slice(0, 8)),
+          'Address': node.NodeResources.Networks[0].IP,
+          'Datacenter': node.Datacenter,
+          'Pool': node.NodePool,
+          'Class': node.NodeClass,
+          'Mesh subnet': node.Mesh?.Subnet,
+          'Reserved CPU': cpu,
+          'Reserved memory': memory,
+        })),
+  ];
+}
+
+/** @param {any} node */
+function detailsView(node) {
+  const drivers =
+      Object.entries(node.Drivers)
+          .map(
+              ([name, one]) =>
+                  [name, badge(one.Healthy ? 'healthy' : 'unavailable'),
+                   !one.Healthy && one.HealthDescription]);
+  const volumes =
+      Object.entries(node.HostVolumes)
+          .map(([
+                 name, one
+               ]) => [name, one.Path, one.ReadOnly ? 'read-only' : 'writable']);
+  return [
+    card('Drivers', table(['Driver', 'Status', 'Reason'], drivers)),
+    volumes.length > 0 &&
+        card('Volumes', table(['Name', 'Path', 'Access'], volumes)),
+    ['Meta', 'Attributes'].map(
+        (name) => card(
+            name, table(['Name', 'Value'], Object.entries(node[name] ?? {})))),
+  ];
+}
+
+/** @param {any} node */
+function eventsView(node) {
+  const rows = [...node.Events].reverse().map(
+      (one) => [moment(one.Timestamp), one.Subsystem, one.Message]);
+  return card('', table(['Time', 'Subsystem', 'Message'], rows));
+}
+
+/** @param {string} id */
+async function readNode(id) {
+  /** @type {[any, any[], {problems: any[]}|null, {jobs: any[]}]} */
+  const [node, allocations, overview, health] = await Promise.all([
+    read(`node/${id}`),
+    read(`node/${id}/allocations`, {namespace: '*'}),
+    optional(read('cluster/overview')),
+    read('jobs/health', {namespace: '*', node_id: id, replicas: true}),
+  ]);
+  const problems = overview?.problems ?? [];
+  const replicas = health.jobs.flatMap((one) => one.replicas ?? []);
+  for (const one of allocations) one.JobVersion = one.Job.Version;
+  return {
+    ...node,
+    allocations: withVerdicts(allocations, {replicas}),
+    active: allocations.filter(isActive),
+    problems: problems.filter((one) => one.link === `/ui/clients/${id}`),
+  };
+}
+
+/** @type {import('../router.js').Page} */
+export async function nodePage(root, {id, tab}, signal) {
+  /** @type {any[]} */
+  const nodes = await read('nodes', {resources: true});
+  const found = nodes.filter(({ID, Name}) => Name === id || ID.startsWith(id));
+  if (found.length !== 1) {
+    throw new ApiError(404, `${found.length} nodes match ${id}`);
+  }
+  const [{ID}] = found;
+  const view = tab === 'details' ? detailsView :
+      tab === 'events'           ? eventsView :
+                                   summaryView;
+  // The parts above and below the charts share each read.
+  /** @type {Promise<any>?} */
+  let reading = null;
+  const load = () => reading =
+      reading ?? readNode(ID).finally(() => reading = null);
+  live(
+      root, signal, load,
+      (node) =>
+          [crumbs(link('clients', 'Nodes')),
+           heading(
+               [plain(node.Name), badge(nodeState(node))],
+               can('node:write') && nodeButtons(node)),
+           tabs(
+               `clients/${ID}`, {
+                 '': 'Overview',
+                 'events': 'Events',
+                 'details': 'Drivers and attributes'
+               },
+               tab),
+           view(node),
+  ]);
+  if (view !== summaryView) return;
+  const charts = root.appendChild(h('div', {class: 'stack'}));
+  live(
+      root, signal, load,
+      (node, redraw) => listCard(
+          allocationList(node.allocations, null), redraw, 'Allocations'));
+  await mountNodeUsage(charts, {node: await load()}, signal);
+}

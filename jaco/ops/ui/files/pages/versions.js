@@ -1,0 +1,123 @@
+// A job's definition and its earlier versions.
+
+import {optional, read} from '../core/api.js';
+import {h} from '../core/dom.js';
+import {age, plain} from '../core/format.js';
+import {currentQuery, setQuery} from '../core/location.js';
+import {badge, button, card, collapsed, quiet, toolbar} from '../core/widgets.js';
+
+import {may, rollBack} from './job_actions.js';
+import {jobApi, versionName} from './job_model.js';
+import {diffView} from './plan.js';
+
+// Members that describe the state of a job rather than define it.
+const STATE_MEMBERS = [
+  'report', 'Status', 'StatusDescription', 'Stable', 'Stop', 'Version',
+  'VersionTag', 'SubmitTime', 'CreateIndex', 'ModifyIndex', 'JobModifyIndex',
+  'NextLaunch', 'LastSkippedLaunch', 'WaitingGroups'
+];
+// Strings, comments and literals, which look alike in HCL, JSON and YAML.
+const TOKENS =
+    /("(?:[^"\\]|\\.)*"?:?|^\s*(?:#|\/\/).*|\b(?:true|false|\d+)(?=,?$))/;
+
+/**
+ * Returns the file that the job was submitted as, or null.
+ * @param {any} job
+ */
+export function readSource(job) {
+  return optional(read(
+      jobApi(job, '/submission'),
+      {namespace: job.Namespace, version: job.Version}));
+}
+
+/** @param {any} job */
+export function definitionJson(job) {
+  const members =
+      Object.entries(job).filter(([name]) => !STATE_MEMBERS.includes(name));
+  return JSON.stringify(
+      Object.fromEntries(members), (name, value) => value ?? undefined, 2);
+}
+
+/**
+ * Returns the variables of a submission as the text of a variable file.
+ * @param {any} source
+ */
+export function variablesOf(source) {
+  // Lists and maps are already written as HCL.
+  const literal = (/** @type {string} */ text) => ['[', '{'].includes(text[0]) ?
+      text :
+      JSON.stringify(text);
+  const flags = Object.entries(source?.VariableFlags ?? {})
+                    .map(([name, value]) => `${name} = ${literal(value)}`);
+  return [source?.Variables, ...flags].filter(Boolean).join('\n');
+}
+
+/** @param {string} token */
+function highlighted(token) {
+  if (token.startsWith('"')) {
+    return token.endsWith(':') ? token : h('i', {class: 'good'}, token);
+  }
+  return h('i', {class: /^\w/.test(token) && 'info'}, token);
+}
+
+/** @param {string} text */
+function sourceView(text) {
+  const lines = text.trimEnd().split(/\r?\n/).map(
+      (line) => plain(line).split(TOKENS).map(
+          (part, i) => i % 2 ? highlighted(part) : part));
+  return h(
+      'pre', {class: 'source'}, lines.map((line) => h('span', {}, line, '\n')));
+}
+
+/**
+ * @param {any} job
+ * @param {any} source
+ * @param {() => void} redraw
+ */
+export function definitionView(job, source, redraw) {
+  const asJson = !source || currentQuery().view === 'json';
+  const choice = (/** @type {string} */ text, /** @type {boolean} */ json) =>
+      button(text, () => {
+        setQuery({view: json ? 'json' : null});
+        redraw();
+      }, {'aria-pressed': json === asJson});
+  const variables = !asJson && variablesOf(source);
+  return [
+    card(
+        [
+          `Definition of ${versionName(job)}`,
+          source && toolbar(choice('As submitted', false), choice('JSON', true))
+        ],
+        sourceView(asJson ? definitionJson(job) : source.Source)),
+    variables &&
+        card(
+            source.Format === 'compose' ? 'jaco.yaml' : 'Variables',
+            sourceView(variables)),
+  ];
+}
+
+/**
+ * @param {any} job
+ * @param {{Versions: any[], Diffs: any[]?}} history
+ */
+export function versionsView(job, {Versions, Diffs}) {
+  return Versions.map((one, i) => {
+    const title = [
+      versionName(one).replace(/^./, (first) => first.toUpperCase()),
+      i === 0 && badge('current'),
+      one.Stable && badge('stable'),
+      one.Stop && badge('stopped'),
+      one.VersionTag && badge('', plain(one.VersionTag.Name)),
+      h('small', {}, age(one.SubmitTime)),
+      i > 0 && !one.Stop && may(job, 'revert-job') &&
+          toolbar(
+              button('Roll back to this', () => rollBack(job, one.Version))),
+    ];
+    return card(
+        title,
+        Diffs?.[i] ?
+            diffView(Diffs[i]) :
+            quiet('This is the oldest version that the cluster keeps.'),
+        collapsed('Full definition', h('pre', {}, plain(definitionJson(one)))));
+  });
+}
