@@ -113,6 +113,7 @@ schemas:
   AclTokenRequest:
     {AccessorID: 'text?', Name: 'text?', Type: text, Policies: 'Names?', Global: 'bool?',
      ExpirationTTL: 'text?', ExpirationTime: 'time?'}
+  AclRole: {ID: 'text?', Name: text, Description: 'text?', Policies: [{Name: text}]}
   AclToken:
     {AccessorID: text, SecretID: text, Name: text, Type: text, Policies: 'Names?', Global: bool,
      CreateTime: time, ExpirationTime: 'time?', CreateIndex: int, ModifyIndex: int}

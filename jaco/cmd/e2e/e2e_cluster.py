@@ -51,6 +51,19 @@ class Server(Host):
                           *flags)
     return str(json.loads(issued)['token'])
 
+  def one_time_token(self, token: str) -> str:
+    answer = self.ask(token, 'POST', '/v1/acl/token/onetime')
+    return str(answer.body['OneTimeToken']['OneTimeSecretID'])
+
+  def exchange(self, one_time: str) -> Answer:
+    return self.ask(None, 'POST', '/v1/acl/token/onetime/exchange',
+                    {'OneTimeSecretID': one_time})
+
+  def sign_in(self, token: str) -> str:
+    """Returns the secret of a new browser session."""
+    answer = self.exchange(self.one_time_token(token))
+    return str(answer.body['Token']['SecretID'])
+
 
 def job(name: str, script: str, **resources: int) -> Dict[str, Any]:
   """Returns the PUT /v1/jobs body for a service job with one task."""
