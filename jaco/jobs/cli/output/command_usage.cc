@@ -13,7 +13,7 @@ namespace {
 std::string FetchUsageRows(JobClient& client, const std::string& target,
                            absl::FunctionRef<Rows(const Json&)> rows_of) {
   const auto outcome = client.Call({"GET", target});
-  if (outcome.http_status == 403 || outcome.http_status == 404 ||
+  if (outcome.http_status == 403 || HasCode(outcome, ErrorCode::kNotFound) ||
       outcome.http_status == 501) {
     return "";
   }
