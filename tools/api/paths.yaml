@@ -79,8 +79,17 @@ access:
     GET /v1/acl/token/{accessor}: [Returns a token without its secret., {query: read, at: /v1/acl/token/$ACCESSOR, out: AclToken}]
     PUT /v1/acl/token/{accessor}: ['Changes the name, type and policies of a token.', {at: /v1/acl/token/$ACCESSOR, in: AclTokenRequest, body: '{"AccessorID": "$ACCESSOR", "Name": "reader", "Type": "client", "Policies": ["reader", "logs"]}', out: AclToken}]
     DELETE /v1/acl/token/{accessor}: [Revokes a token., {at: /v1/acl/token/$ACCESSOR}]
+    PUT /v1/acl/role: [Creates an ACL role., {in: AclRole, body: '{"Name": "team", "Policies": [{"Name": "reader"}]}', out: AclRole}]
+    GET /v1/acl/roles: [Lists the ACL roles that the caller may read., {query: list, out: [AclRole]}]
+    GET /v1/acl/role/name/{name}: [Returns an ACL role by its name., {query: read, at: /v1/acl/role/name/team, out: AclRole}]
+    GET /v1/acl/role/{id}: [Returns an ACL role., {query: read, at: /v1/acl/role/$ROLE, out: AclRole}]
+    PUT /v1/acl/role/{id}: [Replaces an ACL role., {at: /v1/acl/role/$ROLE, in: AclRole, body: '{"ID": "$ROLE", "Name": "readers", "Policies": [{"Name": "reader"}]}', out: AclRole}]
+    DELETE /v1/acl/role/{id}: [Deletes an ACL role., {at: /v1/acl/role/$ROLE}]
     DELETE /v1/acl/policy/{name}: [Deletes a policy., {at: /v1/acl/policy/reader}]
-    GET /v1/acl/roles: [Lists Nomad ACL roles. The list is always empty., {query: read, out: [any]}]
+    GET /v1/acl/permissions: [Returns the caller's main capabilities for a namespace or job., {query: namespace job, out: {Identity: text, Operator: bool, Privileged: bool, ReadOnly: bool, Capabilities: [text]}}]
+    PUT /v1/acl/token/onetime: [Creates a one-time token that is valid for ten minutes., {out: {Index: int, OneTimeToken: {OneTimeSecretID: text, ExpiresAt: time}}}]
+    PUT /v1/acl/token/onetime/exchange: [Exchanges a one-time token for a session of twelve hours., {in: {OneTimeSecretID: text}, body: '{"OneTimeSecretID": "$ONE_TIME"}', out: {Index: int, Token: AclToken}}]
+    DELETE /v1/acl/session: [Ends the caller's session. It has no effect on other tokens., {out: any}]
 
 data:
   title: Keys, variables and events
@@ -246,4 +255,3 @@ other:
     - PUT /v1/search/fuzzy
     - PUT /v1/volume/host/register
     - PUT /v1/volume/csi/{id}
-    - PUT /v1/acl/role

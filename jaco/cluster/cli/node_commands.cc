@@ -159,7 +159,7 @@ void AddJoinCommands(CommandLine& line) {
 
 void AddNodeCommands(CommandLine& line) {
   const auto options = std::make_shared<RemoveOptions>();
-  line.Group("node", "Manage the cluster's nodes");
+  line.Group("node", "Manage servers, and the nodes that run tasks");
   AddJoinCommands(line);
   line.Add("node remove",
            "Remove a server from the cluster. Its agent keeps its tasks: run "

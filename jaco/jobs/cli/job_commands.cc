@@ -35,7 +35,7 @@ void AddJobCommands(CommandLine& line) {
   line.Group("job", "Run services and batch jobs");
   line.Group("alloc",
              "Manage allocations, the instances of a job that run on nodes");
-  line.Group("node", "Manage the cluster's nodes");
+  line.Group("node", "Manage servers, and the nodes that run tasks");
   line.Group("system", "Run maintenance such as garbage collection of jobs");
   AddRunCommands(line);
   AddStatusCommands(line);

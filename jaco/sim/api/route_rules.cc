@@ -36,6 +36,15 @@ constexpr RouteRule kRouteRules[] = {
     {"DELETE /v1/acl/token/{}", "operator", 400},
     {"DELETE /v1/acl/policy/{}", "operator", 400, 0, "namespace=x.y"},
     {"GET /v1/acl/roles", "token"},
+    {"PUT /v1/acl/role", "operator", 400},
+    {"PUT /v1/acl/role/{}", "operator", 400},
+    {"GET /v1/acl/role/{}", "token", 400, 0, "namespace=x.y"},
+    {"GET /v1/acl/role/name/{}", "token", 400, 0, "namespace=x.y"},
+    {"DELETE /v1/acl/role/{}", "operator", 404},
+    {"PUT /v1/acl/token/onetime", "token", 400, kReadOnly, "namespace=x.y"},
+    {"PUT /v1/acl/token/onetime/exchange", "anybody", 400},
+    {"DELETE /v1/acl/session", "token", 200, kReadOnly},
+    {"GET /v1/acl/permissions", "token", 200, kLocalRead},
     // The cluster.
     {"GET /v1/health", "anybody", 200, kJaco | kLocalRead},
     {"GET /v1/version", "token", 200, kJaco | kLocalRead},
@@ -238,7 +247,7 @@ constexpr RouteRule kRouteRules[] = {
     {"PUT /v1/search/fuzzy", "token", 501},
     {"PUT /v1/volume/host/register", "token", 501},
     {"PUT /v1/volume/csi/{}", "token", 501},
-    {"PUT /v1/acl/role", "token", 501},
+
 };
 
 }  // namespace
@@ -246,6 +255,12 @@ constexpr RouteRule kRouteRules[] = {
 bool RouteRule::Allows(const Principal& principal) const {
   if (principal.agent) return access == "agent";
   if (principal.read_only && method() != "GET" && !Is(kReadOnly)) return false;
+  if (principal.read_only &&
+      (access == "alloc-exec" || access == "run-action" ||
+       (access == "read-fs" && principal.is_operator &&
+        !principal.privileged))) {
+    return false;
+  }
   if (access == "token") return true;
   if (access == "server") return false;
   if (access == "socket") return principal.local;

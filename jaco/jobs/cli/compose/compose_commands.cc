@@ -310,7 +310,7 @@ Command WithProjectOptions(Command command, ComposeOptions& options) {
             "Read this compose file; repeat to merge several (default: "
             "compose.yaml and its override file)")
       .Option("-p,--project-name", &project.name,
-              "Set the name of the project and its deployment")
+              "Set the name of the project and its stack")
       .Option("--project-directory", &project.directory,
               "Resolve relative paths here (default: the directory of the "
               "first compose file)")
@@ -338,7 +338,7 @@ void AddComposeCommands(CommandLine& line) {
   const auto options = std::make_shared<ComposeOptions>();
   const char* const wait_help = "Wait until the replicas are healthy";
   WithProjectOptions(
-      line.Add("apply", "Deploy a compose file, or update its deployment",
+      line.Add("apply", "Deploy a compose file, or update its stack",
                "apply jaco.yaml", WithClient(options, Apply)),
       *options)
       .Option(
@@ -372,17 +372,16 @@ void AddComposeCommands(CommandLine& line) {
       .Output()
       .ThisHost();
   AddComposeViewCommands(line);
-  line.Add("rollback",
-           "Roll a compose deployment back to its last healthy revision",
+  line.Add("rollback", "Roll a compose stack back to its last healthy revision",
            "rollback shop", WithClient(options, RollBack))
-      .Required("deployment", &options->deployment, "Deployment name")
+      .Required("deployment", &options->deployment, "Name of the stack")
       .Option("--revision", &options->revision,
               "Roll back to this revision instead")
       .Flag("--wait", &options->wait, wait_help);
   const auto deletion = std::make_shared<DeleteOptions>();
-  line.Add("delete", "Stop and delete a compose deployment", "delete shop",
+  line.Add("delete", "Stop and delete a compose stack", "delete shop",
            WithClient(deletion, DeleteComposed))
-      .Required("deployment", &deletion->deployment, "Deployment name")
+      .Required("deployment", &deletion->deployment, "Name of the stack")
       .Flag("--wait", &deletion->wait, "Wait until the replicas have stopped")
       .Flag("--volumes", &deletion->volumes,
             "Also delete its volumes and their data permanently");

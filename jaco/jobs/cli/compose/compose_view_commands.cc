@@ -374,19 +374,19 @@ int PrintLogs(JobClient& client, const ViewOptions& options) {
 
 void AddComposeViewCommands(CommandLine& line) {
   const auto options = std::make_shared<ViewOptions>();
-  line.Add("status", "Show the status of compose deployments",
-           "status shop/web", WithClient(options, ShowStatus))
+  line.Add("status", "Show the status of compose stacks", "status shop/web",
+           WithClient(options, ShowStatus))
       .Option("deployment", &options->target,
-              "Show only this DEPLOYMENT or DEPLOYMENT/SERVICE")
+              "Show only this STACK or STACK/SERVICE")
       .Flag("-w,--watch", &options->follow,
             "Print the status again after each change")
       .Output();
   line.Add("logs", "Print the logs of a compose service",
            "logs shop/web --follow", WithClient(options, PrintLogs))
       .Required("service", &options->target,
-                "DEPLOYMENT/SERVICE, or DEPLOYMENT for all of its services")
+                "STACK/SERVICE, or STACK for all of its services")
       .Flag("-f,--follow", &options->follow,
-            "Follow the logs until the deployment is deleted")
+            "Follow the logs until the stack is deleted")
       .Option("-n,--tail", &options->tail,
               "Start with this many lines from the end of each log");
 }
