@@ -25,6 +25,7 @@
 #include "jaco/cluster/membership/peer_monitor.h"
 #include "jaco/cluster/membership/removal_guard.h"
 #include "jaco/cluster/operator_service.h"
+#include "jaco/jobs/service/exec/exec_service.h"
 #include "jaco/jobs/service/job_service.h"
 #include "jaco/jobs/service/uploads/upload_service.h"
 #include "jaco/jobs/state/job_state.h"
@@ -127,6 +128,8 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
       node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor,
       &services->Get<Jobs>(), &services->Get<DaemonStatus>()});
   services->Add<ServerGate>(node, &tokens, &bootstrap, &actions);
+  services->Add<ExecService>(node, &services->Get<Jobs>(),
+                             &services->Get<AccessAudit>());
 }
 
 }  // namespace jaco::server

@@ -109,6 +109,10 @@ def operation_of(method: str, path: str, summary: str, details: Json,
                  route: Route, sets: Json) -> Json:
   """Returns one OpenAPI operation, without its tag."""
   status = str(details.get('status', 200))
+  if 'ws_handshake' in details.get('query', ''):
+    success = '101'
+  else:
+    success = status if status < '400' or status == '501' else '200'
   answer = content_of(details['out']) if 'out' in details else {}
   error = 'Error' if route.family == 'jaco' else 'text/plain'
   operation = {
@@ -119,7 +123,7 @@ def operation_of(method: str, path: str, summary: str, details: Json,
       'x-reads': route.reads,
       'parameters': parameters_of(shared(path), details, sets),
       'responses': {
-          status if status < '400' or status == '501' else '200':
+          success:
               {'description': 'The response.', **answer},
           'default': {'description': 'An error.', **content_of(error)}},
       'x-example': {'curl': curl_line(method, path, details, route),

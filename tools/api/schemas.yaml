@@ -5,14 +5,17 @@
 # null or absent. Responses may have more fields than are listed here.
 
 parameters:
+  action: [text, The name of the action.]
   address: [text, 'The address of the other server, as host:port.']
   after: [int, Return only entries with a higher number.]
   all: [bool, Include results from earlier jobs with the same ID.]
+  allocID: [text, The ID of the allocation.]
   cas: [int, 'Check-and-set: write only if the last change was at this index. With 0, write only if the object does not exist.']
   choose: [text, 'COUNT|KEY: return COUNT instances, always the same ones for the same KEY.']
   dc: [text, Return only results in this datacenter.]
   diffs: [bool, Include the differences between versions.]
   filter: [text, A filter expression. Only `Tags contains "TAG"` is supported.]
+  command: [text, 'The program and its arguments, as a JSON array.']
   follow: [bool, Keep streaming until the task exits.]
   force: [bool, 'Remove the server even if the cluster cannot safely lose it, or the volume even if its data cannot be deleted.']
   format: [text, Set to "prometheus" for the Prometheus text format.]
@@ -50,9 +53,11 @@ parameters:
   tag: [text, Return only instances with this tag. May be repeated.]
   task: [text, The name of the task.]
   topic: [text, 'The topic, as TOPIC or TOPIC:KEY. May be repeated.']
+  tty: [bool, Give the command a terminal.]
   type: [text, 'The type of audit event, health check or log to return.']
   version: [int, The version of the job.]
   wait: [text, 'The maximum wait of a blocking query, such as 30s.']
+  ws_handshake: [bool, Read the token from the first WebSocket message.]
 
 # Groups of parameters that are used together.
 sets:

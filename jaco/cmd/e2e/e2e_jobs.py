@@ -109,7 +109,7 @@ class JobsTest(ClusterTest):
   def jaco(self, *arguments: str, given: str = '', code: int = 0) -> str:
     """Runs a command that must exit with `code`; returns its output."""
     done = subprocess.run(
-        [JACO, *arguments, '--socket', self.node.socket], input=given,
+        [JACO, '--socket', self.node.socket, *arguments], input=given,
         text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         timeout=120, check=False)
     print('$ jaco', *arguments, '\n' + done.stdout, file=sys.stderr)

@@ -14,6 +14,7 @@
 #include "jaco/env/task_networks.h"
 #include "jaco/jobs/agent/agent_request_runner.h"
 #include "jaco/jobs/agent/alloc_table.h"
+#include "jaco/jobs/agent/exec/exec_requests.h"
 #include "jaco/jobs/agent/input_fetcher.h"
 #include "jaco/jobs/agent/mesh/view_tracker.h"
 #include "jaco/jobs/agent/server_selector.h"
@@ -113,6 +114,7 @@ class Agent::Impl final : AgentServices {
              const std::optional<jobs::MeshView>& view) {
     server_selector_.emplace(context_);
     agent_requests_.emplace(context_, &alloc_table_, &*server_selector_);
+    exec_.emplace(context_, &alloc_table_, &*server_selector_);
     fetcher_.emplace(context_, &inputs_, &alloc_table_, &*server_selector_);
     outside_.networks->SetServiceSource(ServiceSourceOf(*server_selector_));
     views_.emplace(context_, *server_selector_,
@@ -256,10 +258,12 @@ class Agent::Impl final : AgentServices {
     alloc_table_.Take(work, asked);
     fetcher_->OnWork(wait_ / kLookupsPerPoll);
     for (jobs::AgentRequest& agent_request : *work.mutable_agent_requests()) {
-      agent_requests_->Add(std::move(agent_request));
+      agent_request.has_exec() ? exec_->Add(agent_request)
+                               : agent_requests_->Add(std::move(agent_request));
     }
     if (!std::exchange(registered_, true)) ReportSoon(Duration());
-    if (work.unchanged()) return Poll();
+    // A pause would delay the keystrokes of exec sessions.
+    if (work.unchanged() || exec_->has_sessions()) return Poll();
     poll_timer_ = outside_.loop->After(
         std::min(kPauseByAllocation * work.listed_size(), Wait() / 4),
         [this] { Poll(); });
@@ -356,6 +360,7 @@ class Agent::Impl final : AgentServices {
   AllocTable alloc_table_;
   std::optional<ServerSelector> server_selector_;
   std::optional<AgentRequestRunner> agent_requests_;
+  std::optional<ExecRequests> exec_;
   std::optional<InputFetcher> fetcher_;
   std::optional<ViewTracker> views_;
   std::deque<std::pair<jobs::AgentCall, Servers::Done>> transfers_;

@@ -6,6 +6,7 @@
 #include "jaco/jobs/cli/compose/compose_commands.h"
 #include "jaco/jobs/cli/deployment_commands.h"
 #include "jaco/jobs/cli/drain_commands.h"
+#include "jaco/jobs/cli/exec/exec_commands.h"
 #include "jaco/jobs/cli/host_commands.h"
 #include "jaco/jobs/cli/ingress_commands.h"
 #include "jaco/jobs/cli/inspect_commands.h"
@@ -57,6 +58,7 @@ void AddJobCommands(CommandLine& line) {
            "nodes that are down",
            "system gc", CollectGarbage);
   AddComposeCommands(line);
+  AddExecCommands(line);
 }
 
 }  // namespace jaco::cmd
