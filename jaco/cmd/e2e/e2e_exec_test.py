@@ -216,7 +216,8 @@ class ExecTest(ContainersTest):
         'namespace "default" { capabilities = ["run-action"] }')})
     actor = self.node.token('actor', '--policy', 'act')
     self.assertIn('exec', self.session(web, 'true', actor, 'box').read())
-    for allocation, result in (web, 4), (admin, f'Unknown allocation "{admin}"'):
+    for allocation, result in [(web, 4),
+                               (admin, f'Unknown allocation "{admin}"')]:
       session = Session(self.node, actor, '/v1/job/web/action', task='box',
                         action='greet', allocID=allocation, command='["id"]')
       self.assertEqual(session.read(), result)
