@@ -1,198 +1,300 @@
 #!/usr/bin/python3
-"""Tests the web UI in a browser while servers are killed.
+"""Tests the web UI in a browser, as operators use it.
 
-    e2e_page_test.py JACOD JACO
+    e2e_page_test.py JACOD JACO [TEST...]
 
 Screenshots are written to $TEST_UNDECLARED_OUTPUTS_DIR.
 """
 
-import os
-import sys
-import tempfile
+import pathlib
+import urllib.parse
 
-from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
-from e2e_cluster import job, main
+from e2e_browser import BrowserTest
+from e2e_cluster import main
 from e2e_host import agreed_leader, wait
-from e2e_jobs import JobsTest, task, web
-from e2e_jobs import job as job_file
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..'))
-from sim.browser import start_browser  # noqa: E402
+from e2e_jobs import HTTPD, QUICK, check, fetch, job, served, task, web
 
 MARKUP = '<img src=x onerror=alert(1)>'
+STACK = 'services:\n  web:\n    image: "oci:${IMAGE}"\n'
 
 
-class PageTest(JobsTest):
+def shop(version):
+  """Returns a job whose version 2 breaks once local/full exists."""
+  script = ('(until [ $VERSION = 2 -a -e local/full ]; do sleep 0.2; done; '
+            'echo "FATAL: the cache is full"; rm local/version) & ' + HTTPD)
+  return job('shop', f'count = 2\nupdate {{\n{QUICK}max_parallel = 2\n}}\n' +
+             served('shop', check('http', 'path = "/version"')) +
+             task(script, f'env {{ VERSION = "{version}" }}'))
 
-  def setUp(self):
-    folder = tempfile.TemporaryDirectory()
-    self.addCleanup(folder.cleanup)
-    self.browser = start_browser(folder.name)
-    self.addCleanup(self.browser.quit)
 
-  def run_script(self, script):
-    return self.browser.execute_script('return ' + script)
+class PageTest(BrowserTest):
 
-  def see(self, *texts, within='body'):
-    wait(f'{texts} in {within}', lambda: all(
-        text in self.run_script(f'document.querySelector("{within}").innerText')
-        for text in texts))
+  def act(self, verb):
+    self.click(verb, 'main')
+    self.confirm(verb)
 
-  def press(self, *keys):
-    ActionChains(self.browser).send_keys(*keys).perform()
+  def pictures(self, name):
+    self.assertNotEqual(self.picture(f'{name}-phone', 390, 'dark'),
+                        self.picture(name))
 
-  def follow(self, text):
-    """Follows the link with `text`, using only the keyboard."""
-    self.see(text)
-    for _ in range(40):
-      if self.run_script('document.activeElement.innerText') == text:
-        return self.press(Keys.ENTER)
-      self.press(Keys.TAB)
-    self.fail('Tab does not reach ' + text)
+  def see_names(self, *names):
+    self.until(f'the rows {names}', lambda: self.run_script(
+        '[...document.querySelectorAll("td:first-child a")]'
+        '.map((one) => one.innerText)') == list(names))
 
-  def picture(self, name, width=1200, scheme='light'):
-    self.browser.execute_cdp_cmd('Emulation.setDeviceMetricsOverride', {
-        'width': width, 'height': 850, 'deviceScaleFactor': 1,
-        'mobile': width < 500})
-    self.browser.execute_cdp_cmd('Emulation.setEmulatedMedia', {
-        'features': [{'name': 'prefers-color-scheme', 'value': scheme}]})
-    self.assertLessEqual(
-        self.run_script('document.documentElement.scrollWidth'), width)
-    if folder := os.environ.get('TEST_UNDECLARED_OUTPUTS_DIR'):
-      self.browser.save_screenshot(f'{folder}/{name}.png')
-    return self.run_script('getComputedStyle(document.body).backgroundColor')
+  def test_a_paged_operator_finds_the_cause_and_rolls_back(self):
+    self.begin()
+    self.run_job(shop(1))
+    self.run_job(shop(2))
+    victim = self.running('shop')[0]
+    local, = pathlib.Path(self.node.agent_dir).glob(f'*/{victim["ID"]}/t/local')
+    (local / 'full').write_text('9000 entries\n')
+    link = self.jaco('ui', 'shop').split()[-1]
+    self.assertRegex(link, r'^https://.*/ui/jobs/shop@default\?ott=')
+    self.open_link(link)
+    self.see('degraded', '1 of 2', within='main')
+    self.see(victim['Name'], 'failing', '404', within='tbody tr')
+    self.assertNotIn('ott', self.browser.current_url)
+    self.pictures('failing')
+    self.follow('Read logs')
+    self.see(victim['Name'], 'FATAL: the cache is full')
+    self.picture('logs')
+    self.follow('Shell')
+    self.click('Screen reader')
+    self.click('Connect')
+    self.see('Connected')
+    self.press('cat local/full', Keys.ENTER)
+    self.see('9000 entries')
+    self.picture('shell')
+    self.click('shop', '.crumbs')
+    self.follow('Roll back')
+    self.see('- Env[VERSION]: 2', '+ Env[VERSION]: 1', '2 replicas to replace',
+             within='dialog')
+    self.pictures('roll-back')
+    self.assertEqual(self.get('/v1/job/shop')['Version'], 1)
+    self.confirm('Roll back')
+    wait('both are replaced', lambda: [
+        one['JobVersion'] for one in self.running('shop')] == [2, 2])
+    self.see('healthy', within='h1')
+    self.see('2 of 2', within='dl')
+    self.assertEqual(list(map(fetch, self.passing('shop'))), ['1', '1'])
+    hosts = self.run_script('performance.getEntriesByType("resource")'
+                            '.map((one) => new URL(one.name).host)')
+    self.assertEqual(set(hosts), {urllib.parse.urlsplit(link).netloc})
+    self.check_session(link)
+    self.assert_no_script_errors()
 
-  def open(self, node, token):
-    self.browser.get(f'http://127.0.0.1:{node.port}/')
+  def check_session(self, link):
+    self.browser.switch_to.new_window('tab')
+    self.open_link(self.jaco('ui', '--no-sign-in').split()[-1])
+    self.see('Recently changed jobs')
+    secret = self.run_script('localStorage["jaco-token"]')
+    self.assertEqual(self.node.ask(secret, 'GET', '/v1/jobs').status, 200)
+    self.click('Sign out')
     self.see('Sign in')
-    self.press(token, Keys.ENTER)
+    self.assertIn(self.node.ask(secret, 'GET', '/v1/jobs').status, (401, 403))
+    self.open_link(link)
+    self.see('Cannot sign in with this link')
+
+  def test_actions(self):
+    self.begin()
+    self.open(self.node, self.operator, 'jobs')
+    self.see('There are no jobs')
+    self.assertNotIn(self.operator, self.run_script(
+        'JSON.stringify([localStorage, sessionStorage])'))
+    self.check_run_and_promote()
+    self.check_scale_restart_and_stop()
+    self.check_drain()
+    self.check_stack()
+    self.check_dispatch()
+    self.assert_no_script_errors()
+
+  def plan(self, source):
+    self.paste('[name=source]', source)
+    self.click('Plan')
+
+  def check_run_and_promote(self):
+    self.click('Run a job')
+    self.plan('job "web" {')
+    self.see('Failed to parse job')
+    self.plan(web('a', count=1))
+    self.see('1 replica to create', within='dialog')
+    self.confirm('Run')
+    wait('stable', lambda: self.get('/v1/job/web')['Stable'])
+    self.click('Edit')
+    self.plan(web('b', 'canary = 1', count=1))
+    self.see('+ Env[VERSION]: b', within='dialog')
+    self.confirm('Run')
+    self.see('1 of 1 canaries')
+    self.pictures('canaries')
+    self.act('Promote')
+    self.click('Deployments')
+    self.see('successful', '1, promoted', within='.card')
+    self.click('Definition')
+    self.see('canary = 1')
+    self.click('Versions')
+    self.see('- Env[VERSION]: a', 'Roll back to this')
+
+  def check_scale_restart_and_stop(self):
+    self.click('Overview', '.tabs')
+    self.click('Scale')
+    self.press('2')
+    self.confirm('Scale')
+    self.see('2 of 2', within='dl')
+    self.act('Restart')
+    self.assertEqual([one['TaskStates']['t']['Restarts']
+                      for one in self.running('web')], [1, 1])
+    self.click('Stop')
+    self.confirm('Cancel')
+    self.assertFalse(self.get('/v1/job/web')['Stop'])
+    self.act('Stop')
+    wait('stopped', lambda: not self.running('web'))
+    self.act('Start')
+    self.see('2 of 2', within='dl')
+
+  def check_drain(self):
+    self.click('node-1', 'main')
+    self.click('Drain')
+    self.see('2 allocations', within='dialog')
+    self.press('At once')
+    self.confirm('Drain')
+    wait('drained', lambda: not self.running('web'))
+    self.act('Mark eligible')
+    self.see('ready', within='h1')
+    self.pictures('node')
+
+  def check_stack(self):
+    self.click('Stacks')
+    self.click('Run a stack')
+    self.paste('[name=project]', 'blog')
+    self.paste('[name=variables]', 'services: [{name: web, replicas: 0}]')
+    self.paste('[name=env]', 'IMAGE=one')
+    self.plan(STACK + '    volumes: ["./site:/site"]')
+    self.see('mounts of its own files')
+    on_server = pathlib.Path(self.node.root, 'server.env')
+    on_server.write_text('A=b')
+    self.plan(STACK + f'    env_file: {on_server}')
+    self.see('server.env', within='[role=alert]')
+    self.plan(STACK)
+    self.confirm('Run')
+    self.see('revision 1', 'oci:one')
+    self.click('Edit')
+    self.paste('[name=env]', 'IMAGE=two')
+    self.click('Plan')
+    self.see('+ image: oci:two', within='dialog')
+    self.confirm('Run')
+    self.act('Roll back')
+    self.see('revision 3', 'oci:one')
+    self.assertRegex(self.jaco('status', 'blog'), r'blog +3 ')
+    self.act('Stop')
+    self.act('Purge')
+    self.see('There are no stacks')
+
+  def check_dispatch(self):
+    self.run_job(job('greet', task('echo "hello $NOMAD_META_who"'),
+                     'type = "batch"\n'
+                     'parameterized { meta_required = ["who"] }'))
+    self.press('/', 'gree', Keys.ENTER)
+    self.click('Dispatch')
+    self.press('you')
+    self.confirm('Dispatch')
+    self.see('greet/dispatch-', 'complete', within='h1')
+    self.click('Logs', '.tabs')
+    self.see('hello you')
+
+  def test_lists_links_and_permissions(self):
+    self.begin()
+    self.jaco('namespace', 'apply', 'dev')
+    self.run_job(web(MARKUP, count=1), '--namespace', 'dev')
+    self.run_job(job('nightly', task('echo done'), 'type = "batch"\n'
+                     'periodic { crons = ["0 0 29 2 *"] }'))
+    child = self.jaco('job', 'periodic', 'force', 'nightly',
+                      '--wait').split('"')[1]
+    self.open(self.node, self.node.token('page', '--read-only'), 'jobs')
+    self.see_names('nightly', 'web (dev)')
+    self.paste('[type=search]', 'we')
+    self.see_names('web (dev)')
+    self.run_job(job('weighty', task(':', memory=10**6)), '--detach')
+    self.see_names('weighty', 'web (dev)')
+    self.press('i')  # The refresh has kept the focus and the text.
+    self.see_names('weighty')
+    self.follow('weighty')
+    self.see('1 node without capacity: memory')
+    self.assertEqual(self.text('main button'), '')
+    self.browser.back()
+    self.see_names('weighty')
+    allocation = self.get('/v1/allocations?namespace=dev')[0]['ID']
+    for path, text in {
+        'jobs/web@dev/definition': MARKUP,
+        'jobs/nightly': '0 0 29 2 *',
+        f'jobs/{child}@default': child,
+        f'allocations/{allocation[:8]}': '200 OK',
+        '#/job/web/dev': 'web.g[0]',
+        f'#/allocation/{allocation}': 'Task t',
+        'services': '1 of 1',
+        'services/web@dev': allocation[:8],
+        'clients': 'ready',
+        'clients/node-1/details': 'raw_exec',
+        'evaluations?status=blocked': 'cannot be placed',
+        'volumes': 'There are no volumes',
+        'ingress': 'No job has an HTTPS route',
+        'log': 'raft: term',
+        'jobs/gone@default': 'Not found',
+    }.items():
+      self.browser.execute_script(
+          'history.pushState(null, "", arguments[0]);'
+          'dispatchEvent(new Event("popstate"))', self.base + path)
+      self.see(text, within='main')
+      self.assertEqual(self.run_script('document.images.length'), 0)
+    self.node.command('token', 'revoke', 'page')
+    self.see('Sign in')
+    self.check_a_token_for_one_namespace()
+    self.assert_no_script_errors()
+
+  def check_a_token_for_one_namespace(self):
+    self.node.ask(self.operator, 'PUT', '/v1/acl/policy/dev', {
+        'Name': 'dev', 'Rules': 'namespace "dev" { policy = "write" }\n'
+                                'namespace "default" { policy = "read" }'})
+    self.open(self.node, self.node.token('dev', '--policy', 'dev'))
+    self.click('web (dev)')
+    self.see('Stop', 'Scale')
+    self.assertNotIn('Nodes', self.text('#sidebar'))
+    self.click('Jobs')
+    self.click('weighty')
+    self.see('Reserved per replica')
+    self.assertEqual(self.text('main button'), '')
 
   def test_servers_are_killed(self):
     nodes = self.cluster(3)
     leader = agreed_leader(nodes)
     node, other = (one for one in nodes if one is not leader)
-    self.open(node, 'wrong')
-    self.see('the token is not known')
-    self.press(f' "{node.token("page", "--read-only")}" ', Keys.ENTER)
-    self.see('live', 'free', '3 of 3')
-    files = self.run_script('performance.getEntries().filter('
-                            '(one) => one.name.includes("://"))'
-                            '.map((one) => [one.name, one.decodedBodySize])')
-    self.assertTrue(all(f':{node.port}/' in name for name, _ in files), files)
-    self.assertLess(sum(size for name, size in files if '/ui/' in name), 300e3)
-    self.assertNotEqual(self.picture('well'),
-                        self.picture('dark', 1200, 'dark'))
+    token = node.token('page', '--read-only')
+    self.open(node, 'wrong', 'servers')
+    self.see('token', within='[role=alert]')
+    self.press(f' "{token}" ', Keys.ENTER)
+    self.see('free', '3 of 3')
     leader.kill()
     self.see(f'Broken {leader.name} at', 'one more fails', within='#problems')
-    self.assertIn('Broken', self.browser.title)
-    self.picture('member-down')
-    self.picture('phone', 360, 'dark')
-    self.follow('Timeline')
+    wait('the title warns', lambda: 'Broken' in self.browser.title)
+    self.click('Timeline')
     self.see(f'{agreed_leader([node, other]).name} elected in term', 'Joined')
-    self.picture('timeline')
     other.kill()
+    self.see('no leader', within='#banner')
+    self.run_script('localStorage.clear(), sessionStorage.clear()')
+    self.open(node, token)
     self.see('no leader', within='#problems')
-    self.follow('Cluster')
-    self.see('none', 'down', within='#view')
-    self.picture('no-leader')
+    self.pictures('no-leader')
     node.kill()
-    self.see('does not respond to the web UI', 'no events', other.name)
-    self.picture('silent')
+    self.see('No connection', 'The data is from', other.name, within='#banner')
+    self.see(other.name, within='main')
+    self.picture('offline')
     for one in nodes:
       one.start()
-    self.see('live')
-    wait('it is well', lambda: 'Broken' not in self.browser.title)
-
-  def test_deployments_and_children(self):
-    self.begin()
-    self.run_job(web('a'))
-    self.run_job(web('b', 'canary = 1'))
-    self.run_job(job_file('nightly', task('echo done'), 'type = "batch"\n'
-                          'periodic { crons = ["0 0 29 2 *"] }'))
-    child = self.jaco('job', 'periodic', 'force', 'nightly',
-                      '--wait').split('"')[1]
-    self.open(self.node, self.node.token('page', '--read-only'))
-    self.follow('Jobs')
-    self.see('batch, periodic', 'Children: 1 finished')
-    self.picture('kinds')
-    self.follow('nightly')
-    self.see('Next launch', '0 0 29 2 *')
-    self.picture('parent')
-    self.follow(child)
-    self.see('Parent', '1 complete')
-    self.follow('Jobs')
-    self.follow('web')
-    self.see('1 of 1 canaries', 'jaco job promote web')
-    self.picture('canaries')
-    self.picture('canaries-phone', 360)
-    self.jaco('job', 'promote', 'web')
-    self.see('successful', '2 of 2', '1, promoted')
-    self.run_job(web('c', path='/missing'), '--detach')
-    self.see('Deployment of version 2')
-    self.jaco('deployment', 'fail', self.get('/v1/job/web/deployment')['ID'])
-    self.see('have a failed deployment', 'jaco job revert web')
-    self.picture('failed')
-    self.browser.get(f'{self.browser.current_url.split("#")[0]}#/allocation/' +
-                     self.passing('web')[0]['AllocID'])
-    self.see('Checks', 'passing', '200 OK')
-    self.picture('checks')
-    self.jaco('namespace', 'apply', 'dev')
-    self.run_job(web('d', count=1), '--namespace', 'dev')
-    self.follow('Jobs')
-    self.follow('web (dev)')
-    self.see('Job web (dev)', 'Deployment of version 0', '1 of 1')
-
-  def test_jobs_keys_and_variables(self):
-    node = self.server('node-1')
-    node.has_agent = True
-    self.form([node])
-    self.open(node, node.token('page'))
-    self.follow('Jobs')
-    self.see('There are no such jobs')
-    node.ask(self.operator, 'PUT', '/v1/jobs',
-             job('web', f'echo "{MARKUP}"; sleep 60'))
-    node.ask(self.operator, 'PUT', '/v1/jobs', job('big', ':', CPU=10**7))
-    self.see('1 running', '1 queued', 'cannot be placed on any node')
-    self.picture('jobs')
-    self.follow('big')
-    self.see('1 without capacity: cpu')
-    self.follow('Jobs')
-    self.follow('web')
-    self.follow(node.call('GET', '/v1/allocations')[1][0]['ID'][:8])
-    self.see(MARKUP, 'Started')
-    self.picture('allocation', 1200, 'dark')
-    node.command('job', 'stop', 'web')
-    node.command('kv', 'put', 'grüße/' + MARKUP, MARKUP)
-    node.command('kv', 'put', 'other', 'b')
-    self.follow('Keys')
-    self.see('other')
-    self.picture('keys')
-    self.run_script('document.querySelector("main input").focus()')
-    self.press('grü')
-    node.command('kv', 'put', 'newer', 'b')
-    self.see('newer')
-    self.press(Keys.ENTER)
-    wait('one key', lambda: self.run_script(
-        'document.querySelectorAll("tbody tr").length') == 1)
-    self.follow('grüße/' + MARKUP)
-    self.see('Key grüße/', 'Changed at')
-    self.picture('key', 360)
-    self.assertEqual(self.run_script('document.images.length'), 0)
-    self.follow('Variables')
-    node.command('var', 'put', 'shop/db', 'a=b')
-    self.see('shop/db')
-    self.picture('variables')
-    self.follow('Log')
-    self.see('raft: term')
-    self.picture('log')
-    ours = [line for line in self.browser.get_log('browser')
-            if not line['message'].startswith('chrome')]
-    self.assertEqual([line for line in ours
-                      if line['source'] != 'network'], [])
-    node.command('token', 'revoke', 'page')
-    self.see('was revoked', 'Sign in')
+    self.see('3 healthy')
+    wait('the banner goes', lambda: not self.text('#banner'))
+    self.assert_no_script_errors()
 
 
 if __name__ == '__main__':
