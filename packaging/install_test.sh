@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the packages on a fresh Debian 12, which has nothing of the build's,
 # and does there what the README shows: a cluster is formed, survives SIGKILL and
-# is taken off the host without a trace.
+# is taken off the host without a trace. manual_test.py also boots that system.
 #
 #   install_test.sh PACKAGE...
 #
@@ -9,8 +9,8 @@
 # temporary directory; its servers are in a network of their own.
 set -euo pipefail
 
-if ((EUID != 0)) || ! command -v mmdebstrap >/dev/null; then
-  echo 'install_test: needs root and mmdebstrap' >&2
+if ((EUID != 0)) || ! hash mmdebstrap systemd-nspawn; then
+  echo 'install_test: needs root, mmdebstrap and systemd-container' >&2
   exit 1
 fi
 
@@ -106,6 +106,15 @@ wait "$server" || fail "SIGTERM ended jacod with $?"
 USE
 echo 'install_test: using them'
 in_root --net -- bash /use.sh
+
+echo 'install_test: following the manual under systemd'
+in_root -- apt-get install --yes --no-install-recommends curl dbus etcd-client \
+  iproute2 python3 systemd-resolved systemd-sysv >"$root/install.log" 2>&1 || {
+  cat "$root/install.log"
+  exit 1
+}
+here="$(dirname "$0")"
+PYTHONPATH="$here/../jaco/cmd/e2e" unshare --mount --net "$here/manual_test.py" "$root"
 
 echo 'install_test: removing them'
 in_root -- apt-get -o Dpkg::Use-Pty=0 purge --yes jaco jaco-sim >/dev/null
