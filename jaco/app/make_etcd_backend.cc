@@ -33,6 +33,8 @@ net::EtcdBackend MakeEtcdBackend(const net::EtcdWireSettings& settings,
             // job names.
             std::erase_if(*metrics, [](const Metric& metric) {
               return metric.name.starts_with("nomad_") ||
+                     metric.name.starts_with("jaco_alloc_") ||
+                     metric.name.starts_with("jaco_volume_") ||
                      metric.name.ends_with("_problem") ||
                      metric.name.starts_with("jaco_service_");
             });

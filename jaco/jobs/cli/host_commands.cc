@@ -15,6 +15,7 @@
 #include "jaco/jobs/cli/output/command_devices.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/cli/output/command_usage.h"
 
 namespace jaco::cmd {
 namespace {
@@ -181,6 +182,7 @@ int ShowHost(JobClient& client, const std::string& name) {
       HealthReport::Fetch(client, "?namespace=*&replicas=true&node_id=" + id);
   return client.Say(absl::StrCat(
       FormatHostHead(*host, LoadsOf(*all)[id]),
+      Section("Measured usage", FetchHostUsage(client, *host)),
       Section("Allocations", FormatAllocations(*all, absl::Now(), report)),
       Section("Devices", FormatHostDevices(*host, *all)),
       Section("Volumes", FormatHostVolumes(*host)),

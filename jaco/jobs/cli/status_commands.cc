@@ -19,6 +19,7 @@
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/cli/output/command_usage.h"
 
 namespace jaco::cmd {
 namespace {
@@ -303,11 +304,13 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
                 PathOf("client/allocation", (*one)["ID"].Text(), "/checks"));
   if (!checks) return 1;
   const auto report = HealthReport::FetchJob(client, (*one)["JobID"].Text());
-  std::string text = FormatAllocationHead(*one, report.OfAllocation(*one)) +
-                     Section("Ports", FormatPorts(*one)) +
-                     Section("Devices", FormatAllocatedDevices(*one)) +
-                     Section("Volumes", FormatMountedVolumes(*one)) +
-                     Section("Checks", FormatChecks(*checks));
+  std::string text =
+      FormatAllocationHead(*one, report.OfAllocation(*one)) +
+      Section("Measured usage", FetchAllocationUsage(client, *one)) +
+      Section("Ports", FormatPorts(*one)) +
+      Section("Devices", FormatAllocatedDevices(*one)) +
+      Section("Volumes", FormatMountedVolumes(*one)) +
+      Section("Checks", FormatChecks(*checks));
   for (const auto& [name, task] : (*one)["TaskStates"].Members()) {
     text += FormatTask(*one, name, task);
   }

@@ -188,11 +188,6 @@ void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
     return AcceptAgentRequest(std::move(*call.mutable_agent_request()),
                               std::move(done));
   }
-  if (call.full_disks()) {
-    return done(
-        Answer(usage_.FullDisks(JobTablesOf(*node_), node_->env().clock->Now())
-                   .SerializeAsString()));
-  }
   if (!call.collect()) {
     return done(MakeError(ErrorCode::kValidationFailed,
                           "the leader does not support this request"));

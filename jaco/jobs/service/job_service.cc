@@ -302,20 +302,7 @@ void JobService::Send(jobs::AgentRequest agent_request,
 
 std::vector<jobs::FullDisk> JobService::KnownFullDisks() const {
   if (!leader_.IsLeader()) return {};
-  return FullDisksIn(
-      agent_endpoint_.usage().FullDisks(tables(), node_->env().clock->Now()));
-}
-
-void JobService::ListFullDisks(Reply<std::vector<jobs::FullDisk>> reply) {
-  if (leader_.IsLeader() || !node_->state().Has(fsm::Feature::kOperations))
-    return reply(KnownFullDisks());
-  jobs::LeaderCall call;
-  call.set_full_disks(true);
-  AskLeader<inspect::FullDisks>(
-      call, [reply = std::move(reply)](
-                const absl::StatusOr<inspect::FullDisks>& disks) mutable {
-        disks.ok() ? reply(FullDisksIn(*disks)) : reply(disks.status());
-      });
+  return agent_endpoint_.usage().FullDisks(tables(), node_->env().clock->Now());
 }
 
 void JobService::CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) {

@@ -39,7 +39,6 @@ class JobService final : public Jobs {
   void Send(jobs::AgentRequest agent_request,
             Reply<jobs::AgentRequestResult> reply) override;
   std::vector<jobs::FullDisk> KnownFullDisks() const override;
-  void ListFullDisks(Reply<std::vector<jobs::FullDisk>> reply) override;
   void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override;
   void Serve(const Caller& caller, jobs::AgentCall call,
              Reply<jobs::Work> reply) override;

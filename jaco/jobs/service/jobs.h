@@ -97,10 +97,6 @@ class Jobs : public Service {
   // Returns up to 1,000 nearly full disks of ready nodes, fullest first. Agents
   // report to the leader, so the result is empty on other servers.
   virtual std::vector<jobs::FullDisk> KnownFullDisks() const { return {}; }
-  // Asks the leader for its KnownFullDisks, without waiting for an election.
-  virtual void ListFullDisks(Reply<std::vector<jobs::FullDisk>> reply) {
-    reply(KnownFullDisks());
-  }
 
   // Asks the leader to collect garbage regardless of its age. Calls `done` once
   // the collection has started.

@@ -112,7 +112,7 @@ class ChunkStream final : public BodyStream {
   std::string Heartbeat() override {
     return fetcher_->cursor().IsFramed() ? "{}" : "";
   }
-  bool IsBroken() const {
+  bool IsBroken() const override {
     return fetcher_->cursor().IsDownload() && !fetcher_->HasSentAll();
   }
 

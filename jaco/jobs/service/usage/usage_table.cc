@@ -14,10 +14,8 @@ namespace {
 constexpr Duration kUsageLifetime = Seconds(60);
 constexpr size_t kStoredUsageBytesMax = 512 << 10;
 constexpr uint32_t kFullPercentMin = 80;
-constexpr int kFullDisksMax = 1'000;
+constexpr size_t kFullDisksMax = 1'000;
 constexpr size_t kUsageSeriesMax = 2'000;  // Of each metric.
-
-using DiskFullness = inspect::FullDisks::Disk;
 
 uint32_t UsedPercentOf(uint64_t used, uint64_t total) {
   if (total == 0) return 0;
@@ -25,37 +23,37 @@ uint32_t UsedPercentOf(uint64_t used, uint64_t total) {
 }
 
 // As in df, the blocks that are reserved for root do not count as space.
-DiskFullness FullnessOf(const jobs::Host& host,
-                        const inspect::FileSystemUsage& usage) {
-  DiskFullness disk;
-  disk.set_host_id(host.id());
-  disk.set_percent(
+jobs::FullDisk FullnessOf(const jobs::Host& host,
+                          const inspect::FileSystemUsage& usage) {
+  jobs::FullDisk disk;
+  disk.host_id = host.id();
+  disk.percent =
       std::max(UsedPercentOf(usage.used_bytes(),
                              usage.used_bytes() + usage.available_bytes()),
-               UsedPercentOf(usage.used_inodes(), usage.inodes())));
-  disk.set_free_bytes(usage.available_bytes());
+               UsedPercentOf(usage.used_inodes(), usage.inodes()));
+  disk.free_bytes = usage.available_bytes();
   return disk;
 }
 
 // Returns nullopt unless tasks on `host` can write to the volume.
-std::optional<DiskFullness> FullnessOf(const jobs::JobTables& tables,
-                                       const jobs::Host& host,
-                                       const inspect::VolumeUsage& usage) {
-  DiskFullness disk = FullnessOf(host, usage.file_system());
+std::optional<jobs::FullDisk> FullnessOf(const jobs::JobTables& tables,
+                                         const jobs::Host& host,
+                                         const inspect::VolumeUsage& usage) {
+  jobs::FullDisk disk = FullnessOf(host, usage.file_system());
   if (usage.id().empty()) {
     const auto* fixed = jobs::FindStaticVolume(host.facts(), usage.name());
     if (fixed == nullptr || fixed->read_only()) return std::nullopt;
-    disk.set_volume_name(fixed->name());
+    disk.volume_name = fixed->name();
     return disk;
   }
   const jobs::Volume* volume = tables.FindVolume(usage.id());
   if (volume == nullptr || volume->host_id() != host.id()) return std::nullopt;
-  disk.set_volume_id(volume->id());
-  disk.set_volume_name(volume->name());
+  disk.volume_id = volume->id();
+  disk.volume_name = volume->name();
   if (const uint64_t limit = volume->capacity_max_bytes(); limit > 0) {
     const uint64_t used = std::min(usage.used_bytes(), limit);
-    disk.set_percent(std::max(disk.percent(), UsedPercentOf(used, limit)));
-    disk.set_free_bytes(std::min(disk.free_bytes(), limit - used));
+    disk.percent = std::max(disk.percent, UsedPercentOf(used, limit));
+    disk.free_bytes = std::min(disk.free_bytes, limit - used);
   }
   return disk;
 }
@@ -79,7 +77,7 @@ class UsageGauges {
         usage.disk().available_bytes(), labels);
     Add("jaco_node_disk_used_ratio",
         "How full a node's disk for allocations is, from 0 to 1.",
-        FullnessOf(host, usage.disk()).percent() / 100.0, labels);
+        FullnessOf(host, usage.disk()).percent / 100.0, labels);
     for (const auto& volume : usage.volumes()) AddVolume(host, volume, labels);
     for (const auto& one : usage.allocations()) AddAllocation(host, one);
   }
@@ -111,9 +109,9 @@ class UsageGauges {
     if (!disk) return;
     const jobs::Volume* row = tables_.FindVolume(usage.id());
     labels.emplace_back("namespace", row == nullptr ? "" : row->name_space());
-    labels.emplace_back("volume", disk->volume_name());
+    labels.emplace_back("volume", disk->volume_name);
     Add("jaco_volume_used_ratio", "How full a volume is, from 0 to 1.",
-        disk->percent() / 100.0, labels);
+        disk->percent / 100.0, labels);
     if (!usage.has_used_bytes()) return;
     Add("jaco_volume_used_bytes", "Size of the files in a volume.",
         usage.used_bytes(), labels);
@@ -184,12 +182,11 @@ void UsageTable::ForEachNode(const jobs::JobTables& tables, Instant now,
   }
 }
 
-inspect::FullDisks UsageTable::FullDisks(const jobs::JobTables& tables,
-                                         Instant now) const {
-  inspect::FullDisks full;
-  auto& disks = *full.mutable_disks();
-  const auto add = [&disks](const std::optional<DiskFullness>& disk) {
-    if (disk && disk->percent() >= kFullPercentMin) *disks.Add() = *disk;
+std::vector<jobs::FullDisk> UsageTable::FullDisks(const jobs::JobTables& tables,
+                                                  Instant now) const {
+  std::vector<jobs::FullDisk> disks;
+  const auto add = [&disks](const std::optional<jobs::FullDisk>& disk) {
+    if (disk && disk->percent >= kFullPercentMin) disks.push_back(*disk);
   };
   ForEachNode(tables, now,
               [&](const jobs::Host& host, const inspect::NodeUsage& usage) {
@@ -198,11 +195,11 @@ inspect::FullDisks UsageTable::FullDisks(const jobs::JobTables& tables,
                   add(FullnessOf(tables, host, volume));
               });
   std::stable_sort(disks.begin(), disks.end(),
-                   [](const DiskFullness& a, const DiskFullness& b) {
-                     return a.percent() > b.percent();
+                   [](const jobs::FullDisk& a, const jobs::FullDisk& b) {
+                     return a.percent > b.percent;
                    });
-  while (disks.size() > kFullDisksMax) disks.RemoveLast();
-  return full;
+  disks.resize(std::min(disks.size(), kFullDisksMax));
+  return disks;
 }
 
 void UsageTable::Collect(const jobs::JobTables& tables, Instant now,
@@ -213,16 +210,6 @@ void UsageTable::Collect(const jobs::JobTables& tables, Instant now,
                 gauges.AddNode(host, usage);
               });
   gauges.MoveTo(metrics);
-}
-
-std::vector<jobs::FullDisk> FullDisksIn(const inspect::FullDisks& message) {
-  std::vector<jobs::FullDisk> disks;
-  disks.reserve(message.disks_size());
-  for (const DiskFullness& disk : message.disks()) {
-    disks.push_back({disk.host_id(), disk.volume_id(), disk.volume_name(),
-                     disk.percent(), disk.free_bytes()});
-  }
-  return disks;
 }
 
 }  // namespace jaco::server

@@ -22,8 +22,9 @@ class UsageTable {
   // Stores a serialized NodeUsage, unless it is empty, invalid or too large.
   void Put(const std::string& host_id, const std::string& report, Instant now);
 
-  inspect::FullDisks FullDisks(const jobs::JobTables& tables,
-                               Instant now) const;
+  // See Jobs::KnownFullDisks.
+  std::vector<jobs::FullDisk> FullDisks(const jobs::JobTables& tables,
+                                        Instant now) const;
   void Collect(const jobs::JobTables& tables, Instant now,
                Metrics* metrics) const;
 
@@ -40,8 +41,6 @@ class UsageTable {
   std::map<std::string, Report> reports_;  // By node ID.
   Instant next_sweep_;
 };
-
-std::vector<jobs::FullDisk> FullDisksIn(const inspect::FullDisks& message);
 
 }  // namespace jaco::server
 

@@ -36,10 +36,10 @@ TEST(UsageTableTest, ListsTheFullWritableDisksOfTheReportingNode) {
   table.Put("h", "\xff", Instant());
   table.Put("purged", report.SerializeAsString(), Instant());
   std::string text;
-  for (const auto& disk : FullDisksIn(table.FullDisks(tables, Instant())))
+  for (const auto& disk : table.FullDisks(tables, Instant()))
     absl::StrAppend(&text, disk.volume_name, "=", disk.percent, " ");
   EXPECT_EQ(text, "own=100 inodes=90 =85 ");
-  EXPECT_EQ(table.FullDisks(tables, Instant() + Seconds(60)).disks_size(), 0);
+  EXPECT_EQ(table.FullDisks(tables, Instant() + Seconds(60)).size(), 0U);
 }
 
 }  // namespace
