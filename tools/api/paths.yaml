@@ -161,7 +161,15 @@ jobs:
     GET /v1/job/{id}/actions: [Lists the actions of a job., {query: namespace, at: /v1/job/web/actions, out: [{Name: text, Command: text, Args: [text], TaskName: text, TaskGroupName: text}]}]
     GET /v1/job/{id}/action: ['Runs an action in a task, over a WebSocket.', {query: namespace allocID task action tty ws_handshake, at: '/v1/job/web/action?allocID=$ALLOCATION&task=web&action=missing', status: 404}]
     GET /v1/client/fs/logs/{id}: [Returns the log of a task., {query: namespace task type origin offset plain follow, at: '/v1/client/fs/logs/$ALLOCATION?task=web&type=stdout&plain=true', out: text/plain}]
-    GET /v1/client/allocation/{id}/stats: [Returns placeholder statistics for an allocation. Resource usage is not measured., {query: namespace, at: /v1/client/allocation/$ALLOCATION/stats, out: any}]
+    GET /v1/client/fs/ls/{id}: [Lists a directory of an allocation., {query: namespace path, at: '/v1/client/fs/ls/$ALLOCATION?path=web', out: [FileInfo]}]
+    GET /v1/client/fs/stat/{id}: [Describes a file of an allocation., {query: namespace path, at: '/v1/client/fs/stat/$ALLOCATION?path=web', out: FileInfo}]
+    GET /v1/client/fs/cat/{id}: [Returns a file of an allocation., {query: namespace path, at: '/v1/client/fs/cat/$ALLOCATION?path=alloc/logs/web.stdout.0', out: text/plain}]
+    GET /v1/client/fs/readat/{id}: [Returns up to `limit` bytes of a file., {query: namespace path offset limit, at: '/v1/client/fs/readat/$ALLOCATION?path=alloc/logs/web.stdout.0&offset=1&limit=3', out: text/plain}]
+    GET /v1/client/fs/stream/{id}: ['Streams a file in frames, and follows it by default.', {query: namespace path offset origin follow, at: '/v1/client/fs/stream/$ALLOCATION?path=alloc/logs/web.stdout.0&follow=false', out: any}]
+    GET /v1/client/allocation/{id}/stats: [Returns the measured resource usage of an allocation., {query: namespace, at: /v1/client/allocation/$ALLOCATION/stats, out: {ResourceUsage: any, Tasks: any, DiskBytes: 'int?'}}]
+    GET /v1/client/allocation/{id}/stats/history: [Returns the usage of an allocation over time., {query: namespace range, at: /v1/client/allocation/$ALLOCATION/stats/history, out: UsageHistory}]
+    GET /v1/client/stats: [Returns the measured resource usage of a node and its volumes., {query: node_id, at: '/v1/client/stats?node_id=$HOST', out: {Memory: any, CPU: [any], AllocDirStats: any, Volumes: [any]}}]
+    GET /v1/client/stats/history: [Returns the usage of a node over time., {query: node_id range, at: '/v1/client/stats/history?node_id=$HOST&range=day', out: UsageHistory}]
     PUT /v1/client/allocation/{id}/signal: [Sends a signal to the tasks of an allocation., {query: namespace, at: /v1/client/allocation/$ALLOCATION/signal, in: {Signal: text, Task: 'text?'}, body: '{"Signal": "SIGCONT"}'}]
     PUT /v1/client/allocation/{id}/restart: [Restarts the tasks of an allocation., {query: namespace, at: /v1/client/allocation/$ALLOCATION/restart, in: {TaskName: 'text?'}}]
     GET /v1/allocation/{id}/checks: ['Returns the health checks of an allocation, by ID.', {query: namespace read, at: /v1/allocation/$ALLOCATION/checks, out: {'*': Check}}]
@@ -243,12 +251,6 @@ other:
     - GET /v1/job/{id}/action
     - PUT /v1/deployment/unblock/{id}
     - GET /v1/client/allocation/{id}/exec
-    - GET /v1/client/fs/cat/{id}
-    - GET /v1/client/fs/ls/{id}
-    - GET /v1/client/fs/readat/{id}
-    - GET /v1/client/fs/stat/{id}
-    - GET /v1/client/fs/stream/{id}
-    - GET /v1/client/stats
     - GET /v1/client/gc
     - GET /v1/client/metadata
     - PUT /v1/client/metadata

@@ -37,6 +37,8 @@ parameters:
   number: [int, 'The position of the chunk, counted from 0.']
   offset: [int, The offset in bytes from the origin.]
   origin: [text, 'Where the offset is counted from: start or end.']
+  path: [text, A path in the allocation's directory.]
+  range: [text, 'The length of the history: hour or day.']
   passing: [bool, Return only healthy instances.]
   per_page: [int, The maximum number of results per page.]
   plain: [bool, Return raw bytes instead of JSON frames.]
@@ -175,6 +177,8 @@ schemas:
   VolumeRequest:
     {Name: text, ID: 'text?', Namespace: 'text?', NodeID: 'text?', NodePool: 'text?',
      Constraints: 'any?', RequestedCapabilities: 'any?', Parameters: 'Items?'}
+  FileInfo: {Name: text, IsDir: bool, Size: int, FileMode: text, ModTime: time, ContentType: text, Link: text}
+  UsageHistory: {Interval: int, Times: [int], CPU: [int], Memory: [int], Disk: [int], Tasks: any}
   Volume:
     {ID: text, Name: text, Namespace: text, NodeID: text, NodeName: text, HostPath: text,
      State: text, Named: bool, Deleting: bool}
