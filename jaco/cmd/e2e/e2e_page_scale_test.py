@@ -110,7 +110,7 @@ class PageScaleTest(ToolsTest):
     self.pictures('large-jobs')
     last = f'service-{SIZES.jobs:03}'
     with timed('find the last job'):
-      self.fill('Search jobs', last)
+      self.type_in('Search jobs', last)
       wait('one job', lambda: self.texts('td:first-child a') == [last])
     with self.killed(self.another_server()):
       self.start_job(f'{last}-late')
@@ -123,10 +123,10 @@ class PageScaleTest(ToolsTest):
       self.see_line(log_line(self.printed))
     self.run_script(WATCH_PAUSES)
     with timed(f'load and search {SIZES.lines:,} lines'):
-      self.fill('Search the log', '0000007 ', ENTER)
+      self.type_in('Search the log', '0000007 ', ENTER)
       self.see_line(log_line(7))
     with timed('search them again'):
-      self.fill('Search the log', f'{SIZES.lines // 2:07} ', ENTER)
+      self.type_in('Search the log', f'{SIZES.lines // 2:07} ', ENTER)
       self.see_line(log_line(SIZES.lines // 2))
     print(f'{self.run_script("window.pause ?? 0") / 1000:7.2f} s  '
           'longest pause of the page')
@@ -154,7 +154,7 @@ class PageScaleTest(ToolsTest):
       self.click('tenants/')
       self.see('049/', f'1 to {50 * half // TENANTS:,} of {half:,} keys')
     self.pictures('large-keys')
-    self.fill('Key prefix', 'events/', ENTER)
+    self.type_in('Key prefix', 'events/', ENTER)
     self.see(f'1 to 50 of {half:,} keys')
     with timed('show the next page of keys'):
       self.click('Next')
@@ -162,13 +162,21 @@ class PageScaleTest(ToolsTest):
     last = key_name(SIZES.keys - 2)
     self.put_keys([last], b'changed')
     with timed('find the last key and read an old version'):
-      self.fill('Key prefix', last.decode(), ENTER)
+      self.type_in('Key prefix', last.decode(), ENTER)
       self.click(f'{half - 1:07}')
       self.see('Show version 2')
       self.click('Show version 1')
       self.see('value', within='.preview')
 
   def check_terminal(self, page):
+    self.open_shell(page)
+    self.click('Screen reader')
+    self.run_script('document.querySelector(".xterm textarea").focus()')
+    with timed(f'print {SIZES.lines:,} lines in the terminal'):
+      self.press(f'seq {SIZES.lines}; exit 5', ENTER)
+      self.see('Exited with code 5')
+      self.click('Screen reader')
+      self.see(f'{SIZES.lines - 1}', within='.xterm-accessibility-tree')
     self.open_shell(page)
     with self.killed(self.node):
       self.see('The connection to the server was lost')

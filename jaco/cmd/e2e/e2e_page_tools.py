@@ -6,7 +6,6 @@ import tempfile
 from typing import Any, Iterable, List
 
 from e2e_browser import BrowserTest
-from e2e_host import wait
 from e2e_jobs import job, task
 
 # The WebDriver code of the Enter key.
@@ -44,11 +43,11 @@ class ToolsTest(BrowserTest):
     self.feed.chmod(0o644)
     self.run_job(job('printer', task(
         f'{setup}; exec tail -s 0.1 -c +1 -f {self.feed}', more)), '--detach')
-    wait('the printer runs', lambda: self.running('printer'))
+    self.until('the printer runs', lambda: self.running('printer'))
     alloc = self.running('printer')[0]['ID']
     tail = (f'/v1/client/fs/logs/{alloc}?task=t&type=stdout&plain=true'
             f'&origin=end&offset={len(log_line(lines).encode())}')
-    wait('the log is written', lambda: f'{lines:07}' in
+    self.until('the log is written', lambda: f'{lines:07}' in
          self.node.ask(self.operator, 'GET', tail).body)
     return f'allocations/{alloc}'
 
@@ -63,7 +62,7 @@ class ToolsTest(BrowserTest):
     self.printed += count
 
   def see_line(self, text: str) -> None:
-    wait(f'the line {text}', lambda: text in self.run_script(VISIBLE_LINES))
+    self.until(f'the line {text}', lambda: text in self.run_script(VISIBLE_LINES))
 
   def assert_whole_log(self) -> None:
     """Checks that the viewer has each line once, and draws few of them."""
@@ -71,7 +70,7 @@ class ToolsTest(BrowserTest):
     for number, line in enumerate(lines, 1):
       self.assertEqual(line, log_line(number))
     self.assertEqual(len(lines), self.printed)
-    wait('few rows are drawn', lambda: len(self.texts('.log-line')) <= 500)
+    self.until('few rows are drawn', lambda: len(self.texts('.log-line')) <= 500)
 
   def download(self) -> bytes:
     folder = self.folder()
@@ -83,17 +82,17 @@ class ToolsTest(BrowserTest):
       return [file for file in folder.iterdir()
               if '.' not in file.name and file.stat().st_size]
 
-    wait('the download', finished)
+    self.until('the download', finished)
     return finished()[0].read_bytes()
 
   def texts(self, selector: str) -> Any:
     return self.run_script(f'[...document.querySelectorAll({selector!r})]'
                            '.map(element => element.textContent)')
 
-  def fill(self, label: str, *keys: str) -> None:
+  def type_in(self, label: str, *keys: str) -> None:
     """Replaces the text in the last field with `label`."""
     selector = f':is(input, textarea)[aria-label="{label}"]'
-    wait(f'the field {label}', lambda: self.texts(selector))
+    self.until(f'the field {label}', lambda: self.texts(selector))
     self.run_script(f'[...document.querySelectorAll({selector!r})].forEach('
                     'field => { field.focus(); field.select(); })')
     self.press(*keys)
@@ -111,7 +110,7 @@ class ToolsTest(BrowserTest):
     self.see('Not connected')
     # This puts the terminal's text, which is on a canvas, into the document.
     self.click('Screen reader')
-    self.fill('Command', '/bin/sh', ENTER)
+    self.type_in('Command', '/bin/sh', ENTER)
     self.shell('echo $((6 * 7)) in $NOMAD_JOB_NAME', '42 in printer')
 
   def shell(self, command: str, expected: str) -> None:

@@ -10,7 +10,6 @@ from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
 from e2e_cluster import main
-from e2e_host import wait
 from e2e_page_tools import VISIBLE_LINES, ToolsTest, encode, log_line
 
 MARKUP = '<img src=x onerror=alert(1)>'
@@ -55,7 +54,7 @@ class PageToolsTest(ToolsTest):
     self.see('The task has finished')
 
   def check_search(self):
-    self.fill('Search the log', 'REQUEST 000012')
+    self.type_in('Search the log', 'REQUEST 000012')
     self.see('10 matching lines')
     self.see_line(log_line(129))
     self.press(Keys.ENTER)
@@ -68,10 +67,10 @@ class PageToolsTest(ToolsTest):
     self.assert_whole_log()
     self.pictures('log-search')
     self.click('Only matches')
-    wait('only matches', lambda: len(self.texts('.log-line')) == 10)
-    self.fill('Search the log', '.*(')
-    wait('no matches', lambda: self.texts('.log-found') == ['0 matching lines'])
-    self.fill('Search the log', Keys.BACKSPACE, Keys.ENTER)
+    self.until('only matches', lambda: len(self.texts('.log-line')) == 10)
+    self.type_in('Search the log', '.*(')
+    self.until('no matches', lambda: self.texts('.log-found') == ['0 matching lines'])
+    self.type_in('Search the log', Keys.BACKSPACE, Keys.ENTER)
     self.press(Keys.TAB * 4, Keys.HOME)
     self.see_line(log_line(1))
     self.press(Keys.END)
@@ -139,17 +138,20 @@ class PageToolsTest(ToolsTest):
     self.open_shell(page)
     self.shell(r"printf '\033[31mgr\303\274n\033[0m\n'", 'grün')
     self.picture('terminal')
-    self.picture('terminal-phone', 390)
+    self.browser.execute_cdp_cmd('Emulation.setDeviceMetricsOverride', {
+        'width': 390, 'height': 850, 'deviceScaleFactor': 1, 'mobile': False})
     self.shell('until [ $(stty size | cut -d" " -f2) -lt 60 ]; do sleep 0.1; '
                'done; echo nar"row"', 'narrow')
     self.shell("sh -c 'echo a\"sleep\"; exec sleep 600'", 'asleep')
     self.click('Ctrl+C')
+    self.see('^C', within='.xterm-accessibility-tree')
     self.press('exit 3', Keys.ENTER)
     self.see('Exited with code 3')
+    self.picture('terminal-phone', 390)
     ActionChains(self.browser).key_down(Keys.SHIFT).send_keys(
         Keys.TAB).key_up(Keys.SHIFT).perform()
     self.assertEqual(self.texts(':focus'), ['Screen reader'])
-    self.fill('Command', '/bin/sh -c "exit 4"', Keys.ENTER)
+    self.type_in('Command', '/bin/sh -c "exit 4"', Keys.ENTER)
     self.see('Exited with code 4')
     self.visit(f'{page}/exec?action=greet')
     self.confirm('Run')
@@ -184,7 +186,7 @@ class PageToolsTest(ToolsTest):
     self.click('Previous')
     self.see('51 to 100 of 121')
     self.assertEqual(self.texts('td a'), [f'{n:03}' for n in range(49, 99)])
-    self.fill('Key prefix', r'\xff', Keys.ENTER)
+    self.type_in('Key prefix', r'\xff', Keys.ENTER)
     self.see('1 to 1 of 1 key')
     self.click('Folders')
     self.see(r'\xff\xff/\x00')
@@ -196,7 +198,7 @@ class PageToolsTest(ToolsTest):
       if version == 2:
         self.node.ask(self.operator, 'POST', '/v1/etcd/kv/compaction',
                       {'revision': self.put_keys([b'a'])})
-    self.fill('Key prefix', 'grüße/', Keys.ENTER)
+    self.type_in('Key prefix', 'grüße/', Keys.ENTER)
     self.click(MARKUP)
     self.see('Show version 24')
     self.click('Next')
@@ -229,7 +231,7 @@ class PageToolsTest(ToolsTest):
     self.see('hunter2')
     self.pictures('variable')
     self.click('Edit')
-    self.fill('Value', 'lost')
+    self.type_in('Value', 'lost')
     self.pictures('variable-editor')
     self.node.ask(self.operator, 'PUT', '/v1/var/shop/db',
                   {'Items': {**items, 'user': 'other'}})
@@ -237,7 +239,7 @@ class PageToolsTest(ToolsTest):
     self.see('has changed', within='dialog')
     self.click('Cancel', within='dialog')
     self.click('Edit')
-    self.fill('Value', 'admin')
+    self.type_in('Value', 'admin')
     self.confirm('Save')
     self.see('Saved', 'Load items')
     self.assertEqual(self.get('/v1/var/shop/db')['Items'],
@@ -245,7 +247,7 @@ class PageToolsTest(ToolsTest):
     self.click('Delete')
     self.confirm('Delete')
     self.click('New variable')
-    self.fill('Path', 'shop/db', Keys.TAB * 2, 'a', Keys.TAB, 'b')
+    self.type_in('Path', 'shop/db', Keys.TAB * 2, 'a', Keys.TAB, 'b')
     self.confirm('Create')
     self.see('Load items')
     self.assertEqual(self.get('/v1/var/shop/db')['Items'], {'a': 'b'})

@@ -270,8 +270,8 @@ export function mountNodeUsage(root, {node}, signal) {
     // The samples cover the whole machine, not only what it offers to jobs.
     if (!('Disk' in limits)) {
       const stats = await get('client/stats', {node_id: node.ID});
-      limits.Memory = stats.Memory.Total;
-      limits.Disk = stats.AllocDirStats.Size;
+      Object.assign(
+          limits, {Memory: stats.Memory.Total, Disk: stats.AllocDirStats.Size});
     }
     return get('client/stats/history', {node_id: node.ID, range});
   };

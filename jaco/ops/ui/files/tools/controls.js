@@ -1,5 +1,4 @@
-// The controls that the log viewer and the file, key and variable browsers
-// share.
+// The controls that the modules in this folder share.
 
 import {h} from '../core/dom.js';
 import {plain} from '../core/format.js';
@@ -99,6 +98,21 @@ export function pathLinks(top, path, linkTo) {
   return h(
       'nav', {'class': 'path-links', 'aria-label': 'Path'}, linkTo('', top),
       names.map((name, i) => linkTo(names.slice(0, i + 1).join(''), name)));
+}
+
+/**
+ * Lets the style sheet extend `element` to the bottom of the window.
+ * @param {HTMLElement} element
+ * @param {AbortSignal} signal
+ */
+export function fillWindow(element, signal) {
+  const resizes = new ResizeObserver(
+      () => requestAnimationFrame(() => {
+        const top = element.getBoundingClientRect().top + window.scrollY;
+        element.style.setProperty('--top', `${Math.ceil(top)}px`);
+      }));
+  resizes.observe(element.closest('main') ?? document.body);
+  signal.addEventListener('abort', () => resizes.disconnect());
 }
 
 /** Pages through a list whose API can only continue from a cursor. */

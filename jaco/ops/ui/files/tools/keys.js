@@ -115,6 +115,7 @@ function mountList(root, query, signal) {
     const page =
         await listKeys({prefix, from: parseKey(cursor), flat, revision});
     if (cursor !== pager.cursor) return;
+    // eslint-disable-next-line require-atomic-updates
     shown = revision;
     show(list, keyTable(page, prefix));
     pager.update(formatKey(page.next?.key ?? ''), pageSummary(page, total));

@@ -44,8 +44,9 @@ class LogViewer {
         (lines, unfinished) => {
           this.view.append(lines, unfinished);
           this.report();
-          if (this.searched && !this.loading && this.hasEarlier())
+          if (this.searched && !this.loading && this.hasEarlier()) {
             this.loadAll();
+          }
         },
         (state) => {
           this.state.textContent = plain(state);
@@ -233,6 +234,7 @@ export async function mountLogs(root, {alloc, task, type}, signal) {
     switches.forEach((one, i) => controls.setPressed(one, types[i] === name));
     buttons.replaceChildren(...viewer.buttons(), viewer.searchForm());
     pane.replaceChildren(...viewer.pane());
+    controls.fillWindow(viewer.view.element, stream.signal);
   };
   signal.addEventListener('abort', () => stream?.abort());
   const bar = h('div', {class: 'toolbar log-bar'}, switches, buttons);

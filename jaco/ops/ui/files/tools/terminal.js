@@ -7,10 +7,12 @@ import {button, toolbar} from '../core/widgets.js';
 
 import {PALETTE} from './ansi.js';
 import {fromBase64, toBase64} from './bytes.js';
-import {textField, toggle, toolbarForm} from './controls.js';
+import {fillWindow, textField, toggle, toolbarForm} from './controls.js';
 
 const INPUT_CHUNK_BYTES = 32 << 10;
 const SCROLLBACK_LINES = 5000;
+const OUTPUT_CHUNK_CHARACTERS = 8 << 10;
+const BACKLOG_CHARACTERS_MAX = 512 << 10;
 
 // The keys that a phone's keyboard lacks.
 const EXTRA_KEYS = {
@@ -83,6 +85,7 @@ class ExecClient {
     this.socket = null;
     /** @type {object[]} The messages that wait for the connection. */
     this.queue = [];
+    this.backlog = '';
     terminal.on('data', (/** @type {string} */ text) => this.type(text));
     terminal.on('resize', () => this.sendSize());
   }
@@ -104,13 +107,29 @@ class ExecClient {
     socket.onmessage = ({data}) => {
       const {stdout, stderr, error, exited, result} = JSON.parse(data);
       const output = fromBase64((stdout ?? stderr)?.data ?? '');
-      this.terminal.write(decoder.decode(output, {stream: true}));
+      this.print(decoder.decode(output, {stream: true}));
       if (error) this.close(`Failed: ${error}`);
       if (exited) this.close(`Exited with code ${result?.exit_code ?? 0}`);
     };
+    this.backlog = '';
     this.terminal.reset();
     this.terminal.focus();
     this.changed('Connecting');
+  }
+
+  /**
+   * Draws output in chunks, so that a flood does not block Ctrl+C. A WebSocket
+   * has no backpressure, so the oldest output is dropped if drawing lags.
+   * @param {string} text
+   */
+  print(text) {
+    const draw = () => {
+      this.terminal.write(this.backlog.slice(0, OUTPUT_CHUNK_CHARACTERS));
+      this.backlog = this.backlog.slice(OUTPUT_CHUNK_CHARACTERS);
+      if (this.backlog) setTimeout(draw);
+    };
+    if (!this.backlog) setTimeout(draw);
+    this.backlog = (this.backlog + text).slice(-BACKLOG_CHARACTERS_MAX);
   }
 
   /**
@@ -197,24 +216,19 @@ export async function mountTerminal(root, {alloc, task, action}, signal) {
           {...query, command: JSON.stringify(words)}));
     }
   }, field, submit, status);
-  root.append(
-      h('div', {class: 'tool'}, form,
-        h('div', {class: 'terminal-frame'}, screen)));
+  const frame = h('div', {class: 'terminal-frame'}, screen);
+  root.append(h('div', {class: 'tool'}, form, frame));
+  fillWindow(frame, signal);
   const client = new ExecClient(openTerminal(screen, signal), (state) => {
-    const active = client.socket !== null;
     status.textContent = plain(action ? `Action ${action}: ${state}` : state);
-    field.disabled = active;
-    submit.textContent = active ? 'Disconnect' : 'Connect';
-    submit.classList.toggle('primary', !active);
-    submit.hidden = Boolean(action) && !active;
+    field.disabled = client.socket !== null;
+    submit.textContent = client.socket ? 'Disconnect' : 'Connect';
+    submit.hidden = Boolean(action) && !client.socket;
   });
   form.after(keyRow(client));
   signal.addEventListener('abort', () => client.close('Disconnected'));
-  if (action) {
-    client.connect(apiUrl(
-        `job/${encodeURIComponent(alloc.JobID)}/action`,
-        {...query, action, allocID: alloc.ID}));
-  } else {
-    submit.focus();
-  }
+  if (!action) return submit.focus();
+  client.connect(apiUrl(
+      `job/${encodeURIComponent(alloc.JobID)}/action`,
+      {...query, action, allocID: alloc.ID}));
 }

@@ -247,8 +247,9 @@ function mountList(root, query, writable, signal) {
         'vars',
         {query: {...page, namespace, per_page: PAGE_ROWS, stale: true}});
     const rows = (await response.json()).map(row);
-    if (page.prefix !== prefix.value || page.next_token !== pager.cursor)
+    if (page.prefix !== prefix.value || page.next_token !== pager.cursor) {
       return;
+    }
     show(
         list,
         table(
