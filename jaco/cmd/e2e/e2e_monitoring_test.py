@@ -4,7 +4,8 @@
     e2e_monitoring_test.py JACOD JACO ALERTS DASHBOARD
 
 Each rule is evaluated on metrics from real servers, extended over half an hour:
-first for a healthy cluster, then with one fault at a time.
+first for a healthy cluster, then with one fault at a time. e2e_alerts_test.py
+causes the real faults.
 """
 
 import json
@@ -40,8 +41,18 @@ MADE = {
     'JacoAuthorityExpiring': {'jaco_authority_expiry_seconds': 86400},
     'JacoApiErrors': {'jaco_http_requests_total.*code="5xx"': '0+10x30'},
     'JacoFilesNearLimit': {'process_open_fds': 90, 'process_max_fds': 100},
-    'JacoTasksFailing': {'nomad_nomad_job_summary_failed': '0+1x30'},
-    'JacoAgentDown': {'jaco_hosts_down': 1},
+}
+# Maps each remaining alert to a series that exists only during its fault.
+PROBLEMS = {
+    'JacoTasksFailing': 'jaco_job_problem{code="crash_loop"}',
+    'JacoRunFailed': 'jaco_job_problem{code="run_failed",level="broken"}',
+    'JacoDeploymentStuck': 'jaco_job_problem{code="deployment_stuck"}',
+    'JacoDeploymentFailed': 'jaco_job_problem{code="deployment_failed"}',
+    'JacoAgentDown': 'jaco_problem{code="host_down"}',
+    'JacoVolumeFull': 'jaco_problem{code="volume_full"}',
+    'JacoIngressCertificate': 'jaco_problem{code="ingress_certificate"}',
+    'JacoBrowserCertificate': 'jaco_problem{code="browser_certificate"}',
+    'JacoBackupFailing': 'jaco_problem{code="backup"}',
 }
 
 
@@ -90,7 +101,8 @@ class MonitoringTest(ClusterTest):
       text = node.ask(self.operator, 'GET', '/metrics').body
       return all(re.search(f'^{line}$', text, re.M) for line in lines)
     wait(str(lines), has_all)
-    return text
+    # The machine's own disk may be nearly full.
+    return re.sub(r'.*code="volume_full".*\n', '', text)
 
   def check_dashboard(self, text):
     queries = [target['expr'] for panel in json.loads(
@@ -131,6 +143,8 @@ class MonitoringTest(ClusterTest):
     self.assert_fires(well, {}, [])
     for alert, changes in MADE.items():
       self.assert_fires(well, changes, [alert])
+    for alert, series in PROBLEMS.items():
+      self.assert_fires(f'{series} 1', {}, [alert])
     leader.ask(self.operator, 'PUT', '/v1/jobs', job('big', ':', CPU=10**7))
     one, other = (node for node in nodes if node is not leader)
     one.kill()
@@ -138,7 +152,8 @@ class MonitoringTest(ClusterTest):
         self.scrape(leader, 'jaco_member_up{.*} 0',
                     'etcd_network_peer_sent_failures_total{.*} [1-9].*',
                     'nomad_nomad_job_summary_queued{.*} 1'),
-        {}, ['JacoMemberDown', 'JacoNoReserve', 'JacoJobQueued'])
+        {}, ['JacoMemberDown', 'JacoNoReserve', 'JacoJobQueued',
+             'JacoServiceDown'])
     leader.command('job', 'stop', 'web')
     leader.kill()
     self.assert_fires(self.scrape(other, 'jaco_raft_has_leader 0'), {},
