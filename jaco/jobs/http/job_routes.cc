@@ -374,7 +374,8 @@ RouteList JobRoutes() {
                  RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
                  RoutesOfLogs(), RoutesOfInspection(), RoutesOfCatalog(),
                  RoutesOfSystem(), RoutesOfNamespaces(), RoutesOfVolumes(),
-                 RoutesOfUploads(), RoutesOfIngress(), RoutesOfLabels()});
+                 RoutesOfUploads(), RoutesOfIngress(), RoutesOfLabels(),
+                 RoutesOfScaling()});
   return {&kJobPaths, kAll};
 }
 

@@ -18,6 +18,7 @@ absl::Span<const Route> RoutesOfJobChanges();
 absl::Span<const Route> RoutesOfLabels();
 absl::Span<const Route> RoutesOfLogs();
 absl::Span<const Route> RoutesOfCatalog();
+absl::Span<const Route> RoutesOfScaling();
 absl::Span<const Route> RoutesOfSystem();
 absl::Span<const Route> RoutesOfNamespaces();
 absl::Span<const Route> RoutesOfUploads();

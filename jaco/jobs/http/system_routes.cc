@@ -140,10 +140,6 @@ void ConfigureScheduler(RouteCall call) {
   AnswerChange(std::move(call), std::move(command), EncodeSchedulerOutcome);
 }
 
-void ListNothing(RouteCall call) {
-  AnswerConstant(std::move(call), {Topic::kJob}, "[]");
-}
-
 // ---- Unsupported routes.
 
 constexpr char kUnblock[] = "a deployment over several regions";
@@ -184,7 +180,6 @@ constexpr Route kSystemRoutes[] = {
     Later<kEvaluations>("DELETE", "/v1/evaluations"),
     Later<kFuzzy>("PUT", "/v1/search/fuzzy"),
     Later<kClientGarbage>("GET", "/v1/client/gc"),
-    ReadRoute("/v1/scaling/policies", ListNothing),
     Later<kRegisterVolume>("PUT", "/v1/volume/host/register"),
     Later<kCsi>("PUT", "/v1/volume/csi/{id...}"),
 };
