@@ -54,6 +54,17 @@ uint32_t LevelOfPolicyChange(const std::string& payload) {
   return change.put().namespaces().empty() ? 6 : 8;
 }
 
+bool HasLevel9JobFields(const jobs::Command& command) {
+  for (const jobs::Plan& plan : command.plans().plans()) {
+    for (const jobs::Placement& placement : plan.placements()) {
+      if (placement.has_scores()) return true;
+    }
+  }
+  return command.has_job_tag() || command.has_host_meta() ||
+         command.job_stop().no_shutdown_delay() ||
+         command.allocation_stop().no_shutdown_delay();
+}
+
 uint32_t LevelOfFeatureField(int number, const std::string& payload) {
   if (number == 1001) return LevelOfAccessChange(payload);
   if (number == 1002) {
@@ -63,6 +74,7 @@ uint32_t LevelOfFeatureField(int number, const std::string& payload) {
   if (number == 1003) {
     jobs::Command command;
     command.ParseFromString(payload);
+    if (HasLevel9JobFields(command)) return 9;
     return command.has_job_register() || command.change_case() >= 15 ||
                    command.host_drain().ignore_system_jobs()
                ? 7

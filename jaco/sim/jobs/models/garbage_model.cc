@@ -117,6 +117,7 @@ UnneededRows UnneededJobs(const jobs::JobTables& tables, Duration retention) {
   for (const auto& [id, job] : tables.jobs()) {
     const jobs::JobVersion& current = *tables.FindCurrent(id);
     if (PredictJobStatus(tables, id) != jobs::JobStatus::kDead ||
+        !job.tags().empty() ||
         (!current.stop() && !jobs::IsBatch(current.job().type())))
       continue;
     int64_t changed_ms = current.submit_unix_ms();
