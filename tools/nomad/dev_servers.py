@@ -73,17 +73,23 @@ def require_own_network() -> None:
 
 
 @contextlib.contextmanager
-def nomad_agent(nomad: str) -> Iterator[pathlib.Path]:
-  """Runs an agent on the usual port, and yields its allocations' directory."""
+def nomad_agent(nomad: str, token: str = '') -> Iterator[pathlib.Path]:
+  """Runs an agent on the usual port, and yields its allocations' directory.
+
+  If `token` is given, enables ACLs and makes it the management token.
+  """
   require_own_network()  # The agent runs tasks for any client.
   with tempfile.TemporaryDirectory() as name:
     config = pathlib.Path(name, 'agent.hcl')
-    config.write_text(_CONFIG)
+    config.write_text(_CONFIG + ('acl { enabled = true }' if token else ''))
     with subprocess.Popen(
         [nomad, 'agent', '-dev', f'-config={config}', f'-data-dir={name}'],
         stdout=subprocess.DEVNULL) as process:
       try:
-        Api().wait_for('/v1/nodes', bool)
+        if token:
+          Api().wait_for('/v1/status/leader', bool)
+          Api().call('/v1/acl/bootstrap', {'BootstrapSecret': token})
+        Api(token=token).wait_for('/v1/nodes', bool)
         yield pathlib.Path(name, 'alloc')
       finally:
         process.terminate()

@@ -64,6 +64,8 @@ class FilterEvaluator {
       if (bound_[i].first == name) return bound_[i].second;
     }
     if (const json::value* field = Child(row_, name)) return field;
+    // Nomad requires this prefix for the fields of a variable.
+    if (name == "VariableMetadata") return &row_;
     if (absl::c_linear_search(kOptionalStrings, name)) return &empty_;
     if (!absl::c_linear_search(kOptionalObjects, name))
       Fail(term, "there is no such field");

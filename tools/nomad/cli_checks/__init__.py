@@ -1,0 +1,1 @@
+"""The groups of checks that check_cli.py runs."""
