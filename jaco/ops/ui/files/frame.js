@@ -25,9 +25,11 @@ const MENU = {
   ],
   'Cluster': [
     ['clients', 'Nodes', 'node:read'],
+    ['topology', 'Topology', 'node:read'],
     ['servers', 'Servers', 'operator:read'],
     ['timeline', 'Timeline', 'operator:read'],
     ['log', 'Server log', 'agent:read'],
+    ['administration', 'Access', 'operator'],
   ],
 };
 
@@ -100,14 +102,15 @@ export function showFrame(connection, signOut) {
   const problems = cluster?.problems ?? [];
   const count = problems.filter(({severity}) => severity !== 'note').length;
   const broken = problems.some(({severity}) => severity === 'broken');
+  // A cluster without a name goes by its ID.
+  const name = cluster?.cluster_name.replace(/(-[0-9a-f]{4,12}){4}$/, '') ?? '';
   const sidebar = byId('sidebar');
   const toggle = () => {
     sidebar.classList.toggle('open');
     showFrame(connection, signOut);
   };
   show(
-      sidebar,
-      h('div', {class: 'brand'}, 'jaco', h('small', {}, cluster?.cluster_name)),
+      sidebar, h('div', {class: 'brand'}, 'jaco', h('small', {}, name)),
       button('Search', search, {'id': 'jump', 'aria-keyshortcuts': '/'}),
       button('Menu', toggle, {
         'id': 'menu-toggle',
@@ -122,6 +125,5 @@ export function showFrame(connection, signOut) {
   document.body.classList.toggle('offline', failure !== '');
   const {section, id} = currentPlace();
   const state = failure ? 'Offline: ' : broken ? 'Broken: ' : '';
-  document.title = `${state}${id || section || 'overview'} · jaco ${
-      cluster?.cluster_name ?? ''}`;
+  document.title = `${state}${id || section || 'overview'} · jaco ${name}`;
 }

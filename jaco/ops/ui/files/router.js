@@ -4,6 +4,7 @@ import {ApiError} from './core/api.js';
 import {byId, h} from './core/dom.js';
 import {errorNotice, isPermanent} from './core/live.js';
 import {currentQuery, href, jobPath, ROOT} from './core/location.js';
+import {administrationPage} from './pages/administration.js';
 import {allocationPage} from './pages/allocation.js';
 import {evaluationsPage} from './pages/deployments.js';
 import {editorPage} from './pages/editor.js';
@@ -13,6 +14,7 @@ import {nodePage, nodesPage} from './pages/nodes.js';
 import {overviewPage} from './pages/overview.js';
 import {serverLogPage, serversPage, timelinePage} from './pages/servers.js';
 import {ingressPage, servicePage, servicesPage, volumesPage} from './pages/services.js';
+import {topologyPage} from './pages/topology.js';
 import {mountKeys} from './tools/keys.js';
 import {mountVariables} from './tools/variables.js';
 
@@ -44,6 +46,8 @@ const PAGES = [
   [/^services$/, servicesPage],
   [/^services\//, servicePage],
   [/^evaluations$/, evaluationsPage],
+  [/^topology$/, topologyPage],
+  [/^administration\b/, administrationPage],
   [/^volumes$/, volumesPage],
   [/^ingress$/, ingressPage],
   [/^keys$/, mountKeys],
@@ -96,7 +100,7 @@ const MOVED = [
   ],
   [/^variables\/path\/(.*)/, (prefix) => href('variables', {prefix})],
   [/^(allocations|deployments)$/, () => href('jobs')],
-  [/^(topology|nodes)$/, () => href('clients')],
+  [/^nodes$/, () => href('clients')],
   [/^(storage|csi)\b/, () => href('volumes')],
   [/^settings\b/, () => href('')],
 ];

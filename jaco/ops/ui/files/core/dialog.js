@@ -44,6 +44,8 @@ export function showModal(dialog) {
  * @param {Action} action
  */
 export async function confirmAction({title, body, verb, danger, run}) {
+  // A double click must not open two dialogs.
+  if (document.querySelector('dialog[open]')) return false;
   const closed = new AbortController();
   const failure = h('div', {role: 'alert'});
   const submit =

@@ -3,7 +3,7 @@
 import {ApiError, request, sleep} from './api.js';
 import {h, show} from './dom.js';
 import {messageOf} from './format.js';
-import {notice, quiet} from './widgets.js';
+import {notice} from './widgets.js';
 
 // Health produces no events, so everything is also polled at this interval.
 const REFRESH_MS = 3000;
@@ -37,6 +37,20 @@ export function onRefresh(update, signal) {
 }
 
 /**
+ * Returns a function whose concurrent callers share one call of `load`.
+ * @template T
+ * @param {() => Promise<T>} load
+ */
+export function shared(load) {
+  /** @type {Promise<T>?} */
+  let pending = null;
+  return () => {
+    pending = pending ?? load().finally(() => pending = null);
+    return pending;
+  };
+}
+
+/**
  * Returns whether repeating the request would give the same error.
  * @param {unknown} error
  */
@@ -65,7 +79,8 @@ export function errorNotice(error) {
  */
 export function live(parent, signal, load, draw) {
   const warning = h('div', {class: 'stale-warning'});
-  const content = h('div', {class: 'stack'}, quiet('Loading…'));
+  const content =
+      h('div', {class: 'stack'}, h('p', {class: 'loading quiet'}, 'Loading…'));
   parent.append(warning, content);
   let loaded = '';
   return onRefresh(async () => {

@@ -54,6 +54,7 @@ export async function loadPermissions(namespace, job = '') {
  * @param {string} job
  */
 export function can(capability, namespace = '*', job = '') {
+  if (capability === 'operator') return Boolean(user?.Operator);
   if (!user?.Capabilities.includes(capability)) return false;
   if (user.Operator || namespace === '*') return true;
   loadPermissions(namespace, job);

@@ -4,7 +4,7 @@ import {ApiError, optional, read, send} from '../core/api.js';
 import {confirmAction} from '../core/dialog.js';
 import {h} from '../core/dom.js';
 import {age, moment, plain, size} from '../core/format.js';
-import {live} from '../core/live.js';
+import {live, shared} from '../core/live.js';
 import {currentQuery, navigate, setQuery} from '../core/location.js';
 import {loadPermissions} from '../core/session.js';
 import {badge, button, card, crumbs, facts, field, heading, link, linkButton, notice, picker, table, tabs, toolbar} from '../core/widgets.js';
@@ -180,7 +180,6 @@ function detailsView(alloc) {
          })),
     checks.length > 0 &&
         card('Checks', table(['Check', 'Service', 'Status', 'Output'], checks)),
-    tasksOf(alloc).map((task) => taskCard(alloc, task)),
   ];
 }
 
@@ -247,8 +246,8 @@ async function mountShell(panel, alloc, task, signal) {
   return mountTerminal(panel, {alloc, task, action}, signal);
 }
 
-/** @type {import('../router.js').Page} */
-export async function allocationPage(root, {id, tab, query}, signal) {
+/** @param {string} id An allocation's ID, or a unique prefix of it. */
+async function findAllocation(id) {
   const found =
       await read('allocations', {namespace: '*', prefix: id, per_page: 2});
   if (found.length !== 1) {
@@ -258,8 +257,13 @@ export async function allocationPage(root, {id, tab, query}, signal) {
             `several allocations start with ${id}` :
             `there is no allocation ${id}; it may have been garbage-collected`);
   }
-  const [{ID, JobID, Namespace: namespace}] = found;
-  const load = async () => {
+  return found[0];
+}
+
+/** @type {import('../router.js').Page} */
+export async function allocationPage(root, {id, tab, query}, signal) {
+  const {ID, JobID, Namespace: namespace} = await findAllocation(id);
+  const load = shared(async () => {
     const [one, report, checks] = await Promise.all([
       read(`allocation/${ID}`, {namespace}),
       readJobHealth(JobID, namespace),
@@ -267,7 +271,7 @@ export async function allocationPage(root, {id, tab, query}, signal) {
       loadPermissions(namespace, JobID),
     ]);
     return {...one, checks, replica: replicaOf(report, ID)};
-  };
+  });
   const [alloc] = await Promise.all([
     load(),
     live(
@@ -276,7 +280,12 @@ export async function allocationPage(root, {id, tab, query}, signal) {
   ]);
   if (signal.aborted) return undefined;
   const panel = root.appendChild(h('div', {class: 'stack'}));
-  if (tab === '') return mountAllocUsage(panel, {alloc}, signal);
+  if (tab === '') {
+    live(
+        root, signal, load,
+        (one) => tasksOf(one).map((task) => taskCard(one, task)));
+    return mountAllocUsage(panel, {alloc}, signal);
+  }
   if (tab === 'fs') {
     return mountFiles(panel, {alloc, path: query.get('path') ?? '/'}, signal);
   }

@@ -118,6 +118,19 @@ async function planAndRun({job, warnings, submission}, edited) {
   });
 }
 
+/** @param {HTMLTextAreaElement} area */
+function withLineNumbers(area) {
+  const numbers = h('pre', {'aria-hidden': true});
+  const update = () => {
+    show(numbers, area.value.split('\n').map((line, i) => i + 1).join('\n'));
+    numbers.style.top = `${- area.scrollTop}px`;
+  };
+  area.addEventListener('input', update);
+  area.addEventListener('scroll', update);
+  update();
+  return h('div', {class: 'editor'}, numbers, area);
+}
+
 /**
  * Returns a text area that can also be filled from a file.
  * @param {string} label
@@ -152,7 +165,7 @@ function fileField(label, name, draft, example = '') {
           example && !draft[name] &&
               button('Insert an example', () => fill(area.value + example)),
           button('Open a file', () => chooser.click()))),
-    chooser, area
+    chooser, withLineNumbers(area)
   ];
 }
 

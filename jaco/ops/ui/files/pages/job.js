@@ -135,6 +135,8 @@ function summaryView(job, [allocations, evaluations, deployments]) {
             job.TaskGroups.map(
                 (/** @type {any} */ one) => groupRow(job, one)))),
     endpointsCard(job),
+    !isStack(job) && Object.keys(job.Meta ?? {}).length > 0 &&
+        card('Meta', facts(job.Meta)),
   ];
 }
 

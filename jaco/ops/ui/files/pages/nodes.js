@@ -5,7 +5,7 @@ import {confirmAction} from '../core/dialog.js';
 import {h} from '../core/dom.js';
 import {age, counted, moment, plain, size, withCode} from '../core/format.js';
 import {compareText, listCard} from '../core/list.js';
-import {live} from '../core/live.js';
+import {live, shared} from '../core/live.js';
 import {can} from '../core/session.js';
 import {badge, button, card, checkbox, crumbs, facts, field, gauge, heading, link, notice, picker, table, tabs} from '../core/widgets.js';
 import {mountNodeUsage} from '../tools/charts.js';
@@ -32,7 +32,7 @@ export function nodeState(node) {
 }
 
 /** Returns all nodes, each with the `active` allocations that may be read. */
-async function readNodes() {
+export async function readNodes() {
   /** @type {[any[], any[]?]} */
   const [nodes, allocations] = await Promise.all([
     read('nodes', {resources: true}),
@@ -47,7 +47,7 @@ async function readNodes() {
 }
 
 /** @param {{active: any[], Resources: any}} node */
-function reservations({active, Resources: {CPU, MemoryMB}}) {
+export function reservations({active, Resources: {CPU, MemoryMB}}) {
   const tasks = active.flatMap(
       (one) => Object.values(one.AllocatedResources?.Tasks ?? {}));
   const cpu = tasks.reduce((sum, task) => sum + task.Cpu.CpuShares, 0);
@@ -233,11 +233,7 @@ export async function nodePage(root, {id, tab}, signal) {
   const view = tab === 'details' ? detailsView :
       tab === 'events'           ? eventsView :
                                    summaryView;
-  // The parts above and below the charts share each read.
-  /** @type {Promise<any>?} */
-  let reading = null;
-  const load = () => reading =
-      reading ?? readNode(ID).finally(() => reading = null);
+  const load = shared(() => readNode(ID));
   live(
       root, signal, load,
       (node) =>
