@@ -38,7 +38,7 @@ def run_group(name: str, nomad: str, jacod: str | None) -> dict[str, bool]:
     directory = stack.enter_context(tempfile.TemporaryDirectory())
     session = Session(name, nomad, api, pathlib.Path(directory))
     _GROUPS[name](session)
-    return session.results
+  return session.results
 
 
 def main() -> None:
