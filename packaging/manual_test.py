@@ -103,7 +103,8 @@ class ManualTest(unittest.TestCase):
     host.expect('jaco kv get color', 'blue')
     host.expect('jaco node status', 'ready')
     host.run('systemctl stop jacod')
-    self.assertIn(host.name, host.run('jaco operator raft info'))
+    self.assertIn(host.name, host.run(
+        'JACO_DATA_DIR=/srv/jaco jaco operator raft info'))
     # The sandbox is active, and the error says how to open it.
     host.run('systemctl revert jacod')
     self.assertNotEqual(host.attempt('systemctl restart jacod').returncode, 0)
