@@ -48,6 +48,8 @@ def expectations() -> Dict[Route, Set[str]]:
   """Returns the credentials that may call each route."""
   groups = {'anybody': {*ROLES, *INVALID}, 'tokens': set(ROLES) - {'agent'},
             'operators': {'operator', 'privileged'}}
+  groups['writers'] = {one for one in groups['tokens']
+                       if 'read-only' not in one}
   table = {}
   allowed: Set[str] = set()
   for line in pathlib.Path(sys.argv[4]).read_text('utf-8').splitlines():
