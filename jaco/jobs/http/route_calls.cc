@@ -88,6 +88,12 @@ void AuditRead(const RouteCall& call, absl::string_view what,
   server::AccessAudit::Details subject = {{"read", std::string(what)}};
   server::AccessAudit::Details details;
   if (!job_key.empty()) {
+    // Requests for made-up jobs must not fill the audit log.
+    const jobs::JobTables& tables = call.Get<server::Jobs>().tables();
+    if (tables.FindJob(std::string(job_key)) == nullptr &&
+        tables.FindAllocation(call.argument) == nullptr) {
+      return;
+    }
     subject.emplace("namespace", jobs::NamespaceOf(job_key));
     subject.emplace("job", jobs::JobIdOf(job_key));
   }
@@ -110,10 +116,7 @@ void ServeRow(RouteCall call, const server::JobTopic& topic, Handler handler) {
   if (!may.ok()) return call.answer.Fail(may);
   if (call.access == Access::kReadLogs) AuditRead(call, "logs", *key);
   if (call.access == Access::kReadFiles) AuditRead(call, "files", *key);
-  if (call.access == Access::kReadUsage &&
-      jobs->tables().FindJob(*key) != nullptr) {
-    AuditRead(call, "usage", *key);
-  }
+  if (call.access == Access::kReadUsage) AuditRead(call, "usage", *key);
   call.answer.WrapReply([&](HttpReply reply) {
     return ReauthorizeStreams(call.Get<server::RequestGate>(), caller,
                               call.access, std::move(reply));
