@@ -247,7 +247,8 @@ class AlertsTest(JobsTest):
     writer = Writer([leader])
     with self.causes('JacoSlowDisk', instance=slow.api):
       with self.causes('JacoMemberBehind', node=slow.name):
-        strace = self.inject(slow, 'fdatasync', 'delay_exit=400ms')
+        # A scrape waits for the log to check its token, and has one second.
+        strace = self.inject(slow, 'fdatasync', 'delay_exit=300ms')
         writer.start()
         self.addCleanup(writer.stop)
     writer.stop()

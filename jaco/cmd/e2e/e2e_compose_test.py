@@ -103,6 +103,15 @@ class ComposeTest(JobsTest):
     self.assertRaises(OSError, fetch, web)
     self.assertIn('not_found', self.jaco('status', 'shop', code=1))
 
+  def test_status_shows_a_check_that_begins_to_fail(self) -> None:
+    (self.folder / 'compose.yml').write_text(
+        COMPOSE.replace('parallelism: 0', 'parallelism: 1'))
+    self.apply('open', '', '--wait')
+    for page in pathlib.Path(self.node.agent_dir).glob('*/*/web/local/version'):
+      page.unlink()
+    wait('a failure', lambda: 'degraded' in self.node.command('status'))
+    self.assertRegex(self.jaco('status'), r'shop-web-0 .* failing ')
+
   def test_global_services_run_on_every_node(self) -> None:
     self.apply('open', '{name: web, placement: global}, '
                '{name: worker, placement: global}')
