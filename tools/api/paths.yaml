@@ -133,7 +133,7 @@ jobs:
   title: Jobs, allocations, deployments, services and nodes
   files:
     web.json: >-
-      {"Job": {"ID": "web", "Datacenters": ["dc1"], "TaskGroups": [{"Name": "web", "Count": 2, "Update": {"HealthCheck": "manual"}, "Networks": [{"DynamicPorts": [{"Label": "http"}]}], "Services": [{"Name": "web", "Provider": "nomad", "PortLabel": "http", "Checks": [{"Type": "tcp", "Interval": 10000000000, "Timeout": 2000000000}]}], "Tasks": [{"Name": "web", "Driver": "raw_exec", "Config": {"command": "/bin/sleep", "args": ["120"]}, "Resources": {"CPU": 20, "MemoryMB": 20}}]}]}}
+      {"Job": {"ID": "web", "Datacenters": ["dc1"], "TaskGroups": [{"Name": "web", "Count": 2, "Update": {"HealthCheck": "manual"}, "Networks": [{"DynamicPorts": [{"Label": "http"}]}], "Services": [{"Name": "web", "Provider": "nomad", "PortLabel": "http", "Checks": [{"Type": "tcp", "Interval": 10000000000, "Timeout": 2000000000}]}], "Tasks": [{"Name": "web", "Driver": "raw_exec", "Config": {"command": "/bin/sleep", "args": ["120"]}, "Templates": [{"EmbeddedTmpl": "hello", "DestPath": "local/motd"}], "Resources": {"CPU": 20, "MemoryMB": 20}}]}]}}
     report.json: >-
       {"Job": {"ID": "report", "Type": "batch", "ParameterizedJob": {"MetaRequired": ["shop"]}, "Periodic": {"Specs": ["@yearly"]}, "TaskGroups": [{"Name": "report", "Tasks": [{"Name": "report", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}]}]}}
   operations:
@@ -163,9 +163,9 @@ jobs:
     GET /v1/client/fs/logs/{id}: [Returns the log of a task., {query: namespace task type origin offset plain follow, at: '/v1/client/fs/logs/$ALLOCATION?task=web&type=stdout&plain=true', out: text/plain}]
     GET /v1/client/fs/ls/{id}: [Lists a directory of an allocation., {query: namespace path, at: '/v1/client/fs/ls/$ALLOCATION?path=web', out: [FileInfo]}]
     GET /v1/client/fs/stat/{id}: [Describes a file of an allocation., {query: namespace path, at: '/v1/client/fs/stat/$ALLOCATION?path=web', out: FileInfo}]
-    GET /v1/client/fs/cat/{id}: [Returns a file of an allocation., {query: namespace path, at: '/v1/client/fs/cat/$ALLOCATION?path=alloc/logs/web.stdout.0', out: text/plain}]
-    GET /v1/client/fs/readat/{id}: [Returns up to `limit` bytes of a file., {query: namespace path offset limit, at: '/v1/client/fs/readat/$ALLOCATION?path=alloc/logs/web.stdout.0&offset=1&limit=3', out: text/plain}]
-    GET /v1/client/fs/stream/{id}: ['Streams a file in frames, and follows it by default.', {query: namespace path offset origin follow, at: '/v1/client/fs/stream/$ALLOCATION?path=alloc/logs/web.stdout.0&follow=false', out: any}]
+    GET /v1/client/fs/cat/{id}: [Returns a file of an allocation., {query: namespace path, at: '/v1/client/fs/cat/$ALLOCATION?path=web/local/motd', out: text/plain}]
+    GET /v1/client/fs/readat/{id}: [Returns up to `limit` bytes of a file., {query: namespace path offset limit, at: '/v1/client/fs/readat/$ALLOCATION?path=web/local/motd&offset=1&limit=3', out: text/plain}]
+    GET /v1/client/fs/stream/{id}: ['Streams a file in frames, and follows it by default.', {query: namespace path offset origin follow, at: '/v1/client/fs/stream/$ALLOCATION?path=web/local/motd&follow=false', out: any}]
     GET /v1/client/allocation/{id}/stats: [Returns the measured resource usage of an allocation., {query: namespace, at: /v1/client/allocation/$ALLOCATION/stats, out: {ResourceUsage: any, Tasks: any, DiskBytes: 'int?'}}]
     GET /v1/client/allocation/{id}/stats/history: [Returns the usage of an allocation over time., {query: namespace range, at: /v1/client/allocation/$ALLOCATION/stats/history, out: UsageHistory}]
     GET /v1/client/stats: [Returns the measured resource usage of a node and its volumes., {query: node_id, at: '/v1/client/stats?node_id=$HOST', out: {Memory: any, CPU: [any], AllocDirStats: any, Volumes: [any]}}]
