@@ -23,12 +23,15 @@ _WEB = {
     "debian_xterm": "/usr/share/nodejs/xterm/lib",
 }
 
+# A recursive glob would fail, because dygraphs has a link to its own directory.
 _WEB_BUILD = """
-exports_files(glob(["**/*.css", "**/*.js"]))
+SCRIPTS = glob(["**/*.js" if "xterm" in repository_name() else "*.js"])
+
+exports_files(glob(["*.css"]) + SCRIPTS)
 
 filegroup(
     name = "scripts",
-    srcs = glob(["**/*.js"]),
+    srcs = SCRIPTS,
     visibility = ["//visibility:public"],
 )
 """
