@@ -17,7 +17,7 @@ from manual_commands import ManualPage
 from manual_servers import JACOD, PageTest
 
 PAGE = os.path.abspath(sys.argv[3])
-OPENED = '<title>jaco'
+OPENED = 'jaco</title>'
 UNTRUSTED = 'ERR_CERT_AUTHORITY_INVALID'
 NEW_CERTIFICATE = 'openssl req -x509 -nodes -days 9 -newkey '
 P256 = 'ec -pkeyopt ec_paramgen_curve:P-256'

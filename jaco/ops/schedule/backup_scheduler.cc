@@ -66,10 +66,10 @@ absl::Status BackupScheduler::FindNewest(env::FileSystem& fs) {
 }
 
 void BackupScheduler::BeginIfDue() {
-  status_.error = write_error_;
-  dependencies_.report(status_);
   const absl::Time due =
       status_.last_success + absl::Nanoseconds(options_.interval.nanoseconds());
+  if (round_time_ < due) status_.error = write_error_;
+  dependencies_.report(status_);
   if (round_time_ < due) {
     return ScanAfter(std::clamp(
         Milliseconds(absl::ToInt64Milliseconds(due - round_time_) + 1),
