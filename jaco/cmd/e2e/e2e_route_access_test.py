@@ -59,6 +59,7 @@ def expectations() -> Dict[Route, Set[str]]:
       assert allowed <= groups['anybody'], line
     elif words:
       for method in words[0].split(','):
+        assert (method, words[1]) not in table, line
         table[method, words[1]] = allowed
   return table
 
@@ -123,7 +124,8 @@ class RouteAccessTest(JobsTest):
       query = next((QUERIES[part] for part in QUERIES if part in path), '')
       target = path.format(name) + '?' + query.format(alloc=objects['/fs/'])
       body = '' if method == 'GET' else '{'
-      if body and path in ('/v1/jobs', '/v1/job/{}', '/v1/job/{}/plan'):
+      if body and path in ('/v1/jobs', '/v1/job/{}', '/v1/job/{}/plan',
+                           '/v1/validate/job'):
         body = '{"Job": {"ID": "web"}}'
       for role, token in tokens.items():
         status = self.status(token, method, target, body)
