@@ -70,6 +70,21 @@ class RecordTest(ClusterTest):
         self.assertEqual(node.ask(self.operator, 'GET', target).status, 200)
       node.command('api', 'GET', '/v1/operator/keyring/keys')
 
+  def test_scheduled_backups(self):
+    node, = self.cluster(1)
+    node.command('kv', 'put', 'a', 'b')
+    node.stop()
+    key = pathlib.Path(node.root, 'key')
+    key.touch(0o600)
+    key.write_text('correct horse')
+    node.configure(backup_dir=key.with_name('backups'),
+                   backup_passphrase_file=key)
+    node.start()
+    wait('a backup', lambda: 'wrote and verified' in node.read_log())
+    node.command('api', 'GET', '/v1/cluster/overview')
+    node.stop()
+    self.assertTrue(list(self.replay_all([node])))
+
   def test_three_servers_through_a_crash(self):
     nodes = self.cluster(3)
     leader = agreed_leader(nodes)

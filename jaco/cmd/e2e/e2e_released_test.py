@@ -13,6 +13,7 @@ import http.client
 import json
 import os
 import ssl
+import subprocess
 import sys
 import unittest
 
@@ -24,6 +25,12 @@ from e2e_released import (ALL_KEYS, answers_of, ask, data_settings, encode,
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 RELEASES = sorted(os.path.dirname(os.path.abspath(f)) for f in sys.argv[3:]
                   if os.path.basename(f) == 'said.json')
+# The name and key ID of the root that is derived from a release's CA. If they
+# changed, an upgrade would invalidate the roots that browsers have imported.
+BROWSER_ROOTS = {
+    '0.1.0': 'O ?= ?jaco, .*jaco browser CA e5d168c2ec16ba42.*04:7A:29:AD:DD',
+    '0.2.0': 'O ?= ?jaco, .*jaco browser CA f362aabcbbc92b3b.*53:5F:F0:E5:8E',
+}
 
 
 def read(release, name):
@@ -130,6 +137,7 @@ class ReleasedTest(unittest.TestCase):
         valid = [token for token in said[kept]['tokens']
                  if not token.get('revoked_at')]
         self.expect(dict(said[kept], tokens=valid), host)
+        self.expect_browser_root(release, host)
         self.replace_old_ca(host)
         # A new server receives all the state, by snapshot if the log is
         # compacted.
@@ -142,6 +150,13 @@ class ReleasedTest(unittest.TestCase):
           self.expect_contents(contents[kept], other)
           self.expect_changes(contents[kept], other)
         self.doCleanups()
+
+  def expect_browser_root(self, release, host):
+    wait('the root', lambda: host.jaco('cluster', 'browser-ca').returncode == 0)
+    root = subprocess.check_output(['openssl', 'x509', '-noout', '-text'],
+                                   input=host.command('cluster', 'browser-ca'),
+                                   text=True)
+    self.assertRegex(root, '(?s)' + BROWSER_ROOTS[os.path.basename(release)])
 
   def replace_old_ca(self, host):
     """Rotates the ten-year CA if it is near expiry, so servers can join."""
