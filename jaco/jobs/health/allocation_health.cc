@@ -153,7 +153,8 @@ std::optional<AllocationHealth> AssessChecks(const Allocation& allocation,
       const int64_t grace_ms = std::max(
           kCheckGraceMs, Nanoseconds(check.start_period_ns()).milliseconds());
       const bool fails = has_started || now_ms - start_ms >= grace_ms;
-      const auto output = absl::StripAsciiWhitespace(state.output());
+      absl::string_view output = absl::StripAsciiWhitespace(state.output());
+      output = output.substr(0, output.find_first_of("\r\n"));
       result =
           AllocationHealth{fails ? Health::kFailing : Health::kStarting,
                            check.task().empty() ? service.task() : check.task(),

@@ -25,7 +25,7 @@ constexpr char kDeployed[] =
 constexpr char kPasses[] =
     "healthy: true checks { status: CHECK_STATUS_PASSING }";
 constexpr char kFails[] =
-    "checks { status: CHECK_STATUS_FAILING output: 'refused\\n' }";
+    "checks { status: CHECK_STATUS_FAILING output: 'refused\\nmore' }";
 
 class JobHealthTest : public ::testing::Test, public testing::JobRig {
  protected:
