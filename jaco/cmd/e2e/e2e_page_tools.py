@@ -48,7 +48,7 @@ class ToolsTest(BrowserTest):
     tail = (f'/v1/client/fs/logs/{alloc}?task=t&type=stdout&plain=true'
             f'&origin=end&offset={len(log_line(lines).encode())}')
     self.until('the log is written', lambda: f'{lines:07}' in
-         self.node.ask(self.operator, 'GET', tail).body)
+               self.node.ask(self.operator, 'GET', tail).body)
     return f'allocations/{alloc}'
 
   def print_bytes(self, data: bytes) -> None:
@@ -62,7 +62,8 @@ class ToolsTest(BrowserTest):
     self.printed += count
 
   def see_line(self, text: str) -> None:
-    self.until(f'the line {text}', lambda: text in self.run_script(VISIBLE_LINES))
+    self.until(f'the line {text}',
+               lambda: text in self.run_script(VISIBLE_LINES))
 
   def assert_whole_log(self) -> None:
     """Checks that the viewer has each line once, and draws few of them."""
@@ -70,7 +71,7 @@ class ToolsTest(BrowserTest):
     for number, line in enumerate(lines, 1):
       self.assertEqual(line, log_line(number))
     self.assertEqual(len(lines), self.printed)
-    self.until('few rows are drawn', lambda: len(self.texts('.log-line')) <= 500)
+    self.until('few rows', lambda: len(self.texts('.log-line')) <= 500)
 
   def download(self) -> bytes:
     folder = self.folder()

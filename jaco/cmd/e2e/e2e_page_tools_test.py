@@ -69,7 +69,8 @@ class PageToolsTest(ToolsTest):
     self.click('Only matches')
     self.until('only matches', lambda: len(self.texts('.log-line')) == 10)
     self.type_in('Search the log', '.*(')
-    self.until('no matches', lambda: self.texts('.log-found') == ['0 matching lines'])
+    self.until('no matches',
+               lambda: self.texts('.log-found') == ['0 matching lines'])
     self.type_in('Search the log', Keys.BACKSPACE, Keys.ENTER)
     self.press(Keys.TAB * 4, Keys.HOME)
     self.see_line(log_line(1))

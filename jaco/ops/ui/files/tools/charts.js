@@ -4,7 +4,7 @@
 import {get, poll} from '../core/api.js';
 import {h, loadVendor} from '../core/dom.js';
 import {size} from '../core/format.js';
-import {picker} from '../core/widgets.js';
+import {card, picker} from '../core/widgets.js';
 
 import {attempt, grouped} from './controls.js';
 
@@ -70,8 +70,6 @@ class Chart {
         this.format(value).replace('.0 ', ' ');
     return {
       labels: ['Time', 'Value'],
-      legend: 'never',
-      legendFormatter: () => '',
       colors: [METRICS[this.metric].colour],
       fillGraph: true,
       strokeWidth: 2,
@@ -133,6 +131,8 @@ class Chart {
       this.graph.updateOptions({file: points, ...ranges});
     } else {
       const {Dygraph} = /** @type {any} */ (window);
+      // The legend plugin needs inline styles, which the security policy bans.
+      Dygraph.PLUGINS = [Dygraph.Plugins.Axes, Dygraph.Plugins.Grid];
       this.graph =
           new Dygraph(this.plot, points, {...this.options(), ...ranges});
     }
@@ -149,7 +149,8 @@ class Chart {
         `${Math.round(100 * value / this.limit)} % of ${
             this.format(this.limit)} ` :
         '';
-    const peak = index < 0 ? `, peak ${this.format(this.peak())}` : '';
+    const peak =
+        index < 0 && !isNaN(value) ? `, peak ${this.format(this.peak())}` : '';
     this.value.textContent = isNaN(value) ? 'No sample' : this.format(value);
     this.detail.textContent =
         `${share}at ${time.toLocaleTimeString('sv')}${peak}`;
@@ -201,7 +202,9 @@ async function mountUsage(root, fetchHistory, limits, signal) {
     note.textContent =
         grid.hidden ? 'There are no samples in this period.' : '';
     for (const chart of charts) {
-      const values = series?.[chart.metric];
+      // Disk usage is 0 until its first measurement.
+      const values = series?.[chart.metric]?.map(
+          (/** @type {number} */ n) => chart.metric === 'Disk' ? n || NaN : n);
       chart.update(
           values ? pointsOf(series.Times, values, history.Interval) : [],
           history.Interval, limits.get(task.value)?.[chart.metric] || 0);
@@ -214,8 +217,12 @@ async function mountUsage(root, fetchHistory, limits, signal) {
       [...limits.keys()].map((name) => [name, name || 'All tasks']), '', load);
   task.hidden = limits.size <= 2;
   root.append(
-      h('div', {class: 'tool'}, h('div', {class: 'toolbar'}, range, task, note),
-        problem, grid));
+      h('div', {class: 'tool'},
+        card(
+            '',
+            h('div', {class: 'toolbar tool-pager'}, h('h2', {}, 'Usage'), note,
+              task, range),
+            problem, grid)));
   const resizes =
       new ResizeObserver(() => charts.forEach(({graph}) => graph?.resize()));
   charts.forEach(({element}) => resizes.observe(element));

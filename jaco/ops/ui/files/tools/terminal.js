@@ -54,6 +54,10 @@ function openTerminal(screen, signal) {
     theme: {...PALETTE, background: colour('bg'), foreground: colour('text')},
   });
   terminal.open(screen);
+  // As tab stops, these would hand the focus straight back to the terminal.
+  for (const part of screen.querySelectorAll('.xterm, .xterm-viewport')) {
+    part.setAttribute('tabindex', '-1');
+  }
   // The browser handles Shift+Tab, so that the terminal is no keyboard trap,
   // and Ctrl+C while there is a selection to copy.
   terminal.attachCustomKeyEventHandler((/** @type {KeyboardEvent} */ event) => {
