@@ -34,7 +34,8 @@ def cpu_seconds(name: str) -> float:
 
 def start_sleepers(api: dev_servers.Api, driver: str, count: int) -> list[str]:
   task = {'Name': 't', 'Driver': driver,
-          'Config': {'command': '/bin/sleep', 'args': ['9999']},
+          'Config': {'command': '/bin/sh',
+                     'args': ['-c', 'echo started; exec sleep 9999']},
           'Resources': {'CPU': 10, 'MemoryMB': 32},
           'LogConfig': {'MaxFiles': 1, 'MaxFileSizeMB': 1}}
   group = {'Name': 'g', 'Count': count, 'Tasks': [task],

@@ -123,6 +123,7 @@ void AddAttributes(const Machine& machine, jobs::HostFacts* facts) {
   set("memory.totalbytes", machine.facts.memory_bytes);
   set("unique.hostname", machine.host_name);
   set("unique.network.ip-address", facts->address());
+  set("unique.storage.volume", machine.storage_device);
   set("unique.storage.bytestotal", machine.facts.storage_bytes);
   set("nomad.version", kVersion);
   set(jobs::kKnowsServices, "true");

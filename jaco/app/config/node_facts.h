@@ -27,6 +27,7 @@ struct Machine {
   std::string cpu_info;      // The first part of /proc/cpuinfo.
   // The contents of cpufreq's cpuinfo_max_freq; empty if the file is missing.
   std::string cpu_khz_max;
+  std::string storage_device = {};  // The device with the agent's directory.
   // Whether tasks can be isolated, and whether they can use a bridge network.
   // MeasureMachine does not set these fields.
   absl::Status isolation;

@@ -8,6 +8,7 @@
 #include "jaco/cli/io/host_address.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/host_view.h"
+#include "jaco/jobs/runtime/inspect/disk_meter.h"
 
 namespace jaco::cmd {
 namespace {
@@ -40,7 +41,10 @@ Machine MeasureMachine(env::Host& host, const std::string& directory) {
           .os_release = SystemFile("/etc/os-release"),
           .cpu_info = SystemFile("/proc/cpuinfo"),
           .cpu_khz_max = SystemFile(
-              "/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq")};
+              "/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq"),
+          .storage_device = inspect::MeasureFileSystem(
+                                directory, SystemFile("/proc/self/mounts"))
+                                .device()};
 }
 
 env::NetworkOptions NetworkOf(const Config& config) {

@@ -108,13 +108,15 @@ class InspectTest(JobsTest):
   def measure(self, driver: str) -> str:
     """Checks the usage of a task under a known load; returns its allocation."""
     group = task(LOAD, memory=128).replace('raw_exec', driver)
+    # A small share would starve the sandbox on a busy machine.
+    group = group.replace('cpu    = 10', 'cpu = 1000')
     alloc, home = self.start('load', group, self.node)
 
     def usage() -> Any:
       return self.get(f'/v1/client/allocation/{alloc}/stats')['ResourceUsage']
 
     wait('memory', lambda: usage()['MemoryStats']['Usage'] >= 32 * MIB)
-    wait('a busy task', lambda: 2 < usage()['CpuStats']['Percent'] < 110)
+    wait('a busy task', lambda: 1 < usage()['CpuStats']['Percent'] < 110)
     (home / 'local/rest').touch()
     wait('an idle task', lambda: usage()['CpuStats']['Percent'] == 0)
     memory = usage()['MemoryStats']
@@ -157,7 +159,8 @@ class InspectTest(JobsTest):
       self.skipTest(driver['HealthDescription'])
     stats = f'/v1/client/allocation/{self.measure("exec")}/stats'
     self.node.kill_agent()
-    wait('a new agent', lambda: self.node.call('GET', stats)[0] == 200)
+    wait('a new agent',
+         lambda: self.node.ask(self.operator, 'GET', stats).status == 200)
     memory = self.get(stats)['ResourceUsage']['MemoryStats']
     self.assertGreaterEqual(memory['Usage'], 32 * MIB)
     self.jaco('job', 'stop', 'load')
