@@ -19,18 +19,15 @@ struct UiOptions {
 
 // Returns the address of the server that the client is connected to.
 std::optional<std::string> UiAddress(JobClient& client) {
-  const auto status = client.Get("/v1/cluster/status");
-  if (!status) return std::nullopt;
-  std::string remote = client.session().client().remote_address();
-  if (!remote.empty()) return remote;
-  for (const Json& node : (*status)["nodes"].Items()) {
-    if (node["hostname"].Text() == (*status)["node_name"].Text()) {
-      return node["address"].Text();
-    }
-  }
-  client.Fail(ErrorCode::kNotFound,
-              "this server is not a member of a cluster; run `jaco cluster "
-              "init` or `jaco node join`");
+  std::string address = client.session().client().remote_address();
+  if (!address.empty()) return address;
+  const auto overview = client.Get("/v1/cluster/overview");
+  if (!overview) return std::nullopt;
+  address = (*overview)["api_address"].Text();
+  if (!address.empty()) return address;
+  client.Fail(
+      ErrorCode::kConfigMismatch,
+      "this server does not report its address; upgrade it, or use --server");
   return std::nullopt;
 }
 

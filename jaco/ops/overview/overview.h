@@ -65,7 +65,8 @@ struct ElectionView {
 
 struct ClusterView {
   absl::Time time;
-  StatusResponse status;  // Its node list is empty; see `members`.
+  StatusResponse status;         // Its node list is empty; see `members`.
+  std::string api_address = {};  // where clients reach this server
   std::vector<MemberView> members;
   std::optional<uint64_t> failure_tolerance;  // nullopt without a leader
   std::vector<ElectionView> elections;        // as recorded by `Node`

@@ -127,6 +127,7 @@ std::string EncodeOverview(const server::Caller& caller,
   return json::serialize(
       json::object{{"time", TimeText(view.time)},
                    {"node_name", status.node_name},
+                   {"api_address", view.api_address},
                    {"lifecycle", Text(LifecycleName(status.lifecycle))},
                    {"cluster_name", status.cluster_name},
                    {"leader", status.leader},

@@ -211,6 +211,7 @@ void OverviewService::Finish() {
   node.env().loop->Cancel(std::exchange(timer_, 0));
   ClusterView view{.time = node.env().clock->WallNow(),
                    .status = parts_.cluster->Status()};
+  view.api_address = node.api_address();
   FillMembers(view);
   for (const Election& election : node.elections()) {
     view.elections.push_back(

@@ -35,7 +35,8 @@ const MENU = {
 
 /**
  * @typedef {object} Connection
- * @property {any} cluster The latest overview, if the user may read it.
+ * @property {any} cluster The latest status, or null.
+ * @property {any[]} problems Empty if the user may not read them.
  * @property {string} updated The time of the last response.
  * @property {string} failure Why the last request failed, or ''.
  */
@@ -71,25 +72,20 @@ function banner({cluster, updated, failure}) {
     return cluster && !cluster.leader &&
         notice('bad', h('b', {}, 'This server has no leader. '),
                'The data may be out of date, and changes fail. ',
-               link('servers', 'Show the servers'));
+               can('operator:read') && link('servers', 'Show the servers'));
   }
   /** @type {any[]} */
-  const members = cluster?.members ?? [];
-  const others =
-      members.filter(({name}) => name !== cluster.node_name)
-          .map(
-              ({name, address}) =>
-                  [' ',
-                   h('a', {
-                     href:
-                         `${location.protocol}//${address}${location.pathname}`
-                   },
-                     plain(name))]);
+  const members = cluster?.nodes ?? [];
+  const others = members.filter(({hostname}) => hostname !== cluster.node_name)
+                     .map(
+                         ({hostname, address}) =>
+                             `${hostname} at ${address.replace(/:\d+$/, '')}`)
+                     .join(', ');
   return notice(
       'bad',
       h('b', {}, plain(`No connection to ${cluster?.node_name ?? 'jaco'}: `)),
       `${failure}. `, updated && `The data is from ${updated}. `, 'Retrying.',
-      others.length > 0 && [' Other servers:', others]);
+      others && plain(` Other servers: ${others}.`));
 }
 
 /**
@@ -97,9 +93,7 @@ function banner({cluster, updated, failure}) {
  * @param {() => any} signOut
  */
 export function showFrame(connection, signOut) {
-  const {cluster, failure} = connection;
-  /** @type {any[]} */
-  const problems = cluster?.problems ?? [];
+  const {cluster, problems, failure} = connection;
   const count = problems.filter(({severity}) => severity !== 'note').length;
   const broken = problems.some(({severity}) => severity === 'broken');
   // A cluster without a name goes by its ID.

@@ -1,6 +1,6 @@
 // The entry point: signs the user in, and reacts to navigation.
 
-import {ApiError, optional, read, socketToken} from './core/api.js';
+import {ApiError, read, socketToken} from './core/api.js';
 import {toast} from './core/dialog.js';
 import {byId, h, show} from './core/dom.js';
 import {messageOf, withCode} from './core/format.js';
@@ -61,7 +61,7 @@ function onShortcut(event) {
 function enter() {
   session.abort();
   const {signal} = session = new AbortController();
-  const connection = {cluster: null, updated: '', failure: ''};
+  const connection = {cluster: null, problems: [], updated: '', failure: ''};
   const draw = () => showFrame(connection, leave);
   let opened = false;
   const open = () => {
@@ -80,11 +80,12 @@ function enter() {
     try {
       await loadUser();
       if (!opened && !signal.aborted) open();
-      const cluster = can('operator:read') ?
-          await optional(read('cluster/overview')) :
-          null;
+      const [cluster, {problems}] = await Promise.all([
+        read('cluster/status'),
+        can('operator:read') ? read('cluster/overview') : {problems: []},
+      ]);
       const updated = new Date().toLocaleTimeString('sv');
-      Object.assign(connection, {cluster, updated, failure: ''});
+      Object.assign(connection, {cluster, problems, updated, failure: ''});
     } catch (error) {
       connection.failure = messageOf(error);
       if (error instanceof ApiError && error.badToken && !signal.aborted) {

@@ -14,7 +14,7 @@ import {mountLogs} from '../tools/logs.js';
 import {mountTerminal} from '../tools/terminal.js';
 
 import {stateBadges} from './allocation_list.js';
-import {readJobHealth, replicaOf} from './health.js';
+import {briefly, readJobHealth, replicaOf} from './health.js';
 import {may} from './job_actions.js';
 import {isActive, jobLink, programOf, versionName} from './job_model.js';
 import {checkBadge, endpoint} from './services.js';
@@ -206,7 +206,8 @@ function allocationHeader(alloc, tab) {
             ]),
     replica?.why &&
         notice(
-            replica.health === 'failing' ? 'bad' : 'info', plain(replica.why)),
+            replica.health === 'failing' ? 'bad' : 'info',
+            briefly(replica.why)),
     (why || next) &&
         notice(
             'info', why && `Stopped: ${why}. `,

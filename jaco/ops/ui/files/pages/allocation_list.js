@@ -1,12 +1,12 @@
 // The table of allocations on the pages of jobs and nodes.
 
 import {h} from '../core/dom.js';
-import {age, plain} from '../core/format.js';
+import {age} from '../core/format.js';
 import {compareText} from '../core/list.js';
 import {can} from '../core/session.js';
 import {badge, link, linkButton, toolbar} from '../core/widgets.js';
 
-import {healthRank, replicaOf} from './health.js';
+import {briefly, healthRank, replicaOf} from './health.js';
 import {isActive, isStack, newestFirst} from './job_model.js';
 
 /**
@@ -77,7 +77,7 @@ export function allocationList(items, job) {
       [
         stateBadges(one),
         h('small', {class: stateOf(one) === 'failing' && 'reason'},
-          plain(one.replica?.why || one.DesiredDescription))
+          briefly(one.replica?.why || one.DesiredDescription))
       ],
       job ? link(`clients/${one.NodeID}`, one.NodeName) : one.Namespace,
       one.JobVersion + Number(stack),

@@ -8,7 +8,7 @@ import {live} from '../core/live.js';
 import {badge, button, card, gauge, heading, quiet, table, toolbar} from '../core/widgets.js';
 
 import {may} from './job_actions.js';
-import {jobLink, newestFirst, versionName} from './job_model.js';
+import {isInProgress, jobLink, newestFirst, versionName} from './job_model.js';
 import {placementFailures} from './plan.js';
 
 const CHANGES = {
@@ -39,10 +39,7 @@ function awaitsPromotion(group) {
   return group.DesiredCanaries > 0 && !group.Promoted;
 }
 
-/** @param {any} deployment */
-export function isInProgress(deployment) {
-  return ['running', 'paused'].includes(deployment?.Status);
-}
+
 
 /**
  * @param {any} job

@@ -7,6 +7,8 @@ import {href, jobPath} from '../core/location.js';
 import {can} from '../core/session.js';
 import {badge, collapsed, gauge, link, linkButton, toneOf} from '../core/widgets.js';
 
+import {isInProgress} from './job_model.js';
+
 const PROBLEMS_SHOWN = 5;
 const WORST_FIRST =
     ['failing', 'degraded', 'starting', 'healthy', 'complete', 'stopped'];
@@ -16,6 +18,15 @@ const SEVERITIES = {
   warning: 'Warning',
   note: 'Note'
 };
+
+/**
+ * Shortens a reason to one line, without the HTML body of a check's response.
+ * The allocation's page has the whole output.
+ * @param {string} why
+ */
+export function briefly(why) {
+  return plain(why.split(/\n|: <(?:html|!doctype)/i)[0]);
+}
 
 /** @param {string} health */
 export function healthRank(health) {
@@ -32,21 +43,27 @@ export async function readJobHealth(job, namespace) {
 }
 
 /**
- * Returns job stubs, each with its `report` and its `health` as a word.
+ * Returns job stubs, each with its `report`, `health` and active `deployment`.
  * @param {string} namespace
  * @param {string} prefix
  * @return {Promise<any[]>}
  */
 export async function readJobs(namespace = '*', prefix = '') {
-  const [jobs, health] = await Promise.all([
+  const [jobs, health, deployments] = await Promise.all([
     read('jobs', {namespace, prefix, meta: true}),
     optional(read('jobs/health', {namespace})),
+    optional(read('deployments', {namespace})),
   ]);
   const reports = new Map();
   for (const one of health?.jobs ?? []) {
     reports.set(jobPath(one.id, one.namespace), one);
   }
+  const active = new Map();
+  for (const one of deployments?.filter(isInProgress) ?? []) {
+    active.set(jobPath(one.JobID, one.Namespace), one);
+  }
   for (const job of jobs) {
+    job.deployment = active.get(jobPath(job.ID, job.Namespace));
     job.report = reports.get(jobPath(job.ID, job.Namespace));
     job.health = job.report?.health ?? job.Status;
   }
@@ -93,9 +110,8 @@ function problemNotice(problem, onJobPage) {
         replicas.slice(0, 2).map(
             ({allocation, name, node, why}) =>
                 h('p', {}, link(`allocations/${allocation}`, name),
-                  plain(` on ${node}: ${why}`))),
-        next && !problem.replicas?.length &&
-            h('p', {class: 'quiet'}, 'Next: ', withCode(next)));
+                  briefly(` on ${node}: ${why}`))),
+        next && !job && h('p', {class: 'quiet'}, 'Next: ', withCode(next)));
   const [first] = problem.replicas ?? [];
   return h(
       'div', {class: `problem notice ${toneOf(severity)}`}, text,

@@ -12,10 +12,10 @@ import {mountLogs} from '../tools/logs.js';
 
 import {chosenTask, taskPicker} from './allocation.js';
 import {allocationList, stateOf, withVerdicts} from './allocation_list.js';
-import {deploymentCard, evaluationList, isInProgress} from './deployments.js';
+import {deploymentCard, evaluationList} from './deployments.js';
 import {healthyGauge, problemList, readJobHealth, readJobs} from './health.js';
 import {jobButtons, may, scale} from './job_actions.js';
-import {isActive, isParent, isStack, jobApi, jobLink, newestFirst, programOf, qualified, typeOf, versionName} from './job_model.js';
+import {isActive, isInProgress, isParent, isStack, jobApi, jobLink, newestFirst, programOf, qualified, typeOf, versionName} from './job_model.js';
 import {jobList} from './jobs.js';
 import {placementFailures} from './plan.js';
 import {instanceList} from './services.js';

@@ -63,6 +63,11 @@ export function isActive(alloc) {
   return ['pending', 'running'].includes(alloc.ClientStatus);
 }
 
+/** @param {any} deployment */
+export function isInProgress(deployment) {
+  return ['running', 'paused'].includes(deployment?.Status);
+}
+
 /** @param {any[]} rows */
 export function newestFirst(rows) {
   return [...rows].sort((a, b) => b.CreateIndex - a.CreateIndex);

@@ -1,18 +1,25 @@
 // The lists of jobs and Compose stacks.
 
 import {h} from '../core/dom.js';
-import {age, plain} from '../core/format.js';
+import {age} from '../core/format.js';
 import {compareText, listCard} from '../core/list.js';
 import {live} from '../core/live.js';
 import {jobPath} from '../core/location.js';
 import {can} from '../core/session.js';
 import {badge, heading, linkButton} from '../core/widgets.js';
 
-import {healthRank, healthyGauge, readJobs} from './health.js';
+import {briefly, healthRank, healthyGauge, readJobs} from './health.js';
 import {isParent, isStack, jobLink, typeOf} from './job_model.js';
 
 export const JOB_COLUMNS =
     ['Name', 'Health', 'Type', 'Healthy replicas', 'Submitted'];
+
+/** @param {any} deployment */
+function deploymentState({Status, StatusDescription}) {
+  if (Status === 'paused') return 'deployment paused';
+  return StatusDescription.includes('manual promotion') ? 'needs promotion' :
+                                                          'deploying';
+}
 
 /** @param {any} job */
 export function jobRow(job) {
@@ -21,9 +28,13 @@ export function jobRow(job) {
   return [
     [
       jobLink(job.ID, job.Namespace),
-      problem && h('small', {}, plain(problem.replicas[0]?.why ?? problem.what))
+      problem &&
+          h('small', {}, briefly(problem.replicas[0]?.why ?? problem.what))
     ],
-    badge(job.health),
+    [
+      badge(job.health),
+      job.deployment && badge('info', deploymentState(job.deployment))
+    ],
     typeOf(job),
     isParent(job) ? `Runs: ${Pending + Running} active, ${Dead} finished` :
                     healthyGauge(job.report),
