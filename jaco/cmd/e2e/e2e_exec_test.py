@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Tests commands and actions in tasks, by `jaco` and over a WebSocket.
 
     [NOMAD=PROGRAM] e2e_exec_test.py JACOD JACO [TEST...]
@@ -93,7 +93,7 @@ class ExecTest(ContainersTest):
 
   def remote(self, program: str, *arguments: str) -> list[str]:
     """Returns a command line that reaches `self.node` over TLS."""
-    authority = f'{self.node.data_dir}/node/ca.crt'
+    authority = f'{self.node.data}/node/ca.crt'
     return ['env', f'JACO_SERVER=https://{self.node.api}',
             f'NOMAD_ADDR=https://{self.node.api}',
             f'JACO_TOKEN={self.operator}', f'NOMAD_TOKEN={self.operator}',
@@ -189,7 +189,7 @@ class ExecTest(ContainersTest):
             'command': ['sh', '-c', 'sleep 600'], 'network_mode': 'none',
             'user': '70', 'mem_limit': '32m', 'environment': ['MOTTO=hi'],
             'stop_signal': 'SIGKILL', 'deploy': {'replicas': 2}}}}))
-    self.jaco('apply', f'{self.files}/compose.yaml', '--detach')
+    self.jaco('apply', '-f', f'{self.files}/compose.yaml')
     wait('the replicas', lambda: len(self.running('shop')) == 2)
     self.assertEqual(
         self.jaco('exec', '--index', '1', 'shop/db', 'sh',
@@ -200,20 +200,21 @@ class ExecTest(ContainersTest):
     self.begin()
     web = self.start('web', task(IDLE) +
                      self.container('box', IDLE, more=ACTION))
-    admin = self.start('admin', self.container(
-        'box', IDLE, 'cap_add = ["NET_RAW"]\nnetwork_mode = "host"', ACTION))
+    admin = self.start('admin', task(IDLE, 'user = "root"') +
+                       self.container('box', IDLE, more=ACTION))
     user = self.node.token('ann', '--role', 'exec')
     for token, allocation, name, refusal in [
         ('wrong', web, 'box', '(?i)token|denied'),
-        (self.node.token('reader', '--read-only'), web, 'box', 'read-only'),
+        (self.node.token('reader', '--read-only'), web, 'box', 'may not'),
         (user, web, 't', 'alloc-node-exec'),
         (self.node.token('operator'), admin, 'box', 'privileged'),
         (user, web, 'other', 'unknown task')]:
       self.assertRegex(self.session(allocation, 'true', token, name).read(),
                        refusal)
 
-    self.node.call('PUT', '/v1/acl/policy/act', {'Name': 'act', 'Rules': (
-        'namespace "default" { capabilities = ["run-action"] }')})
+    self.node.ask(self.operator, 'PUT', '/v1/acl/policy/act', {
+        'Name': 'act',
+        'Rules': 'namespace "default" { capabilities = ["run-action"] }'})
     actor = self.node.token('actor', '--policy', 'act')
     self.assertIn('exec', self.session(web, 'true', actor, 'box').read())
     for allocation, result in [(web, 4),

@@ -13,7 +13,7 @@ import subprocess
 import sys
 
 import e2e_namespaces as namespaces
-from e2e_cluster import ClusterTest, job, main
+from e2e_cluster import JACO, ClusterTest, job, main
 from e2e_host import Filler, agreed_leader, free_port, wait
 
 JACO_SIM = os.path.abspath(sys.argv[3])
@@ -132,6 +132,19 @@ class RecordTest(ClusterTest):
       node.kill()
     for state in self.replay_all(nodes + [late]):
       self.assertEqual(state['lifecycle'], 'member')
+
+  def test_an_exec_session_replays(self):
+    node = self.server('node-1')
+    node.has_agent = True
+    self.form([node])
+    node.ask(self.operator, 'PUT', '/v1/jobs', job('idle', 'exec sleep 600'))
+    data = b'x' * (1 << 20)
+    wait('an echo', lambda: subprocess.run(
+        [JACO, '--socket', node.socket, 'alloc', 'exec', '--job', 'idle',
+         'cat'], input=data, capture_output=True, timeout=60).stdout == data)
+    node.command('job', 'stop', 'idle')
+    node.stop()
+    self.assertEqual(len(list(self.replay_all([node]))), 1)
 
   def test_a_full_disk_is_full_in_the_replay(self):
     if not namespaces.have('mount'):

@@ -54,7 +54,8 @@ class ExecTerminal {
 
   absl::StatusOr<int> Run() {
     SendSize();
-    if (!options_.reads_stdin) CloseStdin();
+    // If standard input was closed, the socket has taken its number.
+    if (!options_.reads_stdin || socket_.fd() == STDIN_FILENO) CloseStdin();
     for (TakeMessages(); !result_; TakeMessages()) Step();
     socket_.codec().Close("");
     socket_.Flush();
