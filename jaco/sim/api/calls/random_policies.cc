@@ -91,10 +91,10 @@ PolicySpec DrawPolicy(Prng& prng) {
                      "*", "def", "*x"});
     spec.namespaces[name] = DrawNamespace(prng);
   } while (prng.Chance(1, 3));
-  // The models of lists expect no job blocks in the default namespace.
+  // Lists and probes do not model job blocks, and never use this namespace.
   while (prng.Chance(1, 3)) {
     const std::string job = OneOf(prng, {"web", "web*", "*"});
-    spec.namespaces["def"].jobs[job] =
+    spec.namespaces["team"].jobs[job] =
         OneOf(prng, {"read-job", "submit-job", "read-fs", "alloc-exec"});
   }
   for (const char* name : {"node", "agent", "operator"}) {

@@ -89,7 +89,7 @@ CallPlan PermissionsCall(Prng& prng) {
   CallPlan plan("GET /v1/acl/permissions");
   const std::string job = OneOf(prng, {"", "web", "web2", "web/periodic-1"});
   plan.invariant = "api_access";
-  plan.name_space = OneOf(prng, {"default", "def", "def"});
+  plan.name_space = OneOf(prng, {"default", "team", "team"});
   plan.AddQuery("namespace", plan.name_space);
   plan.AddQuery("job", job);
   plan.model = [job](const View& view) {
