@@ -181,8 +181,9 @@ class PageScaleTest(ToolsTest):
     with self.killed(self.node):
       self.see('The connection to the server was lost')
     # Agents need a moment to find the leader again.
-    wait('the node responds', lambda: self.node.call(
-        'GET', page.replace('allocations', '/v1/client/fs/ls'))[0] == 200)
+    files = page.replace('allocations', '/v1/client/fs/ls')
+    wait('the node responds',
+         lambda: self.node.ask(self.operator, 'GET', files).status == 200)
     self.click('Connect')
     self.shell('echo $((7 * 8)) again', '56 again')
 

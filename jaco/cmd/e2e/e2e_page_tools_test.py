@@ -40,7 +40,9 @@ class PageToolsTest(ToolsTest):
     page = self.start_printer(5000, 'echo complaint >&2')
     self.open(self.node, self.operator, f'{page}/logs')
     self.see_line(log_line(5000))
-    self.see('Last ', within='.log-status')
+    self.check_scrolling_up()
+    self.browser.refresh()
+    self.see_line(log_line(5000))
     self.node.kill()
     self.see('Reconnecting')
     self.print_lines(3000)
@@ -52,6 +54,14 @@ class PageToolsTest(ToolsTest):
     self.see_line('complaint')
     self.jaco('job', 'stop', 'printer', '--detach')
     self.see('The task has finished')
+
+  def check_scrolling_up(self):
+    """Earlier lines are added without moving the visible ones."""
+    self.see('Last ', within='.log-status')
+    loaded = int(self.texts('.log-status span')[1].split()[1].replace(',', ''))
+    self.run_script('document.querySelector(".log").scrollTop = 0')
+    self.see('5,000 lines')
+    self.see_line(log_line(5000 - loaded + 1))
 
   def check_search(self):
     self.type_in('Search the log', 'REQUEST 000012')

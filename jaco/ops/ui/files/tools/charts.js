@@ -24,11 +24,15 @@ const METRICS = {
 
 /**
  * Returns pairs of time and value, with NaN to break the line at gaps.
- * @param {number[]} times
- * @param {number[]} values
+ * @param {Record<string, number[]>|undefined} series
+ * @param {string} metric
  * @param {number} interval
  */
-function pointsOf(times, values, interval) {
+function pointsOf(series, metric, interval) {
+  if (!series?.[metric]) return [];
+  const times = series.Times;
+  // Disk usage is 0 until its first measurement.
+  const values = series[metric].map((n) => metric === 'Disk' ? n || NaN : n);
   /** @type {[Date, number][]} */
   const points = [];
   times.forEach((time, i) => {
@@ -202,12 +206,9 @@ async function mountUsage(root, fetchHistory, limits, signal) {
     note.textContent =
         grid.hidden ? 'There are no samples in this period.' : '';
     for (const chart of charts) {
-      // Disk usage is 0 until its first measurement.
-      const values = series?.[chart.metric]?.map(
-          (/** @type {number} */ n) => chart.metric === 'Disk' ? n || NaN : n);
       chart.update(
-          values ? pointsOf(series.Times, values, history.Interval) : [],
-          history.Interval, limits.get(task.value)?.[chart.metric] || 0);
+          pointsOf(series, chart.metric, history.Interval), history.Interval,
+          limits.get(task.value)?.[chart.metric] || 0);
     }
   });
   const range = picker(
