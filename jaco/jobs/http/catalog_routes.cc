@@ -133,6 +133,9 @@ void ListInstances(RouteCall call, const NamespaceFilter& namespaces,
 
 void ListServices(RouteCall call) {
   const std::string prefix = call.query.First("prefix").value_or("");
+  // `nomad service info` finds its service by prefix. That request already has
+  // the filter for the instances, which Nomad ignores here too.
+  call.handles_filter = !prefix.empty();
   const NamespaceFilter namespaces(call, server::kReadJobs);
   AnswerRead(std::move(call), {Topic::kService},
              [namespaces, prefix](server::Jobs& jobs) {

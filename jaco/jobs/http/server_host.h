@@ -27,6 +27,20 @@ inline ServerHosts HostsOfServers(const jobs::JobTables& tables) {
   return hosts;
 }
 
+// Returns the node of the server with this name, or null. A server without an
+// HTTPS address, such as a development server, leaves no address in its node.
+// That node is then the only one, because no other agent can connect.
+inline const jobs::Host* HostOfServer(const jobs::JobTables& tables,
+                                      absl::string_view name) {
+  if (tables.hosts().size() == 1) {
+    const jobs::Host& only = tables.hosts().begin()->second;
+    return only.facts().name() == name ? &only : nullptr;
+  }
+  const ServerHosts hosts = HostsOfServers(tables);
+  const auto found = hosts.find(name);
+  return found == hosts.end() ? nullptr : found->second;
+}
+
 }  // namespace jaco::net
 
 #endif  // JACO_JOBS_HTTP_SERVER_HOST_H_

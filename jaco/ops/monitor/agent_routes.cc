@@ -35,9 +35,7 @@ const jobs::Host* OwnHost(const server::Services& services,
                           const server::AgentInfo& info) {
   const auto* const jobs = services.Find<server::Jobs>();
   if (jobs == nullptr || !info.member) return nullptr;
-  const ServerHosts hosts = HostsOfServers(jobs->tables());
-  const auto found = hosts.find(info.self.name);
-  return found == hosts.end() ? nullptr : found->second;
+  return HostOfServer(jobs->tables(), info.self.name);
 }
 
 // `nomad node status -self` finds the node in stats.client.

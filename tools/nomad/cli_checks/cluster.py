@@ -69,8 +69,9 @@ def variables(s: Session) -> None:
   s.prints('var put -check-index 1 app/db user=x', '(?i)conflict', code=1)
   s.prints('var lock app/lock "echo locked"', '^locked$')
   with s.check('operator root keyring rotate, list'):
+    old = s.get('operator/keyring/keys')[0]['KeyID'][:8]
     s.run('operator root keyring rotate -now')
-    s.run('operator root keyring list', ' active', ' inactive')
+    s.run('operator root keyring list', ' active', lacks=old + ' +active')
     s.run('var get -item user app/db', '^admin$')
   with s.check('var purge'):
     s.run('var purge app/db')

@@ -152,7 +152,7 @@ def volumes(s: Session) -> None:
            'attachment_mode': 'file-system'}
   common = 'type = "host"\n' + block('capability', **modes)
   with s.check('volume create'):
-    s.run('volume create -', 'ready',
+    s.run('volume create -', 'Created host volume data',
           given=common + 'name = "data"\nplugin_id = "mkdir"')
     volume = s.get('volumes?type=host')[0]['ID']
     path = pathlib.Path(s.get(f'volume/host/{volume}')['HostPath'])

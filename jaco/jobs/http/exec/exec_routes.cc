@@ -101,9 +101,9 @@ absl::StatusOr<std::vector<std::string>> CommandOfTarget(
     words.insert(words.end(), action.args().begin(), action.args().end());
     return words;
   }
-  return NotFound(absl::StrCat("task ", QuotedForMessage(target.task),
-                               " has no action ",
-                               QuotedForMessage(target.action)));
+  return NotFound(absl::StrCat("action ", QuotedForMessage(target.action),
+                               " not found in task ",
+                               QuotedForMessage(target.task)));
 }
 
 void AcceptExec(const ExecTarget& target, Answer& answer) {

@@ -111,10 +111,9 @@ absl::StatusOr<std::string> NodeOfMeta(const RouteCall& call, std::string id) {
   if (IsUuid(id)) return id;
   const auto* const jobs = call.services().Find<server::Jobs>();
   if (!id.empty() || jobs == nullptr) return NotFound("node not found");
-  const ServerHosts hosts = HostsOfServers(jobs->tables());
-  const auto own =
-      hosts.find(call.Get<server::OperatorApi>().Agent().self.name);
-  if (own != hosts.end()) return own->second->id();
+  const jobs::Host* const own = HostOfServer(
+      jobs->tables(), call.Get<server::OperatorApi>().Agent().self.name);
+  if (own != nullptr) return own->id();
   return job_body::Invalid("this server runs no agent; pass a node ID");
 }
 
