@@ -78,6 +78,7 @@ class Chart {
       fillGraph: true,
       strokeWidth: 2,
       pointSize: 3,
+      xAxisHeight: 22,
       axisLineColor: '#8885',
       gridLineColor: '#888a',
       axisLabelFontSize: 11,
@@ -86,7 +87,7 @@ class Chart {
       interactionModel: {},
       axes: {
         x: {drawGrid: false, pixelsPerLabel: 80},
-        y: {axisLabelFormatter, axisLabelWidth: 62, pixelsPerLabel: 28},
+        y: {axisLabelFormatter, axisLabelWidth: 70, pixelsPerLabel: 28},
       },
       highlightCallback: (/** @type {any[]} */...all) => this.describe(all[3]),
       unhighlightCallback: () => this.describe(-1),
