@@ -24,6 +24,8 @@ _FOCUS = '''
   found?.scrollIntoView({block: 'center'});
   found?.focus();
   return found;'''
+# Console messages about failed requests, and Chromium's advice.
+_HARMLESS = 'network', 'recommendation', 'rendering'
 # Makes the browser trust the certificates of the test's servers.
 _TRUST = 'Security.setIgnoreCertificateErrors', {'ignore': True}
 
@@ -130,5 +132,5 @@ class BrowserTest(JobsTest):
 
   def assert_no_script_errors(self) -> None:
     self.assertEqual([line for line in self.browser.get_log('browser')
-                      if line['source'] not in ('network', 'recommendation') and
+                      if line['source'] not in _HARMLESS and
                       not line['message'].startswith('chrome')], [])

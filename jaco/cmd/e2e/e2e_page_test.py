@@ -97,6 +97,9 @@ class PageTest(BrowserTest):
     self.assertIn(self.node.ask(secret, 'GET', '/v1/jobs').status, (401, 403))
     self.open_link(link)
     self.see('Cannot sign in with this link')
+    # `nomad ui -authenticate` prints a link without a path.
+    self.browser.get(self.jaco('ui').split()[-1].replace('/ui/', ''))
+    self.see('Recently changed jobs')
 
   def test_actions(self):
     self.begin()
