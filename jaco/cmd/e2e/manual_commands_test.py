@@ -123,6 +123,7 @@ JOB = """job "j" {
     task "main" {
       driver = "docker"
       config { image = "i" }
+      # action
       # artifact dispatch_payload identity resources template upload vault
     }
   }
