@@ -77,10 +77,13 @@ class InspectTest(JobsTest):
     self.assertEqual(self.open('cat', alloc, 't/local/big').read(), data)
     part = self.open('readat', alloc, 't/local/big&offset=7&limit=300000')
     self.assertEqual(part.read(), data[7:300007])
-    for spoil in (lambda: os.truncate(file, 1), file.unlink):
+    for shrinks in (True, False):
       os.truncate(file, 1024 * MIB)
       download = self.open('cat', alloc, 't/local/big')
-      spoil()
+      if shrinks:
+        os.truncate(file, 1)
+      else:
+        file.unlink()
       self.assertRaises(http.client.IncompleteRead, download.read)
 
   def check_following(self, alloc: str, file: pathlib.Path,

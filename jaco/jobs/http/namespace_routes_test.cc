@@ -39,7 +39,7 @@ class NamespaceRoutesTest : public JobRoutesTest {
   }
 
   void LimitTo(const char* name_space,
-               uint32_t granted = ~server::kClusterWide) {
+               uint64_t granted = ~server::kClusterWide) {
     caller_.rights = std::make_shared<server::Permissions>(server::Permissions{
         .granted = server::kReadHosts, .namespaces = {{name_space, granted}}});
   }
