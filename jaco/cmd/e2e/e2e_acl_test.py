@@ -188,7 +188,8 @@ class AclTest(JobsTest):
   def test_an_etcd_port_without_credentials(self) -> None:
     address = f'127.0.0.1:{free_port()}'
     self.node, = self.cluster(1, etcd_listen=f'[http://{address}]')
-    for headers, status in (({}, 200), ({'Origin': 'http://a.test'}, 403)):
+    for headers, status in (({'Accept': '*/*'}, 200),
+                            ({'Origin': 'http://a.test'}, 403)):
       self.assertEqual(status_of(
           http.client.HTTPConnection(address), 'POST /v3/kv/put', headers,
           '{"key": "YQ=="}'), status)
