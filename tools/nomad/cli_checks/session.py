@@ -91,7 +91,7 @@ class Session:
         capture_output=True, cwd=self.directory, timeout=_TIMEOUT_SECONDS,
         env=self._environment(token), check=False)
     output = done.stdout + done.stderr
-    shown = f'from `nomad {command}`:\n{output}'
+    shown = f'from `nomad {command}`:\n{output[:2000]}'
     assert done.returncode == code, f'exit code {done.returncode} {shown}'
     for pattern in patterns:
       assert re.search(pattern, output, re.M), f'no {pattern!r} {shown}'
