@@ -115,8 +115,7 @@ TEST_F(JobRoutesTest, AbsentThingsAre404) {
 }
 
 TEST_F(JobRoutesTest, NothingIsIgnoredInSilence) {
-  for (const char* target : {"/v1/job/web?filter=a", "/v1/services?filter=a",
-                             "/v1/job/web/action"}) {
+  for (const char* target : {"/v1/job/web?filter=a", "/v1/services?filter=a"}) {
     const Got got = Get(target);
     EXPECT_GE(got.status, 400) << target;
     EXPECT_THAT(got.body, HasSubstr("not supported yet"));

@@ -55,9 +55,10 @@ class NamespaceRoutesTest : public JobRoutesTest {
                        {"{name}", "default"}});
       bodies +=
           Ask({std::string(route.method),
-               absl::StrCat(
-                   path, "?task=t&namespace=", name_space,
-                   absl::StrContains(path, "/logs/") ? "&type=stdout" : ""),
+               absl::StrCat(path, "?task=t&namespace=", name_space,
+                            absl::StrContains(path, "/logs/")
+                                ? "&type=stdout&follow=false"
+                                : ""),
                R"({"All":true,"JobVersion":0,"HealthyAllocationIDs":["a"]})"})
               .body;
     }
