@@ -116,6 +116,7 @@ class ManualTest(unittest.TestCase):
     host.expect('stat -c %U:%a /var/backups/jaco/*.backup', 'jaco:600')
     self.follow(host, 'scheduled-backups.md', 'Check a backup')
     host.run('systemctl reload jacod')
+    host.expect('journalctl -u jacod', 'jacod: reloaded')
     host.power_off()
     spare = self.host(2)
     backup, = host.root.glob('var/backups/jaco/*')
