@@ -217,9 +217,8 @@ class AlertsTest(JobsTest):
         Filler(volume).fill()
         Filler(backups).fill()
     # Another server's doctor reports what only node-1 knows.
-    for text in ('volume db on node-1 is 100 % full', 'the last attempt failed'):
+    for text in ('volume db on node-1 is 100 % full', 'last attempt failed'):
       wait(text, lambda: text in other.jaco('doctor').stdout)
-    print(other.jaco('doctor').stdout)
     Filler(backups).free()
     agent = agent_in(self.node.agent_dir)
     with self.causes('JacoAgentDown'):
