@@ -20,6 +20,24 @@ bool IsWordByte(char c) {
   return absl::ascii_isalnum(c) || c == '_' || c == '/';
 }
 
+// Unlike in C, a hexadecimal escape ends after two digits. Returns false if an
+// escape is invalid.
+bool GoUnescape(absl::string_view raw, std::string& text) {
+  text.clear();
+  while (!raw.empty()) {
+    size_t end = 0;
+    while (end < raw.size() && raw.substr(end, 2) != "\\x") {
+      end += raw[end] == '\\' ? 2 : 1;
+    }
+    end = std::min(end + 4, raw.size());
+    std::string part;
+    if (!absl::CUnescape(raw.substr(0, end), &part)) return false;
+    text += part;
+    raw.remove_prefix(end);
+  }
+  return true;
+}
+
 // A recursive descent parser. An error discards the remaining input, which ends
 // all loops.
 class FilterParser {
@@ -89,7 +107,7 @@ class FilterParser {
     }
     const absl::string_view raw = rest_.substr(1, end - 1);
     std::string text(raw);
-    const bool valid = rest_[0] == '`' || absl::CUnescape(raw, &text);
+    const bool valid = rest_[0] == '`' || GoUnescape(raw, text);
     rest_.remove_prefix(end + 1);
     if (!valid) Expected("valid escapes; use backticks for a raw string");
     return text;
