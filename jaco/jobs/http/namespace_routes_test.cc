@@ -55,10 +55,9 @@ class NamespaceRoutesTest : public JobRoutesTest {
                        {"{name}", "default"}});
       bodies +=
           Ask({std::string(route.method),
-               absl::StrCat(path, "?task=t&namespace=", name_space,
-                            absl::StrContains(path, "/logs/")
-                                ? "&type=stdout&follow=false"
-                                : ""),
+               absl::StrCat(
+                   path, "?task=t&follow=false&namespace=", name_space,
+                   absl::StrContains(path, "/logs/") ? "&type=stdout" : ""),
                R"({"All":true,"JobVersion":0,"HealthyAllocationIDs":["a"]})"})
               .body;
     }
