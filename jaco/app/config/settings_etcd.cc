@@ -259,9 +259,9 @@ constexpr Setting kEtcdSettings[] = {
            return ParseText(value, &config->etcd.cors_origins.emplace_back());
          },
      .list = true,
-     .fallback = "none",
+     .fallback = "all",
      .example = "[https://app.example.net]",
-     .help = "List of the web origins that may call the JSON gateway, or `*`"},
+     .help = "List of the web origins that may call the JSON gateway"},
     {.key = "etcd_allowed_hosts",
      .parse =
          [](const std::string& value, Config* config) {

@@ -67,7 +67,7 @@ std::pair<int, std::string> PredictRoute(const Exchange& request,
     return {404, "404 page not found\n"};
   }
   for (const auto& [name, value] : request.fields) {
-    if (name == "Origin" &&
+    if (name == "Origin" && !settings.cors_origins.empty() &&
         std::ranges::count(settings.cors_origins, value) +
                 std::ranges::count(settings.cors_origins, "*") ==
             0) {

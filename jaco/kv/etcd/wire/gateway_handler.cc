@@ -120,9 +120,8 @@ void GatewayHandler::Handle(const GatewayRequest& request) {
       request.target.substr(0, request.target.find('?'));
   if (request.method == "OPTIONS") return Answer(200, kText, "");
   if (options.serves_calls && absl::StartsWith(path, "/v3")) {
-    // Browsers send Origin with every POST, also after DNS rebinding.
-    if (!request.field("origin").empty() &&
-        (options.origins.empty() || allowed_origin_.empty())) {
+    // CORS alone only hides the response, after the call has taken effect.
+    if (!request.field("origin").empty() && allowed_origin_.empty()) {
       return Answer(403, kText, "the origin is not in etcd_cors_origins\n");
     }
     return OnCall(request, path);
