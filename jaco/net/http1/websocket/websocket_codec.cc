@@ -49,6 +49,19 @@ struct WebSocketCodec::State {
     return 0;
   }
 
+  // wslay allocates for each fragment, and limits only their total size.
+  static void OnFrame(wslay_event_context_ptr context,
+                      const wslay_event_on_frame_recv_start_arg* frame,
+                      void* state) {
+    constexpr int kFragmentsMax = 4096;
+    if (wslay_is_ctrl_frame(frame->opcode)) return;
+    int& fragments = static_cast<State*>(state)->fragments;
+    fragments = frame->fin != 0 ? 0 : fragments + 1;
+    if (fragments < kFragmentsMax) return;
+    wslay_event_queue_close(context, WSLAY_CODE_MESSAGE_TOO_BIG, nullptr, 0);
+    wslay_event_shutdown_read(context);
+  }
+
   static void OnMessage(wslay_event_context_ptr /*context*/,
                         const wslay_event_on_msg_recv_arg* message,
                         void* state) {
@@ -69,6 +82,7 @@ struct WebSocketCodec::State {
   absl::string_view input;
   std::string output;
   std::deque<std::string> messages;
+  int fragments = 0;  // Of the unfinished message.
 };
 
 WebSocketCodec::WebSocketCodec(Random masks)
@@ -77,6 +91,7 @@ WebSocketCodec::WebSocketCodec(Random masks)
       .recv_callback = State::Read,
       .send_callback = State::Write,
       .genmask_callback = State::Mask,
+      .on_frame_recv_start_callback = State::OnFrame,
       .on_msg_recv_callback = State::OnMessage};
   state_->masks = masks;
   const auto init = masks == nullptr ? wslay_event_context_server_init

@@ -190,6 +190,22 @@ TEST_F(WebSocketSessionTest, RejectsAnOversizedMessage) {
   EXPECT_EQ(session_, nullptr);
 }
 
+TEST(WebSocketCodecTest, LimitsTheFragmentsOfEachMessage) {
+  WebSocketCodec codec;
+  const auto receive = [&codec](int fragments) {
+    for (int i = 1; i <= fragments; ++i) {
+      const char kind = i == 1 ? '\x01' : i == fragments ? '\x80' : '\0';
+      codec.Feed(std::string{kind, '\x81', 0, 0, 0, 0, 'x'});
+    }
+    return codec.TakeMessage().value_or("");
+  };
+  EXPECT_EQ(receive(4096), std::string(4096, 'x'));
+  EXPECT_EQ(receive(2), "xx");
+  EXPECT_EQ(receive(4097), "");
+  EXPECT_TRUE(codec.input_ended());
+  EXPECT_EQ(codec.TakeOutput(), "\x88\x02\x03\xf1");  // Close code 1009.
+}
+
 TEST(WebSocketAcceptTest, MatchesTheExampleOfRfc6455) {
   EXPECT_EQ(WebSocketAccept("dGhlIHNhbXBsZSBub25jZQ=="),
             "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
