@@ -53,10 +53,12 @@ void InspectAllocation(RouteCall call, const inspect::Request& request) {
        is_usage = request.has_usage() || request.has_history(),
        answer = std::move(call.answer)](const AgentResult& result) mutable {
         // There are no measurements before the agent knows the allocation,
-        // after it has deleted the files, and while servers are upgraded.
+        // after it has deleted the files, and until the servers and the agent
+        // are upgraded.
         const bool is_empty =
             is_usage && !result.ok() &&
             (CodeOf(result.status()) == ErrorCode::kNotFound ||
+             CodeOf(result.status()) == ErrorCode::kValidationFailed ||
              CodeOf(result.status()) == ErrorCode::kConfigMismatch);
         if (!is_empty) return AnswerInspected<Message>(answer, result);
         if (jobs->tables().FindAllocation(id) == nullptr)
