@@ -144,7 +144,6 @@ void ConfigureScheduler(RouteCall call) {
 
 constexpr char kUnblock[] = "a deployment over several regions";
 constexpr char kDeregister[] = "deleting an instance of a running service";
-constexpr char kExec[] = "running a command in an allocation";
 constexpr char kServers[] = "changing or reading the servers of an agent";
 constexpr char kEvaluations[] = "deleting evaluations";
 constexpr char kFuzzy[] = "fuzzy search";
@@ -173,8 +172,6 @@ constexpr Route kSystemRoutes[] = {
              Access::kWriteCluster),
     Later<kUnblock>("PUT", "/v1/deployment/unblock/{id}"),
     Later<kDeregister>("DELETE", "/v1/service/{name...}"),
-    Later<kExec>("GET", "/v1/client/allocation/{id}/exec"),
-    Later<kExec>("GET", "/v1/job/{id...}/action"),
     Later<kServers>("GET", "/v1/agent/servers"),
     Later<kServers>("PUT", "/v1/agent/servers"),
     Later<kEvaluations>("DELETE", "/v1/evaluations"),
