@@ -11,6 +11,8 @@ import {plain} from '../core/format.js';
 
 // Longer lines are split.
 const LINE_CHARACTERS_MAX = 16384;
+// A split may break an escape sequence that is longer than this.
+const ESCAPE_CHARACTERS_MAX = 64;
 
 /** The 16 basic colours, chosen to be legible on the dark console. */
 export const PALETTE = {
@@ -78,17 +80,31 @@ function takeColour(codes) {
 }
 
 /**
+ * Converts a parameter, which may have parts after colons, to plain codes.
+ * @param {string} parameter
+ */
+function codesOf(parameter) {
+  const [code, kind, ...rest] = parameter.split(':').map(Number);
+  if (code === 4 && kind === 0) return [24];
+  if (kind === undefined || ![38, 48, 58].includes(code)) return [code];
+  // A colour space may precede red, green and blue.
+  return [code, kind, ...(rest.length > 3 ? rest.slice(1, 4) : rest)];
+}
+
+/**
  * Returns `style` as changed by the parameters of an SGR sequence.
  * @param {Style} style
  * @param {string} parameters
  */
 function restyle(style, parameters) {
-  const codes = parameters.split(/;|:+/).map(Number);
+  const codes = parameters.split(';').flatMap(codesOf);
   for (let code = codes.shift(); code !== undefined; code = codes.shift()) {
     if (code === 38) {
       style = {...style, color: takeColour(codes)};
     } else if (code === 48) {
       style = {...style, backgroundColor: takeColour(codes)};
+    } else if (code === 58) {
+      takeColour(codes);  // The colour of underlines is not shown.
     } else {
       style = code === 0 ? UNSTYLED : {...style, ...ATTRIBUTES[code]};
     }
@@ -111,11 +127,23 @@ function parseLine(raw, style) {
   for (let match = ESCAPE.exec(raw); match; match = ESCAPE.exec(raw)) {
     text += plain(raw.slice(done, match.index));
     done = ESCAPE.lastIndex;
-    if (match[2] !== 'm') continue;
+    if (match[2] !== 'm' || /[<-?]/.test(match[1])) continue;
     style = restyle(style, match[1]);
     runs.push({start: text.length, style});
   }
   return {text: text + plain(raw.slice(done)), runs};
+}
+
+/**
+ * Returns where to split a long line without breaking an escape sequence or a
+ * surrogate pair.
+ * @param {string} raw
+ */
+function splitPoint(raw) {
+  const head = raw.slice(0, LINE_CHARACTERS_MAX);
+  const escape = head.lastIndexOf('\x1b');
+  if (escape >= head.length - ESCAPE_CHARACTERS_MAX) return escape;
+  return head.length - Number(/[\ud800-\udbff]$/.test(head));
 }
 
 /** Turns chunks of bytes, which may end anywhere, into lines. */
@@ -134,10 +162,13 @@ export class LineParser {
   push(bytes) {
     const text = this.pending + this.decoder.decode(bytes, {stream: true});
     const pieces = [];
-    for (const raw of text.split(/\r?\n|\r(?!$)/)) {
-      for (let i = 0; i === 0 || i < raw.length; i += LINE_CHARACTERS_MAX) {
-        pieces.push(raw.slice(i, i + LINE_CHARACTERS_MAX));
+    for (let raw of text.split(/\r?\n|\r(?!$)/)) {
+      while (raw.length - Number(raw.endsWith('\r')) > LINE_CHARACTERS_MAX) {
+        const end = splitPoint(raw);
+        pieces.push(raw.slice(0, end));
+        raw = raw.slice(end);
       }
+      pieces.push(raw);
     }
     this.pending = pieces.pop() ?? '';
     return pieces.map((raw) => {

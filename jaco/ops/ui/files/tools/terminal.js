@@ -8,6 +8,7 @@ import {button, toolbar} from '../core/widgets.js';
 import {PALETTE} from './ansi.js';
 import {fromBase64, toBase64} from './bytes.js';
 import {fillWindow, textField, toggle, toolbarForm} from './controls.js';
+import {fixTerminal} from './xterm_fixes.js';
 
 const INPUT_CHUNK_BYTES = 32 << 10;
 const SCROLLBACK_LINES = 5000;
@@ -53,6 +54,7 @@ function openTerminal(screen, signal) {
     experimentalCharAtlas: 'dynamic',
     theme: {...PALETTE, background: colour('bg'), foreground: colour('text')},
   });
+  fixTerminal(terminal);
   terminal.open(screen);
   // As tab stops, these would hand the focus straight back to the terminal.
   for (const part of screen.querySelectorAll('.xterm, .xterm-viewport')) {
