@@ -87,6 +87,20 @@ class AclTest(JobsTest):
         'read': 'logs', 'namespace': 'default', 'job': 'web-a', 'task': 't',
         'allocation': alloc['ID']}))
 
+  def test_a_filter_sees_only_what_the_token_may_read(self) -> None:
+    self.node, = self.cluster(1)
+    self.cli('acl policy apply p --allow list-jobs')
+    token = self.node.token('ann', '--policy=p')
+    self.run_job(job('web', task('echo private')), '--detach')
+    path = '/v1/jobs?filter='
+    definition = path + 'TaskGroups+is+not+empty'
+    self.assertEqual(len(self.get(definition)), 1)
+    self.assertEqual(self.node.ask(token, 'GET', definition).status, 400)
+    for expression, count in (('Periodic+is+nil', 1), ('eb+in+Name', 1),
+                              ('ParameterizedJob+is+not+nil', 0)):
+      self.assertEqual(
+          len(self.node.ask(token, 'GET', path + expression).body), count)
+
   def test_a_policy_that_is_attached_to_a_job(self) -> None:
     self.begin()
     self.cli('var put shared/db password=secret')
@@ -187,8 +201,10 @@ class AclTest(JobsTest):
 
   def test_an_etcd_port_without_credentials(self) -> None:
     address = f'127.0.0.1:{free_port()}'
-    self.node, = self.cluster(1, etcd_listen=f'[http://{address}]')
+    self.node, = self.cluster(1, etcd_listen=f'[http://{address}]',
+                              etcd_cors_origins='[http://b.test]')
     for headers, status in (({'Accept': '*/*'}, 200),
+                            ({'Origin': 'http://b.test'}, 200),
                             ({'Origin': 'http://a.test'}, 403)):
       self.assertEqual(status_of(
           http.client.HTTPConnection(address), 'POST /v3/kv/put', headers,
