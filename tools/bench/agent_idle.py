@@ -11,7 +11,6 @@ import argparse
 import contextlib
 import os
 import pathlib
-import subprocess
 import sys
 import time
 
@@ -54,10 +53,7 @@ def main() -> int:
   parser.add_argument('--tasks', type=int, default=100)
   parser.add_argument('--seconds', type=int, default=60)
   options = parser.parse_args()
-  dev_servers.require_own_network()
-  if os.readlink('/proc/self') != '1':
-    sys.exit('run this tool as the first process of a new PID namespace')
-  subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
+  dev_servers.prepare_own_namespaces()
   with dev_servers.jaco_server(options.jacod) as api:
     allocations = start_sleepers(api, options.driver, options.tasks)
     time.sleep(2 * SAMPLE_SECONDS)

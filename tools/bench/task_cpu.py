@@ -16,7 +16,6 @@ import contextlib
 import os
 import pathlib
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
@@ -104,10 +103,7 @@ def main() -> int:
   parser.add_argument('--tasks', type=int, default=100)
   parser.add_argument('--rounds', type=int, default=3)
   options = parser.parse_args()
-  dev_servers.require_own_network()
-  if os.readlink('/proc/self') != '1':
-    sys.exit('run this tool as the first process of a new PID namespace')
-  subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
+  dev_servers.prepare_own_namespaces()
   ratios = []
   for _ in range(options.rounds):
     with dev_servers.nomad_agent(options.nomad):

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import http.client
 import json
+import os
 import pathlib
 import re
 import socket
@@ -65,6 +66,14 @@ class Api:
           return response
       time.sleep(0.5)
     sys.exit(f'timed out waiting for {path}: {response}')
+
+
+def prepare_own_namespaces() -> None:
+  """Requires new network and PID namespaces, and brings loopback up."""
+  require_own_network()
+  if os.readlink('/proc/self') != '1':
+    sys.exit('run this tool as the first process of a new PID namespace')
+  subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
 
 
 def require_own_network() -> None:
