@@ -172,7 +172,7 @@ int ExecInService(JobClient& client, const ExecOptions& options) {
       absl::StrSplit(options.id, absl::MaxSplits('/', 1));
   if (name.second.empty())
     return client.Fail(ErrorCode::kValidationFailed,
-                       "name the service as DEPLOYMENT/SERVICE");
+                       "name the service as STACK/SERVICE");
   const auto job = FindComposed(client, name.first);
   ExecOptions of_service = options;
   of_service.task = name.second;
@@ -243,7 +243,7 @@ void AddExecCommands(CommandLine& line) {
                "exec shop/db psql -U postgres",
                WithClient(options, ExecInService)),
       options.get())
-      .Required("service", &options->id, "DEPLOYMENT/SERVICE")
+      .Required("service", &options->id, "STACK/SERVICE")
       .Option("--index", &options->index, "Replica number, counted from 0")
       .Program("command", &options->command, command_help);
 }
