@@ -86,6 +86,7 @@ struct ClusterView {
   uint64_t hosts = 0;
   // The problems of jobs, nodes and ingress certificates.
   std::vector<Problem> workload_problems;
+  size_t omitted_problems = 0;  // See jobs::HealthSummary.
   // The identities of the tokens that expire within a week.
   std::vector<std::string> tokens_ending;
 };
@@ -113,7 +114,8 @@ class Overview : public Service {
   static constexpr absl::string_view kName = "overview";
 
   // Queries all members and replies within a second with the responses received
-  // so far. Works without a leader or a cluster, and never fails.
+  // so far. The first call in a large cluster also waits for a sweep of the
+  // jobs. Works without a leader or a cluster, and never fails.
   virtual void Look(Reply<ClusterView> reply) = 0;
 
   // Returns jobs::AssessJob for a row of this server's tables, as of now.

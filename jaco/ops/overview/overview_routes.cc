@@ -1,5 +1,7 @@
 #include "jaco/ops/overview/overview_routes.h"
 
+#include <cstddef>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -7,8 +9,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
+#include "jaco/jobs/health/health_sweep.h"
 #include "jaco/jobs/http/route_calls.h"
+#include "jaco/jobs/http/route_lists.h"
+#include "jaco/net/api/body_stream.h"
 #include "jaco/ops/overview/overview_json.h"
 
 namespace jaco::net {
@@ -26,29 +30,40 @@ void Look(RouteCall call) {
 }
 
 struct JobHealthRequest {
-  HttpResponse operator()(server::Jobs& service) const {
-    std::set<std::string> on_node;
-    for (const auto& [serial, one] :
-         service.tables().IndexOfHost(node_id.value_or("")).all)
-      on_node.insert(one->job_id());
-    std::vector<std::string> items;
-    for (const auto& [key, job] : service.tables().jobs()) {
-      if ((job_id && jobs::JobIdOf(key) != *job_id) ||
-          (node_id && !on_node.contains(key)))
-        continue;
-      const bool may_read = readable.HasJob(key);
-      if (!may_read && !listable.HasJob(key)) continue;
-      std::vector<jobs::ReplicaHealth> replicas;
-      jobs::JobHealth health = overview->HealthOf(
-          job, may_read && with_replicas ? &replicas : nullptr);
-      if (!may_read) {
-        health.problems.clear();
-        health.services.clear();
-      }
-      items.push_back(EncodeJobHealth(key, health, replicas));
+  // Returns the keys of the jobs that may belong in the response.
+  absl::StatusOr<IdCursor> Candidates(const jobs::JobTables& tables) const {
+    if (node_id) {
+      std::set<std::string> keys;
+      for (const auto& [serial, one] : tables.IndexOfHost(*node_id).all)
+        keys.insert(one->job_id());
+      return CursorOver({keys.begin(), keys.end()}, {});
     }
-    return {.body =
-                absl::StrCat(R"({"jobs":[)", absl::StrJoin(items, ","), "]}")};
+    if (job_id && readable.requested() != server::kAllNamespaces)
+      return CursorOver({jobs::JobKey(readable.requested(), *job_id)}, {});
+    return WholeTable(&jobs::JobTables::jobs)(tables, {});
+  }
+
+  // Returns an empty string if the job does not belong in the response.
+  std::string Encode(const jobs::JobTables& tables,
+                     const std::string& key) const {
+    if (job_id && jobs::JobIdOf(key) != *job_id) return "";
+    const jobs::JobRecord* const job = tables.FindJob(key);
+    const bool may_read = readable.HasJob(key);
+    if (job == nullptr || (!may_read && !listable.HasJob(key))) return "";
+    std::vector<jobs::ReplicaHealth> replicas;
+    jobs::JobHealth health = overview->HealthOf(
+        *job, may_read && with_replicas ? &replicas : nullptr);
+    if (!may_read) {
+      health.problems.clear();
+      health.services.clear();
+    }
+    if (node_id) {
+      const jobs::HostIndex& node = tables.IndexOfHost(*node_id);
+      std::erase_if(replicas, [&node](const jobs::ReplicaHealth& one) {
+        return node.Find(one.allocation_id) == nullptr;
+      });
+    }
+    return EncodeJobHealth(key, health, replicas);
   }
 
   server::Overview* overview;
@@ -58,6 +73,71 @@ struct JobHealthRequest {
   std::optional<std::string> node_id;
   bool with_replicas;
 };
+
+// Sends the response in chunks, between which the event loop does other work.
+class JobHealthStream final : public BodyStream {
+ public:
+  JobHealthStream(const server::Jobs* service, JobHealthRequest request,
+                  IdCursor keys)
+      : service_(service),
+        request_(std::move(request)),
+        keys_(std::move(keys)) {
+    Fill();
+  }
+
+  // Returns true if the next chunk is the last one.
+  bool ended() const { return ended_; }
+
+  std::optional<std::string> Next(Ready /*ready*/) override {
+    if (piece_.empty() && ended_) return std::nullopt;
+    if (piece_.empty()) Fill();
+    return std::exchange(piece_, "");
+  }
+
+ private:
+  void Fill() {
+    const jobs::JobTables& tables = service_->tables();
+    for (size_t cost = 0;
+         cost < jobs::kHealthStepCost && piece_.size() < kListPieceBytes;
+         cost += kCostOfLook) {
+      const std::optional<std::string> key = keys_(tables);
+      if (!key) {
+        ended_ = true;
+        return absl::StrAppend(&piece_, "]}");
+      }
+      const std::string row = request_.Encode(tables, *key);
+      if (row.empty()) continue;
+      cost += jobs::AssessmentCost(tables, *key);
+      absl::StrAppend(&piece_, std::exchange(separator_, ","), row);
+    }
+    // An empty chunk would tell the caller to wait.
+    if (piece_.empty()) piece_ = " ";
+  }
+
+  static constexpr size_t kCostOfLook = 5;
+
+  const server::Jobs* const service_;
+  const JobHealthRequest request_;
+  IdCursor keys_;
+  std::string piece_ = R"({"jobs":[)";
+  absl::string_view separator_;
+  bool ended_ = false;
+};
+
+Shown JobHealthResponse(const server::Jobs& service,
+                        const JobHealthRequest& request) {
+  auto keys = request.Candidates(service.tables());
+  if (!keys.ok()) return keys.status();
+  auto stream =
+      std::make_unique<JobHealthStream>(&service, request, *std::move(keys));
+  HttpResponse response;
+  if (stream->ended()) {
+    response.body = stream->Next(nullptr).value_or("");
+  } else {
+    response.stream = std::move(stream);
+  }
+  return response;
+}
 
 void ListJobHealth(RouteCall call) {
   auto* const overview = call.services().Find<server::Overview>();
@@ -71,7 +151,10 @@ void ListJobHealth(RouteCall call) {
                            job,
                            call.query.First("node_id"),
                            *replicas || job.has_value()};
-  AnswerRead(std::move(call), {Topic::kJob}, std::move(request));
+  AnswerRead(std::move(call), {Topic::kJob},
+             [request = std::move(request)](server::Jobs& service) {
+               return JobHealthResponse(service, request);
+             });
 }
 
 constexpr Route kOverviewRoutes[] = {{"GET",

@@ -91,7 +91,16 @@ void FillTokens(const fsm::TokenState& tokens, ClusterView& view) {
 
 }  // namespace
 
-OverviewService::OverviewService(const OverviewSources& parts) : parts_(parts) {
+OverviewService::OverviewService(const OverviewSources& parts)
+    : parts_(parts),
+      job_health_(
+          parts.node->env().loop, parts.node->env().clock,
+          [this]() -> const jobs::JobTables& {
+            return parts_.job_service->tables();
+          },
+          [this] {
+            if (awaits_sweep_) Finish();
+          }) {
   parts.node->leader_calls().Handle(
       LeaderCall::kVitals, [this](const LeaderCall&, ProposeDone done) {
         TellVitals(std::move(done));
@@ -209,6 +218,9 @@ void OverviewService::FillMembers(ClusterView& view) const {
 void OverviewService::Finish() {
   const Node& node = *parts_.node;
   node.env().loop->Cancel(std::exchange(timer_, 0));
+  const jobs::HealthSummary* const summary = job_health_.Read();
+  awaits_sweep_ = summary == nullptr;
+  if (summary == nullptr) return;
   ClusterView view{.time = node.env().clock->WallNow(),
                    .status = parts_.cluster->Status()};
   view.api_address = node.api_address();
@@ -219,7 +231,7 @@ void OverviewService::Finish() {
          absl::Nanoseconds(election.leaderless.nanoseconds())});
   }
   FillStores(node.state(), *parts_.keys, view);
-  FillWorkloads(view);
+  FillWorkloads(*summary, view);
   FillTokens(node.state().Get<fsm::TokenState>(), view);
   ++round_;
   health_.reset();

@@ -11,7 +11,7 @@
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/membership/autopilot.h"
 #include "jaco/cluster/operator_api.h"
-#include "jaco/jobs/health/job_health.h"
+#include "jaco/jobs/health/health_sweep.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
@@ -57,8 +57,8 @@ class OverviewService final : public Overview {
   // These and HealthOf are defined in overview_service_health.cc.
   std::vector<Problem> LocalProblems() const;
   void AddNodeAndIngressProblems(std::vector<Problem>& problems) const;
-  void FillWorkloads(ClusterView& view);
-  void CollectJobHealth(Metrics* metrics);
+  void FillWorkloads(const jobs::HealthSummary& summary,
+                     ClusterView& view) const;
   void CollectHealth(Metrics* metrics);
 
   const OverviewSources parts_;
@@ -70,7 +70,8 @@ class OverviewService final : public Overview {
   env::TimerId timer_ = 0;
   std::optional<AutopilotHealth> health_;
   std::map<uint64_t, ServerStats> vitals_;
-  jobs::JobHealthCache job_health_;
+  jobs::HealthMonitor job_health_;
+  bool awaits_sweep_ = false;
 };
 
 }  // namespace jaco::server

@@ -1,6 +1,5 @@
 // Gathers the health of jobs and resources for the overview and the metrics.
 
-#include <array>
 #include <cstddef>
 #include <iterator>
 #include <optional>
@@ -41,13 +40,44 @@ void AddProblemGauges(const char* name, const char* help,
     AddGauge(name, help, 1, metrics, labels);
 }
 
+void CollectJobHealth(const jobs::HealthSummary& summary, Metrics* metrics) {
+  Metrics desired;
+  for (const auto& [key, name, count] : summary.services) {
+    const Metric::Labels labels = {
+        {"job", std::string(jobs::JobIdOf(key))},
+        {"namespace", std::string(jobs::NamespaceOf(key))},
+        {"service", name}};
+    AddGauge("jaco_service_instances_healthy",
+             "Instances of the service that run and pass their checks.",
+             count.healthy, metrics, labels);
+    AddGauge("jaco_service_instances_desired",
+             "Instances that the service should have.", count.desired, &desired,
+             labels);
+  }
+  std::ranges::move(desired, std::back_inserter(*metrics));
+  for (size_t i = 0; i < summary.by_health.size(); ++i) {
+    AddGauge(
+        "jaco_jobs", "Jobs by health, not counting child jobs.",
+        summary.by_health[i], metrics,
+        {{"health", std::string(HealthName(static_cast<jobs::Health>(i)))}});
+  }
+  AddProblemGauges("jaco_job_problem", "1 while the job has the problem.",
+                   summary.problems, metrics);
+  AddGauge("jaco_job_problems_omitted",
+           "Problems that jaco_job_problem leaves out.",
+           summary.omitted_problems, metrics);
+  AddGauge("jaco_services_omitted",
+           "Services that the service_instances metrics leave out.",
+           summary.omitted_services, metrics);
+}
+
 }  // namespace
 
 jobs::JobHealth OverviewService::HealthOf(
     const jobs::JobRecord& job, std::vector<jobs::ReplicaHealth>* replicas) {
   const jobs::JobTables& tables = parts_.job_service->tables();
   const int64_t now = absl::ToUnixMillis(parts_.node->env().clock->WallNow());
-  return replicas == nullptr ? job_health_.Assess(tables, job, now)
+  return replicas == nullptr ? job_health_.cache().Assess(tables, job, now)
                              : jobs::AssessJob(tables, job, now, replicas);
 }
 
@@ -80,50 +110,16 @@ void OverviewService::AddNodeAndIngressProblems(
   }
 }
 
-void OverviewService::FillWorkloads(ClusterView& view) {
+void OverviewService::FillWorkloads(const jobs::HealthSummary& summary,
+                                    ClusterView& view) const {
   const jobs::JobTables& tables = parts_.job_service->tables();
   view.jobs = tables.jobs().size();
   view.hosts = tables.hosts().size();
   AddNodeAndIngressProblems(view.workload_problems);
-  for (const auto& [key, job] : tables.jobs()) {
-    if (jobs::IsReportedByParent(tables, job)) continue;
-    std::ranges::move(HealthOf(job, nullptr).problems,
-                      std::back_inserter(view.workload_problems));
-  }
-}
-
-void OverviewService::CollectJobHealth(Metrics* metrics) {
-  const jobs::JobTables& tables = parts_.job_service->tables();
-  std::array<size_t, static_cast<size_t>(jobs::Health::kStopped) + 1> counts{};
-  std::vector<Problem> problems;
-  Metrics desired;
-  for (const auto& [key, job] : tables.jobs()) {
-    if (jobs::IsReportedByParent(tables, job)) continue;
-    jobs::JobHealth health = HealthOf(job, nullptr);
-    ++counts.at(static_cast<size_t>(health.health));
-    std::ranges::move(health.problems, std::back_inserter(problems));
-    for (const auto& [name, count] : health.services) {
-      const Metric::Labels labels = {
-          {"job", std::string(jobs::JobIdOf(key))},
-          {"namespace", std::string(jobs::NamespaceOf(key))},
-          {"service", name}};
-      AddGauge("jaco_service_instances_healthy",
-               "Instances of the service that run and pass their checks.",
-               count.healthy, metrics, labels);
-      AddGauge("jaco_service_instances_desired",
-               "Instances that the service should have.", count.desired,
-               &desired, labels);
-    }
-  }
-  std::ranges::move(desired, std::back_inserter(*metrics));
-  for (size_t i = 0; i < counts.size(); ++i) {
-    AddGauge(
-        "jaco_jobs", "Jobs by health, not counting child jobs.", counts[i],
-        metrics,
-        {{"health", std::string(HealthName(static_cast<jobs::Health>(i)))}});
-  }
-  AddProblemGauges("jaco_job_problem", "1 while the job has the problem.",
-                   problems, metrics);
+  view.workload_problems.insert(view.workload_problems.end(),
+                                summary.problems.begin(),
+                                summary.problems.end());
+  view.omitted_problems = summary.omitted_problems;
 }
 
 // Only the leader reports what is replicated, so that each alert fires once.
@@ -131,7 +127,8 @@ void OverviewService::CollectHealth(Metrics* metrics) {
   std::vector<Problem> problems = LocalProblems();
   if (parts_.node->raft()->leader() == parts_.node->raft()->id()) {
     AddNodeAndIngressProblems(problems);
-    CollectJobHealth(metrics);
+    if (const jobs::HealthSummary* summary = job_health_.Read())
+      CollectJobHealth(*summary, metrics);
   }
   AddProblemGauges(
       "jaco_problem",

@@ -302,10 +302,11 @@ std::vector<Problem> ProblemsFor(const Caller& caller,
                                           : more)
         .push_back(std::move(problem));
   }
-  if (!more.empty()) {
+  if (const size_t count = more.size() + view.omitted_problems; count > 0) {
     listed.push_back(
-        {more.front().severity, "more_problems",
-         absl::StrCat("further problems that are not listed: ", more.size()),
+        {more.empty() ? Severity::kWarning : more.front().severity,
+         "more_problems",
+         absl::StrCat("further problems that are not listed: ", count),
          "`jaco job status --namespace '*'`, `jaco node status`", "/ui/jobs"});
   }
   if (!hidden.empty()) {

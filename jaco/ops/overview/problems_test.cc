@@ -40,6 +40,10 @@ TEST(ProblemsTest, CountsWhatItDoesNotList) {
   view.workload_problems.assign(
       kListedProblemsMax + 3,
       {.code = "crash_loop", .name_space = "team", .job = "web"});
+  ClusterView larger = view;
+  larger.omitted_problems = 4;
+  EXPECT_EQ(ProblemsFor(Caller::Local(), larger).back().what,
+            "further problems that are not listed: 7");
   const auto all = ProblemsFor(Caller::Local(), view);
   ASSERT_EQ(all.size(), kListedProblemsMax + 1);
   EXPECT_EQ(all.back().what, "further problems that are not listed: 3");
