@@ -27,6 +27,7 @@
 #include "jaco/cluster/operator_service.h"
 #include "jaco/jobs/service/exec/exec_service.h"
 #include "jaco/jobs/service/job_service.h"
+#include "jaco/jobs/service/parsing/parse_queue.h"
 #include "jaco/jobs/service/uploads/upload_service.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/kv/alarm/alarm_service.h"
@@ -88,6 +89,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   services->Add<RoleService>(node);
   auto& alarms = services->Add<AlarmService>(node);
   services->Add<JobService>(node, keys, access);
+  services->Add<ParseQueue>(node->env().disk);
   services->Add<AclService>(node);
   services->Add<SessionService>(node);
   services->Add<AccessAudit>(node);

@@ -10,6 +10,7 @@
 #include "jaco/jobs/http/deployment_json.h"
 #include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/http/job_json.h"
+#include "jaco/jobs/http/parsing/parse_calls.h"
 #include "jaco/jobs/http/requests_json.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_lists.h"
@@ -159,10 +160,10 @@ void PlanJob(RouteCall call) {
       });
 }
 
-void ParseJob(RouteCall call) {
-  const auto job = DecodeParseRequest(call.body);
-  if (!job.ok()) return call.answer.Fail(job.status());
-  call.answer.Send({.body = EncodeParsedJob(*job)});
+absl::StatusOr<std::string> ParseJob(absl::string_view body) {
+  const auto job = DecodeParseRequest(body);
+  if (!job.ok()) return job.status();
+  return EncodeParsedJob(*job);
 }
 
 void ValidateJob(RouteCall call) {
@@ -334,7 +335,8 @@ constexpr Route kJobRoutes[] = {
     ReadRoute("/v1/jobs", ListJobs, Access::kListJobs),
     ReadRoute("/v1/node/pool/{name}/jobs", ListJobs, Access::kListJobs),
     PutRoute("/v1/jobs", RegisterJob, Access::kRegisterJobs),
-    ReadOnlyPutRoute("/v1/jobs/parse", ParseJob, Access::kParseJobs),
+    ReadOnlyPutRoute("/v1/jobs/parse", AnswerParsed<ParseJob>,
+                     Access::kParseJobs),
     ReadOnlyPutRoute("/v1/validate/job", ValidateJob, Access::kReadJobs),
     ReadRoute("/v1/job/{id...}", OfJob<ShowJob>),
     PutRoute("/v1/job/{id...}", RegisterJob, Access::kRegisterJobs),

@@ -11,6 +11,7 @@
 #include "jaco/jobs/compose/compose.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/http/members_json.h"
+#include "jaco/jobs/http/parsing/parse_calls.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/net/api/nomad_calls.h"
 
@@ -66,14 +67,12 @@ absl::StatusOr<std::string> TranslateComposeRequest(
                           {"Warnings", TextsValue(composed->warnings)}});
 }
 
-void ParseCompose(RouteCall call) {
-  auto body = job_body::Decode<std::string>(call.body, TranslateComposeRequest);
-  if (!body.ok()) return call.answer.Fail(body.status());
-  call.answer.Send({.body = *std::move(body)});
+absl::StatusOr<std::string> ParseCompose(absl::string_view body) {
+  return job_body::Decode<std::string>(body, TranslateComposeRequest);
 }
 
-constexpr Route kComposeRoutes[] = {
-    ReadOnlyPutRoute("/v1/compose/parse", ParseCompose, Access::kParseJobs)};
+constexpr Route kComposeRoutes[] = {ReadOnlyPutRoute(
+    "/v1/compose/parse", AnswerParsed<ParseCompose>, Access::kParseJobs)};
 
 }  // namespace
 
