@@ -201,7 +201,7 @@ jobs:
     PUT /v1/job/{id}/periodic/force: [Launches a periodic job now., {query: namespace, at: /v1/job/$PERIODIC_JOB/periodic/force, out: JobOutcome}]
     GET /v1/operator/scheduler/configuration: [Returns the scheduler's placement and preemption configuration., {query: read, out: {SchedulerConfig: SchedulerConfig}}]
     PUT /v1/operator/scheduler/configuration: [Replaces the scheduler configuration., {query: cas, in: SchedulerConfig, body: '{"SchedulerAlgorithm": "binpack", "PreemptionConfig": {"SystemSchedulerEnabled": true}}', out: {Updated: bool, Index: int}}]
-    GET /v1/nodes: ['Lists the nodes. If the request has no Nomad parameter and no Nomad header, lists the servers instead.', {query: list resources, at: '/v1/nodes?prefix=', out: [Host]}]
+    GET /v1/nodes: ['Lists the nodes. If the request has no Nomad parameter and no Nomad header, lists the servers instead.', {query: list resources allocated, at: '/v1/nodes?prefix=', out: [Host]}]
     GET /v1/node/{id}: [Returns a node., {query: read, at: /v1/node/$HOST, out: Host}]
     GET /v1/node/{id}/allocations: [Lists the allocations on a node., {query: list, at: /v1/node/$HOST/allocations, out: [Allocation]}]
     PUT /v1/client/metadata: [Sets keys of a node's meta. A null value unsets its key., {query: node_id, at: '/v1/client/metadata?node_id=$HOST', in: {Meta: any}, body: '{"Meta": {"rack": "r1"}}', out: {Meta: any, Dynamic: any, Static: any}}]

@@ -9,6 +9,7 @@ parameters:
   address: [text, 'The address of the other server, as host:port.']
   after: [int, Return only entries with a higher number.]
   all: [bool, Include results from earlier jobs with the same ID.]
+  allocated: [bool, 'Include the number, CPU and memory of the unfinished allocations of each node.']
   allocID: [text, The ID of the allocation.]
   cas: [int, 'Check-and-set: write only if the last change was at this index. With 0, write only if the object does not exist.']
   choose: [text, 'COUNT|KEY: return COUNT instances, always the same ones for the same KEY.']

@@ -207,8 +207,16 @@ std::string EncodeHost(const jobs::Host& host,
   return json::serialize(node);
 }
 
-std::string EncodeHostStub(const jobs::Host& host, HostParts parts) {
-  return json::serialize(NodeStubValue(host, parts));
+std::string EncodeHostStub(const jobs::Host& host, HostParts parts,
+                           const jobs::Usage* allocated) {
+  json::value stub = NodeStubValue(host, parts);
+  if (allocated != nullptr) {
+    stub.as_object()["Allocated"] =
+        json::object{{"Count", allocated->allocations},
+                     {"CPU", allocated->cpu_mhz},
+                     {"MemoryMB", allocated->memory_mb}};
+  }
+  return json::serialize(stub);
 }
 
 std::string EncodeHostOutcome(const jobs::Outcome& outcome) {

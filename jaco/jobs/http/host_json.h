@@ -23,7 +23,9 @@ struct HostParts {
   bool resources = false;
   bool os = false;
 };
-std::string EncodeHostStub(const jobs::Host& host, HostParts parts);
+// Includes the totals of the node's allocations unless `allocated` is null.
+std::string EncodeHostStub(const jobs::Host& host, HostParts parts,
+                           const jobs::Usage* allocated = nullptr);
 
 // Encodes the response to any change of a node.
 std::string EncodeHostOutcome(const jobs::Outcome& outcome);

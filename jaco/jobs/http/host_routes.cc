@@ -163,15 +163,17 @@ void ListHosts(RouteCall call) {
   absl::Status status;
   const HostParts parts{.resources = FlagOf(call, "resources", &status),
                         .os = FlagOf(call, "os", &status)};
+  const bool allocated = FlagOf(call, "allocated", &status);
   if (!status.ok()) return call.answer.Fail(status);
   const std::string pool = call.argument;
   AnswerList(
       std::move(call), {Topic::kHost}, WholeTable(&jobs::JobTables::hosts),
-      [parts](const jobs::JobTables& tables,
-              const std::string& id) -> std::optional<std::string> {
+      [parts, allocated](const jobs::JobTables& tables,
+                         const std::string& id) -> std::optional<std::string> {
         const jobs::Host* const host = tables.FindHost(id);
         if (host == nullptr) return std::nullopt;
-        return EncodeHostStub(*host, parts);
+        return EncodeHostStub(
+            *host, parts, allocated ? &tables.IndexOfHost(id).used : nullptr);
       },
       [pool](const jobs::JobTables& tables, const std::string& id) {
         if (pool.empty() || pool == jobs::kAllPools) return true;
