@@ -110,9 +110,11 @@ absl::StatusOr<std::string> NodeOfMeta(const RouteCall& call, std::string id) {
   if (id.empty()) id = call.query.First("node_id").value_or("");
   if (IsUuid(id)) return id;
   const auto* const jobs = call.services().Find<server::Jobs>();
-  if (!id.empty() || jobs == nullptr) return NotFound("node not found");
-  const jobs::Host* const own = HostOfServer(
-      jobs->tables(), call.Get<server::OperatorApi>().Agent().self.name);
+  auto* const cluster = call.services().Find<server::OperatorApi>();
+  if (!id.empty() || jobs == nullptr || cluster == nullptr)
+    return NotFound("node not found");
+  const jobs::Host* const own =
+      HostOfServer(jobs->tables(), cluster->Agent().self.name);
   if (own != nullptr) return own->id();
   return job_body::Invalid("this server runs no agent; pass a node ID");
 }
