@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/http/consul/consul_warning.h"
 #include "jaco/jobs/http/deployment_json.h"
@@ -185,12 +186,27 @@ void ValidateJob(RouteCall call) {
 
 // ---- Reads.
 
+// Returns what ?filter sees of a job. A filter could spell out any field, so a
+// caller who may only list the job gets its list entry.
+ShowRow JobsForFilter(const RouteCall& call) {
+  return [readable = NamespaceFilter(call, server::kReadJobs)](
+             const jobs::JobTables& tables, const std::string& id) {
+    if (readable.HasJob(id)) return EncodeJob(tables, *tables.FindCurrent(id));
+    // Nomad's CLI tests these two fields with `is not nil`.
+    return absl::StrReplaceAll(
+        EncodeJobStub(tables, *tables.FindJob(id), /*with_meta=*/true),
+        {{R"("Periodic":false)", R"("Periodic":null)"},
+         {R"("ParameterizedJob":false)", R"("ParameterizedJob":null)"}});
+  };
+}
+
 // The path's argument selects a node pool.
 void ListJobs(RouteCall call) {
   absl::Status status;
   const bool meta = FlagOf(call, "meta", &status);
   if (!status.ok()) return call.answer.Fail(status);
   OpenList open = JobsIn({call, server::kListJobs});
+  ShowRow filtered = JobsForFilter(call);
   KeepRow keep = [pool = call.argument](const jobs::JobTables& tables,
                                         const std::string& id) {
     const jobs::JobVersion* const current = tables.FindCurrent(id);
@@ -205,10 +221,7 @@ void ListJobs(RouteCall call) {
         if (job == nullptr) return std::nullopt;
         return EncodeJobStub(tables, *job, meta);
       },
-      std::move(keep),
-      [](const jobs::JobTables& tables, const std::string& id) {
-        return EncodeJob(tables, *tables.FindCurrent(id));
-      });
+      std::move(keep), std::move(filtered));
 }
 
 // `encode` builds the response body from the tables and the job named in the

@@ -282,6 +282,13 @@ TEST_F(JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
   EXPECT_EQ(jobs_.waits.size(), 3u);
 }
 
+TEST_F(JobRoutesTest, UsageIsEmptyOnAnOlderAgent) {
+  jobs_.results = {
+      MakeError(ErrorCode::kValidationFailed, "the agent does not know this")};
+  EXPECT_EQ(Get("/v1/client/allocation/" + allocation_ + "/stats").At("/Tasks"),
+            "{}");
+}
+
 TEST_F(JobRoutesTest, ALogThatCannotBeReadSaysSo) {
   const absl::Status gone = MakeError(ErrorCode::kPeerUnreachable, "gone");
   jobs_.results = {gone};
