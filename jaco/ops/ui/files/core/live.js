@@ -9,12 +9,32 @@ import {notice} from './widgets.js';
 const REFRESH_MS = 3000;
 // The minimum interval between refreshes that events trigger.
 const EVENTS_MS = 700;
+// Automatic refreshes wait to keep this average rate, which spares the server.
+const BYTES_PER_MS = 250;
+const WAIT_MS_MAX = 60000;
+
+// When the lists that were read so far would have been loaded at that rate.
+let paidUntil = 0;
+new PerformanceObserver((list) => {
+  const now = performance.now();
+  for (const entry of list.getEntries()) {
+    const {name, decodedBodySize} =
+        /** @type {PerformanceResourceTiming} */ (entry);
+    if (!name.includes('?stale=') || name.includes('/event/stream')) continue;
+    const due = Math.max(paidUntil, now) + decodedBodySize / BYTES_PER_MS;
+    paidUntil = Math.min(due, now + WAIT_MS_MAX);
+  }
+}).observe({type: 'resource'});
 
 const triggers = new EventTarget();
 
 /** Reloads all live data now. */
 export function refresh() {
   if (!document.hidden) triggers.dispatchEvent(new Event('refresh'));
+}
+
+function refreshWithinBudget() {
+  if (paidUntil < performance.now() + REFRESH_MS) refresh();
 }
 
 /**
@@ -82,6 +102,8 @@ export function live(parent, signal, load, draw) {
   const content =
       h('div', {class: 'stack'}, h('p', {class: 'loading quiet'}, 'Loading…'));
   parent.append(warning, content);
+  // A large page must not delay the updates of the next one.
+  signal.addEventListener('abort', () => paidUntil = 0);
   let loaded = '';
   return onRefresh(async () => {
     try {
@@ -123,7 +145,7 @@ async function followEvents(signal) {
       const now = performance.now();
       if (piece.value.length <= '{}\n'.length || now < due) continue;
       due = now + EVENTS_MS;
-      setTimeout(refresh, EVENTS_MS);
+      setTimeout(refreshWithinBudget, EVENTS_MS);
     }
   } finally {
     stop();
@@ -135,7 +157,7 @@ async function followEvents(signal) {
  * @param {AbortSignal} signal
  */
 export async function keepRefreshing(signal) {
-  const timer = setInterval(refresh, REFRESH_MS);
+  const timer = setInterval(refreshWithinBudget, REFRESH_MS);
   signal.addEventListener('abort', () => clearInterval(timer));
   document.addEventListener('visibilitychange', refresh, {signal});
   for (; !signal.aborted; await sleep(REFRESH_MS)) {

@@ -6,7 +6,7 @@ import {compareText} from '../core/list.js';
 import {can} from '../core/session.js';
 import {badge, link, linkButton, toolbar} from '../core/widgets.js';
 
-import {briefly, healthRank, replicaOf} from './health.js';
+import {briefly, healthRank} from './health.js';
 import {isActive, isStack, newestFirst} from './job_model.js';
 
 /**
@@ -25,8 +25,10 @@ export function stateOf(alloc) {
  * @param {any} report
  */
 export function withVerdicts(allocations, report) {
+  const replicas = new Map(
+      report?.replicas?.map((/** @type {any} */ one) => [one.allocation, one]));
   const all = newestFirst(allocations)
-                  .map((one) => ({...one, replica: replicaOf(report, one.ID)}));
+                  .map((one) => ({...one, replica: replicas.get(one.ID)}));
   const current = all.filter((one) => one.replica);
   current.sort(
       (a, b) => healthRank(stateOf(a)) - healthRank(stateOf(b)) ||

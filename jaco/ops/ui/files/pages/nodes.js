@@ -12,7 +12,6 @@ import {mountNodeUsage} from '../tools/charts.js';
 
 import {allocationList, withVerdicts} from './allocation_list.js';
 import {problemList} from './health.js';
-import {isActive} from './job_model.js';
 
 const NODE_COLUMNS = [
   'Name', 'Status', 'Datacenter', 'Allocations', 'Reserved CPU',
@@ -31,27 +30,18 @@ export function nodeState(node) {
   return node.SchedulingEligibility === 'eligible' ? 'ready' : 'ineligible';
 }
 
-/** Returns all nodes, each with the `active` allocations that may be read. */
-export async function readNodes() {
-  /** @type {[any[], any[]?]} */
-  const [nodes, allocations] = await Promise.all([
-    read('nodes', {resources: true}),
-    optional(read(
-        'allocations', {namespace: '*', resources: true, task_states: false})),
-  ]);
-  const byId = new Map(nodes.map((node) => [node.ID, {...node, active: []}]));
-  for (const one of allocations?.filter(isActive) ?? []) {
-    byId.get(one.NodeID)?.active.push(one);
-  }
-  return [...byId.values()].sort((a, b) => compareText(a.Name, b.Name));
+/**
+ * Returns the nodes whose ID has `prefix`, each with its `Allocated` totals.
+ */
+export async function readNodes(prefix = '') {
+  /** @type {any[]} */
+  const nodes = await read('nodes', {prefix, resources: true, allocated: true});
+  return nodes.sort((a, b) => compareText(a.Name, b.Name));
 }
 
-/** @param {{active: any[], Resources: any}} node */
-export function reservations({active, Resources: {CPU, MemoryMB}}) {
-  const tasks = active.flatMap(
-      (one) => Object.values(one.AllocatedResources?.Tasks ?? {}));
-  const cpu = tasks.reduce((sum, task) => sum + task.Cpu.CpuShares, 0);
-  const memory = tasks.reduce((sum, task) => sum + task.Memory.MemoryMB, 0);
+/** @param {{Allocated: any, Resources: any}} node */
+export function reservations({Allocated, Resources: {CPU, MemoryMB}}) {
+  const {CPU: cpu, MemoryMB: memory} = Allocated;
   return [
     gauge(cpu, CPU, `${cpu} of ${CPU} MHz`),
     gauge(
@@ -64,7 +54,7 @@ export function reservations({active, Resources: {CPU, MemoryMB}}) {
 function nodeRow(node) {
   return [
     [link(`clients/${node.ID}`, node.Name), h('small', {}, node.Address)],
-    badge(nodeState(node)), node.Datacenter, node.active.length,
+    badge(nodeState(node)), node.Datacenter, node.Allocated.Count,
     ...reservations(node)
   ];
 }
@@ -86,7 +76,7 @@ export function nodesPage(root, place, signal) {
     sorts: {
       Name: (node) => node.Name,
       Status: nodeState,
-      Allocations: (node) => node.active.length
+      Allocations: (node) => node.Allocated.Count
     },
     columns: NODE_COLUMNS,
     row: nodeRow,
@@ -104,7 +94,7 @@ async function drain(node) {
   return confirmAction({
     title: `Drain ${node.Name}?`,
     body: [
-      `This stops ${counted(node.active.length, 'allocation')} here. ` +
+      `This stops ${counted(node.Allocated.Count, 'allocation')} here. ` +
           'Replacements start on other nodes, if those have capacity.',
       warnings.map((text) => notice('warn', withCode(text))),
       field(
@@ -155,7 +145,7 @@ function summaryView(node) {
         notice(
             'warn',
             `Draining, with ${
-                counted(node.active.length, 'allocation')} left. `,
+                counted(node.Allocated.Count, 'allocation')} left. `,
             deadline && ['The deadline is ', age(deadline), '.']),
     card(
         '', facts({
@@ -203,12 +193,13 @@ function eventsView(node) {
 
 /** @param {string} id */
 async function readNode(id) {
-  /** @type {[any, any[], {problems: any[]}|null, {jobs: any[]}]} */
-  const [node, allocations, overview, health] = await Promise.all([
+  /** @type {[any, any[], {problems: any[]}|null, {jobs: any[]}, any[]]} */
+  const [node, allocations, overview, health, [stub]] = await Promise.all([
     read(`node/${id}`),
     read(`node/${id}/allocations`, {namespace: '*'}),
     optional(read('cluster/overview')),
     read('jobs/health', {namespace: '*', node_id: id, replicas: true}),
+    readNodes(id),
   ]);
   const problems = overview?.problems ?? [];
   const replicas = health.jobs.flatMap((one) => one.replicas ?? []);
@@ -216,7 +207,7 @@ async function readNode(id) {
   return {
     ...node,
     allocations: withVerdicts(allocations, {replicas}),
-    active: allocations.filter(isActive),
+    Allocated: stub?.Allocated,
     problems: problems.filter((one) => one.link === `/ui/clients/${id}`),
   };
 }

@@ -1,6 +1,6 @@
 // Shows which allocations share a node, and how much memory each reserves.
 
-import {read} from '../core/api.js';
+import {optional, read} from '../core/api.js';
 import {h} from '../core/dom.js';
 import {plain, size} from '../core/format.js';
 import {live} from '../core/live.js';
@@ -8,7 +8,10 @@ import {href} from '../core/location.js';
 import {badge, card, facts, heading, link, quiet, toneOf} from '../core/widgets.js';
 
 import {stateOf, withVerdicts} from './allocation_list.js';
+import {isActive} from './job_model.js';
 import {nodeState, readNodes, reservations} from './nodes.js';
+
+const BLOCKS_MAX = 2000;
 
 /** @param {any} alloc */
 function allocationBlock(alloc) {
@@ -24,30 +27,47 @@ function allocationBlock(alloc) {
   return block;
 }
 
-/** @param {[any[], {jobs: any[]}]} data */
-function topologyView([nodes, {jobs}]) {
-  if (nodes.length === 0) return quiet('There are no nodes.');
+/** Returns the nodes with their `active` allocations, or null if too many. */
+async function readTopology() {
+  const nodes = await readNodes();
+  const blocks = nodes.reduce((sum, node) => sum + 1 + node.Allocated.Count, 0);
+  if (blocks > BLOCKS_MAX) return null;
+  /** @type {[any[]|null, {jobs: any[]}]} */
+  const [allocations, {jobs}] = await Promise.all([
+    optional(read(
+        'allocations', {namespace: '*', resources: true, task_states: false})),
+    read('jobs/health', {namespace: '*', replicas: true}),
+  ]);
   const replicas = jobs.flatMap((job) => job.replicas ?? []);
+  const active = withVerdicts(allocations?.filter(isActive) ?? [], {replicas});
+  const byId = new Map(nodes.map((node) => [node.ID, {...node, active: []}]));
+  for (const one of active) byId.get(one.NodeID)?.active.push(one);
+  return [...byId.values()];
+}
+
+/** @param {any[]|null} nodes */
+function topologyView(nodes) {
+  if (!nodes) {
+    return h(
+        'p', {},
+        `This page shows at most ${BLOCKS_MAX} nodes and allocations. `,
+        link('clients', 'See the list of nodes.'));
+  }
+  if (nodes.length === 0) return quiet('There are no nodes.');
   return nodes.map((node) => {
     const [cpu, memory] = reservations(node);
-    const report = {replicas: replicas.filter((one) => one.node === node.Name)};
     return card(
         [link(`clients/${node.ID}`, node.Name), badge(nodeState(node))], facts({
           'Datacenter': node.Datacenter,
           'Reserved CPU': cpu,
           'Reserved memory': memory
         }),
-        h('div', {class: 'blocks'},
-          withVerdicts(node.active, report).map(allocationBlock)));
+        h('div', {class: 'blocks'}, node.active.map(allocationBlock)));
   });
 }
 
 /** @type {import('../router.js').Page} */
 export function topologyPage(root, place, signal) {
   root.append(heading('Topology'));
-  const query = {namespace: '*', replicas: true};
-  return live(
-      root, signal,
-      () => Promise.all([readNodes(), read('jobs/health', query)]),
-      topologyView);
+  return live(root, signal, readTopology, topologyView);
 }

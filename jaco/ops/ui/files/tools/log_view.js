@@ -284,8 +284,20 @@ export class LogView {
     return this.pattern !== null && line.text.search(this.pattern) >= 0;
   }
 
-  matches() {
-    return this.blocks.flatMap((block) => block.matches);
+  /** Returns the number of the selected match, from 1, or else 0. */
+  position() {
+    if (!this.current) return 0;
+    let before = 0;
+    for (const {matches} of this.blocks) {
+      const index = matches.indexOf(this.current);
+      if (index >= 0) return before + index + 1;
+      before += matches.length;
+    }
+    return 0;
+  }
+
+  matchCount() {
+    return this.sum((block) => block.matches.length);
   }
 
   /**
@@ -307,10 +319,13 @@ export class LogView {
    * @param {1|-1} direction
    */
   step(direction) {
-    const matches = this.matches();
-    const index = this.current ? matches.indexOf(this.current) : -1;
-    const next = index < 0 ? -1 : index + direction;
-    this.select(matches[(next + matches.length) % matches.length]);
+    const count = this.matchCount();
+    const position = this.position();
+    let index = (count - 1 + (position && position + direction)) % count;
+    for (const {matches} of this.blocks) {
+      if (index < matches.length) return this.select(matches[index]);
+      index -= matches.length;
+    }
   }
 
   /** @param {Line} line */

@@ -95,11 +95,10 @@ class LogViewer {
     let extent = this.hasEarlier() ? `Last ${lines}` : lines;
     if (view.truncated) extent = `Last ${lines} (the viewer's limit)`;
     this.extent.textContent = this.loading ? `${extent}, loading more` : extent;
-    const matches = view.matches();
-    const index = view.current ? matches.indexOf(view.current) : -1;
-    const position = index < 0 ? '' : `${controls.grouped(index + 1)} of `;
+    const number = view.position();
+    const position = number ? `${controls.grouped(number)} of ` : '';
     this.found.textContent = this.searched &&
-        position + controls.counted(matches.length, 'matching line');
+        position + controls.counted(view.matchCount(), 'matching line');
     controls.setPressed(this.followButton, view.following);
   }
 
