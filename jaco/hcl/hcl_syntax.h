@@ -56,6 +56,9 @@ struct Syntax {
 
 // Parses the whole source as the body of a block. Lines must end with "\n".
 Syntax ParseHclBody(Source& source);
+// Also accepts the layout of HCL 1, in which Nomad reads files other than jobs:
+// quoted names, commas or spaces between members, and "{" on its own line.
+Syntax ParseHcl1Body(Source& source);
 // Parses the whole source as a single value.
 Syntax ParseHclValue(Source& source);
 

@@ -226,7 +226,7 @@ Value ReadHclJob(Source& source, HclInputs inputs) {
 }
 
 Value ReadHcl(Source& source) {
-  return Evaluator(source).Of(ParseHclBody(source));
+  return Evaluator(source).Of(ParseHcl1Body(source));
 }
 
 Value ReadHclVariables(Source& source) {

@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
@@ -173,8 +174,10 @@ class RuleReader {
       if (value.IsScalar() && word.text == value.text) return word.bits;
       known.emplace_back(word.text);
     }
-    source_.Fail(value.line, jobs::file::Shown(value), " is not known here",
-                 jobs::file::DidYouMean(value.text, known));
+    const std::string hint = jobs::file::DidYouMean(value.text, known);
+    source_.Fail(
+        value.line, jobs::file::Shown(value), " is not known here",
+        hint.empty() ? "; use one of " + absl::StrJoin(known, ", ") : hint);
     return 0;
   }
 

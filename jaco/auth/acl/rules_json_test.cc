@@ -35,6 +35,17 @@ TEST(RulesJsonTest, HclAndJsonMeanTheSameHoweverTheyWereSaved) {
       meaning);
 }
 
+TEST(RulesJsonTest, AcceptsTheLayoutOfHcl1) {
+  for (const char* rules :
+       {R"(namespace "a" { policy = "read" capabilities = ["read-logs"] })",
+        R"(namespace "a" { "policy" = "read", capabilities = ["read-logs"], })",
+        "namespace a\n{\npolicy = \"read\",\ncapabilities = "
+        "[\"read-logs\"]\n}"}) {
+    EXPECT_EQ(Read(rules), R"(namespaces { glob: "a" granted: 134217751 })")
+        << rules;
+  }
+}
+
 TEST(RulesJsonTest, UnsupportedCapabilitiesGrantNothing) {
   EXPECT_EQ(Read(R"(quota { policy = "read" })"), "");
   EXPECT_EQ(
@@ -53,6 +64,8 @@ TEST(RulesJsonTest, MistakesAreNamedWithTheirLine) {
               HasSubstr("rules:2: \"wirte\" is not known here"));
   EXPECT_THAT(Read("nodes { policy = \"read\" }"),
               HasSubstr("did you mean \"node\""));
+  EXPECT_THAT(Read(R"(namespace "a" { capabilities = ["logs"] })"),
+              HasSubstr("read-logs, "));
   EXPECT_THAT(Read("node = \"read\""), HasSubstr("must be a block"));
   EXPECT_THAT(Read("namespace \"a\" {\njob \"b\" { policy = \"deny\" }\n}"),
               HasSubstr("rules:2: a job block can only add"));

@@ -23,6 +23,11 @@ Syntax Parser::WholeBody() {
   return body;
 }
 
+Syntax Parser::WholeHcl1Body() {
+  hcl1_ = true;
+  return WholeBody();
+}
+
 Syntax Parser::WholeValue() {
   SkipLines();
   Syntax value = Expression(0);
@@ -123,13 +128,19 @@ void Parser::Members(Syntax& block, int depth) {
   for (SkipLines(); !rest_.empty() && !At("}"); SkipLines()) {
     block.parts.push_back(Member(depth));
     SkipSpace();
-    if (!rest_.empty() && !At("\n") && !At("}")) Unexpected("a new line");
+    if (hcl1_) {
+      Take(",");
+    } else if (!rest_.empty() && !At("\n") && !At("}")) {
+      Unexpected("a new line");
+    }
   }
 }
 
 Syntax Parser::Member(int depth) {
   if (!Enter(depth)) return {};
-  Syntax member{.kind = Syntax::kAttribute, .line = line_, .text = Name()};
+  Syntax member{.kind = Syntax::kAttribute,
+                .line = line_,
+                .text = hcl1_ ? Label(depth) : Name()};
   SkipSpace();
   if (Take("=")) {
     SkipSpace();
@@ -139,6 +150,7 @@ Syntax Parser::Member(int depth) {
   member.kind = Syntax::kBlock;
   if (At("\"") || BeginsName(Peek())) member.label = Label(depth);
   SkipSpace();
+  if (hcl1_) SkipLines();
   if (!Take("{")) Unexpected(member.label ? "\"{\"" : "\"=\" or \"{\"");
   Members(member, depth + 1);
   if (!Take("}")) {
@@ -161,6 +173,10 @@ std::string Parser::Label(int depth) {
 namespace jaco::jobs::file {
 
 Syntax ParseHclBody(Source& source) { return hcl::Parser(source).WholeBody(); }
+
+Syntax ParseHcl1Body(Source& source) {
+  return hcl::Parser(source).WholeHcl1Body();
+}
 
 Syntax ParseHclValue(Source& source) {
   return hcl::Parser(source).WholeValue();

@@ -25,6 +25,7 @@ class Parser {
   explicit Parser(Source& source) : source_(source), rest_(source.text()) {}
 
   Syntax WholeBody();
+  Syntax WholeHcl1Body();
   Syntax WholeValue();
 
  private:
@@ -134,6 +135,7 @@ class Parser {
   absl::string_view rest_;
   int line_ = 1;
   int interpolations_ = 0;  // The number of open "${".
+  bool hcl1_ = false;       // Whether members may have the layout of HCL 1.
   bool multiline_ = false;  // Whether an expression continues after "\n".
   bool stripping_ = false;  // Whether only white space has followed a "~}".
 };
