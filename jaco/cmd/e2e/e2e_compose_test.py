@@ -112,6 +112,16 @@ class ComposeTest(JobsTest):
     wait('a failure', lambda: 'degraded' in self.node.command('status'))
     self.assertRegex(self.jaco('status'), r'shop-web-0 .* failing ')
 
+  def test_problems_name_the_revision(self) -> None:
+    (self.folder / 'compose.yml').write_text(COMPOSE.replace(
+        '100ms, parallelism: 0', '2m, parallelism: 1'))
+    self.apply('open', '')
+    deployment = wait('a deployment', lambda: self.get('/v1/deployments'))[0]
+    self.jaco('deployment', 'fail', deployment['ID'])
+    status = self.jaco('status')
+    self.assertIn('the deployment of revision 1 has failed', status)
+    self.assertNotIn('of version', status)
+
   def test_global_services_run_on_every_node(self) -> None:
     self.apply('open', '{name: web, placement: global}, '
                '{name: worker, placement: global}')

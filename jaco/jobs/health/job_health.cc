@@ -309,8 +309,11 @@ class JobAssessor {
   }
 
   void ReportDeployment(const Deployment& deployment) {
+    // The revisions of a stack count from 1.
     const std::string which =
-        absl::StrCat("the deployment of version ", version_.number());
+        FindValue(version_.job().meta(), kComposeMeta) != nullptr
+            ? absl::StrCat("the deployment of revision ", version_.number() + 1)
+            : absl::StrCat("the deployment of version ", version_.number());
     if (deployment.status() == DEPLOYMENT_STATUS_FAILED) {
       Report(Severity::kWarning, "deployment_failed",
              absl::StrCat(which, " has failed: ", deployment.description()));

@@ -69,9 +69,12 @@ absl::Time DeadlineOfProgress(const Json& deployment) {
   return first;
 }
 
-std::string TitleOf(const Json& deployment) {
-  return absl::StrCat("Deployment ", ShortId(deployment["ID"]), " of version ",
-                      deployment["JobVersion"].Number());
+std::string TitleOf(const Json& deployment, bool of_stack) {
+  const int64_t version = deployment["JobVersion"].Number();
+  return absl::StrCat("Deployment ", ShortId(deployment["ID"]), " of ",
+                      of_stack ? absl::StrCat("revision ", version + 1,
+                                              " (job version ", version, ")")
+                               : absl::StrCat("version ", version));
 }
 
 std::string ProgressOf(const std::string& name, const Json& group) {
@@ -82,8 +85,9 @@ std::string ProgressOf(const std::string& name, const Json& group) {
       unhealthy == 0 ? "" : absl::StrCat(", ", unhealthy, " unhealthy"));
 }
 
-std::string DescribeDeploymentStatus(const Json& deployment) {
-  const std::string title = TitleOf(deployment), id = ShortId(deployment["ID"]);
+std::string DescribeDeploymentStatus(const Json& deployment, bool of_stack) {
+  const std::string title = TitleOf(deployment, of_stack),
+                    id = ShortId(deployment["ID"]);
   const std::string status = deployment["Status"].Text();
   const std::string why = deployment["StatusDescription"].Text();
   if (AwaitsOperator(deployment)) {

@@ -19,12 +19,14 @@ bool AwaitsOperator(const Json& deployment);
 // InfiniteFuture if it has no deadline.
 absl::Time DeadlineOfProgress(const Json& deployment);
 
-// Returns a title such as "Deployment ab12cd34 of version 3".
-std::string TitleOf(const Json& deployment);
+// Returns a title such as "Deployment ab12cd34 of version 3". That of a
+// Compose stack also has the revision, which is another number.
+std::string TitleOf(const Json& deployment, bool of_stack = false);
 // Returns a line with the counts of one entry of a deployment's "TaskGroups".
 std::string ProgressOf(const std::string& name, const Json& group);
 // Returns lines that describe the deployment's status and what to do next.
-std::string DescribeDeploymentStatus(const Json& deployment);
+std::string DescribeDeploymentStatus(const Json& deployment,
+                                     bool of_stack = false);
 // Returns a table of the deployment's groups.
 std::string FormatProgress(const Json& deployment);
 

@@ -122,10 +122,10 @@ bool HasDeployments(const Json& job) {
 
 std::string RolloutOf(const JobStatusView& view) {
   if (IsActive(view.deployment))
-    return DescribeDeploymentStatus(view.deployment);
+    return DescribeDeploymentStatus(view.deployment, IsComposed(view.job));
   if (!HasFailedDeployment(view)) return UpdateOf(view.job, view.allocations);
   if (IsComposed(view.job)) {
-    return DescribeDeploymentStatus(view.deployment) +
+    return DescribeDeploymentStatus(view.deployment, /*of_stack=*/true) +
            NextAfterComposeFailure(view.job);
   }
   return DescribeDeploymentStatus(view.deployment) +
