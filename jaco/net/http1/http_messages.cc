@@ -38,8 +38,6 @@ void AppendFieldsOf(const HttpResponse& response, ResponseFields* fields) {
   if (!response.allow.empty()) fields->push_back({"Allow", response.allow});
   if (response.status == 401) {
     fields->push_back({"WWW-Authenticate", R"(Bearer realm="jaco")"});
-    fields->push_back(
-        {"WWW-Authenticate", R"(Basic realm="jaco", charset="UTF-8")"});
   }
 }
 
@@ -94,6 +92,11 @@ std::unique_ptr<BodyStream> SendApiResponse(HttpResponse response,
   const std::string retry_after = absl::StrCat(response.retry_after_seconds);
   ResponseFields fields = {{"Server", product}, {"Date", date}};
   AppendFieldsOf(response, &fields);
+  // In the web UI, this challenge would open the browser's login dialog.
+  if (response.status == 401 && !connection->has_field("X-Nomad-Token")) {
+    fields.push_back(
+        {"WWW-Authenticate", R"(Basic realm="jaco", charset="UTF-8")"});
+  }
   if (response.retry_after_seconds > 0) {
     fields.push_back({"Retry-After", retry_after});
   }

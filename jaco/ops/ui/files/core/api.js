@@ -74,8 +74,9 @@ export function sleep(ms) {
  */
 export async function request(path, options = {}) {
   const {method = 'GET', query, body, signal, token = socketToken()} = options;
-  const headers = new Headers({Accept: 'application/json'});
-  if (token) headers.set('Authorization', `Bearer ${token}`);
+  // Cookies and the Authorization header are left to a reverse proxy's login.
+  const headers =
+      new Headers({'Accept': 'application/json', 'X-Nomad-Token': token});
   if (body) headers.set('Content-Type', 'application/json');
   let response;
   try {
@@ -84,8 +85,6 @@ export async function request(path, options = {}) {
       headers,
       body: JSON.stringify(body),
       cache: 'no-store',
-      // A 401 would otherwise open the browser's login dialog.
-      credentials: 'omit',
       signal: signal ??
           timeout(method === 'GET' ? READ_TIMEOUT_MS : WRITE_TIMEOUT_MS),
     });
