@@ -155,6 +155,12 @@ class ExecTest(ContainersTest):
         wait('the facts', lambda: self.jaco(*logs).endswith('end\n'))
         self.assertEqual(self.jaco(*words, 'sh', '-c', FACTS), self.jaco(*logs))
         self.assertIn('"missing"', self.jaco(*words, 'missing', code=1))
+        # Each reader of a terminal sees the end of the input, and no output is
+        # lost after the terminal was closed.
+        self.assertEqual(self.jaco(
+            *words[:2], '-t', *words[2:], 'sh', '-c', 'cat; cat; '
+            'exec <&- >&- 2>&-; sleep 0.2; seq 2000 >/dev/tty').split(),
+            [str(number + 1) for number in range(2000)])
         for program in filter(None, [JACO, NOMAD]):
           self.check_pipes(self.remote(program, *words))
           self.check_terminal(self.remote(program, *words), 'exit 9\r', 9)

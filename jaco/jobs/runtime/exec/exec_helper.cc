@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <termios.h>
@@ -25,6 +26,8 @@ namespace jaco::env {
 namespace {
 
 using jobs::ExecFrame;
+
+constexpr int kEndOfInputRepeatMs = 500;
 
 // Never blocks on a stream while the command runs, because a PID namespace
 // cannot exit until the helper has reaped the command.
@@ -53,7 +56,8 @@ class ExecHelper {
                         {unsent_.empty() ? -1 : channel_, POLLOUT},
                         {unsent_.empty() ? process_.out.get() : -1, POLLIN},
                         {unsent_.empty() ? process_.err.get() : -1, POLLIN}};
-    poll(entries, std::size(entries), -1);
+    const int timeout = input_ended_ ? kEndOfInputRepeatMs : -1;
+    if (poll(entries, std::size(entries), timeout) == 0) TypeEndOfInput();
     connected_ = entries[0].revents == 0;
     done_ = entries[1].revents != 0;
     if (entries[2].revents != 0) received_ += ReadSome(channel_).value_or("");
@@ -112,6 +116,10 @@ class ExecHelper {
          {&process_.in, &process_.out, &process_.err}) {
       fcntl(file->get(), F_SETFL, O_NONBLOCK);
     }
+    if (command_.terminal) {
+      terminal_ = Descriptor(ioctl(process_.in.get(), TIOCGPTPEER,
+                                   O_RDONLY | O_NOCTTY | O_CLOEXEC));
+    }
     Send(ExecFrame::kStarted, "");
   }
 
@@ -131,9 +139,17 @@ class ExecHelper {
   void CloseStdin() {
     if (command_.terminal) {
       stdin_.assign(at_line_start_ ? 1 : 2, CEOF);
+      input_ended_ = true;
     } else {
       process_.in = Descriptor();
     }
+  }
+
+  // A Ctrl-D ends only one read, and is lost if the terminal's mode changes
+  // first, as at a shell's prompt. So it is repeated once all input is read.
+  void TypeEndOfInput() {
+    pollfd unread = {terminal_.get(), POLLIN};
+    if (stdin_.empty() && poll(&unread, 1, 0) == 0) stdin_.assign(1, CEOF);
   }
 
   // Returns true if there was any output.
@@ -190,6 +206,10 @@ class ExecHelper {
   Descriptor exit_;                // Readable once the command has exited.
   std::string received_, unsent_;  // Encoded frames.
   std::string stdin_;
+  // The command's side of its terminal. While this is open, the command can
+  // close and reopen the terminal without ending the output.
+  Descriptor terminal_;
+  bool input_ended_ = false;  // Only set with a terminal.
   bool at_line_start_ = true;
   bool connected_ = true;
   bool done_ = false;
