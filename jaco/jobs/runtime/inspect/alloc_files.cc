@@ -59,10 +59,12 @@ std::string LinkOf(const PinnedFile& file) {
   return {target, static_cast<size_t>(std::max<ssize_t>(size, 0))};
 }
 
+// Ignores case, as some file systems do.
 bool IsSecretDirectory(const std::vector<PinnedFile>& parents,
                        const std::string& name) {
   return parents.size() == 2 && parents[1].name != "alloc" &&
-         (name == "secrets" || name == "private");
+         (absl::EqualsIgnoreCase(name, "secrets") ||
+          absl::EqualsIgnoreCase(name, "private"));
 }
 
 // Opens one component at a time, and never passes ".." or a symlink to the

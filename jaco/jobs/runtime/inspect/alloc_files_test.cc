@@ -79,8 +79,9 @@ TEST_F(AllocFilesTest, FollowsOnlyLinksThatStayInside) {
 
 TEST_F(AllocFilesTest, HidesSecretsByAnyPath) {
   fs::create_symlink("../secrets", top_ / "t/local/link");
-  for (const char* path : {"t/secrets/a", "t/local/../secrets/missing",
-                           "t/local/link/a", "t/./secrets", "t/private/a"}) {
+  for (const char* path :
+       {"t/secrets/a", "t/local/../secrets/missing", "t/local/link/a",
+        "t/./secrets", "t/private/a", "t/SECRETS/a"}) {
     EXPECT_THAT(Read(path), HasSubstr("prohibited"));
     EXPECT_FALSE(StatAllocFile(top_, path).ok()) << path;
     EXPECT_FALSE(ListAllocFiles(top_, path).ok()) << path;
