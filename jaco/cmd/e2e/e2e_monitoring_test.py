@@ -145,6 +145,8 @@ class MonitoringTest(ClusterTest):
       self.assert_fires(well, changes, [alert])
     for alert, series in PROBLEMS.items():
       self.assert_fires(f'{series} 1', {}, [alert])
+    self.assert_fires('jaco_job_problem{code="run_stuck"} 1', {},
+                      ['JacoRunFailed'])
     leader.ask(self.operator, 'PUT', '/v1/jobs', job('big', ':', CPU=10**7))
     one, other = (node for node in nodes if node is not leader)
     one.kill()

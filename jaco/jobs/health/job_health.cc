@@ -19,6 +19,7 @@ namespace {
 using Severity = Problem::Severity;
 
 constexpr int64_t kStuckAfterMs = 900'000;
+constexpr int64_t kRunStuckAfterMs = 3'600'000;
 constexpr size_t kNamedServicesMax = 32;
 constexpr uint32_t kCachedAllocationsMin = 100;
 
@@ -342,6 +343,14 @@ bool HasRunToEnd(const JobTables& tables, const std::string& key) {
          !tables.FindCurrent(key)->stop();
 }
 
+// Returns true if a launch was skipped long after the unfinished run began.
+bool BlocksSchedule(const JobTables& tables, const JobRecord& parent,
+                    const std::string& run) {
+  return parent.launches() && tables.StatusOf(run) != JobStatus::kDead &&
+         parent.skipped_unix_ms() >=
+             tables.FindCurrent(run)->submit_unix_ms() + kRunStuckAfterMs;
+}
+
 // Reports the latest finished run and one problem of each kind among the
 // unfinished runs.
 JobHealth AssessParent(const JobTables& tables, const JobRecord& parent,
@@ -361,6 +370,13 @@ JobHealth AssessParent(const JobTables& tables, const JobRecord& parent,
   const JobRecord* latest = nullptr;
   for (const std::string& key : tables.ChildrenOf(parent.id())) {
     const JobRecord& run = *tables.FindJob(key);
+    if (BlocksSchedule(tables, parent, key) &&
+        codes.insert("run_stuck").second) {
+      result.problems.push_back(ProblemOfJob(
+          parent.id(), Severity::kWarning, "run_stuck",
+          absl::StrCat("launches are skipped, because ", JobIdOf(key),
+                       " has not finished for over an hour")));
+    }
     if (run.create_index() < parent.create_index()) continue;
     if (!HasRunToEnd(tables, key)) {
       adopt(run);

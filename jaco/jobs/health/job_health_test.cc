@@ -232,6 +232,28 @@ TEST_F(JobHealthTest, APeriodicJobFailsUntilARunSucceeds) {
   EXPECT_FALSE(IsLatestFailedRun(tables, *tables.FindJob(second)));
 }
 
+TEST_F(JobHealthTest, ReportsARunThatBlocksItsSchedule) {
+  Job job = JobOf("web", 1);
+  job.mutable_periodic()->add_crons("* * * * *");
+  job.mutable_periodic()->set_prohibit_overlap(true);
+  LaunchAs(JOB_TYPE_BATCH, job);
+  const std::string run = ForceRun();
+  Runs(Newest(run));
+  const auto launch_after = [this](int64_t minutes) {
+    now_ms += minutes * 60'000;
+    Do(absl::StrCat("launch { job_id: 'web' unix_ms: ", now_ms,
+                    " version_index: ", tables.FindCurrent("web")->index(),
+                    " }"));
+  };
+  launch_after(59);
+  EXPECT_EQ(Summary(), "healthy 0/0");
+  launch_after(2);
+  EXPECT_EQ(Summary(), "degraded 0/0, warning run_stuck");
+  Succeeds(Newest(run));
+  ForceRun();
+  EXPECT_EQ(Summary(), "healthy 0/0");
+}
+
 TEST_F(JobHealthTest, ReportsForgottenAndFailedCanaries) {
   Launch(JobOf("web", 1, kDeployed));
   Runs(Newest("web"), "healthy: true");
