@@ -101,6 +101,23 @@ class AclTest(JobsTest):
       self.assertEqual(
           len(self.node.ask(token, 'GET', path + expression).body), count)
 
+  def test_a_plan_hides_the_jobs_that_it_would_preempt(self) -> None:
+    self.begin()
+    self.node.call('PUT', '/v1/operator/scheduler/configuration', json.dumps(
+        {'PreemptionConfig': {'ServiceSchedulerEnabled': True}}))
+    node, = self.get('/v1/nodes?resources=true')
+    memory = node['NodeResources']['Memory']['MemoryMB'] * 3 // 5
+    self.run_job(job('payroll', task('sleep 600', memory=memory)), '--detach')
+    wait('the task', lambda: self.running('payroll'))
+    web = self.get('/v1/job/payroll') | {'ID': 'web', 'Name': 'web',
+                                         'Priority': 90}
+    token = self.node.token('ann', '--policy=p', '--allow-missing')
+    for scope, is_shown in ('', True), ('--job web', False):
+      self.cli(f'acl policy apply p {scope} --allow plan-job,alloc-node-exec')
+      plan = self.node.ask(token, 'PUT', '/v1/job/web/plan', {'Job': web})
+      self.assertEqual((plan.status, 'payroll' in str(plan.body)),
+                       (200, is_shown), plan.body)
+
   def test_a_policy_that_is_attached_to_a_job(self) -> None:
     self.begin()
     self.cli('var put shared/db password=secret')

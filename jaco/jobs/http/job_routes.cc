@@ -138,9 +138,10 @@ void PlanJob(RouteCall call) {
   jobs::Job job = request->registration.job();
   const Credentials credentials = CredentialPolicy(call).For(job.id());
   const auto readable = NamespaceFilter::All(call, server::kReadJobs);
+  const auto plannable = NamespaceFilter::All(call, server::kPlanJobs);
   jobs->DryRun(
       std::move(job),
-      [jobs, credentials, readable, request = *std::move(request),
+      [jobs, credentials, readable, plannable, request = *std::move(request),
        answer = std::move(call.answer)](
           absl::StatusOr<jobs::DryRunResult> dry_run) mutable {
         if (!dry_run.ok()) return answer.Fail(dry_run.status());
@@ -149,8 +150,9 @@ void PlanJob(RouteCall call) {
           const jobs::Allocation* const victim =
               jobs->tables().FindAllocation(id);
           return victim != nullptr && !readable.HasJob(victim->job_id()) &&
-                 jobs::NamespaceOf(victim->job_id()) !=
-                     jobs::NamespaceOf(planned.id());
+                 (!plannable.HasJob(victim->job_id()) ||
+                  jobs::NamespaceOf(victim->job_id()) !=
+                      jobs::NamespaceOf(planned.id()));
         });
         const jobs::JobVersion* const current =
             jobs->tables().FindCurrent(planned.id());
