@@ -3,8 +3,8 @@
 
   unshare --net --pid --fork --mount-proc tools/bench/agent_idle.py JACOD
 
-Needs root. Exits with 1 if the agent takes 2 % of a core or more, or if it has
-not been measuring the usage of every task meanwhile.
+Needs root. Exits with 1 if the agent and the supervisors together take 2 % of a
+core or more, or if the agent has not been measuring the usage of every task.
 """
 
 import argparse
@@ -71,7 +71,7 @@ def main() -> int:
                  lambda job: job['Summary']['g']['Running'] == 0)
   print(f'{options.tasks} {options.driver} tasks: the agent takes {agent:.2f} %'
         f' of a core, and all supervisors {supervisors:.2f} %')
-  return int(not 0 < agent < PERCENT_MAX)
+  return int(not 0 < agent < PERCENT_MAX - supervisors)
 
 
 if __name__ == '__main__':

@@ -11,7 +11,8 @@
 namespace jaco::env {
 namespace {
 
-constexpr Duration kDirectoryLook = Seconds(1);
+// Each look wakes an idle supervisor, and a node may have hundreds of them.
+constexpr Duration kDirectoryLook = Seconds(3);
 // This many reads are enough to drain a pipe whose writers have exited.
 constexpr int kLastReadsMax = 256;
 

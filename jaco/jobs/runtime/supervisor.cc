@@ -180,15 +180,19 @@ class Supervisor {
   }
 
   void Step() {
-    Wait(std::min({signal_at_, kill_at_, lease_, memory_look_}));
-    HearAgents();
-    HearLaunch();
-    TakeSignals();
-    Reap();
+    const Instant deadline = std::min({signal_at_, kill_at_, lease_});
+    // A look at the memory alone needs none of these system calls.
+    if (Wait(std::min(deadline, memory_look_)) || clock_.Now() >= deadline) {
+      HearAgents();
+      HearLaunch();
+      TakeSignals();
+      Reap();
+    }
     CheckTimes();
   }
 
-  void Wait(Instant until) {
+  // Returns false if nothing but the timer is ready.
+  bool Wait(Instant until) {
     constexpr int64_t kSecond = Seconds(1).nanoseconds();
     itimerspec time = {};
     if (until != Instant::Never()) {
@@ -203,7 +207,8 @@ class Supervisor {
     for (const Descriptor& agent : agents_) {
       entries.push_back({agent.get(), POLLIN});
     }
-    poll(entries.data(), entries.size(), -1);
+    return poll(entries.data(), entries.size(), -1) != 1 ||
+           entries[0].revents == 0;
   }
 
   void Accept() {
