@@ -83,6 +83,27 @@ function sortButton(column, change) {
 }
 
 /**
+ * @param {number} page
+ * @param {number} total The number of items on all pages.
+ * @param {Change} change
+ */
+function pager(page, total, change) {
+  const last = Math.min(total, page * PAGE_ROWS);
+  // A page is read from its top, so the focus moves to the pager there.
+  const turn = (/** @type {any} */ {target}, /** @type {number} */ step) => {
+    const top = target.closest('.card').querySelector('.pager');
+    change({page: page + step});
+    const enabled = [...top.querySelectorAll(':enabled')];
+    (step > 0 ? enabled.pop() : enabled[0]).focus();
+  };
+  return total > PAGE_ROWS &&
+      h('div', {class: 'pager toolbar'},
+        `${(page - 1) * PAGE_ROWS + 1}–${last} of ${total}`,
+        button('Previous', (event) => turn(event, -1), {disabled: page === 1}),
+        button('Next', (event) => turn(event, 1), {disabled: last === total}));
+}
+
+/**
  * @param {List} list
  * @param {() => void} redraw
  * @param {string} title
@@ -104,16 +125,9 @@ export function listCard(list, redraw, title = '') {
   const empty = list.items.length === 0;
   return card(
       title, !empty && controls(list, change),
+      pager(page, found.length, change),
       table(
           names, rows,
           empty ? `There are no ${list.noun}.` : `No ${list.noun} match.`),
-      pages > 1 &&
-          h('div', {class: 'pager toolbar'},
-            `${first + 1}–${first + rows.length} of ${found.length}`,
-            button(
-                'Previous', () => change({page: page - 1}),
-                {disabled: page === 1}),
-            button(
-                'Next', () => change({page: page + 1}),
-                {disabled: page === pages})));
+      pager(page, found.length, change));
 }

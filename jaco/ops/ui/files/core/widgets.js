@@ -203,6 +203,37 @@ export function checkbox(name, label) {
 }
 
 /**
+ * Returns a checkbox for each value, or nothing if there are no values.
+ * @param {string} label
+ * @param {string} name
+ * @param {string[]} values
+ * @param {string[]} chosen
+ */
+export function choices(label, name, values, chosen = []) {
+  const boxes = values.map((value) => {
+    const checked = chosen.includes(value);
+    const box = h('input', {type: 'checkbox', name, value, checked});
+    return h('label', {class: 'check'}, box, plain(value));
+  });
+  return boxes.length > 0 && h('fieldset', {}, h('legend', {}, label), boxes);
+}
+
+/**
+ * Returns a labelled field for one line of text.
+ * @param {string} label
+ * @param {string} name
+ * @param {import('./dom.js').Attributes} attributes
+ */
+export function textInput(label, name, attributes = {}) {
+  const literal = {
+    autocapitalize: 'none',
+    autocomplete: 'off',
+    spellcheck: 'false'
+  };
+  return field(label, h('input', {name, ...literal, ...attributes}));
+}
+
+/**
  * Returns a bar that shows `value` out of `max`, next to `text`.
  * @param {number} value
  * @param {number} max

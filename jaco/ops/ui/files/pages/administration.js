@@ -1,11 +1,15 @@
-// Tokens, policies, roles and namespaces, which the CLI changes.
+// Tokens, policies, roles and namespaces.
 
 import {read} from '../core/api.js';
 import {h} from '../core/dom.js';
-import {age, plain, withCode} from '../core/format.js';
+import {age, plain} from '../core/format.js';
 import {listCard} from '../core/list.js';
 import {live} from '../core/live.js';
-import {badge, card, heading, link, quiet, tabs} from '../core/widgets.js';
+import {can} from '../core/session.js';
+import {badge, button, card, heading, link, tabs, toolbar} from '../core/widgets.js';
+
+import {editItem, itemButtons, NAMESPACE, POLICY, ROLE} from './access_forms.js';
+import {issueToken, tokenButtons, tokenState} from './tokens.js';
 
 /** @param {string} name */
 function policyLink(name) {
@@ -29,35 +33,34 @@ function tokenRow(token) {
       policies.map(policyLink)
     ],
     age(token.issued_at),
-    token.revoked_at     ? badge('bad', 'revoked') :
-        token.expires_at ? age(token.expires_at) :
-                           'never',
+    token.expires_at ? age(token.expires_at) : 'never',
+    badge(tokenState(token)),
   ];
 }
 
 /**
- * @type {{noun: string, path: string, command: string, columns: string[],
+ * @type {{noun: string, path: string, columns: string[],
+ *     kind?: import('./access_forms.js').Kind,
  *     row: (item: any) => import('../core/dom.js').Child[]}[]}
  */
 const LISTS = [
   {
     noun: 'tokens',
     path: 'tokens',
-    command: 'token',
-    columns: ['Name', 'Permissions', 'Issued', 'Expires'],
+    columns: ['Name', 'Permissions', 'Issued', 'Expires', 'Status'],
     row: tokenRow
   },
   {
     noun: 'policies',
     path: 'acl/policies',
-    command: 'acl policy',
+    kind: POLICY,
     columns: ['Name', 'Description'],
     row: (one) => [policyLink(one.Name), one.Description]
   },
   {
     noun: 'roles',
     path: 'acl/roles',
-    command: 'acl role',
+    kind: ROLE,
     columns: ['Name', 'Description', 'Policies'],
     row: (one) =>
         [one.Name, one.Description,
@@ -66,7 +69,7 @@ const LISTS = [
   {
     noun: 'namespaces',
     path: 'namespaces',
-    command: 'namespace',
+    kind: NAMESPACE,
     columns: ['Name', 'Description'],
     row: (
         one) => [link('jobs', one.Name, {namespace: one.Name}), one.Description]
@@ -82,17 +85,30 @@ const TITLES = {
 /** @type {import('../router.js').Page} */
 export function administrationPage(root, {id, tab: name}, signal) {
   const list = LISTS.find(({noun}) => noun === id) ?? LISTS[0];
+  const {noun, kind} = list;
+  const writes = can('operator') && can('operator:write');
+  const create = kind ? button(`New ${kind.noun}`, () => editItem(kind)) :
+                        button('New token', issueToken);
   root.append(
-      heading('Access'), tabs('administration', TITLES, list.noun),
-      quiet(withCode(`To make changes, use \`jaco ${list.command}\`.`)));
-  if (id === 'policies' && name) {
+      heading('Access', writes && create),
+      tabs('administration', TITLES, noun));
+  if (kind === POLICY && name) {
+    const edit = () => editItem(kind, name);
     return live(
-        root, signal, () => read(`acl/policy/${encodeURIComponent(name)}`),
-        ({Rules}) => card(plain(name), h('pre', {}, plain(Rules))));
+        root, signal, () => read(kind.path({Name: name})),
+        ({Rules}) => card(
+            [plain(name), writes && toolbar(button('Edit', edit))],
+            h('pre', {}, plain(Rules))));
   }
   const text = (/** @type {any} */ one) => one.identity ?? one.Name;
-  return live(
-      root, signal, () => read(list.path),
-      (found, redraw) =>
-          listCard({...list, text, items: found.tokens ?? found}, redraw));
+  const row = (/** @type {any} */ one) => {
+    const buttons = kind ? itemButtons(kind, one) : tokenButtons(one);
+    return [...list.row(one), writes && buttons];
+  };
+  const columns = [...list.columns, ''];
+  const filters = kind ? undefined : {status: tokenState};
+  return live(root, signal, () => read(list.path), (found, redraw) => {
+    const items = found.tokens ?? found;
+    return listCard({noun, items, text, filters, columns, row}, redraw);
+  });
 }

@@ -3,7 +3,7 @@
 import {ApiError, optional, read, send} from '../core/api.js';
 import {confirmAction} from '../core/dialog.js';
 import {h} from '../core/dom.js';
-import {age, moment, plain, size} from '../core/format.js';
+import {age, plain, size} from '../core/format.js';
 import {live, shared} from '../core/live.js';
 import {currentQuery, navigate, setQuery} from '../core/location.js';
 import {loadPermissions} from '../core/session.js';
@@ -13,10 +13,10 @@ import {mountFiles} from '../tools/files.js';
 import {mountLogs} from '../tools/logs.js';
 import {mountTerminal} from '../tools/terminal.js';
 
-import {stateBadges} from './allocation_list.js';
+import {eventRow, stateBadges} from './allocation_list.js';
 import {briefly, readJobHealth, replicaOf} from './health.js';
 import {may} from './job_actions.js';
-import {isActive, jobLink, programOf, versionName} from './job_model.js';
+import {isActive, jobLink, listLink, programOf, versionName} from './job_model.js';
 import {checkBadge, endpoint} from './services.js';
 
 const SIGNALS =
@@ -129,12 +129,7 @@ function taskButtons(alloc, {Name: task, Actions}) {
 function taskCard(alloc, task) {
   const state = alloc.TaskStates?.[task.Name] ?? {State: 'pending'};
   const running = state.State === 'running' && isActive(alloc);
-  const events = [...state.Events ?? []].reverse().map(
-      (event) =>
-          [moment(event.Time), event.Type,
-           h('span',
-             {class: Boolean(event.FailsTask || event.ExitCode) && 'reason'},
-             plain(event.DisplayMessage))]);
+  const events = [...state.Events ?? []].reverse().map(eventRow);
   const {CPU, MemoryMB} = alloc.TaskResources[task.Name];
   return card(
       [
@@ -189,6 +184,7 @@ function detailsView(alloc) {
  */
 function allocationHeader(alloc, tab) {
   const {Job, replica, NextAllocation: next, DesiredDescription: why} = alloc;
+  const task = chosenTask(alloc, new URLSearchParams(location.search));
   const titles = {
     '': 'Overview',
     'logs': may(Job, 'read-logs') && 'Logs',
@@ -196,7 +192,7 @@ function allocationHeader(alloc, tab) {
     'fs': may(Job, 'read-fs') && 'Files',
   };
   return [
-    crumbs(link('jobs', 'Jobs'), jobLink(alloc.JobID, alloc.Namespace)),
+    crumbs(listLink(Job), jobLink(alloc.JobID, alloc.Namespace)),
     heading(
         [plain(alloc.Name), stateBadges(alloc)],
         isActive(alloc) && may(Job, 'alloc-lifecycle') &&
@@ -213,6 +209,11 @@ function allocationHeader(alloc, tab) {
             'info', why && `Stopped: ${why}. `,
             next && link(`allocations/${next}/${tab}`, 'Open its replacement')),
     tabs(`allocations/${alloc.ID}`, titles, tab, {task: currentQuery().task}),
+    tab === 'exec' && alloc.TaskStates?.[task]?.State !== 'running' &&
+        notice(
+            'warn', plain(`Task ${task} is not running, so it has no shell. `),
+            titles.fs &&
+                link(`allocations/${alloc.ID}/fs`, 'Browse its files')),
   ];
 }
 

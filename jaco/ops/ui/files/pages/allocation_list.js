@@ -1,11 +1,12 @@
 // The table of allocations on the pages of jobs and nodes.
 
 import {h} from '../core/dom.js';
-import {age} from '../core/format.js';
+import {age, moment, plain} from '../core/format.js';
 import {compareText} from '../core/list.js';
 import {can} from '../core/session.js';
 import {badge, link, linkButton, toolbar} from '../core/widgets.js';
 
+import {usageCell} from './allocation_usage.js';
 import {briefly, healthRank} from './health.js';
 import {isActive, isStack, newestFirst} from './job_model.js';
 
@@ -64,6 +65,44 @@ function toolLinks({ID, Namespace, JobID, ClientStatus, replica}) {
           linkButton(`allocations/${ID}/exec`, 'Shell', query));
 }
 
+/** @param {any} event An event of a task. */
+export function eventRow({Time, Type, FailsTask, ExitCode, DisplayMessage}) {
+  const tone = {class: Boolean(FailsTask || ExitCode) && 'reason'};
+  return [moment(Time), Type, h('span', tone, plain(DisplayMessage))];
+}
+
+/**
+ * Returns the events of all tasks, the newest first.
+ * @param {any[]} allocations
+ * @return {import('../core/list.js').List}
+ */
+export function eventList(allocations) {
+  const items = [];
+  for (const {ID, Name, TaskStates} of allocations) {
+    for (const [task, {Events}] of Object.entries(TaskStates ?? {})) {
+      for (const event of Events ?? []) items.push({...event, ID, Name, task});
+    }
+  }
+  return {
+    noun: 'events',
+    items: items.reverse().sort((a, b) => b.Time - a.Time),
+    text: (one) => `${one.ID} ${one.Name} ${one.Type} ${one.DisplayMessage}`,
+    filters: {event: (one) => one.Type, task: (one) => one.task},
+    columns: ['Time', 'Event', 'Message', 'Allocation', 'Task'],
+    row: (one) =>
+        [...eventRow(one), link(`allocations/${one.ID}`, one.Name), one.task],
+  };
+}
+
+/** @type {import('../core/list.js').List['sorts']} */
+const SORTS = {
+  Name: (one) => one.Name,
+  Status: stateOf,
+  Node: (one) => one.NodeName,
+  Restarts: restartsOf,
+  Created: (one) => one.CreateIndex,
+};
+
 /**
  * @param {any[]} items The result of `withVerdicts`.
  * @param {any} job The job of all items, or null on a node's page.
@@ -71,6 +110,9 @@ function toolLinks({ID, Namespace, JobID, ClientStatus, replica}) {
  */
 export function allocationList(items, job) {
   const stack = Boolean(job && isStack(job));
+  const version = stack ? 'Revision' : 'Version';
+  const versionOf = (/** @type {any} */ one) =>
+      `${one.JobVersion + Number(stack)}`;
   const row = (/** @type {any} */ one) => [
       [
         link(`allocations/${one.ID}`, one.Name),
@@ -82,8 +124,9 @@ export function allocationList(items, job) {
           briefly(one.replica?.why || one.DesiredDescription))
       ],
       job ? link(`clients/${one.NodeID}`, one.NodeName) : one.Namespace,
-      one.JobVersion + Number(stack),
+      versionOf(one),
       restartsOf(one),
+      usageCell(one),
       age(one.CreateTime),
       toolLinks(one),
   ];
@@ -94,16 +137,14 @@ export function allocationList(items, job) {
     filters: {
       status: stateOf,
       group: (one) => one.TaskGroup,
-      node: (one) => one.NodeName
+      node: (one) => one.NodeName,
+      job: (one) => one.JobID,
+      [version.toLowerCase()]: versionOf,
     },
-    sorts: {
-      Name: (one) => one.Name,
-      Restarts: restartsOf,
-      Created: (one) => one.CreateIndex
-    },
+    sorts: SORTS,
     columns: [
-      'Name', 'Status', job ? 'Node' : 'Namespace',
-      stack ? 'Revision' : 'Version', 'Restarts', 'Created', ''
+      'Name', 'Status', job ? 'Node' : 'Namespace', version, 'Restarts',
+      'CPU and memory', 'Created', ''
     ],
     row,
   };

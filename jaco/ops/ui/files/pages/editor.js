@@ -5,11 +5,11 @@ import {confirmAction} from '../core/dialog.js';
 import {h, show} from '../core/dom.js';
 import {messageOf, plain, withCode} from '../core/format.js';
 import {jobPath, navigate} from '../core/location.js';
-import {button, crumbs, field, heading, link, notice, quiet, toolbar} from '../core/widgets.js';
+import {button, crumbs, heading, link, notice, quiet, textInput, toolbar} from '../core/widgets.js';
 
-import {isStack, jobApi, jobLink, qualified} from './job_model.js';
+import {isStack, jobApi, jobLink, qualified, readSource} from './job_model.js';
 import {planJob, planView} from './plan.js';
-import {definitionJson, readSource, variablesOf} from './versions.js';
+import {definitionJson, variablesOf} from './versions.js';
 
 const JOB_EXAMPLE = `job "hello" {
   group "hello" {
@@ -119,7 +119,7 @@ async function planAndRun({job, warnings, submission}, edited) {
 }
 
 /** @param {HTMLTextAreaElement} area */
-function withLineNumbers(area) {
+export function withLineNumbers(area) {
   const numbers = h('pre', {'aria-hidden': true});
   const update = () => {
     show(numbers, area.value.split('\n').map((line, i) => i + 1).join('\n'));
@@ -129,6 +129,20 @@ function withLineNumbers(area) {
   area.addEventListener('scroll', update);
   update();
   return h('div', {class: 'editor'}, numbers, area);
+}
+
+/**
+ * Decodes a file as UTF-8, or as UTF-16 with a byte order mark.
+ * @param {File} file
+ */
+async function textOf(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = {0xff: 'utf-16le', 0xfe: 'utf-16be'}[bytes[0]] ?? 'utf-8';
+  try {
+    return new TextDecoder(encoding, {fatal: true}).decode(bytes);
+  } catch (invalid) {
+    throw new Error(`Cannot read ${file.name}. Save it as UTF-8.`);
+  }
 }
 
 /**
@@ -155,8 +169,9 @@ function fileField(label, name, draft, example = '') {
     area.dispatchEvent(new Event('input', {bubbles: true}));
   };
   const onchange = async (/** @type {any} */ {target}) => {
-    for (const file of target.files) fill(await file.text());
+    const [file] = target.files;
     chooser.value = '';
+    if (file) fill(await textOf(file));
   };
   const chooser = h('input', {type: 'file', hidden: true, onchange});
   return [
@@ -172,12 +187,7 @@ function fileField(label, name, draft, example = '') {
 /** @param {Draft} draft */
 function stackFields(draft) {
   return [
-    field('Name', h('input', {
-            name: 'project',
-            value: draft.project,
-            required: true,
-            autocapitalize: 'none'
-          })),
+    textInput('Name', 'project', {value: draft.project, required: true}),
     fileField('compose.yaml', 'source', draft, STACK_EXAMPLE),
     fileField('jaco.yaml (optional)', 'variables', draft),
     fileField('.env (optional; enter it again for each update)', 'env', draft),
@@ -191,12 +201,9 @@ function jobFields(draft) {
   return [
     fileField('Job file (HCL or JSON)', 'source', draft, JOB_EXAMPLE),
     fileField('HCL variables (optional)', 'variables', draft),
-    field('Namespace', h('input', {
-            name: 'namespace',
-            value: draft.namespace,
-            placeholder: 'As in the job file',
-            autocapitalize: 'none'
-          })),
+    textInput(
+        'Namespace', 'namespace',
+        {value: draft.namespace, placeholder: 'As in the job file'}),
   ];
 }
 

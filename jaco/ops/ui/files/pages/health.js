@@ -98,13 +98,16 @@ export function tally(states) {
 
 /**
  * @param {any} problem
- * @param {boolean} onJobPage If true, the page has the replicas and actions.
+ * @param {boolean} onJobPage If true, the notice does not link to its job.
+ * @param {Set<string>} named The allocations that earlier notices are about.
  */
-function problemNotice(problem, onJobPage) {
+function problemNotice(problem, onJobPage, named) {
   const {severity, what, next, job, namespace} = problem;
   const path = problem.link?.replace('/ui/', '');
   /** @type {any[]} */
-  const replicas = onJobPage ? [] : problem.replicas ?? [];
+  const all = problem.replicas ?? [];
+  const replicas = all.filter(({allocation}) => !named.has(allocation));
+  for (const {allocation} of replicas) named.add(allocation);
   const text =
       h('div', {}, h('b', {}, SEVERITIES[severity]), ' ', withCode(what),
         replicas.slice(0, 2).map(
@@ -112,7 +115,7 @@ function problemNotice(problem, onJobPage) {
                 h('p', {}, link(`allocations/${allocation}`, name),
                   briefly(` on ${node}: ${why}`))),
         next && !job && h('p', {class: 'quiet'}, 'Next: ', withCode(next)));
-  const [first] = problem.replicas ?? [];
+  const [first] = replicas;
   return h(
       'div', {class: `problem notice ${toneOf(severity)}`}, text,
       first && can('read-logs', namespace, job) &&
@@ -128,7 +131,8 @@ function problemNotice(problem, onJobPage) {
  * @param {boolean} onJobPage
  */
 export function problemList(problems = [], onJobPage = false) {
-  const notices = problems.map((one) => problemNotice(one, onJobPage));
+  const named = new Set();
+  const notices = problems.map((one) => problemNotice(one, onJobPage, named));
   const rest = notices.splice(PROBLEMS_SHOWN);
   return h(
       'div', {'class': 'stack', 'id': 'problems', 'data-key': 'problems'},

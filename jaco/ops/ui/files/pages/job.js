@@ -5,21 +5,21 @@ import {h} from '../core/dom.js';
 import {age, moment, plain, size} from '../core/format.js';
 import {listCard} from '../core/list.js';
 import {live} from '../core/live.js';
-import {jobPath, navigate} from '../core/location.js';
-import {loadPermissions} from '../core/session.js';
+import {currentQuery, jobPath, navigate} from '../core/location.js';
+import {can, loadPermissions} from '../core/session.js';
 import {badge, button, card, crumbs, facts, heading, link, notice, picker, quiet, table, tabs, toolbar} from '../core/widgets.js';
 import {mountLogs} from '../tools/logs.js';
 
 import {chosenTask, taskPicker} from './allocation.js';
-import {allocationList, stateOf, withVerdicts} from './allocation_list.js';
+import {allocationList, eventList, stateOf, withVerdicts} from './allocation_list.js';
 import {deploymentCard, evaluationList} from './deployments.js';
 import {healthyGauge, problemList, readJobHealth, readJobs} from './health.js';
 import {jobButtons, may, scale} from './job_actions.js';
-import {isActive, isInProgress, isParent, isStack, jobApi, jobLink, newestFirst, programOf, qualified, typeOf, versionName} from './job_model.js';
+import {isActive, isInProgress, isParent, isStack, jobApi, jobLink, listLink, newestFirst, programOf, qualified, readSource, typeOf, versionName} from './job_model.js';
 import {jobList} from './jobs.js';
 import {placementFailures} from './plan.js';
 import {instanceList} from './services.js';
-import {definitionView, readSource, versionsView} from './versions.js';
+import {definitionView, versionsView} from './versions.js';
 
 const REPLICAS_SHOWN = 20;
 
@@ -34,7 +34,8 @@ function readOf(job, rest, query = {}) {
 
 /** @param {any} job */
 async function readAllocations(job) {
-  return withVerdicts(await readOf(job, '/allocations'), job.report);
+  return withVerdicts(
+      await readOf(job, '/allocations', {resources: true}), job.report);
 }
 
 /** @param {any} job */
@@ -48,6 +49,10 @@ function jobFacts(job) {
                 'Namespace': job.Namespace,
                 'Node pool': job.NodePool,
                 'Priority': job.Priority,
+                'Variables': can('variables') && link('variables', 'Show', {
+                               prefix: `nomad/jobs/${job.ParentID || job.ID}`,
+                               namespace: job.Namespace
+                             }),
                 'Schedule': periodic &&
                     `${periodic.Spec || periodic.Specs.join('; ')} (${
                                 periodic.TimeZone || 'UTC'})`,
@@ -172,10 +177,18 @@ const TABS = {
     title: 'Logs',
     applies: (job) => !isParent(job) && may(job, 'read-logs')
   },
+  'events': {
+    title: 'Events',
+    applies: (job) => !isParent(job),
+    load: (job) => readOf(job, '/allocations'),
+    draw: (job, all, redraw) => listCard(eventList(all), redraw),
+  },
   'definition': {title: 'Definition', load: readSource, draw: definitionView},
   'versions': {
     title: 'Versions',
-    load: (job) => readOf(job, '/versions', {diffs: true}),
+    load: (job) => readOf(
+        job, '/versions',
+        {'diffs': true, 'diff_version': currentQuery().against}),
     draw: versionsView
   },
   'deployments': {
@@ -215,9 +228,7 @@ function jobHeader(job, tab) {
                      .filter(([, {applies}]) => applies?.(job) ?? true)
                      .map(([path, {title}]) => [path, title]);
   return [
-    crumbs(
-        isStack(job) ? link('stacks', 'Stacks') : link('jobs', 'Jobs'),
-        job.ParentID && jobLink(job.ParentID, job.Namespace)),
+    crumbs(listLink(job), job.ParentID && jobLink(job.ParentID, job.Namespace)),
     heading(
         [
           plain(qualified(job.ID, job.Namespace)),

@@ -1,18 +1,16 @@
 // The actions on a job. Each needs a permission and asks for confirmation.
 
-import {get, send, sleep} from '../core/api.js';
+import {get, send} from '../core/api.js';
 import {confirmAction} from '../core/dialog.js';
 import {h, show} from '../core/dom.js';
-import {counted, messageOf, plain} from '../core/format.js';
+import {counted, messageOf} from '../core/format.js';
 import {jobPath, navigate} from '../core/location.js';
 import {can} from '../core/session.js';
 import {button, field, linkButton, notice, picker, quiet} from '../core/widgets.js';
 
-import {readJobHealth, replicaOf} from './health.js';
 import {isParent, isStack, jobApi, versionName} from './job_model.js';
 import {planJob, planView} from './plan.js';
-
-const RESTART_TIMEOUT_MS = 300e3;
+import {RECREATED_MARK, restart} from './restart.js';
 
 /**
  * @param {any} job
@@ -38,7 +36,7 @@ function change(job, rest, body = {}) {
  * @param {any[]} earlier Ordered newest first.
  */
 function rollbackTarget(job, earlier) {
-  const ignored = ['Count', 'jaco.recreated', 'jaco.retried'];
+  const ignored = ['Count', RECREATED_MARK, 'jaco.retried'];
   const groupsOf = (/** @type {any} */ version) => JSON.stringify(
       version.TaskGroups,
       (name, value) => ignored.includes(name) ? undefined : value);
@@ -48,12 +46,28 @@ function rollbackTarget(job, earlier) {
 
 /**
  * @param {any} job
+ * @param {any} target
+ */
+async function rollbackPreview(job, target) {
+  const risk = `Unlike ${versionName(job)}, ${versionName(target)} ` +
+      'has never completed a deployment.';
+  const failed = (/** @type {unknown} */ error) =>
+      notice('warn', `Cannot show the changes: ${messageOf(error)}`);
+  return [
+    job.Stable && !target.Stable && notice('warn', risk),
+    await planJob(target).then(planView, failed)
+  ];
+}
+
+/**
+ * @param {any} shown The job as the page has it, which may be out of date.
  * @param {number=} wanted The version to preselect.
  */
-export async function rollBack(job, wanted) {
+export async function rollBack(shown, wanted) {
   /** @type {{Versions: any[]}} */
   const {Versions} =
-      await get(jobApi(job, '/versions'), {namespace: job.Namespace});
+      await get(jobApi(shown, '/versions'), {namespace: shown.Namespace});
+  const [job] = Versions;
   const earlier =
       Versions.filter((one) => !one.Stop && one.Version < job.Version);
   if (earlier.length === 0) throw new Error('There is no earlier version.');
@@ -62,12 +76,8 @@ export async function rollBack(job, wanted) {
   const choose = async (/** @type {string} */ value) => {
     chosen = Number(value);
     show(preview, quiet('Planning…'));
-    const view =
-        await planJob(earlier.find((one) => one.Version === chosen))
-            .then(
-                planView,
-                (error) => notice(
-                    'warn', `Cannot show the changes: ${messageOf(error)}`));
+    const view = await rollbackPreview(
+        job, earlier.find((one) => one.Version === chosen));
     if (chosen === Number(value)) show(preview, view);
   };
   await choose(`${chosen}`);
@@ -119,78 +129,6 @@ export function scale(job, group) {
         Message: 'Scaled in the web UI'
       });
       return `Scaling ${group.Name} to ${counted(Count, 'replica')}.`;
-    },
-  });
-}
-
-/**
- * Restarts an allocation and, if it was healthy, waits until it is again.
- * @param {any} alloc
- * @param {AbortSignal} closed
- */
-async function restartAndWait({ID, Name, JobID, Namespace: namespace}, closed) {
-  const isHealthy = async () =>
-      replicaOf(await readJobHealth(JobID, namespace), ID)?.health ===
-      'healthy';
-  const readTasks = async () =>
-      (await get(`allocation/${ID}`, {namespace})).TaskStates;
-  const wasHealthy = await isHealthy();
-  const before = Object.entries(await readTasks())
-                     .filter(([, task]) => task.State === 'running');
-  if (before.length === 0 || closed.aborted) return;
-  await send('PUT', `client/allocation/${ID}/restart`, {}, {namespace});
-  const deadline = performance.now() + RESTART_TIMEOUT_MS;
-  while (wasHealthy && !closed.aborted) {
-    await sleep(1000);
-    const tasks = await readTasks();
-    const restarted = before.every(
-        ([name, {StartedAt}]) => tasks[name].StartedAt !== StartedAt);
-    if (restarted && await isHealthy()) return;
-    if (performance.now() > deadline ||
-        before.some(([name]) => tasks[name].Failed)) {
-      throw new Error(
-          `${Name} has not become healthy again, ` +
-          'so no further replica was restarted.');
-    }
-  }
-}
-
-/** @param {any} job */
-function restart(job) {
-  const progress = h('div', {role: 'status'});
-  const groups = job.TaskGroups.map((/** @type {any} */ group) => [group.Name]);
-  return confirmAction({
-    title: `Restart ${job.ID}?`,
-    body: [
-      'Replicas restart in place, one at a time. A healthy replica must be ' +
-          'healthy again before the next one restarts. Keep this dialog ' +
-          'open until the last one is done.',
-      groups.length > 1 &&
-          field('Replicas', picker('group', [['', 'All'], ...groups], '')),
-      progress,
-    ],
-    verb: 'Restart',
-    run: async (form, closed) => {
-      /** @type {any[]} */
-      const all =
-          await get(jobApi(job, '/allocations'), {namespace: job.Namespace});
-      const group = form.get('group');
-      const running = all.filter(
-          (one) => one.ClientStatus === 'running' &&
-              one.DesiredStatus === 'run' &&
-              (!group || one.TaskGroup === group));
-      if (running.length === 0) throw new Error('No replica is running.');
-      for (const [i, alloc] of running.entries()) {
-        if (closed.aborted) return `Cancelled the restart of ${job.ID}.`;
-        show(
-            progress,
-            notice(
-                'info',
-                plain(`Restarting ${alloc.Name} (${i + 1} of ${
-                    running.length})…`)));
-        await restartAndWait(alloc, closed);
-      }
-      return `Restarted ${counted(running.length, 'replica')}.`;
     },
   });
 }

@@ -1,5 +1,6 @@
 // Facts about the JSON of jobs and allocations.
 
+import {optional, read} from '../core/api.js';
 import {jobPath} from '../core/location.js';
 import {link} from '../core/widgets.js';
 
@@ -42,6 +43,16 @@ export function jobApi(job, rest = '') {
 }
 
 /**
+ * Returns the file that the job was submitted as, or null.
+ * @param {any} job
+ */
+export function readSource(job) {
+  return optional(read(
+      jobApi(job, '/submission'),
+      {namespace: job.Namespace, version: job.Version}));
+}
+
+/**
  * Returns `name`, followed by its namespace unless that is the default one.
  * @param {string} name
  * @param {string} namespace
@@ -56,6 +67,14 @@ export function qualified(name, namespace) {
  */
 export function jobLink(id, namespace) {
   return link(jobPath(id, namespace), qualified(id, namespace));
+}
+
+/**
+ * Returns a link to the list that has the job.
+ * @param {any} job
+ */
+export function listLink(job) {
+  return isStack(job) ? link('stacks', 'Stacks') : link('jobs', 'Jobs');
 }
 
 /** @param {any} alloc */

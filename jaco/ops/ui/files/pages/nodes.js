@@ -7,7 +7,7 @@ import {age, counted, moment, plain, size, withCode} from '../core/format.js';
 import {compareText, listCard} from '../core/list.js';
 import {live, shared} from '../core/live.js';
 import {can} from '../core/session.js';
-import {badge, button, card, checkbox, crumbs, facts, field, gauge, heading, link, notice, picker, table, tabs} from '../core/widgets.js';
+import {badge, button, card, checkbox, crumbs, facts, field, gauge, heading, link, notice, picker, table, tabs, textInput, toolbar} from '../core/widgets.js';
 import {mountNodeUsage} from '../tools/charts.js';
 
 import {allocationList, withVerdicts} from './allocation_list.js';
@@ -74,9 +74,11 @@ export function nodesPage(root, place, signal) {
       version: (node) => node.Version,
     },
     sorts: {
-      Name: (node) => node.Name,
-      Status: nodeState,
-      Allocations: (node) => node.Allocated.Count
+      'Name': (node) => node.Name,
+      'Status': nodeState,
+      'Allocations': (node) => node.Allocated.Count,
+      'Reserved CPU': (node) => node.Allocated.CPU,
+      'Reserved memory': (node) => node.Allocated.MemoryMB,
     },
     columns: NODE_COLUMNS,
     row: nodeRow,
@@ -162,6 +164,22 @@ function summaryView(node) {
 }
 
 /** @param {any} node */
+function setMeta(node) {
+  return confirmAction({
+    title: `Set meta of ${node.Name}`,
+    body: [
+      textInput('Name', 'name', {required: true}),
+      textInput('Value (leave it empty to unset the name)', 'value'),
+    ],
+    verb: 'Set',
+    run: (form) => {
+      const Meta = {[`${form.get('name')}`]: form.get('value') || null};
+      return send('PUT', 'client/metadata', {Meta}, {'node_id': node.ID});
+    },
+  });
+}
+
+/** @param {any} node */
 function detailsView(node) {
   const drivers =
       Object.entries(node.Drivers)
@@ -178,9 +196,15 @@ function detailsView(node) {
     card('Drivers', table(['Driver', 'Status', 'Reason'], drivers)),
     volumes.length > 0 &&
         card('Volumes', table(['Name', 'Path', 'Access'], volumes)),
-    ['Meta', 'Attributes'].map(
-        (name) => card(
-            name, table(['Name', 'Value'], Object.entries(node[name] ?? {})))),
+    card(
+        [
+          'Meta',
+          can('node:write') && toolbar(button('Set', () => setMeta(node)))
+        ],
+        table(['Name', 'Value'], Object.entries(node.Meta ?? {}))),
+    card(
+        'Attributes',
+        table(['Name', 'Value'], Object.entries(node.Attributes ?? {}))),
   ];
 }
 

@@ -1,10 +1,12 @@
 // A job's definition and its earlier versions.
 
-import {optional, read} from '../core/api.js';
+import {send} from '../core/api.js';
+import {confirmAction} from '../core/dialog.js';
 import {h} from '../core/dom.js';
 import {age, plain} from '../core/format.js';
+import {refresh} from '../core/live.js';
 import {currentQuery, setQuery} from '../core/location.js';
-import {badge, button, card, collapsed, quiet, toolbar} from '../core/widgets.js';
+import {badge, button, card, collapsed, picker, quiet, textInput, toolbar} from '../core/widgets.js';
 
 import {may, rollBack} from './job_actions.js';
 import {jobApi, versionName} from './job_model.js';
@@ -19,16 +21,6 @@ const STATE_MEMBERS = [
 // Strings, comments and literals, which look alike in HCL, JSON and YAML.
 const TOKENS =
     /("(?:[^"\\]|\\.)*"?:?|^\s*(?:#|\/\/).*|\b(?:true|false|\d+)(?=,?$))/;
-
-/**
- * Returns the file that the job was submitted as, or null.
- * @param {any} job
- */
-export function readSource(job) {
-  return optional(read(
-      jobApi(job, '/submission'),
-      {namespace: job.Namespace, version: job.Version}));
-}
 
 /** @param {any} job */
 export function definitionJson(job) {
@@ -96,12 +88,48 @@ export function definitionView(job, source, redraw) {
   ];
 }
 
+/** @param {any} job A version of a job. */
+function tagButton(job) {
+  const {Version, VersionTag: tag, Namespace: namespace} = job;
+  const verb = tag ? 'Untag' : 'Tag';
+  const run = (/** @type {FormData} */ form) => {
+    const name = encodeURIComponent(tag?.Name ?? form.get('name'));
+    const path = jobApi(job, `/versions/${name}/tag`);
+    return tag ? send('DELETE', path, undefined, {namespace}) :
+                 send('PUT', path, {Version}, {namespace});
+  };
+  const title = `${verb} ${versionName(job)}?`;
+  const ask = () => confirmAction({
+    title,
+    body: [
+      'The cluster keeps a version for as long as it has a tag.',
+      !tag && textInput('Name', 'name', {required: true})
+    ],
+    verb,
+    run,
+  });
+  return button(verb, ask);
+}
+
+/** @param {any[]} versions */
+function comparisonPicker(versions) {
+  const options = [
+    ['', 'Compare with the one before'],
+    ...versions.map(
+        (one) => [`${one.Version}`, `Compare with ${versionName(one)}`]),
+  ];
+  return picker('Comparison', options, currentQuery().against, (against) => {
+    setQuery({against});
+    refresh();
+  });
+}
+
 /**
  * @param {any} job
  * @param {{Versions: any[], Diffs: any[]?}} history
  */
 export function versionsView(job, {Versions, Diffs}) {
-  return Versions.map((one, i) => {
+  const cards = Versions.map((one, i) => {
     const title = [
       versionName(one).replace(/^./, (first) => first.toUpperCase()),
       i === 0 && badge('current'),
@@ -109,8 +137,9 @@ export function versionsView(job, {Versions, Diffs}) {
       one.Stop && badge('stopped'),
       one.VersionTag && badge('', plain(one.VersionTag.Name)),
       h('small', {}, age(one.SubmitTime)),
-      i > 0 && !one.Stop && may(job, 'revert-job') &&
-          toolbar(
+      toolbar(
+          may(job, 'submit-job') && tagButton(one),
+          i > 0 && !one.Stop && may(job, 'revert-job') &&
               button('Roll back to this', () => rollBack(job, one.Version))),
     ];
     return card(
@@ -120,4 +149,5 @@ export function versionsView(job, {Versions, Diffs}) {
             quiet('This is the oldest version that the cluster keeps.'),
         collapsed('Full definition', h('pre', {}, plain(definitionJson(one)))));
   });
+  return [Versions.length > 2 && toolbar(comparisonPicker(Versions)), cards];
 }

@@ -1,0 +1,133 @@
+// Restarts the replicas of a job, in place or by a rolling update.
+
+import {get, send, sleep} from '../core/api.js';
+import {confirmAction} from '../core/dialog.js';
+import {h, show} from '../core/dom.js';
+import {counted, plain} from '../core/format.js';
+import {can} from '../core/session.js';
+import {field, notice, picker} from '../core/widgets.js';
+
+import {readJobHealth, replicaOf} from './health.js';
+import {jobApi, readSource} from './job_model.js';
+
+// The key of a group's meta that `jaco apply --recreate` also changes.
+export const RECREATED_MARK = 'jaco.recreated';
+const RESTART_TIMEOUT_MS = 300e3;
+
+const METHODS = [['place', 'In place'], ['update', 'Rolling update']];
+/** @type {Record<string, string>} */
+const EFFECTS = {
+  place: 'Replicas restart one at a time. A healthy replica must be healthy ' +
+      'again before the next one restarts. Keep this dialog open until the ' +
+      'last one is done.',
+  update: 'The cluster replaces the replicas as in any update of this job, ' +
+      'so you can close the browser. They lose all files outside volumes ' +
+      'and sticky disks.',
+};
+
+/**
+ * Restarts an allocation and, if it was healthy, waits until it is again.
+ * @param {any} alloc
+ * @param {AbortSignal} closed
+ */
+async function restartAndWait({ID, Name, JobID, Namespace: namespace}, closed) {
+  const isHealthy = async () =>
+      replicaOf(await readJobHealth(JobID, namespace), ID)?.health ===
+      'healthy';
+  const readTasks = async () =>
+      (await get(`allocation/${ID}`, {namespace})).TaskStates;
+  const wasHealthy = await isHealthy();
+  const before = Object.entries(await readTasks())
+                     .filter(([, task]) => task.State === 'running');
+  if (before.length === 0 || closed.aborted) return;
+  await send('PUT', `client/allocation/${ID}/restart`, {}, {namespace});
+  const deadline = performance.now() + RESTART_TIMEOUT_MS;
+  while (wasHealthy && !closed.aborted) {
+    await sleep(1000);
+    const tasks = await readTasks();
+    const restarted = before.every(
+        ([name, {StartedAt}]) => tasks[name].StartedAt !== StartedAt);
+    if (restarted && await isHealthy()) return;
+    if (performance.now() > deadline ||
+        before.some(([name]) => tasks[name].Failed)) {
+      throw new Error(
+          `${Name} has not become healthy again, ` +
+          'so no further replica was restarted.');
+    }
+  }
+}
+
+/**
+ * @param {any} job
+ * @param {string} group Empty for all groups.
+ * @param {HTMLElement} progress
+ * @param {AbortSignal} closed
+ */
+async function restartInPlace(job, group, progress, closed) {
+  /** @type {any[]} */
+  const all =
+      await get(jobApi(job, '/allocations'), {namespace: job.Namespace});
+  const running = all.filter(
+      (one) => one.ClientStatus === 'running' && one.DesiredStatus === 'run' &&
+          (!group || one.TaskGroup === group));
+  if (running.length === 0) throw new Error('No replica is running.');
+  window.addEventListener(
+      'beforeunload', (event) => event.preventDefault(), {signal: closed});
+  for (const [i, alloc] of running.entries()) {
+    if (closed.aborted) return `Cancelled the restart of ${job.ID}.`;
+    const text = `Restarting ${alloc.Name} (${i + 1} of ${running.length})…`;
+    show(progress, notice('info', plain(text)));
+    await restartAndWait(alloc, closed);
+  }
+  return `Restarted ${counted(running.length, 'replica')}.`;
+}
+
+/**
+ * Submits a version that differs only in a mark, unless the job has changed.
+ * @param {any} job
+ * @param {string} group Empty for all groups.
+ */
+async function restartByUpdate(job, group) {
+  const {Namespace: namespace, JobModifyIndex} = job;
+  const [Job, Submission] =
+      await Promise.all([get(jobApi(job), {namespace}), readSource(job)]);
+  const nextRevision = `${Job.Version + 2}`;
+  for (const one of Job.TaskGroups) {
+    if (group && one.Name !== group) continue;
+    one.Meta = {...one.Meta, [RECREATED_MARK]: nextRevision};
+  }
+  const body = {Job, Submission, EnforceIndex: true, JobModifyIndex};
+  await send('PUT', 'jobs', body, {namespace});
+  return `Replacing the replicas of ${job.ID}.`;
+}
+
+/** @param {any} job */
+export function restart(job) {
+  const status = h('div', {role: 'status'}, EFFECTS.place);
+  const progress = h('div', {role: 'status'});
+  const groups = job.TaskGroups.map((/** @type {any} */ group) => [group.Name]);
+  // Without an update strategy, all replicas would be replaced at once.
+  const rolls = !job.Type.endsWith('batch') &&
+      can('register-job', job.Namespace, job.ID) &&
+      job.TaskGroups.every(
+          (/** @type {any} */ {Update}) => Update?.MaxParallel > 0);
+  const explain = (/** @type {string} */ method) =>
+      show(status, EFFECTS[method]);
+  return confirmAction({
+    title: `Restart ${job.ID}?`,
+    body: [
+      rolls && field('Method', picker('method', METHODS, '', explain)),
+      status,
+      groups.length > 1 &&
+          field('Replicas', picker('group', [['', 'All'], ...groups], '')),
+      progress,
+    ],
+    verb: 'Restart',
+    run: (form, closed) => {
+      const group = `${form.get('group') ?? ''}`;
+      return form.get('method') === 'update' ?
+          restartByUpdate(job, group) :
+          restartInPlace(job, group, progress, closed);
+    },
+  });
+}
