@@ -85,10 +85,14 @@ void RefuseRolling(const Assembly& assembly, const Setting* block) {
   }
 }
 
-// A system job has deployments only if it has a setting that needs them.
-Rolling UpdateOfSystem(const Layers& given) {
+// A system job has deployments only if it has an `update` block. The default
+// deadlines are left out if they would be unused or would invalidate the block.
+Rolling UpdateOfSystem(const Layers& given, bool has_block) {
   Rolling update = UpdateOf(given);
-  if (given.Number("healthy_deadline", 0) == 0 &&
+  const bool deploys =
+      has_block && update.max_parallel() > 0 &&
+      update.min_healthy_time_ns() < update.healthy_deadline_ns();
+  if (!deploys && given.Number("healthy_deadline", 0) == 0 &&
       given.Number("progress_deadline", 0) == 0 && !update.auto_revert() &&
       update.canaries() == 0 && update.health_check() != HEALTH_CHECK_MANUAL) {
     update.clear_healthy_deadline_ns();
@@ -151,7 +155,9 @@ void FillPolicies(const Assembly& assembly, const Setting& given,
     *group.mutable_reschedule() = RescheduleOf(true, reschedule);
   } else if (type == JOB_TYPE_SYSTEM) {
     *group.mutable_reschedule() = RescheduleOf(false, {});
-    *group.mutable_update() = UpdateOfSystem(update);
+    *group.mutable_update() =
+        UpdateOfSystem(update, given.Find("update") != nullptr ||
+                                   !assembly.update.key.empty());
   } else {
     *group.mutable_reschedule() = RescheduleOf(false, reschedule);
     *group.mutable_update() = UpdateOf(update);

@@ -21,22 +21,39 @@ std::string OfType(absl::string_view type, absl::string_view text) {
 
 TEST(KindsTest, DefaultsOfASystemJob) {
   EXPECT_THAT(
-      Read(OfType("system", "update { max_parallel = 3 }\ngroup g {}")),
+      Read(OfType("system", "group g {}")),
       EndsWith(
           "restart { attempts: 2 interval_ns: 1800000000000 delay_ns: "
           "15000000000 } reschedule { delay_ns: 30000000000 delay_function: "
           "DELAY_FUNCTION_EXPONENTIAL max_delay_ns: 3600000000000 unlimited: "
-          "true } update { max_parallel: 3 min_healthy_time_ns: 10000000000 } "
+          "true } update { max_parallel: 1 min_healthy_time_ns: 10000000000 } "
           "}"));
 }
 
-TEST(KindsTest, ASystemJobHasDeploymentsIfASettingNeedsThem) {
+TEST(KindsTest, ASystemJobHasDeploymentsIfItHasAnUpdateBlock) {
   for (const std::string key :
-       {"auto_revert = true", "health_check = \"manual\"",
-        "healthy_deadline = \"5m\"", "progress_deadline = \"1h\""}) {
+       {"", "max_parallel = 2", "auto_revert = true",
+        "health_check = \"manual\"", "healthy_deadline = \"5m\"",
+        "progress_deadline = \"1h\""}) {
     EXPECT_THAT(Read(OfType("system", "group g { update { " + key + " } }")),
                 HasSubstr("healthy_deadline_ns: 300000000000"));
+    EXPECT_THAT(Read(OfType("system", "update { " + key + " }\ngroup g {}")),
+                HasSubstr("healthy_deadline_ns: 300000000000"));
   }
+}
+
+TEST(KindsTest, ASystemJobCanRollWithoutDeployments) {
+  for (const std::string key : {"healthy_deadline = \"0s\"", "max_parallel = 0",
+                                "min_healthy_time = \"5m\""}) {
+    const std::string job =
+        Read(OfType("system", "group g { update { " + key + " } }"));
+    EXPECT_THAT(job, HasSubstr("min_healthy_time_ns"));
+    EXPECT_THAT(job, ::testing::Not(HasSubstr("deadline")));
+  }
+  // The API returns such a job in this form.
+  EXPECT_EQ(Read(R"({"ID": "j", "Type": "system", "TaskGroups": [{"Name": "g",
+    "Update": {"MaxParallel": 1, "HealthyDeadline": 0}}]})"),
+            Read(OfType("system", "group g {}")));
 }
 
 TEST(KindsTest, DefaultsOfASysbatchJob) {
@@ -49,7 +66,7 @@ TEST(KindsTest, JsonOfASystemJobMayHaveNomadsDefaults) {
   EXPECT_EQ(Read(R"({"ID": "j", "Type": "system", "TaskGroups": [{"Name": "g",
     "ReschedulePolicy": {"Attempts": 0, "DelayFunction": "", "Unlimited": false},
     "Update": {"MinHealthyTime": 10000000000, "Canary": 0}}]})"),
-            Read(OfType("system", "group g {}")));
+            Read(OfType("system", "update {}\ngroup g {}")));
 }
 
 TEST(KindsTest, Parents) {

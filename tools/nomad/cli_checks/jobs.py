@@ -158,16 +158,17 @@ def deployments(s: Session) -> None:
     s.run(f'deployment fail -detach {canary(3)}', 'reverted to job version 2')
     s.run('job inspect web', '"V": "v2"')
   s.prints('job deployments web', 'web +3 +failed', 'web +2 +successful')
-  for name, policy in (
-      ('plain', update(max_parallel=1)),
-      ('timed', update(max_parallel=1, healthy_deadline='2m'))):
-    for version in 0, 1:
-      with s.check(f'version {version} of a {name} system job'):
-        s.run('job run -', 'Deployment completed successfully', given=job(
-            name, top='type = "system"', group=policy,
-            task=block('env', V=f'v{version}')))
-        s.run('deployment status ' + s.deployment(name, 'successful'),
-              f'Job Version += {version}', '^g +1 +1 +1 +0')
+  for version in 0, 1:
+    with s.check(f'version {version} of a system job'):
+      s.run('job run -', 'Deployment completed successfully', given=job(
+          'each', top='type = "system"', group=update(max_parallel=1),
+          task=block('env', V=f'v{version}')))
+      s.run('deployment status ' + s.deployment('each', 'successful'),
+            f'Job Version += {version}', '^g +1 +1 +1 +0')
+  with s.check('a system job without an update block'):
+    s.submit(job('bare', top='type = "system"'))
+    s.allocation('bare')
+    s.run('job deployments bare', 'bare +0 ')
 
 
 def batch(s: Session) -> None:

@@ -71,12 +71,15 @@ JobSettings RescheduleKeys(const jobs::ReschedulePolicy& policy) {
           TextKey("delay_function", kFunctions[policy.delay_function()])};
 }
 
-JobSettings RollingKeys(const jobs::Rolling& policy, bool deploys) {
+JobSettings RollingKeys(const jobs::Rolling& policy) {
   constexpr const char* kModes[] = {"checks", "task_states", "manual"};
-  JobSettings keys = {NumberKey("max_parallel", policy.max_parallel()),
-                      TimeKey("min_healthy_time", policy.min_healthy_time_ns()),
-                      TextKey("health_check", kModes[policy.health_check()])};
-  if (!deploys) return keys;
+  return {NumberKey("max_parallel", policy.max_parallel()),
+          TimeKey("min_healthy_time", policy.min_healthy_time_ns()),
+          TextKey("health_check", kModes[policy.health_check()])};
+}
+
+JobSettings UpdateKeys(const jobs::Rolling& policy) {
+  JobSettings keys = RollingKeys(policy);
   keys.insert(keys.end(),
               {TimeKey("healthy_deadline", policy.healthy_deadline_ns()),
                TimeKey("progress_deadline", policy.progress_deadline_ns()),
@@ -87,7 +90,7 @@ JobSettings RollingKeys(const jobs::Rolling& policy, bool deploys) {
 }
 
 JobSettings MigrateKeys(const jobs::Group& group) {
-  JobSettings keys = RollingKeys(group.migrate(), /*deploys=*/false);
+  JobSettings keys = RollingKeys(group.migrate());
   keys.push_back(BoolKey(
       "rebalance", group.rebalance() &&
                        jobs::FindValue(group.meta(), "rebalance") == nullptr));
@@ -126,8 +129,6 @@ class JobDocumentBuilder {
   }
 
  private:
-  bool IsService() const { return job_.type() == jobs::JOB_TYPE_SERVICE; }
-
   // Returns true for the group of a task that stands directly in the job.
   static bool IsImplied(const jobs::Group& group) {
     return group.name() == group.tasks(0).name();
@@ -139,7 +140,7 @@ class JobDocumentBuilder {
     if (!jobs::IsOnEveryHost(job_.type()))
       reschedule_ = AddOuter("reschedule", RescheduleKeys(first.reschedule()));
     if (first.has_update())
-      update_ = AddOuter("update", RollingKeys(first.update(), IsService()));
+      update_ = AddOuter("update", UpdateKeys(first.update()));
     if (first.has_migrate()) migrate_ = AddOuter("migrate", MigrateKeys(first));
   }
 
@@ -293,9 +294,10 @@ class JobDocumentBuilder {
   void AddPolicies(const jobs::Group& group) {
     AddInner("restart/RestartPolicy", RestartKeys(group.restart()), restart_,
              RestartKeys(defaults_.restart()));
+    // In an `update` block, a system job has the defaults of a service.
     if (group.has_update())
-      AddInner("update", RollingKeys(group.update(), IsService()), update_,
-               RollingKeys(defaults_.update(), IsService()));
+      AddInner("update", UpdateKeys(group.update()), update_,
+               UpdateKeys(DefaultGroupOf(jobs::JOB_TYPE_SERVICE).update()));
     if (group.has_migrate())
       AddInner("migrate", MigrateKeys(group), migrate_, MigrateKeys(defaults_));
     if (jobs::IsOnEveryHost(job_.type())) return;
