@@ -400,8 +400,7 @@
 # Mount path of the JWT auth method with which tasks log in to Vault.
 #vault_auth_path: jwt-nomad
 
-# Whether this node joins the mesh, which Compose deployments and the ingress
-# need.
+# Whether this node joins the mesh, which Compose stacks and the ingress need.
 #agent_mesh: true
 
 # UDP port on which this node receives WireGuard traffic from other nodes.

@@ -67,7 +67,7 @@ constexpr Row kRows[] = {
     {ErrorCode::kNodeAlreadyMember, "",
      "give this server another node_name, or remove the existing node with "
      "`jaco node remove`",
-     "The cluster already has a node with that name or ID"},
+     "The cluster already has a server with that name or ID"},
     {ErrorCode::kPeerUnreachable, "",
      "check that the address is a member's API address (its listen_addr) and "
      "that no firewall blocks it",
@@ -223,9 +223,10 @@ constexpr Row kRows[] = {
     {ErrorCode::kNotFound, "", "",
      "The path or the configuration file does not exist", "Correct it"},
     {ErrorCode::kNodeNotFound, "",
-     "`jaco node list` shows the nodes, `jaco operator raft list-peers` their "
+     "`jaco node list` shows the servers, `jaco operator raft list-peers` "
+     "their "
      "ids",
-     "There is no node with that name"},
+     "There is no server or node with that name"},
     {ErrorCode::kNotAMember, "",
      "run `jaco node join` with a new join token to add this server again",
      "The server was removed from its cluster",

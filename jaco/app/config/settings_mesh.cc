@@ -79,7 +79,7 @@ constexpr Setting kMeshSettings[] = {
      .parse = SetAgentBool<&AgentConfig::mesh>,
      .fallback = "`true`",
      .help = "Whether this node joins the [mesh](mesh.md), which Compose "
-             "deployments and the ingress need"},
+             "stacks and the ingress need"},
     {.key = "agent_mesh_port",
      .parse = SetAgentPort<&AgentConfig::mesh_port>,
      .fallback = "`51820`",

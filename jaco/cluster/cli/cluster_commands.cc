@@ -72,9 +72,10 @@ void AddClusterCommands(CommandLine& line) {
               "Human-readable cluster name (default: the cluster id)")
       .Output()
       .ThisHost();
-  line.Add("cluster status",
-           "Show whether this node is initialized, its leader and nodes",
-           "cluster status -o json", Status)
+  line.Add(
+          "cluster status",
+          "Show whether this server is initialized, the leader and the servers",
+          "cluster status -o json", Status)
       .Output();
   line.Add("cluster browser-ca",
            "Print the root certificate that browsers need for the web UI",
@@ -89,8 +90,9 @@ void AddClusterCommands(CommandLine& line) {
            [force](CliSession& session) {
              return RetireAuthorities(session, *force);
            })
-      .Flag("--force", force.get(),
-            "Proceed even if nodes still use certificates from a previous CA");
+      .Flag(
+          "--force", force.get(),
+          "Proceed even if servers still use certificates from a previous CA");
 }
 
 }  // namespace jaco::cmd

@@ -136,7 +136,7 @@ void AddJoinCommands(CommandLine& line) {
              return IssueJoinToken(session, *options);
            })
       .Option("--node-name", &options->node_name,
-              "Restrict the token to the node with this name")
+              "Restrict the token to the server with this name")
       .Flag("--show-ca", &options->show_ca,
             "Print the cluster's CA certificate as well")
       .Output();
@@ -168,11 +168,15 @@ void AddNodeCommands(CommandLine& line) {
            [options](CliSession& session) {
              return RemoveNode(session, *options);
            })
-      .Required("name", &options->name, "The node's name")
-      .Flag(
-          "--force", &options->force,
-          "Remove the node as soon as it is safe, even if it is not safe now");
-  line.Add("node list", "List the nodes", "node list", ListNodes).Output();
+      .Required("name", &options->name, "The server's name")
+      .Flag("--force", &options->force,
+            "Remove the server as soon as it is safe, even if it is not safe "
+            "now");
+  line.Add(
+          "node list",
+          "List the servers; `jaco node status` lists the nodes that run tasks",
+          "node list", ListNodes)
+      .Output();
 }
 
 }  // namespace jaco::cmd

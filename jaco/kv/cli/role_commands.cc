@@ -120,17 +120,17 @@ void AddRoleCommands(CommandLine& line) {
       "Manage key roles (RBAC), which give tokens and users access to keys");
   Command grant =
       add("grant",
-          "Grant a role access to keys; creates the role if it does not exist",
+          "Grant a key role access to keys; creates it if it does not exist",
           "shop readwrite shop/ --prefix", GrantPermission);
   grant.RequiredChoice("access", &options->access,
                        {"read", "write", "readwrite"}, "Permission to grant");
   AddRangeOptions(grant, &options->range);
   Command revoke =
-      add("revoke", "Revoke a role's permission for exactly these keys",
+      add("revoke", "Revoke a key role's permission for exactly these keys",
           "shop shop/ --prefix", RevokePermission);
   AddRangeOptions(revoke, &options->range);
-  add("delete", "Delete a role", "shop", DeleteRole);
-  line.Add("role list", "List the roles and their permissions", "role list",
+  add("delete", "Delete a key role", "shop", DeleteRole);
+  line.Add("role list", "List the key roles and their permissions", "role list",
            ListRoles)
       .Output();
 }

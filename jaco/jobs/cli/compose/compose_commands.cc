@@ -374,14 +374,14 @@ void AddComposeCommands(CommandLine& line) {
   AddComposeViewCommands(line);
   line.Add("rollback", "Roll a compose stack back to its last healthy revision",
            "rollback shop", WithClient(options, RollBack))
-      .Required("deployment", &options->deployment, "Name of the stack")
+      .Required("stack", &options->deployment, "Name of the stack")
       .Option("--revision", &options->revision,
               "Roll back to this revision instead")
       .Flag("--wait", &options->wait, wait_help);
   const auto deletion = std::make_shared<DeleteOptions>();
   line.Add("delete", "Stop and delete a compose stack", "delete shop",
            WithClient(deletion, DeleteComposed))
-      .Required("deployment", &deletion->deployment, "Name of the stack")
+      .Required("stack", &deletion->deployment, "Name of the stack")
       .Flag("--wait", &deletion->wait, "Wait until the replicas have stopped")
       .Flag("--volumes", &deletion->volumes,
             "Also delete its volumes and their data permanently");

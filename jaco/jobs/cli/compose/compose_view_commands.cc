@@ -376,7 +376,7 @@ void AddComposeViewCommands(CommandLine& line) {
   const auto options = std::make_shared<ViewOptions>();
   line.Add("status", "Show the status of compose stacks", "status shop/web",
            WithClient(options, ShowStatus))
-      .Option("deployment", &options->target,
+      .Option("stack", &options->target,
               "Show only this STACK or STACK/SERVICE")
       .Flag("-w,--watch", &options->follow,
             "Print the status again after each change")
