@@ -116,8 +116,8 @@ class ComposeTest(JobsTest):
     (self.folder / 'compose.yml').write_text(COMPOSE.replace(
         '100ms, parallelism: 0', '2m, parallelism: 1'))
     self.apply('open', '')
-    deployment = wait('a deployment', lambda: self.get('/v1/deployments'))[0]
-    self.jaco('deployment', 'fail', deployment['ID'])
+    wait('a deployment', lambda: bool(self.get('/v1/deployments')))
+    self.jaco('deployment', 'fail', self.get('/v1/deployments')[0]['ID'])
     status = self.jaco('status')
     self.assertIn('the deployment of revision 1 has failed', status)
     self.assertNotIn('of version', status)

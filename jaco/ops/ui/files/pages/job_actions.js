@@ -30,17 +30,30 @@ function change(job, rest, body = {}) {
 }
 
 /**
+ * Serializes `value` without counts, the marks of restarts, and empty members.
+ * @param {any} value
+ * @return {string}
+ */
+function essence(value) {
+  if (typeof value !== 'object') return JSON.stringify(value);
+  const ignored = ['Count', RECREATED_MARK, 'jaco.retried'];
+  const members = Object.entries(value ?? {}).map(([name, member]) => {
+    const text = ignored.includes(name) ? '' : essence(member);
+    return text && `${name}(${text})`;
+  });
+  return members.join('');
+}
+
+/**
  * Returns the newest stable version whose groups differ from the current ones
  * in more than their counts, or else the closest to that.
  * @param {any} job
  * @param {any[]} earlier Ordered newest first.
  */
 function rollbackTarget(job, earlier) {
-  const ignored = ['Count', RECREATED_MARK, 'jaco.retried'];
-  const groupsOf = (/** @type {any} */ version) => JSON.stringify(
-      version.TaskGroups,
-      (name, value) => ignored.includes(name) ? undefined : value);
-  const different = earlier.filter((one) => groupsOf(one) !== groupsOf(job));
+  const current = essence(job.TaskGroups);
+  const different =
+      earlier.filter((one) => essence(one.TaskGroups) !== current);
   return different.find((one) => one.Stable) ?? different[0] ?? earlier[0];
 }
 
