@@ -224,8 +224,7 @@ constexpr Row kRows[] = {
      "The path or the configuration file does not exist", "Correct it"},
     {ErrorCode::kNodeNotFound, "",
      "`jaco node list` shows the servers, `jaco operator raft list-peers` "
-     "their "
-     "ids",
+     "their ids",
      "There is no server or node with that name"},
     {ErrorCode::kNotAMember, "",
      "run `jaco node join` with a new join token to add this server again",
