@@ -48,6 +48,7 @@ class Sandbox {
   void OnRunning();
   // Returns true if the OOM killer has killed one of the task's processes.
   bool HasRunOutOfMemory() const;
+  const std::string& memory_events() const { return memory_events_; }
   // Like ForkScript, but runs the script inside the sandbox.
   void ForkScriptWithin(int channel) const;
   // Like ForkExec, but runs the command inside the sandbox.

@@ -33,6 +33,7 @@
 #include "jaco/jobs/runtime/bundle/task_hooks.h"
 #include "jaco/jobs/runtime/exec/exec_helper.h"
 #include "jaco/jobs/runtime/log_pump.h"
+#include "jaco/jobs/runtime/memory/oom_watch.h"
 #include "jaco/jobs/runtime/sandbox.h"
 #include "jaco/jobs/runtime/task_inputs.h"
 #include "jaco/jobs/runtime/task_launch.h"
@@ -50,7 +51,6 @@ constexpr size_t kOrderBytesMax = 32 << 20;
 constexpr size_t kAgentsMax = 4;
 // The time that a task has to exit after its directory is deleted.
 constexpr Duration kDirectoryDeletedTimeout = Milliseconds(500);
-constexpr Duration kMemoryLook = Seconds(1);
 constexpr Duration kStopTimeoutMax = Seconds(86'400);
 // The pause between rounds of SIGKILL doubles from the minimum to the maximum.
 constexpr Duration kKillAgainMin = Milliseconds(10);
@@ -180,19 +180,15 @@ class Supervisor {
   }
 
   void Step() {
-    const Instant deadline = std::min({signal_at_, kill_at_, lease_});
-    // A look at the memory alone needs none of these system calls.
-    if (Wait(std::min(deadline, memory_look_)) || clock_.Now() >= deadline) {
-      HearAgents();
-      HearLaunch();
-      TakeSignals();
-      Reap();
-    }
+    Wait(std::min({signal_at_, kill_at_, lease_, oom_.next_look()}));
+    HearAgents();
+    HearLaunch();
+    TakeSignals();
+    Reap();
     CheckTimes();
   }
 
-  // Returns false if nothing but the timer is ready.
-  bool Wait(Instant until) {
+  void Wait(Instant until) {
     constexpr int64_t kSecond = Seconds(1).nanoseconds();
     itimerspec time = {};
     if (until != Instant::Never()) {
@@ -200,15 +196,16 @@ class Supervisor {
       time.it_value = {.tv_sec = at / kSecond, .tv_nsec = at % kSecond};
     }
     timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &time, nullptr);
-    std::vector<pollfd> entries = {{timer_.get(), POLLIN},
+    std::vector<pollfd> entries = {oom_.Entry(),
+                                   {timer_.get(), POLLIN},
                                    {signals_.get(), POLLIN},
                                    {report_.get(), POLLIN},
                                    {kListenerFd, POLLIN}};
     for (const Descriptor& agent : agents_) {
       entries.push_back({agent.get(), POLLIN});
     }
-    return poll(entries.data(), entries.size(), -1) != 1 ||
-           entries[0].revents == 0;
+    poll(entries.data(), entries.size(), -1);
+    if (entries[0].revents != 0) oom_.OnNotified(clock_.Now());
   }
 
   void Accept() {
@@ -307,7 +304,8 @@ class Supervisor {
     if (!sandbox_) return;
     sandbox_->OnRunning();
     // As in Docker, a container survives the OOM kill of a child process.
-    if (!launch_spec_.spec.isolation->docker) memory_look_ = clock_.Now();
+    if (!launch_spec_.spec.isolation->docker)
+      oom_.Start(sandbox_->memory_events(), clock_.Now());
   }
 
   void ReportRunning() {
@@ -396,10 +394,8 @@ class Supervisor {
       Signal(SIGKILL);
     }
     // The OOM killer kills only one process, so kill the rest of the task too.
-    if (clock_.Now() >= memory_look_) {
-      memory_look_ = clock_.Now() + kMemoryLook;
-      if (sandbox_->HasRunOutOfMemory()) Signal(SIGKILL);
-    }
+    if (oom_.TakeLook(clock_.Now()) && sandbox_->HasRunOutOfMemory())
+      Signal(SIGKILL);
   }
 
   // Reaps exited children. Returns false if no child is left.
@@ -467,7 +463,7 @@ class Supervisor {
   Instant lease_;
   Instant signal_at_ = Instant::Never();  // The deadline of pre_stop.
   Instant kill_at_ = Instant::Never();
-  Instant memory_look_ = Instant::Never();
+  OomWatch oom_;
   ProcessEnd end_;
 };
 
