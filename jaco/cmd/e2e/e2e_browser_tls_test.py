@@ -73,6 +73,8 @@ class BrowserTlsTest(PageTest):
     first.command('cluster', 'rotate-ca')
     wait('a new root', lambda: not self.verifies(first, 'jaco-root.crt'))
     self.write('new.crt', first.command('cluster', 'browser-ca'))
+    for command in page.commands:  # The database already has a root.
+      page.run(command, self.on(first), directory=self.desk)
     wait('all use it', lambda: self.verifies(second, 'new.crt'))
 
   def issue(self, serial: int, key: str) -> None:
