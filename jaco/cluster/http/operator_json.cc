@@ -325,8 +325,8 @@ std::string EncodeAgentSelf(const server::AgentInfo& info,
            {"NodeName", Text(info.self.name)},
            {"Region", Text(kRegion)},
            {"Server", json::object{{"Enabled", true}}},
-           // Without this, Nomad's command line points to pages.
-           {"UI", json::object{{"Enabled", false}, {"ShowCLIHints", false}}},
+           // Hints would add links to the output of Nomad's CLI.
+           {"UI", json::object{{"Enabled", true}, {"ShowCLIHints", false}}},
            {"Version", json::object{{"Version", Text(kVersion)}}}}},
       {"member", MemberValue(info.self)},
       {"stats", std::move(stats)}});
