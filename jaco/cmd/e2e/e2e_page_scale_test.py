@@ -60,6 +60,7 @@ class PageScaleTest(ToolsTest):
     page = self.start_printer(SIZES.lines)
     self.populate()
     self.open(self.node, self.operator)
+    self.check_nodes()
     self.check_jobs()
     self.check_log(page)
     with self.killed(self.another_server()):
@@ -92,7 +93,7 @@ class PageScaleTest(ToolsTest):
 
   def populate(self):
     with timed(f'write {SIZES.keys:,} keys'):
-      with concurrent.futures.ThreadPoolExecutor(4) as pool:
+      with concurrent.futures.ThreadPoolExecutor(12) as pool:
         list(pool.map(self.put_keys, (
             map(key_name, range(first, first + KEYS_PER_TRANSACTION))
             for first in range(0, SIZES.keys, KEYS_PER_TRANSACTION))))
@@ -102,6 +103,21 @@ class PageScaleTest(ToolsTest):
         self.start_job(name)
       for name in names:
         wait(f'{name} runs', lambda: self.running(name), 300)
+
+  def check_nodes(self):
+    with timed('open the node list'):
+      self.visit('clients')
+      self.see('node-3', within='table')
+    self.assertEqual(sum(map(int, self.texts('td:nth-child(4)'))),
+                     SIZES.jobs + 1)
+    self.picture('large-nodes')
+    self.click('node-1', within='table')
+    self.see('Reserved CPU', 'healthy', within='main')
+    self.picture('large-node')
+    self.visit('topology')
+    self.until('every allocation',
+               lambda: len(self.texts('.blocks a')) == SIZES.jobs + 1)
+    self.picture('large-topology')
 
   def check_jobs(self):
     with timed('open the job list'):
