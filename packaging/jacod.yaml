@@ -182,7 +182,7 @@
 # Whether to serve etcd's JSON gateway at `/v3`.
 #etcd_gateway: true
 
-# List of the web origins that may read responses of the JSON gateway.
+# List of the web origins that may call the JSON gateway.
 #etcd_cors_origins: [https://app.example.net]   # example
 
 # List of the names that the JSON gateway accepts in the `Host` header of
@@ -462,3 +462,23 @@
 
 # Whether the role `read-only` includes the items of variables.
 #allow_read_only_secrets: false
+
+# Directory to which this server writes scheduled backups.
+#backup_dir: /var/backups/jaco   # example
+
+# File with the passphrase that encrypts scheduled backups. `backup_dir`
+# requires it.
+#backup_passphrase_file: /etc/jaco/backup-passphrase   # example
+
+# Time between scheduled backups, 1s to 8760h.
+#backup_interval: 6h
+
+# Number of scheduled backups that this server keeps, 1 to 10000.
+#backup_retain: 28
+
+# File with your own certificate chain for browsers. It is reloaded when it
+# changes.
+#ui_cert_file: /etc/jaco/ui.crt   # example
+
+# File with the private key of `ui_cert_file`.
+#ui_key_file: /etc/jaco/ui.key   # example
