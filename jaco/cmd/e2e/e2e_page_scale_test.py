@@ -131,6 +131,8 @@ class PageScaleTest(ToolsTest):
     with self.killed(self.another_server()):
       self.start_job(f'{last}-late')
       self.see(f'{last}-late', within='table')
+      self.visit('')
+      self.see('has not responded for')
       self.picture('large-server-down')
 
   def check_log(self, page):
