@@ -36,9 +36,9 @@ constexpr size_t kProcFileBytesMax = 4096;
 constexpr size_t kPidListBytesMax = 1 << 20;
 constexpr absl::string_view kCgroupPrefix = "jaco.task.";
 // The interval and maximum number of polls while waiting for tasks to exit. A
-// supervisor stops its task within two seconds of losing its directory.
+// supervisor stops its task within five seconds of losing its directory.
 constexpr useconds_t kEndPauseMicroseconds = 50'000;
-constexpr int kEndPausesMax = 60;
+constexpr int kEndPausesMax = 140;
 
 // Returns true if the process is alive. A live process whose main thread has
 // exited also appears as a zombie.
