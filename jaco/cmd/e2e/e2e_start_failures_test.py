@@ -31,8 +31,12 @@ class StartFailuresTest(ContainersTest):
     """Returns the interfaces, rules, mounts and large files of tasks."""
     directory = self.node.agent_dir
     return shell(f'''ip -o link show type veth
-        nft list ruleset | grep -w {PORT} || true
-        grep -e {directory}/ -e '^nsfs /run/jaco' /proc/mounts || true
+        rules="$(/usr/sbin/nft list ruleset)"
+        echo "$rules" | grep -w {PORT} || true
+        grep {directory}/ /proc/mounts || true
+        for namespace in /run/jaco-networks/*/*; do
+          grep "^nsfs $namespace " /proc/mounts || true
+        done
         find {directory} -type f -size +500k ! -name filler || true''')
 
   def run_until(self, cause: str, text: str) -> None:
