@@ -24,16 +24,16 @@ class HealthMonitorTest : public ::testing::Test, public testing::JobRig {
       Do(PlanFor(**tables.index().due.begin()));
   }
   size_t CountedJobs() {
-    const HealthSummary* const summary = monitor.Read();
+    const HealthSummary* const summary = monitor_.Read();
     if (summary == nullptr) return 0;
     return std::reduce(summary->by_health.begin(), summary->by_health.end());
   }
 
-  server::testing::ManualLoop loop;
-  int sweeps = 0;
-  HealthMonitor monitor{&loop, &loop,
-                        [this]() -> const JobTables& { return tables; },
-                        [this] { ++sweeps; }};
+  server::testing::ManualLoop loop_;
+  int sweeps_ = 0;
+  HealthMonitor monitor_{&loop_, &loop_,
+                         [this]() -> const JobTables& { return tables; },
+                         [this] { ++sweeps_; }};
 };
 
 TEST_F(HealthMonitorTest, ASmallClusterIsAssessedAtEachRead) {
@@ -41,22 +41,22 @@ TEST_F(HealthMonitorTest, ASmallClusterIsAssessedAtEachRead) {
   EXPECT_EQ(CountedJobs(), 2u);
   AddJobs(1);
   EXPECT_EQ(CountedJobs(), 3u);
-  loop.Advance(Seconds(60));
-  EXPECT_EQ(sweeps, 0);
+  loop_.Advance(Seconds(60));
+  EXPECT_EQ(sweeps_, 0);
 }
 
 TEST_F(HealthMonitorTest, ALargeClusterIsSweptWhileItHasReaders) {
   constexpr size_t kJobs = HealthSummary::kOfOneKindMax + 7;
   AddJobs(kJobs);
-  EXPECT_EQ(monitor.Read(), nullptr);
-  loop.Advance(Seconds(1));
+  EXPECT_EQ(monitor_.Read(), nullptr);
+  loop_.Advance(Seconds(1));
   ASSERT_EQ(CountedJobs(), kJobs);
-  EXPECT_EQ(monitor.Read()->problems.size(), 2 * HealthSummary::kOfOneKindMax);
-  EXPECT_EQ(monitor.Read()->omitted_problems, 14u);
-  EXPECT_EQ(monitor.Read()->omitted_services, 7u);
-  EXPECT_EQ(sweeps, 1);
+  EXPECT_EQ(monitor_.Read()->problems.size(), 2 * HealthSummary::kOfOneKindMax);
+  EXPECT_EQ(monitor_.Read()->omitted_problems, 14u);
+  EXPECT_EQ(monitor_.Read()->omitted_services, 7u);
+  EXPECT_EQ(sweeps_, 1);
   AddJobs(1);
-  loop.Advance(Seconds(3));
+  loop_.Advance(Seconds(3));
   EXPECT_EQ(CountedJobs(), kJobs + 1);
 }
 
@@ -65,12 +65,12 @@ TEST_F(HealthMonitorTest, AnOldSummaryIsNotServedAfterSweepsHaveStopped) {
   AddJobs(1'001);
   for (size_t i = 0; i < tables.jobs().size(); ++i)
     Do(absl::StrCat("job_stop { job_id: 'job-", i, "' }"));
-  EXPECT_EQ(monitor.Read(), nullptr);
-  loop.Advance(Seconds(610));
-  const int before = sweeps;
-  loop.Advance(Seconds(60));
-  EXPECT_EQ(sweeps, before);
-  EXPECT_EQ(monitor.Read(), nullptr);
+  EXPECT_EQ(monitor_.Read(), nullptr);
+  loop_.Advance(Seconds(610));
+  const int before = sweeps_;
+  loop_.Advance(Seconds(60));
+  EXPECT_EQ(sweeps_, before);
+  EXPECT_EQ(monitor_.Read(), nullptr);
 }
 
 }  // namespace
