@@ -86,14 +86,14 @@ class ComposeMeshTest(ContainersTest):
     self.assertIn('Deleted volume', self.jaco('delete', 'shop', '--volumes'))
     self.assertEqual(self.get('/v1/volumes'), [])
 
-  @unittest.skipUnless(shutil.which('haproxy'), 'needs haproxy')
+  @unittest.skipUnless(shutil.which('/usr/sbin/haproxy'), 'needs haproxy')
   def test_a_disabled_agent_removes_the_proxy_and_the_mesh(self) -> None:
     (self.files / 'compose.yaml').write_text(
         'name: shop\nservices: {web: {image: "${REGISTRY}/busybox:1", '
         'ports: ["8080:80"], deploy: {replicas: 0}}}')
 
     def leftovers() -> list[bool]:
-      text = shell('ss -Hltn; ip link; ip rule; nft list tables')
+      text = shell('ss -Hltn; ip link; ip rule; /usr/sbin/nft list tables')
       return [word in text for word in (':8080 ', 'jacom', 'blackhole')]
 
     def disable() -> None:
