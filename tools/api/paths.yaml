@@ -252,9 +252,7 @@ other:
     POST /v1/agent/call: [Lets an agent fetch work or report its status., {status: 400}]
     DELETE /v1/service/{name}: [Not supported yet. An instance is removed together with its allocation., {status: 501, at: /v1/service/web/1}]
   unsupported:
-    - GET /v1/job/{id}/action
     - PUT /v1/deployment/unblock/{id}
-    - GET /v1/client/allocation/{id}/exec
     - GET /v1/client/gc
     - GET /v1/agent/servers
     - PUT /v1/agent/servers
