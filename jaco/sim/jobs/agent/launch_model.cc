@@ -142,7 +142,13 @@ std::string CheckAssignment(const jobs::JobTables& tables,
   part.set_parent_id(job.parent_id());
   part.set_payload(job.payload());
   *part.mutable_meta() = job.meta();
-  *part.mutable_groups(0) = group;
+  jobs::Group& sent = *part.mutable_groups(0);
+  sent = group;
+  if (assignment.stop() && one->no_shutdown_delay()) {
+    sent.clear_shutdown_delay_ns();
+    for (jobs::Task& task : *sent.mutable_tasks())
+      task.clear_shutdown_delay_ns();
+  }
   expected.set_slot(one->slot());
   *expected.mutable_ports() = one->ports();
   if (one->stop() == jobs::STOP_REASON_NONE) expected.set_stop(false);
