@@ -38,7 +38,7 @@ secrets: {pin: {file: pin}}
 '''
 
 
-@unittest.skipUnless(all(map(shutil.which, ['wg', 'dnsmasq'])),
+@unittest.skipUnless(all(map(shutil.which, ['wg', '/usr/sbin/dnsmasq'])),
                      'needs wireguard-tools and dnsmasq-base')
 class ComposeMeshTest(ContainersTest):
 
