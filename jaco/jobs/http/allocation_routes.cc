@@ -39,7 +39,9 @@ template <std::string (*kEncode)(const jobs::JobTables&,
                                  const jobs::Allocation&)>
 void ShowOfAllocation(RouteCall call) {
   const std::string id = call.argument;
+  // The analyzer loses track of the lambda inside absl::AnyInvocable.
   AnswerRead(std::move(call), {Topic::kAllocation, id},
+             // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
              [id](server::Jobs& jobs) -> Shown {
                const jobs::Allocation* const row =
                    jobs.tables().FindAllocation(id);

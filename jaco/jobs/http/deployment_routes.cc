@@ -33,6 +33,7 @@ void ListDeployments(RouteCall call) {
 void ShowDeployment(RouteCall call) {
   const std::string id = call.argument;
   AnswerRead(std::move(call), {Topic::kDeployment, id},
+             // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
              [id](server::Jobs& jobs) -> Shown {
                auto row = DeploymentRow(jobs.tables(), id);
                if (!row) return NotFound(kNoDeployment);
@@ -95,6 +96,7 @@ void ListDeploymentsOfJob(RouteCall call) {
 
 void ShowLatestOfJob(RouteCall call) {
   const std::string id = call.argument;
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
   AnswerRead(std::move(call), {Topic::kJob, id}, [id](server::Jobs& jobs) {
     const auto ids = DeploymentsOf(jobs.tables(), id, /*all=*/false);
     return HttpResponse{

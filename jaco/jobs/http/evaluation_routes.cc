@@ -75,6 +75,7 @@ void ListEvaluationsOfJob(RouteCall call) {
 void ShowEvaluation(RouteCall call) {
   absl::Status status;
   const bool related = FlagOf(call, "related", &status);
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
   if (!status.ok()) return call.answer.Fail(status);
   const std::string id = call.argument;
   AnswerRead(std::move(call), {Topic::kEvaluation, id},

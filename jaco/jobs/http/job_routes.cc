@@ -260,6 +260,7 @@ void ShowScale(RouteCall call) {
 }
 
 void ShowSummary(RouteCall call) {
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
   ShowOfJob(std::move(call), "job not found", EncodeJobSummary);
 }
 

@@ -192,6 +192,7 @@ std::string EncodeJobActions(const jobs::Job& job) {
 void ListJobActions(RouteCall call) {
   std::string key = call.argument;
   AnswerRead(
+      // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
       std::move(call), {Topic::kJob, key}, [key](server::Jobs& jobs) -> Shown {
         const jobs::JobVersion* const version = jobs.tables().FindCurrent(key);
         if (version == nullptr) return NotFound("job not found");

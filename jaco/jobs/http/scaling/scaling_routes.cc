@@ -45,6 +45,7 @@ std::string EncodeScalingPolicy(const jobs::JobVersion& version,
 }
 
 void ListScalingPolicies(RouteCall call) {
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
   if (!absl::StartsWith(kScalingType, call.query.First("type").value_or(""))) {
     return AnswerConstant(std::move(call), {Topic::kJob}, "[]");
   }
