@@ -55,6 +55,12 @@ class BrowserTlsTest(PageTest):
       with context.wrap_socket(plain, server_hostname=name) as tls:
         return int(tls.getpeercert()['serialNumber'], 16)
 
+  def has_name(self, host: Host, name: str) -> bool:
+    try:
+      return bool(self.serial(host, name, 'ca.crt'))
+    except ssl.SSLCertVerificationError:
+      return False
+
   def test_one_root_covers_the_cluster(self) -> None:
     first, second = self.host(1), self.host(2)
     self.token = first.init()
@@ -65,7 +71,8 @@ class BrowserTlsTest(PageTest):
       page.run(command, self.on(first), directory=self.desk)
     self.assertIn(OPENED, self.browse(second.api))
     self.remote(first)
-    self.assertTrue(self.serial(second, 'localhost', 'ca.crt'))
+    # A new member gets its local names with its second certificate.
+    wait('all names', lambda: self.has_name(second, 'localhost'))
     second.kill()
     second.start()
     wait('the same root', lambda: self.verifies(second, 'jaco-root.crt'))
