@@ -634,7 +634,8 @@ absl::StatusOr<std::unique_ptr<OpenRemote>> Open(const HttpRemote& remote,
       remote, name, deadline, [&](std::unique_ptr<Connection> connection) {
         open->tls.reset();
         open->connection = std::move(connection);
-        if (http2) open->connection->DisableNagle();
+        // Otherwise the request waits for the delayed ACK of the handshake.
+        open->connection->DisableNagle();
         if (!remote.tls) return absl::OkStatus();
         return open->tls.emplace(*open->connection, name).Open(remote, http2);
       });
@@ -730,7 +731,6 @@ absl::StatusOr<UpgradedConnection> RequestUpgrade(const HttpRemote* remote,
                        : OpenLocal(name, nullptr, deadline);
   if (!opened.ok()) return opened.status();
   const std::shared_ptr<OpenRemote> open = *std::move(opened);
-  open->connection->DisableNagle();
   std::string key(16, '\0');
   RAND_bytes(reinterpret_cast<uint8_t*>(key.data()),
              static_cast<int>(key.size()));

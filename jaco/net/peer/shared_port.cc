@@ -65,6 +65,9 @@ class SharedPort::Impl : public std::enable_shared_from_this<Impl> {
           if (!self->acceptor_.is_open()) return;
           if (error) return self->AcceptLater(error);
           self->is_failing_ = false;
+          // Otherwise the last TLS record of a response waits for a delayed
+          // ACK.
+          socket.set_option(boost::asio::ip::tcp::no_delay(true), error);
           self->Add(std::make_shared<Pending>(std::move(socket)));
           self->Accept();
         });
