@@ -76,6 +76,8 @@ class PosixFile final : public File {
   }
 
   absl::Status WriteAt(uint64_t offset, absl::string_view data) override {
+    StartWriteback();
+    dirty_bytes_ += data.size();
     WriteZerosAhead(offset + data.size(), data.size());
     while (!data.empty()) {
       const ssize_t n = Uninterrupted([&] {
@@ -90,6 +92,7 @@ class PosixFile final : public File {
   }
 
   absl::Status Sync() override {
+    dirty_bytes_ = 0;
     const auto began = std::chrono::steady_clock::now();
     absl::Status status =
         Result("sync", Uninterrupted([&] { return fdatasync(fd_.get()); }));
@@ -138,6 +141,16 @@ class PosixFile final : public File {
                        : ErrnoStatus(operation, path_, errno);
   }
 
+  // Sends a large file to the disk while it is being written. Otherwise its
+  // sync would queue all of it at once, and the log's syncs would wait behind
+  // that. Errors are left for Sync to report.
+  void StartWriteback() {
+    constexpr size_t kDirtyBytesMax = size_t{1} << 20;
+    if (dirty_bytes_ < kDirtyBytesMax) return;
+    dirty_bytes_ = 0;
+    sync_file_range(fd_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
+  }
+
   // The first write to a preallocated block makes a sync write metadata, too,
   // which doubles its time. Small writes share that: one of them has zeros
   // written behind its `end`, where there are zeros anyway.
@@ -159,6 +172,7 @@ class PosixFile final : public File {
   const PosixFileSystem::SyncObserver observer_;
   Descriptor fd_;
   std::string path_;
+  size_t dirty_bytes_ = 0;
   // This range was preallocated, and nothing was written there since.
   uint64_t untouched_ = 0;
   uint64_t untouched_end_ = 0;
