@@ -189,8 +189,11 @@ GrpcSession::GrpcSession(const GrpcSessionOptions* options)
 GrpcSession::~GrpcSession() = default;
 
 GrpcSession::Call* GrpcSession::Find(int32_t stream) const {
-  return static_cast<Call*>(
-      nghttp2_session_get_stream_user_data(http2_.session(), stream));
+  if (last_found_ == nullptr || last_found_->stream != stream) {
+    last_found_ = static_cast<Call*>(
+        nghttp2_session_get_stream_user_data(http2_.session(), stream));
+  }
+  return last_found_;
 }
 
 // ---- Input.
@@ -338,6 +341,7 @@ void GrpcSession::OnClose(Call* call) {
   }
   unread_bytes_ -= call->outbox.bytes();
   nghttp2_session_set_stream_user_data(http2_.session(), call->stream, nullptr);
+  last_found_ = nullptr;
   calls_.erase(call->self);
 }
 
@@ -381,6 +385,12 @@ void GrpcSession::Finish(Call* call, const absl::Status& status) {
 }
 
 void GrpcSession::SubmitTrailers(const Call& call, bool alone) {
+  if (call.end->ok() && !alone) {
+    const nghttp2_nv ok = ConstantField("grpc-status", "0");
+    JACO_CHECK(nghttp2_submit_trailer(http2_.session(), call.stream, &ok, 1) ==
+               0);
+    return;
+  }
   const std::string code = absl::StrCat(call.end->raw_code());
   const std::string text = EncodeGrpcText(call.end->message());
   const nghttp2_nv fields[] = {

@@ -171,6 +171,8 @@ class GrpcSession {
   const GrpcSessionOptions* const options_;
   Phase phase_ = Phase::kServing;
   std::list<Call> calls_;
+  // The latest result of `Find`. Most lookups repeat the previous one.
+  mutable Call* last_found_ = nullptr;
   size_t unfinished_bytes_ = 0;
   size_t unread_bytes_ = 0;
   std::vector<GrpcEvent> events_;

@@ -22,9 +22,9 @@ constexpr Duration kStuckAfter = Seconds(60);
 constexpr size_t kFedBytesMax = 48 << 10;
 // The size limit for one write. It lets newer responses overtake the remainder
 // of a large response.
-constexpr size_t kWriteBytes = 64 << 10;
+constexpr size_t kWriteBytes = 256 << 10;
 // The maximum capacity of an output buffer that is kept for reuse. A larger
-// buffer is freed after the write.
+// buffer is freed once all output is written.
 constexpr size_t kKeptBytes = 16 << 10;
 
 }  // namespace
@@ -132,7 +132,7 @@ void EtcdConnection::Write() {
 }
 
 void EtcdConnection::OnWritten() {
-  if (out_.capacity() > kKeptBytes) {
+  if (out_.capacity() > kKeptBytes && !wire_->wants_to_send()) {
     std::string().swap(out_);
   } else {
     out_.clear();
