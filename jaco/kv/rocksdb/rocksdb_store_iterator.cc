@@ -24,8 +24,9 @@ FamilyIterator::FamilyIterator(rocksdb::DB& db,
                                IteratorUse use)
     : end_(std::move(end)) {
   rocksdb::ReadOptions options = storage::ScanOptions();
-  options.fill_cache = use != IteratorUse::kOnePass;
-  if (use == IteratorUse::kLookups) {
+  options.fill_cache =
+      use == IteratorUse::kScan || use == IteratorUse::kLookups;
+  if (use == IteratorUse::kLookups || use == IteratorUse::kBulkLookups) {
     constexpr int kSkippedRowsMax = 16;  // About the cost of a seek.
     options.max_skippable_internal_keys = kSkippedRowsMax;
   }

@@ -25,6 +25,8 @@ enum class IteratorUse {
   // Finds known keys. Instead of stepping over many deleted rows, the iterator
   // gives up with the status Incomplete. It can then seek again.
   kLookups,
+  // Like kLookups, but leaves the cache alone, like kOnePass.
+  kBulkLookups,
 };
 
 // Iterates over one RocksDB column family in key order.

@@ -2,6 +2,7 @@
 
 #include <rocksdb/status.h>
 
+#include <cstddef>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -12,6 +13,11 @@
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 
 namespace jaco::kv {
+namespace {
+
+constexpr size_t kCachedBlocksMax = 8;
+
+}  // namespace
 
 absl::StatusOr<const Row*> RowFinder::Find(absl::string_view key) {
   absl::StatusOr<const Row*> row = FindRecent(key);
@@ -26,9 +32,15 @@ absl::StatusOr<const Row*> RowFinder::Find(absl::string_view key) {
 
 absl::StatusOr<const Row*> RowFinder::FindRecent(absl::string_view key) {
   if (const auto* row = view_.FindInLayers(key, at_)) return RowOrNull(*row);
+  // A long list would evict the blocks that other requests need, and filling
+  // the cache costs more than reading the files again.
+  const size_t cached_bytes_max =
+      kCachedBlocksMax * view_.db.sizes().block_bytes;
+  const bool is_long = bytes_read_ > cached_bytes_max;
   if (latest_ == nullptr) {
-    latest_ = view_.db.Iterate(Family::kLatest, range_.end, nullptr,
-                               IteratorUse::kLookups);
+    latest_ = view_.db.Iterate(
+        Family::kLatest, range_.end, nullptr,
+        is_long ? IteratorUse::kBulkLookups : IteratorUse::kLookups);
   }
   if (latest_->Valid() && latest_->key() < key) latest_->Next();
   if (!latest_->Valid() || latest_->key() < key) latest_->Seek(key);
@@ -41,6 +53,8 @@ absl::StatusOr<const Row*> RowFinder::FindRecent(absl::string_view key) {
   if (!DecodeRow(latest_->value(), &recent_)) {
     return view_.db.Damage("a row cannot be read");
   }
+  bytes_read_ += latest_->value().size();
+  if (!is_long && bytes_read_ > cached_bytes_max) latest_ = nullptr;
   return &recent_;
 }
 

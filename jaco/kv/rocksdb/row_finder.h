@@ -1,6 +1,7 @@
 #ifndef JACO_KV_ROCKSDB_ROW_FINDER_H_
 #define JACO_KV_ROCKSDB_ROW_FINDER_H_
 
+#include <cstddef>
 #include <memory>
 #include <optional>
 
@@ -39,6 +40,7 @@ class RowFinder {
   // Both cursors are created when they are first needed.
   std::unique_ptr<FamilyIterator> latest_;
   std::optional<ChangedKeys> changed_;
+  size_t bytes_read_ = 0;  // Through `latest_`.
   Row recent_;
   std::optional<Row> replaced_;
 };
