@@ -131,11 +131,15 @@ std::optional<Touched> TouchedBy(const RequestOps& operations) {
   return all;
 }
 
+bool Overlap(const RequestOps& operations) {
+  if (operations.size() == 1 && !operations[0].has_request_txn()) return false;
+  return !TouchedBy(operations).has_value();
+}
+
 }  // namespace
 
 bool TouchesKeysTwice(const TxnRequest& request) {
-  return !TouchedBy(request.success()).has_value() ||
-         !TouchedBy(request.failure()).has_value();
+  return Overlap(request.success()) || Overlap(request.failure());
 }
 
 }  // namespace jaco::kv

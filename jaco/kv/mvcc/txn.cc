@@ -39,7 +39,10 @@ struct Plan {
 };
 
 // Prefetches the keys that the transaction is likely to read, in one batch.
+// That does not pay for a single compare-and-put.
 absl::Status ExpectKeys(const TxnRequest& request, Store& rows) {
+  if (request.compare_size() + request.success_size() <= 2)
+    return absl::OkStatus();
   std::vector<absl::string_view> keys;
   for (const auto& compare : request.compare()) {
     if (compare.range_end().empty()) keys.emplace_back(compare.key());

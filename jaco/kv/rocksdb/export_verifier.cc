@@ -71,10 +71,9 @@ void ExportVerifier::AddMeta(absl::string_view key, absl::string_view value) {
 }
 
 bool ExportVerifier::AddLatest(absl::string_view key, absl::string_view value) {
-  Row row;
-  if (!DecodeRow(value, &row)) return false;
+  if (!DecodeRow(value, &row_)) return false;
   ++keys_;
-  content_.Add(key, row);
+  content_.Add(key, row_);
   return true;
 }
 
@@ -87,10 +86,9 @@ bool ExportVerifier::AddHistory(const Header& header, const ChunkRow& row) {
 }
 
 bool ExportVerifier::AddIndex(const Header& header, absl::string_view key) {
-  std::string changed_key;
   Place place;
-  if (!DecodeIndexKey(key, &changed_key, &place)) return false;
-  index_.Add(header, changed_key, place);
+  if (!DecodeIndexKey(key, &changed_key_, &place)) return false;
+  index_.Add(header, changed_key_, place);
   return true;
 }
 

@@ -64,6 +64,9 @@ class ExportVerifier {
   std::optional<ContentDigest> stored_content_;
   Changes history_;
   Changes index_;
+  // Buffers for decoding.
+  Row row_;
+  std::string changed_key_;
 };
 
 // Verifies the chunks of an export that are stored in a backup file.

@@ -4,8 +4,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <utility>
+#include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
@@ -46,32 +47,52 @@ inline void PrefetchValue(const std::optional<Row>& row) {
 }
 
 // A hash index of entries that it does not own. `Entry` must have the members
-// `key` and `now` (its row).
+// `key` and `now` (its row). It uses linear probing, because the slot of a key
+// can then be prefetched from its hash alone, unlike in Abseil's tables.
 template <typename Entry>
 class KeyIndex {
  public:
   static constexpr size_t kBytesEach = 2 * sizeof(size_t);
 
   // Returns the entry for `key`, or nullptr if there is none.
-  Entry* Find(const HashedKey& key) const {
-    const auto found = slots_.find(key);
-    return found == slots_.end() ? nullptr : found->entry;
+  Entry* Find(const HashedKey& key) const { return slots_[SlotOf(key)].entry; }
+
+  // The key of `entry` must not be in the index.
+  void Add(size_t hash, Entry* entry) {
+    if (++size_ > slots_.size() / 4 * 3) {
+      for (const Slot& slot :
+           std::exchange(slots_, std::vector<Slot>(2 * slots_.size()))) {
+        if (slot.entry != nullptr) Insert(slot);
+      }
+    }
+    Insert({hash, entry});
   }
-  void Add(size_t hash, Entry* entry) { slots_.insert(Slot{hash, entry}); }
-  void Remove(const HashedKey& key) { slots_.erase(key); }
+
+  // `key` must be in the index.
+  void Remove(const HashedKey& key) {
+    --size_;
+    size_t gap = SlotOf(key);
+    // Move back the entries that a search would no longer reach.
+    for (size_t at = Wrap(gap + 1); slots_[at].entry != nullptr;
+         at = Wrap(at + 1)) {
+      if (Wrap(at - slots_[at].hash) < Wrap(at - gap)) continue;
+      slots_[gap] = slots_[at];
+      gap = at;
+    }
+    slots_[gap] = {};
+  }
 
   // Prefetches the entries of `keys` into the CPU cache, in parallel.
   void Prefetch(absl::Span<const HashedKey> keys) const {
     for (const HashedKey& key : keys) {
-      slots_.prefetch(key);
-      asm volatile("");
+      PrefetchBytes(&slots_[Wrap(key.hash)], 2 * sizeof(Slot));
     }
-    absl::InlinedVector<const Entry*, 128> entries;
+    absl::InlinedVector<const Entry*, 256> entries;
     for (const HashedKey& key : keys) {
-      const auto found = slots_.find(HashAlone{key.hash});
-      if (found == slots_.end()) continue;
-      entries.push_back(found->entry);
-      PrefetchBytes(found->entry, sizeof(Entry));
+      const Entry* entry = slots_[Probe(key.hash, key.hash)].entry;
+      if (entry == nullptr) continue;
+      entries.push_back(entry);
+      PrefetchBytes(entry, sizeof(Entry));
     }
     for (const Entry* entry : entries) {
       PrefetchBytes(entry->key.data(), entry->key.size());
@@ -83,30 +104,35 @@ class KeyIndex {
   // The hash is stored with the pointer, so that growing the table does not
   // have to read keys scattered across memory.
   struct Slot {
-    size_t hash;
-    Entry* entry;
-  };
-  struct HashAlone {
-    size_t hash;
-  };
-  struct Hash {
-    using is_transparent = void;
-    size_t operator()(const auto& slot) const { return slot.hash; }
-  };
-  struct Equal {
-    using is_transparent = void;
-    bool operator()(const Slot& a, const Slot& b) const {
-      return a.hash == b.hash && a.entry->key == b.entry->key;
-    }
-    bool operator()(const Slot& a, const HashedKey& b) const {
-      return a.hash == b.hash && a.entry->key == b.text;
-    }
-    bool operator()(const Slot& a, HashAlone b) const {
-      return a.hash == b.hash;
-    }
+    size_t hash = 0;
+    Entry* entry = nullptr;
   };
 
-  absl::flat_hash_set<Slot, Hash, Equal> slots_;
+  size_t Wrap(size_t position) const { return position & (slots_.size() - 1); }
+  // Returns the first slot from `start` on that has `hash` or is empty.
+  size_t Probe(size_t start, size_t hash) const {
+    size_t at = Wrap(start);
+    while (slots_[at].entry != nullptr && slots_[at].hash != hash) {
+      at = Wrap(at + 1);
+    }
+    return at;
+  }
+  // Returns the slot of `key`, or an empty slot.
+  size_t SlotOf(const HashedKey& key) const {
+    size_t at = Probe(key.hash, key.hash);
+    while (slots_[at].entry != nullptr && slots_[at].entry->key != key.text) {
+      at = Probe(at + 1, key.hash);
+    }
+    return at;
+  }
+  void Insert(const Slot& slot) {
+    size_t at = Wrap(slot.hash);
+    while (slots_[at].entry != nullptr) at = Wrap(at + 1);
+    slots_[at] = slot;
+  }
+
+  std::vector<Slot> slots_ = std::vector<Slot>(16);  // A power of two.
+  size_t size_ = 0;
 };
 
 }  // namespace jaco::kv

@@ -37,7 +37,7 @@ constexpr size_t kSaveEvery = size_t{64} << 20;
 // because its presence depends on which files RocksDB has compacted.
 bool IsOfUse(Family family, absl::string_view key, const Header& header) {
   if (family == Family::kMeta) return key != kHeaderKey;
-  if (family != Family::kIndex) return true;
+  if (family != Family::kIndex || header.compacted == 0) return true;
   std::string name;
   Place place;
   return !DecodeIndexKey(key, &name, &place) ||

@@ -134,7 +134,8 @@ absl::Status WriteAll(const MemoryLayer& layer, const Header& header,
 // the memtables, because deletions trigger a compaction only in files that
 // RocksDB has written itself.
 bool DeletesMuch(const MemoryLayer& layer) {
-  return std::ranges::count_if(layer.history(), [](const auto& past) {
+  return layer.deletions() > 0 &&
+         std::ranges::count_if(layer.history(), [](const auto& past) {
            return past.before.has_value() && !past.entry->now.has_value();
          }) >= kManyDeletions;
 }

@@ -29,9 +29,11 @@ constexpr absl::string_view kBeyond("\0\2", 2);
 
 template <typename Int>
 void AppendBigEndian(Int value, std::string* out) {
-  for (int shift = 8 * (sizeof(Int) - 1); shift >= 0; shift -= 8) {
-    out->push_back(static_cast<char>(value >> shift));
+  char bytes[sizeof(Int)];
+  for (size_t i = 0; i < sizeof(Int); ++i) {
+    bytes[i] = static_cast<char>(value >> (8 * (sizeof(Int) - 1 - i)));
   }
+  out->append(bytes, sizeof(Int));
 }
 
 uint64_t LoadBigEndian(absl::string_view bytes) {

@@ -21,6 +21,7 @@ void MemoryLayer::Add(Place place, Change change) {
   Entry& entry = FindOrAdd(std::move(change.key));
   bytes_ += sizeof(Past) + ValueBytes(change.before) + ValueBytes(change.now);
   bytes_ -= ValueBytes(entry.now);
+  if (!change.now.has_value()) ++deletions_;
   entry.now = std::move(change.now);
   entry.changes.push_back(static_cast<uint32_t>(history_.size()));
   history_.push_back({place, &entry, std::move(change.before)});

@@ -73,6 +73,8 @@ class MemoryLayer {
   const std::deque<Past>& history() const { return history_; }
   // Returns the position in history() of the first change at or after `place`.
   size_t FindPlace(Place place) const;
+  // Returns the number of changes that deleted a key.
+  size_t deletions() const { return deletions_; }
   // Returns the part of bytes() that is bulk metadata.
   size_t bulk_bytes() const { return bulk_bytes_; }
   const std::map<std::string, std::optional<std::string>>& notes() const {
@@ -95,6 +97,7 @@ class MemoryLayer {
   std::vector<const Entry*> unsorted_;  // Not yet inserted into `sorted_`.
   std::deque<Past> history_;
   std::map<std::string, std::optional<std::string>> metadata_;
+  size_t deletions_ = 0;
   size_t bulk_bytes_ = 0;
   size_t bytes_ = 0;
 };
