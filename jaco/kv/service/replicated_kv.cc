@@ -82,7 +82,7 @@ ReplicatedKv::~ReplicatedKv() = default;
 
 LocalStore::Hooks ReplicatedKv::StoreHooks() {
   return {
-      .opened = [this] { recovery_.FetchMissing(); },
+      .opened = [this] { recovery_.OnOpened(); },
       .revisions =
           [this](kv::Revision latest, kv::Revision compacted) {
             compaction_.OnRows(latest, compacted);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/storage/damage.h"
 
 namespace jaco::server {
@@ -23,15 +24,23 @@ void KvSnapshotReceiver::Want(raft::LogIndex least) {
 }
 
 void KvSnapshotReceiver::Stop() {
-  ++generation_;
+  Abandon();
   in_progress_ = lacks_space_ = false;
   space_retry_ = {};
   target_ = nullptr;
+}
+
+void KvSnapshotReceiver::Abandon() {
+  ++generation_;
+  jobs_ = 0;
+  asking_ = false;
+  next_.reset();
   env_.loop->Cancel(std::exchange(timer_, 0));
 }
 
 void KvSnapshotReceiver::Run(Job job) {
   if (target_ == nullptr) target_ = std::make_shared<Target>();
+  ++jobs_;
   env_.disk->Submit(
       env::Lane::kKeysFlush,
       [target = target_, job = std::move(job)](env::FileSystem& fs) mutable {
@@ -52,6 +61,7 @@ void KvSnapshotReceiver::Run(Job job) {
 }
 
 void KvSnapshotReceiver::StartOver() {
+  Abandon();
   copy_ = 0;
   Open(/*restart=*/true);
 }
@@ -74,6 +84,8 @@ void KvSnapshotReceiver::Open(bool restart) {
 // Starts over after recoverable errors: a full disk may get space later, and
 // the received data may be from another snapshot, incomplete or corrupt.
 void KvSnapshotReceiver::OnRun(const absl::Status& status) {
+  --jobs_;
+  if (!status.ok()) Abandon();
   if (absl::IsResourceExhausted(status)) OnOutOfSpace(status);
   if (absl::IsInvalidArgument(status)) {
     env_.logger->Write(
@@ -85,6 +97,8 @@ void KvSnapshotReceiver::OnRun(const absl::Status& status) {
     return RetryLater([this] { StartOver(); });
   }
   if (!status.ok()) return hooks_.fail(status);
+  if (jobs_ > 0 || asking_) return AskAhead();
+  next_ = target_->position;
   if (lacks_space_) return RetryLater([this] { Ask(); }, space_retry_);
   if (!target_->done) return Ask();
   Stop();
@@ -102,13 +116,18 @@ void KvSnapshotReceiver::OnOutOfSpace(const absl::Status& status) {
   space_retry_ = std::clamp(space_retry_ * 2, kRetry, kSpaceRetryMax);
 }
 
+void KvSnapshotReceiver::AskAhead() {
+  if (!asking_ && next_.has_value() && jobs_ < kQueuedChunksMax) Ask();
+}
+
 void KvSnapshotReceiver::Ask() {
+  asking_ = true;
   lacks_space_ = false;
   // The leader no longer has the log that follows this snapshot.
   if (copy_ != 0 && applied_ < least_) return StartOver();
   FetchCall call;
   call.set_copy(copy_);
-  call.set_position(target_->position);
+  call.set_position(*next_);
   call.set_least(least_.value());
   hooks_.ask(std::move(call), [this, generation = generation_](
                                   absl::StatusOr<FetchReply> reply) {
@@ -122,12 +141,22 @@ void KvSnapshotReceiver::Ask() {
 }
 
 void KvSnapshotReceiver::Add(FetchReply reply) {
+  if (jobs_ > 0)
+    JACO_RARE("kv: a chunk arrives before the previous one is written");
+  asking_ = false;
+  next_.reset();
+  if (!reply.next().empty()) next_ = reply.next();
   copy_ = reply.copy();
   applied_ = raft::LogIndex(reply.applied());
   Run([chunk = std::move(*reply.mutable_chunk())](env::FileSystem&,
                                                   Target& target) {
+    if (target.receiver == nullptr) {
+      return absl::FailedPreconditionError(
+          "an earlier chunk has ended the transfer");
+    }
     return target.receiver->Add(chunk);
   });
+  AskAhead();
 }
 
 void KvSnapshotReceiver::RetryLater(absl::AnyInvocable<void()> what,

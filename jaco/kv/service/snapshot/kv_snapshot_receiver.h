@@ -1,13 +1,14 @@
 // Downloads a snapshot of the leader's key store, for a server that cannot
-// catch up from the Raft log. One chunk is in flight at a time. The transfer
-// resumes after a broken connection and, if the backend supports it, after a
-// restart.
+// catch up from the Raft log. It fetches further chunks while it writes earlier
+// ones. The transfer resumes after a broken connection and, if the backend
+// supports it, after a restart.
 
 #ifndef JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_RECEIVER_H_
 #define JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_RECEIVER_H_
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -32,6 +33,8 @@ class KvSnapshotReceiver {
   // A transfer that runs out of disk space starts over with a growing delay, up
   // to this limit.
   static constexpr Duration kSpaceRetryMax = Seconds(10);
+  // The number of received chunks that may wait for the disk.
+  static constexpr int kQueuedChunksMax = 16;
 
   struct Hooks {
     // Sends a FetchCall to the leader.
@@ -72,6 +75,9 @@ class KvSnapshotReceiver {
 
   void Open(bool restart);
   void Ask();
+  void AskAhead();
+  // Ignores the requests and jobs that are in progress.
+  void Abandon();
   void Add(FetchReply reply);
   void StartOver();
   void Run(Job job);
@@ -89,9 +95,14 @@ class KvSnapshotReceiver {
   Duration space_retry_;
   uint64_t generation_ = 0;  // Replies for earlier generations are ignored.
   raft::LogIndex least_;
-  uint64_t copy_ = 0;       // The snapshot ID; 0 accepts any snapshot.
-  raft::LogIndex applied_;  // The last log index in that snapshot.
-  std::shared_ptr<Target> target_;
+  uint64_t copy_ = 0;               // The snapshot ID; 0 accepts any snapshot.
+  raft::LogIndex applied_;          // The last log index in that snapshot.
+  std::shared_ptr<Target> target_;  // Read it only while `jobs_` is 0.
+  int jobs_ = 0;
+  // The position to ask for, if it is known.
+  std::optional<std::string> next_;
+  bool asking_ =
+      false;  // True from the first request for `next_` until it arrives.
   env::TimerId timer_ = 0;
 };
 

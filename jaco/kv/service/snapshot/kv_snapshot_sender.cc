@@ -72,6 +72,10 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
        reply](env::FileSystem&) {
         absl::StatusOr<std::string> chunk = copy->Read(call.position());
         if (!chunk.ok()) return chunk.status();
+        // A position contains a key. A long one might overfill the frame.
+        constexpr size_t kPositionBytesMax = 4096;
+        std::string next = copy->After(*chunk);
+        if (next.size() <= kPositionBytesMax) reply->set_next(std::move(next));
         reply->set_chunk(*std::move(chunk));
         return absl::OkStatus();
       },

@@ -45,6 +45,7 @@ StoreRecovery::StoreRecovery(Node* node, LocalStore* store)
 void StoreRecovery::Reset() {
   receiver_.Stop();
   last_snapshot_.reset();
+  deferred_ = {};
   env_.loop->Cancel(std::exchange(transfer_timer_, 0));
 }
 
@@ -101,19 +102,31 @@ absl::StatusOr<bool> StoreRecovery::CanFollow(
   const raft::LogIndex needed = last_snapshot_->second;
   if (needed <= store_->durable()) return true;
   store_->Use();
-  // Do not start a transfer while a received snapshot awaits installation,
-  // because both use the same directory.
-  if (store_->lifecycle().is_open() && !store_->lifecycle().has_snapshot()) {
-    if (needed <= store_->cursor().applied()) {
-      store_->flushes().FlushNow();
-    } else {
-      receiver_.Want(needed);
-    }
-  }
+  Reach(needed);
   store_->MaybeScheduleBatch();
   if (!receiver_.lacks_space()) return false;
   return absl::ResourceExhaustedError(
       "there is no disk space for the key store");
+}
+
+void StoreRecovery::Reach(raft::LogIndex needed) {
+  // Do not start a transfer while a received snapshot awaits installation,
+  // because both use the same directory.
+  if (store_->lifecycle().has_snapshot()) return;
+  if (!store_->lifecycle().is_open()) {
+    deferred_ = needed;
+  } else if (needed <= store_->cursor().applied()) {
+    store_->flushes().FlushNow();
+  } else {
+    receiver_.Want(needed);
+  }
+}
+
+void StoreRecovery::OnOpened() {
+  const raft::LogIndex needed = std::exchange(deferred_, {});
+  if (needed > std::max(store_->durable(), node_->raft()->commit()))
+    Reach(needed);
+  FetchMissing();
 }
 
 bool StoreRecovery::IsOnlyVoter() const {

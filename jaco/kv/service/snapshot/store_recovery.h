@@ -33,6 +33,8 @@ class StoreRecovery {
   // Starts or continues recovery if the store is behind the start of the log.
   // Stops the server if there is no other member.
   void FetchMissing();
+  // Starts any transfer that had to wait for the store.
+  void OnOpened();
   // Stops any recovery, because the server leaves its cluster.
   void Reset();
 
@@ -40,6 +42,8 @@ class StoreRecovery {
   KvSnapshotReceiver::Hooks ReceiverHooks();
   void Fetch(FetchCall fetch,
              absl::AnyInvocable<void(absl::StatusOr<FetchReply>)> done);
+  // Starts making the store durable up to `needed`, or notes that for later.
+  void Reach(raft::LogIndex needed);
   bool IsOnlyVoter() const;
   void TransferLeadership();
 
@@ -50,6 +54,8 @@ class StoreRecovery {
   // The last snapshot passed to CanFollow, and the index that the store must
   // reach for it.
   std::optional<std::pair<raft::EntryId, raft::LogIndex>> last_snapshot_;
+  // The index to reach as soon as the store is open, or 0.
+  raft::LogIndex deferred_;
   // The number of failed fetches. A leader uses it to rotate through the
   // members that it asks for a snapshot.
   size_t failed_fetches_ = 0;

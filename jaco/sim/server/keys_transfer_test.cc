@@ -1,0 +1,78 @@
+// Tests a snapshot transfer in which several chunks wait for the disk.
+
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "jaco/kv/store/store_dir.h"
+#include "jaco/sim/server/testing/keys_cluster.h"
+
+namespace jaco::server {
+namespace {
+
+class QueuedChunksTest : public KeysTest {
+ protected:
+  void Adjust(NodeNumber /*node*/, ServerOptions* options) override {
+    KeepRowsInSmallFiles(options);
+    options->keys.db.sizes.export_chunk_bytes = chunk_bytes_;
+  }
+
+  // Starts a transfer, and blocks the writing of its chunks for a second.
+  void QueueChunks() {
+    FoundWithKeys(3);
+    behind_ = static_cast<NodeNumber>(1 + Leader() % 3);
+    PowerLoss(behind_);
+    for (int i = 0; i < 60; ++i) {
+      Put(Leader(), absl::StrCat("k", i), std::string(2000, 'v'));
+    }
+    RunPastFlush();
+    fabric_.Cut(Leader(), behind_);
+    Start(behind_);
+    fabric_.HealAll();
+    const std::string received = kv::StoreDir{"/data"}.received();
+    for (int i = 0; !*files_[behind_]->Exists(received); ++i) {
+      ASSERT_LT(i, 9000) << "the transfer waits for a second offer";
+      Run(Microseconds(100));
+    }
+    processes_.at(behind_)->disk.StallUntil(env::Lane::kKeysFlush,
+                                            queue_.now() + Seconds(1));
+    Run(Milliseconds(900));
+  }
+
+  void ExpectCatchUp() {
+    Run(Seconds(20));
+    EXPECT_FALSE(processes_.at(behind_)->failed.has_value());
+    ExpectSameEverywhere();
+  }
+
+  uint64_t chunk_bytes_ = 4000;
+  NodeNumber behind_ = 0;
+};
+
+TEST_F(QueuedChunksTest, AreFetchedWhileTheDiskIsBusy) {
+  chunk_bytes_ = 16'000;
+  ASSERT_NO_FATAL_FAILURE(QueueChunks());
+  EXPECT_EQ(At(behind_).keys().counts().revision, 1);
+  fabric_.Cut(Leader(), behind_);
+  Run(Seconds(1));
+  EXPECT_EQ(At(behind_).keys().counts().revision, 61);
+}
+
+TEST_F(QueuedChunksTest, AreDroppedIfAnEarlierOneFails) {
+  ASSERT_NO_FATAL_FAILURE(QueueChunks());
+  sim::SimFileSystem& files = *files_[behind_];
+  files.FailAt(files.operations() + 5, sim::SimFileSystem::Fault::kNoSpace);
+  ExpectCatchUp();
+}
+
+TEST_F(QueuedChunksTest, AreDroppedIfTheLeaderChanges) {
+  ASSERT_NO_FATAL_FAILURE(QueueChunks());
+  const NodeNumber leader = Leader();
+  PowerLoss(leader);
+  Start(leader);
+  ExpectCatchUp();
+}
+
+}  // namespace
+}  // namespace jaco::server
