@@ -56,6 +56,8 @@ enum class Feature : uint32_t {
   // Exec sessions, actions, audited reads, browser sessions, ACL roles,
   // permissions per job, and the other commands that operators use with them.
   kOperations = 9,
+  // One log entry may hold several writes to the key store.
+  kWriteGroups = 9,
 };
 
 }  // namespace jaco::fsm

@@ -259,6 +259,9 @@ constexpr OptionField kOptionFields[] = {
         [](Options& o) -> auto& { return o.containers; }),
     Field(
         "mesh", 0, 1, 0, [](Options& o) -> auto& { return o.mesh; }),
+    Field(
+        "write_bursts", 0, 1, 0,
+        [](Options& o) -> auto& { return o.write_bursts; }),
 };
 
 }  // namespace

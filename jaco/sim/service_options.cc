@@ -81,6 +81,7 @@ SwarmOptions DrawServiceOptions(uint64_t seed) {
   options.client_streams = prng.Chance(1, 2);
   options.peer_streams = prng.Chance(1, 4);
   DrawLifecycle(prng, options);
+  options.write_bursts = options.key_api && prng.Chance(1, 2);
   return options;
 }
 

@@ -183,6 +183,9 @@ struct SwarmOptions {
   bool key_api = false;
   // The etcd API requires users, whose permissions change. Needs `keys`.
   bool key_auth = false;
+  // Writes often reach a server together and share a log entry. Needs
+  // `key_api`.
+  bool write_bursts = false;
   // If not 0, the usual clients of `keys` are replaced by clients that write,
   // list and watch this many keys.
   int bulk_keys = 0;

@@ -45,6 +45,14 @@ int64_t BytesToAdd(const etcdserverpb::LeaseGrantRequest& /*request*/) {
 int64_t BytesToAdd(const Command& command) {
   if (command.has_put()) return BytesToAdd(command.put());
   if (command.has_txn()) return BytesToAdd(command.txn());
+  // The writes of a group would each have been checked against the same size.
+  if (command.has_group()) {
+    int64_t largest = 0;
+    for (const Command& member : command.group().commands()) {
+      largest = std::max(largest, BytesToAdd(member));
+    }
+    return largest;
+  }
   // An empty piece must pass a full quota, because every commit needs a piece.
   const ImportPiece& piece = command.import_step().piece();
   if (!piece.events().empty() || !piece.leases().empty() ||

@@ -87,7 +87,8 @@ bool HasTrueCreateRevision(const Change& change) {
 bool IsClientWrite(const Command& command) {
   return command.has_put() || command.has_delete_range() || command.has_txn() ||
          command.has_compact() || command.has_lease_grant() ||
-         command.has_lease_revoke() || command.has_leases_expired();
+         command.has_lease_revoke() || command.has_leases_expired() ||
+         command.has_group();
 }
 
 absl::Status CheckImportStep(const ImportStep& step) {

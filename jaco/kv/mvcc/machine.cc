@@ -16,6 +16,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/endian.h"
 #include "jaco/base/hash.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/mvcc/check.h"
 #include "jaco/kv/mvcc/content_digest.h"
 #include "jaco/kv/mvcc/importer.h"
@@ -39,6 +40,11 @@ namespace {
 
 using etcd::Error;
 using etcd::MakeError;
+
+absl::Status UnknownCommandError() {
+  return absl::UnimplementedError(
+      "the log has a command that this version does not know");
+}
 
 template <typename Answer>
 MachineStep Done(SharedEvents events, Answer answer) {
@@ -102,7 +108,7 @@ void Machine::Begin(raft::LogIndex index, raft::Term term, Command command) {
 
 absl::StatusOr<MachineStep> Machine::Step(int64_t rows_max) {
   JACO_CHECK(command_.has_value() && rows_max > 0);
-  absl::StatusOr<MachineStep> step = Run(rows_max);
+  absl::StatusOr<MachineStep> step = Run(*command_, rows_max);
   if (!step.ok() && etcd::ErrorOf(step.status()).has_value()) {
     const absl::Status passed = AdvanceTo(index_);
     if (!passed.ok()) return passed;
@@ -110,6 +116,33 @@ absl::StatusOr<MachineStep> Machine::Step(int64_t rows_max) {
   }
   if (step.ok() && step->apply_result.has_value()) command_.reset();
   return step;
+}
+
+absl::Status Machine::ApplyGroup(raft::LogIndex index, CommandGroup group,
+                                 absl::FunctionRef<void(MachineStep&)> take) {
+  JACO_CHECK(!command_.has_value() && !installing() && index > applied());
+  index_ = index;
+  in_group_ = true;
+  for (Command& command : *group.mutable_commands()) {
+    if (!command.has_put() && !command.has_txn() &&
+        !command.has_delete_range()) {
+      return UnknownCommandError();
+    }
+    found_.clear();
+    absl::StatusOr<MachineStep> step = MachineStep();
+    while (step.ok() && !step->apply_result.has_value()) {
+      step = Run(command, /*rows_max=*/INT64_MAX);
+    }
+    if (!step.ok()) {
+      if (!etcd::ErrorOf(step.status()).has_value()) return step.status();
+      JACO_RARE("kv: one write of a group is rejected");
+      step = MachineStep{.apply_result = ApplyResult{.status = step.status()}};
+    }
+    take(*step);
+  }
+  const absl::Status status = Write({}, {}, Part::kLast).status();
+  in_group_ = false;
+  return status;
 }
 
 absl::Status Machine::AdvanceTo(raft::LogIndex index) {
@@ -138,35 +171,36 @@ std::optional<Hash128> Machine::digest() const {
   return digest;
 }
 
-absl::StatusOr<MachineStep> Machine::Run(int64_t rows_max) {
-  if (absl::Status s = Check(*command_); !s.ok()) return s;
-  if (importer_.following() && IsClientWrite(*command_)) {
+absl::StatusOr<MachineStep> Machine::Run(const Command& command,
+                                         int64_t rows_max) {
+  if (absl::Status s = Check(command); !s.ok()) return s;
+  if (importer_.following() && IsClientWrite(command)) {
     return MakeError(Error::kFollowing);
   }
-  switch (command_->payload_case()) {
+  switch (command.payload_case()) {
     case Command::kPut:
-      return Put(command_->put());
+      return Put(command.put());
     case Command::kDeleteRange:
-      return DeleteRange(command_->delete_range(), rows_max);
+      return DeleteRange(command.delete_range(), rows_max);
     case Command::kTxn:
-      return Txn(command_->txn());
+      return Txn(command.txn());
     case Command::kCompact:
-      return Compact(command_->compact());
+      return Compact(command.compact());
     case Command::kLeaseGrant:
-      return Grant(command_->lease_grant());
+      return Grant(command.lease_grant());
     case Command::kLeaseRevoke:
-      return Revoke(command_->lease_revoke().id(), rows_max);
+      return Revoke(command.lease_revoke().id(), rows_max);
     case Command::kLeasesExpired:
-      return Expire(command_->leases_expired(), rows_max);
+      return Expire(command.leases_expired(), rows_max);
     case Command::kImportStep:
-      return Import(command_->import_step());
+      return Import(command.import_step());
     case Command::kSkipLostRevisions:
-      return Skip(command_->skip_lost_revisions());
+      return Skip(command.skip_lost_revisions());
+    case Command::kGroup:
     case Command::PAYLOAD_NOT_SET:
       break;
   }
-  return absl::UnimplementedError(
-      "the log has a command that this version does not know");
+  return UnknownCommandError();
 }
 
 absl::StatusOr<MachineStep> Machine::Put(
@@ -333,16 +367,18 @@ absl::StatusOr<SharedEvents> Machine::WriteChanges(
     std::vector<Change> changes) {
   std::vector<MetadataEdit> notes;
   for (const Change& change : changes) leases_.Take(change, &notes);
-  return Write(std::move(changes), std::move(notes), Part::kLast);
+  return Write(std::move(changes), std::move(notes),
+               in_group_ ? Part::kInGroup : Part::kLast);
 }
 
 absl::StatusOr<SharedEvents> Machine::Write(std::vector<Change> changes,
                                             std::vector<MetadataEdit> notes,
                                             Part part, Revision revision_min) {
-  const bool was_between =
-      std::exchange(between_entries_, part == Part::kOther);
-  if (!changes.empty() || was_between != between_entries_) {
-    for (const Change& change : changes) content_.Take(change);
+  const bool was_between = std::exchange(
+      between_entries_, part == Part::kOther || part == Part::kInGroup);
+  for (const Change& change : changes) content_.Take(change);
+  if (part != Part::kInGroup &&
+      (!changes.empty() || was_between != between_entries_)) {
     std::string value = content_.Encode();
     value.push_back(between_entries_ ? 1 : 0);
     notes.push_back(
@@ -352,7 +388,8 @@ absl::StatusOr<SharedEvents> Machine::Write(std::vector<Change> changes,
               .revision = changes.empty()
                               ? rows_.revision()
                               : std::max(rows_.revision() + 1, revision_min),
-              .notes = std::move(notes)};
+              .notes = std::move(notes),
+              .in_group = in_group_};
   SharedEvents events;
   if (!changes.empty()) {
     Events made{.revision = batch.revision};

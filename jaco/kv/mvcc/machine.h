@@ -17,6 +17,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/base/hash.h"
@@ -82,6 +83,12 @@ class Machine {
   // transaction always takes one step, however much it reads.
   absl::StatusOr<MachineStep> Step(int64_t rows_max);
 
+  // Replaces `Begin` and `Step` for a group, and passes the only step of each
+  // of its commands to `take`. The store must not be flushed during the call,
+  // because it does not record how much of a group it has.
+  absl::Status ApplyGroup(raft::LogIndex index, CommandGroup group,
+                          absl::FunctionRef<void(MachineStep&)> take);
+
   // Sets whether `Events` include the changes or only the revision.
   void SetReportChanges(bool tell) { reports_changes_ = tell; }
 
@@ -111,14 +118,14 @@ class Machine {
 
   // Says whether a write is the last one for its log entry. The entry counts as
   // applied only after its last write. After kBeforeJump, `JumpTo` completes
-  // the entry in the same step.
-  enum class Part : uint8_t { kLast, kOther, kBeforeJump };
+  // the entry in the same step, and after kInGroup, `ApplyGroup` does.
+  enum class Part : uint8_t { kLast, kOther, kBeforeJump, kInGroup };
 
   absl::Status Load();
 
-  // Runs the current command, or one step of it. May also return an etcd error,
+  // Runs `command`, or one step of it. May also return an etcd error,
   // in which case nothing was written.
-  absl::StatusOr<MachineStep> Run(int64_t rows_max);
+  absl::StatusOr<MachineStep> Run(const Command& command, int64_t rows_max);
   absl::StatusOr<MachineStep> Put(const etcdserverpb::PutRequest& request);
   absl::StatusOr<MachineStep> DeleteRange(
       const etcdserverpb::DeleteRangeRequest& request, int64_t rows_max);
@@ -155,6 +162,7 @@ class Machine {
 
   // The command that is being applied.
   std::optional<Command> command_;
+  bool in_group_ = false;
   raft::LogIndex index_;
   raft::Term term_;
   std::vector<Change> found_;  // Deletions for the next revision.

@@ -140,14 +140,15 @@ bool RocksDbStore::HasInMemory(absl::Span<const absl::string_view> keys,
     bytes += ValueBytes(row);
     return bytes <= bytes_max;
   };
-  for (const absl::string_view key : FindMissing(Prefetch(keys))) {
+  const std::vector<HashedKey> hashed = Prefetch(keys);
+  for (const absl::string_view key : FindMissing(hashed)) {
     std::optional<Row> row;
     if (!db_->GetCached(key, &row) || !fits(row)) return false;
     Keep(key, std::move(row));
   }
   bytes = 0;
-  return std::all_of(keys.begin(), keys.end(), [&](absl::string_view key) {
-    return fits(*FindInMemory(HashedKey(key)));
+  return std::all_of(hashed.begin(), hashed.end(), [&](const HashedKey& key) {
+    return fits(*FindInMemory(key));
   });
 }
 
@@ -265,7 +266,8 @@ absl::StatusOr<std::string> RocksDbStore::ReadBulkNote(
 }
 
 absl::Status RocksDbStore::Write(Batch batch) {
-  JACO_CHECK(HasRoom() || (batch.changes.empty() && batch.notes.empty()));
+  JACO_CHECK(HasRoom() || batch.in_group ||
+             (batch.changes.empty() && batch.notes.empty()));
   JACO_CHECK(batch.applied >= applied());
   JACO_CHECK(batch.changes.empty() ? batch.revision == revision()
                                    : batch.revision > revision());

@@ -84,7 +84,8 @@ class RocksDbStore final : public Store {
   absl::Status Replay(Revision from, VisitChange visit) override;
   absl::Status ScanMetadata(absl::string_view prefix,
                             VisitMetadata visit) override;
-  // Requires HasRoom(), unless the batch only advances the applied index.
+  // Requires HasRoom(), unless the batch is part of a group or only advances
+  // the applied index.
   absl::Status Write(Batch batch) override;
   absl::Status Compact(raft::LogIndex applied, Revision revision) override;
   absl::Status SkipTo(raft::LogIndex applied, Revision revision) override;

@@ -1,5 +1,8 @@
 #include "jaco/kv/service/batch_keys.h"
 
+#include <algorithm>
+#include <cstddef>
+
 #include "jaco/fsm/keys_command.h"
 
 namespace jaco::server {
@@ -10,69 +13,80 @@ namespace {
 constexpr size_t kReadsAheadMax = 1024;
 
 template <typename Request>
-void AddRange(const Request& request, BatchKeys& found) {
-  if (request.range_end().empty()) {
-    found.keys.push_back(request.key());
-  } else {
-    found.is_all = false;
-  }
+bool VisitRange(const Request& request, VisitKey visit) {
+  if (!request.range_end().empty()) return false;
+  visit(request.key(), 0);
+  return true;
 }
 
-void AddOperation(const etcdserverpb::RequestOp& operation, BatchKeys& found) {
+bool VisitPut(const etcdserverpb::PutRequest& request, VisitKey visit) {
+  visit(request.key(), request.value().size());
+  return true;
+}
+
+bool VisitOperation(const etcdserverpb::RequestOp& operation, VisitKey visit) {
   if (operation.has_request_put()) {
-    found.keys.emplace_back(operation.request_put().key());
-  } else if (operation.has_request_delete_range()) {
-    AddRange(operation.request_delete_range(), found);
-  } else if (operation.has_request_range() &&
-             operation.request_range().revision() <= 0) {
-    AddRange(operation.request_range(), found);
-  } else {
-    found.is_all = false;
+    return VisitPut(operation.request_put(), visit);
   }
-}
-
-void AddCommand(const kv::Command& command, BatchKeys& found) {
-  if (command.has_put()) {
-    found.keys.emplace_back(command.put().key());
-  } else if (command.has_delete_range()) {
-    AddRange(command.delete_range(), found);
-  } else if (command.has_txn()) {
-    const etcdserverpb::TxnRequest& txn = command.txn();
-    for (const auto& compare : txn.compare()) AddRange(compare, found);
-    for (const auto& operation : txn.success()) AddOperation(operation, found);
-    for (const auto& operation : txn.failure()) AddOperation(operation, found);
-  } else {
-    found.is_all = false;
+  if (operation.has_request_delete_range()) {
+    return VisitRange(operation.request_delete_range(), visit);
   }
+  return operation.has_request_range() &&
+         operation.request_range().revision() <= 0 &&
+         VisitRange(operation.request_range(), visit);
 }
 
 }  // namespace
+
+bool VisitKeys(const kv::Command& command, VisitKey visit) {
+  if (command.has_put()) return VisitPut(command.put(), visit);
+  if (command.has_delete_range()) {
+    return VisitRange(command.delete_range(), visit);
+  }
+  bool is_all = command.has_txn() || command.has_group();
+  const etcdserverpb::TxnRequest& txn = command.txn();
+  for (const auto& compare : txn.compare())
+    is_all &= VisitRange(compare, visit);
+  for (const auto* branch : {&txn.success(), &txn.failure()}) {
+    for (const auto& operation : *branch) {
+      is_all &= VisitOperation(operation, visit);
+    }
+  }
+  for (const kv::Command& member : command.group().commands()) {
+    is_all &= VisitKeys(member, visit);
+  }
+  return is_all;
+}
 
 bool ParseKeysEntry(const raft::Entry& entry, kv::Command* command) {
   const absl::string_view bytes = *fsm::KeysPayload(entry.data);
   return command->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
-BatchKeys KeysOf(ApplyBatch& batch) {
-  BatchKeys found;
-  found.keys.reserve(batch.entries.size() + batch.reads.size());
-  for (KeyEntry& entry : batch.entries) {
-    if (entry.command.has_value() ||
-        ParseKeysEntry(*entry.entry, &entry.command.emplace())) {
-      AddCommand(*entry.command, found);
-    } else {
-      entry.command.reset();
-      found.is_all = false;
-    }
+void BatchKeys::Add(KeyEntry& entry) {
+  if (!entry.command.has_value() &&
+      !ParseKeysEntry(*entry.entry, &entry.command.emplace())) {
+    entry.command.reset();
+    is_all = false;
+    return;
   }
+  writes += std::max(1, entry.command->group().commands_size());
+  is_all &= VisitKeys(
+      *entry.command, [this](absl::string_view key, size_t value_bytes) {
+        keys.push_back(key);
+        row_bytes_max = std::max(row_bytes_max, key.size() + value_bytes);
+      });
+}
+
+void BatchKeys::AddReads(const ApplyBatch& batch) {
+  keys.reserve(keys.size() + batch.reads.size());
   for (const auto& read : batch.reads) {
-    if (read->only_key.empty() || found.keys.size() >= kReadsAheadMax) {
-      found.is_all = false;
+    if (read->only_key.empty() || keys.size() >= kReadsAheadMax) {
+      is_all = false;
     } else {
-      found.keys.emplace_back(read->only_key);
+      keys.emplace_back(read->only_key);
     }
   }
-  return found;
 }
 
 }  // namespace jaco::server

@@ -48,13 +48,47 @@ absl::Status ErrorWithText(absl::string_view text) {
   return error.has_value() ? etcd::MakeError(*error) : absl::UnknownError(text);
 }
 
-}  // namespace
+kv::Response ResponseIn(KeysReply reply) {
+  switch (reply.answer_case()) {
+    case KeysReply::kPut:
+      return std::move(*reply.mutable_put());
+    case KeysReply::kDeleteRange:
+      return std::move(*reply.mutable_delete_range());
+    case KeysReply::kTxn:
+      return std::move(*reply.mutable_txn());
+    case KeysReply::kCompact:
+      return std::move(*reply.mutable_compact());
+    case KeysReply::kLeaseGrant:
+      return std::move(*reply.mutable_lease_grant());
+    case KeysReply::kLeaseRevoke:
+      return std::move(*reply.mutable_lease_revoke());
+    default:
+      return std::monostate();
+  }
+}
 
 std::string EncodeApplyResult(kv::ApplyResult apply_result) {
   if (!apply_result.status.ok()) return EncodeError(apply_result.status);
   KeysReply reply;
   std::visit(Filler{reply}, std::move(apply_result.response));
   return reply.SerializeAsString();
+}
+
+}  // namespace
+
+Applied EncodeResults(WriteResults written) {
+  Applied applied{.index = written.index};
+  if (written.results.size() == 1) {
+    applied.result.reply = EncodeApplyResult(std::move(written.results[0]));
+  }
+  return applied;
+}
+
+WriteResults DecodeResults(const Applied& applied) {
+  absl::StatusOr<KeysReply> reply = DecodeReply(applied.result.reply);
+  WriteResults written{applied.index, {{.status = reply.status()}}};
+  if (reply.ok()) written.results[0].response = ResponseIn(*std::move(reply));
+  return written;
 }
 
 std::string EncodeError(const absl::Status& error) {
@@ -76,25 +110,6 @@ absl::StatusOr<KeysReply> DecodeReply(absl::string_view bytes) {
   }
   if (!reply.error().empty()) return ErrorWithText(reply.error());
   return reply;
-}
-
-kv::Response ResponseIn(KeysReply reply) {
-  switch (reply.answer_case()) {
-    case KeysReply::kPut:
-      return std::move(*reply.mutable_put());
-    case KeysReply::kDeleteRange:
-      return std::move(*reply.mutable_delete_range());
-    case KeysReply::kTxn:
-      return std::move(*reply.mutable_txn());
-    case KeysReply::kCompact:
-      return std::move(*reply.mutable_compact());
-    case KeysReply::kLeaseGrant:
-      return std::move(*reply.mutable_lease_grant());
-    case KeysReply::kLeaseRevoke:
-      return std::move(*reply.mutable_lease_revoke());
-    default:
-      return std::monostate();
-  }
 }
 
 }  // namespace jaco::server

@@ -8,14 +8,17 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/kv/mvcc/machine.h"
 #include "jaco/kv/service/keys_call.pb.h"
+#include "jaco/kv/service/write_results.h"
 #include "jaco/server/replica/forwarder.h"
 
 namespace jaco::server {
 
-// Returns `apply_result` as a serialized KeysReply.
-std::string EncodeApplyResult(kv::ApplyResult apply_result);
+// Convert the results of a forwarded command to and from the leader's reply.
+// The reply for a group is empty.
+Applied EncodeResults(WriteResults written);
+WriteResults DecodeResults(const Applied& applied);
+
 // Returns a serialized KeysReply that carries the etcd error `error`.
 std::string EncodeError(const absl::Status& error);
 
@@ -25,7 +28,6 @@ Applied AnswerWith(std::string reply);
 // Parses a KeysReply. Returns the error that the reply carries, if any, or
 // kCorrupt if `bytes` cannot be parsed.
 absl::StatusOr<KeysReply> DecodeReply(absl::string_view bytes);
-kv::Response ResponseIn(KeysReply reply);
 
 }  // namespace jaco::server
 

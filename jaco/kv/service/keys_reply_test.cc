@@ -14,11 +14,15 @@ namespace {
 
 using etcd::Error;
 
+kv::ApplyResult RoundTrip(const kv::ApplyResult& result) {
+  return DecodeResults(EncodeResults({.results = {result}})).results.at(0);
+}
+
 TEST(KeysReplyTest, CarriesAnswersOfEachKind) {
   const auto back = [](const kv::Response& response) {
-    const auto reply = DecodeReply(EncodeApplyResult({.response = response}));
-    EXPECT_TRUE(reply.ok()) << reply.status();
-    return ResponseIn(*reply).index() == response.index();
+    const auto reply = RoundTrip({.response = response});
+    EXPECT_TRUE(reply.status.ok()) << reply.status;
+    return reply.response.index() == response.index();
   };
   EXPECT_TRUE(back(std::monostate()));
   EXPECT_TRUE(back(etcdserverpb::PutResponse()));
@@ -32,9 +36,8 @@ TEST(KeysReplyTest, CarriesAnswersOfEachKind) {
 TEST(KeysReplyTest, CarriesEveryErrorOfEtcds) {
   for (int i = 0; i <= static_cast<int>(Error::kElectionLeaderMissing); ++i) {
     const auto error = static_cast<Error>(i);
-    const auto reply =
-        DecodeReply(EncodeApplyResult({.status = etcd::MakeError(error)}));
-    EXPECT_EQ(etcd::ErrorOf(reply.status()), error) << reply.status();
+    const auto reply = RoundTrip({.status = etcd::MakeError(error)});
+    EXPECT_EQ(etcd::ErrorOf(reply.status), error) << reply.status;
   }
   EXPECT_FALSE(DecodeReply(EncodeError(absl::UnknownError("newer"))).ok());
   EXPECT_FALSE(DecodeReply("no reply").ok());

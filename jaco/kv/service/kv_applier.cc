@@ -12,7 +12,6 @@
 #include "jaco/base/rare.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/service/batch_keys.h"
-#include "jaco/kv/service/keys_reply.h"
 #include "jaco/storage/damage.h"
 
 namespace jaco::server {
@@ -97,21 +96,24 @@ absl::Status KvApplier::Run(env::FileSystem& fs, ApplyBatch& batch) {
 
 std::optional<absl::Status> KvApplier::RunIfBrief(ApplyBatch& batch) {
   if (!IsBrief(batch)) return std::nullopt;
-  const BatchKeys needed = KeysOf(batch);
+  BatchKeys needed;
+  for (KeyEntry& entry : batch.entries) {
+    if (needed.keys.size() >= kBriefKeys) return std::nullopt;
+    needed.Add(entry);
+  }
+  needed.AddReads(batch);
   // A value may be copied for each watcher and for each use of its key.
   const size_t copies = batch.entries.empty() ? 1 : 1 + hub_->watchers();
-  size_t written = 0;
-  for (const KeyEntry& entry : batch.entries) {
-    written = std::max(written, entry.entry->data.size());
-  }
   if (!needed.is_all || needed.keys.size() > kBriefKeys ||
-      written * std::max<size_t>(needed.keys.size(), 1) * copies >
-          kBriefBytes ||
+      needed.writes * hub_->watchers() > kBriefResponses ||
+      needed.row_bytes_max * needed.keys.size() * copies > kBriefBytes ||
       !backend_->HasInMemory(needed.keys, kBriefBytes / copies)) {
     return std::nullopt;
   }
   steps_ = 0;
-  const absl::Status status = Serve(batch);
+  for (KeyEntry& entry : batch.entries) entry.prefetched = true;
+  absl::Status status = Apply(batch);
+  if (status.ok()) status = Answer(batch);
   if (status.ok()) Report(batch);
   batch.has_rows = true;
   batch.has_more_work |= backend_->WantsFlush();
@@ -132,7 +134,6 @@ bool KvApplier::IsBrief(const ApplyBatch& batch) const {
   for (const KeyEntry& entry : batch.entries) bytes += entry.entry->data.size();
   return is_plain && is_idle &&
          batch.entries.size() + batch.reads.size() <= kBriefKeys &&
-         batch.entries.size() * hub_->watchers() <= kBriefResponses &&
          bytes <= kBriefBytes;
 }
 
@@ -204,38 +205,53 @@ absl::Status KvApplier::Work(ApplyBatch& batch) {
     if (!flushed.ok() && !broken_) return flushed;
   }
   absl::Status status = WriteHistoryId(batch.history);
-  if (status.ok()) status = Expect(batch);
-  if (status.ok()) status = Serve(batch);
+  if (status.ok()) status = Apply(batch);
+  if (status.ok()) status = PrefetchReads(batch);
+  if (status.ok()) status = Answer(batch);
   if (status.ok()) status = Watch(batch);
   if (status.ok()) Flush(batch);
   return status;
 }
 
-absl::Status KvApplier::Serve(ApplyBatch& batch) {
-  std::move(batch.entries.begin(), batch.entries.end(),
-            std::back_inserter(entries_));
-  batch.entries.clear();
-  upto_ = std::max(upto_, batch.upto);
-  const absl::Status status = Apply(batch);
-  return status.ok() ? Answer(batch) : status;
+// Loads the rows of the next few entries. More rows would push each other out
+// of the CPU cache.
+absl::Status KvApplier::PrefetchEntries() {
+  constexpr size_t kKeysAhead = 64;
+  if (entries_.front().prefetched) return absl::OkStatus();
+  BatchKeys needed;
+  for (KeyEntry& entry : entries_) {
+    if (std::max(needed.keys.size(), needed.writes) >= kKeysAhead) break;
+    needed.Add(entry);
+    entry.prefetched = true;
+  }
+  return Prefetch(std::move(needed.keys));
 }
 
-// ---- Commands.
+absl::Status KvApplier::PrefetchReads(const ApplyBatch& batch) {
+  // The reads are probably waiting for entries that cannot be applied.
+  if (!backend_->HasRoom()) return absl::OkStatus();
+  BatchKeys needed;
+  needed.AddReads(batch);
+  return Prefetch(std::move(needed.keys));
+}
 
-// Prefetches the keys that the batch will read. Skipped while the write buffer
-// is full, so waiting entries stay unparsed; the log holds them in memory
-// anyway.
-absl::Status KvApplier::Expect(ApplyBatch& batch) {
-  if (batch.entries.size() + batch.reads.size() < 2 || !backend_->HasRoom()) {
-    return absl::OkStatus();
-  }
-  const absl::Status status = backend_->rows().Expect(KeysOf(batch).keys);
+absl::Status KvApplier::Prefetch(std::vector<absl::string_view> keys) {
+  // A transaction usually names one key several times.
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  if (keys.size() < 2) return absl::OkStatus();
+  const absl::Status status = backend_->rows().Expect(keys);
   // Ignore corruption here. It is reported by the command or read that needs
   // the corrupt block.
   return storage::IsDamage(status) ? absl::OkStatus() : status;
 }
 
+// ---- Commands.
+
 absl::Status KvApplier::Apply(ApplyBatch& batch) {
+  std::move(batch.entries.begin(), batch.entries.end(),
+            std::back_inserter(entries_));
+  batch.entries.clear();
+  upto_ = std::max(upto_, batch.upto);
   machine_->SetReportChanges(hub_->HasWatchers());
   int imported = 0;
   while (current_.has_value() || !entries_.empty()) {
@@ -244,7 +260,8 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
         (!current_.has_value() && IsCompaction(entries_.front()));
     if (!has_room || steps_ >= kStepsPerBatch) return absl::OkStatus();
     if (!current_.has_value()) {
-      if (absl::Status s = BeginNext(); !s.ok()) return s;
+      if (absl::Status s = BeginNext(batch); !s.ok()) return s;
+      if (!current_.has_value()) continue;
     }
     absl::StatusOr<kv::MachineStep> step = machine_->Step(kRowsPerStep);
     if (!step.ok()) return step.status();
@@ -262,7 +279,8 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
   return machine_->AdvanceTo(upto_);
 }
 
-absl::Status KvApplier::BeginNext() {
+absl::Status KvApplier::BeginNext(ApplyBatch& batch) {
+  if (absl::Status s = PrefetchEntries(); !s.ok()) return s;
   current_ = std::move(entries_.front());
   entries_.pop_front();
   const raft::Entry& entry = *current_->entry;
@@ -274,11 +292,31 @@ absl::Status KvApplier::BeginNext() {
         absl::StrCat("unknown command of the key store at index ",
                      entry.id.index.value(), ", this build cannot apply it"));
   }
+  if (command.has_group()) {
+    return ApplyGroup(std::move(*command.mutable_group()), batch);
+  }
   ending_ = EndedBy(command);
   if (command.import_step().has_commit()) last_import_ = entry.id.index;
   if (machine_->installing()) split_import_ = last_import_;
   machine_->Begin(entry.id.index, entry.id.term, std::move(command));
   return absl::OkStatus();
+}
+
+absl::Status KvApplier::ApplyGroup(kv::CommandGroup group, ApplyBatch& batch) {
+  const KeyEntry entry = *std::exchange(current_, std::nullopt);
+  WriteResults written{.index = entry.entry->id.index};
+  if (entry.awaited) written.results.reserve(group.commands().size());
+  const absl::Status status = machine_->ApplyGroup(
+      written.index, std::move(group), [&](kv::MachineStep& step) {
+        if (step.events != nullptr) Publish(*step.events);
+        if (!entry.awaited) return;
+        written.results.push_back(*std::move(step.apply_result));
+      });
+  if (!status.ok()) return status;
+  if (!backend_->HasRoom()) JACO_RARE("kv: a group fills the write buffer");
+  RecordDigest();
+  if (entry.awaited) batch.results.push_back(std::move(written));
+  return status;
 }
 
 void KvApplier::Conclude(kv::ApplyResult result, ApplyBatch& batch) {
@@ -290,8 +328,8 @@ void KvApplier::Conclude(kv::ApplyResult result, ApplyBatch& batch) {
   }
   ReportLeaseChanges(done.entry->id.index, result, batch);
   if (!done.awaited) return;
-  batch.results.emplace_back(done.entry->id.index,
-                             EncodeApplyResult(std::move(result)));
+  batch.results.push_back({.index = done.entry->id.index});
+  batch.results.back().results.push_back(std::move(result));
 }
 
 void KvApplier::RecordDigest() {

@@ -27,6 +27,7 @@
 #include "jaco/kv/service/digest_history.h"
 #include "jaco/kv/service/forwarding_store.h"
 #include "jaco/kv/service/pending_read.h"
+#include "jaco/kv/service/write_results.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/kv/store/store_dir.h"
 #include "jaco/kv/watch/watch_hub.h"
@@ -46,6 +47,7 @@ struct KeyEntry {
   bool awaited = false;  // True if this server is waiting for the result.
   // The parsed command, if the applier has already parsed it.
   std::optional<kv::Command> command = std::nullopt;
+  bool prefetched = false;  // True once its rows have been loaded.
 };
 
 // An operation on a client's watch stream. The event loop assigns the stream
@@ -94,8 +96,7 @@ struct ApplyBatch {
   bool opened = false;    // False if `opening` failed for lack of disk space.
   bool has_rows = false;  // True if a store is open, possibly the previous one.
   std::string note;       // A message to log for operators.
-  // The results of awaited commands, as serialized KeysReply messages.
-  std::vector<std::pair<raft::LogIndex, std::string>> results;
+  std::vector<WriteResults> results;  // Only those of awaited commands.
   std::vector<std::unique_ptr<PendingRead>> answered;
   // Reads that ran into corruption, and the first of their errors. The store
   // remains usable, because a read changes nothing.
@@ -173,10 +174,13 @@ class KvApplier {
   absl::Status WriteHistoryId(const std::string& history);
   absl::Status Work(ApplyBatch& batch);
   absl::Status Apply(ApplyBatch& batch);
-  absl::Status Serve(ApplyBatch& batch);
   bool IsBrief(const ApplyBatch& batch) const;
-  absl::Status Expect(ApplyBatch& batch);
-  absl::Status BeginNext();
+  absl::Status PrefetchEntries();
+  absl::Status PrefetchReads(const ApplyBatch& batch);
+  absl::Status Prefetch(std::vector<absl::string_view> keys);
+  // Starts the next command, or applies all of it if it is a group.
+  absl::Status BeginNext(ApplyBatch& batch);
+  absl::Status ApplyGroup(kv::CommandGroup group, ApplyBatch& batch);
   void Conclude(kv::ApplyResult result, ApplyBatch& batch);
   void ReportLeaseChanges(raft::LogIndex index, const kv::ApplyResult& result,
                           ApplyBatch& batch) const;

@@ -12,6 +12,7 @@
 #include "jaco/base/rare.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/fsm/keys_command.h"
+#include "jaco/kv/service/keys_reply.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/post_error.h"
 
@@ -50,7 +51,7 @@ absl::Status UnknownOutcomeError() {
 
 }  // namespace
 
-void ProposalTracker::Propose(const kv::Command& command, ProposeDone done) {
+void ProposalTracker::Propose(const kv::Command& command, WriteDone done) {
   const env::Environment& environment = node_->env();
   if (absl::Status serving = node_->CheckServing(); !serving.ok()) {
     return PostError(*environment.loop, std::move(serving), std::move(done));
@@ -70,14 +71,29 @@ void ProposalTracker::Propose(const kv::Command& command, ProposeDone done) {
                .changes_leases =
                    command.has_lease_grant() || command.has_lease_revoke(),
                .done = std::move(done)});
-  node_->ProposeToSecond(EncodeProposal(id, command),
-                         [this, id](absl::StatusOr<Applied> response) {
-                           OnResponse(id, std::move(response));
-                         });
+  node_->ProposeToSecond(
+      EncodeProposal(id, command), [this, id, is_group = command.has_group()](
+                                       const absl::StatusOr<Applied>& reply) {
+        if (!reply.ok()) return OnResponse(id, reply.status());
+        if (!is_group) return OnResponse(id, DecodeResults(*reply));
+        // Only the local store has the results, so keep waiting for it.
+        JACO_RARE("kv: the leader confirms a forwarded group");
+        OnResponse(id, UnknownOutcomeError());
+      });
+}
+
+void ProposalTracker::Await(raft::LogIndex index, ProposeDone done) {
+  const uint64_t id = ProposalIdOf(*node_->raft()->log().At(index));
+  writes_->Add(index, [this, id, done = std::move(done)](
+                          absl::StatusOr<WriteResults> results) mutable {
+    if (proposals_.contains(id)) return OnResponse(id, std::move(results));
+    if (!results.ok()) return done(results.status());
+    done(EncodeResults(*std::move(results)));
+  });
 }
 
 void ProposalTracker::OnResponse(uint64_t id,
-                                 absl::StatusOr<Applied> response) {
+                                 absl::StatusOr<WriteResults> response) {
   if (response.ok()) return Finish(id, std::move(response));
   const auto found = proposals_.find(id);
   if (found == proposals_.end()) return;
@@ -114,7 +130,7 @@ void ProposalTracker::OnEntry(const raft::Entry& entry) {
   JACO_CHECK(entry.id.term == found->second.term);
   found->second.may_be_committed = true;
   if (writes_->Contains(entry.id.index)) return;  // The replica has asked.
-  writes_->Add(entry.id.index, [this, id](absl::StatusOr<Applied> result) {
+  writes_->Add(entry.id.index, [this, id](absl::StatusOr<WriteResults> result) {
     OnLocalResult(id, std::move(result));
   });
 }
@@ -123,7 +139,7 @@ void ProposalTracker::OnEntry(const raft::Entry& entry) {
 // of a grant or a revocation only from that leader, or after it has been
 // replaced.
 void ProposalTracker::OnLocalResult(uint64_t id,
-                                    absl::StatusOr<Applied> result) {
+                                    absl::StatusOr<WriteResults> result) {
   const auto found = proposals_.find(id);
   if (found == proposals_.end()) return;
   if (!result.ok() || !found->second.changes_leases) {
@@ -156,7 +172,7 @@ void ProposalTracker::Review() {
   const Instant now = node_->env().clock->Now();
   const bool is_serving = node_->CheckServing().ok();
   const raft::Raft* raft = node_->raft();
-  std::vector<std::pair<uint64_t, absl::StatusOr<Applied>>> results;
+  std::vector<std::pair<uint64_t, absl::StatusOr<WriteResults>>> results;
   for (const auto& [id, proposal] : proposals_) {
     if (proposal.error.ok()) continue;
     if (!is_serving || now >= proposal.deadline) {
@@ -195,7 +211,7 @@ void ProposalTracker::ConfirmRefusals() {
       });
 }
 
-void ProposalTracker::Finish(uint64_t id, absl::StatusOr<Applied> result) {
+void ProposalTracker::Finish(uint64_t id, absl::StatusOr<WriteResults> result) {
   auto proposal = proposals_.extract(id);
   if (!proposal.empty()) proposal.mapped().done(std::move(result));
 }

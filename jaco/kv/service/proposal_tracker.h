@@ -14,6 +14,7 @@
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/service/apply/one_shot_timer.h"
 #include "jaco/kv/service/apply/pending_writes.h"
+#include "jaco/kv/service/write_results.h"
 #include "jaco/raft/types.h"
 #include "jaco/server/node/node.h"
 #include "jaco/server/replica/applied.h"
@@ -31,7 +32,10 @@ class ProposalTracker {
 
   // Like Replica::Propose. After no_leader, it is safe to propose the command
   // again.
-  void Propose(const kv::Command& command, ProposeDone done);
+  void Propose(const kv::Command& command, WriteDone done);
+  // Implements AsyncStateMachine::Await. The results of this server's own
+  // proposals bypass `done`, so that they need not be serialized.
+  void Await(raft::LogIndex index, ProposeDone done);
   // Scans the newly committed entries. Must run before the store applies them.
   void OnCommitted();
   // Fails all proposals, because the server leaves its cluster.
@@ -49,18 +53,18 @@ class ProposalTracker {
     bool may_be_committed = false;
     // The replica's error, if it left the outcome open.
     absl::Status error;
-    std::optional<Applied> local_result;  // See OnLocalResult.
-    ProposeDone done;
+    std::optional<WriteResults> local_result;  // See OnLocalResult.
+    WriteDone done;
   };
 
-  void OnResponse(uint64_t id, absl::StatusOr<Applied> response);
+  void OnResponse(uint64_t id, absl::StatusOr<WriteResults> response);
   void OnEntry(const raft::Entry& entry);
-  void OnLocalResult(uint64_t id, absl::StatusOr<Applied> result);
+  void OnLocalResult(uint64_t id, absl::StatusOr<WriteResults> result);
   void FailLostBefore(raft::Term term);
   void ArmTimer();
   void Review();
   void ConfirmRefusals();
-  void Finish(uint64_t id, absl::StatusOr<Applied> result);
+  void Finish(uint64_t id, absl::StatusOr<WriteResults> result);
 
   Node* const node_;
   PendingWrites* const writes_;

@@ -21,7 +21,6 @@
 #include "jaco/kv/service/command_limits.h"
 #include "jaco/kv/service/etcd_errors.h"
 #include "jaco/kv/service/keys_call.pb.h"
-#include "jaco/kv/service/keys_reply.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/kv/store/memory_backend.h"
 #include "jaco/raft/raft.h"
@@ -67,6 +66,7 @@ ReplicatedKv::ReplicatedKv(Node* node, const kv::RocksDbStoreOptions& disk)
       space_(node),
       store_(node, BackendFor(node->options(), disk), &space_, StoreHooks()),
       proposals_(node, &store_.writes()),
+      grouper_(env_.loop, std::bind_front(&ReplicatedKv::ProposeEntry, this)),
       leases_(env_, node->options().raft.election_timeout, LeaseHooks()),
       lease_endpoint_(node, &store_, &leases_),
       compaction_(env_, node->options().data_dir, CompactionHooks()),
@@ -211,7 +211,7 @@ absl::Status ReplicatedKv::Admit(absl::string_view command) {
 }
 
 void ReplicatedKv::Await(raft::LogIndex index, ProposeDone done) {
-  store_.writes().Add(index, std::move(done));
+  proposals_.Await(index, std::move(done));
 }
 
 raft::LogIndex ReplicatedKv::Release(raft::LogIndex wanted) {
@@ -246,6 +246,7 @@ void ReplicatedKv::Serve(const std::string& bytes, ProposeDone done) {
 
 void ReplicatedKv::Leave(bool keep, absl::AnyInvocable<void()> closed) {
   leases_.Resign();
+  grouper_.Flush();
   proposals_.Reset();
   compaction_.Reset();
   recovery_.Reset();
@@ -275,53 +276,80 @@ void ReplicatedKv::Propose(kv::Command command, Done<kv::Response> done) {
   // The etcd API has applied this server's limit.
   command.set_unlimited_operations(command.has_txn() &&
                                    AllowsLargeRequests(*node_));
+  if (proposals_pending_ >= kPendingWritesMax &&
+      !command.has_leases_expired()) {
+    ++proposals_failed_;
+    return PostError(*env_.loop, etcd::MakeError(etcd::Error::kTooManyRequests),
+                     std::move(done));
+  }
   ++proposals_pending_;
-  proposals_.Propose(command, [this, done = std::move(done)](
-                                  absl::StatusOr<Applied> applied) mutable {
-    --proposals_pending_;
-    if (!applied.ok()) {
-      // A call retries this error many times, and usually succeeds.
-      if (CodeOf(applied.status()) != ErrorCode::kNoLeader) ++proposals_failed_;
-      return done(EtcdErrorOrStopped(applied.status()));
-    }
-    absl::StatusOr<KeysReply> reply = DecodeReply(applied->result.reply);
-    if (!reply.ok()) return done(reply.status());
-    RespondOnceApplied(applied->index, ResponseIn(*std::move(reply)),
-                       std::move(done));
-  });
+  if (node_->state().Has(fsm::Feature::kWriteGroups)) {
+    grouper_.Add(std::move(command), std::move(done));
+  } else {
+    grouper_.AddAlone(command, std::move(done));
+  }
+}
+
+void ReplicatedKv::ProposeEntry(const kv::Command& command,
+                                std::vector<Done<kv::Response>> callbacks) {
+  proposals_.Propose(
+      command, [this, callbacks = std::move(callbacks)](
+                   absl::StatusOr<WriteResults> written) mutable {
+        proposals_pending_ -= callbacks.size();
+        if (!written.ok()) {
+          // A call retries this error many times, and usually succeeds.
+          if (CodeOf(written.status()) != ErrorCode::kNoLeader) {
+            proposals_failed_ += callbacks.size();
+          }
+          const absl::Status error = EtcdErrorOrStopped(written.status());
+          for (Done<kv::Response>& done : callbacks) done(error);
+          return;
+        }
+        JACO_CHECK(written->results.size() == callbacks.size());
+        for (size_t i = 0; i < callbacks.size(); ++i) {
+          kv::ApplyResult& result = written->results[i];
+          if (result.status.ok()) {
+            RespondOnceApplied(written->index, std::move(result.response),
+                               std::move(callbacks[i]));
+          } else {
+            callbacks[i](std::move(result.status));
+          }
+        }
+      });
 }
 
 // Delays the response until this server has applied the write. The leader may
 // reply earlier, but the client's next serializable read or watch on this
 // server must not see an older state.
 void ReplicatedKv::RespondOnceApplied(raft::LogIndex index,
-                                      kv::Response response,
+                                      kv::Response&& response,
                                       Done<kv::Response> done) {
-  auto answer = [this, response = std::move(response),
-                 done = std::move(done)]() mutable {
-    std::visit(
-        [this]([[maybe_unused]] auto& answer) {
-          using Answer = std::decay_t<decltype(answer)>;
-          if constexpr (!std::is_same_v<Answer, std::monostate>) {
-            store_.FillHeader(answer.mutable_header());
-          }
-        },
-        response);
-    done(std::move(response));
-  };
   if (index <= store_.cursor().applied() || store_.reads().IsFull()) {
-    return answer();
+    return Respond(std::move(response), done);
   }
   // The write has taken effect, so report success even if the wait fails.
   auto read = MakePendingRead<bool>(
       [](ReadContext, int64_t) -> absl::StatusOr<std::optional<bool>> {
         return std::optional<bool>(true);
       },
-      [answer = std::move(answer)](const absl::StatusOr<bool>&) mutable {
-        answer();
+      [this, response = std::move(response),
+       done = std::move(done)](const absl::StatusOr<bool>&) mutable {
+        Respond(std::move(response), done);
       });
   read->applied = index;
   store_.reads().Enqueue(std::move(read));
+}
+
+void ReplicatedKv::Respond(kv::Response&& response, Done<kv::Response>& done) {
+  std::visit(
+      [this]([[maybe_unused]] auto& answer) {
+        using Answer = std::decay_t<decltype(answer)>;
+        if constexpr (!std::is_same_v<Answer, std::monostate>) {
+          store_.FillHeader(answer.mutable_header());
+        }
+      },
+      response);
+  done(std::move(response));
 }
 
 // ---- Watches and leases.

@@ -38,6 +38,7 @@
 #include "jaco/kv/service/snapshot/snapshot_exports.h"
 #include "jaco/kv/service/snapshot/store_recovery.h"
 #include "jaco/kv/service/space_guard.h"
+#include "jaco/kv/service/write_grouper.h"
 #include "jaco/kv/watch/watch_hub.h"
 #include "jaco/raft/types.h"
 #include "jaco/server/node/node.h"
@@ -50,8 +51,10 @@ namespace jaco::server {
 // If a cluster never uses keys, this creates no files and runs no disk jobs.
 class ReplicatedKv final : public KvService, public AsyncStateMachine {
  public:
-  // The leader rejects new commands while this many callers are waiting for
-  // logged commands to be applied.
+  // A server rejects the writes of its clients while this many are in progress.
+  static constexpr size_t kPendingWritesMax = 16'384;
+  // The leader rejects new commands while callers are waiting for this many log
+  // entries to be applied.
   static constexpr size_t kAwaitedMax = 8192;
   // The leader also rejects new commands when unapplied commands reach this
   // size, whether or not a caller still waits. The log keeps them in memory
@@ -174,9 +177,12 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   void Propose(kv::Command command, Done<kv::Response> done);
   void RequestWatch(kv::WatchStreamId stream,
                     etcdserverpb::WatchRequest request);
+  void ProposeEntry(const kv::Command& command,
+                    std::vector<Done<kv::Response>> callbacks);
   void SubmitKeyRead(std::unique_ptr<PendingRead> read, bool serializable);
-  void RespondOnceApplied(raft::LogIndex index, kv::Response response,
+  void RespondOnceApplied(raft::LogIndex index, kv::Response&& response,
                           Done<kv::Response> done);
+  void Respond(kv::Response&& response, Done<kv::Response>& done);
 
   Node* const node_;
   const env::Environment env_;
@@ -185,6 +191,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   CommandFence fence_;
   LocalStore store_;
   ProposalTracker proposals_;
+  WriteGrouper grouper_;
   KeyLeases leases_;
   LeaseEndpoint lease_endpoint_;
   AutoCompaction compaction_;

@@ -69,6 +69,9 @@ struct Batch {
   Revision revision = 0;
   std::vector<Change> changes;  // In the order of the operations.
   std::vector<MetadataEdit> notes;
+  // True for the batches of a CommandGroup. They must be flushed together, so
+  // they may overfill the write buffer.
+  bool in_group = false;
 };
 
 // Not thread-safe. Any call may block on disk I/O. The same sequence of calls

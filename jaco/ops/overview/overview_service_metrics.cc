@@ -57,7 +57,7 @@ void CollectKeys(const ReplicatedKv& keys, const fsm::ClusterState& state,
              "Key store writes through this server that got no result.",
              counts.proposals_failed, metrics);
   AddGauge("jaco_keys_backlog",
-           "Number of commands that the key store has not applied yet.",
+           "Number of log entries that the key store has not applied yet.",
            counts.backlog, metrics);
   if (counts.leases)
     AddGauge("jaco_keys_leases",

@@ -245,8 +245,8 @@ void LocalStore::OnDurable(raft::LogIndex durable) {
 // Reports lease changes first, before the responses that clients act on.
 void LocalStore::Deliver(ApplyBatch& batch) {
   for (const auto& lease : batch.leases) hooks_.lease_changed(lease);
-  for (auto& [index, reply] : batch.results) {
-    writes_.Complete(index, std::move(reply));
+  for (WriteResults& results : batch.results) {
+    writes_.Complete(std::move(results));
   }
   for (auto& [stream, response] : batch.responses) {
     FillHeader(response.mutable_header());

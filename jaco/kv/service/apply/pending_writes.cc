@@ -1,6 +1,5 @@
 #include "jaco/kv/service/apply/pending_writes.h"
 
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -9,17 +8,15 @@
 
 namespace jaco::server {
 
-void PendingWrites::Add(raft::LogIndex index, ProposeDone done) {
+void PendingWrites::Add(raft::LogIndex index, WriteDone done) {
   JACO_CHECK(!Contains(index));
   writes_[index] = {env_.clock->Now() + kTimeout, std::move(done)};
   ArmTimer();
 }
 
-void PendingWrites::Complete(raft::LogIndex index, std::string reply) {
-  auto write = writes_.extract(index);
-  if (write.empty()) return;
-  write.mapped().done(
-      Applied{index, fsm::ApplyResult{.reply = std::move(reply)}});
+void PendingWrites::Complete(WriteResults results) {
+  auto write = writes_.extract(results.index);
+  if (!write.empty()) write.mapped().done(std::move(results));
 }
 
 void PendingWrites::Reset() {
@@ -39,13 +36,13 @@ void PendingWrites::ArmTimer() {
 
 void PendingWrites::Expire() {
   const Instant now = env_.clock->Now();
-  std::vector<ProposeDone> expired;
+  std::vector<WriteDone> expired;
   while (!writes_.empty() && writes_.begin()->second.deadline <= now) {
     expired.push_back(std::move(writes_.begin()->second.done));
     writes_.erase(writes_.begin());
   }
   ArmTimer();
-  for (ProposeDone& done : expired) {
+  for (WriteDone& done : expired) {
     done(MakeError(ErrorCode::kTimeout,
                    "the write is in the log, and will take effect"));
   }

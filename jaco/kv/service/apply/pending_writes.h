@@ -5,13 +5,12 @@
 
 #include <cstddef>
 #include <map>
-#include <string>
 
 #include "jaco/base/time.h"
 #include "jaco/env/environment.h"
 #include "jaco/kv/service/apply/one_shot_timer.h"
+#include "jaco/kv/service/write_results.h"
 #include "jaco/raft/types.h"
-#include "jaco/server/replica/forwarder.h"
 
 namespace jaco::server {
 
@@ -24,9 +23,9 @@ class PendingWrites {
 
   // Passes `done` the result of the command at `index`. The command is
   // committed, so the only error is kTimeout. Indexes must ascend.
-  void Add(raft::LogIndex index, ProposeDone done);
-  // Delivers a serialized KeysReply, unless the caller has timed out.
-  void Complete(raft::LogIndex index, std::string reply);
+  void Add(raft::LogIndex index, WriteDone done);
+  // Delivers `results`, unless the caller has timed out.
+  void Complete(WriteResults results);
   // Fails all writes, because the server leaves its cluster.
   void Reset();
 
@@ -36,7 +35,7 @@ class PendingWrites {
  private:
   struct Write {
     Instant deadline;
-    ProposeDone done;
+    WriteDone done;
   };
 
   void ArmTimer();

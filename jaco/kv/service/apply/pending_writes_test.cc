@@ -20,19 +20,21 @@ TEST(PendingWritesTest, RespondsOnceAndNeverReportsADefiniteFailure) {
   std::vector<std::string> results;
   for (const uint64_t index : {1, 2, 3}) {
     writes.Add(
-        raft::LogIndex(index), [&](const absl::StatusOr<Applied>& applied) {
-          results.push_back(applied.ok() ? applied->result.reply
-                                         : std::string(ErrorCodeName(
-                                               CodeOf(applied.status()))));
+        raft::LogIndex(index),
+        [&](const absl::StatusOr<WriteResults>& applied) {
+          results.push_back(
+              applied.ok()
+                  ? applied->results.at(0).status.ToString()
+                  : std::string(ErrorCodeName(CodeOf(applied.status()))));
         });
     loop.Advance(Seconds(1));
   }
-  writes.Complete(raft::LogIndex(1), "ok");
+  writes.Complete({raft::LogIndex(1), {kv::ApplyResult()}});
   loop.Advance(PendingWrites::kTimeout - Seconds(2));
-  writes.Complete(raft::LogIndex(2), "late");
+  writes.Complete({raft::LogIndex(2), {kv::ApplyResult()}});
   EXPECT_TRUE(writes.Contains(raft::LogIndex(3)));
   writes.Reset();
-  EXPECT_EQ(results, (std::vector<std::string>{"ok", "timeout", "timeout"}));
+  EXPECT_EQ(results, (std::vector<std::string>{"OK", "timeout", "timeout"}));
 }
 
 }  // namespace

@@ -36,6 +36,10 @@ EtcdWorkload::EtcdWorkload(World& world,
     : context_(world),
       cleaner_(context_, "cleaner"),
       racer_(context_, "racing client") {
+  constexpr int kBurstClients = 6;
+  for (int i = 0; i < kBurstClients; ++i) {
+    burst_.emplace_back(context_, absl::StrCat("burst client ", i));
+  }
   const ClientKinds kinds(world.options());
   const auto add = [&](const ClientKind& kind, absl::string_view name) {
     OperationQueue& queue = queues_.emplace_back(operations, kind);
@@ -132,6 +136,9 @@ void EtcdWorkload::Perform(EtcdClient& client, const Operation& operation,
         finish);
   } else {
     client.Call(random.For(what), finish);
+    if (context_.world().options().write_bursts && what == "etcd-put") {
+      WriteTogether(client.settings().server, prng);
+    }
     if ((what == "etcd-defragment" && prng.Chance(1, 8)) ||
         (what == "etcd-compact" && prng.Chance(1, 48))) {
       CrashSoon(client.settings().server, prng);
@@ -212,10 +219,23 @@ void EtcdWorkload::SetUpAccounts(EtcdClient& client, Prng prng,
                  });
 }
 
+void EtcdWorkload::WriteTogether(NodeNumber server, Prng& prng) {
+  constexpr absl::string_view kWrites[] = {"etcd-put", "etcd-put", "etcd-txn",
+                                           "etcd-delete"};
+  RandomRequests random(context_.model(), context_.profile(), prng);
+  for (EtcdClient& client : burst_) {
+    if (client.busy() || prng.Chance(1, 2)) continue;
+    client.Vary(prng);
+    client.settings().server = server;
+    ++running_;
+    client.Call(random.For(kWrites[prng.Below(std::size(kWrites))]),
+                [this](const Outcome&) { --running_; });
+  }
+}
+
 // The key store of the old or the new leader stalls, so that the calls are
 // admitted under one leader and finish under the other.
 void EtcdWorkload::TransferUnderLoad(Prng& prng) {
-  constexpr size_t kClients = 6;
   constexpr absl::string_view kOperations[] = {
       "etcd-ttl", "etcd-ttl",   "etcd-grant", "etcd-revoke",  "etcd-leases",
       "etcd-put", "etcd-range", "etcd-txn",   "etcd-read-txn"};
@@ -235,9 +255,6 @@ void EtcdWorkload::TransferUnderLoad(Prng& prng) {
         server->TransferLeadership(world.IdOf(target)).IgnoreError();
       },
       leader);
-  while (burst_.size() < kClients) {
-    burst_.emplace_back(context_, absl::StrCat("burst client ", burst_.size()));
-  }
   RandomRequests random(context_.model(), context_.profile(), prng);
   for (EtcdClient& client : burst_) {
     const MessagePtr request =

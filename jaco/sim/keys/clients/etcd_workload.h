@@ -57,6 +57,8 @@ class EtcdWorkload {
   void ChangeAccounts(EtcdClient& client, const MessagePtr& change, Prng prng,
                       const EtcdClient::Done& done);
   void Race(const MessagePtr& request, int times);
+  // Sends further writes to `server` at the current instant.
+  void WriteTogether(NodeNumber server, Prng& prng);
   // Transfers leadership while calls of every kind are in progress.
   void TransferUnderLoad(Prng& prng);
   // Crashes `node` while it works on a request that was just sent.

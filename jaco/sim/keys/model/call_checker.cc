@@ -239,16 +239,12 @@ void CallChecker::CheckWrite(const CallPtr& call) {
   const auto match = std::ranges::find_if(entries, [&](const auto* entry) {
     return AsSeenBy(request, entry->outcome) == call->outcome;
   });
-  const auto state_before =
-      [&](const WriteLedger::Entry* entry) -> const State& {
-    return model_.Since(entry->index - 1).front();
-  };
   if (match == entries.end()) {
     return Report(
         "key_history", *call,
         absl::StrCat("expected ",
                      AsSeenBy(request, entries.back()->outcome).Text()),
-        WritesBefore(*call, state_before(entries.back()).revision));
+        WritesBefore(*call, entries.back()->revision_before));
   }
   (*match)->call = call;
   if (Is<pb::LeaseGrantRequest, pb::LeaseRevokeRequest>(request)) {
@@ -258,7 +254,7 @@ void CallChecker::CheckWrite(const CallPtr& call) {
   // equal, which is impossible for a write that creates a revision.
   // Unlock and Resign do not tell whether they have created one.
   if (IsKeyOrLeaseWrite(request) &&
-      call->header.revision() > state_before(*match).revision &&
+      call->header.revision() > (*match)->revision_before &&
       !access_.Authorize(*call, (*match)->index).may_pass) {
     ReportAccess(*call, "the request must be denied");
   }
@@ -336,7 +332,7 @@ void CallChecker::CheckRead(const CallRecord& call) {
 std::vector<Evidence> CallChecker::WriteOf(int64_t revision) const {
   if (revision < 2 || revision > model_.latest().revision) return {};
   Evidence write =
-      ledger_.EvidenceOf(model_.FromRevision(revision).front().index);
+      ledger_.EvidenceOf(model_.FromRevision(revision).front().index, revision);
   // The effect is much shorter than a transaction and its response.
   constexpr size_t kTextBytesMax = 150;
   write.text =

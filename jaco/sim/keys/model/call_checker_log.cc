@@ -33,7 +33,12 @@ void CallChecker::OnCommitted(const raft::Entry& entry, Instant now) {
     JACO_CHECK(command->ParseFromArray(payload->data(),
                                        static_cast<int>(payload->size())));
     command->clear_proposal_id();
-    return OnCommand(command, entry.id, now);
+    if (!command->has_group()) return OnCommand(command, entry.id, now);
+    for (kv::Command& member : *command->mutable_group()->mutable_commands()) {
+      member.set_authorized_at(command->authorized_at());
+      OnCommand({command, &member}, entry.id, now);
+    }
+    return;
   }
   google::protobuf::UnknownFieldSet fields;
   JACO_CHECK(fields.ParseFromString(entry.data));
@@ -67,9 +72,9 @@ void CallChecker::OnCommand(const std::shared_ptr<const kv::Command>& shared,
   const Outcome outcome = model_.Apply(command, id, now);
   const State& after = model_.latest();
   const bool needs_call = outcome.ok() && NeedsCall(command, now);
-  const auto calls =
-      ledger_.OnEntry(SignatureOfCommand(command),
-                      {committed_, now, shared, outcome, needs_call});
+  const auto calls = ledger_.OnEntry(
+      SignatureOfCommand(command),
+      {committed_, now, shared, outcome, needs_call, before.revision});
   if (const CallPtr call = access_.FindForbiddenWrite(command, calls, now)) {
     ReportAccess(*call, "the write was committed without permission");
   }

@@ -35,8 +35,8 @@ struct State {
   // Maps the type and member of an alarm to whether it clears by itself.
   using Alarms = std::map<std::pair<pb::AlarmType, uint64_t>, bool>;
 
-  // The entry that produced the state. An entry that expires several leases
-  // produces a state for each.
+  // The entry that produced the state. An entry that has several writes or
+  // expires several leases produces a state for each.
   uint64_t index = 0;
   Instant committed;
   int64_t revision = 1;

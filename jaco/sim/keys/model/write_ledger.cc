@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,8 +40,7 @@ absl::Span<const CallPtr> WriteLedger::OnEntry(const std::string& signature,
                                                Entry entry) {
   const uint64_t index = entry.index;
   Entry& stored =
-      entries_.insert_or_assign(entries_.end(), index, std::move(entry))
-          ->second;
+      entries_.emplace_hint(entries_.end(), index, std::move(entry))->second;
   Account& account = accounts_[signature];
   account.entries.push_back(&stored);
   if (stored.needs_call) Withdraw(account);
@@ -79,8 +79,10 @@ std::vector<WriteLedger::Entry*> WriteLedger::Unclaimed(
   return found;
 }
 
-Evidence WriteLedger::EvidenceOf(uint64_t index) const {
-  const Entry& entry = entries_.at(index);
+Evidence WriteLedger::EvidenceOf(uint64_t index, int64_t revision) const {
+  auto found = std::prev(entries_.upper_bound(index));
+  while (found->second.revision_before >= revision) --found;
+  const Entry& entry = found->second;
   return entry.call != nullptr ? entry.call->AsEvidence() : CommitOf(entry);
 }
 

@@ -21,6 +21,7 @@ namespace jaco::sim::key_api {
 
 class WriteLedger {
  public:
+  // A committed command. The commands of a group share their index.
   struct Entry {
     uint64_t index = 0;
     Instant committed;
@@ -28,6 +29,7 @@ class WriteLedger {
     Outcome outcome;
     // True if only a call can have caused the entry, and it had an effect.
     bool needs_call = false;
+    int64_t revision_before = 0;
     CallPtr call = nullptr;  // The call that got this entry's response.
   };
 
@@ -43,7 +45,8 @@ class WriteLedger {
   // Returns the entries after `index` that no response has claimed yet.
   std::vector<Entry*> Unclaimed(const std::string& signature, uint64_t index);
   // Returns the call that wrote the entry at `index`, or else the entry.
-  Evidence EvidenceOf(uint64_t index) const;
+  // In a group, that is the command that created `revision`.
+  Evidence EvidenceOf(uint64_t index, int64_t revision = INT64_MAX) const;
 
  private:
   struct Account {
@@ -55,7 +58,7 @@ class WriteLedger {
   void Withdraw(Account& account);
 
   Findings& findings_;
-  std::map<uint64_t, Entry> entries_;                   // By index.
+  std::multimap<uint64_t, Entry> entries_;              // By index.
   absl::flat_hash_map<std::string, Account> accounts_;  // By signature.
 };
 

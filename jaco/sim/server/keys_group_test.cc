@@ -1,0 +1,106 @@
+// Tests writes that share a log entry.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/sim/server/testing/keys_cluster.h"
+
+namespace jaco::server {
+namespace {
+
+class WriteGroupTest : public KeysTest {
+ protected:
+  void Adjust(NodeNumber /*node*/, ServerOptions* options) override {
+    KeepRowsInSmallFiles(options);
+    options->keys.waiting_bytes_max = 20'000;
+  }
+  void PutTogether(NodeNumber node, size_t count, size_t bytes = 1) {
+    for (size_t i = 0; i < count; ++i) {
+      PutSoon(node, absl::StrCat("k", ++keys_), std::string(bytes, 'v'));
+    }
+  }
+  uint64_t LastIndex() { return At(Leader()).raft()->last().index.value(); }
+  NodeNumber Follower() { return static_cast<NodeNumber>(1 + Leader() % 3); }
+
+  int keys_ = 0;
+};
+
+TEST_F(WriteGroupTest, EachWriteHasItsOwnRevisionOrError) {
+  FoundWithKeys(3);
+  for (const NodeNumber node : {Leader(), Follower()}) {
+    Put(node, "first", "v");
+    const uint64_t index = LastIndex();
+    const int64_t revision = At(node).keys().header().revision();
+    std::map<int, int64_t> revisions;
+    for (const int i : {0, 1, 2}) {
+      At(node).keys().Write(
+          PutOf("k", "v", /*lease=*/i % 2), [&, i](const auto& response) {
+            revisions[i] = response.ok()
+                               ? std::get<etcdserverpb::PutResponse>(*response)
+                                     .header()
+                                     .revision()
+                               : -1;
+          });
+    }
+    Run(Seconds(1));
+    EXPECT_EQ(LastIndex(), index + 1);
+    EXPECT_EQ(revisions, (std::map<int, int64_t>{
+                             {0, revision + 1}, {1, -1}, {2, revision + 2}}));
+  }
+  ExpectSameEverywhere();
+}
+
+TEST_F(WriteGroupTest, AClusterWithAnOlderMemberHasNoGroups) {
+  levels_[3] = 8;
+  FoundWithKeys(3);
+  Put(1, "first", "v");
+  const uint64_t index = LastIndex();
+  PutTogether(1, 5);
+  Run(Seconds(1));
+  EXPECT_EQ(LastIndex(), index + 5);
+}
+
+TEST_F(WriteGroupTest, AFollowerRespondsOnceItsOwnStoreHasTheResults) {
+  FoundWithKeys(3);
+  const NodeNumber node = Follower();
+  processes_.at(node)->disk.StallUntil(env::Lane::kLog,
+                                       queue_.now() + Seconds(2));
+  PutTogether(node, 5);
+  Run(Seconds(1));
+  EXPECT_EQ(All(Leader()).size(), 5u);
+  EXPECT_EQ(expected_.size(), 0u);
+  Run(Seconds(2));
+  EXPECT_EQ(expected_.size(), 5u);
+}
+
+TEST_F(WriteGroupTest, AGroupThatOverfillsTheWriteBufferSurvivesACrashWhole) {
+  FoundWithKeys(3);
+  const NodeNumber node = Follower();
+  for (int round = 0; round < 12; ++round) {
+    PutTogether(Leader(), 30, 1000);
+    Run(Milliseconds(round));
+    PowerLoss(node);
+    Start(node);
+    Run(Seconds(1));
+  }
+  EXPECT_EQ(expected_.size(), 360u);
+  ExpectSameEverywhere();
+}
+
+TEST_F(WriteGroupTest, TheLimitOnPendingWritesCountsEachMember) {
+  FoundWithKeys(1);
+  Put(1, "first", "v");
+  processes_.at(1)->disk.StallUntil(queue_.now() + Seconds(1));
+  PutTogether(1, ReplicatedKv::kPendingWritesMax);
+  EXPECT_EQ(etcd::ErrorOf(Write(1, PutOf("k", "v")).status()),
+            etcd::Error::kTooManyRequests);
+}
+
+}  // namespace
+}  // namespace jaco::server
