@@ -94,6 +94,12 @@ class Process:
       self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL,
                                        stdout=output, stderr=output)
 
+  def cpu_seconds(self) -> float:
+    """Returns the user and system time of all threads so far."""
+    stat = Path(f'/proc/{self._process.pid}/stat').read_text()
+    user, system = stat.rpartition(')')[2].split()[11:13]
+    return (int(user) + int(system)) / os.sysconf('SC_CLK_TCK')
+
   def expect_running(self) -> None:
     status = self._process.poll()
     expect(status is None, f'{self._log.stem} exited with status {status}')

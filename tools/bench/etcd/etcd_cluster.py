@@ -287,10 +287,10 @@ class Cluster:
     result['client_cpu_us'] = 1e6 * result['cpu_s'] / calls
     return result
 
-  def fill(self, keys: int) -> typing.Dict[str, float]:
+  def fill(self, keys: int, value: int = 256) -> typing.Dict[str, float]:
     """Writes `keys` keys and returns the results of that load."""
     return self.load(what='put', clients=256, calls=keys, keys=keys,
-                     in_order=True, warm_up_ms=0, time_ms=3_600_000)
+                     value=value, in_order=True, warm_up_ms=0, time_ms=3_600_000)
 
 
 def end_load(load: 'subprocess.Popen[str]') -> typing.Dict[str, float]:

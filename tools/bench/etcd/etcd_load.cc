@@ -16,6 +16,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/base/endian.h"
 #include "jaco/base/prng.h"
 #include "jaco/cli/command_parser.h"
 #include "jaco/kv/proto/rpc.pb.h"
@@ -53,7 +54,8 @@ class Requests {
     for (char& byte : noise_) byte = static_cast<char>(prng_.Next());
   }
 
-  absl::string_view Next(std::string* message) {
+  absl::string_view Next(uint64_t due, std::string* message) {
+    if (options_.what == "heartbeat") return Heartbeat(due, message);
     if (options_.what == "grant") return Grant(message);
     if (options_.what == "keep-alive") return KeepAlive(message);
     if (options_.what == "list" || options_.what == "list-keys" ||
@@ -80,9 +82,11 @@ class Requests {
     get_.SerializeToString(message);
     return "/etcdserverpb.KV/Range";
   }
-  // Builds a read of the range that holds all keys of the load.
+  // Builds a read of the range that holds all keys of the load. With
+  // --in-order, each read starts where the previous page ended.
   absl::string_view List(std::string* message) {
-    get_.set_key(KeyOf(0));
+    get_.set_key(KeyOf(
+        options_.in_order ? next_++ * options_.limit % options_.keys : 0));
     get_.set_range_end(KeyOf(options_.keys));
     get_.set_limit(static_cast<int64_t>(options_.limit));
     get_.set_revision(static_cast<int64_t>(options_.revision));
@@ -104,6 +108,27 @@ class Requests {
     compare.set_target(etcdserverpb::Compare::VERSION);
     compare.set_result(etcdserverpb::Compare::GREATER);
     compare.set_version(0);
+    txn_.SerializeToString(message);
+    return "/etcdserverpb.KV/Txn";
+  }
+  // Builds an update in the form that Kubernetes uses. The value starts with
+  // `due`, from which etcd_watch computes the latency of the event.
+  absl::string_view Heartbeat(uint64_t due, std::string* message) {
+    if (txn_.compare().empty()) {
+      etcdserverpb::Compare& compare = *txn_.add_compare();
+      compare.set_target(etcdserverpb::Compare::MOD);
+      compare.set_result(etcdserverpb::Compare::GREATER);
+      compare.set_mod_revision(0);
+      txn_.add_success();
+      txn_.add_failure();
+    }
+    auto& put = *txn_.mutable_success(0)->mutable_request_put();
+    FillPut(&put);
+    std::string time;
+    AppendLittleEndian(due, &time);
+    put.mutable_value()->replace(0, time.size(), time);
+    txn_.mutable_compare(0)->set_key(put.key());
+    txn_.mutable_failure(0)->mutable_request_range()->set_key(put.key());
     txn_.SerializeToString(message);
     return "/etcdserverpb.KV/Txn";
   }
@@ -235,7 +260,7 @@ void Load::Send(size_t connection) {
 }
 
 void Load::Begin(size_t connection, uint64_t due) {
-  const absl::string_view path = requests_.Next(&message_);
+  const absl::string_view path = requests_.Next(due, &message_);
   connections_[connection]->Begin(path, message_, due);
 }
 
@@ -313,7 +338,7 @@ cmd::CommandParser ParserFor(Options* options) {
       .OneWordWithCommas();
   parser.Add("--what", &options->what, "Send this kind of request")
       .OneOf({"put", "get", "stale-get", "mixed", "txn", "grant", "keep-alive",
-              "list", "list-keys", "count"});
+              "list", "list-keys", "count", "heartbeat"});
   parser.Add("--clients", &options->clients, "Keep this many calls in flight")
       .Between(uint64_t{1}, uint64_t{100'000});
   parser

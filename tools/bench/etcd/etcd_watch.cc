@@ -1,6 +1,6 @@
-// Watches and updates one key on an etcd-compatible server, and prints the
-// event latency as one line of JSON. tools/bench/side-by-side runs this
-// program.
+// Watches and updates one key on an etcd-compatible server, or watches the
+// heartbeats of etcd_load, and prints the event latency as one line of JSON.
+// tools/bench/side-by-side runs this program.
 
 #include <poll.h>
 
@@ -35,6 +35,7 @@ struct Options {
   uint64_t rate = 500;
   uint64_t warm_up_ms = 1000;
   uint64_t time_ms = 5000;
+  bool heartbeats = false;
 };
 
 class Connection {
@@ -93,7 +94,12 @@ class Watching {
 
 void Watching::BeginWatches() {
   etcdserverpb::WatchRequest request;
-  request.mutable_create_request()->set_key(kKey);
+  etcdserverpb::WatchCreateRequest& create = *request.mutable_create_request();
+  create.set_key(options_.heartbeats ? "k" : kKey);
+  if (options_.heartbeats) {
+    create.set_range_end("l");
+    create.set_prev_kv(true);  // As Kubernetes does.
+  }
   const std::string bytes = request.SerializeAsString();
   std::vector<int32_t> streams;
   streams.reserve(options_.connections);
@@ -128,7 +134,7 @@ bool Watching::Turn() {
     sockets.push_back(
         {.fd = connection->socket(), .events = POLLIN, .revents = 0});
   }
-  poll(sockets.data(), sockets.size(), 1);
+  poll(sockets.data(), sockets.size(), options_.heartbeats ? 20 : 1);
   for (size_t i = 0; i < sockets.size(); ++i) {
     if (sockets[i].revents == 0) continue;
     for (const net::GrpcClientEvent& event : connections_[i]->Receive()) {
@@ -160,7 +166,7 @@ bool Watching::Run() {
   counts_from_ = begun_ + options_.warm_up_ms * kSecond / 1000;
   const uint64_t end = counts_from_ + options_.time_ms * kSecond / 1000;
   for (uint64_t now = begun_; now < end; now = Now()) {
-    PutWhatIsDue(now);
+    if (!options_.heartbeats) PutWhatIsDue(now);
     if (!Turn()) return false;
   }
   // Wait for the remaining events, because they have the highest latency.
@@ -204,6 +210,8 @@ int Main(int argc, char** argv) {
       .Add("--time-ms", &options.time_ms,
            "Measure for this long after the warm-up")
       .Positive();
+  parser.AddFlag("--heartbeats", &options.heartbeats,
+                 "Watch the heartbeats of etcd_load instead of writing");
   if (const auto code = ReadOptions(parser, argc, argv)) return *code;
   Watching watching(options);
   if (!watching.Run()) {

@@ -13,7 +13,7 @@ KEYS = 100_000
 WARM_UP_MS = 500
 # Maps a number of clients to the target ratio between jaco and etcd.
 Goals = typing.Mapping[int, float]
-PUTS: Goals = {1: 2, 16: 4, 64: 5, 256: 5, 1000: 5}
+PUTS: Goals = {1: 2.2, 16: 4, 64: 6, 256: 5, 1000: 5}
 P99_OF_PUTS: Goals = {1: 2, 64: 5, 1000: 5}
 CPU_OF_PUTS: Goals = {256: 5}
 SLOW_PUTS: Goals = {1: 1.2, 64: 2.5, 1000: 5}
@@ -112,7 +112,8 @@ def idle(plan: Plan, results: Results) -> None:
   """Measure the startup time, and the CPU and memory use when idle."""
   for cluster in plan.turns():
     name = cluster.system.name
-    results.add(Figure('start to the first write', 's'), name, cluster.start())
+    results.add(Figure('start to the first write', 's', goal=1), name,
+                cluster.start())
     leader = cluster.leader()
     time.sleep(1)
     before = leader.cpu_seconds()
@@ -139,8 +140,8 @@ def _catch_up(plan: Plan, results: Results, cluster: Cluster) -> None:
     if time.monotonic() > begun + 300:
       raise Failure('%s does not catch up' % name)
     rates.append(rate(500))
-  results.add(Figure('an empty server gets ' + counted(plan.keys, 'key'), 's'),
-              name, time.monotonic() - begun)
+  results.add(Figure('an empty server gets ' + counted(plan.keys, 'key'), 's',
+                     goal=1.5), name, time.monotonic() - begun)
   time.sleep(1)
   results.add(Figure('puts meanwhile, 16 clients', '% of later ones', True),
               name, 100 * sum(rates) / len(rates) / rate(plan.time_ms))

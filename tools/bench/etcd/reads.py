@@ -11,7 +11,7 @@ CALLS = 20
 PAGE = 500  # the page size of Kubernetes
 
 
-def _wait_until_idle(server: Member) -> None:
+def wait_until_idle(server: Member) -> None:
   """Keeps background work from being charged to the next reads."""
   end = time.monotonic() + LIMIT_SECONDS
   while time.monotonic() < end:
@@ -23,7 +23,7 @@ def _wait_until_idle(server: Member) -> None:
 
 def _read(results: Results, cluster: Cluster, name: str,
           **options: typing.Any) -> None:
-  _wait_until_idle(cluster.members[0])
+  wait_until_idle(cluster.members[0])
   sample = cluster.load(calls=CALLS, warm_up_ms=0,
                         time_ms=1000 * LIMIT_SECONDS, **options)
   results.add(Figure('CPU for ' + name, 'ms', goal=1), cluster.system.name,
@@ -43,7 +43,7 @@ def ranges(plan: Plan, results: Results) -> None:
     cluster.etcdctl('defrag')  # makes jaco flush its write buffer
     cluster.stop()
     cluster.start()
-    _wait_until_idle(server)
+    wait_until_idle(server)
     results.add(Figure('CPU to restart and index' + of, 's'),
                 cluster.system.name, server.cpu_seconds())
     results.add(Figure('memory after a restart' + of, 'MB'),

@@ -22,14 +22,14 @@ def _add_refused(results: Results, cluster: Cluster, of: str,
 
 
 def _put(plan: Plan, results: Results, cluster: Cluster, of: str,
-         **options: int) -> None:
+         goal: float = 0, **options: int) -> None:
   may_refuse = options.get('clients', 0) > WAITING_MAX
   sample = cluster.load(may_refuse, warm_up_ms=500, time_ms=plan.time_ms,
                         **options)
   if may_refuse:
     _add_refused(results, cluster, of, sample)
-  results.add(Figure('puts, ' + of, 'a second', True), cluster.system.name,
-              sample['per_second'])
+  results.add(Figure('puts, ' + of, 'a second', True, goal),
+              cluster.system.name, sample['per_second'])
   results.add(Figure('CPU of the leader for puts, ' + of, 'µs each'),
               cluster.system.name, sample['leader_cpu_us'])
 
@@ -61,7 +61,7 @@ def values(plan: Plan, results: Results) -> None:
     for cluster in plan.turns():
       cluster.start()
       _put(plan, results, cluster, counted(size, 'byte'), clients=16,
-           value=size)
+           value=size, goal=2 if size == 65_536 else 0)
 
 
 def connections(plan: Plan, results: Results) -> None:
