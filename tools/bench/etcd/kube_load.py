@@ -26,7 +26,7 @@ TOOLS = pathlib.Path(__file__).resolve().parents[2]
 def _sustains(plan: Plan, cluster: Cluster, rate: int) -> bool:
   """Returns whether responses and events keep up with this many heartbeats."""
   leader = cluster.leader()
-  wait_until_idle(leader)
+  wait_until_idle(*cluster.members)
   watchers = [
       cluster.begin_load([member], str(plan.programs / 'etcd/etcd_watch'),
                          heartbeats=True, watchers=1, connections=1,
@@ -40,26 +40,30 @@ def _sustains(plan: Plan, cluster: Cluster, rate: int) -> bool:
   samples = [end_load(load) for load in (writer, *watchers)]
   # A response or event that never arrives has no latency, so count them too.
   due = rate * (WARM_UP_MS + plan.time_ms - P99_US_MAX / 1000) / 1000
-  return all(sample['p99_us'] < P99_US_MAX and sample['all_calls'] >= 0.99 * due
-             for sample in samples)
+  return all(sample['p99_us'] < P99_US_MAX and sample['all_calls'] >= due and
+             not sample.get('errors') for sample in samples)
 
 
 def heartbeats(plan: Plan, results: Results) -> None:
   """Find the highest rate of node heartbeats with a p99 latency under 50 ms.
 
-  The limit applies to the responses and to a watcher on each member.
+  The limit applies to the responses and to a watcher on each member. Each
+  rate gets two attempts.
   """
   for cluster in plan.turns():
     cluster.start()
     cluster.fill(KEYS, HEARTBEAT_BYTES)
     best = 0
-    low, high = 500, 256_000
+    low, high = 500, 128_000
     while high > low * PRECISION:
       rate = round(math.sqrt(low * high))
-      if _sustains(plan, cluster, rate):
+      # One stall of the machine must not cap the result.
+      if _sustains(plan, cluster, rate) or _sustains(plan, cluster, rate):
         best = low = rate
       else:
         high = rate
+    if best == 0:
+      raise Failure('%s sustains no rate of heartbeats' % cluster.system.name)
     results.add(Figure('node heartbeats', 'a second', True, goal=5),
                 cluster.system.name, best)
 

@@ -11,13 +11,14 @@ CALLS = 20
 PAGE = 500  # the page size of Kubernetes
 
 
-def wait_until_idle(server: Member) -> None:
+def wait_until_idle(*servers: Member) -> None:
   """Keeps background work from being charged to the next reads."""
   end = time.monotonic() + LIMIT_SECONDS
   while time.monotonic() < end:
-    before = server.cpu_seconds()
+    before = [server.cpu_seconds() for server in servers]
     time.sleep(0.5)
-    if server.cpu_seconds() - before < 0.02:
+    if all(server.cpu_seconds() - seconds < 0.02
+           for server, seconds in zip(servers, before)):
       return
 
 

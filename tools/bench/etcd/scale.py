@@ -11,7 +11,7 @@ from plan import Part, Plan, counted
 from results import Figure, Results
 
 VOTERS_MAX = 7
-# jacod rejects writes while this many are waiting for the key-value store.
+# With more clients than this, a system may reject writes as overload.
 WAITING_MAX = 8192
 
 
