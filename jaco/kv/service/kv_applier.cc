@@ -254,11 +254,15 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
   upto_ = std::max(upto_, batch.upto);
   machine_->SetReportChanges(hub_->HasWatchers());
   int imported = 0;
+  grouped_writes_ = 0;
   while (current_.has_value() || !entries_.empty()) {
     const bool has_room =
         backend_->HasRoom() ||
         (!current_.has_value() && IsCompaction(entries_.front()));
-    if (!has_room || steps_ >= kStepsPerBatch) return absl::OkStatus();
+    if (!has_room || steps_ >= kStepsPerBatch ||
+        grouped_writes_ >= kGroupedWritesPerBatch) {
+      return absl::OkStatus();
+    }
     if (!current_.has_value()) {
       if (absl::Status s = BeginNext(batch); !s.ok()) return s;
       if (!current_.has_value()) continue;
@@ -305,6 +309,7 @@ absl::Status KvApplier::BeginNext(ApplyBatch& batch) {
 absl::Status KvApplier::ApplyGroup(kv::CommandGroup group, ApplyBatch& batch) {
   const KeyEntry entry = *std::exchange(current_, std::nullopt);
   WriteResults written{.index = entry.entry->id.index};
+  grouped_writes_ += group.commands_size();
   if (entry.awaited) written.results.reserve(group.commands().size());
   const absl::Status status = machine_->ApplyGroup(
       written.index, std::move(group), [&](kv::MachineStep& step) {

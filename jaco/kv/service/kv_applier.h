@@ -136,6 +136,9 @@ class KvApplier {
   // spread over many short batches.
   static constexpr int64_t kRowsPerStep = 1000;
   static constexpr int kStepsPerBatch = 4;
+  // A batch ends after this many grouped writes, which bounds the memory and
+  // the delay of their results.
+  static constexpr int kGroupedWritesPerBatch = 1024;
   // An import installs one revision at a time. This many count as one step.
   static constexpr int kImportedRevisionsPerStep = 128;
   // The limit on responses to one stream in one batch. Before the next batch,
@@ -229,6 +232,7 @@ class KvApplier {
   std::optional<KeyEntry> current_;  // The command being applied.
   std::vector<kv::LeaseId> ending_;  // Leases that `current_` may remove.
   int steps_ = 0;                    // Steps taken in this batch.
+  int grouped_writes_ = 0;           // Applied in this batch.
 
   ForwardingStore rows_;
   std::unique_ptr<kv::WatchHub> hub_;

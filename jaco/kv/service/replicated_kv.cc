@@ -277,7 +277,7 @@ void ReplicatedKv::Propose(kv::Command command, Done<kv::Response> done) {
   command.set_unlimited_operations(command.has_txn() &&
                                    AllowsLargeRequests(*node_));
   if (proposals_pending_ >= kPendingWritesMax &&
-      !command.has_leases_expired()) {
+      (command.has_put() || command.has_txn() || command.has_delete_range())) {
     ++proposals_failed_;
     return PostError(*env_.loop, etcd::MakeError(etcd::Error::kTooManyRequests),
                      std::move(done));

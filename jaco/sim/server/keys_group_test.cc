@@ -93,6 +93,22 @@ TEST_F(WriteGroupTest, AGroupThatOverfillsTheWriteBufferSurvivesACrashWhole) {
   ExpectSameEverywhere();
 }
 
+TEST_F(KeysTest, ABacklogOfGroupsIsAppliedInSeveralBatches) {
+  FoundWithKeys(1);
+  Put(1, "first", "v");
+  std::map<Instant, int> responses;
+  for (int i = 0; i < 3 * KvApplier::kGroupedWritesPerBatch; ++i) {
+    At(1).keys().Write(PutOf("k", "v"), [&](const auto& response) {
+      if (response.ok()) ++responses[queue_.now()];
+    });
+  }
+  Run(Seconds(1));
+  ASSERT_EQ(responses.size(), 3u);
+  for (const auto& [time, count] : responses) {
+    EXPECT_EQ(count, KvApplier::kGroupedWritesPerBatch);
+  }
+}
+
 TEST_F(WriteGroupTest, TheLimitOnPendingWritesCountsEachMember) {
   FoundWithKeys(1);
   Put(1, "first", "v");

@@ -21,7 +21,7 @@ class LogCursor {
   // The limits on the commands in one batch. The last command may exceed the
   // byte limit.
   static constexpr size_t kBatchEntriesMax = 1024;
-  static constexpr size_t kBatchBytesMax = size_t{512} << 10;
+  static constexpr size_t kBatchBytesMax = size_t{4} << 20;
 
   explicit LogCursor(const Node* node) : node_(node) {}
 
