@@ -54,7 +54,11 @@ TEST_F(KeysTest, AServerHasWhatItHasAcknowledged) {
 TEST_F(KeysTest, ALeaderHandsOverWithManyWritesInProgress) {
   FoundWithKeys(3);
   const NodeNumber leader = Leader();
-  for (int i = 0; i < 500; ++i) PutSoon(leader, absl::StrCat("k", i), "v");
+  for (int i = 0; i < 500; ++i) {
+    PutSoon(leader, absl::StrCat("k", i), "v");
+    Run(Nanoseconds(1));  // Gives each write a log entry of its own.
+  }
+  ASSERT_THAT(expected_, IsEmpty());
   EXPECT_TRUE(At(leader).HandOver());
   Run(Seconds(1));
   EXPECT_NE(Leader(), leader);
