@@ -290,7 +290,8 @@ class Cluster:
   def fill(self, keys: int, value: int = 256) -> typing.Dict[str, float]:
     """Writes `keys` keys and returns the results of that load."""
     return self.load(what='put', clients=256, calls=keys, keys=keys,
-                     value=value, in_order=True, warm_up_ms=0, time_ms=3_600_000)
+                     value=value, in_order=True, warm_up_ms=0,
+                     time_ms=3_600_000)
 
 
 def end_load(load: 'subprocess.Popen[str]') -> typing.Dict[str, float]:

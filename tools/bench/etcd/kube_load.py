@@ -16,6 +16,8 @@ HEARTBEAT_BYTES = 500
 P99_US_MAX = 50_000
 # The search for the highest rate ends when it is known within this factor.
 PRECISION = 1.1
+# A shorter probe could fall between two flushes of jaco's store.
+PROBE_MS_MIN = 10_000
 WATCHERS_START_MS = 200
 OBJECTS = 200_000
 OBJECT_BYTES = 2000
@@ -25,21 +27,22 @@ TOOLS = pathlib.Path(__file__).resolve().parents[2]
 
 def _sustains(plan: Plan, cluster: Cluster, rate: int) -> bool:
   """Returns whether responses and events keep up with this many heartbeats."""
+  time_ms = max(plan.time_ms, PROBE_MS_MIN)
   leader = cluster.leader()
   wait_until_idle(*cluster.members)
   watchers = [
       cluster.begin_load([member], str(plan.programs / 'etcd/etcd_watch'),
                          heartbeats=True, watchers=1, connections=1,
                          warm_up_ms=WATCHERS_START_MS + WARM_UP_MS,
-                         time_ms=plan.time_ms + P99_US_MAX // 1000)
+                         time_ms=time_ms + P99_US_MAX // 1000)
       for member in cluster.members]
   time.sleep(WATCHERS_START_MS / 1000)
   writer = cluster.begin_load([leader], what='heartbeat', rate=rate, keys=KEYS,
                               value=HEARTBEAT_BYTES, connections=3,
-                              warm_up_ms=WARM_UP_MS, time_ms=plan.time_ms)
+                              warm_up_ms=WARM_UP_MS, time_ms=time_ms)
   samples = [end_load(load) for load in (writer, *watchers)]
   # A response or event that never arrives has no latency, so count them too.
-  due = rate * (WARM_UP_MS + plan.time_ms - P99_US_MAX / 1000) / 1000
+  due = rate * (WARM_UP_MS + time_ms - P99_US_MAX / 1000) / 1000
   return all(sample['p99_us'] < P99_US_MAX and sample['all_calls'] >= due and
              not sample.get('errors') for sample in samples)
 
@@ -47,18 +50,16 @@ def _sustains(plan: Plan, cluster: Cluster, rate: int) -> bool:
 def heartbeats(plan: Plan, results: Results) -> None:
   """Find the highest rate of node heartbeats with a p99 latency under 50 ms.
 
-  The limit applies to the responses and to a watcher on each member. Each
-  rate gets two attempts.
+  The limit applies to the responses and to a watcher on each member.
   """
   for cluster in plan.turns():
     cluster.start()
     cluster.fill(KEYS, HEARTBEAT_BYTES)
     best = 0
-    low, high = 500, 128_000
+    low, high = 250, 100_000
     while high > low * PRECISION:
       rate = round(math.sqrt(low * high))
-      # One stall of the machine must not cap the result.
-      if _sustains(plan, cluster, rate) or _sustains(plan, cluster, rate):
+      if _sustains(plan, cluster, rate):
         best = low = rate
       else:
         high = rate
