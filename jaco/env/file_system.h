@@ -95,6 +95,11 @@ class FileSystem {
   // holds it.
   virtual absl::StatusOr<std::unique_ptr<FileLock>> Lock(
       absl::string_view path) = 0;
+  // Waits until no Disk::Append to a file in `directory` is in progress. The
+  // kernel may finish one after the process that started it has been killed.
+  virtual absl::Status AwaitAppends(absl::string_view /*directory*/) {
+    return absl::OkStatus();
+  }
 };
 
 }  // namespace jaco::env

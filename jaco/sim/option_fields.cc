@@ -262,6 +262,9 @@ constexpr OptionField kOptionFields[] = {
     Field(
         "write_bursts", 0, 1, 0,
         [](Options& o) -> auto& { return o.write_bursts; }),
+    Field(
+        "loop_appends", 0, 1, 0,
+        [](Options& o) -> auto& { return o.disk.appends; }),
 };
 
 }  // namespace

@@ -54,6 +54,7 @@ void DrawLifecycle(Prng& prng, SwarmOptions& options) {
 SwarmOptions DrawServiceOptions(uint64_t seed) {
   SwarmOptions options = DrawSwarmOptions(seed);
   const uint64_t kind = seed % kWorldKinds;
+  options.disk.appends = seed / kWorldKinds % 2 == 1;
   if ((kind >= 1 && kind <= 7) || IsSlow(options)) return options;
 
   Prng prng = MakeStream(seed, Stream::kServices);

@@ -22,7 +22,8 @@ TEST(ServiceOptionsTest, AShortHuntUsesEveryWorkload) {
   for (const char* name :
        {"peer_streams", "client_streams", "key_api", "key_auth", "bulk_keys",
         "small_tables", "job_files", "http_api", "upgrade_from", "restore",
-        "idle_days", "walk", "containers", "mesh", "write_bursts"}) {
+        "idle_days", "walk", "containers", "mesh", "write_bursts",
+        "loop_appends"}) {
     int64_t sum = 0;
     for (uint64_t seed = 1; seed <= 100; ++seed) {
       sum += FindOptionField(name)->get(DrawServiceOptions(seed));

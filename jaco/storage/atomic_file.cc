@@ -76,8 +76,9 @@ absl::Status MakeDirectory(env::FileSystem& fs, absl::string_view path) {
   return created.ok() ? fs.SyncDirectory(ParentOf(path)) : created;
 }
 
-absl::Status SyncFinally(env::File& file) {
-  absl::Status status = file.Sync();
+absl::Status SyncFinally(env::File& file) { return AsFinal(file.Sync()); }
+
+absl::Status AsFinal(absl::Status status) {
   if (!absl::IsResourceExhausted(status)) return status;
   return MakeError(ErrorCode::kDiskFull, absl::StatusCode::kAborted,
                    status.message());

@@ -40,6 +40,8 @@ absl::Status MakeDirectory(env::FileSystem& fs, absl::string_view path);
 // nobody knows what is durable: the error's code is disk_full, and it is not
 // kResourceExhausted, after which callers try again.
 absl::Status SyncFinally(env::File& file);
+// Converts the status of a sync in the same way.
+absl::Status AsFinal(absl::Status status);
 
 }  // namespace jaco::storage
 

@@ -32,6 +32,12 @@ uint64_t NonZeroEnd(absl::string_view bytes, uint64_t from) {
   return std::max(end, from);
 }
 
+// Returns the size of env::LogAppend::preceding. Only a mark can be unsynced.
+uint64_t PrecedingBytes(uint64_t offset) {
+  const uint64_t synced = offset - std::min(offset, kSyncMarkBytes);
+  return offset - synced + synced % env::LogAppend::kBlockBytes;
+}
+
 void ScanRecords(SegmentScan* scan) {
   uint64_t offset = kSegmentHeaderBytes;
   while (!scan->finished) {
@@ -176,6 +182,7 @@ SegmentWriter::SegmentWriter(std::unique_ptr<env::File> file, uint64_t sequence,
       capacity_(capacity) {}
 
 bool SegmentWriter::Fits(uint64_t record_bytes) const {
+  if (owes_mark_) record_bytes += kSyncMarkBytes;
   return offset_ + record_bytes + kClosingBytes <= capacity_;
 }
 
@@ -185,7 +192,8 @@ uint64_t SegmentWriter::CapacityFor(const LogStart& start,
 }
 
 RecordBuffer& SegmentWriter::NewBatch(size_t size_hint) {
-  batch_.Reset(sequence_, offset_, size_hint);
+  batch_.Reset(sequence_, offset_, size_hint + kSyncMarkBytes);
+  if (owes_mark_) batch_.AddSyncMark();
   return batch_;
 }
 
@@ -195,6 +203,29 @@ absl::Status SegmentWriter::WriteBatch() {
   if (!status.ok()) return status;
   status = WriteMark();
   return absl::IsResourceExhausted(status) ? absl::OkStatus() : status;
+}
+
+bool SegmentWriter::CanAppend(uint64_t record_bytes) const {
+  return Fits(record_bytes) && soiled_ == 0 &&
+         record_bytes + kSyncMarkBytes <= env::LogAppend::kDataBytesMax &&
+         preceding_.size() == PrecedingBytes(offset_);
+}
+
+env::LogAppend SegmentWriter::BeginAppend() const {
+  return {.file = file_.get(),
+          .offset = offset_,
+          .data = batch_.bytes(),
+          .preceding = preceding_,
+          .file_size = capacity_};
+}
+
+void SegmentWriter::EndAppend(bool succeeded) {
+  OnBufferWritten(succeeded);
+  owes_mark_ |= succeeded;
+}
+
+absl::Status SegmentWriter::WriteOwedMark() {
+  return owes_mark_ ? WriteMark() : absl::OkStatus();
 }
 
 absl::Status SegmentWriter::Finish() {
@@ -213,7 +244,8 @@ absl::Status SegmentWriter::Erase() {
 }
 
 absl::Status SegmentWriter::WriteMark() {
-  NewBatch(kSyncMarkBytes).AddSyncMark();
+  batch_.Reset(sequence_, offset_, kSyncMarkBytes);
+  batch_.AddSyncMark();
   return WriteBuffer();
 }
 
@@ -232,13 +264,22 @@ absl::Status SegmentWriter::WriteBuffer() {
   } else {
     status = file_->WriteAt(batch_.offset(), batch_.bytes());
   }
-  if (status.ok()) {
-    offset_ = batch_.end();
-    soiled_ = 0;
-  } else {
-    soiled_ = std::max(soiled_, batch_.end());
-  }
+  OnBufferWritten(status.ok());
   return status;
+}
+
+void SegmentWriter::OnBufferWritten(bool succeeded) {
+  if (!succeeded) {
+    soiled_ = std::max(soiled_, batch_.end());
+    return;
+  }
+  offset_ = batch_.end();
+  soiled_ = 0;
+  owes_mark_ = false;
+  const size_t wanted = PrecedingBytes(offset_);
+  const std::string& bytes = batch_.bytes();
+  preceding_.append(bytes, bytes.size() - std::min(bytes.size(), wanted));
+  preceding_.erase(0, preceding_.size() - std::min(preceding_.size(), wanted));
 }
 
 }  // namespace jaco::storage

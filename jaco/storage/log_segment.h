@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "jaco/env/disk.h"
 #include "jaco/env/file_system.h"
 #include "jaco/storage/log_format.h"
 
@@ -93,11 +94,18 @@ class SegmentWriter {
   // A head and room for this many bytes of records take this capacity.
   static uint64_t CapacityFor(const LogStart& start, uint64_t record_bytes);
 
-  // An empty buffer for records that go to the end.
+  // A buffer for records that go to the end.
   RecordBuffer& NewBatch(size_t size_hint);
   // Writes the batch, syncs, and puts the sync mark behind it. Where that has
   // no room the next one stands for it.
   absl::Status WriteBatch();
+  // Returns true if a batch of this size may go to env::Disk::Append.
+  bool CanAppend(uint64_t record_bytes) const;
+  // WriteBatch in two steps, for such a batch. After a successful append, the
+  // sync mark is owed: it begins the next batch.
+  env::LogAppend BeginAppend() const;
+  void EndAppend(bool succeeded);
+  absl::Status WriteOwedMark();
   // Ends the segment, durably. After kResourceExhausted the end may be there
   // all the same until Erase.
   absl::Status Finish();
@@ -114,6 +122,7 @@ class SegmentWriter {
  private:
   absl::Status WriteHead(const LogStart& start, const raft::HardState& state);
   absl::Status WriteBuffer();
+  void OnBufferWritten(bool succeeded);
   // A mark that is not synced: what stands before it is durable.
   absl::Status WriteMark();
 
@@ -124,6 +133,9 @@ class SegmentWriter {
   // Behind offset_ up to here there may be parts of writes that had no room.
   uint64_t soiled_ = 0;
   RecordBuffer batch_;
+  bool owes_mark_ = false;
+  // See env::LogAppend::preceding. Too short at first in an existing segment.
+  std::string preceding_;
 };
 
 }  // namespace jaco::storage

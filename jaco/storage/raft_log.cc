@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -25,6 +26,14 @@ uint64_t EncodedBytes(const raft::Persist& write) {
     bytes += EntryRecordBytes(*entry);
   }
   return bytes;
+}
+
+// Returns true if `write` affects neither the log start nor the promise.
+bool HasOnlyCommands(const raft::Persist& write) {
+  return !write.hard_state.has_value() && !write.log_start.has_value() &&
+         std::ranges::all_of(write.entries, [](const raft::EntryPtr& entry) {
+           return entry->kind == raft::EntryKind::kCommand;
+         });
 }
 
 raft::EntryId LastOf(const RecoveredLog& log) {
@@ -98,17 +107,53 @@ class SegmentedLog final : public RaftLog {
     return Note(status);
   }
 
+  std::optional<env::LogAppend> BeginAppend(
+      absl::Span<const raft::Persist> writes) override {
+    uint64_t bytes = 0;
+    for (const raft::Persist& write : writes) bytes += EncodedBytes(write);
+    const bool is_promised = unpromised_ == 0 && stored_ == promise_ &&
+                             promise_.hard_state == hard_state_;
+    if (!failed_.ok() || !is_promised || bytes == 0 ||
+        !std::ranges::all_of(writes, HasOnlyCommands) ||
+        !writer_->CanAppend(bytes)) {
+      return std::nullopt;
+    }
+    FillBatch(writes, bytes);
+    return writer_->BeginAppend();
+  }
+
+  absl::Status EndAppend(absl::Status status) override {
+    writer_->EndAppend(status.ok());
+    if (!absl::IsUnavailable(status)) return Note(AsFinal(std::move(status)));
+    ForgetBatch();
+    return status;
+  }
+
+  absl::Status WriteMark() override {
+    return failed_.ok() ? Note(writer_->WriteOwedMark()) : failed_;
+  }
+
+  std::vector<std::unique_ptr<env::File>> HoldSegments(
+      raft::LogIndex index) override {
+    constexpr size_t kHeldMax = 32;
+    std::vector<std::unique_ptr<env::File>> held;
+    for (uint64_t sequence = start_.first_segment;
+         sequence < FirstSegmentAfter(index) && held.size() < kHeldMax;
+         ++sequence) {
+      auto file = fs_.Open(SegmentPath(options_.directory, sequence),
+                           env::OpenMode::kRead);
+      if (file.ok()) held.push_back(*std::move(file));
+    }
+    return held;
+  }
+
   absl::Status CompactTo(const raft::LogStart& start) override {
     if (!failed_.ok()) return failed_;
     if (start.last.index <= start_.raft.last.index) return DropOld();
     JACO_CHECK_MSG(start.last.index <= last_.index, "compaction to entry ",
                    start.last.index.value(), " after entry ",
                    last_.index.value());
-    uint64_t first_needed = start_.first_segment;
-    for (const raft::LogIndex last : last_indexes_) {
-      if (last > start.last.index) break;
-      ++first_needed;
-    }
+    const uint64_t first_needed = FirstSegmentAfter(start.last.index);
     if (first_needed == start_.first_segment) return DropOld();
     // The head of the newest segment says where the log begins, so there has to
     // be a newer one.
@@ -160,6 +205,16 @@ class SegmentedLog final : public RaftLog {
   }
 
  private:
+  // Returns the first segment with an entry after `index`.
+  uint64_t FirstSegmentAfter(raft::LogIndex index) const {
+    uint64_t sequence = start_.first_segment;
+    for (const raft::LogIndex last : last_indexes_) {
+      if (last > index) break;
+      ++sequence;
+    }
+    return sequence;
+  }
+
   // What the next head has to say, if the log ends with `last` then.
   raft::Term RepairAbove(const raft::EntryId& last) const {
     return last.term > start_.repair_above ? raft::Term() : start_.repair_above;
@@ -237,18 +292,20 @@ class SegmentedLog final : public RaftLog {
   }
 
   absl::Status Append(absl::Span<const raft::Persist> writes, uint64_t bytes) {
-    const raft::HardState hard_state = hard_state_;
-    const raft::EntryId last = last_;
-    const raft::LogIndex segment_last = last_indexes_.back();
+    FillBatch(writes, bytes);
+    absl::Status status = Note(writer_->WriteBatch());
+    if (absl::IsResourceExhausted(status)) ForgetBatch();
+    return status;
+  }
+
+  void FillBatch(absl::Span<const raft::Persist> writes, uint64_t bytes) {
+    before_batch_ = {hard_state_, last_, last_indexes_.back()};
     RecordBuffer& batch = writer_->NewBatch(bytes);
     for (const raft::Persist& write : writes) Add(write, batch);
-    absl::Status status = Note(writer_->WriteBatch());
-    if (absl::IsResourceExhausted(status)) {
-      hard_state_ = hard_state;
-      last_ = last;
-      last_indexes_.back() = segment_last;
-    }
-    return status;
+  }
+
+  void ForgetBatch() {
+    std::tie(hard_state_, last_, last_indexes_.back()) = before_batch_;
   }
 
   // The last of `writes` has a log start: the log is that and their hard state
@@ -394,6 +451,7 @@ class SegmentedLog final : public RaftLog {
   std::deque<raft::LogIndex> last_indexes_;
   raft::HardState hard_state_;
   raft::EntryId last_;
+  std::tuple<raft::HardState, raft::EntryId, raft::LogIndex> before_batch_;
   absl::Status failed_;
 };
 
@@ -492,6 +550,7 @@ absl::StatusOr<std::unique_ptr<RaftLog>> RaftLog::Open(
     env::FileSystem& fs, const RaftLogOptions& options,
     RecoveredLog* recovered) {
   absl::Status status = MakeDirectory(fs, options.directory);
+  if (status.ok()) status = fs.AwaitAppends(options.directory);
   if (!status.ok()) return status;
   *recovered = {};
   auto log = std::make_unique<SegmentedLog>(fs, options);

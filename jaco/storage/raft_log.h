@@ -12,19 +12,22 @@
 // The line between them is the sync mark: a small record that is appended right
 // after each successful sync (not itself synced), so damage in front of any
 // mark is corruption. What destroys the last mark of all and records of the
-// write before it as well looks like a torn tail: nothing here can tell.
+// write before it as well looks like a torn tail: nothing here can tell. The
+// mark after EndAppend is written with the next records, or by WriteMark.
 
 #ifndef JACO_STORAGE_RAFT_LOG_H_
 #define JACO_STORAGE_RAFT_LOG_H_
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "jaco/env/disk.h"
 #include "jaco/env/file_system.h"
 #include "jaco/raft/ready.h"
 #include "jaco/raft/types.h"
@@ -105,6 +108,26 @@ class RaftLog {
   // A `log_start` in a write replaces the whole log: after a crash there is
   // either all of it or none.
   virtual absl::Status Write(absl::Span<const raft::Persist> writes) = 0;
+
+  // Write in two steps that do no I/O, for env::Disk::Append. BeginAppend
+  // returns nullopt if `writes` need more than one small append. Otherwise,
+  // call EndAppend with the status of the append before any other method. It
+  // returns what Write would, or kUnavailable if Write must be called instead.
+  virtual std::optional<env::LogAppend> BeginAppend(
+      absl::Span<const raft::Persist> /*writes*/) {
+    return std::nullopt;
+  }
+  virtual absl::Status EndAppend(absl::Status status) { return status; }
+  // Writes the sync mark that EndAppend has left out, if any. Errors are those
+  // of Write.
+  virtual absl::Status WriteMark() { return absl::OkStatus(); }
+
+  // Opens the segments that a compaction to `index` would remove. The slow part
+  // of their removal then happens on the thread that closes these files.
+  virtual std::vector<std::unique_ptr<env::File>> HoldSegments(
+      raft::LogIndex /*index*/) {
+    return {};
+  }
 
   // Entries up to `start`, which were written, are not needed any more. Drops
   // the segments that hold nothing else: the log may go on to begin earlier on

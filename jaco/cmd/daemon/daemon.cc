@@ -47,11 +47,11 @@
 #include "jaco/cmd/etcd_restore/restore_record.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/env/posix/posix_clock.h"
-#include "jaco/env/posix/posix_disk.h"
 #include "jaco/env/posix/posix_entropy.h"
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/env/posix/posix_host.h"
+#include "jaco/env/posix/ring_disk.h"
 #include "jaco/env/posix/spdlog_logger.h"
 #include "jaco/net/api/host_names.h"
 #include "jaco/net/http/http_server.h"
@@ -577,7 +577,7 @@ class Daemon {
                absl::StrCat(absl::Hex(env::DrawSeed(entropy_))), PostToLoop()};
   std::unique_ptr<env::FileLock> lock_;
   env::PosixEventLoop loop_;
-  std::optional<env::PosixDisk> disk_;
+  std::optional<env::RingDisk> disk_;
   std::optional<MeasuredDisk> measured_disk_;
   net::OpenSslPki pki_{&entropy_};
   net::TlsIdentity tls_;

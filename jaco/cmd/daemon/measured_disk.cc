@@ -30,6 +30,16 @@ void MeasuredDisk::Submit(env::Lane lane, Job job, Done done) {
       });
 }
 
+void MeasuredDisk::Append(const env::LogAppend& append, Done done) {
+  next_->Append(append, [this, begun = clock_->Now(),
+                         done = std::move(done)](absl::Status status) mutable {
+    if (!absl::IsUnavailable(status)) {
+      taken_[static_cast<size_t>(env::Lane::kLog)].Add(clock_->Now() - begun);
+    }
+    done(std::move(status));
+  });
+}
+
 // etcd's alert on backend commits looks for a slow disk. A whole flush would
 // trigger it on any disk, because it sorts and merges many megabytes.
 env::PosixFileSystem::SyncObserver MeasuredDisk::KeyStoreObserver(

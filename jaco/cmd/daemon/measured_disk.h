@@ -22,6 +22,8 @@ class MeasuredDisk final : public env::Disk {
       : next_(next), clock_(clock) {}
 
   void Submit(env::Lane lane, Job job, Done done) override;
+  bool CanAppend() const override { return next_->CanAppend(); }
+  void Append(const env::LogAppend& append, Done done) override;
 
   // Returns an observer that measures the syncs of the key store's files. It
   // may outlive this object.

@@ -12,9 +12,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "jaco/env/disk.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/direct_file.h"
 #include "jaco/env/posix/errno_status.h"
 
 namespace jaco::env {
@@ -52,7 +56,7 @@ bool WouldExhaustExt4(const Descriptor& fd, uint64_t bytes) {
   return bytes > blocks * static_cast<uint64_t>(info.f_bsize);
 }
 
-class PosixFile final : public File {
+class PosixFile final : public DirectFile {
  public:
   PosixFile(Descriptor fd, std::string path,
             PosixFileSystem::SyncObserver observer)
@@ -62,6 +66,7 @@ class PosixFile final : public File {
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size,
                                 char* out) override {
+    EndDirect();
     size_t done = 0;
     while (done < size) {
       const ssize_t n = Uninterrupted([&] {
@@ -76,6 +81,7 @@ class PosixFile final : public File {
   }
 
   absl::Status WriteAt(uint64_t offset, absl::string_view data) override {
+    EndDirect();
     StartWriteback();
     dirty_bytes_ += data.size();
     WriteZerosAhead(offset + data.size(), data.size());
@@ -93,6 +99,7 @@ class PosixFile final : public File {
 
   absl::Status Sync() override {
     dirty_bytes_ = 0;
+    if (!allows_direct_.has_value()) allows_direct_ = OverwritesInPlace(fd_);
     const auto began = std::chrono::steady_clock::now();
     absl::Status status =
         Result("sync", Uninterrupted([&] { return fdatasync(fd_.get()); }));
@@ -135,7 +142,32 @@ class PosixFile final : public File {
     return static_cast<uint64_t>(info.st_size);
   }
 
+  // A write in progress keeps the file open, and so keeps the lock that
+  // AwaitAppends waits for.
+  std::optional<Target> BeginDirect(uint64_t end, uint64_t file_size) override {
+    constexpr uint64_t kBlock = LogAppend::kBlockBytes;
+    end = (end + kBlock - 1) / kBlock * kBlock;
+    if (allows_direct_ != true || end > file_size) return std::nullopt;
+    is_direct_ = is_direct_ || (flock(fd_.get(), LOCK_EX | LOCK_NB) == 0 &&
+                                fcntl(fd_.get(), F_SETFL, O_DIRECT) == 0);
+    if (!is_direct_) return std::nullopt;
+    if (end > untouched_) {
+      end = std::min(end + kZerosAheadBytes, file_size / kBlock * kBlock);
+      untouched_ = end;
+    }
+    return Target{fd_.get(), end};
+  }
+
+  const std::string& path() const override { return path_; }
+
  private:
+  void EndDirect() {
+    if (!is_direct_) return;
+    is_direct_ = false;
+    fcntl(fd_.get(), F_SETFL, 0);
+    flock(fd_.get(), LOCK_UN);
+  }
+
   absl::Status Result(absl::string_view operation, int result) const {
     return result == 0 ? absl::OkStatus()
                        : ErrnoStatus(operation, path_, errno);
@@ -156,11 +188,11 @@ class PosixFile final : public File {
   // written behind its `end`, where there are zeros anyway.
   void WriteZerosAhead(uint64_t end, size_t size) {
     static constexpr char kPage[4096] = {};
-    constexpr size_t kAheadBytes = size_t{256} << 10;
     if (end <= untouched_) return;
     untouched_ = (end + sizeof(kPage) - 1) / sizeof(kPage) * sizeof(kPage);
-    if (size > kAheadBytes / 4) return;
-    const uint64_t until = std::min(untouched_ + kAheadBytes, untouched_end_);
+    if (size > kZerosAheadBytes / 4) return;
+    const uint64_t until =
+        std::min(untouched_ + kZerosAheadBytes, untouched_end_);
     // A larger write would get larger pages, which each sync goes through.
     for (; untouched_ + sizeof(kPage) <= until; untouched_ += sizeof(kPage)) {
       if (pwrite(fd_.get(), kPage, sizeof(kPage),
@@ -173,6 +205,8 @@ class PosixFile final : public File {
   Descriptor fd_;
   std::string path_;
   size_t dirty_bytes_ = 0;
+  std::optional<bool> allows_direct_;  // Known after the first sync.
+  bool is_direct_ = false;
   // This range was preallocated, and nothing was written there since.
   uint64_t untouched_ = 0;
   uint64_t untouched_end_ = 0;
@@ -292,6 +326,21 @@ absl::StatusOr<std::unique_ptr<FileLock>> PosixFileSystem::Lock(
     return ErrnoStatus("lock", path, errno);
   }
   return std::make_unique<PosixFileLock>(*std::move(fd));
+}
+
+absl::Status PosixFileSystem::AwaitAppends(absl::string_view directory) {
+  const auto names = List(directory);
+  if (!names.ok()) return names.status();
+  for (const std::string& name : *names) {
+    const std::string path = absl::StrCat(directory, "/", name);
+    const auto fd = OpenDescriptor(path, O_RDONLY | O_NONBLOCK);
+    // The caller gets the same error if it needs the file.
+    if (!fd.ok() || !OverwritesInPlace(*fd)) continue;
+    if (Uninterrupted([&] { return flock(fd->get(), LOCK_SH); }) != 0) {
+      return ErrnoStatus("lock", path, errno);
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace jaco::env

@@ -34,6 +34,7 @@ class PosixFileSystem final : public FileSystem {
   absl::Status SyncDirectory(absl::string_view directory) override;
   absl::StatusOr<std::unique_ptr<FileLock>> Lock(
       absl::string_view path) override;
+  absl::Status AwaitAppends(absl::string_view directory) override;
 
  private:
   SyncObserver observer_;

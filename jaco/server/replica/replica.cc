@@ -84,6 +84,7 @@ Replica::~Replica() {
 }
 
 void Replica::CancelTimers() {
+  log_writer_.Stop();
   for (env::TimerId timer : {timer_, expiry_timer_, retry_timer_, read_timer_,
                              member_quorum_timer_}) {
     env_.loop->Cancel(timer);
@@ -223,10 +224,8 @@ void Replica::SubmitWrites() {
   if (writing_ || writes_.empty()) return;
   writing_ = true;
   auto batch = std::make_shared<Batch>(TakeBatch());
-  env_.disk->Submit(
-      env::Lane::kLog,
-      [log = log_, batch](env::FileSystem&) { return log->Write(*batch); },
-      [this, batch](absl::Status status) { OnWritten(*batch, status); });
+  log_writer_.Write(
+      batch, [this, batch](absl::Status status) { OnWritten(*batch, status); });
 }
 
 void Replica::OnWritten(Batch& batch, const absl::Status& status) {

@@ -28,6 +28,7 @@
 #include "jaco/server/replica/clone_detector.h"
 #include "jaco/server/replica/forwarder.h"
 #include "jaco/server/replica/leadership_transfer.h"
+#include "jaco/server/replica/log_writer.h"
 #include "jaco/server/replica/replica_limits.h"
 #include "jaco/server/replica/snapshots.h"
 #include "jaco/server/replica/state_store_writer.h"
@@ -311,6 +312,8 @@ class Replica final : public env::FrameReceiver {
   bool dismissed_ = false;
   Instant noticed_;  // when the last notice left
 
+  LogWriter log_writer_{env_, log_,
+                        [this](const absl::Status& status) { Fail(status); }};
   Batch writes_;  // not yet submitted
   bool writing_ = false;
   bool disk_full_ = false;

@@ -24,6 +24,31 @@ void SimDisk::Submit(env::Lane lane, Job job, Done done) {
   if (state.waiting.size() == 1) StartNext(lane);
 }
 
+bool SimDisk::CanAppend() const {
+  const LaneState& state = lanes_[static_cast<int>(env::Lane::kLog)];
+  return options_.appends && state.waiting.empty() && state.finished.empty();
+}
+
+void SimDisk::Append(const env::LogAppend& append, Done done) {
+  JACO_CHECK(CanAppend());
+  LaneState& state = StateOf(env::Lane::kLog);
+  state.appending = true;
+  const size_t all = append.data.size();
+  const size_t size = state.prng.Chance(1, 64) ? state.prng.Below(all) : all;
+  Submit(
+      env::Lane::kLog,
+      [append, size](env::FileSystem&) {
+        absl::Status status =
+            append.file->WriteAt(append.offset, append.data.substr(0, size));
+        if (status.ok() && size == append.data.size()) {
+          return append.file->Sync();
+        }
+        if (!status.ok() && !absl::IsResourceExhausted(status)) return status;
+        return absl::UnavailableError("the append is incomplete");
+      },
+      std::move(done));
+}
+
 void SimDisk::StallUntil(Instant until) {
   for (int i = 0; i < env::kLaneCount; ++i) {
     StallUntil(static_cast<env::Lane>(i), until);
@@ -41,7 +66,7 @@ void SimDisk::EndStall() {
     LaneState& state = StateOf(lane);
     if (state.stalled_until <= queue_.now()) continue;
     state.stalled_until = queue_.now();
-    if (state.waiting.empty()) continue;
+    if (state.waiting.empty() || state.AwaitsDone()) continue;
     queue_.Cancel(state.next_job);
     StartNext(lane);
   }
@@ -49,6 +74,7 @@ void SimDisk::EndStall() {
 
 void SimDisk::StartNext(env::Lane lane) {
   LaneState& state = StateOf(lane);
+  if (state.AwaitsDone()) return;
   const Duration latency =
       options_.job_base + state.prng.Tail(options_.job_tail);
   const Instant when = std::max(queue_.now(), state.stalled_until) + latency;
@@ -75,8 +101,12 @@ void SimDisk::RunJob(env::Lane lane) {
 }
 
 void SimDisk::RunDone(env::Lane lane) {
-  auto [done, status] = std::move(StateOf(lane).finished.front());
-  StateOf(lane).finished.pop_front();
+  LaneState& state = StateOf(lane);
+  auto [done, status] = std::move(state.finished.front());
+  state.finished.pop_front();
+  if (std::exchange(state.appending, false) && !state.waiting.empty()) {
+    StartNext(lane);
+  }
   std::move(done)(std::move(status));
 }
 

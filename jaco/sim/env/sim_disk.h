@@ -23,6 +23,8 @@ struct DiskOptions {
   // From then until `done` runs: a crash in between leaves work that its owner
   // never hears of.
   Duration done_tail = Microseconds(2);
+  // Whether the disk supports env::Disk::Append.
+  bool appends = false;
 };
 
 // The disk of one incarnation. Work that is pending when it is destroyed is
@@ -33,6 +35,9 @@ class SimDisk final : public env::Disk {
           const DiskOptions& options, Prng prng);
 
   void Submit(env::Lane lane, Job job, Done done) override;
+  bool CanAppend() const override;
+  // Now and then writes only a part, and fails with kUnavailable.
+  void Append(const env::LogAppend& append, Done done) override;
 
   // Shows when jobs are asked for; `trace` outlives the disk.
   void ShowIn(Trace& trace) { trace_ = &trace; }
@@ -56,6 +61,9 @@ class SimDisk final : public env::Disk {
     Instant last_done;
     Instant stalled_until;
     EventId next_job = 0;
+    bool appending = false;
+
+    bool AwaitsDone() const { return appending && !finished.empty(); }
   };
 
   LaneState& StateOf(env::Lane lane) { return lanes_[static_cast<int>(lane)]; }

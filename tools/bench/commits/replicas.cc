@@ -10,9 +10,9 @@
 #include "jaco/base/check.h"
 #include "jaco/base/logger.h"
 #include "jaco/env/posix/posix_clock.h"
-#include "jaco/env/posix/posix_disk.h"
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/posix_file_system.h"
+#include "jaco/env/posix/ring_disk.h"
 #include "jaco/net/peer/peer_transport.h"
 #include "jaco/server/replica/replica.h"
 #include "jaco/storage/raft_log.h"
@@ -72,7 +72,7 @@ class Member {
   env::PosixClock clock_;
   env::PosixFileSystem files_;
   env::PosixEventLoop loop_;
-  env::PosixDisk disk_{&loop_, &files_};
+  env::RingDisk disk_{&loop_, &files_};
   net::PeerTransport transport_;
   IdleMachine machine_;
   std::optional<server::Replica> replica_;

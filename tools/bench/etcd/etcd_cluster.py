@@ -69,7 +69,9 @@ class Member:
     if self._delayed:
       self._command = [
           'strace', '-f', '--seccomp-bpf', '-qq', '-o', '/dev/null',
-          '-e', 'trace=fdatasync,fsync',
+          '-e', 'trace=fdatasync,fsync,io_uring_setup',
+          # Writes through io_uring would escape the delay.
+          '-e', 'inject=io_uring_setup:error=ENOSYS',
           '-e', 'inject=fdatasync,fsync:delay_exit=%d' % setup.disk_delay_us,
       ] + self._command
     self._process: typing.Optional[subprocess.Popen[bytes]] = None
