@@ -41,6 +41,20 @@ absl::Status ExportVerifier::Add(ChunkReader chunk) {
   return chunk.end().empty() ? Finish(chunk.header()) : absl::OkStatus();
 }
 
+absl::Status ExportVerifier::AddDatabase(const Header& header, KvDatabase& db) {
+  for (int i = 0; i < kFamilies; ++i) {
+    const auto family = static_cast<Family>(i);
+    const auto rows =
+        db.Iterate(family, std::nullopt, nullptr, IteratorUse::kOnePass);
+    for (rows->Seek(""); rows->Valid(); rows->Next()) {
+      AddRow(header, {family, rows->key(), rows->value()});
+    }
+    const absl::Status status = db.StatusOf(*rows);
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
 void ExportVerifier::AddRow(const Header& header, const ChunkRow& row) {
   bool well_formed = true;
   switch (row.family) {

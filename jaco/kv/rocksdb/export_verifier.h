@@ -20,6 +20,7 @@
 #include "jaco/kv/mvcc/hash_sum.h"
 #include "jaco/kv/rocksdb/metadata_digest.h"
 #include "jaco/kv/rocksdb/rocksdb_store_chunk.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 
 namespace jaco::kv {
@@ -37,9 +38,11 @@ class ExportVerifier {
   // the export is incomplete. The message names the incomplete part.
   absl::Status Add(ChunkReader chunk);
 
-  // Adds one row of a store at `header`. An import that resumes after a restart
-  // uses this for the rows that it already has.
-  void AddRow(const Header& header, const ChunkRow& row);
+  // Adds all rows of `db`, which belong to a store at `header`. Returns only
+  // read errors.
+  absl::Status AddDatabase(const Header& header, KvDatabase& db);
+  // Returns kDataLoss unless the rows so far are a complete store.
+  absl::Status Finish(const Header& header) const;
 
  private:
   // The changes that a column family lists.
@@ -50,11 +53,11 @@ class ExportVerifier {
     void Add(const Header& header, absl::string_view key, Place place);
   };
 
+  void AddRow(const Header& header, const ChunkRow& row);
   void AddMeta(absl::string_view key, absl::string_view value);
   bool AddLatest(absl::string_view key, absl::string_view value);
   bool AddHistory(const Header& header, const ChunkRow& row);
   bool AddIndex(const Header& header, absl::string_view key);
-  absl::Status Finish(const Header& header) const;
 
   uint64_t malformed_rows_ = 0;
   MetadataDigest metadata_;

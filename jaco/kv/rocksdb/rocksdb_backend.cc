@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/file_transfer.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_export.h"
 #include "jaco/raft/types.h"
@@ -51,8 +52,8 @@ class DiskReceiver final : public KvSnapshotSink {
 
 class RocksDbBackend final : public Backend {
  public:
-  explicit RocksDbBackend(std::unique_ptr<RocksDbStore> rows)
-      : rows_(std::move(rows)) {}
+  RocksDbBackend(env::FileSystem& fs, std::unique_ptr<RocksDbStore> rows)
+      : fs_(fs), rows_(std::move(rows)) {}
 
   Store& rows() override { return *rows_; }
   bool HasRoom() const override { return rows_->HasRoom(); }
@@ -81,8 +82,13 @@ class RocksDbBackend final : public Backend {
   absl::StatusOr<std::shared_ptr<KvSnapshot>> Copy() override {
     return std::make_shared<DiskCopy>(rows_->BeginExport());
   }
+  absl::StatusOr<std::shared_ptr<KvSnapshot>> CopyFiles() override {
+    std::shared_ptr<KvSnapshot> files = rows_->ExportFiles(fs_);
+    return files != nullptr ? std::move(files) : Copy();
+  }
 
  private:
+  env::FileSystem& fs_;
   const std::unique_ptr<RocksDbStore> rows_;
 };
 
@@ -94,13 +100,17 @@ BackendFactory RocksDbBackendFactory(const RocksDbStoreOptions& options) {
       -> absl::StatusOr<std::unique_ptr<Backend>> {
     auto rows = RocksDbStore::Open(fs, directory, options);
     if (!rows.ok()) return rows.status();
-    return std::make_unique<RocksDbBackend>(*std::move(rows));
+    return std::make_unique<RocksDbBackend>(fs, *std::move(rows));
   };
   format.receive = [options](env::FileSystem& fs, const std::string& directory)
       -> absl::StatusOr<std::unique_ptr<KvSnapshotSink>> {
     auto rows = StoreImport::Open(fs, directory, options.db);
     if (!rows.ok()) return rows.status();
     return std::make_unique<DiskReceiver>(*std::move(rows));
+  };
+  format.receive_files = [options](env::FileSystem& fs,
+                                   const std::string& directory) {
+    return ReceiveFiles(fs, directory, options.db);
   };
   format.check_before_open = &KvDatabase::CheckBeforeOpen;
   // Require space for two flushes, because new files are written before the

@@ -20,6 +20,7 @@
 #include "jaco/base/check.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/mvcc/content_digest.h"
+#include "jaco/kv/rocksdb/file_transfer.h"
 #include "jaco/kv/rocksdb/metadata_digest.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_export.h"
@@ -376,6 +377,11 @@ std::shared_ptr<StoreExport> RocksDbStore::BeginExport() {
   JACO_CHECK(!flushing());
   exports_.push_back(std::make_shared<StoreExport>(db_, stored_));
   return exports_.back();
+}
+
+std::shared_ptr<KvSnapshot> RocksDbStore::ExportFiles(env::FileSystem& fs) {
+  JACO_CHECK(!flushing());
+  return SendFiles(fs, *db_, stored_);
 }
 
 std::vector<std::shared_ptr<StoreExport>> RocksDbStore::TakeEndedExports() {

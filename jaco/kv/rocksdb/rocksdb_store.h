@@ -40,6 +40,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_layer.h"
 #include "jaco/kv/rocksdb/rocksdb_store_scan.h"
 #include "jaco/kv/rocksdb/row_cache.h"
+#include "jaco/kv/store/backend.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
 
@@ -107,6 +108,8 @@ class RocksDbStore final : public Store {
   // to get a newer state. Requires !flushing(). The export may outlive the
   // store.
   std::shared_ptr<StoreExport> BeginExport();
+  // The same as files, or nullptr; see SendFiles.
+  std::shared_ptr<KvSnapshot> ExportFiles(env::FileSystem& fs);
 
   // See the methods with the same names in `Backend`.
   bool HasInMemory(absl::Span<const absl::string_view> keys, size_t bytes_max);

@@ -59,6 +59,8 @@ struct KvDatabaseSizes {
   size_t ingest_bytes = size_t{4} << 20;
   // A chunk of an export ends with the row that reaches this size.
   size_t export_chunk_bytes = size_t{1} << 20;
+  // The minimum size of a store that is sent to other servers as files.
+  uint64_t send_files_bytes = uint64_t{32} << 20;
 };
 
 struct KvDatabaseOptions {

@@ -178,20 +178,7 @@ absl::Status StoreImport::ReadProgress() {
     return db_->Damage("the progress of an import cannot be read");
   }
   header_ = *header;
-  return VerifySavedRows();
-}
-
-absl::Status StoreImport::VerifySavedRows() {
-  for (int i = 0; i < kFamilies; ++i) {
-    const auto family = static_cast<Family>(i);
-    const auto rows = db_->Iterate(family);
-    for (rows->Seek(""); rows->Valid(); rows->Next()) {
-      verifier_.AddRow(header_, {family, rows->key(), rows->value()});
-    }
-    const absl::Status status = db_->StatusOf(*rows);
-    if (!status.ok()) return status;
-  }
-  return absl::OkStatus();
+  return verifier_.AddDatabase(header_, *db_);
 }
 
 absl::Status StoreImport::Add(absl::string_view chunk) {

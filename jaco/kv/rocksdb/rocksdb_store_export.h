@@ -114,8 +114,6 @@ class StoreImport {
  private:
   explicit StoreImport(std::unique_ptr<KvDatabase> db);
   absl::Status ReadProgress();
-  // Feeds `verifier_` the rows that were imported before a restart.
-  absl::Status VerifySavedRows();
 
   const std::unique_ptr<KvDatabase> db_;
   // Holds the rows added since the last `Save`; nullptr if there are none.

@@ -35,6 +35,8 @@ class KvSnapshot {
 
   // Returns the last log index that the snapshot includes.
   virtual raft::LogIndex applied() const = 0;
+  // Returns true if the chunks are for BackendFactory::receive_files.
+  virtual bool has_files() const { return false; }
   // Returns the chunk that starts at `position`, which is "" or a value of
   // KvSnapshotSink::position(). Returns kInvalidArgument for any other
   // position, and propagates errors from the store.
@@ -105,6 +107,10 @@ class Backend {
   // Returns a snapshot of the store as of durable(). Requires !flushing().
   // Propagates errors from the store.
   virtual absl::StatusOr<std::shared_ptr<KvSnapshot>> Copy() = 0;
+  // Like `Copy`, but the snapshot may consist of the backend's files.
+  virtual absl::StatusOr<std::shared_ptr<KvSnapshot>> CopyFiles() {
+    return Copy();
+  }
 
   // Returns the paths of the RocksDB table files that currently hold the rows.
   virtual std::vector<std::string> TableFiles() const { return {}; }
@@ -131,6 +137,9 @@ struct BackendFactory {
   std::function<absl::StatusOr<std::unique_ptr<KvSnapshotSink>>(
       env::FileSystem&, const std::string& directory)>
       receive;
+  // Like `receive`, but for a snapshot of files, which cannot be resumed.
+  // `directory` must not exist. Null if the backend does not support this.
+  decltype(receive) receive_files = nullptr;
   // Checks whether it is safe to call `open`, which could delete intact files
   // of a corrupt store. Returns a DamageError if the store in `directory` has
   // table files, but is too corrupt to open or would open at an index before

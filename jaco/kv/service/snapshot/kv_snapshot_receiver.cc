@@ -16,6 +16,7 @@ void KvSnapshotReceiver::Want(raft::LogIndex least) {
     return;
   }
   in_progress_ = true;
+  accepts_files_ = factory_.receive_files != nullptr;
   least_ = least;
   copy_ = 0;
   env_.logger->Write(LogLevel::kInfo, "keys",
@@ -62,19 +63,20 @@ void KvSnapshotReceiver::Run(Job job) {
 
 void KvSnapshotReceiver::StartOver() {
   Abandon();
+  accepts_files_ = false;
   copy_ = 0;
   Open(/*restart=*/true);
 }
 
 // Opens the receiver. Resumes a partial transfer unless `restart` is true.
-void KvSnapshotReceiver::Open(bool restart) {
-  Run([dir = dir_, factory = factory_, restart](env::FileSystem& fs,
-                                                Target& target) {
+void KvSnapshotReceiver::Open(bool restart, bool for_files) {
+  const auto& receive = for_files ? factory_.receive_files : factory_.receive;
+  Run([dir = dir_, receive, restart](env::FileSystem& fs, Target& target) {
     target.receiver = nullptr;
     const absl::Status cleared =
         restart ? dir.ClearReceived(fs) : absl::OkStatus();
     if (!cleared.ok()) return cleared;
-    auto receiver = factory.receive(fs, dir.received());
+    auto receiver = receive(fs, dir.received());
     if (!receiver.ok()) return receiver.status();
     target.receiver = *std::move(receiver);
     return absl::OkStatus();
@@ -129,6 +131,7 @@ void KvSnapshotReceiver::Ask() {
   call.set_copy(copy_);
   call.set_position(*next_);
   call.set_least(least_.value());
+  call.set_accepts_files(accepts_files_ && next_->empty());
   hooks_.ask(std::move(call), [this, generation = generation_](
                                   absl::StatusOr<FetchReply> reply) {
     if (generation != generation_) return;
@@ -145,6 +148,9 @@ void KvSnapshotReceiver::Add(FetchReply reply) {
     JACO_RARE("kv: a chunk arrives before the previous one is written");
   asking_ = false;
   next_.reset();
+  if (std::exchange(accepts_files_, false) && reply.has_files()) {
+    Open(/*restart=*/true, /*for_files=*/true);
+  }
   if (!reply.next().empty()) next_ = reply.next();
   copy_ = reply.copy();
   applied_ = raft::LogIndex(reply.applied());

@@ -1,7 +1,8 @@
 // Downloads a snapshot of the leader's key store, for a server that cannot
 // catch up from the Raft log. It fetches further chunks while it writes earlier
 // ones. The transfer resumes after a broken connection and, if the backend
-// supports it, after a restart.
+// supports it, after a restart. Only the first attempt accepts a snapshot of
+// files, which is faster but does not survive a restart.
 
 #ifndef JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_RECEIVER_H_
 #define JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_RECEIVER_H_
@@ -73,7 +74,7 @@ class KvSnapshotReceiver {
   };
   using Job = absl::AnyInvocable<absl::Status(env::FileSystem&, Target&)>;
 
-  void Open(bool restart);
+  void Open(bool restart, bool for_files = false);
   void Ask();
   void AskAhead();
   // Ignores the requests and jobs that are in progress.
@@ -91,6 +92,7 @@ class KvSnapshotReceiver {
   Hooks hooks_;
   bool in_progress_ = false;
   bool lacks_space_ = false;
+  bool accepts_files_ = false;
   // The current backoff; 0 if the disk has not been full.
   Duration space_retry_;
   uint64_t generation_ = 0;  // Replies for earlier generations are ignored.

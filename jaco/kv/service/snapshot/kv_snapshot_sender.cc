@@ -24,10 +24,12 @@ void KvSnapshotSender::Serve(FetchCall call, Done done) {
   }
   for (const auto& [id, kept] : kept_) {
     if (kept.copy->applied().value() < call.least()) continue;
+    if (kept.copy->has_files() && !call.accepts_files()) continue;
     return Read(id, std::move(call), std::move(done));
   }
   const raft::LogIndex least(call.least());
-  make_(least,
+  const bool accepts_files = call.accepts_files();
+  make_(least, accepts_files,
         [this, call = std::move(call), done = std::move(done)](
             absl::StatusOr<std::shared_ptr<kv::KvSnapshot>> copy) mutable {
           if (!copy.ok()) return done(copy.status());
@@ -65,6 +67,7 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
   auto reply = std::make_shared<FetchReply>();
   reply->set_copy(id);
   reply->set_applied(kept->second.copy->applied().value());
+  reply->set_has_files(kept->second.copy->has_files());
   const uint64_t position = Murmur3(call.position()).low;
   env_.disk->Submit(
       env::Lane::kSnapshot,

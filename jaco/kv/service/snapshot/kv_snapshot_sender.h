@@ -36,9 +36,10 @@ class KvSnapshotSender {
   // `make` creates a snapshot that includes at least the given log index.
   // `failed` is called when a snapshot cannot be read, which means that the
   // store is unreadable too.
-  KvSnapshotSender(const env::Environment& environment,
-                   absl::AnyInvocable<void(raft::LogIndex, Made)> make,
-                   absl::AnyInvocable<void(const absl::Status&)> failed)
+  KvSnapshotSender(
+      const env::Environment& environment,
+      absl::AnyInvocable<void(raft::LogIndex, bool accepts_files, Made)> make,
+      absl::AnyInvocable<void(const absl::Status&)> failed)
       : env_(environment), make_(std::move(make)), failed_(std::move(failed)) {}
   ~KvSnapshotSender() { Clear(); }
 
@@ -66,7 +67,7 @@ class KvSnapshotSender {
   void ForgetUnused();
 
   const env::Environment env_;
-  absl::AnyInvocable<void(raft::LogIndex, Made)> make_;
+  absl::AnyInvocable<void(raft::LogIndex, bool accepts_files, Made)> make_;
   absl::AnyInvocable<void(const absl::Status&)> failed_;
   uint64_t generation_ = 0;  // The number of calls to `Clear`.
   std::map<uint64_t, Kept> kept_;

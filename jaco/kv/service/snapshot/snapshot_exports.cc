@@ -23,8 +23,9 @@ SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
       on_corruption_(*on_corruption),
       sender_(
           env_,
-          [this](raft::LogIndex least, KvSnapshotSender::Made made) {
-            TakeSnapshot(least, std::move(made));
+          [this](raft::LogIndex least, bool accepts_files,
+                 KvSnapshotSender::Made made) {
+            TakeSnapshot(least, accepts_files, std::move(made));
           },
           [this](const absl::Status& status) { OnUnreadable(status); }) {}
 
@@ -44,7 +45,7 @@ void SnapshotExports::ServeFetch(FetchCall call, ProposeDone done) {
 void SnapshotExports::Archive(std::string head,
                               Reply<std::shared_ptr<ByteSource>> reply) {
   TakeSnapshot(
-      node_->state().applied(),
+      node_->state().applied(), /*accepts_files=*/false,
       [this, head = std::move(head), reply = std::move(reply)](
           absl::StatusOr<std::shared_ptr<kv::KvSnapshot>> snapshot) mutable {
         if (!snapshot.ok()) return reply(snapshot.status());
@@ -60,13 +61,14 @@ void SnapshotExports::Archive(std::string head,
       });
 }
 
-void SnapshotExports::TakeSnapshot(raft::LogIndex least,
+void SnapshotExports::TakeSnapshot(raft::LogIndex least, bool accepts_files,
                                    KvSnapshotSender::Made made) {
   using Snapshot = std::shared_ptr<kv::KvSnapshot>;
   auto read = MakePendingRead<Snapshot>(
-      [](ReadContext store,
-         int64_t) -> absl::StatusOr<std::optional<Snapshot>> {
-        absl::StatusOr<Snapshot> snapshot = store.backend.Copy();
+      [accepts_files](ReadContext store,
+                      int64_t) -> absl::StatusOr<std::optional<Snapshot>> {
+        absl::StatusOr<Snapshot> snapshot =
+            accepts_files ? store.backend.CopyFiles() : store.backend.Copy();
         if (!snapshot.ok()) return snapshot.status();
         return *std::move(snapshot);
       },

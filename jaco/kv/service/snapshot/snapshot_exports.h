@@ -42,7 +42,8 @@ class SnapshotExports {
   void CloseAll(absl::AnyInvocable<void()> closed);
 
  private:
-  void TakeSnapshot(raft::LogIndex least, KvSnapshotSender::Made made);
+  void TakeSnapshot(raft::LogIndex least, bool accepts_files,
+                    KvSnapshotSender::Made made);
   void OnUnreadable(const absl::Status& status);
 
   Node* const node_;

@@ -1,0 +1,208 @@
+#include "jaco/kv/rocksdb/file_transfer.h"
+
+#include <rocksdb/db.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/endian.h"
+#include "jaco/base/rare.h"
+#include "jaco/kv/rocksdb/export_verifier.h"
+#include "jaco/kv/rocksdb/rocksdb_store_chunk.h"
+#include "jaco/kv/rocksdb/rocksdb_store_export.h"
+#include "jaco/storage/atomic_file.h"
+
+namespace jaco::kv {
+namespace {
+
+constexpr absl::string_view kManifestPrefix = "MANIFEST-";
+// Each file of a snapshot takes a file descriptor.
+constexpr size_t kSentFilesMax = 512;
+
+bool IsTableOrManifest(absl::string_view name) {
+  constexpr size_t kDigitsMax = 20;
+  return (absl::ConsumeSuffix(&name, ".sst") ||
+          absl::ConsumePrefix(&name, kManifestPrefix)) &&
+         !name.empty() && name.size() <= kDigitsMax &&
+         std::ranges::all_of(name, absl::ascii_isdigit);
+}
+
+struct SentFile {
+  std::string name;
+  std::unique_ptr<env::File> file;
+  uint64_t size = 0;
+};
+
+class FileSnapshot final : public KvSnapshot {
+ public:
+  FileSnapshot(const Header& header, std::vector<SentFile> files,
+               size_t chunk_bytes)
+      : header_(header), files_(std::move(files)), chunk_bytes_(chunk_bytes) {}
+
+  raft::LogIndex applied() const override { return header_.applied; }
+  bool has_files() const override { return true; }
+  std::string After(absl::string_view chunk) const override {
+    return EndOfChunk(chunk);
+  }
+
+  absl::StatusOr<std::string> Read(absl::string_view position) override {
+    ByteReader reader(position);
+    const uint64_t index = position.empty() ? 0 : reader.Read<uint64_t>();
+    const uint64_t offset = position.empty() ? 0 : reader.Read<uint64_t>();
+    if (!reader.AtEnd() || index >= files_.size() ||
+        offset >= files_[index].size) {
+      return absl::InvalidArgumentError("invalid export position");
+    }
+    const auto& [name, file, size] = files_[index];
+    piece_.resize(std::min<uint64_t>(chunk_bytes_, size - offset));
+    if (file->ReadAt(offset, piece_.size(), piece_.data()).value_or(0) !=
+        piece_.size()) {
+      return absl::InvalidArgumentError(absl::StrCat("cannot read ", name));
+    }
+    ChunkBuilder chunk(header_, position);
+    chunk.Add({Family::kMeta, name, piece_});
+    const uint64_t end = offset + piece_.size();
+    return chunk.Finish(end < size ? PositionOf(index, end)
+                                   : PositionOf(index + 1, 0));
+  }
+
+ private:
+  std::string PositionOf(uint64_t index, uint64_t offset) const {
+    std::string position;
+    if (index == files_.size()) return position;
+    AppendLittleEndian(index, &position);
+    AppendLittleEndian(offset, &position);
+    return position;
+  }
+
+  const Header header_;
+  const std::vector<SentFile> files_;
+  const size_t chunk_bytes_;
+  std::string piece_;
+};
+
+class FileSink final : public KvSnapshotSink {
+ public:
+  FileSink(env::FileSystem& fs, std::string directory,
+           const KvDatabaseOptions& options)
+      : fs_(fs), directory_(std::move(directory)), options_(options) {}
+
+  std::string position() const override { return position_; }
+  bool done() const override { return done_; }
+
+  absl::Status Add(absl::string_view chunk) override {
+    std::optional<ChunkReader> reader = ChunkReader::Open(chunk);
+    if (!reader.has_value() || done_ || reader->begin() != position_) {
+      return absl::InvalidArgumentError("the import chunk is out of order");
+    }
+    const std::optional<ChunkRow> piece = reader->Next();
+    if (!piece.has_value() || !reader->AtEnd() ||
+        !IsTableOrManifest(piece->key)) {
+      return absl::InvalidArgumentError("the chunk is not a piece of a file");
+    }
+    absl::Status status = Append(piece->key, piece->value);
+    position_ = std::string(reader->end());
+    if (!status.ok() || !position_.empty()) return status;
+    // The manifest is the last file.
+    status = Append("CURRENT", absl::StrCat(name_, "\n"));
+    if (status.ok()) status = file_->Sync();
+    if (status.ok()) status = fs_.SyncDirectory(directory_);
+    if (!status.ok()) return status;
+    status = Verify(reader->header());
+    done_ = status.ok();
+    if (done_ || absl::IsResourceExhausted(status)) return status;
+    return absl::InvalidArgumentError(status.message());
+  }
+
+ private:
+  // Syncs the previous file if `name` is a new one.
+  absl::Status Append(absl::string_view name, absl::string_view bytes) {
+    if (name != name_) {
+      absl::Status synced = file_ == nullptr ? absl::OkStatus() : file_->Sync();
+      if (!synced.ok()) return synced;
+      auto file = fs_.Open(absl::StrCat(directory_, "/", name),
+                           env::OpenMode::kCreateTruncate);
+      if (!file.ok()) return file.status();
+      file_ = *std::move(file);
+      name_ = std::string(name);
+      size_ = 0;
+    }
+    return file_->WriteAt(std::exchange(size_, size_ + bytes.size()), bytes);
+  }
+
+  absl::Status Verify(const Header& header) const {
+    const auto opened = KvDatabase::Open(fs_, directory_, options_);
+    if (!opened.ok()) return opened.status();
+    KvDatabase& db = **opened;
+    const absl::StatusOr<Header> found = db.ReadHeader();
+    if (!found.ok()) return found.status();
+    if (*found != header) return db.Damage("it is at another log index");
+    // The scan of the rows does not read the filter blocks.
+    absl::Status status = db.Translate(db.db().VerifyChecksum());
+    ExportVerifier verifier;
+    if (status.ok()) status = verifier.AddDatabase(header, db);
+    return status.ok() ? verifier.Finish(header) : status;
+  }
+
+  env::FileSystem& fs_;
+  const std::string directory_;
+  const KvDatabaseOptions options_;
+  std::string position_;
+  bool done_ = false;
+  // The file that is being received.
+  std::string name_;
+  std::unique_ptr<env::File> file_;
+  uint64_t size_ = 0;
+};
+
+}  // namespace
+
+std::shared_ptr<KvSnapshot> SendFiles(env::FileSystem& fs, KvDatabase& db,
+                                      const Header& header) {
+  std::vector<std::string> paths;
+  // A compaction may append to the manifest at any time.
+  uint64_t manifest_bytes = 0;
+  if (db.bytes() < db.sizes().send_files_bytes ||
+      !db.db()
+           .GetLiveFiles(paths, &manifest_bytes, /*flush_memtable=*/false)
+           .ok() ||
+      paths.size() > kSentFilesMax) {
+    return nullptr;
+  }
+  std::ranges::sort(paths);
+  std::vector<SentFile> files;
+  for (const std::string& path : paths) {
+    const absl::string_view name = absl::StripPrefix(path, "/");
+    if (!IsTableOrManifest(name)) continue;
+    auto file = fs.Open(db.db().GetName() + path, env::OpenMode::kRead);
+    if (!file.ok()) return nullptr;
+    const absl::StatusOr<uint64_t> size =
+        absl::StartsWith(name, kManifestPrefix) ? manifest_bytes
+                                                : (*file)->Size();
+    if (!size.ok()) return nullptr;
+    files.push_back({std::string(name), *std::move(file), *size});
+  }
+  JACO_RARE("store: a snapshot is sent as files");
+  return std::make_shared<FileSnapshot>(header, std::move(files),
+                                        db.sizes().export_chunk_bytes);
+}
+
+absl::StatusOr<std::unique_ptr<KvSnapshotSink>> ReceiveFiles(
+    env::FileSystem& fs, const std::string& directory,
+    const KvDatabaseOptions& options) {
+  const absl::Status status = storage::MakeDirectory(fs, directory);
+  if (!status.ok()) return status;
+  return std::make_unique<FileSink>(fs, directory, options);
+}
+
+}  // namespace jaco::kv
