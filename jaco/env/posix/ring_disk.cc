@@ -62,7 +62,7 @@ class RingDisk::Ring {
     JACO_CHECK(size_ <= blocks_.size());
     char* next = std::ranges::copy(append.preceding, blocks_.data()).out;
     next = std::ranges::copy(append.data, next).out;
-    std::fill(next, blocks_.data() + size_, 0);
+    std::fill(next, blocks_.data() + size_, '\0');
     io_uring_sqe* const request = io_uring_get_sqe(&ring_);
     io_uring_prep_write(request, target->descriptor, blocks_.data(), size_,
                         begin);

@@ -38,13 +38,12 @@ absl::Status ReadNewest(env::FileSystem& fs,
   return status;
 }
 
-// Many entries would hold the loop up for milliseconds.
-void Free(env::Disk& disk, std::vector<raft::EntryPtr> entries) {
-  constexpr size_t kFewMax = 10'000;
-  if (entries.size() <= kFewMax) return;
+// Destroys `garbage` on a thread that no write waits for.
+template <typename Garbage>
+void FreeElsewhere(env::Disk& disk, Garbage garbage) {
   disk.Submit(
       env::Lane::kSnapshot,
-      [entries = std::move(entries)](env::FileSystem&) {
+      [garbage = std::move(garbage)](env::FileSystem&) {
         return absl::OkStatus();
       },
       [](const absl::Status&) {});
@@ -218,18 +217,26 @@ void Snapshots::Compact(uint64_t trailing) {
   if (target < wanted) held_back_ = trailing;
   std::vector<raft::EntryPtr> dropped;
   raft_->CompactTo(target, &dropped);
-  Free(*env_.disk, std::move(dropped));
+  // Many entries would hold the loop up for milliseconds.
+  constexpr size_t kFewMax = 500;
+  if (dropped.size() > kFewMax) FreeElsewhere(*env_.disk, std::move(dropped));
   const raft::EntryId start = raft_->log().start();
   // The start of an installed snapshot comes with it.
   const bool again = uncompacted_ && start.index <= raft_->durable();
   if (start == before && !again) return;
   uncompacted_ = false;
+  const auto removed =
+      std::make_shared<std::vector<std::unique_ptr<env::File>>>();
   env_.disk->Submit(
       env::Lane::kLog,
-      [log = log_,
+      [log = log_, removed, needs_space = trailing == 0,
        begin = raft::LogStart{start, raft_->ConfigurationAt(start.index)}](
-          env::FileSystem&) { return log->CompactTo(begin); },
-      [this](const absl::Status& status) {
+          env::FileSystem&) {
+        if (!needs_space) *removed = log->HoldSegments(begin.last.index);
+        return log->CompactTo(begin);
+      },
+      [this, removed](const absl::Status& status) {
+        if (!removed->empty()) FreeElsewhere(*env_.disk, std::move(*removed));
         if (stopped_ || status.ok()) return;
         if (!absl::IsResourceExhausted(status)) return hooks_.fail(status);
         uncompacted_ = true;
