@@ -68,8 +68,16 @@ absl::string_view FrameReader::Unread() const {
 
 absl::Span<char> FrameReader::Space() {
   if (begin_ == end_) {
+    // Long frames come in runs, with short ones between them.
+    constexpr int kShortReadsMax = 8;
+    constexpr size_t kKeptBytesMax = 4 << 20;
+    short_reads_ =
+        end_ > kSpaceBytes ? 0 : std::min(short_reads_ + 1, kShortReadsMax);
+    if (buffer_.size() >
+        (short_reads_ < kShortReadsMax ? kKeptBytesMax : kSpaceBytes)) {
+      std::string().swap(buffer_);
+    }
     begin_ = end_ = 0;
-    if (buffer_.size() > kSpaceBytes) std::string().swap(buffer_);
   }
   if (buffer_.size() - end_ < kSpaceBytes / 2 && begin_ > 0) {
     std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);

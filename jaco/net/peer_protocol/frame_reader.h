@@ -72,8 +72,9 @@ class FrameReader {
   absl::Status ReadHello();
 
   std::string buffer_;
-  size_t begin_ = 0;  // of what Next has not returned
-  size_t end_ = 0;    // of what has come
+  size_t begin_ = 0;     // of what Next has not returned
+  size_t end_ = 0;       // of what has come
+  int short_reads_ = 0;  // Since the buffer last needed to be large.
   std::optional<PeerHello> hello_;
 };
 
