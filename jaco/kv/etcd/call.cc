@@ -164,6 +164,12 @@ void Call::Send(const google::protobuf::Message& message) {
   responder_->Send(message);
 }
 
+void Call::SendSerialized(std::string message) {
+  has_sent_ = true;
+  counts_->sent_bytes += message.size();
+  responder_->SendSerialized(std::move(message));
+}
+
 void Call::End(const absl::Status& status) {
   const bool may_recover = !status.ok() && IsOpen() && !is_held() && !has_sent_;
   if (!may_recover || !Recover(status)) Finish(status);

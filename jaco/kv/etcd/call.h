@@ -85,6 +85,9 @@ class Responder {
   // client's messages are sent regardless.
   virtual bool HasRoom() const = 0;
   virtual void Send(const google::protobuf::Message& message) = 0;
+  // A transport that uses protobuf's wire format may also accept it as input.
+  virtual bool AcceptsSerialized() const { return false; }
+  virtual void SendSerialized(std::string&& /*message*/) {}
   // Finishes the call; no other method is called afterwards. May be called
   // while the transport is inside a method of the call.
   virtual void End(const absl::Status& status) = 0;
@@ -168,6 +171,11 @@ class Call : public std::enable_shared_from_this<Call> {
   void ResetRetryTimeout() { retry_until_ = Instant::Never(); }
 
   bool HasRoom() const { return IsOpen() && responder_->HasRoom(); }
+  bool AcceptsSerialized() const {
+    return IsOpen() && responder_->AcceptsSerialized();
+  }
+  // Requires AcceptsSerialized().
+  void SendSerialized(std::string message);
   // Makes the call fail with `error` after `time_limit`, unless it finishes
   // first or the client's own deadline is earlier.
   void EndAfter(Duration time_limit, etcd::Error error);

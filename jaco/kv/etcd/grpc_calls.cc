@@ -61,7 +61,11 @@ class GrpcCalls::Stream final : public Responder {
     return has_room;
   }
   void Send(const google::protobuf::Message& message) override {
-    calls_->session_->Send(id_, message.SerializeAsString());
+    SendSerialized(message.SerializeAsString());
+  }
+  bool AcceptsSerialized() const override { return true; }
+  void SendSerialized(std::string&& message) override {
+    calls_->session_->Send(id_, std::move(message));
     if (calls_->on_answer_ != nullptr) calls_->on_answer_();
   }
   void End(const absl::Status& status) override {

@@ -29,7 +29,7 @@ int OrderOf(const Compare& compare, const Row& row) {
     case Compare::MOD:
       return Order(row.mod_revision, compare.mod_revision());
     case Compare::VALUE:
-      return row.value.compare(compare.value());
+      return row.value.view().compare(compare.value());
     case Compare::LEASE:
       return Order(row.lease, compare.lease());
     default:

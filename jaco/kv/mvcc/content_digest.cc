@@ -24,7 +24,8 @@ Hash128 HashOf(absl::string_view key, const Row& row) {
   StoreLittleEndian(row.mod_revision, numbers + 8);
   StoreLittleEndian(row.version, numbers + 16);
   StoreLittleEndian(row.lease, numbers + 24);
-  return Murmur3(row.value, Murmur3(key, Murmur3({numbers, sizeof(numbers)})));
+  return Murmur3(row.value.view(),
+                 Murmur3(key, Murmur3({numbers, sizeof(numbers)})));
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ bool WasImported(const mvccpb::KeyValue& kv, const Row& row, bool renumber) {
   return row.mod_revision >= kv.mod_revision() &&
          (renumber || row.create_revision == kv.create_revision()) &&
          row.version == kv.version() && row.lease == kv.lease() &&
-         row.value == kv.value();
+         row.value.view() == kv.value();
 }
 
 // Returns true if an ordinary write would result in the same create revision.
@@ -366,7 +366,7 @@ absl::Status Importer::AddChange(mvccpb::Event event,
                      .mod_revision = write.revision,
                      .version = kv.version(),
                      .lease = kv.lease(),
-                     .value = std::move(*kv.mutable_value())};
+                     .value = kv.value()};
   } else if (!change.before.has_value() &&
              write.revision != commit.compact_revision()) {
     // Only at the compacted revision can a watcher see a deletion whose

@@ -16,7 +16,7 @@ constexpr int64_t kFrameBytes = 64;
 
 void FillWithoutValue(absl::string_view key, const Row& row,
                       mvccpb::KeyValue* out) {
-  out->set_key(key.data(), key.size());
+  out->mutable_key()->assign(key.data(), key.size());
   out->set_create_revision(row.create_revision);
   out->set_mod_revision(row.mod_revision);
   out->set_version(row.version);
@@ -25,7 +25,7 @@ void FillWithoutValue(absl::string_view key, const Row& row,
 
 void Fill(absl::string_view key, const Row& row, mvccpb::KeyValue* out) {
   FillWithoutValue(key, row, out);
-  out->set_value(row.value);
+  out->mutable_value()->assign(row.value.data(), row.value.size());
 }
 
 int64_t BytesOf(absl::string_view key, const Row& row) {

@@ -37,7 +37,7 @@ Row NextRow(const PutRequest& request, const std::optional<Row>& before,
     row.create_revision = before->create_revision;
     row.version = before->version + 1;
   }
-  row.value = request.ignore_value() ? before->value : request.value();
+  row.value = request.ignore_value() ? before->value : Value(request.value());
   row.lease = request.ignore_lease() ? before->lease : request.lease();
   return row;
 }

@@ -38,6 +38,7 @@ absl::Status RangeReader::Begin(const Store& rows) {
   current_ = rows.revision();
   rest_ = RangeOf(request_.key(), request_.range_end());
   answer_.emplace(request_, bytes_max_);
+  if (serialized_ != nullptr) answer_->SerializeKeysTo(serialized_.get());
   return absl::OkStatus();
 }
 

@@ -5,8 +5,10 @@
 #define JACO_KV_MVCC_RANGE_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -39,6 +41,10 @@ class RangeReader {
   // Such a response has `more` set although the limit is not reached, and its
   // count is meaningless. Requires a request in key order. 0 means no limit.
   void SetChunkBytes(int64_t bytes) { chunk_bytes_ = bytes; }
+  // See RangeAnswer::SerializeKeysTo. `out` may be null.
+  void SerializeKeysTo(std::shared_ptr<std::string> out) {
+    serialized_ = std::move(out);
+  }
 
   // Reads up to `rows_max` more rows; `rows_max` must be positive. Returns true
   // when the whole range has been read. Returns etcd errors, which go to the
@@ -54,6 +60,7 @@ class RangeReader {
   const etcdserverpb::RangeRequest request_;
   const int64_t bytes_max_;
   int64_t chunk_bytes_ = 0;
+  std::shared_ptr<std::string> serialized_;
   bool ended_early_ = false;
   KeyRange rest_;
   Revision at_ = 0;       // The revision being read; 0 before the first step.

@@ -58,6 +58,13 @@ RangeAnswer::RangeAnswer(const RangeRequest& request, int64_t bytes_max)
       needs_value_(!request.keys_only() ||
                    request.sort_target() == RangeRequest::VALUE) {}
 
+void RangeAnswer::SerializeKeysTo(std::string* out) {
+  if (!in_order_) return;
+  serialized_ = out;
+  serialized_->clear();
+  one_key_.add_kvs();
+}
+
 bool RangeAnswer::WantsCount() const {
   return !total_.has_value() && !request_.range_end().empty() &&
          (request_.count_only() || (in_order_ && request_.limit() > 0));
@@ -73,7 +80,8 @@ bool RangeAnswer::IsComplete() const {
 
 bool RangeAnswer::IsFull() const {
   return request_.limit() > 0 &&
-         static_cast<int64_t>(held_.size()) >= request_.limit();
+         static_cast<int64_t>(held_.size()) + serialized_keys_ >=
+             request_.limit();
 }
 
 bool RangeAnswer::Add(absl::string_view key, const Row& row) {
@@ -82,9 +90,12 @@ bool RangeAnswer::Add(absl::string_view key, const Row& row) {
   const bool full = IsFull();
   if (full) more_ = true;
   if (full && in_order_) return true;
+  if (serialized_ != nullptr) {
+    Serialize(key, row);
+    return bytes_ <= bytes_max_;
+  }
   KeyValue kv;
-  FillWithoutValue(key, row, &kv);
-  if (needs_value_) kv.set_value(row.value);
+  (needs_value_ ? Fill : FillWithoutValue)(key, row, &kv);
   if (full) {
     const auto before = [this](const KeyValue& a, const KeyValue& b) {
       return Before(a, b);
@@ -122,6 +133,20 @@ void RangeAnswer::Hold(KeyValue kv) {
   std::push_heap(
       held_.begin(), held_.end(),
       [this](const KeyValue& a, const KeyValue& b) { return Before(a, b); });
+}
+
+// Concatenated messages parse as one that has the keys of all of them.
+void RangeAnswer::Serialize(absl::string_view key, const Row& row) {
+  KeyValue* const kv = one_key_.mutable_kvs(0);
+  (needs_value_ ? Fill : FillWithoutValue)(key, row, kv);
+  if (serialized_keys_++ == 0 && total_.has_value()) {
+    constexpr int64_t kReservedBytesMax = int64_t{4} << 20;
+    const int64_t keys = std::min(*total_, request_.limit());
+    serialized_->reserve(static_cast<size_t>(
+        std::min(keys * BytesOfMessage(*kv), kReservedBytesMax)));
+  }
+  one_key_.AppendToString(serialized_);
+  bytes_ += kv->GetCachedSize() + static_cast<int64_t>(sizeof(KeyValue));
 }
 
 etcdserverpb::RangeResponse RangeAnswer::Take(Revision revision) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -24,6 +25,10 @@ class RangeAnswer {
   // `request` must outlive this object.
   explicit RangeAnswer(const etcdserverpb::RangeRequest& request,
                        int64_t bytes_max = kAnswerBytesMax);
+
+  // If the response is in ascending key order, serializes its `kvs` into `out`
+  // and leaves them out of `Take`. That saves five allocations for each key.
+  void SerializeKeysTo(std::string* out);
 
   // Returns true if knowing the size of the range could end the scan early.
   bool WantsCount() const;
@@ -50,6 +55,7 @@ class RangeAnswer {
   // Returns true if `a` sorts before `b` in the response.
   bool Before(const mvccpb::KeyValue& a, const mvccpb::KeyValue& b) const;
   void Hold(mvccpb::KeyValue kv);
+  void Serialize(absl::string_view key, const Row& row);
 
   const etcdserverpb::RangeRequest& request_;
   const int64_t bytes_max_;
@@ -60,6 +66,9 @@ class RangeAnswer {
   // The rows collected so far. If the request has a limit and a different sort
   // order, this is a heap whose top is the row that sorts last.
   std::vector<mvccpb::KeyValue> held_;
+  std::string* serialized_ = nullptr;
+  int64_t serialized_keys_ = 0;
+  etcdserverpb::RangeResponse one_key_;  // A buffer for `Serialize`.
   int64_t bytes_ = 0;
   int64_t count_ = 0;             // The number of rows added so far.
   std::optional<int64_t> total_;  // The number of rows in the range.

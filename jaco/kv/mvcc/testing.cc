@@ -116,7 +116,7 @@ std::string Line(const google::protobuf::Message& message) {
 std::string Line(const Events& events) {
   const auto format = [](std::string* out, const Change& change) {
     if (change.now.has_value()) {
-      absl::StrAppend(out, change.key, "=", change.now->value);
+      absl::StrAppend(out, change.key, "=", change.now->value.view());
     } else {
       absl::StrAppend(out, "-", change.key);
     }

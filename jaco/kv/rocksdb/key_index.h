@@ -43,7 +43,10 @@ inline void PrefetchBytes(const void* begin, size_t size) {
 }
 
 inline void PrefetchValue(const std::optional<Row>& row) {
-  if (row.has_value()) PrefetchBytes(row->value.data(), row->value.size());
+  // The reference count follows the bytes.
+  constexpr size_t kCountBytes = 16;
+  if (row.has_value())
+    PrefetchBytes(row->value.data(), row->value.size() + kCountBytes);
 }
 
 // A hash index of entries that it does not own. `Entry` must have the members

@@ -103,7 +103,7 @@ void AppendRow(const Row& row, std::string* out) {
   AppendLittleEndian(row.mod_revision, out);
   AppendLittleEndian(row.version, out);
   AppendLittleEndian(row.lease, out);
-  out->append(row.value);
+  out->append(row.value.data(), row.value.size());
 }
 
 bool DecodeRow(absl::string_view bytes, Row* row) {
@@ -112,8 +112,7 @@ bool DecodeRow(absl::string_view bytes, Row* row) {
   row->mod_revision = reader.Read<int64_t>();
   row->version = reader.Read<int64_t>();
   row->lease = reader.Read<int64_t>();
-  const absl::string_view value = reader.ReadBytes(reader.remaining());
-  row->value.assign(value.data(), value.size());
+  row->value = Value(reader.ReadBytes(reader.remaining()));
   return reader.ok();
 }
 

@@ -58,7 +58,6 @@ void AppendKeyUpperBound(absl::string_view key, std::string* out);
 bool DecodeIndexKey(absl::string_view bytes, std::string* key, Place* place);
 
 void AppendRow(const Row& row, std::string* out);
-// Reuses the memory of `row->value`.
 bool DecodeRow(absl::string_view bytes, Row* row);
 
 void AppendUndo(absl::string_view key, const std::optional<Row>& before,

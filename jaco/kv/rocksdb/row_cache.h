@@ -45,8 +45,6 @@ class RowCache {
     } else {
       return;
     }
-    // Reuse the value's buffer unless the new value is smaller.
-    if (ValueBytes(now) < ValueBytes(entry->now)) entry->now.reset();
     entry->now = now;
     bytes_ += entry->bytes();
   }
@@ -60,8 +58,8 @@ class RowCache {
   }
 
  private:
-  // The maximum size of a value that is added to the cache. Copying a larger
-  // value costs more than looking it up in RocksDB.
+  // The maximum size of a value that is added to the cache. A larger value
+  // would evict many rows.
   static constexpr size_t kValueBytesMax = size_t{16} << 10;
 
   struct Entry {

@@ -4,6 +4,8 @@
 #define JACO_KV_SERVICE_KV_SERVICE_H_
 
 #include <cstdint>
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
@@ -21,6 +23,9 @@ struct RangeOptions {
   // called after the read's callback.
   absl::AnyInvocable<bool()> is_cancelled = nullptr;
   int64_t chunk_bytes = 0;  // See kv::RangeReader::SetChunkBytes.
+  // If set, the read may serialize the keys into this string instead of adding
+  // them to the response. Use it only after the read has succeeded.
+  std::shared_ptr<std::string> serialized_keys = nullptr;
 };
 
 // Call all methods on the event loop thread. A callback never runs before the

@@ -68,6 +68,7 @@ void ReplicatedKv::ReadRange(etcdserverpb::RangeRequest request,
   std::string only_key = is_one ? request.key() : "";
   auto reader = std::make_unique<kv::RangeReader>(std::move(request));
   reader->SetChunkBytes(options.chunk_bytes);
+  reader->SerializeKeysTo(std::move(options.serialized_keys));
   auto read = MakePendingRead<Response>(
       [reader = std::move(reader)](ReadContext store, int64_t rows_max)
           -> absl::StatusOr<std::optional<Response>> {

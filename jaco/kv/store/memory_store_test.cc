@@ -37,7 +37,7 @@ class MemoryStoreTest : public ::testing::Test {
   std::vector<std::string> Scan(const KeyRange& range, Revision at) {
     std::vector<std::string> found;
     const auto visit = [&](absl::string_view key, const Row& row) {
-      found.push_back(absl::StrCat(key, "=", row.value));
+      found.push_back(absl::StrCat(key, "=", row.value.view()));
       return true;
     };
     EXPECT_TRUE(rows_.Scan(range, at, visit).ok());
@@ -46,7 +46,7 @@ class MemoryStoreTest : public ::testing::Test {
 
   std::vector<std::string> Replay(Revision from) {
     const auto text = [](const std::optional<Row>& row) {
-      return row.has_value() ? row->value : "none";
+      return row.has_value() ? row->value.view() : "none";
     };
     std::vector<std::string> found;
     const auto visit = [&](Revision revision, const Change& change) {

@@ -32,7 +32,7 @@ ImageRow ImageOf(const Row& row) {
   image.set_create_revision(row.create_revision);
   image.set_version(row.version);
   image.set_lease(row.lease);
-  image.set_value(row.value);
+  image.mutable_value()->assign(row.value.data(), row.value.size());
   return image;
 }
 

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "jaco/kv/store/value.h"
 #include "jaco/raft/types.h"
 
 namespace jaco::kv {
@@ -30,7 +31,7 @@ struct Row {
   Revision mod_revision = 0;
   int64_t version = 0;  // Number of writes since creation, starting at 1.
   int64_t lease = 0;    // 0 if the key has no lease.
-  std::string value;
+  Value value;
 
   friend bool operator==(const Row&, const Row&) = default;
 };

@@ -87,7 +87,7 @@ absl::Status ArchiveKvClient::Take(absl::string_view part) {
   const auto take_row = [this](absl::string_view key, const kv::Row& row) {
     mvccpb::KeyValue& kv = waiting_.emplace_back();
     kv.set_key(key.data(), key.size());
-    kv.set_value(row.value);
+    kv.mutable_value()->assign(row.value.data(), row.value.size());
     kv.set_create_revision(row.create_revision);
     kv.set_mod_revision(row.mod_revision);
     kv.set_version(row.version);

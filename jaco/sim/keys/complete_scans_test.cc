@@ -54,7 +54,7 @@ absl::StatusOr<std::string> RangeAt(Store& rows, Revision revision) {
   std::string text;
   const absl::Status status =
       rows.Scan({}, revision, [&](absl::string_view key, const Row& row) {
-        absl::StrAppend(&text, key, row.mod_revision, row.value);
+        absl::StrAppend(&text, key, row.mod_revision, row.value.view());
         return true;
       });
   if (!status.ok()) return status;
@@ -78,8 +78,8 @@ absl::StatusOr<std::string> WatchHistory(Store& rows) {
   const absl::Status status =
       rows.Replay(1, [&](Revision revision, const Change& change) {
         absl::StrAppend(&text, revision, change.key,
-                        change.before.value_or(Row()).value,
-                        change.now.value_or(Row()).value);
+                        change.before.value_or(Row()).value.view(),
+                        change.now.value_or(Row()).value.view());
         return true;
       });
   if (!status.ok()) return status;

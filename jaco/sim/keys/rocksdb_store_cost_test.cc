@@ -74,7 +74,7 @@ class RocksDbStoreCostTest : public ::testing::Test {
         change.now = change.before.value_or(Row{.create_revision = revision});
         change.now->mod_revision = revision;
         ++change.now->version;
-        change.now->value.assign(*value_bytes, 'v');
+        change.now->value = std::string(*value_bytes, 'v');
       }
       batch.changes.push_back(std::move(change));
     }

@@ -60,7 +60,7 @@ std::vector<Change> DrawChanges(Store& rows, Revision revision, Prng& prng) {
 std::string TextOf(const std::optional<Row>& row) {
   if (!row.has_value()) return "none";
   return absl::StrCat(row->create_revision, ",", row->mod_revision, ",",
-                      row->version, ",", row->lease, ",", row->value);
+                      row->version, ",", row->lease, ",", row->value.view());
 }
 
 // Runs queries and appends their results to `lines`. A scan stops after `count`

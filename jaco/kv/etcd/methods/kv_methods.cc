@@ -1,5 +1,6 @@
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -62,11 +63,21 @@ class RangeCall final : public RequestCall<RangeRequest> {
     return kv::Check(request);
   }
   void Serve(RangeRequest request) override {
+    const auto keys = AcceptsSerialized() && !request.range_end().empty()
+                          ? std::make_shared<std::string>()
+                          : nullptr;
     context().keys->ReadRange(
-        std::move(request), {.is_cancelled = [this] { return !IsOpen(); }},
-        [this, call = self()](const absl::StatusOr<RangeResponse>& response) {
+        std::move(request),
+        {.is_cancelled = [this] { return !IsOpen(); }, .serialized_keys = keys},
+        [this, keys,
+         call = self()](const absl::StatusOr<RangeResponse>& response) {
           if (!IsOpen() || RestartIfAuthWasEnabled()) return;
-          if (response.ok()) call->Send(*response);
+          if (response.ok() && keys != nullptr) {
+            response->AppendToString(keys.get());
+            SendSerialized(std::move(*keys));
+          } else if (response.ok()) {
+            Send(*response);
+          }
           call->End(response.status());
         });
   }
