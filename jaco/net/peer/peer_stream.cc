@@ -7,6 +7,7 @@
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/write.hpp>
 #include <cstddef>
 #include <utility>
 
@@ -73,17 +74,47 @@ void PeerStream::Read(absl::Span<char> space, Done done) {
 }
 
 void PeerStream::Write(absl::Span<const absl::string_view> pieces, Done done) {
+  if (ssl_) return WriteRecords(pieces, std::move(done));
   size_t count = 0;
   for (const absl::string_view piece : pieces) {
     if (piece.empty() || count == writing_.size()) continue;
     writing_[count++] = {piece.data(), piece.size()};
   }
-  const auto buffers = absl::MakeConstSpan(writing_.data(), count);
-  if (ssl_) {
-    ssl_->async_write_some(buffers, PeerTransferHandler{std::move(done)});
-  } else {
-    socket_.async_write_some(buffers, PeerTransferHandler{std::move(done)});
+  socket_.async_write_some(absl::MakeConstSpan(writing_.data(), count),
+                           PeerTransferHandler{std::move(done)});
+}
+
+// Asio's stream would make a system call for each record of 16 KiB.
+void PeerStream::WriteRecords(absl::Span<const absl::string_view> pieces,
+                              Done done) {
+  constexpr size_t kWriteBytes = 128 << 10;
+  SSL* const ssl = ssl_->native_handle();
+  BIO* const output = SSL_get_wbio(ssl);
+  records_.clear();
+  size_t taken = 0;
+  for (absl::string_view piece : pieces) {
+    while (!piece.empty() && taken < kWriteBytes) {
+      size_t size = 0;
+      if (SSL_write_ex(ssl, piece.data(), piece.size(), &size) != 1) {
+        ERR_clear_error();
+        return boost::asio::post(
+            socket_.get_executor(), [done = std::move(done)]() mutable {
+              done(absl::AbortedError("the TLS connection has failed"));
+            });
+      }
+      piece.remove_prefix(size);
+      taken += size;
+      const size_t end = records_.size();
+      records_.resize(end + BIO_ctrl_pending(output));
+      JACO_CHECK(BIO_read_ex(output, &records_[end], records_.size() - end,
+                             &size) == 1);
+    }
   }
+  boost::asio::async_write(
+      socket_, boost::asio::buffer(records_),
+      [](error_code error, size_t) { return error ? 0 : 2 * kWriteBytes; },
+      [taken, handler = PeerTransferHandler{std::move(done)}](
+          error_code error, size_t) mutable { handler(error, taken); });
 }
 
 std::string PeerStream::remote() {
@@ -146,6 +177,10 @@ void PeerStream::OnHandshake(error_code error, StepDone done) {
                     : MakeError(ErrorCode::kPeerUntrusted,
                                 X509_verify_cert_error_string(verdict)));
   }
+  // From here on, WriteRecords takes the output.
+  BIO* const output = BIO_new(BIO_s_mem());
+  JACO_CHECK(output != nullptr);
+  SSL_set0_wbio(ssl_->native_handle(), output);
   auto names = PeerNames(ssl_->native_handle(), tls_->names().cluster_id);
   if (!names.ok()) return done(names.status());
   peer_ = *std::move(names);

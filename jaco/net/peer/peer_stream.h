@@ -52,6 +52,7 @@ class PeerStream final : public PeerLink {
 
  private:
   void OnHandshake(boost::system::error_code error, StepDone done);
+  void WriteRecords(absl::Span<const absl::string_view> pieces, Done done);
 
   TcpSocket socket_;
   const TlsIdentity* const identity_;
@@ -59,6 +60,7 @@ class PeerStream final : public PeerLink {
   std::optional<boost::asio::ssl::stream<TcpSocket&>> ssl_;
   std::optional<env::NodeNames> peer_;
   std::array<boost::asio::const_buffer, 16> writing_;
+  std::string records_;  // The TLS records that are being written.
 };
 
 }  // namespace jaco::net

@@ -317,7 +317,7 @@ void PeerOutgoing::WriteRest(const LinkPtr& link) {
     std::shared_ptr<PeerOutgoing> owner;
     LinkPtr link;
   };
-  // TLS writes one record at a time. The callback passes its state on, so that
+  // A write may take only a part. The callback passes its state on, so that
   // a batch needs only one allocation.
   struct OnPartWritten {
     void operator()(const absl::StatusOr<size_t>& size) {
