@@ -177,7 +177,7 @@ class PosixFile final : public DirectFile {
   // sync would queue all of it at once, and the log's syncs would wait behind
   // that. Errors are left for Sync to report.
   void StartWriteback() {
-    constexpr size_t kDirtyBytesMax = size_t{1} << 20;
+    constexpr size_t kDirtyBytesMax = size_t{512} << 10;
     if (dirty_bytes_ < kDirtyBytesMax) return;
     dirty_bytes_ = 0;
     sync_file_range(fd_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);

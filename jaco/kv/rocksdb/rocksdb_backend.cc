@@ -70,6 +70,7 @@ class RocksDbBackend final : public Backend {
     return
         [job = rows_->BeginFlush()](env::FileSystem&) mutable { return job(); };
   }
+  void HurryFlush() override { rows_->HurryFlush(); }
   absl::Status EndFlush(absl::Status status) override {
     return rows_->EndFlush(std::move(status));
   }

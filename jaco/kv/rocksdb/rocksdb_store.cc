@@ -286,6 +286,7 @@ absl::Status RocksDbStore::Write(Batch batch) {
     EditNote(edit);
     active_->AddMetadata(std::move(edit));
   }
+  if (flushing()) UpdateWritePace();
   return absl::OkStatus();
 }
 
@@ -349,6 +350,8 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
   expected_.clear();
   cache_.Trim();
   reclaims_bulk_ = bulk_.empty() && std::exchange(has_deleted_bulk_, false);
+  backlog_.is_awaited = defragment_ || reclaims_bulk_;
+  UpdateWritePace();
   return [db = db_, layer = frozen_, header = header_, notes = metadata_digest_,
           old = std::move(flushed_), exports = TakeEndedExports(),
           oldest = OldestNeededRevision(), reclaims = reclaims_bulk_,
@@ -360,6 +363,18 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
     if (status.ok() && reclaims) status = db->ReclaimMetadata();
     return status.ok() && tidy ? db->Defragment() : status;
   };
+}
+
+void RocksDbStore::HurryFlush() {
+  JACO_CHECK(flushing());
+  backlog_.is_awaited = true;
+  UpdateWritePace();
+}
+
+void RocksDbStore::UpdateWritePace() {
+  backlog_.buffered_bytes =
+      active_->bytes() + (flushing() ? frozen_->bytes() : 0);
+  db_->SetWritePace(WritePace(backlog_));
 }
 
 uint64_t RocksDbStore::bytes() const {
@@ -409,6 +424,9 @@ absl::Status RocksDbStore::EndFlush(absl::Status status) {
   frozen_ = nullptr;
   stored_ = frozen_header_;
   reclaims_bulk_ = false;
+  // Compactions continue at the last pace of this flush.
+  backlog_.excess_files = db_->CountExcessFiles();
+  db_->SetWritePace(WritePace(backlog_));
   return status;
 }
 

@@ -40,6 +40,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_layer.h"
 #include "jaco/kv/rocksdb/rocksdb_store_scan.h"
 #include "jaco/kv/rocksdb/row_cache.h"
+#include "jaco/kv/rocksdb/write_pace.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
@@ -116,6 +117,7 @@ class RocksDbStore final : public Store {
   absl::StatusOr<bool> LoadIndex(int64_t keys_max);
   uint64_t bytes() const;
   std::vector<std::string> TableFiles() const { return db_->TableFiles(); }
+  void HurryFlush();
   void Defragment() { defragment_ = true; }
 
   // Returns the applied index that is guaranteed to survive a restart.
@@ -143,6 +145,7 @@ class RocksDbStore final : public Store {
   std::vector<HashedKey> Prefetch(
       absl::Span<const absl::string_view> keys) const;
   void Keep(absl::string_view key, std::optional<Row> row);
+  void UpdateWritePace();
   LayeredView View() const;
   // Removes and returns the exports that nothing else references.
   std::vector<std::shared_ptr<StoreExport>> TakeEndedExports();
@@ -184,6 +187,7 @@ class RocksDbStore final : public Store {
   RowCache cache_{options_.db.cache_bytes / 8};
   // Rows that `Expect` has prefetched and that are in no layer.
   absl::flat_hash_map<std::string, std::optional<Row>> expected_;
+  WriteBacklog backlog_{.flush_bytes = options_.flush_bytes};
   bool defragment_ = false;  // True if the next flush should defragment.
 };
 

@@ -12,6 +12,7 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/metadata.h>
 #include <rocksdb/options.h>
+#include <rocksdb/rate_limiter.h>
 #include <rocksdb/slice.h>
 #include <rocksdb/status.h>
 #include <rocksdb/table.h>
@@ -31,6 +32,7 @@
 #include "absl/memory/memory.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -41,6 +43,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
 #include "jaco/kv/rocksdb/rocksdb_store_slice.h"
+#include "jaco/kv/rocksdb/write_pace.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/storage/atomic_file.h"
 #include "jaco/storage/damage.h"
@@ -86,6 +89,10 @@ rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads,
   if (threads == RocksDbThreads::kSystem) {
     options.max_background_jobs = kBackgroundJobs;
     options.level0_file_num_compaction_trigger = kLevel0Files;
+    options.rate_limiter.reset(rocksdb::NewGenericRateLimiter(
+        WritePace({.is_awaited = true}), /*refill_period_us=*/10'000));
+    // The writer works without a pause until this buffer is full.
+    options.writable_file_max_buffer_size = size_t{128} << 10;
     // GetCached runs on the event loop, so it must not block.
     options.avoid_unnecessary_blocking_io = true;
     options.level0_slowdown_writes_trigger = kLevel0Slowdown;
@@ -198,6 +205,7 @@ absl::StatusOr<std::unique_ptr<KvDatabase>> KvDatabase::Open(
 absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
   rocksdb::Options options = MakeOptions(env_.get(), threads_, sizes_);
   options.create_if_missing = !read_only;
+  rate_limiter_ = options.rate_limiter;
   options.listeners.push_back(std::make_shared<Listener>(*this));
   auto tables = storage::RepeatableTableOptions(cache_bytes);
   tables.block_size = sizes_.block_bytes;
@@ -433,6 +441,26 @@ void KvDatabase::CountBytes(rocksdb::DB& db) {
   if (db.GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
     metadata_bytes_ = bytes;
   }
+}
+
+void KvDatabase::SetWritePace(int64_t bytes_per_second) {
+  if (rate_limiter_ != nullptr &&
+      rate_limiter_->GetBytesPerSecond() != bytes_per_second) {
+    rate_limiter_->SetBytesPerSecond(bytes_per_second);
+  }
+}
+
+size_t KvDatabase::CountExcessFiles() const {
+  int most = kLevel0Files;
+  for (rocksdb::ColumnFamilyHandle* family : handles_) {
+    std::string text;
+    int files = 0;
+    if (db_->GetProperty(family, "rocksdb.num-files-at-level0", &text) &&
+        absl::SimpleAtoi(text, &files)) {
+      most = std::max(most, files);
+    }
+  }
+  return static_cast<size_t>(most - kLevel0Files);
 }
 
 std::vector<std::string> KvDatabase::TableFiles() const {

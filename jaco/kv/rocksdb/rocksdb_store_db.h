@@ -28,6 +28,7 @@
 namespace rocksdb {
 class ColumnFamilyHandle;
 class DB;
+class RateLimiter;
 class Slice;
 class Snapshot;
 class Status;
@@ -145,6 +146,12 @@ class KvDatabase {
                                     const std::vector<std::string>& names,
                                     int level);
 
+  // Limits the rate of writes to table files, which is unlimited at first. Has
+  // no effect without RocksDB's own threads. Thread-safe.
+  void SetWritePace(int64_t bytes_per_second);
+  // See WriteBacklog::excess_files.
+  size_t CountExcessFiles() const;
+
   // Returns the total size of the table files. Thread-safe.
   uint64_t bytes() const { return bytes_; }
   // Returns the sorted paths of the table files. Thread-safe.
@@ -180,6 +187,7 @@ class KvDatabase {
   storage::ErrorSlot background_error_;
   std::unique_ptr<DropOld> drop_old_;
   std::atomic<uint64_t> metadata_bytes_ = 0;
+  std::shared_ptr<rocksdb::RateLimiter> rate_limiter_;
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kFamilies> handles_ = {};
 

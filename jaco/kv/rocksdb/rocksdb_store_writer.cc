@@ -131,9 +131,10 @@ rocksdb::SstFileWriter* TableWriter::FileOf(Family family) {
   std::unique_ptr<rocksdb::SstFileWriter>& file = files_[number];
   if (status_.ok() && file == nullptr) {
     rocksdb::ColumnFamilyHandle* handle = db_.handle(family);
+    const rocksdb::Options options = db_.db().GetOptions(handle);
     file = std::make_unique<rocksdb::SstFileWriter>(
-        rocksdb::EnvOptions(), db_.db().GetOptions(handle), handle,
-        /*invalidate_page_cache=*/false);
+        rocksdb::EnvOptions(options), options, handle,
+        /*invalidate_page_cache=*/false, rocksdb::Env::IO_HIGH);
     status_ = file->Open(PathOf(number));
   }
   return status_.ok() ? file.get() : nullptr;

@@ -210,6 +210,13 @@ absl::Status KvApplier::Work(ApplyBatch& batch) {
   if (status.ok()) status = Answer(batch);
   if (status.ok()) status = Watch(batch);
   if (status.ok()) Flush(batch);
+  const auto needs_flush = [](const auto& read) {
+    return read->durable.value() != 0;
+  };
+  if (backend_->flushing() &&
+      (defragment_ || std::ranges::any_of(batch.reads, needs_flush))) {
+    backend_->HurryFlush();
+  }
   return status;
 }
 

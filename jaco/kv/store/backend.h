@@ -96,6 +96,8 @@ class Backend {
   virtual bool flushing() const = 0;
   // Returns a job that makes all writes so far durable. Requires !flushing().
   virtual FlushJob BeginFlush() = 0;
+  // Makes the flush in progress run at full speed, even if that delays writes.
+  virtual void HurryFlush() {}
   // Finishes a flush. Takes the job's status and returns it. After
   // kResourceExhausted the store is still usable, but nothing more becomes
   // durable until it is reopened. Any other error is fatal.
