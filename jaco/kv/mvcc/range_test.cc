@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -118,6 +119,40 @@ TEST_F(RangeReaderTest, HoldsNoMoreThanTheLimit) {
   EXPECT_EQ(KeysOf(response), "d");
   EXPECT_TRUE(response.more());
   EXPECT_EQ(response.count(), 4);
+}
+
+TEST_F(RangeReaderTest, SerializedKeysParseAsTheSameResponse) {
+  store_.Do("put { key: 'b' value: 'text' }");
+  for (int variant = 0; variant < 32; ++variant) {
+    RangeRequest request = All();
+    request.set_limit(variant & 3);
+    request.set_keys_only((variant & 4) != 0);
+    request.set_min_mod_revision((variant & 8) != 0 ? 4 : 0);
+    if ((variant & 16) != 0) request.set_sort_order(RangeRequest::DESCEND);
+    const auto keys = std::make_shared<std::string>();
+    RangeReader reader(request);
+    reader.SerializeKeysTo(keys);
+    while (!reader.Step(store_.rows(), 1).value()) {
+    }
+    EXPECT_EQ(keys->empty(), (variant & 16) != 0);
+    etcdserverpb::RangeResponse parsed;
+    ASSERT_TRUE(
+        parsed.ParseFromString(*keys + reader.Take().SerializeAsString()));
+    EXPECT_EQ(parsed.DebugString(), store_.Range(request, 0)->DebugString());
+  }
+}
+
+TEST_F(RangeReaderTest, DropsSerializedKeysWhenItStartsAgain) {
+  const auto keys = std::make_shared<std::string>();
+  RangeReader reader(All());
+  reader.SerializeKeysTo(keys);
+  ASSERT_FALSE(reader.Step(store_.rows(), 2).value());
+  store_.Do("delete_range { key: 'a' }");
+  store_.Do("compact { revision: 6 }");
+  ASSERT_TRUE(reader.Step(store_.rows(), 100).value());
+  etcdserverpb::RangeResponse parsed;
+  ASSERT_TRUE(parsed.ParseFromString(*keys));
+  EXPECT_EQ(KeysOf(parsed), "bcd");
 }
 
 }  // namespace

@@ -90,6 +90,17 @@ TEST(FrameReaderTest, TheLongestFrameAndOneMore) {
       HasSubstr("a frame of 16777217 bytes"));
 }
 
+TEST(FrameReaderTest, KeepsALargeBufferOnlyWhileLongFramesCome) {
+  FrameReader reader;
+  const std::string long_frame = Frame(std::string(1'000'000, 'x'));
+  ASSERT_TRUE(Feed(reader, EncodeHello({.sender = 1}) + long_frame, 9999).ok());
+  ASSERT_TRUE(Feed(reader, Frame("short"), 100).ok());
+  EXPECT_GE(reader.Space().size(), long_frame.size());
+  for (int i = 0; i < 10; ++i)
+    ASSERT_TRUE(Feed(reader, Frame("short"), 100).ok());
+  EXPECT_LT(reader.Space().size(), size_t{1} << 18);
+}
+
 TEST(FrameReaderTest, MemoryFollowsTheBytesNotTheHeader) {
   FrameReader reader;
   std::string header;

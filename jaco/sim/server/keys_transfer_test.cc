@@ -7,6 +7,8 @@
 #include "gtest/gtest.h"
 #include "jaco/kv/store/store_dir.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
+#include "jaco/storage/atomic_file.h"
+#include "jaco/storage/file_scrub.h"
 
 namespace jaco::server {
 namespace {
@@ -16,6 +18,7 @@ class QueuedChunksTest : public KeysTest {
   void Adjust(NodeNumber /*node*/, ServerOptions* options) override {
     KeepRowsInSmallFiles(options);
     options->keys.db.sizes.export_chunk_bytes = chunk_bytes_;
+    if (sends_files_) options->keys.db.sizes.send_files_bytes = 0;
   }
 
   // Starts a transfer, and blocks the writing of its chunks for a second.
@@ -47,6 +50,7 @@ class QueuedChunksTest : public KeysTest {
   }
 
   uint64_t chunk_bytes_ = 4000;
+  bool sends_files_ = false;
   NodeNumber behind_ = 0;
 };
 
@@ -71,6 +75,28 @@ TEST_F(QueuedChunksTest, AreDroppedIfTheLeaderChanges) {
   const NodeNumber leader = Leader();
   PowerLoss(leader);
   Start(leader);
+  ExpectCatchUp();
+}
+
+TEST_F(QueuedChunksTest, MayBePiecesOfTableFiles) {
+  sends_files_ = true;
+  ASSERT_NO_FATAL_FAILURE(QueueChunks());
+  ExpectCatchUp();
+  const auto first_table = [this](NodeNumber node) {
+    const auto paths = storage::ListPaths(*files_[node], "/data/keys", ".sst");
+    return storage::ReadFile(*files_[node], paths.value().at(0)).value();
+  };
+  EXPECT_TRUE(first_table(behind_) == first_table(Leader()));
+}
+
+TEST_F(QueuedChunksTest, AreRowsAfterATransferOfFilesWasInterrupted) {
+  sends_files_ = true;
+  ASSERT_NO_FATAL_FAILURE(QueueChunks());
+  fabric_.Cut(Leader(), behind_);
+  Run(Milliseconds(200));
+  PowerLoss(behind_);
+  Start(behind_);
+  fabric_.HealAll();
   ExpectCatchUp();
 }
 
