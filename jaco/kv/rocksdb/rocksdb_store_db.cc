@@ -40,6 +40,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/rare.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/pausing_limiter.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
 #include "jaco/kv/rocksdb/rocksdb_store_slice.h"
@@ -89,10 +90,10 @@ rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads,
   if (threads == RocksDbThreads::kSystem) {
     options.max_background_jobs = kBackgroundJobs;
     options.level0_file_num_compaction_trigger = kLevel0Files;
-    options.rate_limiter.reset(rocksdb::NewGenericRateLimiter(
-        WritePace({.is_awaited = true}), /*refill_period_us=*/10'000));
+    options.rate_limiter =
+        std::make_shared<PausingLimiter>(env, WritePace({.is_awaited = true}));
     // The writer works without a pause until this buffer is full.
-    options.writable_file_max_buffer_size = size_t{128} << 10;
+    options.writable_file_max_buffer_size = PausingLimiter::kBurstBytes;
     // GetCached runs on the event loop, so it must not block.
     options.avoid_unnecessary_blocking_io = true;
     options.level0_slowdown_writes_trigger = kLevel0Slowdown;

@@ -5,7 +5,7 @@
 namespace jaco::kv {
 
 int64_t WritePace(const WriteBacklog& backlog) {
-  constexpr int64_t kSlowest = int64_t{16} << 20;
+  constexpr int64_t kSlowest = int64_t{24} << 20;
   constexpr size_t kDoublingsMax = 10;  // Faster than any disk.
   // The pace doubles this often while the next layer fills.
   constexpr size_t kDoublingsPerLayer = 5;
