@@ -10,6 +10,18 @@
 #include "jaco/env/draw_seed.h"
 
 namespace jaco::server {
+namespace {
+
+// Closing a file that the store has deleted frees its blocks, which is slow.
+void CloseOnDiskLane(env::Disk& disk, std::shared_ptr<kv::KvSnapshot> copy) {
+  if (!copy->has_files()) return;
+  disk.Submit(
+      env::Lane::kSnapshot,
+      [copy = std::move(copy)](env::FileSystem&) { return absl::OkStatus(); },
+      [](const absl::Status&) {});
+}
+
+}  // namespace
 
 void KvSnapshotSender::Clear() {
   ++generation_;
@@ -47,10 +59,10 @@ uint64_t KvSnapshotSender::BytesRead(uint64_t id) const {
 // from the IDs that other servers assign.
 uint64_t KvSnapshotSender::Add(std::shared_ptr<kv::KvSnapshot> copy) {
   if (kept_.size() == kCopiesMax) {
-    kept_.erase(std::min_element(kept_.begin(), kept_.end(),
-                                 [](const auto& a, const auto& b) {
-                                   return a.second.used < b.second.used;
-                                 }));
+    const auto oldest = std::ranges::min_element(
+        kept_, {}, [](const auto& one) { return one.second.used; });
+    CloseOnDiskLane(*env_.disk, std::move(oldest->second.copy));
+    kept_.erase(oldest);
   }
   const uint64_t id = env::DrawSeed(*env_.entropy) | 1;
   kept_[id] = {std::move(copy), env_.clock->Now()};
@@ -113,7 +125,9 @@ void KvSnapshotSender::Arm() {
 void KvSnapshotSender::ForgetUnused() {
   const Instant now = env_.clock->Now();
   for (auto it = kept_.begin(); it != kept_.end();) {
-    it = now - it->second.used >= kKeptFor ? kept_.erase(it) : std::next(it);
+    const bool is_unused = now - it->second.used >= kKeptFor;
+    if (is_unused) CloseOnDiskLane(*env_.disk, std::move(it->second.copy));
+    it = is_unused ? kept_.erase(it) : std::next(it);
   }
   Arm();
 }
