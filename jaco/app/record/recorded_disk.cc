@@ -162,6 +162,9 @@ class WatchedFiles final : public env::FileSystem {
       absl::string_view path) override {
     return Operate("lock", path, [&] { return files_->Lock(path); });
   }
+  absl::Status AwaitAppends(absl::string_view directory) override {
+    return files_->AwaitAppends(directory);
+  }
 
  private:
   env::FileSystem* const files_;

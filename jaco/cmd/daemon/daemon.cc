@@ -62,6 +62,7 @@
 #include "jaco/ops/redis/bootstrap_api.h"
 #include "jaco/server/crypto/secrets.h"
 #include "jaco/server/node/advertise_address.h"
+#include "jaco/server/replica/log_writer.h"
 #include "jaco/storage/atomic_file.h"
 
 namespace jaco::cmd {
@@ -539,6 +540,10 @@ class Daemon {
     const auto finished = [this] {
       if (--answering_ == 0) loop_.Stop();
     };
+    // Give the log time to write its last sync mark.
+    disk_->StopAppending();
+    ++answering_;
+    loop_.After(server::LogWriter::kIdleAfter * 2, finished);
     if (etcd_) {
       ++answering_;
       etcd_->Finish(finished);

@@ -57,7 +57,7 @@ void MeasuredDisk::Collect(Metrics* metrics) const {
   for (size_t lane = 0; lane < taken_.size(); ++lane) {
     metrics->push_back({.name = "jaco_disk_seconds",
                         .help = "Latency of one disk job; for the log, one "
-                                "append and its fdatasync.",
+                                "append and its sync.",
                         .kind = Metric::Kind::kHistogram,
                         .labels = {{"lane", kLaneNames[lane]}},
                         .histogram = taken_[lane]});
@@ -69,7 +69,7 @@ void MeasuredDisk::Collect(Metrics* metrics) const {
                       .histogram = key_store_syncs_->taken});
   metrics->push_back(
       {.name = "etcd_disk_wal_fsync_duration_seconds",
-       .help = "Latency of one log append, including its fdatasync.",
+       .help = "Latency of one log append, including its sync.",
        .kind = Metric::Kind::kHistogram,
        .histogram = taken_[static_cast<size_t>(env::Lane::kLog)]});
 }

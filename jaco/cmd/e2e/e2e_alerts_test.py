@@ -248,7 +248,8 @@ class AlertsTest(JobsTest):
     with self.causes('JacoSlowDisk', instance=slow.api):
       with self.causes('JacoMemberBehind', node=slow.name):
         # A scrape waits for the log to check its token, and has one second.
-        strace = self.inject(slow, 'fdatasync', 'delay_exit=300ms')
+        strace = self.inject(slow, 'fdatasync,io_uring_enter',
+                             'delay_exit=300ms')
         writer.start()
         self.addCleanup(writer.stop)
     writer.stop()

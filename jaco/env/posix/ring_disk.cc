@@ -137,8 +137,8 @@ void RingDisk::Submit(Lane lane, Job job, Done done) {
 }
 
 bool RingDisk::CanAppend() const {
-  return log_jobs_ == 0 && appended_ == nullptr && held_.empty() &&
-         (ring_ == nullptr || ring_->is_usable());
+  return may_append_ && log_jobs_ == 0 && appended_ == nullptr &&
+         held_.empty() && (ring_ == nullptr || ring_->is_usable());
 }
 
 void RingDisk::Append(const LogAppend& append, Done done) {

@@ -26,6 +26,8 @@ class RingDisk final : public Disk {
   void Submit(Lane lane, Job job, Done done) override;
   bool CanAppend() const override;
   void Append(const LogAppend& append, Done done) override;
+  // Makes CanAppend return false from now on.
+  void StopAppending() { may_append_ = false; }
 
  private:
   class Ring;
@@ -34,6 +36,7 @@ class RingDisk final : public Disk {
 
   PosixEventLoop* const loop_;
   PosixDisk threads_;
+  bool may_append_ = true;
   int log_jobs_ = 0;  // In `threads_`.
   Done appended_;     // Set while an append is in progress.
   std::vector<std::pair<Job, Done>> held_;  // Log jobs that wait for it.
