@@ -102,6 +102,7 @@ class LightAgent {
     facts_.mutable_capacity()->set_memory_mb(tasks * 125);
     facts_.mutable_capacity()->set_disk_mb(tasks * 125);
     jobs::SetValue("driver.raw_exec", "1", facts_.mutable_attributes());
+    jobs::SetValue(jobs::kAgentLevel, "8", facts_.mutable_attributes());
     PollAfter(Microseconds(static_cast<int64_t>(Mix64(number) % 1'000'000)));
   }
 

@@ -201,7 +201,7 @@ void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
 void AgentEndpoint::TakePoll(jobs::LeaderCall call, ProposeDone done) {
   const jobs::JobTables& tables = JobTablesOf(*node_);
   std::string host_id = call.agent().host_id();
-  const jobs::Host* known = tables.FindHost(host_id);
+  const jobs::Host* known = tables.IndexOfHost(host_id).host;
   if (known == nullptr && !call.may_join()) return done(UnknownHost(host_id));
   jobs::Command command;
   *command.mutable_host_register() = MakeRequest(call, known);
@@ -265,7 +265,7 @@ bool AgentEndpoint::HasUpdates(const std::string& host_id,
 bool AgentEndpoint::HasNewView(const std::string& host_id,
                                const jobs::Poll& poll) const {
   const jobs::JobTables& tables = JobTablesOf(*node_);
-  const jobs::Host* host = tables.FindHost(host_id);
+  const jobs::Host* host = tables.IndexOfHost(host_id).host;
   return host != nullptr &&
          jobs::MeshViewMark(tables, *host) != poll.view_mark();
 }

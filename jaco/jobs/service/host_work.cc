@@ -109,6 +109,11 @@ void FillWork(const jobs::JobTables& tables, const jobs::HostIndex& host,
   }
   work->set_unchanged(HasCurrentAssignments(host, poll));
   if (work->unchanged()) return;
+  // The allocations are scattered in memory, so load them in parallel.
+  for (const auto& [serial, allocation] : host.unfinished) {
+    __builtin_prefetch(allocation->id().data());
+  }
+  work->mutable_listed()->Reserve(static_cast<int>(host.unfinished.size()));
   size_t bytes = 0;
   for (const auto& [serial, allocation] : host.unfinished) {
     if (allocation->held()) continue;

@@ -177,7 +177,7 @@ void AddInstances(const JobTables& tables, const Allocation& allocation,
 
 void NameServices(const JobTables& tables, const Job& job, const Group& group,
                   Allocation& allocation) {
-  const Host* const host = tables.FindHost(allocation.host_id());
+  const Host* const host = tables.IndexOfHost(allocation.host_id()).host;
   const bool has_variables =
       host != nullptr && std::any_of(group.services().begin(),
                                      group.services().end(), HasVariableName);

@@ -108,7 +108,7 @@ absl::Status CheckRegister(const JobTables& tables,
     return MakeError(ErrorCode::kValidationFailed,
                      absl::StrCat("cannot register the node: ", error));
   }
-  const Host* host = tables.FindHost(request.host_id());
+  const Host* host = tables.IndexOfHost(request.host_id()).host;
   if (host != tables.FindHostBySecret(request.secret_hash())) {
     return MakeError(ErrorCode::kPermissionDenied,
                      "the secret does not belong to this node");
@@ -140,7 +140,7 @@ void DropLevel8Facts(HostFacts* facts) {
 }
 
 bool WouldChangeHost(const JobTables& tables, const HostRegister& request) {
-  const Host* host = tables.FindHost(request.host_id());
+  const Host* host = tables.IndexOfHost(request.host_id()).host;
   return host == nullptr || BecomesReady(*host, request) ||
          JoinsMesh(tables, *host) ||
          host->start_count() != request.start_count() ||
