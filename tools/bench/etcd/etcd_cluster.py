@@ -1,5 +1,6 @@
 """Runs local etcd-compatible clusters and measures their resource usage."""
 
+import contextlib
 import ctypes
 import dataclasses
 import json
@@ -128,6 +129,16 @@ class Member:
     clock = ctypes.c_int()
     ctypes.CDLL(None).clock_getcpuclockid(self.pid(), ctypes.byref(clock))
     return time.clock_gettime(clock.value)
+
+  def thread_seconds(self) -> typing.Dict[str, float]:
+    """Returns the CPU time of the running threads, by their names."""
+    times: typing.Dict[str, float] = {}
+    for thread in pathlib.Path('/proc/%d/task' % self.pid()).iterdir():
+      with contextlib.suppress(OSError):  # The thread may have exited.
+        name = (thread / 'comm').read_text(encoding='ascii').strip()
+        used = (thread / 'schedstat').read_text(encoding='ascii').split()[0]
+        times[name] = times.get(name, 0) + int(used) / 1e9
+    return times
 
   def resident_mb(self) -> float:
     """Returns the current resident memory."""

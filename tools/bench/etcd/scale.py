@@ -7,12 +7,15 @@ import time
 import typing
 
 from etcd_cluster import Cluster, Setup, end_load
+from parts import KEYS
 from plan import Part, Plan, counted
 from results import Figure, Results
 
 VOTERS_MAX = 7
 # With more clients than this, a system may reject writes as overload.
 WAITING_MAX = 8192
+# The event loop, and the threads that apply commands and flush the store.
+THREADS = ('jacod', 'jaco-keys', 'jaco-keys-flush')
 
 
 def _add_refused(results: Results, cluster: Cluster, of: str,
@@ -64,6 +67,24 @@ def values(plan: Plan, results: Results) -> None:
            value=size, goal=2 if size == 65_536 else 0)
 
 
+def threads(plan: Plan, results: Results) -> None:
+  """Measure the CPU time of the leader's busiest threads with 1,000 clients."""
+  for tls in (False, True):
+    for cluster in plan.alone().turns(Setup(tls=tls)):
+      cluster.start()
+      cluster.fill(KEYS)
+      leader = cluster.leader()
+      before = leader.thread_seconds()
+      sample = cluster.load(clients=1000, keys=KEYS, time_ms=plan.time_ms)
+      after = leader.thread_seconds()
+      used = {name: 1e6 * (after[name] - before.get(name, 0)) /
+              sample['all_calls'] for name in after if name in THREADS}
+      used['all threads'] = sample['leader_cpu_us']
+      for name, micros in used.items():
+        of = 'CPU of %s for puts%s' % (name, ', TLS' if tls else '')
+        results.add(Figure(of, 'µs each'), cluster.system.name, micros)
+
+
 def connections(plan: Plan, results: Results) -> None:
   """Measure writes with one connection per client."""
   for cluster in plan.turns():
@@ -111,5 +132,5 @@ def library(plan: Plan, results: Results) -> None:
         results.add(figure, system, float(rate))
 
 
-PARTS: typing.Sequence[Part] = (voters, nonvoters, values, connections,
-                                pressure, library)
+PARTS: typing.Sequence[Part] = (voters, nonvoters, values, threads,
+                                connections, pressure, library)
