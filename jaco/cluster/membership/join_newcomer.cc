@@ -25,8 +25,9 @@ std::string WaitingText(const std::string& peer, const std::string& address,
     return absl::StrCat(
         peer,
         " has admitted this server and the leader reaches it, but the leader "
-        "receives no response. If this persists, this server cannot connect to "
-        "the members' cluster_addr: check firewalls and routes");
+        "receives no response. That is normal while this server fetches a key "
+        "store snapshot. Otherwise it cannot connect to the members' "
+        "cluster_addr: check firewalls and routes");
   }
   return absl::StrCat(
       peer, " has admitted this server; waiting for the leader to reach it at ",

@@ -79,6 +79,27 @@ class JacoEtcdTest(unittest.TestCase):
     wait('it is back', back.works)
     self.assertEqual(back.get('k'), 'v')
 
+  def test_a_lagging_member_receives_table_files(self) -> None:
+    behind, *others = self.start_three()
+    wait('it serves', Client(behind.client_port).works)
+    behind.stop()
+    client = Client(*(m.client_port for m in others))
+    wait('the others serve', client.works)
+    value = 'v' * 1_000_000
+    for number in range(60):
+      subprocess.run(
+          ['etcdctl', '--endpoints', client.urls[0], '--command-timeout=30s',
+           'put', f'k{number}'], input=value, text=True, check=True,
+          stdout=subprocess.DEVNULL)
+    # The flush lets the members compact their logs.
+    client.do('defrag')
+    behind.start('--initial-cluster=' + self.peers)
+    back = Client(behind.client_port)
+    wait('it has caught up', back.works)
+    self.assertTrue(back.get('k0') == back.get('k59') == value)
+    self.assertIn('the snapshot consists of table files', behind.log())
+    self.assertIn('received the key store snapshot', behind.log())
+
   def test_a_watch_needs_a_login_after_a_restart(self) -> None:
     members = self.start_three()
     client = Client(members[0].client_port)

@@ -89,13 +89,15 @@ void KvSnapshotReceiver::OnRun(const absl::Status& status) {
   --jobs_;
   if (!status.ok()) Abandon();
   if (absl::IsResourceExhausted(status)) OnOutOfSpace(status);
-  if (absl::IsInvalidArgument(status)) {
+  const bool is_unusable = absl::IsInvalidArgument(status) ||
+                           absl::IsFailedPrecondition(status) ||
+                           storage::IsDamage(status);
+  if (is_unusable) {
     env_.logger->Write(
         LogLevel::kWarning, "keys",
         absl::StrCat("restarting the snapshot transfer: ", status.message()));
   }
-  if (absl::IsResourceExhausted(status) || absl::IsInvalidArgument(status) ||
-      absl::IsFailedPrecondition(status) || storage::IsDamage(status)) {
+  if (absl::IsResourceExhausted(status) || is_unusable) {
     return RetryLater([this] { StartOver(); });
   }
   if (!status.ok()) return hooks_.fail(status);
@@ -104,6 +106,9 @@ void KvSnapshotReceiver::OnRun(const absl::Status& status) {
   if (lacks_space_) return RetryLater([this] { Ask(); }, space_retry_);
   if (!target_->done) return Ask();
   Stop();
+  env_.logger->Write(LogLevel::kInfo, "keys",
+                     absl::StrCat("received the key store snapshot of index ",
+                                  applied_.value()));
   hooks_.received(applied_);
 }
 
@@ -137,6 +142,9 @@ void KvSnapshotReceiver::Ask() {
     if (generation != generation_) return;
     if (reply.ok()) return Add(*std::move(reply));
     if (CodeOf(reply.status()) == ErrorCode::kNotFound) {
+      env_.logger->Write(LogLevel::kInfo, "keys",
+                         absl::StrCat("restarting the snapshot transfer: ",
+                                      reply.status().message()));
       return RetryLater([this] { StartOver(); });
     }
     RetryLater([this] { Ask(); });
@@ -149,6 +157,8 @@ void KvSnapshotReceiver::Add(FetchReply reply) {
   asking_ = false;
   next_.reset();
   if (std::exchange(accepts_files_, false) && reply.has_files()) {
+    env_.logger->Write(LogLevel::kInfo, "keys",
+                       "the snapshot consists of table files");
     Open(/*restart=*/true, /*for_files=*/true);
   }
   if (!reply.next().empty()) next_ = reply.next();
