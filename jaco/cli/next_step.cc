@@ -219,7 +219,8 @@ constexpr Row kRows[] = {
     {ErrorCode::kParseFailed, "", "",
      "The input is not valid YAML, JSON or HTTP", "Correct it"},
     {ErrorCode::kNotFound, "holds no Raft log",
-     "specify jacod's data directory with --data-dir"},
+     "specify jacod's data directory with --data-dir; for jaco-etcd, that is "
+     "its subdirectory `jaco`"},
     {ErrorCode::kNotFound, "", "",
      "The path or the configuration file does not exist", "Correct it"},
     {ErrorCode::kNodeNotFound, "",

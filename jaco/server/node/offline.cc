@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/command.pb.h"
+#include "jaco/fsm/keys_command.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/describe.h"
 #include "jaco/storage/read_only_file_system.h"
@@ -222,7 +223,7 @@ std::string SummarizeCommand(const fsm::Command& command) {
     case fsm::Command::PAYLOAD_NOT_SET:
       break;
   }
-  return "a command of a newer version";
+  return "a command for jobs, variables or access, or of a newer version";
 }
 
 std::string SummarizeConfiguration(const raft::Entry& entry) {
@@ -243,6 +244,9 @@ std::string Summarize(const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::kNoop) return "a leader's first entry";
   if (entry.kind == raft::EntryKind::kConfiguration) {
     return SummarizeConfiguration(entry);
+  }
+  if (const auto payload = fsm::KeysPayload(entry.data)) {
+    return absl::StrCat("key-value writes, ", payload->size(), " bytes");
   }
   fsm::Command command;
   if (!command.ParseFromString(entry.data)) {
