@@ -251,7 +251,7 @@ class Cluster:
     while time.monotonic() < end:
       for answer in self._ask(self.members, 'endpoint', 'status') or []:
         status = answer['Status']
-        if status.get('leader') == status['header']['member_id']:
+        if status.get('leader') == status['header'].get('member_id', 0):
           port = int(answer['Endpoint'].rsplit(':', 1)[1])
           return next(m for m in self.members if m.port == port)
       time.sleep(0.1)

@@ -76,7 +76,7 @@ def paged_list(plan: Plan, results: Results) -> None:
     cluster.start()
     cluster.fill(OBJECTS, OBJECT_BYTES)
     leader = cluster.leader()
-    wait_until_idle(leader)
+    wait_until_idle(*cluster.members)
     for which in ('first', 'second'):
       sample = cluster.load(what='list', in_order=True, keys=OBJECTS,
                             limit=PAGE, revision=cluster.revision(leader),

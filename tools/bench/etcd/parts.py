@@ -63,6 +63,16 @@ def calls(plan: Plan, results: Results) -> None:
       _load(plan, results, cluster, what, name, goals)
 
 
+def puts(plan: Plan, results: Results) -> None:
+  """Measure only the puts of `calls`.
+
+  Samples of ten seconds or more include flushes of jaco's store.
+  """
+  for cluster in plan.turns():
+    _start_with_keys(cluster)
+    _load(plan, results, cluster, 'put', 'puts', PUTS)
+
+
 def tls(plan: Plan, results: Results) -> None:
   """Measure reads and writes with TLS for clients and peers."""
   for cluster in plan.turns(Setup(tls=True)):
@@ -196,5 +206,5 @@ def leases(plan: Plan, results: Results) -> None:
                 cluster.system.name, sample['per_second'])
 
 
-PARTS: typing.Sequence[Part] = (calls, tls, lease_reads, slow_disk, failover,
-                                idle, filled, watches, leases)
+PARTS: typing.Sequence[Part] = (calls, puts, tls, lease_reads, slow_disk,
+                                failover, idle, filled, watches, leases)
