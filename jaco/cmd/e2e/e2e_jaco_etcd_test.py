@@ -87,12 +87,9 @@ class JacoEtcdTest(unittest.TestCase):
     wait('the others serve', client.works)
     value = 'v' * 1_000_000
     for number in range(60):
-      subprocess.run(
-          ['etcdctl', '--endpoints', client.urls[0], '--command-timeout=30s',
-           'put', f'k{number}'], input=value, text=True, check=True,
-          stdout=subprocess.DEVNULL)
+      client.do('--command-timeout=30s', 'put', f'k{number}', text=value)
     # The flush lets the members compact their logs.
-    client.do('defrag')
+    client.do('--command-timeout=30s', 'defrag')
     behind.start('--initial-cluster=' + self.peers)
     back = Client(behind.client_port)
     wait('it has caught up', back.works)

@@ -521,6 +521,7 @@ TEST_F(PeerSecurityTest, TrustThatEndsEndsConnections) {
     a.transport.Send(b.address, Frame("a"));
     RunFor(20);
   }
+  EXPECT_TRUE(RunUntil([&] { return b.recorder.frames.size() >= 20; }));
   EXPECT_GT(b.transport.refused(), 1u);
   EXPECT_TRUE(thief.recorder.frames.empty());
   EXPECT_THAT(b.recorder.frames, SizeIs(20));
