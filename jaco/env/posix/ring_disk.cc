@@ -60,8 +60,10 @@ class RingDisk::Ring {
     const uint64_t begin = append.offset - append.preceding.size();
     size_ = static_cast<unsigned>(target->end - begin);
     JACO_CHECK(size_ <= blocks_.size());
-    char* next = std::ranges::copy(append.preceding, blocks_.data()).out;
-    next = std::ranges::copy(append.data, next).out;
+    char* next = blocks_.data();
+    for (const absl::string_view part : {append.preceding, append.data}) {
+      next += part.copy(next, part.size());
+    }
     std::fill(next, blocks_.data() + size_, '\0');
     io_uring_sqe* const request = io_uring_get_sqe(&ring_);
     io_uring_prep_write(request, target->descriptor, blocks_.data(), size_,
