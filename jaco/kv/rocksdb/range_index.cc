@@ -170,6 +170,9 @@ absl::Status RangeIndex::LoadKey(const LayeredView& view, MergedKeys& keys,
   }
   if (latest == nullptr) return absl::OkStatus();
   loaded_.Add(keys.key(), *latest);
+  if (cache_ != nullptr && cache_->HasRoom()) {
+    cache_->Set(key, *latest, /*is_wanted=*/true);
+  }
   *bytes += static_cast<int64_t>(keys.key().size() + latest->value.size());
   if (latest->value.size() >= kLargeValueBytes)
     SetLargeRow(keys.key(), *latest);

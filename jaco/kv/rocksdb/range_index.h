@@ -15,6 +15,7 @@
 #include "jaco/kv/mvcc/content_digest.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_scan.h"
+#include "jaco/kv/rocksdb/row_cache.h"
 #include "jaco/kv/store/live_key_index.h"
 #include "jaco/kv/store/store.h"
 
@@ -38,6 +39,9 @@ class RangeIndex {
                     const std::optional<ContentDigest>& content,
                     int64_t keys_max);
 
+  // Makes `Load` add the latest rows to `cache`, for as long as it has room.
+  void FillWhileLoading(RowCache* cache) { cache_ = cache; }
+
   // The store must report every change and compaction.
   void Apply(Revision revision, const Change& change);
   void Compact(Revision revision) { keys_.Compact(revision); }
@@ -59,6 +63,7 @@ class RangeIndex {
   void SetLargeRow(const std::string& key, const Row& row);
 
   State state_;
+  RowCache* cache_ = nullptr;
   LiveKeyIndex keys_;
   // The latest rows that have large values, without those values.
   absl::btree_map<std::string, Row> large_rows_;

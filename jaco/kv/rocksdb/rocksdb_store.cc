@@ -73,7 +73,14 @@ absl::Status RocksDbStore::VerifyNotes() {
 
 RocksDbStore::RocksDbStore(const RocksDbStoreOptions& options,
                            std::shared_ptr<KvDatabase> db, const Header& header)
-    : options_(options), db_(std::move(db)), header_(header), stored_(header) {}
+    : options_(options), db_(std::move(db)), header_(header), stored_(header) {
+  // The index reads every row anyway. In a larger store, its first rows are no
+  // more likely to be needed than the others.
+  const uint64_t latest = db_->LatestBytes();
+  if (latest >= db_->sizes().preload_bytes && latest <= cache_.bytes_max()) {
+    index_.FillWhileLoading(&cache_);
+  }
+}
 
 RocksDbStore::~RocksDbStore() = default;
 

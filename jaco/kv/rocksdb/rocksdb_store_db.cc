@@ -12,7 +12,6 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/metadata.h>
 #include <rocksdb/options.h>
-#include <rocksdb/rate_limiter.h>
 #include <rocksdb/slice.h>
 #include <rocksdb/status.h>
 #include <rocksdb/table.h>
@@ -32,7 +31,6 @@
 #include "absl/memory/memory.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -431,49 +429,6 @@ absl::Status KvDatabase::Drop(Revision revision) {
       /*include_end=*/false));
   CountBytes(*db_);
   return status.ok() ? PruneIndex(revision) : status;
-}
-
-void KvDatabase::CountBytes(rocksdb::DB& db) {
-  uint64_t bytes = 0;
-  if (db.GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize,
-                                  &bytes)) {
-    bytes_ = bytes;
-  }
-  if (db.GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
-    metadata_bytes_ = bytes;
-  }
-}
-
-void KvDatabase::SetWritePace(int64_t bytes_per_second) {
-  if (rate_limiter_ != nullptr &&
-      rate_limiter_->GetBytesPerSecond() != bytes_per_second) {
-    rate_limiter_->SetBytesPerSecond(bytes_per_second);
-  }
-}
-
-size_t KvDatabase::CountExcessFiles() const {
-  int most = kLevel0Files;
-  for (rocksdb::ColumnFamilyHandle* family : handles_) {
-    std::string text;
-    int files = 0;
-    if (db_->GetProperty(family, "rocksdb.num-files-at-level0", &text) &&
-        absl::SimpleAtoi(text, &files)) {
-      most = std::max(most, files);
-    }
-  }
-  return static_cast<size_t>(most - kLevel0Files);
-}
-
-std::vector<std::string> KvDatabase::TableFiles() const {
-  std::vector<rocksdb::LiveFileMetaData> files;
-  db_->GetLiveFilesMetaData(&files);
-  std::vector<std::string> paths;
-  paths.reserve(files.size());
-  for (const rocksdb::LiveFileMetaData& file : files) {
-    paths.push_back(absl::StrCat(directory_, "/", file.relative_filename));
-  }
-  std::sort(paths.begin(), paths.end());
-  return paths;
 }
 
 absl::Status KvDatabase::Defragment() {

@@ -60,6 +60,8 @@ struct KvDatabaseSizes {
   size_t ingest_bytes = size_t{4} << 20;
   // A chunk of an export ends with the row that reaches this size.
   size_t export_chunk_bytes = size_t{1} << 20;
+  // The minimum size of the latest rows that are cached when the store opens.
+  uint64_t preload_bytes = uint64_t{1} << 20;
   // The minimum size of a store that is sent to other servers as files.
   uint64_t send_files_bytes = uint64_t{32} << 20;
 };
@@ -154,6 +156,8 @@ class KvDatabase {
 
   // Returns the total size of the table files. Thread-safe.
   uint64_t bytes() const { return bytes_; }
+  // Returns the part of bytes() that is in Family::kLatest.
+  uint64_t LatestBytes() const;
   // Returns the sorted paths of the table files. Thread-safe.
   std::vector<std::string> TableFiles() const;
 

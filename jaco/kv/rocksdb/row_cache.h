@@ -49,6 +49,9 @@ class RowCache {
     bytes_ += entry->bytes();
   }
 
+  size_t bytes_max() const { return bytes_max_; }
+  bool HasRoom() const { return bytes_ < bytes_max_; }
+
   // Evicts the oldest rows until the cache is within its size limit.
   void Trim() {
     for (; bytes_ > bytes_max_; entries_.pop_front()) {

@@ -115,6 +115,20 @@ class RocksDbStoreCostTest : public ::testing::Test {
   std::unique_ptr<RocksDbStore> rows_;
 };
 
+TEST_F(RocksDbStoreCostTest, LoadingTheIndexCachesTheRowsOnlyIfTheyFit) {
+  Write(0, 2000, 1000);
+  Flush();
+  for (const bool fits : {true, false}) {
+    rows_ = nullptr;
+    rows_ = *RocksDbStore::Open(
+        fs_, "keys", {.db = {.cache_bytes = fits ? 32u << 20 : 8u << 20}});
+    const Revision changed = Write(1999, 2000);
+    LoadIndex();
+    EXPECT_EQ(rows_->HasInMemory({Key(500)}, 1000), fits);
+    EXPECT_EQ(rows_->Get(Key(1999)).value().value().mod_revision, changed);
+  }
+}
+
 TEST_F(RocksDbStoreCostTest, AShortScanOfAnOldRevisionReadsFewBlocks) {
   const Revision old = Write(0, kKeys);
   Write(kKeys, kKeys + 1);

@@ -28,6 +28,7 @@ inline kv::RocksDbStoreOptions DrawSmallTables(Prng& prng) {
   if (prng.Chance(1, 3)) sizes.ingest_bytes = options.flush_bytes;
   sizes.export_chunk_bytes = size_t{16'384} << prng.Below(3);
   if (prng.Chance(1, 2)) sizes.send_files_bytes = 0;
+  if (prng.Chance(1, 3)) sizes.preload_bytes = 0;
   return options;
 }
 

@@ -1,0 +1,71 @@
+// The parts of KvDatabase that measure its table files and pace their writing.
+
+#include <rocksdb/db.h>
+#include <rocksdb/metadata.h>
+#include <rocksdb/rate_limiter.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
+
+namespace jaco::kv {
+
+void KvDatabase::CountBytes(rocksdb::DB& db) {
+  uint64_t bytes = 0;
+  if (db.GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize,
+                                  &bytes)) {
+    bytes_ = bytes;
+  }
+  if (db.GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
+    metadata_bytes_ = bytes;
+  }
+}
+
+uint64_t KvDatabase::LatestBytes() const {
+  uint64_t bytes = 0;
+  db_->GetIntProperty(handle(Family::kLatest),
+                      rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
+  return bytes;
+}
+
+void KvDatabase::SetWritePace(int64_t bytes_per_second) {
+  if (rate_limiter_ != nullptr &&
+      rate_limiter_->GetBytesPerSecond() != bytes_per_second) {
+    rate_limiter_->SetBytesPerSecond(bytes_per_second);
+  }
+}
+
+size_t KvDatabase::CountExcessFiles() const {
+  if (rate_limiter_ == nullptr) return 0;
+  const int trigger = db_->GetOptions().level0_file_num_compaction_trigger;
+  int most = trigger;
+  for (rocksdb::ColumnFamilyHandle* family : handles_) {
+    std::string text;
+    int files = 0;
+    if (db_->GetProperty(family, "rocksdb.num-files-at-level0", &text) &&
+        absl::SimpleAtoi(text, &files)) {
+      most = std::max(most, files);
+    }
+  }
+  return static_cast<size_t>(most - trigger);
+}
+
+std::vector<std::string> KvDatabase::TableFiles() const {
+  std::vector<rocksdb::LiveFileMetaData> files;
+  db_->GetLiveFilesMetaData(&files);
+  std::vector<std::string> paths;
+  paths.reserve(files.size());
+  for (const rocksdb::LiveFileMetaData& file : files) {
+    paths.push_back(absl::StrCat(directory_, "/", file.relative_filename));
+  }
+  std::sort(paths.begin(), paths.end());
+  return paths;
+}
+
+}  // namespace jaco::kv
