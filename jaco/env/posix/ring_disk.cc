@@ -1,12 +1,12 @@
 #include "jaco/env/posix/ring_disk.h"
 
-#include <errno.h>
 #include <liburing.h>
 #include <sys/uio.h>
 
 #include <algorithm>
 #include <array>
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <optional>

@@ -1,9 +1,8 @@
 #include "jaco/env/posix/ring_disk.h"
 
-#include <stdlib.h>
-
 #include <chrono>
 #include <cstddef>
+#include <cstdlib>
 #include <filesystem>
 #include <future>
 #include <memory>
