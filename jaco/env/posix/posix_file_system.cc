@@ -20,6 +20,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/direct_file.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/env/posix/space_reclaimer.h"
 
 namespace jaco::env {
 namespace {
@@ -63,6 +64,7 @@ class PosixFile final : public DirectFile {
       : observer_(std::move(observer)),
         fd_(std::move(fd)),
         path_(std::move(path)) {}
+  ~PosixFile() override { SpaceReclaimer::Shared().Close(std::move(fd_)); }
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size,
                                 char* out) override {
@@ -259,7 +261,11 @@ absl::Status PosixFileSystem::Rename(absl::string_view from,
 }
 
 absl::Status PosixFileSystem::Remove(absl::string_view path) {
-  return PathResult("remove", path, unlink(std::string(path).c_str()));
+  const std::string name(path);
+  Descriptor file(open(name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  absl::Status status = PathResult("remove", path, unlink(name.c_str()));
+  SpaceReclaimer::Shared().Close(std::move(file));
+  return status;
 }
 
 absl::StatusOr<bool> PosixFileSystem::Exists(absl::string_view path) {
