@@ -1,5 +1,6 @@
 #include "jaco/kv/service/replicated_kv.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -48,14 +49,27 @@ bool HasUnknownFields(const google::protobuf::Message& message) {
   return !message.GetReflection()->GetUnknownFields(message).empty();
 }
 
+bool MayHaveUnknownFields(const etcdserverpb::RequestOp& op) {
+  if (HasUnknownFields(op)) return true;
+  if (op.has_request_put()) return HasUnknownFields(op.request_put());
+  if (op.has_request_range()) return HasUnknownFields(op.request_range());
+  return !op.has_request_delete_range() ||
+         HasUnknownFields(op.request_delete_range());
+}
+
 // Removes fields that this build does not know. They must not reach the log,
-// because a later version would act on them. A full recursive search is
-// expensive relative to a put, so for a put only the Command and its PutRequest
-// are checked.
+// because a later version would act on them. Protobuf's recursive search is
+// expensive, so puts and transactions are checked directly.
 void DropUnknownFields(kv::Command& command) {
-  const bool has_none = command.has_put() && !HasUnknownFields(command) &&
-                        !HasUnknownFields(command.put());
-  if (!has_none) command.DiscardUnknownFields();
+  const etcdserverpb::TxnRequest& txn = command.txn();
+  const bool has_none =
+      command.has_put()
+          ? !HasUnknownFields(command.put())
+          : command.has_txn() && !HasUnknownFields(txn) &&
+                std::ranges::none_of(txn.compare(), HasUnknownFields) &&
+                std::ranges::none_of(txn.success(), MayHaveUnknownFields) &&
+                std::ranges::none_of(txn.failure(), MayHaveUnknownFields);
+  if (!has_none || HasUnknownFields(command)) command.DiscardUnknownFields();
 }
 
 }  // namespace

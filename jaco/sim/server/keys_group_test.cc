@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/kv/proto/error.h"
@@ -54,6 +55,37 @@ TEST_F(WriteGroupTest, EachWriteHasItsOwnRevisionOrError) {
                              {0, revision + 1}, {1, -1}, {2, revision + 2}}));
   }
   ExpectSameEverywhere();
+}
+
+TEST_F(WriteGroupTest, UnknownFieldsDoNotReachTheLog) {
+  FoundWithKeys(1);
+  kv::Command command;
+  etcdserverpb::TxnRequest& txn = *command.mutable_txn();
+  const auto with_key = [](auto* request) {
+    request->set_key("k");
+    return request;
+  };
+  const auto expect_dropped = [&](google::protobuf::Message* part) {
+    auto& unknown = *part->GetReflection()->MutableUnknownFields(part);
+    unknown.AddLengthDelimited(900, "unknown field");
+    ASSERT_TRUE(Write(1, command).ok());
+    const std::string& logged =
+        At(1).raft()->log().At(raft::LogIndex(LastIndex()))->data;
+    EXPECT_TRUE(absl::StrContains(logged, "the value"));
+    EXPECT_FALSE(absl::StrContains(logged, "unknown field"))
+        << part->GetTypeName();
+    unknown.Clear();
+  };
+  auto* put = with_key(txn.add_success()->mutable_request_put());
+  put->set_value("the value");
+  expect_dropped(put);
+  expect_dropped(&txn);
+  expect_dropped(txn.mutable_success(0));
+  expect_dropped(with_key(txn.add_compare()));
+  expect_dropped(with_key(txn.add_failure()->mutable_request_range()));
+  expect_dropped(with_key(txn.add_failure()->mutable_request_delete_range()));
+  expect_dropped(
+      with_key(txn.add_failure()->mutable_request_txn()->add_compare()));
 }
 
 TEST_F(WriteGroupTest, AClusterWithAnOlderMemberHasNoGroups) {
