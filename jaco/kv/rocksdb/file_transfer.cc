@@ -37,6 +37,50 @@ bool IsTableOrManifest(absl::string_view name) {
          std::ranges::all_of(name, absl::ascii_isdigit);
 }
 
+uint64_t ReadTableVarint(ByteReader& reader) {
+  uint64_t value = 0;
+  for (int shift = 0; shift < 64; shift += 7) {
+    const uint64_t byte = reader.Read<uint8_t>();
+    value |= (byte & 0x7f) << shift;
+    if (byte < 0x80) break;
+  }
+  return value;
+}
+
+// Checks the parts of a table file that RocksDB 7.8 uses before it verifies a
+// checksum, because it may abort if they are corrupt. The file ends with the
+// properties block, the metaindex block and the footer.
+bool HasValidTableEnd(env::File& file, uint64_t size) {
+  constexpr size_t kFooterBytes = 53;
+  constexpr size_t kChecksumBytes = 4;
+  constexpr size_t kBlockTrailerBytes = 1 + kChecksumBytes;
+  // The only restart point, the number of such points, and "no compression".
+  constexpr absl::string_view kPropertiesEnd("\0\0\0\0\1\0\0\0\0", 9);
+  const auto read_before = [&file](uint64_t end, size_t count) {
+    std::string bytes(count, '\0');
+    bytes.resize(
+        end < count
+            ? 0
+            : file.ReadAt(end - count, count, bytes.data()).value_or(0));
+    return bytes;
+  };
+  const std::string footer = read_before(size, kFooterBytes);
+  ByteReader reader(footer);
+  reader.Read<uint8_t>();  // The type of the checksums.
+  const uint64_t metaindex = ReadTableVarint(reader);
+  const uint64_t metaindex_bytes = ReadTableVarint(reader);
+  const uint64_t index = ReadTableVarint(reader);
+  const uint64_t index_bytes = ReadTableVarint(reader);
+  return reader.ok() &&
+         std::max({metaindex, metaindex_bytes, index, index_bytes}) < size &&
+         metaindex + metaindex_bytes + kBlockTrailerBytes + kFooterBytes ==
+             size &&
+         index + index_bytes < metaindex &&
+         absl::StartsWith(
+             read_before(metaindex, kPropertiesEnd.size() + kChecksumBytes),
+             kPropertiesEnd);
+}
+
 struct SentFile {
   std::string name;
   std::unique_ptr<env::File> file;
@@ -57,32 +101,35 @@ class FileSnapshot final : public KvSnapshot {
 
   absl::StatusOr<std::string> Read(absl::string_view position) override {
     ByteReader reader(position);
-    const uint64_t index = position.empty() ? 0 : reader.Read<uint64_t>();
-    const uint64_t offset = position.empty() ? 0 : reader.Read<uint64_t>();
-    if (!reader.AtEnd() || index >= files_.size() ||
-        offset >= files_[index].size) {
+    const uint64_t number = position.empty() ? 0 : reader.Read<uint64_t>();
+    const auto [file, offset] = FindChunk(number);
+    if (!reader.AtEnd() || file == nullptr) {
       return absl::InvalidArgumentError("invalid export position");
     }
-    const auto& [name, file, size] = files_[index];
-    piece_.resize(std::min<uint64_t>(chunk_bytes_, size - offset));
-    if (file->ReadAt(offset, piece_.size(), piece_.data()).value_or(0) !=
+    piece_.resize(std::min<uint64_t>(chunk_bytes_, file->size - offset));
+    if (file->file->ReadAt(offset, piece_.size(), piece_.data()).value_or(0) !=
         piece_.size()) {
-      return absl::InvalidArgumentError(absl::StrCat("cannot read ", name));
+      return absl::InvalidArgumentError(
+          absl::StrCat("cannot read ", file->name));
     }
     ChunkBuilder chunk(header_, position);
-    chunk.Add({Family::kMeta, name, piece_});
-    const uint64_t end = offset + piece_.size();
-    return chunk.Finish(end < size ? PositionOf(index, end)
-                                   : PositionOf(index + 1, 0));
+    chunk.Add({Family::kMeta, file->name, piece_});
+    std::string next;
+    if (FindChunk(number + 1).first != nullptr) {
+      AppendLittleEndian(number + 1, &next);
+    }
+    return chunk.Finish(next);
   }
 
  private:
-  std::string PositionOf(uint64_t index, uint64_t offset) const {
-    std::string position;
-    if (index == files_.size()) return position;
-    AppendLittleEndian(index, &position);
-    AppendLittleEndian(offset, &position);
-    return position;
+  // Returns the file and offset of a chunk. The file is null past the end.
+  std::pair<const SentFile*, uint64_t> FindChunk(uint64_t number) const {
+    for (const SentFile& file : files_) {
+      const uint64_t chunks = (file.size + chunk_bytes_ - 1) / chunk_bytes_;
+      if (number < chunks) return {&file, number * chunk_bytes_};
+      number -= chunks;
+    }
+    return {nullptr, 0};
   }
 
   const Header header_;
@@ -125,9 +172,13 @@ class FileSink final : public KvSnapshotSink {
   }
 
  private:
-  // Syncs the previous file if `name` is a new one.
+  // Checks and syncs the previous file if `name` is a new one.
   absl::Status Append(absl::string_view name, absl::string_view bytes) {
     if (name != name_) {
+      if (absl::EndsWith(name_, ".sst") && !HasValidTableEnd(*file_, size_)) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("the table file ", name_, " is corrupt"));
+      }
       absl::Status synced = file_ == nullptr ? absl::OkStatus() : file_->Sync();
       if (!synced.ok()) return synced;
       auto file = fs_.Open(absl::StrCat(directory_, "/", name),

@@ -91,6 +91,21 @@ TEST_F(FileTransferTest, RefusesCorruptFiles) {
   EXPECT_GT(refused, 30);
 }
 
+TEST_F(FileTransferTest, SurvivesCorruptionThatNoChecksumPrecedes) {
+  const auto file =
+      source_.Open(store_->TableFiles().front(), env::OpenMode::kReadWrite)
+          .value();
+  const uint64_t size = file->Size().value();
+  for (uint64_t at = size - 170; at < size; ++at) {
+    std::string byte(1, '\0');
+    ASSERT_TRUE(file->ReadAt(at, 1, byte.data()).ok());
+    ASSERT_TRUE(file->WriteAt(at, "\x80").ok());
+    const absl::Status status = Transfer();
+    EXPECT_TRUE(status.ok() || absl::IsInvalidArgument(status)) << status;
+    ASSERT_TRUE(file->WriteAt(at, byte).ok());
+  }
+}
+
 TEST_F(FileTransferTest, ReportsAFullDisk) {
   sim::SimFileSystem target(Prng(2));
   target.SetCapacity(3000);
@@ -109,7 +124,7 @@ TEST_F(FileTransferTest, WritesOnlyTablesAndManifests) {
 }
 
 TEST_F(FileTransferTest, RefusesInvalidPositions) {
-  for (const size_t size : {1u, 16u, 17u}) {
+  for (const size_t size : {1u, 8u, 9u}) {
     EXPECT_TRUE(absl::IsInvalidArgument(
         snapshot_->Read(std::string(size, 'x')).status()));
   }

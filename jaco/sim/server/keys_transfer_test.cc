@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/kv/store/store_dir.h"
@@ -21,8 +22,7 @@ class QueuedChunksTest : public KeysTest {
     if (sends_files_) options->keys.db.sizes.send_files_bytes = 0;
   }
 
-  // Starts a transfer, and blocks the writing of its chunks for a second.
-  void QueueChunks() {
+  void StartTransfer() {
     FoundWithKeys(3);
     behind_ = static_cast<NodeNumber>(1 + Leader() % 3);
     PowerLoss(behind_);
@@ -38,9 +38,40 @@ class QueuedChunksTest : public KeysTest {
       ASSERT_LT(i, 9000) << "the transfer waits for a second offer";
       Run(Microseconds(100));
     }
+  }
+
+  // Starts a transfer, and blocks the writing of its chunks for a second.
+  void QueueChunks() {
+    ASSERT_NO_FATAL_FAILURE(StartTransfer());
     processes_.at(behind_)->disk.StallUntil(env::Lane::kKeysFlush,
                                             queue_.now() + Seconds(1));
     Run(Milliseconds(900));
+  }
+
+  // Runs a transfer of files over a slow link. Returns the number of chunks
+  // that are in flight when the link stops.
+  int CountChunksInFlight(int64_t chunks_per_second) {
+    sends_files_ = true;
+    StartTransfer();
+    const NodeNumber leader = Leader();
+    fabric_.SetBandwidth(
+        leader, behind_,
+        {static_cast<int64_t>(chunk_bytes_) * chunks_per_second, 1'000'000});
+    int sent = 0;
+    fabric_.SetSendObserver(
+        [&](NodeNumber, NodeNumber, absl::string_view frame) {
+          sent += absl::StrContains(frame, ".sst") ? 1 : 0;
+        });
+    Run(Seconds(12) / chunks_per_second);
+    fabric_.Clog(behind_, leader);
+    Run(Seconds(1) / chunks_per_second + Milliseconds(70));
+    sent = 0;
+    fabric_.Clog(leader, behind_);
+    fabric_.Release(behind_, leader);
+    Run(Milliseconds(100));
+    fabric_.SetSendObserver(nullptr);
+    fabric_.HealAll();
+    return sent;
   }
 
   void ExpectCatchUp() {
@@ -87,6 +118,16 @@ TEST_F(QueuedChunksTest, MayBePiecesOfTableFiles) {
     return storage::ReadFile(*files_[node], paths.value().at(0)).value();
   };
   EXPECT_TRUE(first_table(behind_) == first_table(Leader()));
+}
+
+TEST_F(QueuedChunksTest, AreFetchedFourAtATimeIfTheyAreFiles) {
+  EXPECT_EQ(CountChunksInFlight(/*chunks_per_second=*/200), 4);
+  ExpectCatchUp();
+}
+
+TEST_F(QueuedChunksTest, AreFetchedOneAtATimeOverAVerySlowLink) {
+  EXPECT_EQ(CountChunksInFlight(/*chunks_per_second=*/4), 1);
+  ExpectCatchUp();
 }
 
 TEST_F(QueuedChunksTest, AreRowsAfterATransferOfFilesWasInterrupted) {
