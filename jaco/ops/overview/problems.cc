@@ -133,7 +133,16 @@ void AddMember(const MemberView& member, absl::Time now, Problems& problems) {
   const std::string& name = member.node.hostname;
   const auto& health = member.health;
   if (member.vitals) AddVitals(name, *member.vitals, now, problems);
-  if (health ? !health->alive : member.node.down_for.has_value()) {
+  if (health && !health->alive && member.vitals) {
+    problems.push_back(
+        {Severity::kBroken, "member_down",
+         absl::StrCat(name,
+                      " is running, but has not acknowledged the leader for ",
+                      Roughly(health->last_contact)),
+         absl::StrCat("wait if its log shows a snapshot transfer; otherwise "
+                      "run `jaco doctor` on ",
+                      name)});
+  } else if (health ? !health->alive : member.node.down_for.has_value()) {
     const absl::Duration silence = member.node.down_for.value_or(
         health ? health->last_contact : absl::ZeroDuration());
     problems.push_back(

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/ops/overview/overview.h"
 #include "jaco/server/permissions.h"
@@ -64,6 +65,17 @@ TEST(ProblemsTest, TheWorstComeFirst) {
             }),
             "broken member_down;broken keys_full;warning disk;warning "
             "no_reserve;note versions;");
+}
+
+TEST(ProblemsTest, SuggestsRemovalOnlyForAMemberThatDoesNotRespond) {
+  for (const bool responds : {false, true}) {
+    ClusterView view{
+        .status = {.lifecycle = Lifecycle::kMember, .leader = "a"}};
+    view.members.push_back({.health = ServerHealth{.alive = false}});
+    if (responds) view.members[0].vitals = ServerStats();
+    EXPECT_NE(absl::StrContains(ProblemsOf(view).at(0).next, "node remove"),
+              responds);
+  }
 }
 
 TEST(ProblemsTest, AClockCountsAsWrongOnlyBeyondTheRoundTrip) {
