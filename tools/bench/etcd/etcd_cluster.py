@@ -1,5 +1,6 @@
 """Runs local etcd-compatible clusters and measures their resource usage."""
 
+import base64
 import contextlib
 import ctypes
 import dataclasses
@@ -264,6 +265,12 @@ class Cluster:
     except (ValueError, TypeError):
       return 0
     return int(answer['Status']['header']['revision'])
+
+  def first_values(self, limit: int) -> typing.List[bytes]:
+    """Returns the values in the first page of a list of all keys."""
+    page = self._ask([self.leader()], 'get', '', '--prefix',
+                     '--limit=%d' % limit)
+    return [base64.b64decode(row['value']) for row in page['kvs']]
 
   def begin_load(self, members: typing.Sequence[Member], program: str = '',
                  **options: typing.Any) -> 'subprocess.Popen[str]':

@@ -85,6 +85,9 @@ def paged_list(plan: Plan, results: Results) -> None:
       name = '%s list of %s' % (which, counted(OBJECTS, 'object'))
       results.add(Figure(name, 's', goal=2), cluster.system.name,
                   pages / sample['per_second'])
+    # The load generator does not parse the pages.
+    if sum(map(len, cluster.first_values(PAGE))) != PAGE * OBJECT_BYTES:
+      raise Failure('%s returns incomplete pages' % cluster.system.name)
 
 
 def _run_tool(name: str, *arguments: str) -> str:
