@@ -80,6 +80,9 @@ void SpaceReclaimer::Close(Descriptor file) {
 void SpaceReclaimer::Run() {
   constexpr int64_t kStepsPerBacklog = 128;
   pthread_setname_np(pthread_self(), "jaco-reclaim");
+  sigset_t signals;
+  sigfillset(&signals);
+  pthread_sigmask(SIG_SETMASK, &signals, nullptr);
   std::unique_lock lock(mutex_);
   while (true) {
     changed_.wait(lock, [this] { return stopping_ || !pending_.empty(); });
