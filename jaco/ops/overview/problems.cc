@@ -133,15 +133,17 @@ void AddMember(const MemberView& member, absl::Time now, Problems& problems) {
   const std::string& name = member.node.hostname;
   const auto& health = member.health;
   if (member.vitals) AddVitals(name, *member.vitals, now, problems);
+  const std::string wait_or_check = absl::StrCat(
+      "wait if its log shows that it is fetching a snapshot; otherwise run "
+      "`jaco doctor` on ",
+      name);
   if (health && !health->alive && member.vitals) {
     problems.push_back(
         {Severity::kBroken, "member_down",
          absl::StrCat(name,
                       " is running, but has not acknowledged the leader for ",
                       Roughly(health->last_contact)),
-         absl::StrCat("wait if its log shows a snapshot transfer; otherwise "
-                      "run `jaco doctor` on ",
-                      name)});
+         wait_or_check});
   } else if (health ? !health->alive : member.node.down_for.has_value()) {
     const absl::Duration silence = member.node.down_for.value_or(
         health ? health->last_contact : absl::ZeroDuration());
@@ -159,7 +161,7 @@ void AddMember(const MemberView& member, absl::Time now, Problems& problems) {
          absl::StrCat(name, " has been lagging for ",
                       Roughly(now - health->stable_since), " and is missing ",
                       member.lag.value_or(0), " entries"),
-         absl::StrCat("run `jaco doctor` on ", name, " to measure its disk")});
+         absl::StrCat(wait_or_check, " to measure its disk")});
   }
 }
 
