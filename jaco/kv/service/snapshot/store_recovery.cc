@@ -129,7 +129,16 @@ KvSnapshotReceiver::Hooks StoreRecovery::ReceiverHooks() {
       env_, node_->options().raft.election_timeout / 4,
       std::bind_front(&StoreRecovery::Fetch, this));
   return {
-      .ask = std::bind_front(&ChunkPrefetcher::Fetch, std::move(prefetcher)),
+      .ask =
+          [this, prefetcher = std::move(prefetcher)](
+              const FetchCall& fetch, ChunkPrefetcher::Done done) {
+            prefetcher->Fetch(fetch,
+                              [this, done = std::move(done)](
+                                  absl::StatusOr<FetchReply> reply) mutable {
+                                if (!reply.ok()) ++failed_fetches_;
+                                done(std::move(reply));
+                              });
+          },
       .received =
           [this](raft::LogIndex applied) { store_->InstallSnapshot(applied); },
       .fail = [this](const absl::Status& s) { node_->replica()->Fail(s); },
@@ -147,10 +156,8 @@ void StoreRecovery::Fetch(
   LeaderCall request;
   request.set_keys(call.SerializeAsString());
   ProposeDone on_answer =
-      [this, done = std::move(done)](absl::StatusOr<Applied> answer) mutable {
-        absl::StatusOr<FetchReply> reply = FetchReplyIn(std::move(answer));
-        if (!reply.ok()) ++failed_fetches_;
-        done(std::move(reply));
+      [done = std::move(done)](absl::StatusOr<Applied> answer) mutable {
+        done(FetchReplyIn(std::move(answer)));
       };
   std::vector<raft::NodeId> others = OtherMembersOf(*node_->raft());
   if (node_->raft()->role() != raft::Role::kLeader || others.empty()) {
