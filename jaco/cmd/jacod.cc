@@ -169,6 +169,12 @@ int Run(int argc, char** argv) {
 }  // namespace
 }  // namespace jaco::cmd
 
+// Makes jemalloc return freed memory after 4 s instead of 10 s. Each flush of
+// the key store frees tens of megabytes.
+extern "C" {
+const char* malloc_conf = "dirty_decay_ms:4000";
+}
+
 int main(int argc, char** argv) {
   jaco::env::SuperviseIfAsked(argc, argv);
   return jaco::cmd::Run(argc, argv);
