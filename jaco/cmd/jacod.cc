@@ -169,10 +169,10 @@ int Run(int argc, char** argv) {
 }  // namespace
 }  // namespace jaco::cmd
 
-// Makes jemalloc return freed memory after 4 s instead of 10 s. Each flush of
+// Makes jemalloc return freed memory after 2 s instead of 10 s. Each flush of
 // the key store frees tens of megabytes.
 extern "C" {
-const char* malloc_conf = "dirty_decay_ms:4000";
+const char* malloc_conf = "dirty_decay_ms:2000";
 }
 
 int main(int argc, char** argv) {
