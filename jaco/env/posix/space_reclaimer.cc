@@ -98,7 +98,7 @@ void SpaceReclaimer::Run() {
   }
 }
 
-// If this stops early, whoever closes the file last frees the rest.
+// If this stops early, closing the last descriptor frees the rest.
 void SpaceReclaimer::Shrink(DeletedFile file, int64_t step_bytes) {
   while (file.bytes > 0) {
     pause_();
