@@ -253,8 +253,10 @@ class PosixTaskStorage final : public TaskStorage {
     return job(staging);
   }
 
-  void FinishFetch(uint64_t id, const absl::Status& status) {
-    PostIfAlive([this, id, status] {
+  // Copies of a status share a reference count that ThreadSanitizer cannot see,
+  // so the status is moved to the loop's thread.
+  void FinishFetch(uint64_t id, absl::Status status) {
+    PostIfAlive([this, id, status = std::move(status)] {
       Done done = std::move(fetches_[id].done);
       fetches_.erase(id);
       done(WithAsciiMessage(status));
