@@ -169,8 +169,8 @@ int Run(int argc, char** argv) {
 }  // namespace
 }  // namespace jaco::cmd
 
-// Makes jemalloc return freed memory after 2 s instead of 10 s. Each flush of
-// the key store frees tens of megabytes.
+// Makes jemalloc return freed memory after 2 s instead of 10 s, as long as the
+// thread keeps allocating. Each flush of the key store frees tens of megabytes.
 extern "C" {
 const char* malloc_conf = "dirty_decay_ms:2000";
 }
