@@ -91,6 +91,16 @@ class AuditTest(unittest.TestCase):
   def events(self, host, *arguments):
     return json.loads(host.command('audit', '-o', 'json', *arguments))
 
+  def issue_once(self, host, name):
+    """Issues one token, even if a leader change leaves the outcome unknown."""
+    def is_issued():
+      done = host.jaco('token', 'issue', '--name', name)
+      if done.returncode == 0:
+        return True
+      self.assertIn('Error: timeout: ', done.stderr)
+      return name in host.identities()
+    wait('a token for ' + name, is_issued)
+
   def test_one_server(self):
     host = self.host(1)
     said = host.jaco('audit')
@@ -174,13 +184,13 @@ class AuditTest(unittest.TestCase):
     remote = self.follow('audit', '--follow', '--type', 'token_issue',
                          '--server', followers[1].api, '--ca-cert', ca,
                          JACO_TOKEN=self.token)
-    leader.command('token', 'issue', '--name', 'first')
+    self.issue_once(leader, 'first')
     local.wait_for('"identity":"first"')
     remote.wait_for('identity=first')
 
     # An election.
     leader.kill()
-    followers[0].command('token', 'issue', '--name', 'second')
+    self.issue_once(followers[0], 'second')
     local.wait_for('"identity":"second"')
     remote.wait_for('identity=second')
     leader.start()
@@ -191,13 +201,13 @@ class AuditTest(unittest.TestCase):
     local.wait_for('no leader, retrying', local.err)
     leader.start()
     followers[1].start()
-    leader.command('token', 'issue', '--name', 'third')
+    self.issue_once(leader, 'third')
     local.wait_for('"identity":"third"')
 
     # The server that it asks is down for a while.
     followers[0].kill()
     local.wait_for('is jacod running?, retrying', local.err)
-    leader.command('token', 'issue', '--name', 'meanwhile')
+    self.issue_once(leader, 'meanwhile')
     followers[0].start()
     local.wait_for('"identity":"meanwhile"')
     remote.wait_for('identity=meanwhile')
