@@ -20,6 +20,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "jaco/base/endian.h"
 #include "jaco/env/file_system.h"
 #include "jaco/storage/append_mark.h"
 #include "jaco/storage/rocksdb_status.h"
@@ -48,6 +49,59 @@ bool IsOfKind(absl::string_view path, absl::string_view kind) {
 }
 
 constexpr absl::string_view kManifest = "MANIFEST-";
+
+uint64_t ReadTableVarint(ByteReader& reader) {
+  uint64_t value = 0;
+  for (int shift = 0; shift < 64; shift += 7) {
+    const uint64_t byte = reader.Read<uint8_t>();
+    value |= (byte & 0x7f) << shift;
+    if (byte < 0x80) break;
+  }
+  return value;
+}
+
+// Returns the `count` bytes before `end`, or fewer if the file lacks them.
+absl::StatusOr<std::string> ReadBytesBefore(env::File& file, uint64_t end,
+                                            size_t count) {
+  if (end < count) return "";
+  std::string bytes(count, '\0');
+  const auto got = file.ReadAt(end - count, count, bytes.data());
+  if (!got.ok()) return got.status();
+  bytes.resize(*got);
+  return bytes;
+}
+
+// Checks the parts of a table file that RocksDB 7.8 uses before it verifies a
+// checksum, because it may abort if they are corrupt. In format version 5, the
+// file ends with the properties block, the metaindex block and the footer.
+absl::StatusOr<bool> HasValidTableEnd(env::File& file) {
+  constexpr size_t kFooterBytes = 53;
+  constexpr size_t kBlockChecksumBytes = 4;
+  constexpr size_t kBlockTrailerBytes = 1 + kBlockChecksumBytes;
+  // The only restart point, the number of such points, and "no compression".
+  constexpr absl::string_view kPropertiesEnd("\0\0\0\0\1\0\0\0\0", 9);
+  const absl::StatusOr<uint64_t> size = file.Size();
+  if (!size.ok()) return size.status();
+  const auto footer = ReadBytesBefore(file, *size, kFooterBytes);
+  if (!footer.ok()) return footer.status();
+  ByteReader reader(*footer);
+  reader.Read<uint8_t>();  // The type of the checksums.
+  const uint64_t metaindex = ReadTableVarint(reader);
+  const uint64_t metaindex_bytes = ReadTableVarint(reader);
+  const uint64_t index = ReadTableVarint(reader);
+  const uint64_t index_bytes = ReadTableVarint(reader);
+  if (!reader.ok() ||
+      std::max({metaindex, metaindex_bytes, index, index_bytes}) >= *size ||
+      metaindex + metaindex_bytes + kBlockTrailerBytes + kFooterBytes !=
+          *size ||
+      index + index_bytes >= metaindex) {
+    return false;
+  }
+  const auto properties = ReadBytesBefore(
+      file, metaindex, kPropertiesEnd.size() + kBlockChecksumBytes);
+  if (!properties.ok()) return properties.status();
+  return absl::StartsWith(*properties, kPropertiesEnd);
+}
 
 class SequentialFile final : public rocksdb::FSSequentialFile {
  public:
@@ -215,6 +269,14 @@ class FileSystem final : public rocksdb::FileSystem {
     auto file = fs_.Open(path, env::OpenMode::kRead);
     result->reset();
     if (absl::IsNotFound(file.status())) return ToRocksDb(file.status());
+    if (file.ok() && absl::EndsWith(path, ".sst")) {
+      const absl::StatusOr<bool> valid = HasValidTableEnd(**file);
+      if (!valid.ok()) {
+        file = valid.status();
+      } else if (!*valid) {
+        return IOStatus::Corruption(path, "invalid footer or properties block");
+      }
+    }
     *result = std::make_unique<RandomAccessFile>(std::move(file));
     return IOStatus::OK();
   }

@@ -78,6 +78,8 @@ rocksdb::Options RepeatableOptions(rocksdb::Env* env) {
 
 rocksdb::BlockBasedTableOptions RepeatableTableOptions(size_t cache_bytes) {
   rocksdb::BlockBasedTableOptions options;
+  // The file system adapter checks the footer of this version.
+  options.format_version = 5;
   options.block_cache = rocksdb::NewLRUCache(cache_bytes,
                                              /*num_shard_bits=*/0);
   return options;

@@ -37,50 +37,6 @@ bool IsTableOrManifest(absl::string_view name) {
          std::ranges::all_of(name, absl::ascii_isdigit);
 }
 
-uint64_t ReadTableVarint(ByteReader& reader) {
-  uint64_t value = 0;
-  for (int shift = 0; shift < 64; shift += 7) {
-    const uint64_t byte = reader.Read<uint8_t>();
-    value |= (byte & 0x7f) << shift;
-    if (byte < 0x80) break;
-  }
-  return value;
-}
-
-// Checks the parts of a table file that RocksDB 7.8 uses before it verifies a
-// checksum, because it may abort if they are corrupt. The file ends with the
-// properties block, the metaindex block and the footer.
-bool HasValidTableEnd(env::File& file, uint64_t size) {
-  constexpr size_t kFooterBytes = 53;
-  constexpr size_t kChecksumBytes = 4;
-  constexpr size_t kBlockTrailerBytes = 1 + kChecksumBytes;
-  // The only restart point, the number of such points, and "no compression".
-  constexpr absl::string_view kPropertiesEnd("\0\0\0\0\1\0\0\0\0", 9);
-  const auto read_before = [&file](uint64_t end, size_t count) {
-    std::string bytes(count, '\0');
-    bytes.resize(
-        end < count
-            ? 0
-            : file.ReadAt(end - count, count, bytes.data()).value_or(0));
-    return bytes;
-  };
-  const std::string footer = read_before(size, kFooterBytes);
-  ByteReader reader(footer);
-  reader.Read<uint8_t>();  // The type of the checksums.
-  const uint64_t metaindex = ReadTableVarint(reader);
-  const uint64_t metaindex_bytes = ReadTableVarint(reader);
-  const uint64_t index = ReadTableVarint(reader);
-  const uint64_t index_bytes = ReadTableVarint(reader);
-  return reader.ok() &&
-         std::max({metaindex, metaindex_bytes, index, index_bytes}) < size &&
-         metaindex + metaindex_bytes + kBlockTrailerBytes + kFooterBytes ==
-             size &&
-         index + index_bytes < metaindex &&
-         absl::StartsWith(
-             read_before(metaindex, kPropertiesEnd.size() + kChecksumBytes),
-             kPropertiesEnd);
-}
-
 struct SentFile {
   std::string name;
   std::unique_ptr<env::File> file;
@@ -172,13 +128,9 @@ class FileSink final : public KvSnapshotSink {
   }
 
  private:
-  // Checks and syncs the previous file if `name` is a new one.
+  // Syncs the previous file if `name` is a new one.
   absl::Status Append(absl::string_view name, absl::string_view bytes) {
     if (name != name_) {
-      if (absl::EndsWith(name_, ".sst") && !HasValidTableEnd(*file_, size_)) {
-        return absl::InvalidArgumentError(
-            absl::StrCat("the table file ", name_, " is corrupt"));
-      }
       absl::Status synced = file_ == nullptr ? absl::OkStatus() : file_->Sync();
       if (!synced.ok()) return synced;
       auto file = fs_.Open(absl::StrCat(directory_, "/", name),

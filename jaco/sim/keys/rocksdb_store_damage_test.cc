@@ -33,6 +33,7 @@
 #include "jaco/sim/keys/locked_file_system.h"
 #include "jaco/sim/keys/store_script.h"
 #include "jaco/storage/damage.h"
+#include "jaco/storage/file_scrub.h"
 #include "jaco/storage/rocksdb_env.h"
 
 namespace jaco::kv {
@@ -185,6 +186,49 @@ TEST_F(RocksDbStoreDamageTest, RowsThatCannotBeReadAreNeverMissing) {
                 return absl::IsDataLoss(error) && !storage::IsDamage(error);
               });
   EXPECT_GT(errors, 50);
+}
+
+// RocksDB uses the footer and the properties before it verifies a checksum.
+TEST_F(RocksDbStoreDamageTest, ACorruptTableEndDoesNotCrashAScrub) {
+  const std::string path = Tables().front();
+  const uint64_t size = *fs_.FileSize(path);
+  int errors = 0;
+  for (uint64_t at = size - 900; at < size; ++at) {
+    for (int bit = 0; bit < 8; ++bit) {
+      fs_.FlipBit(path, at, bit);
+      const absl::Status error = storage::ScrubTableFile(fs_, path);
+      EXPECT_TRUE(error.ok() || storage::IsDamage(error)) << error;
+      errors += error.ok() ? 0 : 1;
+      fs_.FlipBit(path, at, bit);
+    }
+  }
+  EXPECT_GT(errors, 6500);
+}
+
+TEST_F(RocksDbStoreDamageTest, ACorruptTableEndDoesNotCrashAStart) {
+  const std::string path = Tables().front();
+  const uint64_t size = *fs_.FileSize(path);
+  int errors = 0;
+  for (uint64_t at = size - 170; at < size; ++at) {
+    fs_.FlipBit(path, at, 7);
+    const absl::Status error =
+        RocksDbStore::Open(fs_, kDirectory, SmallOptions()).status();
+    EXPECT_TRUE(error.ok() || storage::IsDamage(error)) << error;
+    errors += error.ok() ? 0 : 1;
+    fs_.FlipBit(path, at, 7);
+  }
+  EXPECT_GT(errors, 100);
+}
+
+TEST_F(RocksDbStoreDamageTest, AnUnreadableTableEndIsNotCorruption) {
+  const std::string path = Tables().front();
+  const uint64_t size = *fs_.FileSize(path);
+  for (uint64_t at = size - 170; at < size; ++at) {
+    fs_.MakeUnreadable(path, at, 1);
+    const absl::Status error = storage::ScrubTableFile(fs_, path);
+    EXPECT_TRUE(absl::IsDataLoss(error) && !storage::IsDamage(error)) << error;
+    fs_.RereadUnreadable();
+  }
 }
 
 TEST_F(RocksDbStoreDamageTest, AMissingManifestIsCorruption) {
