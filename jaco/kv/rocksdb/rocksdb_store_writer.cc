@@ -162,6 +162,7 @@ absl::Status TableWriter::Commit() {
     table.column_family = db_.handle(static_cast<Family>(family));
     table.external_files = {PathOf(family)};
     table.options.move_files = true;
+    // Writing it would invalidate the checksum of the properties block.
     table.options.write_global_seqno = false;
   }
   for (const rocksdb::IngestExternalFileArg& table : tables) {

@@ -205,6 +205,20 @@ TEST_F(RocksDbStoreDamageTest, ACorruptTableEndDoesNotCrashAScrub) {
   EXPECT_GT(errors, 6500);
 }
 
+TEST_F(RocksDbStoreDamageTest, GarbageInATableEndIsCorruption) {
+  const std::string path = Tables().front();
+  const std::string intact(fs_.Contents(path));
+  const auto file = fs_.Open(path, env::OpenMode::kReadWrite).value();
+  const size_t properties = intact.find("rocksdb.block.based");
+  const size_t metaindex = intact.rfind("rocksdb.properties");
+  ASSERT_LT(properties, metaindex);
+  for (size_t at = properties; at < metaindex; ++at) {
+    ASSERT_TRUE(file->WriteAt(at, "\xff\xff\xff\xff").ok());
+    EXPECT_PRED1(storage::IsDamage, storage::ScrubTableFile(fs_, path)) << at;
+    ASSERT_TRUE(file->WriteAt(0, intact).ok());
+  }
+}
+
 TEST_F(RocksDbStoreDamageTest, ACorruptTableEndDoesNotCrashAStart) {
   const std::string path = Tables().front();
   const uint64_t size = *fs_.FileSize(path);
