@@ -412,7 +412,8 @@ void SimFileSystem::FailAt(uint64_t operation, Fault fault) {
 SimFileSystem::Start SimFileSystem::Begin(const char* operation,
                                           absl::string_view path,
                                           uint64_t size) {
-  if (absl::string_view(operation) == "ReadAt") PostponeNoSpace();
+  const absl::string_view name = operation;
+  if (name == "ReadAt" || name == "Size") PostponeNoSpace();
   ++operations_;
   if (observer_) observer_(operation, path, size);
   if (crashed_ || operations_ == fail_at_) return BeginFaulty(operation, path);

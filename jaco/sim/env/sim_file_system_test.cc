@@ -259,6 +259,7 @@ TEST_F(SimFileSystemTest, ReadingTakesNoRoom) {
   EXPECT_TRUE(fs_.Open("a", env::OpenMode::kRead).ok());
   char out[4];
   EXPECT_EQ(file->ReadAt(0, sizeof(out), out).value(), 4u);
+  EXPECT_EQ(file->Size().value(), 4u);
   EXPECT_EQ(file->WriteAt(0, "abc").code(),
             absl::StatusCode::kResourceExhausted);
 }
