@@ -287,11 +287,14 @@ void Snapshots::TakeToFreeSpace() {
 raft::LogIndex Snapshots::BeforeTrailing(uint64_t times) const {
   const raft::Log& log = raft_->log();
   raft::LogIndex index = std::min(newest_, log.last().index);
+  const uint64_t bytes_max =
+      times == 1 ? std::min(options_.log_bytes, options_.trailing_bytes)
+                 : options_.log_bytes * times;
   uint64_t bytes = 0;
   for (uint64_t kept = 0; index > log.start().index; ++kept) {
     bytes += log.At(index)->data.size();
     if (kept == options_.trailing_entries * times) break;
-    if (bytes > options_.log_bytes * times) break;
+    if (bytes > bytes_max) break;
     index = index - 1;
   }
   return index;

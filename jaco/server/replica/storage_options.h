@@ -17,9 +17,10 @@ struct SnapshotOptions {
   uint64_t entries = 8192;
   uint64_t log_bytes = uint64_t{16} << 20;
   // The number of entries before the snapshot that the log keeps, limited to
-  // `log_bytes` in size. The log keeps kTrailingForLive times as many if a
-  // reachable follower needs them.
+  // `log_bytes` and to `trailing_bytes` in size. If a reachable follower needs
+  // them, it keeps kTrailingForLive times `trailing_entries` and `log_bytes`.
   uint64_t trailing_entries = 1024;
+  uint64_t trailing_bytes = uint64_t{8} << 20;
   // A transfer starts over if the log that it holds back has grown by this much
   // more than the transfer has sent.
   uint64_t transfer_log_bytes = uint64_t{256} << 20;

@@ -134,6 +134,17 @@ TEST_F(ReplicaSnapshotTest, FewLargeEntriesAreASnapshotAndFewAreKept) {
   EXPECT_EQ(raft().log().start().index, LogIndex(5));
 }
 
+TEST_F(ReplicaSnapshotTest, TheTrailingLogHasItsOwnSizeLimit) {
+  const SnapshotOptions defaults;
+  Start(/*trailing=*/100, defaults.log_bytes);
+  for (uint64_t index = 1; index <= 4; ++index) {
+    auto large = std::make_shared<raft::Entry>(*Command(index));
+    large->data = std::string(defaults.trailing_bytes / 3 + 1, 'x');
+    Follow({std::move(large)}, /*commit=*/index);
+  }
+  EXPECT_EQ(raft().log().start().index, LogIndex(2));
+}
+
 // Else a follower that takes longer for a snapshot than the leader for the next
 // never gets anywhere.
 TEST_F(ReplicaSnapshotTest, TheLogIsKeptBehindASnapshotOnItsWay) {
