@@ -1,12 +1,16 @@
 // Tests a snapshot transfer in which several chunks wait for the disk.
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/kv/service/snapshot/transfer_pacer.h"
 #include "jaco/kv/store/store_dir.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
 #include "jaco/storage/atomic_file.h"
@@ -28,7 +32,7 @@ class QueuedChunksTest : public KeysTest {
     behind_ = static_cast<NodeNumber>(1 + Leader() % 3);
     PowerLoss(behind_);
     for (int i = 0; i < 60; ++i) {
-      Put(Leader(), absl::StrCat("k", i), std::string(2000, 'v'));
+      Put(Leader(), absl::StrCat("k", i), std::string(value_bytes_, 'v'));
     }
     RunPastFlush();
     fabric_.Cut(Leader(), behind_);
@@ -88,6 +92,7 @@ class QueuedChunksTest : public KeysTest {
   }
 
   uint64_t chunk_bytes_ = 4000;
+  size_t value_bytes_ = 2000;
   bool sends_files_ = false;
   NodeNumber behind_ = 0;
 };
@@ -136,6 +141,27 @@ TEST_F(QueuedChunksTest, AreFetchedFourAtATimeIfTheyAreFiles) {
 TEST_F(QueuedChunksTest, AreFetchedOneAtATimeOverAVerySlowLink) {
   EXPECT_EQ(CountChunksInFlight(/*chunks_per_second=*/4), 1);
   ExpectCatchUp();
+}
+
+TEST_F(QueuedChunksTest, ArePacedAfterAWriteIfTheyAreFiles) {
+  sends_files_ = true;
+  chunk_bytes_ = 1'000'000;
+  value_bytes_ = 200'000;
+  std::vector<Instant> sent;
+  int64_t bytes = 0;
+  fabric_.SetSendObserver([&](NodeNumber, NodeNumber, absl::string_view frame) {
+    if (!absl::StrContains(frame, ".sst")) return;
+    sent.push_back(queue_.now());
+    bytes += std::ssize(frame);
+  });
+  StartTransfer();
+  ExpectCatchUp();
+  fabric_.SetSendObserver(nullptr);
+
+  ASSERT_GT(bytes, 10'000'000);
+  // The pacer only estimates the size of each chunk.
+  EXPECT_GT(sent.back() - sent.front(),
+            Seconds(bytes) / TransferPacer::kBytesPerSecond * 2 / 3);
 }
 
 TEST_F(QueuedChunksTest, AreRowsAfterATransferOfFilesWasInterrupted) {

@@ -1,6 +1,7 @@
 #include "jaco/kv/service/snapshot/snapshot_exports.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -27,9 +28,22 @@ SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
                  KvSnapshotSender::Made made) {
             TakeSnapshot(least, accepts_files, std::move(made));
           },
-          [this](const absl::Status& status) { OnUnreadable(status); }) {}
+          [this](const absl::Status& status) { OnUnreadable(status); }),
+      pacer_(env_) {}
 
+// A chunk waits for its turn before it is read, so that it takes no memory
+// meanwhile and is still in the CPU's cache when it is sent. Its size is
+// therefore estimated. Rows need no pacing, because the scan limits their rate.
 void SnapshotExports::ServeFetch(FetchCall call, ProposeDone done) {
+  const size_t bytes = sender_.LastFileChunkBytes(call.copy());
+  if (bytes == 0) return SendChunk(std::move(call), std::move(done));
+  pacer_.Send(bytes, store_->cursor().applied(),
+              [this, call = std::move(call), done = std::move(done)]() mutable {
+                SendChunk(std::move(call), std::move(done));
+              });
+}
+
+void SnapshotExports::SendChunk(FetchCall call, ProposeDone done) {
   sender_.Serve(std::move(call), [this, done = std::move(done)](
                                      absl::StatusOr<FetchReply> chunk) mutable {
     if (!chunk.ok()) return done(chunk.status());
@@ -79,6 +93,8 @@ void SnapshotExports::TakeSnapshot(raft::LogIndex least, bool accepts_files,
 
 void SnapshotExports::CloseAll(absl::AnyInvocable<void()> closed) {
   sender_.Clear();
+  // Fails the waiting requests while their replica still exists.
+  pacer_.Flush();
   for (const auto& weak : std::exchange(archives_, {})) {
     if (const auto archive = weak.lock()) archive->Stop();
   }

@@ -16,6 +16,7 @@
 #include "jaco/kv/service/keys_call.pb.h"
 #include "jaco/kv/service/kv_backup_stream.h"
 #include "jaco/kv/service/snapshot/kv_snapshot_sender.h"
+#include "jaco/kv/service/snapshot/transfer_pacer.h"
 #include "jaco/raft/types.h"
 #include "jaco/server/node/node.h"
 #include "jaco/server/replica/forwarder.h"
@@ -42,6 +43,7 @@ class SnapshotExports {
   void CloseAll(absl::AnyInvocable<void()> closed);
 
  private:
+  void SendChunk(FetchCall call, ProposeDone done);
   void TakeSnapshot(raft::LogIndex least, bool accepts_files,
                     KvSnapshotSender::Made made);
   void OnUnreadable(const absl::Status& status);
@@ -51,6 +53,7 @@ class SnapshotExports {
   LocalStore* const store_;
   CorruptionHandler& on_corruption_;
   KvSnapshotSender sender_;
+  TransferPacer pacer_;
   // Backups that may still be in progress.
   std::vector<std::weak_ptr<KvBackupStream>> archives_;
 };

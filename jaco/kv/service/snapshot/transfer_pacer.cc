@@ -1,0 +1,40 @@
+#include "jaco/kv/service/snapshot/transfer_pacer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "jaco/base/rare.h"
+
+namespace jaco::server {
+
+void TransferPacer::Send(size_t bytes, raft::LogIndex applied, env::Task send) {
+  const Instant now = clock_->Now();
+  if (std::exchange(applied_, applied) != applied) {
+    busy_until_ = now + kIdleAfter;
+  }
+  const Instant due = std::clamp(next_turn_, now, now + kDelayMax);
+  if (now < busy_until_) {
+    next_turn_ =
+        due + Seconds(1) * static_cast<int64_t>(bytes) / kBytesPerSecond;
+  }
+  if (due > now) JACO_RARE("kv: a chunk waits for its turn");
+  waiting_.push_back({due, std::move(send)});
+  SendDue();
+}
+
+void TransferPacer::Flush() {
+  timer_.Cancel();
+  for (Chunk& chunk : std::exchange(waiting_, {})) chunk.send();
+}
+
+void TransferPacer::SendDue() {
+  while (!waiting_.empty()) {
+    const Duration wait = waiting_.front().due - clock_->Now();
+    if (wait > Duration()) return timer_.Start(wait, [this] { SendDue(); });
+    env::Task send = std::move(waiting_.front().send);
+    waiting_.pop_front();
+    send();
+  }
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,69 @@
+#include "jaco/kv/service/snapshot/transfer_pacer.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/kv/service/testing/manual_loop.h"
+
+namespace jaco::server {
+namespace {
+
+using ::testing::ElementsAre;
+
+class TransferPacerTest : public ::testing::Test {
+ protected:
+  // Offers chunks that each take 25 ms at the full rate.
+  void Send(int chunks, uint64_t applied) {
+    constexpr size_t kChunkBytes = TransferPacer::kBytesPerSecond / 40 + 1;
+    for (int i = 0; i < chunks; ++i) {
+      pacer_->Send(
+          kChunkBytes, raft::LogIndex(applied), [this, offered = loop_.Now()] {
+            delays_ms_.push_back((loop_.Now() - offered).nanoseconds() /
+                                 1'000'000);
+          });
+    }
+  }
+  std::vector<int64_t> DelaysMs() {
+    loop_.Advance(Seconds(1));
+    return std::exchange(delays_ms_, {});
+  }
+
+  testing::ManualLoop loop_;
+  std::vector<int64_t> delays_ms_;
+  std::optional<TransferPacer> pacer_{
+      env::Environment{.clock = &loop_, .loop = &loop_}};
+};
+
+TEST_F(TransferPacerTest, LimitsTheRateOnlyWhileEntriesAreApplied) {
+  Send(3, /*applied=*/1);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50));
+  Send(3, /*applied=*/1);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0));
+  Send(3, /*applied=*/2);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50));
+}
+
+TEST_F(TransferPacerTest, LimitsTheDelayWhenThereAreManyReceivers) {
+  Send(7, /*applied=*/1);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50, 75, 100, 100, 100));
+}
+
+TEST_F(TransferPacerTest, FlushSendsEachWaitingChunkOnce) {
+  Send(3, /*applied=*/1);
+  pacer_->Flush();
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0));
+}
+
+TEST_F(TransferPacerTest, SendsNothingAfterItsDestruction) {
+  Send(2, /*applied=*/1);
+  pacer_.reset();
+  EXPECT_THAT(DelaysMs(), ElementsAre(0));
+}
+
+}  // namespace
+}  // namespace jaco::server
