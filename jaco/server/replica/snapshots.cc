@@ -284,6 +284,7 @@ void Snapshots::TakeToFreeSpace() {
 }
 
 // The last entry that may go when `times` as much stays as the options say.
+// `trailing_bytes` limits only the log that no follower is known to need.
 raft::LogIndex Snapshots::BeforeTrailing(uint64_t times) const {
   const raft::Log& log = raft_->log();
   raft::LogIndex index = std::min(newest_, log.last().index);

@@ -79,6 +79,32 @@ class QueuedChunksTest : public KeysTest {
     return sent;
   }
 
+  // Runs a transfer of files that takes about 400 ms if it is paced.
+  int64_t MeasureBytesPerSecond(bool with_writes) {
+    sends_files_ = true;
+    chunk_bytes_ = 1'000'000;
+    value_bytes_ = 700'000;
+    std::vector<Instant> sent;
+    int64_t bytes = 0;
+    fabric_.SetSendObserver(
+        [&](NodeNumber, NodeNumber, absl::string_view frame) {
+          if (!absl::StrContains(frame, ".sst")) return;
+          sent.push_back(queue_.now());
+          bytes += std::ssize(frame);
+        });
+    StartTransfer();
+    for (int i = 0; with_writes && i < 20; ++i) {
+      PutSoon(Leader(), "small", "v");
+      Run(Milliseconds(30));
+    }
+    ExpectCatchUp();
+    fabric_.SetSendObserver(nullptr);
+    EXPECT_GT(bytes, 30'000'000);
+    if (sent.size() < 2) return 0;
+    return Seconds(bytes).nanoseconds() /
+           (sent.back() - sent.front()).nanoseconds();
+  }
+
   void ExpectCatchUp() {
     Run(Seconds(20));
     EXPECT_FALSE(processes_.at(behind_)->failed.has_value());
@@ -143,25 +169,16 @@ TEST_F(QueuedChunksTest, AreFetchedOneAtATimeOverAVerySlowLink) {
   ExpectCatchUp();
 }
 
-TEST_F(QueuedChunksTest, ArePacedAfterAWriteIfTheyAreFiles) {
-  sends_files_ = true;
-  chunk_bytes_ = 1'000'000;
-  value_bytes_ = 200'000;
-  std::vector<Instant> sent;
-  int64_t bytes = 0;
-  fabric_.SetSendObserver([&](NodeNumber, NodeNumber, absl::string_view frame) {
-    if (!absl::StrContains(frame, ".sst")) return;
-    sent.push_back(queue_.now());
-    bytes += std::ssize(frame);
-  });
-  StartTransfer();
-  ExpectCatchUp();
-  fabric_.SetSendObserver(nullptr);
-
-  ASSERT_GT(bytes, 10'000'000);
+TEST_F(QueuedChunksTest, ArePacedWhileClientsWriteIfTheyAreFiles) {
+  const int64_t rate = MeasureBytesPerSecond(/*with_writes=*/true);
   // The pacer only estimates the size of each chunk.
-  EXPECT_GT(sent.back() - sent.front(),
-            Seconds(bytes) / TransferPacer::kBytesPerSecond * 2 / 3);
+  EXPECT_LT(rate, TransferPacer::kBytesPerSecond * 5 / 4);
+  EXPECT_GT(rate, TransferPacer::kBytesPerSecond / 2);
+}
+
+TEST_F(QueuedChunksTest, AreNotPacedWithoutWrites) {
+  EXPECT_GT(MeasureBytesPerSecond(/*with_writes=*/false),
+            TransferPacer::kBytesPerSecond * 3 / 2);
 }
 
 TEST_F(QueuedChunksTest, AreRowsAfterATransferOfFilesWasInterrupted) {

@@ -34,6 +34,7 @@ void LogCursor::Scan() {
     last_command_ = scanned_;
     backlog_.emplace_back(scanned_, entry.data.size());
     backlog_bytes_ += entry.data.size();
+    scanned_bytes_ += entry.data.size();
   }
   JACO_CHECK(last_command_ <= scanned_);
 }

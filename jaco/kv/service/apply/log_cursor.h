@@ -5,6 +5,7 @@
 #define JACO_KV_SERVICE_APPLY_LOG_CURSOR_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <optional>
 #include <utility>
@@ -59,6 +60,8 @@ class LogCursor {
   raft::LogIndex applied() const { return applied_; }
   size_t backlog() const { return backlog_.size(); }
   size_t backlog_bytes() const { return backlog_bytes_; }
+  // Returns the total size of all commands that were ever scanned.
+  uint64_t scanned_bytes() const { return scanned_bytes_; }
 
  private:
   const Node* const node_;
@@ -72,6 +75,7 @@ class LogCursor {
   // The index and size of each scanned command that is not applied yet.
   std::deque<std::pair<raft::LogIndex, size_t>> backlog_;
   size_t backlog_bytes_ = 0;
+  uint64_t scanned_bytes_ = 0;
 };
 
 }  // namespace jaco::server

@@ -55,10 +55,11 @@ uint64_t KvSnapshotSender::BytesRead(uint64_t id) const {
   return kept == kept_.end() ? 0 : kept->second.bytes_read;
 }
 
-size_t KvSnapshotSender::LastFileChunkBytes(uint64_t id) const {
+size_t KvSnapshotSender::MeanFileChunkBytes(uint64_t id) const {
   const auto kept = kept_.find(id);
   if (kept == kept_.end() || !kept->second.copy->has_files()) return 0;
-  return kept->second.last_chunk_bytes;
+  const size_t chunks = kept->second.positions.size();
+  return chunks == 0 ? 0 : kept->second.bytes_read / chunks;
 }
 
 // Registers `copy` and returns its ID. The ID is random, so that it differs
@@ -111,12 +112,9 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
           if (generation == generation_) failed_(status);
         } else {
           const auto source = kept_.find(reply->copy());
-          if (source != kept_.end()) {
-            Kept& read = source->second;
-            read.last_chunk_bytes = reply->chunk().size();
-            if (read.positions.insert(position).second) {
-              read.bytes_read += read.last_chunk_bytes;
-            }
+          if (source != kept_.end() &&
+              source->second.positions.insert(position).second) {
+            source->second.bytes_read += reply->chunk().size();
           }
           done(std::move(*reply));
         }

@@ -50,9 +50,9 @@ class KvSnapshotSender {
   // Returns the total size of the distinct chunks that were read from snapshot
   // `id`, or 0 if it was released.
   uint64_t BytesRead(uint64_t id) const;
-  // Returns the size of the last chunk that was read from snapshot `id` if that
-  // snapshot consists of files, and otherwise 0.
-  size_t LastFileChunkBytes(uint64_t id) const;
+  // Returns the mean size of those chunks if the snapshot consists of files,
+  // and otherwise 0.
+  size_t MeanFileChunkBytes(uint64_t id) const;
   // Releases all snapshots. A snapshot that is being read stays alive until
   // that read finishes.
   void Clear();
@@ -63,7 +63,6 @@ class KvSnapshotSender {
     Instant used;
     std::set<uint64_t> positions;  // Hashes, one for each chunk that was read.
     uint64_t bytes_read = 0;
-    size_t last_chunk_bytes = 0;
   };
 
   void Read(uint64_t id, FetchCall call, Done done);

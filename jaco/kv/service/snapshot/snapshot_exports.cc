@@ -35,9 +35,9 @@ SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
 // meanwhile and is still in the CPU's cache when it is sent. Its size is
 // therefore estimated. Rows need no pacing, because the scan limits their rate.
 void SnapshotExports::ServeFetch(FetchCall call, ProposeDone done) {
-  const size_t bytes = sender_.LastFileChunkBytes(call.copy());
+  const size_t bytes = sender_.MeanFileChunkBytes(call.copy());
   if (bytes == 0) return SendChunk(std::move(call), std::move(done));
-  pacer_.Send(bytes, store_->cursor().applied(),
+  pacer_.Send(bytes, store_->cursor().scanned_bytes(),
               [this, call = std::move(call), done = std::move(done)]() mutable {
                 SendChunk(std::move(call), std::move(done));
               });

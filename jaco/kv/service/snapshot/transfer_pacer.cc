@@ -7,15 +7,15 @@
 
 namespace jaco::server {
 
-void TransferPacer::Send(size_t bytes, raft::LogIndex applied, env::Task send) {
+void TransferPacer::Send(size_t bytes, uint64_t written, env::Task send) {
   const Instant now = clock_->Now();
-  if (std::exchange(applied_, applied) != applied) {
-    busy_until_ = now + kIdleAfter;
-  }
+  const uint64_t new_bytes = written - std::exchange(written_, written);
+  if (new_bytes > 0) busy_until_ = now + kIdleAfter;
   const Instant due = std::clamp(next_turn_, now, now + kDelayMax);
-  if (now < busy_until_) {
+  const uint64_t credit = new_bytes * kCreditPerWrittenByte;
+  if (now < busy_until_ && bytes > credit) {
     next_turn_ =
-        due + Seconds(1) * static_cast<int64_t>(bytes) / kBytesPerSecond;
+        due + Seconds(static_cast<int64_t>(bytes - credit)) / kBytesPerSecond;
   }
   if (due > now) JACO_RARE("kv: a chunk waits for its turn");
   waiting_.push_back({due, std::move(send)});

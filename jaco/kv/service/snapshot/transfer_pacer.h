@@ -9,7 +9,6 @@
 #include "jaco/env/environment.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/kv/service/apply/one_shot_timer.h"
-#include "jaco/raft/types.h"
 
 namespace jaco::server {
 
@@ -18,8 +17,12 @@ namespace jaco::server {
 // the cluster may be waiting for the receiver to complete its quorum.
 class TransferPacer {
  public:
-  static constexpr int64_t kBytesPerSecond = int64_t{128} << 20;
-  // The limit ends this long after the last applied entry was noticed.
+  // Also leaves room for the log on a link of 1 Gbit/s.
+  static constexpr int64_t kBytesPerSecond = int64_t{96} << 20;
+  // The rate rises by this multiple of the rate of writes, because a transfer
+  // starts over if the log grows faster than it sends.
+  static constexpr uint64_t kCreditPerWrittenByte = 4;
+  // The limit ends this long after the last write was noticed.
   static constexpr Duration kIdleAfter = Milliseconds(100);
   // No chunk waits longer, so that requests do not time out when many servers
   // catch up at once.
@@ -29,8 +32,8 @@ class TransferPacer {
       : clock_(environment.clock), timer_(environment.loop) {}
 
   // Runs `send` when it is the turn of a chunk of `bytes`, which may be at
-  // once. `applied` is the last log index that the local store has applied.
-  void Send(size_t bytes, raft::LogIndex applied, env::Task send);
+  // once. `written` is the total size of all committed writes so far.
+  void Send(size_t bytes, uint64_t written, env::Task send);
   // Sends all waiting chunks now.
   void Flush();
 
@@ -43,7 +46,7 @@ class TransferPacer {
   void SendDue();
 
   env::Clock* const clock_;
-  raft::LogIndex applied_;
+  uint64_t written_ = 0;
   Instant busy_until_;
   Instant next_turn_;
   std::deque<Chunk> waiting_;

@@ -17,15 +17,15 @@ using ::testing::ElementsAre;
 
 class TransferPacerTest : public ::testing::Test {
  protected:
-  // Offers chunks that each take 25 ms at the full rate.
-  void Send(int chunks, uint64_t applied) {
-    constexpr size_t kChunkBytes = TransferPacer::kBytesPerSecond / 40 + 1;
+  // Takes just over 25 ms at the full rate.
+  static constexpr size_t kChunkBytes =
+      TransferPacer::kBytesPerSecond / 40 + 10;
+
+  void Send(int chunks, uint64_t written) {
     for (int i = 0; i < chunks; ++i) {
-      pacer_->Send(
-          kChunkBytes, raft::LogIndex(applied), [this, offered = loop_.Now()] {
-            delays_ms_.push_back((loop_.Now() - offered).nanoseconds() /
-                                 1'000'000);
-          });
+      pacer_->Send(kChunkBytes, written, [this, offered = loop_.Now()] {
+        delays_ms_.push_back((loop_.Now() - offered).nanoseconds() / 1'000'000);
+      });
     }
   }
   std::vector<int64_t> DelaysMs() {
@@ -39,28 +39,35 @@ class TransferPacerTest : public ::testing::Test {
       env::Environment{.clock = &loop_, .loop = &loop_}};
 };
 
-TEST_F(TransferPacerTest, LimitsTheRateOnlyWhileEntriesAreApplied) {
-  Send(3, /*applied=*/1);
+TEST_F(TransferPacerTest, LimitsTheRateOnlyWhileClientsWrite) {
+  Send(3, /*written=*/1);
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50));
-  Send(3, /*applied=*/1);
+  Send(3, /*written=*/1);
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0));
-  Send(3, /*applied=*/2);
+  Send(3, /*written=*/2);
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50));
 }
 
+TEST_F(TransferPacerTest, StaysAheadOfHeavyWrites) {
+  for (uint64_t i = 1; i <= 3; ++i) Send(1, /*written=*/i * kChunkBytes / 8);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 12, 25));
+  for (uint64_t i = 1; i <= 3; ++i) Send(1, /*written=*/i * kChunkBytes);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0));
+}
+
 TEST_F(TransferPacerTest, LimitsTheDelayWhenThereAreManyReceivers) {
-  Send(7, /*applied=*/1);
+  Send(7, /*written=*/1);
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50, 75, 100, 100, 100));
 }
 
 TEST_F(TransferPacerTest, FlushSendsEachWaitingChunkOnce) {
-  Send(3, /*applied=*/1);
+  Send(3, /*written=*/1);
   pacer_->Flush();
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0));
 }
 
 TEST_F(TransferPacerTest, SendsNothingAfterItsDestruction) {
-  Send(2, /*applied=*/1);
+  Send(2, /*written=*/1);
   pacer_.reset();
   EXPECT_THAT(DelaysMs(), ElementsAre(0));
 }
