@@ -79,22 +79,24 @@ class QueuedChunksTest : public KeysTest {
     return sent;
   }
 
-  // Runs a transfer of files that takes about 400 ms if it is paced.
-  int64_t MeasureBytesPerSecond(bool with_writes) {
+  // Returns the rate of a transfer of files after its initial burst, while a
+  // client writes `write_bytes` every 30 ms, or nothing if that is 0.
+  int64_t MeasureBytesPerSecond(size_t write_bytes) {
+    constexpr int64_t kBurstBytes = 20'000'000;
     sends_files_ = true;
     chunk_bytes_ = 1'000'000;
-    value_bytes_ = 700'000;
+    value_bytes_ = 950'000;
     std::vector<Instant> sent;
-    int64_t bytes = 0;
+    int64_t bytes = -kBurstBytes;
     fabric_.SetSendObserver(
         [&](NodeNumber, NodeNumber, absl::string_view frame) {
           if (!absl::StrContains(frame, ".sst")) return;
-          sent.push_back(queue_.now());
           bytes += std::ssize(frame);
+          if (bytes > 0) sent.push_back(queue_.now());
         });
     StartTransfer();
-    for (int i = 0; with_writes && i < 20; ++i) {
-      PutSoon(Leader(), "small", "v");
+    for (int i = 0; write_bytes > 0 && i < 20; ++i) {
+      PutSoon(Leader(), "new", std::string(write_bytes, 'v'));
       Run(Milliseconds(30));
     }
     ExpectCatchUp();
@@ -170,14 +172,19 @@ TEST_F(QueuedChunksTest, AreFetchedOneAtATimeOverAVerySlowLink) {
 }
 
 TEST_F(QueuedChunksTest, ArePacedWhileClientsWriteIfTheyAreFiles) {
-  const int64_t rate = MeasureBytesPerSecond(/*with_writes=*/true);
+  const int64_t rate = MeasureBytesPerSecond(/*write_bytes=*/1);
   // The pacer only estimates the size of each chunk.
   EXPECT_LT(rate, TransferPacer::kBytesPerSecond * 5 / 4);
   EXPECT_GT(rate, TransferPacer::kBytesPerSecond / 2);
 }
 
+TEST_F(QueuedChunksTest, AreFasterUnderHeavyWrites) {
+  EXPECT_GT(MeasureBytesPerSecond(/*write_bytes=*/1'000'000),
+            TransferPacer::kBytesPerSecond * 3 / 2);
+}
+
 TEST_F(QueuedChunksTest, AreNotPacedWithoutWrites) {
-  EXPECT_GT(MeasureBytesPerSecond(/*with_writes=*/false),
+  EXPECT_GT(MeasureBytesPerSecond(/*write_bytes=*/0),
             TransferPacer::kBytesPerSecond * 3 / 2);
 }
 

@@ -12,10 +12,12 @@ void TransferPacer::Send(size_t bytes, uint64_t written, env::Task send) {
   const uint64_t new_bytes = written - std::exchange(written_, written);
   if (new_bytes > 0) busy_until_ = now + kIdleAfter;
   const Instant due = std::clamp(next_turn_, now, now + kDelayMax);
-  const uint64_t credit = new_bytes * kCreditPerWrittenByte;
-  if (now < busy_until_ && bytes > credit) {
+  credit_ = std::min(credit_ + new_bytes * kCreditPerWrittenByte, kCreditMax);
+  const uint64_t exempt = std::min<uint64_t>(bytes, credit_);
+  credit_ -= exempt;
+  if (now < busy_until_) {
     next_turn_ =
-        due + Seconds(static_cast<int64_t>(bytes - credit)) / kBytesPerSecond;
+        due + Seconds(static_cast<int64_t>(bytes - exempt)) / kBytesPerSecond;
   }
   if (due > now) JACO_RARE("kv: a chunk waits for its turn");
   waiting_.push_back({due, std::move(send)});

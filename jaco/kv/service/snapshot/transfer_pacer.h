@@ -22,6 +22,8 @@ class TransferPacer {
   // The rate rises by this multiple of the rate of writes, because a transfer
   // starts over if the log grows faster than it sends.
   static constexpr uint64_t kCreditPerWrittenByte = 4;
+  // Limits the burst after a large write, and at the start of a transfer.
+  static constexpr uint64_t kCreditMax = uint64_t{16} << 20;
   // The limit ends this long after the last write was noticed.
   static constexpr Duration kIdleAfter = Milliseconds(100);
   // No chunk waits longer, so that requests do not time out when many servers
@@ -47,6 +49,7 @@ class TransferPacer {
 
   env::Clock* const clock_;
   uint64_t written_ = 0;
+  uint64_t credit_ = 0;  // Bytes that do not count against the limit.
   Instant busy_until_;
   Instant next_turn_;
   std::deque<Chunk> waiting_;

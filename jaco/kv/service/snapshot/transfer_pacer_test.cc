@@ -55,6 +55,13 @@ TEST_F(TransferPacerTest, StaysAheadOfHeavyWrites) {
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0));
 }
 
+TEST_F(TransferPacerTest, OneLargeWriteFreesSeveralChunksUpToALimit) {
+  Send(6, /*written=*/kChunkBytes);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0, 0, 0, 25));
+  Send(8, /*written=*/1000 * kChunkBytes);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0, 0, 0, 0, 0, 8));
+}
+
 TEST_F(TransferPacerTest, LimitsTheDelayWhenThereAreManyReceivers) {
   Send(7, /*written=*/1);
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50, 75, 100, 100, 100));
