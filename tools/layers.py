@@ -22,6 +22,7 @@ LAYERS = [
     ['sim'],
     ['app'],
     ['ops'],
+    ['agent'],
     ['jobs'],
     ['kv'],
     ['auth', 'cluster', 'variables'],
@@ -47,8 +48,10 @@ FEATURES = ['ops', 'jobs', 'kv', 'auth', 'cluster', 'variables']
 IMPURE = [
     'jaco/app/record/recorder.*', 'jaco/cli/**', 'jaco/*/cli/**', 'jaco/cmd/**',
     'jaco/**/transport/**', 'jaco/env/posix/**',
-    'jaco/jobs/isolation/**', 'jaco/jobs/network/**', 'jaco/jobs/runtime/**',
-    'jaco/jobs/ingress/**', 'jaco/jobs/storage/**', 'jaco/net/*',
+    'jaco/agent/checks/**', 'jaco/agent/container/**', 'jaco/agent/host/**',
+    'jaco/agent/images/**', 'jaco/agent/ingress/**', 'jaco/agent/inspect/**',
+    'jaco/agent/network/**', 'jaco/agent/supervisor/**', 'jaco/agent/task/**',
+    'jaco/agent/volumes/**', 'jaco/net/*',
     'jaco/net/http/**', 'jaco/net/peer/**', 'jaco/net/pki/**',
     'jaco/net/tls/**',
 ]

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
+#include "jaco/agent/supervisor/supervisor.h"
 #include "jaco/app/config/config.h"
 #include "jaco/app/config/server_options.h"
 #include "jaco/base/error.h"
@@ -26,7 +27,6 @@
 #include "jaco/cmd/daemon/ops/browser_tls.h"
 #include "jaco/cmd/daemon/ops/scheduled_backups.h"
 #include "jaco/env/posix/posix_file_system.h"
-#include "jaco/jobs/runtime/supervisor.h"
 #include "jaco/net/unix_socket.h"
 #include "jaco/server/crypto/crypto_library.h"
 

@@ -4,7 +4,7 @@
 //   LOCK                   locked by the running agent
 //   state/                 the agent's persistent state
 //   images/                image archives provided by the operator
-//   alloc/, tasks/, ...    see jaco/jobs/runtime/task_protocol.h
+//   alloc/, tasks/, ...    see jaco/agent/task/task_protocol.h
 //   agent.log, agent.log.1 the log of an agent that jacod started
 
 #ifndef JACO_CMD_DAEMON_AGENT_DIR_H_

@@ -4,11 +4,11 @@
 #include <sys/utsname.h>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/host/host_view.h"
+#include "jaco/agent/inspect/disk_meter.h"
 #include "jaco/app/config/settings_jobs.h"
 #include "jaco/cli/io/host_address.h"
 #include "jaco/env/posix/descriptor.h"
-#include "jaco/jobs/isolation/host_view.h"
-#include "jaco/jobs/runtime/inspect/disk_meter.h"
 
 namespace jaco::cmd {
 namespace {

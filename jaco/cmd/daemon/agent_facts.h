@@ -4,13 +4,13 @@
 #include <string>
 #include <vector>
 
+#include "jaco/agent/host/isolation_options.h"
+#include "jaco/agent/ingress/ingress_options.h"
+#include "jaco/agent/network/network_options.h"
+#include "jaco/agent/volumes/storage_options.h"
 #include "jaco/app/config/config.h"
 #include "jaco/app/config/node_facts.h"
 #include "jaco/env/host.h"
-#include "jaco/jobs/ingress/ingress_options.h"
-#include "jaco/jobs/isolation/isolation_options.h"
-#include "jaco/jobs/network/network_options.h"
-#include "jaco/jobs/storage/storage_options.h"
 
 namespace jaco::cmd {
 

@@ -13,14 +13,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/ingress/posix_task_ingress.h"
+#include "jaco/agent/network/posix_task_networks.h"
+#include "jaco/agent/supervisor/posix_processes.h"
 #include "jaco/app/config/settings_jobs.h"
 #include "jaco/cmd/daemon/agent_dir.h"
 #include "jaco/cmd/daemon/agent_facts.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
-#include "jaco/jobs/ingress/posix_task_ingress.h"
-#include "jaco/jobs/network/posix_task_networks.h"
-#include "jaco/jobs/runtime/posix_processes.h"
 
 namespace jaco::cmd {
 namespace {

@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "jaco/agent/agent.h"
 #include "jaco/app/config/config.h"
 #include "jaco/base/logger.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
-#include "jaco/jobs/agent/agent.h"
 #include "jaco/jobs/http/consul/node_catalog.h"
 #include "jaco/net/http/http_server.h"
 

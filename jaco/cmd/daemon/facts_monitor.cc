@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/host/host_view.h"
+#include "jaco/agent/network/posix_task_networks.h"
+#include "jaco/agent/supervisor/isolation_trial.h"
 #include "jaco/cmd/daemon/agent_facts.h"
 #include "jaco/cmd/daemon/node_devices.h"
-#include "jaco/jobs/isolation/host_view.h"
-#include "jaco/jobs/network/posix_task_networks.h"
-#include "jaco/jobs/runtime/isolation_trial.h"
 
 namespace jaco::cmd {
 namespace {

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "absl/functional/any_invocable.h"
+#include "jaco/agent/supervisor/posix_processes.h"
 #include "jaco/app/config/config.h"
 #include "jaco/app/config/node_facts.h"
 #include "jaco/base/logger.h"
@@ -11,7 +12,6 @@
 #include "jaco/env/event_loop.h"
 #include "jaco/env/host.h"
 #include "jaco/jobs/model/rows.pb.h"
-#include "jaco/jobs/runtime/posix_processes.h"
 
 namespace jaco::cmd {
 

@@ -9,8 +9,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "jaco/jobs/isolation/cdi/cdi_registry.h"
-#include "jaco/jobs/isolation/host_tool.h"
+#include "jaco/agent/container/cdi_registry.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 

@@ -5,9 +5,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/env/processes.h"
+#include "jaco/agent/runner/servers.h"
 #include "jaco/base/check.h"
-#include "jaco/env/processes.h"
-#include "jaco/jobs/agent/servers.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/sim/env/sim_clock.h"
 #include "jaco/sim/env/sim_computer.h"

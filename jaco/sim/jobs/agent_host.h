@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "jaco/jobs/agent/agent.h"
+#include "jaco/agent/agent.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/env/sim_file_system.h"
 #include "jaco/sim/jobs/agent/agent_monitor.h"

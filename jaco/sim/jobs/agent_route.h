@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "jaco/agent/runner/servers.h"
 #include "jaco/base/prng.h"
-#include "jaco/jobs/agent/servers.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {

@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "jaco/env/processes.h"
+#include "jaco/agent/env/processes.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/jobs/agent/allocation_rules.h"

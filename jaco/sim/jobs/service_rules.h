@@ -9,8 +9,8 @@
 #include <set>
 #include <string>
 
+#include "jaco/agent/env/processes.h"
 #include "jaco/base/time.h"
-#include "jaco/env/processes.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/jobs/models/job_models.h"

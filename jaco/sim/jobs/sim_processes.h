@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "jaco/agent/env/processes.h"
 #include "jaco/base/prng.h"
-#include "jaco/env/processes.h"
 #include "jaco/sim/env/event_queue.h"
 
 namespace jaco::sim {

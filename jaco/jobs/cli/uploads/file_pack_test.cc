@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "jaco/jobs/isolation/host_tool.h"
-#include "jaco/jobs/isolation/store_files.h"
+#include "jaco/agent/host/host_tool.h"
+#include "jaco/agent/host/store_files.h"
 
 namespace jaco::cmd {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "jaco/env/processes.h"
+#include "jaco/agent/env/processes.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
 #include "jaco/sim/checkers/findings.h"

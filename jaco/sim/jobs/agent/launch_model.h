@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "jaco/env/processes.h"
+#include "jaco/agent/env/processes.h"
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "jaco/agent/env/processes.h"
 #include "jaco/base/time.h"
-#include "jaco/env/processes.h"
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/model/job.pb.h"

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "jaco/agent/env/task_networks.h"
 #include "jaco/base/prng.h"
 #include "jaco/env/clock.h"
 #include "jaco/env/event_loop.h"
-#include "jaco/env/task_networks.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/jobs/sim_processes.h"
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "jaco/agent/env/task_storage.h"
 #include "jaco/base/prng.h"
 #include "jaco/env/event_loop.h"
-#include "jaco/env/task_storage.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/jobs/sim_processes.h"
 

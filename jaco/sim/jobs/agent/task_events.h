@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "jaco/env/processes.h"
+#include "jaco/agent/env/processes.h"
 #include "jaco/jobs/model/rows.pb.h"
 
 namespace jaco::sim {

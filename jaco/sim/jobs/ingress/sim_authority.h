@@ -9,8 +9,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "jaco/agent/env/task_ingress.h"
 #include "jaco/base/time.h"
-#include "jaco/env/task_ingress.h"
 #include "jaco/sim/checkers/findings.h"
 
 namespace jaco::sim {

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/agent/env/task_ingress.h"
 #include "jaco/base/prng.h"
 #include "jaco/env/clock.h"
 #include "jaco/env/event_loop.h"
-#include "jaco/env/task_ingress.h"
 #include "jaco/sim/jobs/ingress/sim_authority.h"
 #include "jaco/sim/world.h"
 

@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
-#include "jaco/env/task_ingress.h"
-#include "jaco/env/task_networks.h"
+#include "jaco/agent/env/task_ingress.h"
+#include "jaco/agent/env/task_networks.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::sim {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "jaco/agent/env/processes.h"
 #include "jaco/base/prng.h"
-#include "jaco/env/processes.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 

@@ -1,0 +1,185 @@
+// Hands out and deletes the files of finished allocations.
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/time/time.h"
+#include "jaco/agent/alloc_table.h"
+#include "jaco/base/error.h"
+#include "jaco/base/rare.h"
+#include "jaco/jobs/model/disk_chunk.h"
+
+namespace jaco::agent {
+namespace {
+
+// How long a sticky disk is kept for a replacement that the agent does not know
+// yet. This is twice the longest default reschedule delay.
+constexpr Duration kStickyDiskGrace = Seconds(2 * 3600);
+// Logs stay readable for this long, unless the usage is at least critical.
+constexpr Duration kLogGrace = Seconds(60);
+constexpr uint32_t kCriticalPercent = 90;
+
+}  // namespace
+
+int64_t AllocTable::WallMs() const {
+  return absl::ToUnixMillis(context_.outside.clock->WallNow());
+}
+
+// A record that cannot be saved must not keep a full disk from being freed.
+bool AllocTable::IsCollectable(const Entry& entry) {
+  const AllocRunner& runner = *entry.runner;
+  return !entry.listed && !entry.unreported && !entry.exporting &&
+         !entry.discarding && runner.IsOver() &&
+         (!runner.is_saving() || runner.is_unsaved());
+}
+
+bool AllocTable::IsAwaited(const std::string& id) const {
+  for (const auto& [other, entry] : entries_) {
+    if (!entry.runner->AwaitsDisk() || entry.runner->IsOver()) continue;
+    for (const auto& source : entry.runner->assignment().disk_sources()) {
+      if (source.allocation_id() == id) return true;
+    }
+  }
+  return false;
+}
+
+// Returns the allocations whose files may be deleted, oldest first.
+std::vector<std::string> AllocTable::Garbage() const {
+  std::set<std::string> taken_over;
+  for (const auto& [id, entry] : entries_) {
+    if (entry.runner->AwaitsDisk()) continue;
+    for (const auto& source : entry.runner->assignment().disk_sources()) {
+      taken_over.insert(source.allocation_id());
+    }
+  }
+  std::set<std::pair<int64_t, std::string>> ended;
+  for (const auto& [id, entry] : entries_) {
+    if (!IsCollectable(entry)) continue;
+    const jobs::Group& group = entry.runner->assignment().job().groups(0);
+    const int64_t used_ms =
+        std::max(entry.runner->ended_unix_ms(), entry.exported_unix_ms);
+    if ((group.sticky_disk() || group.migrate_disk()) &&
+        !taken_over.contains(id) &&
+        WallMs() - used_ms < kStickyDiskGrace.milliseconds()) {
+      continue;
+    }
+    if (!IsAwaited(id)) ended.emplace(used_ms, id);
+  }
+  std::vector<std::string> ids;
+  ids.reserve(ended.size());
+  for (const auto& [time, id] : ended) ids.push_back(id);
+  return ids;
+}
+
+void AllocTable::CollectGarbage(const jobs::Work& work) {
+  for (const std::string& id : work.purged()) {
+    const auto entry = entries_.find(id);
+    if (entry != entries_.end() && IsCollectable(entry->second) &&
+        !IsAwaited(id)) {
+      Remove(id);
+    }
+  }
+  const std::vector<std::string> garbage = Garbage();
+  for (size_t i = 0; i + context_.options.ended_kept < garbage.size(); ++i) {
+    Remove(garbage[i]);
+  }
+  if (!garbage.empty()) RelieveDisk();
+}
+
+// Deletes the oldest allocation if the disk is too full. Each deletion is
+// followed by another measurement.
+void AllocTable::RelieveDisk() {
+  if (removals_ > 0 || std::exchange(measuring_, true)) return;
+  context_.outside.storage->Usage(
+      [this](const absl::StatusOr<env::DiskUsage>& usage) {
+        measuring_ = false;
+        if (!usage.ok() ||
+            (usage->bytes_percent <= context_.options.gc_disk_percent &&
+             usage->inodes_percent <= context_.options.gc_inode_percent)) {
+          return;
+        }
+        const std::vector<std::string> garbage = Garbage();
+        if (garbage.empty()) return;
+        const int64_t age_ms = WallMs() - Find(garbage[0])->ended_unix_ms();
+        if (age_ms < kLogGrace.milliseconds() &&
+            std::max(usage->bytes_percent, usage->inodes_percent) <
+                kCriticalPercent) {
+          return;
+        }
+        JACO_RARE("agent: a full disk evicts a finished allocation");
+        Remove(garbage[0]);
+      });
+}
+
+// The record is emptied first. Otherwise, after a crash, the agent would serve
+// what is left of the logs and the disk as if it were complete. A failure to
+// empty the record must not keep a full disk from being freed.
+void AllocTable::Remove(const std::string& id) {
+  entries_.at(id).discarding = true;
+  ++removals_;
+  context_.files.Discard(id, [this, id](const absl::Status& /*emptied*/) {
+    --removals_;
+    Entry& entry = entries_.at(id);
+    entry.discarding = false;
+    if (IsCollectable(entry) && !IsAwaited(id)) DeleteFiles(id);
+  });
+}
+
+// The record is deleted last, so that no task files are left without a record.
+void AllocTable::DeleteFiles(const std::string& id) {
+  entries_.erase(id);
+  ++removals_;
+  context_.outside.processes->Remove(id, [this, id] {
+    --removals_;
+    if (!entries_.contains(id)) context_.files.Remove(id);
+    RelieveDisk();
+  });
+}
+
+bool AllocTable::UsesVolume(const std::string& id) const {
+  return absl::c_any_of(entries_, [&](const auto& entry) {
+    const AllocRunner& runner = *entry.second.runner;
+    return !runner.IsOver() &&
+           absl::c_any_of(runner.assignment().volumes(),
+                          [&](const auto& one) { return one.id() == id; });
+  });
+}
+
+const AllocRunner* AllocTable::FindStoppingWriter(
+    const std::string& volume_id) const {
+  for (const auto& [id, entry] : entries_) {
+    const AllocRunner& runner = *entry.runner;
+    if (!runner.is_stopping() || runner.IsOver()) continue;
+    for (const jobs::VolumeBinding& one : runner.assignment().volumes()) {
+      if (one.id() == volume_id && !one.read_only()) return &runner;
+    }
+  }
+  return nullptr;
+}
+
+void AllocTable::ExportDisk(const std::string& id, const jobs::DiskRead& read,
+                            env::TaskStorage::Result<env::DiskChunk> done) {
+  Entry& entry = entries_.at(id);
+  if (!entry.runner->IsOver() || entry.exporting) {
+    return done(MakeError(ErrorCode::kConflict,
+                          entry.exporting ? "its disk is still being archived"
+                                          : "its tasks are still running"));
+  }
+  entry.exporting = true;
+  context_.outside.storage->Export(
+      id, TaskNamesOf(entry.runner->assignment()), read.offset(),
+      std::min(read.bytes_max(), jobs::kDiskChunkBytesMax),
+      [this, &entry,
+       done = std::move(done)](absl::StatusOr<env::DiskChunk> chunk) mutable {
+        entry.exporting = false;
+        entry.exported_unix_ms = WallMs();
+        if (chunk.ok()) return done(std::move(chunk));
+        done(MakeError(absl::IsNotFound(chunk.status()) ? ErrorCode::kNotFound
+                                                        : ErrorCode::kConflict,
+                       chunk.status().message()));
+      });
+}
+
+}  // namespace jaco::agent

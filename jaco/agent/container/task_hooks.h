@@ -1,0 +1,24 @@
+// Runs the post_start and pre_stop commands of a container.
+
+#ifndef JACO_AGENT_CONTAINER_TASK_HOOKS_H_
+#define JACO_AGENT_CONTAINER_TASK_HOOKS_H_
+
+#include <sys/types.h>
+
+#include <vector>
+
+#include "jaco/agent/env/processes.h"
+#include "jaco/agent/task/task_launch.h"
+#include "jaco/agent/task/task_protocol.h"
+
+namespace jaco::env {
+
+// Forks a process that runs `hooks` one after another in the container whose
+// main process is `task`. It exits with 1 after the first failure, and else
+// with 0. All output goes to `launch.err`. Returns the pid, or -1.
+pid_t ForkHooks(const LaunchSpec& launch_spec, const TaskLaunch& launch,
+                pid_t task, const std::vector<TaskHook>& hooks);
+
+}  // namespace jaco::env
+
+#endif  // JACO_AGENT_CONTAINER_TASK_HOOKS_H_

@@ -1,0 +1,80 @@
+// The root file system of a task with an image. It is an overlay of shared
+// layers if possible, and otherwise a private copy. Its files in the bundle are
+// not synced, so they are reused only during the boot that created them:
+//
+//   rootfs/        the overlay's mount point, or the private copy
+//   image.json     the image's configuration
+//   boot           the boot ID and image name of a complete private copy
+//   layers         the overlay's layers; see image_store.h
+//   overlay/boot   the boot ID and image name of a complete overlay
+//   overlay/diff/  the task's changes
+//   overlay/owner  the user to which the layers' files are mapped, if any
+//   scratch/       temporary files
+
+#ifndef JACO_AGENT_CONTAINER_TASK_ROOT_H_
+#define JACO_AGENT_CONTAINER_TASK_ROOT_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "jaco/agent/images/image_source.h"
+#include "jaco/agent/images/image_store.h"
+#include "jaco/agent/task/task_protocol.h"
+
+namespace jaco::env {
+
+// All methods block. kUnavailable means that a retry may succeed.
+class TaskRoot {
+ public:
+  // `launch_spec` must outlive this object.
+  TaskRoot(const LaunchSpec& launch_spec, std::string bundle);
+
+  // Provides rootfs/ as the task's last attempt left it, or else from the
+  // image. A Docker container always starts from the image. Returns the image's
+  // configuration as JSON. Call EnterMountNamespace first.
+  absl::StatusOr<std::string> Open();
+
+  // Completes rootfs/ after Open. If rootfs/ is new and `owner` is set, that
+  // user and group own all its files.
+  absl::Status Finish(std::optional<uint32_t> owner) const;
+
+  // Copies the image's /tmp to `target`, unless `target` exists.
+  absl::Status CopyTmp(const std::string& target) const;
+
+  // Deletes rootfs/ and releases its layers.
+  void Discard() const;
+
+  // Deletes what a launch that failed or was killed has left unfinished.
+  void CleanUp() const;
+
+ private:
+  bool is_docker() const {
+    return launch_spec_.spec.isolation->docker.has_value();
+  }
+  void DeleteFiles() const;
+  absl::Status Reopen() const;
+  absl::Status Create();
+  absl::Status CreateFrom(ImageRequest request);
+  absl::StatusOr<std::string> CreateOverlay(const ImageSource& source) const;
+  absl::StatusOr<std::string> CreateCopy(const ImageSource& source) const;
+  std::vector<std::string> LayerDirectories() const;
+  absl::StatusOr<std::string> OwnerLayer(const std::string& top) const;
+  absl::Status MountMapped(uint32_t owner) const;
+  absl::Status GiveTo(uint32_t owner) const;
+  absl::Status Explain(const absl::Status& status) const;
+
+  const LaunchSpec& launch_spec_;
+  const std::string bundle_, rootfs_, overlay_, scratch_;
+  const std::string boot_;  // The contents of a valid `boot` file.
+  const ImageStore store_;
+  bool is_new_ = false;
+  bool is_new_overlay_ = false;
+};
+
+}  // namespace jaco::env
+
+#endif  // JACO_AGENT_CONTAINER_TASK_ROOT_H_

@@ -1,0 +1,191 @@
+#include "jaco/agent/container/task_volumes.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/agent/host/host_tool.h"
+#include "jaco/agent/host/mounts.h"
+#include "jaco/agent/host/store_files.h"
+#include "jaco/agent/images/image_root.h"
+#include "jaco/env/posix/errno_status.h"
+
+namespace jaco::env {
+namespace {
+
+constexpr char kReadyFiles[] = "/ready";
+
+// The directory whose files an empty volume gets.
+struct FillSource {
+  std::string root;
+  std::string path;
+  const Account* owner = nullptr;  // If null, the files keep their owners.
+};
+
+// Copies the source's files to `stage`, and gives the volume their owner. The
+// copy gets the name kReadyFiles once it is durable.
+absl::Status StageVolumeFiles(const FillSource& from, const TaskMount& mount,
+                              const std::string& stage, int volume) {
+  struct stat info = {};
+  if (fstat(FindInRoot(from.root, from.path).get(), &info) != 0 ||
+      !S_ISDIR(info.st_mode)) {
+    return absl::OkStatus();
+  }
+  const std::string files = stage + "/files";
+  for (const char* left : {"/draft", "/files"}) RemoveTree(stage + left);
+  const absl::Status copied =
+      CopyOutOfRoot(from.root, from.path, stage + "/draft", files);
+  if (!copied.ok()) return copied;
+  if (from.owner != nullptr) {
+    info.st_uid = from.owner->uid;
+    info.st_gid = from.owner->gid;
+  }
+  if (fchown(volume, info.st_uid, info.st_gid) != 0 ||
+      fchmod(volume, info.st_mode & 07777) != 0) {
+    return ErrnoStatus("change the owner of", mount.source, errno);
+  }
+  if (access(files.c_str(), F_OK) != 0) return absl::OkStatus();
+  if (from.owner != nullptr) {
+    const auto given =
+        RunTool({"chown", "-RhP",
+                 absl::StrCat("+", info.st_uid, ":+", info.st_gid), files});
+    if (!given.ok()) return given.status();
+  }
+  const Descriptor parent = OpenDirectoryAt(AT_FDCWD, stage);
+  if (syncfs(parent.get()) != 0 ||
+      rename(files.c_str(), (stage + kReadyFiles).c_str()) != 0 ||
+      fsync(parent.get()) != 0) {
+    return ErrnoStatus("sync", files, errno);
+  }
+  return absl::OkStatus();
+}
+
+// Moves the files in `from` to `volume`, except those that it already has.
+absl::Status MoveIntoVolume(const std::string& from, int volume) {
+  const Descriptor files = OpenDirectoryAt(AT_FDCWD, from);
+  if (!files.ok()) return ErrnoStatus("open", from, errno);
+  for (const std::string& name : NamesIn(files.get())) {
+    if (renameat2(files.get(), name.c_str(), volume, name.c_str(),
+                  RENAME_NOREPLACE) != 0 &&
+        errno != EEXIST) {
+      return ErrnoStatus("fill the volume with", name, errno);
+    }
+  }
+  return fsync(volume) == 0 ? absl::OkStatus()
+                            : ErrnoStatus("sync", "the volume", errno);
+}
+
+// Fills an empty volume. The copy is made beside the volume,
+// where no task can interfere, so a failed copy leaves the volume empty. If
+// moving the copy is interrupted, the next call moves the rest.
+absl::Status FillIfEmpty(const FillSource& from, const TaskMount& mount) {
+  const Descriptor volume = OpenDirectoryAt(AT_FDCWD, mount.source);
+  std::string stage = mount.source;
+  stage.insert(stage.rfind('/') + 1, ".fill-");
+  const std::string ready = stage + kReadyFiles;
+  const auto is_empty = [&] { return NamesIn(volume.get()).empty(); };
+  const auto is_staged = [&] { return access(ready.c_str(), F_OK) == 0; };
+  if (!volume.ok() || (!is_empty() && !is_staged())) return absl::OkStatus();
+  const auto lock = LockDirectory(stage, LOCK_EX);
+  if (!lock.ok()) return lock.status();
+  absl::Status status;
+  // Another task may have filled the volume while this one waited.
+  if (is_empty() && !is_staged()) {
+    status = StageVolumeFiles(from, mount, stage, volume.get());
+  }
+  if (status.ok() && is_staged()) status = MoveIntoVolume(ready, volume.get());
+  if (status.ok() || !is_staged()) RemoveTree(stage);
+  return status;
+}
+
+// Gives an empty directory of root's to `user`.
+absl::Status GiveIfUnused(const Descriptor& directory, const Account& user) {
+  struct stat info = {};
+  if (fstat(directory.get(), &info) != 0 || !S_ISDIR(info.st_mode) ||
+      info.st_uid != 0 || !NamesIn(directory.get()).empty() ||
+      fchownat(directory.get(), "", user.uid, user.gid, AT_EMPTY_PATH) == 0) {
+    return absl::OkStatus();
+  }
+  return ErrnoStatus("change the owner of", "the volume", errno);
+}
+
+absl::StatusOr<Descriptor> EnterSubpath(const Descriptor& parent,
+                                        const std::string& name) {
+  if (!IsPlainName(name)) {
+    return absl::InvalidArgumentError("the subpath leads out of the volume");
+  }
+  if (mkdirat(parent.get(), name.c_str(), 0755) != 0 && errno != EEXIST) {
+    return ErrnoStatus("create", name, errno);
+  }
+  Descriptor found(
+      openat(parent.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  struct stat info = {};
+  if (!found.ok() || fstat(found.get(), &info) != 0) {
+    return ErrnoStatus("open", name, errno);
+  }
+  if (!S_ISLNK(info.st_mode)) return found;
+  return absl::FailedPreconditionError(name + " in the volume is a link");
+}
+
+// An image that starts as root often switches to the user who owns its data
+// directory, or the nearest parent that it has.
+Account SeedOwner(const std::string& rootfs, Account user, std::string target) {
+  if (user.uid != 0) return user;
+  for (; target.starts_with("/"); target.resize(target.rfind('/'))) {
+    struct stat info = {};
+    if (fstat(FindInRoot(rootfs, target).get(), &info) != 0) continue;
+    user.uid = info.st_uid;
+    user.gid = info.st_gid;
+    break;
+  }
+  return user;
+}
+
+}  // namespace
+
+absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
+                        const Account& user, const TaskMount& mount) {
+  if (mount.seed.empty()) {
+    // The token of a reader may lack permission to write to the volume.
+    const bool fills =
+        mount.fills_from_image && !mount.read_only && mount.subpath.empty();
+    return fills ? FillIfEmpty({rootfs, mount.target}, mount)
+                 : absl::OkStatus();
+  }
+  const auto seed = home.Find(mount.seed, /*creates=*/false);
+  if (!seed.ok()) return seed.status();
+  // Another task could replace a directory with a symlink during the copy.
+  const Descriptor view = NewBindMount(
+      *seed, MOUNT_ATTR_RDONLY | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSYMFOLLOW,
+      /*follows_host=*/false);
+  if (!view.ok()) return ErrnoStatus("mount", mount.seed, errno);
+  const Account owner = SeedOwner(rootfs, user, mount.target);
+  return FillIfEmpty(
+      {SharedPathOf(view) + "/.", "/", mount.owned_by_user ? &owner : nullptr},
+      mount);
+}
+
+absl::StatusOr<Descriptor> OpenVolume(const Account& user,
+                                      const TaskMount& mount) {
+  absl::StatusOr<Descriptor> found = FindInRoot("/", mount.source);
+  if (!found->ok()) return ErrnoStatus("open", mount.source, errno);
+  const bool gives = mount.owned_by_user && !mount.read_only;
+  for (const std::string& name : ComponentsOfPath(mount.subpath)) {
+    // The subpath's parents will not be empty for a later mount.
+    absl::Status given = gives ? GiveIfUnused(*found, user) : absl::OkStatus();
+    if (!given.ok()) return given;
+    found = EnterSubpath(*found, name);
+    if (!found.ok()) return found;
+  }
+  absl::Status given = gives ? GiveIfUnused(*found, user) : absl::OkStatus();
+  if (!given.ok()) return given;
+  return found;
+}
+
+}  // namespace jaco::env

@@ -1,0 +1,29 @@
+// Prepares the directories of volumes for mounting. Other tasks may be changing
+// a volume meanwhile, so their symlinks are never followed.
+
+#ifndef JACO_AGENT_CONTAINER_TASK_VOLUMES_H_
+#define JACO_AGENT_CONTAINER_TASK_VOLUMES_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "jaco/agent/env/processes.h"
+#include "jaco/agent/images/image_text.h"
+#include "jaco/agent/task/task_inputs.h"
+#include "jaco/env/posix/descriptor.h"
+
+namespace jaco::env {
+
+// Fills an empty volume from its seed in `home` or from the image in `rootfs`,
+// if `mount` asks for that. `user` is the task's user. Blocks.
+absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
+                        const Account& user, const TaskMount& mount);
+
+// Returns an O_PATH descriptor of the volume or of its subpath, which becomes a
+// directory if it is missing.
+absl::StatusOr<Descriptor> OpenVolume(const Account& user,
+                                      const TaskMount& mount);
+
+}  // namespace jaco::env
+
+#endif  // JACO_AGENT_CONTAINER_TASK_VOLUMES_H_

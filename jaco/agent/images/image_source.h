@@ -1,0 +1,68 @@
+// The registry or local file that an image comes from, as skopeo reads it.
+
+#ifndef JACO_AGENT_IMAGES_IMAGE_SOURCE_H_
+#define JACO_AGENT_IMAGES_IMAGE_SOURCE_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "jaco/agent/task/task_protocol.h"
+#include "jaco/base/time.h"
+#include "jaco/env/posix/descriptor.h"
+
+namespace jaco::env {
+
+struct ImageSource {
+  // Arguments for `skopeo inspect`, with the image name last.
+  std::vector<std::string> arguments;
+  // The image's file name in caches. For a local file, it changes with the
+  // contents.
+  std::string key;
+  // A cached image that was pulled no later than this time is pulled again if
+  // the registry responds.
+  absl::Time stale_until = absl::UnixEpoch();
+  // True if the image has already passed the host's policy.json.
+  bool is_accepted = false;
+  // If true, a stale image is not used when the pull fails.
+  bool must_refresh = false;
+  Duration timeout = Seconds(1800);
+  // Identifies the credentials, namespace or allocation that the image is
+  // private to. Empty if every task of this host may use the image.
+  std::string scope = {};
+  // The open credentials or archive that `arguments` refer to, if any.
+  std::shared_ptr<Descriptor> file = {};
+};
+
+struct ImageRequest {
+  bool refresh_latest = false;  // If true, a cached `latest` image is stale.
+  bool is_anonymous = false;    // If true, no credentials are sent.
+};
+
+// Returns the source of the task's image. Returns kUnavailable for a missing
+// local file, and other errors for a name that is invalid or forbidden.
+absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
+                                            ImageRequest request);
+
+// Both functions block and return the errors of RunTool.
+
+// Returns the output of `skopeo inspect`. Gives up after a few seconds.
+absl::StatusOr<std::string> InspectImage(const std::string& option,
+                                         std::vector<std::string> arguments);
+
+// Runs `skopeo copy`. `destination` holds options, followed by an image name.
+// Temporary files go to the directory `scratch`. Returns kInvalidArgument for
+// an archive in the wrong format.
+absl::Status CopyImage(const ImageSource& source,
+                       const std::vector<std::string>& destination,
+                       const std::string& scratch);
+
+// Returns true if a system call or a tool has failed because the disk is full.
+bool ReportsFullDisk(const absl::Status& status);
+
+}  // namespace jaco::env
+
+#endif  // JACO_AGENT_IMAGES_IMAGE_SOURCE_H_

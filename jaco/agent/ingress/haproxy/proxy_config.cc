@@ -1,0 +1,231 @@
+#include "jaco/agent/ingress/haproxy/proxy_config.h"
+
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/substitute.h"
+
+namespace jaco::env {
+namespace {
+
+// The master of HAProxy 2.6.12 fails if it has too many old workers.
+constexpr char kProxyPreamble[] = R"(global
+  user haproxy
+  group haproxy
+  chroot $0/empty
+  server-state-file $0/health
+  fd-hard-limit 65536
+  noreuseport
+  tune.bufsize 32768
+  hard-stop-after 24h
+  mworker-max-reloads 50
+  ssl-default-bind-options ssl-min-ver TLSv1.2
+  ssl-load-extra-files none
+defaults
+  load-server-state-from-file global
+  balance roundrobin
+  retries 3
+  option redispatch 1
+  option tcpka
+  clitcpka-idle 60s
+  srvtcpka-idle 10s
+  srvtcpka-intvl 5s
+  srvtcpka-cnt 6
+  timeout connect 1s
+  timeout client 10m
+  timeout server 10m
+  timeout tunnel 24h
+  timeout http-request 30s
+  timeout http-keep-alive 2m)";
+
+// After a reload, the old worker keeps idle connections open, because closing
+// one would race with its next request. The servers of that worker can no
+// longer be updated, so it relays such a request to the new worker.
+constexpr char kProxyFrontend[] = R"(backend relay
+  mode http
+  option http-server-close
+  http-reuse never
+  server successor unix@/relay
+backend no_route
+  mode http
+  http-request return status 404 content-type text/plain string "no route\n"
+frontend routes
+  mode http
+  option idle-close-on-response
+  bind unix@$0/empty/relay name relay user haproxy mode 600
+  acl relayed so_name -m str relay
+  acl challenge path_reg ^/[.]well-known/acme-challenge/[-_A-Za-z0-9]+\z
+  http-request set-var(txn.domain) req.hdr(host),field(1,:),lower,rtrim(.)
+  acl trusted src -f $1
+  acl hop1 req.hdr_ip(x-forwarded-for,-1) -f $1
+  acl hop2 req.hdr_ip(x-forwarded-for,-2) -f $1
+  acl offloaded var(txn.scheme) -m str https
+  http-request set-var(txn.scheme) req.hdr(x-forwarded-proto) if trusted
+  http-request set-var(txn.client) src
+  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-1) if trusted
+  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-2) if trusted hop1
+  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-3) if trusted hop1 hop2
+  http-request del-header forwarded
+  # CGI programs cannot tell an underscore from a dash.
+  http-request del-header x_forwarded -m beg
+  http-request del-header x-forwarded_ -m beg
+  http-request del-header x_real_ip
+  http-request del-header x_real-ip
+  http-request del-header x-real_ip
+  http-request del-header x-forwarded- -m beg if !relayed
+  http-request set-header X-Forwarded-For %[var(txn.client)] if !relayed
+  http-request set-header X-Real-IP %[var(txn.client)] if !relayed
+  http-request set-header X-Forwarded-Host %[req.hdr(host)] if !relayed
+  http-request set-header X-Forwarded-Port %[dst_port] if !relayed
+  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)] if !relayed
+  http-request set-header X-Forwarded-Port 443 if offloaded
+  http-request set-header X-Forwarded-Proto https if offloaded)";
+
+// A server that stops responding is down after at most 3.6 s: one interval,
+// three checks that each time out after an interval, and two fast intervals.
+constexpr char kServerCheck[] =
+    " check inter 800ms fastinter 200ms fall 3 rise 1";
+
+std::string BackendOfRoute(const ProxyRoute& route) {
+  return absl::StrCat(
+      "route:", route.domain,
+      absl::StrReplaceAll(route.path, {{"/", ":"}, {"_", "__"}, {"~", "_t"}}));
+}
+
+class ProxyConfigWriter {
+ public:
+  explicit ProxyConfigWriter(const ProxyInputs& inputs) : inputs_(inputs) {}
+
+  ProxyConfig Write(const IngressSpec& spec) && {
+    Line(absl::Substitute(kProxyPreamble, inputs_.directory));
+    AddFrontend(spec.routes);
+    for (const ProxyRoute& route : spec.routes) AddBackend(route);
+    for (size_t i = 0; i < spec.ports.size(); ++i)
+      AddPort(spec.ports[i], inputs_.listeners.ports[i]);
+    config_.binds = inputs_.listeners.All();
+    return std::move(config_);
+  }
+
+ private:
+  template <typename... Parts>
+  void Line(const Parts&... parts) {
+    absl::StrAppend(&config_.text, parts..., "\n");
+    absl::StrAppend(&config_.structure, parts..., "\n");
+  }
+
+  void AddServer(const std::string& section, const IngressBackend& backend,
+                 const std::string& port_and_options) {
+    const std::string name = absl::StrCat(backend.address, ":", backend.port);
+    const std::string rest = backend.address + ":" + port_and_options;
+    if (config_.servers.emplace(section + "/" + name, rest).second)
+      absl::StrAppend(&config_.text, "  server ", name, " ", rest, "\n");
+  }
+
+  // Returns the path of a new map file. HAProxy searches a map as a tree, while
+  // it would try a rule for each domain in turn.
+  std::string AddMap(const std::string& name,
+                     const std::map<std::string, std::string>& entries) {
+    std::string& text = config_.files[name];
+    for (const auto& [key, value] : entries)
+      absl::StrAppend(&text, key, " ", value, "\n");
+    config_.structure += text;
+    return absl::StrCat(inputs_.directory, "/", name);
+  }
+
+  void AddFrontend(const std::vector<ProxyRoute>& routes) {
+    std::string& trusted = config_.files["trusted.acl"];
+    for (const std::string& subnet : inputs_.trusted_proxies)
+      absl::StrAppend(&trusted, subnet, "\n");
+    config_.structure += trusted;
+    Line(absl::Substitute(kProxyFrontend, inputs_.directory,
+                          inputs_.directory + "/trusted.acl"));
+    for (const std::string& place : inputs_.listeners.http)
+      Line("  bind ", place);
+    for (const std::string& place : inputs_.listeners.https) {
+      Line("  bind ", place, " ssl alpn h2,http/1.1 crt-list ",
+           inputs_.certificate_list, " # ", inputs_.certificates_mark);
+    }
+    Line("  http-request set-var(txn.thumbprint) var(txn.domain),map_str(",
+         AddMap("thumbprints.map", inputs_.thumbprints), ") if challenge");
+    Line("  http-request return status 200 content-type text/plain",
+         " lf-string %[path,field(-1,/)].%[var(txn.thumbprint)]",
+         " if { var(txn.thumbprint) -m found }");
+    AddRedirects(routes);
+    Line("  http-request set-var(txn.path) path");
+    Line("  use_backend relay if { stopping } !relayed");
+    // The longest prefix wins. txn.domain may contain slashes, but no colon.
+    std::map<std::string, std::string> backends;
+    for (const ProxyRoute& route : routes)
+      backends[route.domain + ":" + route.path + "/"] = BackendOfRoute(route);
+    Line("  use_backend %[var(txn.domain),concat(:,txn.path,/),map_beg(",
+         AddMap("routes.map", backends), ")]");
+    Line("  default_backend no_route");
+  }
+
+  void AddRedirects(const std::vector<ProxyRoute>& routes) {
+    const std::string port =
+        inputs_.https_port == 443 ? "" : absl::StrCat(":", inputs_.https_port);
+    std::map<std::string, std::string> origins;
+    for (const ProxyRoute& route : routes) {
+      if (route.tls != ProxyRoute::Tls::kOff)
+        origins[route.domain] = absl::StrCat("https://", route.domain, port);
+    }
+    Line("  http-request set-var(txn.origin) var(txn.domain),map_str(",
+         AddMap("redirects.map", origins),
+         ") if !{ ssl_fc } !relayed !offloaded");
+    Line("  http-request redirect code 308 prefix %[var(txn.origin)]",
+         " if { var(txn.origin) -m found }");
+  }
+
+  void AddBackend(const ProxyRoute& route) {
+    const std::string name = BackendOfRoute(route);
+    Line("backend ", name);
+    Line("  mode http");
+    Line("  retry-on conn-failure empty-response");
+    Line("  http-request disable-l7-retry unless { method GET HEAD OPTIONS }");
+    // The replica would resolve /public/../admin to a path outside the route.
+    if (!route.path.empty()) {
+      Line("  http-request deny deny_status 400 if { path_reg -i ",
+           R"('(/|\\|%2f|%5c)([.]|%2e){2}(/|\\|%2f|%5c|;|$)' })");
+    }
+    if (route.strips_path && !route.path.empty()) {
+      Line("  http-request replace-path ^.{", route.path.size(),
+           R"(}/?(.*) /\1)");
+      Line("  http-request set-header X-Forwarded-Prefix ", route.path);
+    }
+    for (const IngressBackend& backend : route.backends) {
+      AddServer(name, backend, absl::StrCat(backend.port, kServerCheck));
+    }
+  }
+
+  // A range has no port that must be open, so BackendProber checks it instead.
+  void AddPort(const ProxyPort& port, const Binds& binds) {
+    if (binds.empty()) return;
+    const std::string name = absl::StrCat("port:", port.address, ":",
+                                          port.published, ":", port.count);
+    Line("listen ", name);
+    for (const std::string& place : binds) Line("  bind ", place);
+    for (const IngressBackend& backend : port.backends) {
+      AddServer(name, backend,
+                port.count == 1
+                    ? absl::StrCat(backend.port, kServerCheck)
+                    : absl::StrFormat("%+d", backend.port - port.published));
+    }
+  }
+
+  const ProxyInputs& inputs_;
+  ProxyConfig config_;
+};
+
+}  // namespace
+
+ProxyConfig RenderProxyConfig(const IngressSpec& spec,
+                              const ProxyInputs& inputs) {
+  return ProxyConfigWriter(inputs).Write(spec);
+}
+
+}  // namespace jaco::env

@@ -1,0 +1,110 @@
+// Runs a node's ingress for proxy_test.py, with pebble's usual address as the
+// CA. Reads one command per line, and responds to each with one line:
+//
+//   route DOMAIN[/PATH] acme|operator|off|strip [ADDRESS PORT]...
+//   tcp|udp PUBLISHED COUNT [ADDRESS PORT]...
+//   apply              sets the routes and ports given since the last `apply`
+//   cert [DOMAIN FILE]...
+//   order DOMAIN
+//   problems
+
+#include <algorithm>
+#include <iostream>
+#include <memory>
+#include <sstream>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "jaco/agent/host/store_files.h"
+#include "jaco/agent/ingress/posix_task_ingress.h"
+#include "jaco/env/posix/posix_event_loop.h"
+
+namespace jaco::env {
+namespace {
+
+std::vector<IngressBackend> ReadBackends(std::istream& words) {
+  std::vector<IngressBackend> backends;
+  for (IngressBackend one; words >> one.address >> one.port;)
+    backends.push_back(one);
+  return backends;
+}
+
+ProxyRoute ReadRoute(std::istream& words) {
+  std::string place;
+  std::string kind;
+  words >> place >> kind;
+  const size_t slash = std::min(place.find('/'), place.size());
+  ProxyRoute route = {place.substr(0, slash), place.substr(slash),
+                      kind == "strip", ProxyRoute::Tls::kOff};
+  if (kind == "acme") route.tls = ProxyRoute::Tls::kAcme;
+  if (kind == "operator") route.tls = ProxyRoute::Tls::kOperator;
+  route.backends = ReadBackends(words);
+  return route;
+}
+
+class Script {
+ public:
+  explicit Script(EventLoop* loop)
+      : ingress_(OpenPosixTaskIngress(
+            {.root = "/agent",
+             .trusted_proxies = {"127.0.8.0/24", "fd00::1"},
+             .acme_ca = "https://127.0.0.1:14000/dir",
+             .acme_ca_file = "own.pem"},
+            loop, &logger_)) {}
+
+  void Run(const std::string& line) {
+    std::istringstream words(line);
+    std::string verb;
+    std::string domain;
+    words >> verb;
+    if (verb == "order" && words >> domain) return Order(domain);
+    if (verb == "route") spec_.routes.push_back(ReadRoute(words));
+    if (verb == "tcp" || verb == "udp") {
+      ProxyPort port = {.udp = verb == "udp"};
+      words >> port.published >> port.count;
+      port.backends = ReadBackends(words);
+      spec_.ports.push_back(port);
+    }
+    if (verb == "apply") ingress_->SetSpec(std::exchange(spec_, {}));
+    if (verb == "cert") {
+      for (std::string file; words >> domain >> file;)
+        secrets_.certificates[domain] = {ReadOrEmpty(file), ReadOrEmpty(file)};
+      ingress_->SetSecrets(secrets_);
+    }
+    std::cout << absl::StrJoin(ingress_->Problems(), "; ") << '\n';
+  }
+
+ private:
+  void Order(const std::string& domain) {
+    ingress_->Order({domain, "", secrets_.account_seed, Seconds(60)},
+                    [this, domain](const auto& issued) {
+                      if (issued.ok())
+                        secrets_.certificates[domain] = issued->pair;
+                      ingress_->SetSecrets(secrets_);
+                      std::cout << issued.status().message() << '\n';
+                    });
+  }
+
+  NullLogger logger_;
+  const std::unique_ptr<TaskIngress> ingress_;
+  IngressSpec spec_;
+  IngressSecrets secrets_ = {"seed"};
+};
+
+}  // namespace
+}  // namespace jaco::env
+
+int main() {
+  std::cout << std::unitbuf;
+  jaco::env::PosixEventLoop loop;
+  jaco::env::Script script(&loop);
+  const std::jthread reader([&] {
+    for (std::string line; std::getline(std::cin, line);)
+      loop.Post([&script, line] { script.Run(line); });
+    loop.Stop();
+  });
+  loop.Run();
+}

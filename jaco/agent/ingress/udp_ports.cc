@@ -1,0 +1,195 @@
+#include "jaco/agent/ingress/udp_ports.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+
+#include <cstddef>
+#include <map>
+#include <optional>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/substitute.h"
+#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/network/bridge/subnet.h"
+#include "jaco/agent/network/mesh/mesh_routes.h"
+#include "jaco/env/posix/descriptor.h"
+
+namespace jaco::env {
+namespace {
+
+constexpr Duration kUdpRepairInterval = Seconds(10);
+constexpr size_t kSocketListBytesMax = 16 << 20;
+
+// The tables of the bridge and the mesh come first. A job that publishes port
+// 53 would otherwise get the queries that other jobs send to the resolver.
+constexpr char kUdpTable[] = R"(table ip $0 {
+  chain ports {
+$1  }
+  chain prerouting {
+    type nat hook prerouting priority -99
+    ip daddr != 127.0.0.0/8 fib daddr type local jump ports
+  }
+  chain output {
+    type nat hook output priority -99
+    ip daddr != 127.0.0.0/8 fib daddr type local jump ports
+  }
+}
+)";
+
+// Maps ports to addresses, where 0 means all addresses.
+using UdpSockets = std::multimap<int, uint32_t>;
+
+// Returns the node's unconnected sockets that other hosts can reach. Binding
+// the ports to find out would disturb the programs that want them.
+UdpSockets ListUdpSockets() {
+  std::string text;
+  for (const char* path : {"/proc/net/udp", "/proc/net/udp6"})
+    text += ReadAt(AT_FDCWD, path, kSocketListBytesMax).value_or("");
+  UdpSockets sockets;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    // A number, the local address and port, the remote address and port, ...
+    const std::vector<absl::string_view> columns =
+        absl::StrSplit(line, absl::ByAnyChar(" :"), absl::SkipEmpty());
+    uint32_t address = 0;
+    int port = 0;
+    if (columns.size() > 4 && columns[4] == "0000" &&
+        absl::SimpleHexAtoi(columns[1], &address) &&
+        absl::SimpleHexAtoi(columns[2], &port) &&
+        (address == 0 ||
+         (columns[1].size() == 8 && ntohl(address) >> 24 != 127))) {
+      sockets.emplace(port, ntohl(address));
+    }
+  }
+  return sockets;
+}
+
+std::set<int> UdpPortsInUse(const UdpSockets& sockets, const ProxyPort& port) {
+  std::set<int> in_use;
+  for (const auto& [number, address] : sockets) {
+    if (number >= port.published && number < port.published + port.count &&
+        (address == 0 || port.address.empty() ||
+         Ipv4Text(address) == port.address)) {
+      in_use.insert(number);
+    }
+  }
+  return in_use;
+}
+
+std::string DnatTarget(const ProxyPort& port, const IngressBackend& backend) {
+  if (backend.port == port.published) return backend.address;
+  std::string target = backend.address + " : udp dport map { ";
+  for (int i = 0; i < port.count; ++i)
+    absl::StrAppend(&target, port.published + i, " : ", backend.port + i, ", ");
+  return target + "}";
+}
+
+std::string RulesOfUdpPort(const ProxyPort& port, const std::set<int>& in_use) {
+  std::string match = absl::StrCat("    udp dport ", port.published);
+  if (port.count > 1)
+    absl::StrAppend(&match, "-", port.published + port.count - 1);
+  if (!in_use.empty())
+    match += " udp dport != { " + absl::StrJoin(in_use, ", ") + " }";
+  if (!port.address.empty()) match += " ip daddr " + port.address;
+  // A flow that began without a backend would never be translated.
+  if (port.backends.empty()) return match + " drop\n";
+  // All ports of a range lead one client to the same backend.
+  const char* const key = port.count > 1 ? "ip saddr" : "ip saddr . udp sport";
+  std::string rules;
+  for (size_t i = 0; i < port.backends.size(); ++i) {
+    absl::StrAppend(&rules, match, " jhash ", key, " mod ",
+                    port.backends.size(), " seed 1 == ", i, " dnat to ",
+                    DnatTarget(port, port.backends[i]), "\n");
+  }
+  return rules;
+}
+
+// conntrack also fails if no flow matches.
+void DeleteUdpFlows(std::vector<std::string> filter) {
+  filter.insert(filter.begin(), {"conntrack", "-D", "-p", "udp"});
+  RunNetworkTool({std::move(filter)}).IgnoreError();
+}
+
+// A flow that began while its port had no rule would stay untranslated for as
+// long as its client keeps sending.
+void DeleteUntranslatedFlows(const std::vector<ProxyPort>& ports) {
+  for (const std::string& address : UnderlayAddresses()) {
+    if (!ParseIpv4(address) || address.starts_with("127.")) continue;
+    const std::string flows =
+        RunNetworkTool({{"conntrack", "-L", "-p", "udp", "--orig-dst", address,
+                         "--reply-src", address}})
+            .value_or("");
+    const std::set<absl::string_view> words = absl::StrSplit(flows, ' ');
+    for (const ProxyPort& port : ports) {
+      for (int i = 0; port.udp && i < port.count; ++i) {
+        const std::string number = absl::StrCat(port.published + i);
+        if (!words.contains("dport=" + number)) continue;
+        DeleteUdpFlows({"--orig-dst", address, "--reply-src", address,
+                        "--orig-port-dst", number});
+      }
+    }
+  }
+}
+
+}  // namespace
+
+bool UdpPorts::HasTable() const {
+  return absl::StrContains(
+      RunNetworkTool({{"nft", "list", "table", "ip", table_}}).value_or(""),
+      "jump ports");
+}
+
+absl::Status UdpPorts::Apply(const std::vector<ProxyPort>& ports, Instant now,
+                             std::vector<std::string>& problems) {
+  std::optional<UdpSockets> sockets;
+  std::string rules;
+  for (ProxyPort port : ports) {
+    if (!port.udp) continue;
+    if (!sockets) sockets = ListUdpSockets();
+    if (port.address.empty() && address_ != "0.0.0.0") port.address = address_;
+    const std::set<int> in_use = UdpPortsInUse(*sockets, port);
+    if (port.address.starts_with("127.")) {
+      problems.push_back(absl::StrCat("cannot forward UDP port ",
+                                      port.published,
+                                      " from a loopback address"));
+    } else if (!in_use.empty()) {
+      problems.push_back(absl::StrCat("cannot forward UDP port ",
+                                      *in_use.begin(),
+                                      ": the port is in use on this node"));
+    }
+    rules += RulesOfUdpPort(port, in_use);
+  }
+  if (rules == rules_ && now < repair_at_) return absl::OkStatus();
+  const bool adds_rules = !rules.empty() && (rules != rules_ || !HasTable());
+  const std::string script =
+      absl::Substitute("table ip $0\ndelete table ip $0\n", table_) +
+      (rules.empty() ? "" : absl::Substitute(kUdpTable, table_, rules));
+  const auto applied = RunNetworkTool({{"nft", "-f", "-"}, script});
+  if (!applied.ok()) return applied.status();
+  repair_at_ = rules.empty() ? Instant::Never() : now + kUdpRepairInterval;
+  rules_ = std::move(rules);
+  ResetFlows(ports);
+  if (adds_rules) DeleteUntranslatedFlows(ports);
+  return absl::OkStatus();
+}
+
+// The kernel applies the rules only to the first packet of a flow.
+void UdpPorts::ResetFlows(const std::vector<ProxyPort>& ports) {
+  const auto former = std::exchange(backends_, {});
+  for (const ProxyPort& port : ports) {
+    if (!port.udp) continue;
+    for (const IngressBackend& backend : port.backends)
+      backends_.emplace(port.published, backend.address);
+  }
+  std::set<std::string> gone;
+  for (const auto& backend : former) {
+    if (!backends_.contains(backend)) gone.insert(backend.second);
+  }
+  for (const std::string& address : gone)
+    DeleteUdpFlows({"--dst-nat", address});
+}
+
+}  // namespace jaco::env

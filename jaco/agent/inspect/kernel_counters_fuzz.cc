@@ -1,0 +1,21 @@
+// Fuzzes the parsers of /proc and cgroups, because a task chooses its own name.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "jaco/agent/inspect/kernel_counters.h"
+#include "jaco/base/check.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  namespace inspect = jaco::inspect;
+  const absl::string_view text(reinterpret_cast<const char*>(data), size);
+  inspect::TaskCounters counters;
+  inspect::AddProcessStat(text, counters);
+  for (const char* file : inspect::kCgroupCounterFiles)
+    inspect::ParseCgroupFile(file, text, counters);
+  JACO_CHECK(inspect::ParseCoreTicks(text).size() <= size);
+  inspect::NodeUsage usage;
+  inspect::ParseMemoryInfo(text, usage);
+  JACO_CHECK(usage.memory_used_bytes() <= usage.memory_total_bytes());
+  return 0;
+}

@@ -1,0 +1,30 @@
+// The interfaces and routes in the calling thread's network namespace. All
+// functions block.
+
+#ifndef JACO_AGENT_NETWORK_BRIDGE_NODE_LINKS_H_
+#define JACO_AGENT_NETWORK_BRIDGE_NODE_LINKS_H_
+
+#include <string>
+#include <vector>
+
+#include "jaco/agent/network/bridge/subnet.h"
+
+namespace jaco::env {
+
+std::vector<NodeRoute> ReadNodeRoutes();
+// Returns the largest packet size that every default route carries.
+int UplinkMtu();
+
+bool HasLink(const std::string& name);
+// Deletes a network interface, if it exists.
+void DeleteLink(const std::string& name);
+
+// Lets the traffic of `links`, a name or a prefix followed by "+", pass if
+// iptables drops forwarded packets by default, as it does next to Docker. No
+// nftables rule can override that.
+void PassIptables(const std::string& links);
+void RemoveIptablesRules(const std::string& links);
+
+}  // namespace jaco::env
+
+#endif  // JACO_AGENT_NETWORK_BRIDGE_NODE_LINKS_H_

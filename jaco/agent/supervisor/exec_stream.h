@@ -1,0 +1,21 @@
+// The agent's connection to the helper of an exec session.
+
+#ifndef JACO_AGENT_SUPERVISOR_EXEC_STREAM_H_
+#define JACO_AGENT_SUPERVISOR_EXEC_STREAM_H_
+
+#include <boost/asio/io_context.hpp>
+#include <memory>
+
+#include "jaco/env/byte_stream.h"
+#include "jaco/env/posix/descriptor.h"
+
+namespace jaco::env {
+
+// Creates a socket pair, stores one end in `theirs` and returns the other.
+// Returns null on failure. `context` must outlive the stream.
+std::unique_ptr<ByteStream> OpenExecStream(boost::asio::io_context& context,
+                                           Descriptor* theirs);
+
+}  // namespace jaco::env
+
+#endif  // JACO_AGENT_SUPERVISOR_EXEC_STREAM_H_

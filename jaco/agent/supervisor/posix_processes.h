@@ -1,0 +1,42 @@
+#ifndef JACO_AGENT_SUPERVISOR_POSIX_PROCESSES_H_
+#define JACO_AGENT_SUPERVISOR_POSIX_PROCESSES_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "jaco/agent/env/processes.h"
+#include "jaco/agent/host/isolation_options.h"
+#include "jaco/base/logger.h"
+#include "jaco/env/disk.h"
+
+namespace jaco::env {
+
+class PosixEventLoop;
+
+struct PosixProcessesOptions {
+  // An existing directory that the caller has locked. alloc/ and tasks/ are
+  // created in it.
+  std::string root;
+  // The user for tasks that specify none, if the agent runs as root. Otherwise
+  // such tasks run as the agent's user.
+  std::string task_user = "nobody";
+  IsolationOptions isolation = {};
+};
+
+// Returns a `Processes` that runs real processes. Each has a supervisor, which
+// is another instance of this program, so main must call SuperviseIfAsked. The
+// three pointers must outlive the result, which uses the disk lanes kLog and
+// kSnapshot. Fails only with file system errors.
+absl::StatusOr<std::unique_ptr<Processes>> OpenPosixProcesses(
+    PosixProcessesOptions options, PosixEventLoop* loop, Disk* disk,
+    Logger* logger);
+
+// Stops every task under `root` according to `policy`. Blocks until the
+// supervisors have exited, or for at most one second beyond the policy's
+// timeout.
+void StopAllTasks(const std::string& root, const StopPolicy& policy);
+
+}  // namespace jaco::env
+
+#endif  // JACO_AGENT_SUPERVISOR_POSIX_PROCESSES_H_

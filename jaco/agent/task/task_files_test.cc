@@ -1,0 +1,156 @@
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/agent/host/store_files.h"
+#include "jaco/agent/task/task_logs.h"
+#include "jaco/agent/task/task_protocol.h"
+#include "jaco/env/posix/descriptor.h"
+
+namespace jaco::env {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::FieldsAre;
+using ::testing::UnorderedElementsAre;
+
+class TaskFilesTest : public testing::Test {
+ protected:
+  TaskFilesTest() {
+    EXPECT_NE(mkdtemp(root_.data()), nullptr);
+    place_ = {root_ + "/files", root_ + "/control", "web"};
+    logs_ = place_.allocation_path + "/alloc/logs";
+    fs::create_directories(logs_);
+    fs::create_directories(place_.control_path);
+    std::ofstream(root_ + "/secret") << "secret";
+  }
+  ~TaskFilesTest() override { RemoveTree(root_); }
+
+  LogPiece Read(uint64_t offset, uint32_t bytes_max, bool from_end = false) {
+    return ReadTaskLog(
+        place_,
+        {.offset = offset, .from_end = from_end, .bytes_max = bytes_max});
+  }
+
+  std::string root_ = testing::TempDir() + "/files-XXXXXX";
+  std::string logs_;
+  LogLocation place_;
+};
+
+TEST_F(TaskFilesTest, OffsetsCountOnAcrossRotationAndAttempts) {
+  EXPECT_THAT(Read(0, 100), FieldsAre("", 0, 0));
+  LogWriter(place_, 2, 4).Append("abcdef");
+  EXPECT_THAT(Read(1, 100), FieldsAre("bcdef", 1, 6));
+  LogWriter(place_, 2, 4).Append("ghijklmn");
+  EXPECT_THAT(NamesIn(OpenDirectoryAt(AT_FDCWD, logs_).get()),
+              UnorderedElementsAre("web.stdout.2", "web.stdout.3"));
+  EXPECT_THAT(Read(0, 100), FieldsAre("ijklmn", 8, 14));
+  EXPECT_THAT(Read(9, 2), FieldsAre("jk", 9, 14));
+  EXPECT_THAT(Read(3, 100, true), FieldsAre("lmn", 11, 14));
+  EXPECT_THAT(Read(99, 100, true), FieldsAre("ijklmn", 8, 14));
+  EXPECT_THAT(Read(99, 100), FieldsAre("", 14, 14));
+}
+
+TEST_F(TaskFilesTest, OutputContinuesAfterItsFileWasDeletedCutOrMoved) {
+  {
+    LogWriter writer(place_, 9, 100);
+    writer.Append("abc");
+    fs::remove(logs_ + "/web.stdout.0");
+    writer.Append("de");
+    EXPECT_THAT(Read(0, 100), FieldsAre("de", 3, 5));
+    fs::resize_file(logs_ + "/web.stdout.1", 0);
+    writer.Append("fgh");
+    EXPECT_THAT(Read(5, 100), FieldsAre("fgh", 5, 8));
+    fs::rename(logs_ + "/web.stdout.2", logs_ + "/old");
+    std::ofstream(logs_ + "/web.stdout.2") << "other";
+    writer.Append("ij");
+    EXPECT_THAT(Read(8, 100), FieldsAre("ij", 8, 10));
+  }
+  fs::resize_file(logs_ + "/web.stdout.3", 0);
+  EXPECT_THAT(Read(10, 100), FieldsAre("", 10, 10));
+  LogWriter(place_, 9, 100).Append("k");
+  EXPECT_THAT(Read(10, 100), FieldsAre("k", 10, 11));
+}
+
+TEST_F(TaskFilesTest, LinksAndFifosAreNoLogs) {
+  LogWriter(place_, 9, 4).Append("abcdefghij");
+  fs::remove(logs_ + "/web.stdout.0");
+  fs::remove(logs_ + "/web.stdout.1");
+  fs::create_symlink(root_ + "/secret", logs_ + "/web.stdout.0");
+  ASSERT_EQ(mkfifo((logs_ + "/web.stdout.1").c_str(), 0600), 0);
+  EXPECT_THAT(Read(0, 100), FieldsAre("ij", 8, 10));
+  fs::create_symlink(root_ + "/secret", logs_ + "/web.stdout.3");
+  LogWriter(place_, 9, 4).Append("klmn");
+  EXPECT_THAT(Read(0, 100), FieldsAre("ijklmn", 8, 14));
+  EXPECT_EQ(ReadAt(AT_FDCWD, root_ + "/secret", 100), "secret");
+  fs::rename(logs_, root_ + "/elsewhere");
+  fs::create_symlink(root_ + "/elsewhere", logs_);
+  EXPECT_EQ(Read(0, 100).data, "");
+}
+
+TEST_F(TaskFilesTest, TreesOfAnyDepthAreRemovedButNothingBehindLinks) {
+  fs::create_symlink(root_, logs_ + "/out");
+  Descriptor at = OpenDirectoryAt(AT_FDCWD, logs_);
+  for (int i = 0; i < 3000; ++i) {
+    ASSERT_EQ(mkdirat(at.get(), "deep", 0700), 0);
+    at = OpenDirectoryAt(at.get(), "deep");
+  }
+  fs::permissions(logs_ + "/deep", fs::perms::none);
+  EXPECT_TRUE(RemoveTree(place_.allocation_path));
+  EXPECT_FALSE(fs::exists(place_.allocation_path));
+  EXPECT_TRUE(fs::exists(root_ + "/secret"));
+}
+
+TEST_F(TaskFilesTest, AnAttemptIsBegunOnce) {
+  const Descriptor control = OpenDirectoryAt(AT_FDCWD, place_.control_path);
+  EXPECT_FALSE(ReadLastRecord(control.get())->has_value());
+  ASSERT_TRUE(BeginRecord(control.get(), 9, 1).ok());
+  const auto record = BeginRecord(control.get(), 10, 77);
+  EXPECT_FALSE(BeginRecord(control.get(), 10, 78).ok());
+  EXPECT_THAT(NamesIn(control.get()), UnorderedElementsAre("10"));
+  EXPECT_THAT(**ReadLastRecord(control.get()),
+              FieldsAre(10, 77, testing::Eq(std::nullopt)));
+  ASSERT_TRUE(EndRecord(record->get(), {.kind = ProcessEnd::Kind::kStopped,
+                                        .exit_code = 130,
+                                        .signal = 2,
+                                        .message = std::string(999, 'x')}));
+  EXPECT_THAT(*(*ReadLastRecord(control.get()))->end,
+              FieldsAre(ProcessEnd::Kind::kStopped, 130, 2,
+                        std::string(400, 'x'), absl::UnixEpoch(), false));
+}
+
+TEST(TaskProtocolTest, LaunchSpecIsDeliveredAtomically) {
+  const LaunchSpec launch_spec = {
+      "/r",
+      {"a", "t", 3},
+      {.command = "c", .args = {"", "x\ny\\"}, .env = {"A=ä"}}};
+  const std::string text = EncodeLaunchSpec(launch_spec);
+  const auto decoded = DecodeLaunchSpec(text);
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->id, launch_spec.id);
+  EXPECT_EQ(decoded->spec.args, launch_spec.spec.args);
+  EXPECT_EQ(decoded->spec.env, launch_spec.spec.env);
+  EXPECT_EQ(decoded->spec.lease, Instant::Never());
+  for (size_t size = 0; size < text.size(); ++size) {
+    EXPECT_FALSE(DecodeLaunchSpec(text.substr(0, size))) << size;
+  }
+}
+
+TEST(TaskProtocolTest, AScriptIsEncodedAsReleasedSupervisorsExpect) {
+  const std::string released =
+      "\n\n\nc\n\n\nSIGINT\n0\n0\n0\n7\n0\n1\na\n0\n0\n0\n";
+  EXPECT_EQ(EncodeLaunchSpec({.spec = {.command = "c",
+                                       .args = {"a"},
+                                       .lease = Instant::FromNanoseconds(7)}}),
+            released);
+}
+
+}  // namespace
+}  // namespace jaco::env
