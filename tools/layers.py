@@ -22,7 +22,7 @@ LAYERS = [
     ['sim'],
     ['app'],
     ['ops'],
-    ['agent'],
+    ['agent', 'compose'],
     ['jobs'],
     ['kv'],
     ['auth', 'cluster', 'variables'],
@@ -37,7 +37,7 @@ LAYERS = [
 # The layers of the subfolders of one feature, also from the top down.
 # Subfolders that are not listed are at the bottom.
 SUBFOLDERS = [['cli'], ['http', 'etcd', 'transport'], ['service']]
-FEATURES = ['ops', 'jobs', 'kv', 'auth', 'cluster', 'variables']
+FEATURES = ['ops', 'compose', 'jobs', 'kv', 'auth', 'cluster', 'variables']
 
 # In the patterns below, `*` stays within a folder and `**` does not. The first
 # row of a table that matches a file applies to it.

@@ -8,6 +8,7 @@
 #include "jaco/cluster/http/cluster_routes.h"
 #include "jaco/cluster/http/node_routes.h"
 #include "jaco/cluster/http/raft_routes.h"
+#include "jaco/compose/http/compose_routes.h"
 #include "jaco/jobs/http/exec/exec_routes.h"
 #include "jaco/jobs/http/job_routes.h"
 #include "jaco/kv/etcd/kv_routes.h"
@@ -20,7 +21,6 @@
 #include "jaco/ops/overview/overview_routes.h"
 #include "jaco/ops/redis/bootstrap_routes.h"
 #include "jaco/ops/redis/node_list_routes.h"
-#include "jaco/ops/ui/compose_routes.h"
 #include "jaco/ops/ui/page_routes.h"
 #include "jaco/variables/variable_routes.h"
 

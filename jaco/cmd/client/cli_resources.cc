@@ -11,6 +11,7 @@
 #include "jaco/cmd/repair/doctor_commands.h"
 #include "jaco/cmd/repair/raft_commands.h"
 #include "jaco/cmd/repair/restore_commands.h"
+#include "jaco/compose/cli/compose_commands.h"
 #include "jaco/jobs/cli/job_commands.h"
 #include "jaco/kv/cli/alarm_commands.h"
 #include "jaco/kv/cli/kv_commands.h"
@@ -32,6 +33,8 @@ void AddResources(CommandLine& line) {
   AddServerCommands(line);
   AddNodeCommands(line);
   AddJobCommands(line);
+  AddComposeCommands(line);
+  AddComposeExecCommand(line);
   AddTokenCommands(line);
   AddAclCommands(line);
   AddUserCommands(line);

@@ -3,7 +3,6 @@
 #include "jaco/jobs/cli/alloc_commands.h"
 #include "jaco/jobs/cli/catalog_commands.h"
 #include "jaco/jobs/cli/child_commands.h"
-#include "jaco/jobs/cli/compose/compose_commands.h"
 #include "jaco/jobs/cli/deployment_commands.h"
 #include "jaco/jobs/cli/drain_commands.h"
 #include "jaco/jobs/cli/exec/exec_commands.h"
@@ -57,7 +56,6 @@ void AddJobCommands(CommandLine& line) {
            "Garbage-collect finished jobs and allocations, their logs, and "
            "nodes that are down",
            "system gc", CollectGarbage);
-  AddComposeCommands(line);
   AddExecCommands(line);
 }
 

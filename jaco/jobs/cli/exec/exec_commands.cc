@@ -12,9 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/compose/compose_commands.h"
 #include "jaco/jobs/cli/exec/exec_terminal.h"
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_problems.h"
@@ -24,16 +22,6 @@
 
 namespace jaco::cmd {
 namespace {
-
-struct ExecOptions {
-  std::string id, group, task, allocation, action;
-  std::optional<uint64_t> index;
-  std::vector<std::string> command;
-  bool of_job = false;
-  bool tty = false;
-  bool no_tty = false;
-  bool interactive = true;
-};
 
 // The name of a group and the name of one of its tasks.
 using GroupTask = std::pair<std::string, std::string>;
@@ -130,7 +118,39 @@ int RunExecSession(JobClient& client, const Json& allocation,
                    : client.Fail({"", std::string(code.status().message())});
 }
 
-// Uses the first matching allocation in which the task is running.
+int ExecInAllocation(JobClient& client, const ExecOptions& options) {
+  const auto found = options.of_job ? client.FindJob(options.id)
+                                    : client.FindAllocation(options.id);
+  if (!found) return 1;
+  if (options.of_job) return ExecInJob(client, *found, options);
+  ExecOptions in_group = options;
+  in_group.group = (*found)["TaskGroup"].Text();
+  const auto chosen = ChooseExecTask(client, (*found)["Job"], in_group);
+  return chosen ? RunExecSession(client, *found, chosen->second, options) : 1;
+}
+
+int RunOrListActions(JobClient& client, const ExecOptions& options) {
+  const auto job = client.FindJob(options.id);
+  if (!job) return 1;
+  if (!options.action.empty()) return ExecInJob(client, *job, options);
+  const auto actions =
+      client.Get(PathOf("job", (*job)["ID"].Text(), "/actions"));
+  if (!actions) return 1;
+  if (!client.wants_table())
+    return client.session().PrintBody(actions->Serialize());
+  Rows rows = {{"ACTION", "GROUP", "TASK", "COMMAND"}};
+  for (const Json& action : actions->Items()) {
+    std::string command = action["Command"].Text();
+    for (const Json& word : action["Args"].Items())
+      absl::StrAppend(&command, " ", word.Text());
+    rows.push_back({action["Name"].Text(), action["TaskGroupName"].Text(),
+                    action["TaskName"].Text(), command});
+  }
+  return client.Say(rows.size() == 1 ? "No actions\n" : Columns(rows));
+}
+
+}  // namespace
+
 int ExecInJob(JobClient& client, const Json& job, const ExecOptions& options) {
   const auto chosen = ChooseExecTask(client, job, options);
   if (!chosen) return 1;
@@ -156,49 +176,6 @@ int ExecInJob(JobClient& client, const Json& job, const ExecOptions& options) {
           job["ID"].Text(), "`"));
 }
 
-int ExecInAllocation(JobClient& client, const ExecOptions& options) {
-  const auto found = options.of_job ? client.FindJob(options.id)
-                                    : client.FindAllocation(options.id);
-  if (!found) return 1;
-  if (options.of_job) return ExecInJob(client, *found, options);
-  ExecOptions in_group = options;
-  in_group.group = (*found)["TaskGroup"].Text();
-  const auto chosen = ChooseExecTask(client, (*found)["Job"], in_group);
-  return chosen ? RunExecSession(client, *found, chosen->second, options) : 1;
-}
-
-int ExecInService(JobClient& client, const ExecOptions& options) {
-  const std::pair<std::string, std::string> name =
-      absl::StrSplit(options.id, absl::MaxSplits('/', 1));
-  if (name.second.empty())
-    return client.Fail(ErrorCode::kValidationFailed,
-                       "name the service as STACK/SERVICE");
-  const auto job = FindComposed(client, name.first);
-  ExecOptions of_service = options;
-  of_service.task = name.second;
-  return job ? ExecInJob(client, *job, of_service) : 1;
-}
-
-int RunOrListActions(JobClient& client, const ExecOptions& options) {
-  const auto job = client.FindJob(options.id);
-  if (!job) return 1;
-  if (!options.action.empty()) return ExecInJob(client, *job, options);
-  const auto actions =
-      client.Get(PathOf("job", (*job)["ID"].Text(), "/actions"));
-  if (!actions) return 1;
-  if (!client.wants_table())
-    return client.session().PrintBody(actions->Serialize());
-  Rows rows = {{"ACTION", "GROUP", "TASK", "COMMAND"}};
-  for (const Json& action : actions->Items()) {
-    std::string command = action["Command"].Text();
-    for (const Json& word : action["Args"].Items())
-      absl::StrAppend(&command, " ", word.Text());
-    rows.push_back({action["Name"].Text(), action["TaskGroupName"].Text(),
-                    action["TaskName"].Text(), command});
-  }
-  return client.Say(rows.size() == 1 ? "No actions\n" : Columns(rows));
-}
-
 Command WithStreamFlags(Command command, ExecOptions* options) {
   return command
       .Flag("-t,--tty", &options->tty,
@@ -208,12 +185,8 @@ Command WithStreamFlags(Command command, ExecOptions* options) {
             "Pass on standard input, which is the default; -n does not");
 }
 
-}  // namespace
-
 void AddExecCommands(CommandLine& line) {
   const auto options = std::make_shared<ExecOptions>();
-  const std::string command_help =
-      "Command and its arguments (default: /bin/sh)";
   WithStreamFlags(AddNamespaced(line, "alloc exec",
                                 "Open a shell or run a command in a task",
                                 "alloc exec 90fc1dfe ls -l local",
@@ -225,7 +198,7 @@ void AddExecCommands(CommandLine& line) {
       .Option("--group", &options->group, "Group name, for use with --job")
       .Option("--task", &options->task,
               "Task name, required if there are several tasks")
-      .Program("command", &options->command, command_help);
+      .Program("command", &options->command, kExecCommandHelp);
   WithStreamFlags(
       AddNamespaced(line, "job action", "Run or list the actions of a job",
                     "job action web flush-cache",
@@ -238,14 +211,6 @@ void AddExecCommands(CommandLine& line) {
               "Group name, if several have the action")
       .Option("--task", &options->task, "Task name, if several have the action")
       .Output();
-  WithStreamFlags(
-      line.Add("exec", "Open a shell or run a command in a compose service",
-               "exec shop/db psql -U postgres",
-               WithClient(options, ExecInService)),
-      options.get())
-      .Required("service", &options->id, "STACK/SERVICE")
-      .Option("--index", &options->index, "Replica number, counted from 0")
-      .Program("command", &options->command, command_help);
 }
 
 }  // namespace jaco::cmd

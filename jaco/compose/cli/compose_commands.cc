@@ -1,0 +1,390 @@
+#include "jaco/compose/cli/compose_commands.h"
+
+#include <boost/json/serialize.hpp>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/compose/cli/deletion.h"
+#include "jaco/compose/cli/form_choice.h"
+#include "jaco/compose/cli/job_inputs.h"
+#include "jaco/compose/cli/registry_auth.h"
+#include "jaco/compose/cli/revisions.h"
+#include "jaco/compose/cli/secret_store.h"
+#include "jaco/compose/cli/uploads/project_uploads.h"
+#include "jaco/compose/cli/workstation.h"
+#include "jaco/compose/compose.h"
+#include "jaco/jobs/cli/job_input_files.h"
+#include "jaco/jobs/cli/output/command_monitor.h"
+#include "jaco/jobs/cli/output/command_plan.h"
+#include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/requirements.h"
+
+namespace jaco::cmd {
+namespace {
+
+struct ComposeOptions {
+  std::string overlay;
+  std::string overlay_by_flag;
+  std::string compose;
+  jobs::compose::ProjectOptions project;
+  std::string deployment;
+  std::vector<std::string> recreate;
+  std::optional<uint64_t> revision;
+  bool dry_run = false;
+  bool wait = false;
+  bool with_registry_auth = false;
+};
+
+jobs::ComposeFiles ComposeFilesOf(JobClient& client,
+                                  const ComposeOptions& options) {
+  jobs::ComposeFiles files{.overlay = options.overlay + options.overlay_by_flag,
+                           .project = options.project,
+                           .workstation = WorkstationOf(client.world())};
+  if (options.compose.empty()) return files;
+  files.project.files.insert(files.project.files.begin(), options.compose);
+  if (files.overlay.empty() &&
+      JobInputFiles("").Exists(jobs::kUsualOverlay).value_or(true))
+    files.overlay = jobs::kUsualOverlay;
+  return files;
+}
+
+void TellWarnings(JobClient& client, const std::vector<std::string>& warnings) {
+  for (const std::string& warning : warnings)
+    client.session().Tell(Line("Warning: ", warning));
+}
+
+// Prints the error or the warnings from reading a project.
+template <typename Result>
+std::optional<Result> ReportCompose(JobClient& client,
+                                    absl::StatusOr<Result> result) {
+  std::optional<Result> composed = client.Take(std::move(result));
+  if (composed) TellWarnings(client, composed->warnings);
+  return composed;
+}
+
+std::string JobMember(const jobs::Job& job) {
+  return R"("Job":)" + boost::json::serialize(jobs::JobToJson(job));
+}
+
+// Checks that every name belongs to a node. Returns false after printing an
+// error.
+bool KnowsHosts(JobClient& client, std::set<std::string> names) {
+  const auto hosts = names.empty() ? Json() : HostsIfAllowed(client);
+  if (!hosts || hosts->IsNull()) return hosts.has_value();
+  for (const Json& host : hosts->Items()) names.erase(host["Name"].Text());
+  if (names.empty()) return true;
+  client.Fail(ErrorCode::kNodeNotFound,
+              absl::StrCat("the overlay lists the host \"", *names.begin(),
+                           "\", but no node with an agent has that name; `jaco "
+                           "node status` lists them"));
+  return false;
+}
+
+int ShowPlan(JobClient& client, const jobs::Job& job) {
+  const std::string body =
+      absl::StrCat(R"({"Diff":true,)", JobMember(job), "}");
+  const auto plan = client.Put(PathOf("job", job.id(), "/plan"), body);
+  if (!plan) return 1;
+  if (!ChangesAnything(*plan)) return client.Say("No changes\n");
+  const Json unplaced = (*plan)["FailedTGAllocs"];
+  const auto hosts =
+      unplaced.Members().empty() ? Json() : HostsIfAllowed(client);
+  if (!hosts) return 1;
+  return client.Say(absl::StrCat(
+      FormatDiff((*plan)["Diff"]), "\n", FormatDryRunResult(*plan),
+      WhyUnplaced(unplaced, Json::Parse(body).value_or(Json())["Job"],
+                  *hosts)));
+}
+
+// With --wait, follows the evaluation in `answer`. `before` are the allocations
+// from before the change.
+int Follow(JobClient& client, const ComposeOptions& options,
+           const std::string& id, const Json& answer, const Json& before) {
+  const std::string evaluation = answer["EvalID"].Text();
+  if (!options.wait || evaluation.empty()) return 0;
+  return FollowEvaluation(client, id, evaluation, before, WaitScope::kOutcome);
+}
+
+std::optional<Json> AllocationsBefore(JobClient& client,
+                                      const ComposeOptions& options,
+                                      const std::string& id) {
+  return options.wait ? client.GetIfAny(PathOf("job", id, "/allocations"))
+                      : Json();
+}
+
+int RegisterCompose(JobClient& client, const ComposeOptions& options,
+                    const jobs::Job& job, const Json& was) {
+  const auto before = AllocationsBefore(client, options, job.id());
+  if (!before) return 1;
+  const auto answer =
+      client.Put("/v1/jobs", absl::StrCat("{", JobMember(job), "}"));
+  const auto is = answer ? client.Get(PathOf("job", job.id())) : std::nullopt;
+  if (!is) return 1;
+  const bool same = !was.IsNull() && was["JobModifyIndex"].Number() ==
+                                         (*is)["JobModifyIndex"].Number();
+  if (client.Say(
+          same ? Line("No changes")
+               : Line("Applied revision: ", RevisionOf((*is)["Version"]))) != 0)
+    return 1;
+  return Follow(client, options, job.id(), *answer, *before);
+}
+
+bool HasPlaceholders(const jobs::ComposedJob& composed) {
+  return !composed.packs.empty() || !composed.builds.empty() ||
+         !composed.secrets.empty();
+}
+
+// Finds problems such as a domain in use before anything is built or stored.
+// Returns true after printing an error.
+bool IsRefused(JobClient& client, const jobs::Job& job) {
+  const auto outcome = client.Repeat({"PUT", PathOf("job", job.id(), "/plan"),
+                                      absl::StrCat("{", JobMember(job), "}")});
+  // A token may be allowed to submit jobs but not to plan them.
+  return !HasCode(outcome, ErrorCode::kPermissionDenied) &&
+         !client.Read(outcome);
+}
+
+// Completes and submits a job that may have secrets and uploads.
+int ApplyContainers(JobClient& client, const ComposeOptions& options,
+                    jobs::ComposedJob& composed, const Json& was) {
+  jobs::Job& job = composed.job;
+  SecretStore secrets(&client, job.id());
+  if (!secrets.LoadRevisions(was) || !AddSecrets(client, secrets, composed))
+    return 1;
+  if (!options.with_registry_auth) {
+    KeepRegistryLogins(client, secrets, job);
+  } else if (!SendRegistryLogins(client, secrets, job)) {
+    return 1;
+  }
+  MarkRetried(client, was, job);
+  if (options.dry_run) {
+    SkipBuilds(client, was, composed);
+  } else if (HasPlaceholders(composed) && IsRefused(client, job)) {
+    return 1;
+  }
+  const auto blobs = client.Take(PrepareUploads(client.session(), composed));
+  if (!blobs) return 1;
+  if (options.dry_run) return ShowPlan(client, job);
+  if (!SendUploads(client, *blobs) || !secrets.Save()) return 1;
+  return RegisterCompose(client, options, job, was);
+}
+
+int Apply(JobClient& client, const ComposeOptions& options) {
+  if (options.dry_run && options.wait) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "give either --dry-run or --wait");
+  }
+  auto chosen = ChooseForm(client, ComposeFilesOf(client, options));
+  if (!chosen) return 1;
+  auto& [composed, was] = *chosen;
+  const jobs::Job& job = composed.job;
+  TellWarnings(client, composed.warnings);
+  if (!KnowsHosts(client, composed.hosts)) return 1;
+  if (!was.IsNull() && was["Type"].Text() != jobs::TypeName(job.type())) {
+    return client.Fail(ErrorCode::kConflict,
+                       absl::StrCat("a deployment cannot switch between global "
+                                    "and replicated; run `jaco delete ",
+                                    job.id(), "` first"));
+  }
+  if (const absl::Status status =
+          MarkRecreated(was, options.recreate, composed.job);
+      !status.ok()) {
+    return client.Fail(CodeOf(status), status.message());
+  }
+  const auto wanted = Json::Parse(boost::json::serialize(jobs::JobToJson(job)));
+  if (wanted) TellWarnings(client, DescribeRemovals(was, *wanted));
+  if (jobs::IsContainer(job.groups(0).tasks(0))) {
+    return ApplyContainers(client, options, composed, was);
+  }
+  if (options.with_registry_auth) {
+    return client.Fail(
+        ErrorCode::kValidationFailed,
+        "--with-registry-auth needs `network: mesh`; on the host's network, "
+        "set agent_registry_auth_file on the nodes");
+  }
+  return options.dry_run ? ShowPlan(client, job)
+                         : RegisterCompose(client, options, job, was);
+}
+
+int Validate(JobClient& client, const ComposeOptions& options) {
+  if (!options.overlay.empty() && !options.overlay_by_flag.empty()) {
+    return client.Fail(
+        ErrorCode::kValidationFailed,
+        "give the overlay either as an argument or with --jaco, not both");
+  }
+  jobs::ComposeFiles files = ComposeFilesOf(client, options);
+  files.standalone = !options.compose.empty() && options.overlay.empty() &&
+                     options.overlay_by_flag.empty();
+  const auto composed =
+      ReportCompose(client, client.wants_table() ? jobs::CheckCompose(files)
+                                                 : jobs::ReadCompose(files));
+  if (!composed) return 1;
+  if (client.wants_table()) {
+    int64_t services = 0;
+    for (const jobs::Group& group : composed->job.groups())
+      services += group.tasks_size();
+    return client.Say(Line("Valid: ", Counted(services, "service")));
+  }
+  if (HasPlaceholders(*composed)) {
+    TellWarnings(client, {"the job has placeholders for files, images or "
+                          "secrets, which only `jaco apply` fills in"});
+  }
+  return client.session().PrintBody(
+      absl::StrCat("{", JobMember(composed->job), "}"));
+}
+
+int PrintProject(JobClient& client, const ComposeOptions& options) {
+  const auto config = ReportCompose(
+      client, jobs::ReadComposeConfig(ComposeFilesOf(client, options)));
+  return config ? client.session().PrintBody(config->json) : 1;
+}
+
+// Returns the version to roll back to, or nullopt after printing an error.
+std::optional<Json> ChooseRevision(JobClient& client,
+                                   const ComposeOptions& options,
+                                   const std::vector<Json>& versions) {
+  std::vector<int64_t> earlier;
+  for (size_t i = 1; i < versions.size(); ++i) {
+    if (versions[i]["Stop"].IsTrue() || !IsComposed(versions[i])) continue;
+    earlier.push_back(RevisionOf(versions[i]["Version"]));
+    if (options.revision == static_cast<uint64_t>(earlier.back()))
+      return versions[i];
+  }
+  if (!options.revision) {
+    if (auto target = RollbackTarget(versions)) return target;
+  }
+  client.Fail(
+      ErrorCode::kConflict,
+      absl::StrCat("deployment \"", options.deployment,
+                   "\" has no previous revision",
+                   options.revision ? absl::StrCat(" ", *options.revision)
+                                    : " that differs",
+                   earlier.empty() ? "" : "; --revision takes ",
+                   absl::StrJoin(earlier, ", ")));
+  return std::nullopt;
+}
+
+int RollBack(JobClient& client, const ComposeOptions& options) {
+  const std::string& id = options.deployment;
+  const auto history = FindComposed(client, id)
+                           ? client.Get(PathOf("job", id, "/versions"))
+                           : std::nullopt;
+  const auto before =
+      history ? AllocationsBefore(client, options, id) : std::nullopt;
+  if (!before) return 1;
+  const std::vector<Json> versions = (*history)["Versions"].Items();
+  const auto previous = ChooseRevision(client, options, versions);
+  if (!previous) return 1;
+  const Json version = (*previous)["Version"];
+  // Versions of a global deployment are never marked stable, so do not warn.
+  if (!options.revision && !(*previous)["Stable"].IsTrue() &&
+      !IsOnEveryHost(*previous)) {
+    client.session().Tell(Line("Warning: revision ", RevisionOf(version),
+                               " was never healthy, but there is no healthy "
+                               "revision to roll back to"));
+  }
+  const auto answer = client.PutOnce(
+      PathOf("job", id, "/revert"),
+      absl::StrCat(R"({"JobID":)", JsonString(id), R"(,"JobVersion":)",
+                   version.Number(), R"(,"EnforcePriorVersion":)",
+                   versions[0]["Version"].Number(), "}"));
+  if (!answer ||
+      client.Say(Line("Rolled back to revision: ", RevisionOf(version))) != 0)
+    return 1;
+  return Follow(client, options, id, *answer, *before);
+}
+
+Command WithProjectOptions(Command command, ComposeOptions& options) {
+  jobs::compose::ProjectOptions& project = options.project;
+  return command
+      .Option("overlay", &options.overlay,
+              "Path of the overlay (default: the project's jaco.yaml, if any)")
+      .Each("-f,--file", &project.files,
+            "Read this compose file; repeat to merge several (default: "
+            "compose.yaml and its override file)")
+      .Option("-p,--project-name", &project.name,
+              "Set the name of the project and its stack")
+      .Option("--project-directory", &project.directory,
+              "Resolve relative paths here (default: the directory of the "
+              "first compose file)")
+      .Each("--env-file", &project.env_files,
+            "Read variables from this file instead of .env; repeatable")
+      .Each("--profile", &project.profiles,
+            "Enable the services of this profile; repeatable");
+}
+
+}  // namespace
+
+std::optional<Json> FindComposed(JobClient& client, const std::string& name) {
+  auto job = name.empty() ? Json() : client.GetIfAny(PathOf("job", name));
+  if (!job || IsComposed(*job)) return job;
+  client.Fail(ErrorCode::kNotFound,
+              absl::StrCat("there is no deployment \"", name, "\"; ",
+                           job->IsNull()
+                               ? "`jaco status` lists them"
+                               : "the job with that name was not created from "
+                                 "a compose file; manage it with `jaco job`"));
+  return std::nullopt;
+}
+
+void AddComposeCommands(CommandLine& line) {
+  const auto options = std::make_shared<ComposeOptions>();
+  const char* const wait_help = "Wait until the replicas are healthy";
+  WithProjectOptions(
+      line.Add("apply", "Deploy a compose file, or update its stack",
+               "apply jaco.yaml", WithClient(options, Apply)),
+      *options)
+      .Option(
+          "--compose", &options->compose,
+          "Read this compose file, with the overlay of the working directory")
+      .Flag("--with-registry-auth", &options->with_registry_auth,
+            "Store your Docker logins in the cluster to pull private images")
+      .Each("--recreate", &options->recreate,
+            "Restart this service with new replicas, even if it is unchanged; "
+            "repeatable")
+      .Flag("--dry-run", &options->dry_run, "Only show what would change")
+      .Flag("--wait", &options->wait, wait_help);
+  WithProjectOptions(
+      line.Add("validate",
+               "Check a compose file and its overlay, without a server",
+               "validate jaco.yaml", WithClient(options, Validate)),
+      *options)
+      .Option("--jaco", &options->overlay_by_flag,
+              "Give the overlay as an option instead of an argument")
+      .Option("--compose", &options->compose,
+              "Check this compose file, with an overlay only if one is named")
+      .Output()
+      .ThisHost();
+  line.Group("compose", "Inspect compose projects");
+  WithProjectOptions(
+      line.Add(
+          "compose config",
+          "Print the merged and normalized compose project, without a server",
+          "compose config --profile debug", WithClient(options, PrintProject)),
+      *options)
+      .Output()
+      .ThisHost();
+  AddComposeViewCommands(line);
+  line.Add("rollback", "Roll a compose stack back to its last healthy revision",
+           "rollback shop", WithClient(options, RollBack))
+      .Required("stack", &options->deployment, "Name of the stack")
+      .Option("--revision", &options->revision,
+              "Roll back to this revision instead")
+      .Flag("--wait", &options->wait, wait_help);
+  const auto deletion = std::make_shared<DeleteOptions>();
+  line.Add("delete", "Stop and delete a compose stack", "delete shop",
+           WithClient(deletion, DeleteComposed))
+      .Required("stack", &deletion->deployment, "Name of the stack")
+      .Flag("--wait", &deletion->wait, "Wait until the replicas have stopped")
+      .Flag("--volumes", &deletion->volumes,
+            "Also delete its volumes and their data permanently");
+}
+
+}  // namespace jaco::cmd

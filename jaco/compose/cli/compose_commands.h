@@ -1,0 +1,34 @@
+// Commands for compose deployments, which are jobs generated from compose
+// files.
+
+#ifndef JACO_COMPOSE_CLI_COMPOSE_COMMANDS_H_
+#define JACO_COMPOSE_CLI_COMPOSE_COMMANDS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "jaco/cli/command_answer.h"
+#include "jaco/cli/command_line.h"
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+
+// Adds the commands `apply`, `validate`, `status`, `logs`, `rollback` and
+// `delete`.
+void AddComposeCommands(CommandLine& line);
+// Adds the read-only commands, `status` and `logs`.
+void AddComposeViewCommands(CommandLine& line);
+// Adds the command `exec`.
+void AddComposeExecCommand(CommandLine& line);
+
+// Returns the job with this name if it was generated from a compose file.
+// Otherwise prints an error.
+std::optional<Json> FindComposed(JobClient& client, const std::string& name);
+// Converts a job version, which counts from 0, to a revision, which counts from
+// 1.
+inline int64_t RevisionOf(const Json& version) { return version.Number() + 1; }
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_COMPOSE_CLI_COMPOSE_COMMANDS_H_

@@ -1,0 +1,69 @@
+#include "jaco/compose/cli/deletion.h"
+
+#include <set>
+
+#include "jaco/cli/command_words.h"
+#include "jaco/compose/cli/compose_commands.h"
+#include "jaco/compose/cli/deployed_job.h"
+#include "jaco/compose/cli/secret_store.h"
+#include "jaco/jobs/cli/output/command_monitor.h"
+
+namespace jaco::cmd {
+namespace {
+
+// Names the volumes of all revisions. With `deletes`, removes those of the
+// current one that a placement created. Returns false after printing an error.
+bool SettleVolumes(JobClient& client, const Json& job, bool deletes) {
+  const std::set<std::string> current = NamedVolumesOf(job);
+  std::set<std::string> sources = current;
+  const Json history =
+      client.GetIfAllowed(PathOf("job", job["ID"].Text(), "/versions"));
+  for (const Json& version : history["Versions"].Items())
+    sources.merge(NamedVolumesOf(version));
+  if (sources.empty()) return true;
+  const std::string list = "/v1/volumes?type=host";
+  const auto volumes = deletes ? client.Get(list) : client.GetIfAllowed(list);
+  if (!volumes) return false;
+  bool ok = true;
+  for (const Json& volume : volumes->Items()) {
+    const std::string name = volume["Name"].Text();
+    if (!NamesVolume(sources, name) || volume["Deleting"].IsTrue()) continue;
+    // A volume of an earlier revision may now hold another deployment's data.
+    const bool keeps =
+        !deletes || !volume["Named"].IsTrue() || !NamesVolume(current, name);
+    if (keeps || client.Delete(PathOf("volume/host", volume["ID"].Text()))) {
+      client.Say(Line(keeps ? "Kept" : "Deleted", " volume: ", name, " on ",
+                      volume["NodeName"].Text()));
+    } else {
+      ok = false;
+    }
+  }
+  return ok;
+}
+
+}  // namespace
+
+int DeleteComposed(JobClient& client, const DeleteOptions& options) {
+  const std::string& id = options.deployment;
+  const auto remove = [&](absl::string_view query) {
+    return client.Read(client.Repeat({"DELETE", PathOf("job", id, query)}));
+  };
+  const auto job = FindComposed(client, id);
+  SecretStore secrets(&client, id);
+  if (!job || !secrets.LoadRevisions(*job)) return 1;
+  const bool waits = options.wait || options.volumes;
+  const bool stops_first = waits || HasContainers(*job);
+  if (stops_first && !remove("")) return 1;
+  if (waits && FollowStop(client, id) != 0) return 1;
+  // The job goes last, so that the command can be repeated after an error.
+  if (!SettleVolumes(client, *job, options.volumes) || !secrets.DeleteAll() ||
+      !remove("?purge=true")) {
+    if (!stops_first) return 1;
+    client.session().Tell(
+        Line("Deployment \"", id, "\" is stopped, but not deleted."));
+    return 1;
+  }
+  return client.Say(Line("Deleted deployment: ", id));
+}
+
+}  // namespace jaco::cmd

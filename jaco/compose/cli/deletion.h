@@ -1,0 +1,23 @@
+// Implements `jaco delete`.
+
+#ifndef JACO_COMPOSE_CLI_DELETION_H_
+#define JACO_COMPOSE_CLI_DELETION_H_
+
+#include <string>
+
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+
+struct DeleteOptions {
+  std::string deployment;
+  bool wait = false;
+  bool volumes = false;
+};
+
+// Deletes the deployment's job and secrets. Returns the exit code.
+int DeleteComposed(JobClient& client, const DeleteOptions& options);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_COMPOSE_CLI_DELETION_H_

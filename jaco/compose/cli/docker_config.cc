@@ -1,0 +1,160 @@
+#include "jaco/compose/cli/docker_config.h"
+
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/error.h"
+#include "jaco/cli/io/input_file.h"
+
+namespace jaco::cmd {
+namespace {
+
+using MaybeLogin = absl::StatusOr<std::optional<DockerConfig::Login>>;
+
+constexpr size_t kDockerConfigBytesMax = 1 << 20;
+// The name under which Docker stores the login for Docker Hub.
+constexpr char kDockerHubUrl[] = "https://index.docker.io/v1/";
+
+std::string RegistryOfUrl(absl::string_view url) {
+  url = absl::StripPrefix(absl::StripPrefix(url, "https://"), "http://");
+  const std::string host = absl::AsciiStrToLower(url.substr(0, url.find('/')));
+  return host == "index.docker.io" || host == "registry-1.docker.io"
+             ? kDockerHub
+             : host;
+}
+
+Json EntryOfRegistry(const Json& entries, const std::string& registry) {
+  const Json exact = entries[registry == kDockerHub ? kDockerHubUrl : registry];
+  if (!exact.IsNull()) return exact;
+  for (const auto& [url, entry] : entries.Members()) {
+    if (RegistryOfUrl(url) == registry) return entry;
+  }
+  return {};
+}
+
+absl::Status UnusableLogin(const std::string& registry, absl::string_view why) {
+  return MakeError(
+      ErrorCode::kValidationFailed,
+      absl::StrCat("cannot use your Docker login for ", registry, ": ", why));
+}
+
+absl::Status IdentityTokenError(const std::string& registry) {
+  return UnusableLogin(
+      registry,
+      "it is an identity token; log in with a password or an access token");
+}
+
+// Returns what `program get` prints, or nullopt if it cannot be started.
+std::optional<std::string> RunCredentialHelper(std::string program,
+                                               const std::string& input) {
+  const int in = memfd_create("registry", MFD_CLOEXEC);
+  const int out = memfd_create("login", MFD_CLOEXEC);
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  const absl::Cleanup release = [&] {
+    posix_spawn_file_actions_destroy(&actions);
+    close(in);
+    close(out);
+  };
+  std::string verb = "get";
+  char* const arguments[] = {program.data(), verb.data(), nullptr};
+  pid_t pid = 0;
+  if (in < 0 || out < 0 || pwrite(in, input.data(), input.size(), 0) < 0 ||
+      posix_spawn_file_actions_adddup2(&actions, in, STDIN_FILENO) != 0 ||
+      posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO) != 0 ||
+      posix_spawnp(&pid, program.c_str(), &actions, nullptr, arguments,
+                   environ) != 0) {
+    return std::nullopt;
+  }
+  waitpid(pid, nullptr, 0);
+  std::string output(kSecretBytesMax, '\0');
+  const ssize_t size = pread(out, output.data(), output.size(), 0);
+  output.resize(static_cast<size_t>(std::max<ssize_t>(size, 0)));
+  return output;
+}
+
+MaybeLogin LoginFromHelper(const std::string& helper,
+                           const std::string& registry) {
+  const std::string program = "docker-credential-" + helper;
+  const auto output = RunCredentialHelper(
+      program, registry == kDockerHub ? kDockerHubUrl : registry);
+  if (!output) return UnusableLogin(registry, "cannot run " + program);
+  if (output->starts_with("credentials not found")) return std::nullopt;
+  const auto login = Json::Parse(*output);
+  if (!login) return UnusableLogin(registry, "`" + program + " get` failed");
+  const std::string user = (*login)["Username"].Text();
+  if (user == "<token>") return IdentityTokenError(registry);
+  if (user.empty()) return std::nullopt;
+  return DockerConfig::Login{user, (*login)["Secret"].Text()};
+}
+
+MaybeLogin LoginFromEntry(const Json& entry, const std::string& registry) {
+  if (!entry["identitytoken"].Text().empty())
+    return IdentityTokenError(registry);
+  std::string text;
+  if (!absl::Base64Unescape(entry["auth"].Text(), &text)) {
+    return UnusableLogin(registry, "its `auth` is not valid base64");
+  }
+  std::pair<std::string, std::string> parts =
+      absl::StrSplit(text, absl::MaxSplits(':', 1));
+  if (text.empty())
+    parts = {entry["username"].Text(), entry["password"].Text()};
+  if (parts.first.empty()) return std::nullopt;
+  return DockerConfig::Login{parts.first, parts.second};
+}
+
+}  // namespace
+
+std::string RegistryOfImage(absl::string_view image) {
+  for (const char* transport : {"oci:", "oci-archive:", "docker-archive:"}) {
+    if (absl::StartsWith(image, transport)) return "";
+  }
+  if (absl::StrContains(image, "${")) return "";
+  image = absl::StripPrefix(absl::StripPrefix(image, "docker://"), "https://");
+  const absl::string_view first = image.substr(0, image.find('/'));
+  const bool is_host =
+      first != image &&
+      (first == "localhost" || first.find_first_of(".:") != first.npos);
+  return is_host ? RegistryOfUrl(first) : kDockerHub;
+}
+
+absl::StatusOr<DockerConfig> DockerConfig::Read(const CliWorld& world) {
+  const auto home = world.environment("HOME");
+  const std::string directory = world.environment("DOCKER_CONFIG")
+                                    .value_or(home ? *home + "/.docker" : "");
+  if (directory.empty()) return DockerConfig(Json());
+  const std::string path = directory + "/config.json";
+  const auto text = ReadInput(path, kDockerConfigBytesMax, nullptr);
+  if (!text.ok()) {
+    if (CodeOf(text.status()) != ErrorCode::kNotFound) return text.status();
+    return DockerConfig(Json());
+  }
+  if (const auto json = Json::Parse(*text)) return DockerConfig(*json);
+  return MakeError(ErrorCode::kValidationFailed, path + " is not valid JSON");
+}
+
+bool DockerConfig::Mentions(const std::string& registry) const {
+  return !EntryOfRegistry(json_["auths"], registry).IsNull() ||
+         !EntryOfRegistry(json_["credHelpers"], registry).IsNull();
+}
+
+MaybeLogin DockerConfig::Find(const std::string& registry) const {
+  const Json own = EntryOfRegistry(json_["credHelpers"], registry);
+  const std::string helper = (own.IsNull() ? json_["credsStore"] : own).Text();
+  if (!helper.empty()) return LoginFromHelper(helper, registry);
+  return LoginFromEntry(EntryOfRegistry(json_["auths"], registry), registry);
+}
+
+}  // namespace jaco::cmd

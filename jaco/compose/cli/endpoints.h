@@ -1,0 +1,37 @@
+// Describes how deployments are reached from outside the cluster.
+
+#ifndef JACO_COMPOSE_CLI_ENDPOINTS_H_
+#define JACO_COMPOSE_CLI_ENDPOINTS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "jaco/cli/command_answer.h"
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+
+// The JSON objects that `jaco status` shows for one deployment.
+struct ComposeEndpoints {
+  std::vector<Json> routes;
+  std::vector<Json> ports;
+  std::vector<Json> certificates;
+  std::vector<Json> problems;  // Those of the ingress nodes.
+};
+
+// Returns the endpoints of `group`, or of the whole job if `group` is empty.
+// Returns nullopt after printing an error.
+std::optional<ComposeEndpoints> FetchEndpoints(JobClient& client,
+                                               const Json& job,
+                                               const std::string& group);
+
+// Returns the tables of routes, ports, certificates and ingress problems.
+std::string FormatEndpoints(const std::vector<ComposeEndpoints>& all);
+
+// Returns JSON members, each with a leading comma. Empty lists are omitted.
+std::string JsonMembersOf(const ComposeEndpoints& endpoints);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_COMPOSE_CLI_ENDPOINTS_H_

@@ -1,0 +1,142 @@
+#include "jaco/compose/cli/form_choice.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/compose/cli/deployed_job.h"
+#include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/model/mesh.h"
+
+namespace jaco::cmd {
+namespace {
+
+using MaybeComposed = absl::StatusOr<jobs::ComposedJob>;
+
+constexpr int kMeshFeatureLevel = 8;
+
+// The next three functions return an empty string if nothing is known to be
+// missing.
+
+std::string WhyLevelIsTooLow(JobClient& client) {
+  const Json level = client.GetIfAllowed("/v1/cluster/status")["feature_level"];
+  if (level.Number() == 0 || level.Number() >= kMeshFeatureLevel) return "";
+  return absl::StrCat("private networks and volumes need feature level ",
+                      kMeshFeatureLevel, ", but the cluster is at ",
+                      level.Number());
+}
+
+std::string WhyNodeLacksMesh(const Json& host) {
+  if (!host["Drivers"]["docker"]["Healthy"].IsTrue())
+    return "it has no docker driver";
+  if (host["Mesh"].IsNull()) return "its agent has no mesh";
+  // A node that only lacks a subnet may be about to get one, which must not
+  // put a deployment on the host's network permanently.
+  const std::string why = host["Mesh"]["Unavailable"].Text();
+  return why.starts_with("ISOLATION_UNAVAILABLE") ? why : "";
+}
+
+std::string WhyNoNodeHasMesh(JobClient& client) {
+  std::string text;
+  for (const Json& host :
+       client.GetIfAllowed("/v1/nodes?prefix=&resources=true").Items()) {
+    const std::string why = WhyNodeLacksMesh(host);
+    if (why.empty()) return "";
+    text = absl::StrCat("no node can run containers on private networks (",
+                        host["Name"].Text(), ": ", why, ")");
+  }
+  return text;
+}
+
+MaybeComposed ReadInForm(jobs::ComposeFiles files, jobs::ComposeForm form) {
+  files.form = form;
+  return jobs::ReadCompose(files);
+}
+
+absl::Status NeedsUpgrade(const std::string& why) {
+  return MakeError(ErrorCode::kConfigMismatch, why + ": upgrade all servers");
+}
+
+MaybeComposed ReadInNamedForm(JobClient& client,
+                              const jobs::ComposeFiles& files,
+                              jobs::ComposeForm form) {
+  const std::string why =
+      form == jobs::ComposeForm::kMesh ? WhyLevelIsTooLow(client) : "";
+  if (!why.empty()) return NeedsUpgrade(why);
+  return ReadInForm(files, form);
+}
+
+MaybeComposed ReadNewDeployment(JobClient& client,
+                                const jobs::ComposeFiles& files) {
+  const std::string low_level = WhyLevelIsTooLow(client);
+  const std::string why =
+      low_level.empty() ? WhyNoNodeHasMesh(client) : low_level;
+  MaybeComposed on_mesh = ReadInForm(files, jobs::ComposeForm::kMesh);
+  if (why.empty()) return on_mesh;
+  if (auto on_host = ReadInForm(files, jobs::ComposeForm::kHost);
+      on_host.ok()) {
+    on_host->warnings.push_back(why +
+                                "; the deployment uses the host's network "
+                                "until its overlay says `network: mesh`");
+    return on_host;
+  }
+  if (!on_mesh.ok()) return on_mesh;
+  if (!low_level.empty()) return NeedsUpgrade(why);
+  if (absl::c_any_of(on_mesh->job.groups(), jobs::UsesMesh)) {
+    on_mesh->warnings.push_back(why + "; the services wait until one can");
+  }
+  return on_mesh;
+}
+
+MaybeComposed ReadUpdate(const jobs::ComposeFiles& files,
+                         const Json& deployed) {
+  if (HasContainers(deployed))
+    return ReadInForm(files, jobs::ComposeForm::kMesh);
+  MaybeComposed on_host = ReadInForm(files, jobs::ComposeForm::kHost);
+  if (on_host.ok() || !ReadInForm(files, jobs::ComposeForm::kMesh).ok())
+    return on_host;
+  return MakeError(
+      CodeOf(on_host.status()),
+      absl::StrCat(
+          on_host.status().message(),
+          "\nThe deployment uses the host's network. These files work with "
+          "`network: mesh` in jaco.yaml, which replaces all replicas."));
+}
+
+}  // namespace
+
+std::optional<ChosenForm> ChooseForm(JobClient& client,
+                                     jobs::ComposeFiles files) {
+  const auto config = jobs::ReadComposeConfig(files);
+  if (!config.ok() || config->name.empty()) {
+    // The translation adds its own problems to those of the loader.
+    absl::Status status = jobs::ReadCompose(files).status();
+    status.Update(config.status());
+    client.Fail(CodeOf(status), status.message());
+    return std::nullopt;
+  }
+  const auto deployed = client.GetIfAny(PathOf("job", config->name));
+  if (!deployed) return std::nullopt;
+  if (!deployed->IsNull() && !IsComposed(*deployed)) {
+    client.Fail(ErrorCode::kConflict,
+                absl::StrCat("there is a job \"", config->name,
+                             "\" that was not created from a compose "
+                             "file; give the deployment another name"));
+    return std::nullopt;
+  }
+  // A volume outlives its deployment, so the cluster's volumes count too.
+  files.deployed_volumes = NamedVolumesOf(*deployed);
+  for (const Json& one : client.GetIfAllowed("/v1/volumes?type=host").Items()) {
+    if (!one["Deleting"].IsTrue())
+      files.deployed_volumes.insert(one["Name"].Text());
+  }
+  auto composed =
+      client.Take(config->form ? ReadInNamedForm(client, files, *config->form)
+                  : deployed->IsNull() ? ReadNewDeployment(client, files)
+                                       : ReadUpdate(files, *deployed));
+  if (!composed) return std::nullopt;
+  return ChosenForm{*std::move(composed), *deployed};
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,28 @@
+#ifndef JACO_COMPOSE_CLI_UPLOADS_FILE_PACK_H_
+#define JACO_COMPOSE_CLI_UPLOADS_FILE_PACK_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "jaco/cli/cli_world.h"
+#include "jaco/compose/cli/uploads/local_blob.h"
+
+namespace jaco::cmd {
+
+inline constexpr uint64_t kPackBytesMax = uint64_t{256} << 20;
+inline constexpr uint64_t kPackEntriesMax = 100'000;
+
+// Returns a tar archive that has the file or directory `path` as its entry
+// `name`. Only a symlink at `path` itself is followed. Special files and
+// everything named ".git" are left out. Fails with too_large above the limits.
+//
+// The archive depends only on names, contents and permission bits. Its bytes
+// must never change, or the next `jaco apply` would restart every service.
+absl::StatusOr<LocalBlob> PackFiles(const CliWorld& world,
+                                    const std::string& path,
+                                    const std::string& name);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_COMPOSE_CLI_UPLOADS_FILE_PACK_H_

@@ -1,0 +1,21 @@
+#ifndef JACO_COMPOSE_CLI_UPLOADS_IMAGE_BUILD_H_
+#define JACO_COMPOSE_CLI_UPLOADS_IMAGE_BUILD_H_
+
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "jaco/cli/cli_world.h"
+#include "jaco/compose/cli/uploads/local_blob.h"
+#include "jaco/compose/inputs.h"
+
+namespace jaco::cmd {
+
+// Builds an image with buildah, whose output goes to the standard error of this
+// process. Returns the image's manifest, configuration and compressed layers.
+// An unchanged build gives the same blobs as long as buildah has its cache.
+absl::StatusOr<std::vector<LocalBlob>> BuildImage(
+    const CliWorld& world, const jobs::ComposeBuild& build);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_COMPOSE_CLI_UPLOADS_IMAGE_BUILD_H_

@@ -1,0 +1,76 @@
+// Converts a compose project and its overlay, jaco.yaml, into a job. The
+// supported keys are listed in docs/manual/compose-keys.md.
+
+#ifndef JACO_COMPOSE_COMPOSE_H_
+#define JACO_COMPOSE_COMPOSE_H_
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "jaco/compose/inputs.h"
+#include "jaco/compose/loader/options.h"
+#include "jaco/jobs/model/job.pb.h"
+
+namespace jaco::jobs {
+
+inline constexpr char kUsualOverlay[] = "jaco.yaml";
+
+enum class ComposeForm {
+  kHost,  // `exec` tasks on the node's network.
+  kMesh,  // `docker` tasks on private networks, which need feature level 8.
+};
+
+struct ComposeFiles {
+  // The path of the overlay. If empty, the project's jaco.yaml is used if it
+  // exists.
+  std::string overlay;
+  // If true, neither an overlay nor the variables of the process are used, and
+  // the default name is "compose".
+  bool standalone = false;
+  compose::ProjectOptions project;
+  compose::Workstation workstation;
+  // The form to use unless the overlay has the key `network`.
+  ComposeForm form = ComposeForm::kMesh;
+  // The named volumes that the deployed job mounts. A directory that has become
+  // one of these remains a volume, whatever it contains now.
+  std::set<std::string> deployed_volumes;
+};
+
+struct ComposeConfig {
+  std::string json;
+  std::vector<std::string> warnings;
+  std::string name;                 // The deployment's name.
+  std::optional<ComposeForm> form;  // The overlay's `network`.
+};
+
+struct ComposedJob {
+  Job job;  // Already validated by ValidationErrorsOf.
+  std::vector<std::string> warnings;
+  std::set<std::string> hosts;  // The nodes that the overlay names.
+  // What the client must store in the cluster before it submits the job.
+  std::vector<ComposePack> packs;
+  std::vector<ComposeBuild> builds;
+  std::vector<ComposeSecret> secrets;
+};
+
+// Reads the files and returns the job. A validation_failed error lists all
+// problems, one per line, in the form "compose.yml:12: ...". Also fails with
+// parse_failed for invalid YAML, with too_large, and with any error from
+// `read`.
+absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files);
+
+// Like ReadCompose, but if the project has no service without a profile and no
+// profile is chosen, checks the services of all profiles, with a warning. The
+// job may then have only some of them, and must not be deployed.
+absl::StatusOr<ComposedJob> CheckCompose(ComposeFiles files);
+
+// Returns the normalized project, even if jaco cannot run it. Fails like
+// ReadCompose.
+absl::StatusOr<ComposeConfig> ReadComposeConfig(const ComposeFiles& files);
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_COMPOSE_COMPOSE_H_

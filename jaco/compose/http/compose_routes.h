@@ -1,0 +1,15 @@
+#ifndef JACO_COMPOSE_HTTP_COMPOSE_ROUTES_H_
+#define JACO_COMPOSE_HTTP_COMPOSE_ROUTES_H_
+
+#include "jaco/net/api/route.h"
+
+namespace jaco::net {
+
+// Returns the route that converts a Compose file to a job for the web UI. The
+// conversion sees only the texts in the request, and neither the files nor the
+// environment of the server.
+RouteList ComposeRoutes();
+
+}  // namespace jaco::net
+
+#endif  // JACO_COMPOSE_HTTP_COMPOSE_ROUTES_H_

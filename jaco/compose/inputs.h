@@ -1,0 +1,78 @@
+// The files, images and secrets that a compose job needs from the workstation.
+// All paths are absolute, and may be missing.
+
+#ifndef JACO_COMPOSE_INPUTS_H_
+#define JACO_COMPOSE_INPUTS_H_
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace jaco::jobs {
+
+// The position of an Upload or a Template that the client must complete.
+struct ComposeSlot {
+  int group = 0;
+  int task = 0;
+  int index = 0;  // In the task's `uploads` or `templates`.
+};
+
+// The name of the file or directory in the archive of a ComposePack.
+inline constexpr char kComposePackEntry[] = "content";
+
+// A file or directory to upload. Its uploads have a placeholder as digest.
+struct ComposePack {
+  std::string path;
+  std::vector<ComposeSlot> uploads;
+};
+
+// Where the content of a secret comes from.
+struct ComposeSecretSource {
+  bool operator==(const ComposeSecretSource&) const = default;
+
+  std::string file;
+  std::string variable;              // Used if `file` is empty.
+  std::optional<std::string> value;  // The variable's value, if it is set.
+};
+
+// The members have the meanings of the keys of `build`.
+struct ComposeRecipe {
+  bool operator==(const ComposeRecipe&) const = default;
+
+  std::string context;     // A directory or a URL.
+  std::string dockerfile;  // May be relative to `context`.
+  std::string dockerfile_inline;
+  std::string target;
+  std::string network;
+  std::string platform;
+  std::string shm_size;
+  bool no_cache = false;
+  bool pull = false;
+  std::map<std::string, std::string> args;
+  std::map<std::string, std::string> labels;
+  std::map<std::string, std::string> additional_contexts;
+  std::map<std::string, ComposeSecretSource> secrets;  // By ID.
+  std::vector<std::string> extra_hosts;                // NAME:ADDRESS
+  std::vector<std::string> ssh;                        // ID or ID=PATH
+  std::vector<std::string> ulimits;                    // NAME=SOFT:HARD
+};
+
+// An image to build and upload. Its uploads have a placeholder as digest.
+struct ComposeBuild {
+  std::string service;  // The first service with this recipe.
+  std::string image;    // That service's name for the image.
+  ComposeRecipe recipe;
+  std::vector<ComposeSlot> uploads;
+};
+
+// A secret to store for one task. Its template has a placeholder as text.
+struct ComposeSecret {
+  std::string name;  // The key in the top-level `secrets`.
+  ComposeSecretSource source;
+  ComposeSlot slot;
+};
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_COMPOSE_INPUTS_H_

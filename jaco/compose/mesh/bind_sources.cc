@@ -1,0 +1,299 @@
+#include "jaco/compose/mesh/bind_sources.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/crc32c.h"
+#include "jaco/compose/loader/scope.h"
+#include "jaco/compose/loader/values.h"
+#include "jaco/compose/mesh/known_images.h"
+#include "jaco/compose/mesh/stack.h"
+
+namespace jaco::jobs::compose {
+namespace {
+
+constexpr size_t kBindPathBytesMax = 1'024;
+constexpr size_t kVolumeLabelBytesMax = 40;
+
+// How the services use one path.
+struct BindUse {
+  int line = 0;
+  bool written = false;
+  bool holds_data = false;  // If true, a writable mount is named like data.
+};
+
+// Returns the absolute `path` and its ancestors except "/", innermost first.
+std::vector<std::string> LineageOf(std::string path) {
+  std::vector<std::string> paths;
+  for (; !path.empty(); path.resize(path.rfind('/'))) paths.push_back(path);
+  return paths;
+}
+
+bool IsNamedLikeData(absl::string_view path) {
+  const std::string name =
+      absl::AsciiStrToLower(path.substr(path.rfind('/') + 1));
+  const absl::string_view word =
+      absl::string_view(name).substr(name.find_last_of("-_.") + 1);
+  return absl::EndsWith(word, "data") ||
+         IsOneOf(word,
+                 "backup backups db database home letsencrypt log logs media "
+                 "state storage upload uploads");
+}
+
+bool IsDataMount(const std::string& source, const std::string& target) {
+  const std::string name = target.substr(target.rfind('/') + 1);
+  if (absl::StrContains(target, "initdb") ||
+      IsOneOf(name, "dashboards migrations sql"))
+    return false;
+  return target == "/config" || name == "wp-content" ||
+         IsWithin(target, "/var/lib") || IsWithin(target, "/var/log") ||
+         IsWithin(target, "/var/opt") || IsWithin(target, "/data") ||
+         IsWithin(target, "/bitnami") || IsNamedLikeData(target) ||
+         IsNamedLikeData(source);
+}
+
+class BindClassifier {
+ public:
+  // The arguments must outlive the object.
+  BindClassifier(const Stack& stack, const std::set<std::string>& deployed)
+      : stack_(stack),
+        document_(stack.document()),
+        directory_(stack.project().directory),
+        deployed_(deployed) {}
+
+  BindSources Run() && {
+    for (const auto& [name, service] : stack_.services()) {
+      const auto data = DataDirectoriesOf(TextAt(*service, "image"));
+      for (const Value& mount : ItemsAt(*service, "volumes"))
+        AddUse(mount, data);
+    }
+    for (const PathChoice& choice : stack_.overlay().paths) AddChoice(choice);
+    // A directory sorts before everything in it.
+    for (const auto& [path, use] : uses_) {
+      BindSource source = Classify(path, use);
+      source.chosen = choices_.contains(path);
+      WarnIfHidden(path, use, source);
+      sources_[path] = std::move(source);
+    }
+    return std::move(sources_);
+  }
+
+ private:
+  void AddUse(const Value& mount,
+              const std::vector<std::string>& data_directories) {
+    const std::string path = BindPathOf(stack_, mount);
+    if (path.size() > kBindPathBytesMax)
+      return document_.Refuse(mount.line,
+                              "the source of a mount can have at most ",
+                              kBindPathBytesMax, " bytes");
+    const std::vector<std::string> lineage = LineageOf(path);
+    if (path.empty() ||
+        !document_.reading().Spend(path.size() * lineage.size()))
+      return;
+    BindUse& use = uses_.try_emplace(path, BindUse{mount.line}).first->second;
+    if (TextAt(mount, "read_only") == "true") return;
+    use.line = mount.line;
+    use.written = true;
+    const std::string target = WithoutDots(TextAt(mount, "target"));
+    use.holds_data |= TextAt(mount, "type") == "volume" ||
+                      absl::c_linear_search(data_directories, target) ||
+                      IsDataMount(Relative(path), target);
+    written_trees_.insert(lineage.begin(), lineage.end());
+  }
+
+  void AddChoice(const PathChoice& choice) {
+    const Scope scope{document_, stack_.project().variables, directory_};
+    const std::string path =
+        WithoutDots(scope.PathOf(MakeText(choice.line, choice.path)));
+    choices_[path] = choice.use;
+    if (uses_.contains(path)) return;
+    document_.Warn(choice.line, "no service mounts ", Quoted(choice.path));
+  }
+
+  bool IsInProject(const std::string& path) const {
+    return document_.reading().WasRelative(path) ||
+           (directory_ != "/" && IsWithin(path, directory_));
+  }
+
+  // Returns the path from the project's directory, such as ./data or ../data.
+  std::string Relative(const std::string& path) const {
+    std::string up;
+    for (const std::string& base : LineageOf(directory_)) {
+      if (base == "/") break;
+      if (IsWithin(path, base))
+        return absl::StrCat(up.empty() ? "." : up, path.substr(base.size()));
+      up += up.empty() ? ".." : "/..";
+    }
+    return absl::StrCat(up.empty() ? "." : up, path);
+  }
+
+  // Returns `root` in a form that is the same wherever the project is checked
+  // out. `path` is a mounted path within `root`.
+  std::string Portable(const std::string& root, const std::string& path) const {
+    return IsInProject(path) ? Relative(root) : root;
+  }
+
+  std::string Shown(const std::string& path) const {
+    return Quoted(Portable(path, path));
+  }
+
+  PathKind KindOf(const std::string& path) const {
+    return document_.reading().workstation().kind_of(path);
+  }
+
+  BindSource VolumeAt(const std::string& root, const std::string& path) const {
+    return {.kind = BindSource::kVolume,
+            .volume = VolumeNameFor(stack_, Portable(root, path)),
+            .subpath = path.substr(std::min(root.size() + 1, path.size()))};
+  }
+
+  // Returns the place of `path` in a volume that is deployed, or that an
+  // enclosing mount has become.
+  std::optional<BindSource> InKnownVolume(const std::string& path) const {
+    for (const std::string& root : LineageOf(path)) {
+      BindSource source = VolumeAt(root, path);
+      const auto outer = sources_.find(root);
+      if (outer != sources_.end() && outer->second.volume == source.volume) {
+        source.seed = outer->second.seed;
+        return source;
+      }
+      if (deployed_.contains(source.volume)) return source;
+    }
+    return std::nullopt;
+  }
+
+  BindSource Classify(const std::string& path, const BindUse& use) const {
+    const std::string choice = choices_.contains(path) ? choices_.at(path) : "";
+    if (choice == "host") return {};
+    if (choice == "files") return {BindSource::kFiles};
+    const std::optional<BindSource> known = InKnownVolume(path);
+    BindSource volume = known.value_or(VolumeAt(path, path));
+    if (choice == "volume") return volume;
+    if (choice.empty() && !known.has_value() && !IsInProject(path)) return {};
+    const PathKind kind = KindOf(path);
+    if (kind == PathKind::kSpecial)
+      document_.Refuse(use.line, Shown(path),
+                       " is a socket, pipe or device; to use the node's, set "
+                       "it to host in the overlay's paths");
+    if (kind == PathKind::kFile) return Copied(path, use);
+    if (!volume.subpath.empty()) return volume;
+    const bool is_volume = known.has_value() || !choice.empty();
+    if (kind == PathKind::kDirectory) {
+      if (!is_volume && !use.holds_data) return Copied(path, use);
+      volume.seed = path;
+    } else if (!is_volume && !written_trees_.contains(path)) {
+      if (kind == PathKind::kMissing)
+        document_.Warn(use.line, Shown(path),
+                       " does not exist, so an empty directory is mounted");
+      return {BindSource::kEmpty};
+    }
+    if (choice.empty()) WarnOfVolume(path, use, volume);
+    return volume;
+  }
+
+  BindSource Copied(const std::string& path, const BindUse& use) const {
+    if (use.written) {
+      document_.Warn(
+          use.line, "each replica gets a copy of ", Shown(path),
+          ", and an update discards what it writes there; add :ro, or keep a "
+          "directory by setting it to seeded_volume in the overlay's paths");
+    }
+    return {BindSource::kFiles};
+  }
+
+  void WarnOfVolume(const std::string& path, const BindUse& use,
+                    const BindSource& source) const {
+    if (!source.seed.empty()) {
+      document_.Warn(use.line, Shown(path), " fills the volume ", source.volume,
+                     " only once; to deploy later changes instead, set it to "
+                     "files in the overlay's paths");
+    } else if (!deployed_.contains(source.volume)) {
+      document_.Warn(use.line, Shown(path),
+                     " is missing or empty, so it becomes the volume ",
+                     source.volume);
+    }
+  }
+
+  // Warns if a mount of an enclosing directory does not show the volume's data.
+  void WarnIfHidden(const std::string& path, const BindUse& use,
+                    const BindSource& source) const {
+    if (source.kind != BindSource::kVolume) return;
+    for (const std::string& root : LineageOf(path)) {
+      const auto outer = sources_.find(root);
+      if (outer == sources_.end() || outer->second.volume == source.volume)
+        continue;
+      return document_.Warn(
+          use.line, Shown(path),
+          " is a separate volume, whose data does not appear in the mounts of ",
+          Shown(root));
+    }
+  }
+
+  const Stack& stack_;
+  const Document& document_;
+  const std::string& directory_;
+  const std::set<std::string>& deployed_;
+  std::map<std::string, BindUse> uses_;
+  std::map<std::string, std::string> choices_;
+  std::set<std::string> written_trees_;  // Written paths and their ancestors.
+  BindSources sources_;
+};
+
+}  // namespace
+
+BindSources ClassifyBindSources(const Stack& stack,
+                                const std::set<std::string>& deployed_volumes) {
+  return BindClassifier(stack, deployed_volumes).Run();
+}
+
+std::string BindPathOf(const Stack& stack, const Value& mount) {
+  const std::string type = TextAt(mount, "type");
+  if (type == "bind") return WithoutDots(TextAt(mount, "source"));
+  const Value* volume = stack.Lookup("volumes", TextAt(mount, "source"));
+  const Value* options = type != "volume" || volume == nullptr
+                             ? nullptr
+                             : Find(*volume, "driver_opts");
+  if (options == nullptr ||
+      !stack.document().reading().Spend(BytesOf(*options)))
+    return "";
+  const std::set<std::string> flags =
+      absl::StrSplit(TextAt(*options, "o"), ',');
+  if (!flags.contains("bind") && !flags.contains("rbind")) return "";
+  const Value* settings = Find(mount, "volume");
+  return WithoutDots(absl::StrCat(
+      PathIn(stack.project().directory, TextAt(*options, "device")), "/",
+      settings == nullptr ? "" : TextAt(*settings, "subpath")));
+}
+
+bool IsWithin(absl::string_view path, absl::string_view directory) {
+  return absl::ConsumePrefix(&path, directory) &&
+         (path.empty() || path[0] == '/' || directory == "/");
+}
+
+std::string VolumeNameFor(const Stack& stack, absl::string_view path) {
+  std::string label;
+  for (const char c : path.substr(0, kVolumeLabelBytesMax)) {
+    if (absl::ascii_isalnum(c)) {
+      label += c;
+    } else if (!label.empty()) {
+      label += '-';
+    }
+  }
+  return absl::StrCat(stack.name(), "_", label, "-",
+                      absl::Hex(Crc32c(path), absl::kZeroPad8));
+}
+
+}  // namespace jaco::jobs::compose

@@ -1,0 +1,175 @@
+#include "jaco/compose/mesh/groups.h"
+
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/compose/loader/values.h"
+#include "jaco/compose/mesh/bind_sources.h"
+#include "jaco/compose/mesh/service.h"
+#include "jaco/compose/mesh/stack.h"
+#include "jaco/compose/placement.h"
+#include "jaco/compose/settings.h"
+#include "jaco/jobs/model/constraint.h"
+
+namespace jaco::jobs::compose {
+namespace {
+
+constexpr Refused kRefusedWithMesh[] = {
+    {"models provider", "run the program as a service with an image"},
+    {"use_api_socket", "there is no Docker daemon; use jaco's HTTP API"},
+    {"cgroup_parent blkio_config cpu_rt_period cpu_rt_runtime storage_opt",
+     "jaco manages the cgroup and the storage; use cpus, mem_limit and "
+     "pids_limit"},
+    {"credential_spec cpu_percent", "it is for Windows containers; remove it"},
+    {"volume_driver", "use local volumes, or NFS or SMB in driver_opts"},
+    {"dockerfile", "move it into build"},
+    {"net", "use network_mode"},
+};
+
+class MeshTranslation {
+ public:
+  // The arguments must outlive the object.
+  MeshTranslation(const Stack& stack, const BindSources& sources,
+                  const Group& usual, ComposedJob& composed)
+      : stack_(stack),
+        document_(stack.document()),
+        sources_(sources),
+        usual_(usual),
+        composed_(composed),
+        placer_(document_, stack.overlay()) {}
+
+  void Run() {
+    for (const auto& [name, service] : stack_.services()) {
+      if (&stack_.OwnerOf(*service) != service) continue;
+      Group& group = *composed_.job.add_groups() = usual_;
+      group.set_name(name);
+      group.clear_tasks();
+      Add(*service, group);
+    }
+    composed_.job.set_type(placer_.Finish());
+  }
+
+ private:
+  // A job cannot change its type, so a deployment that could have been a system
+  // job on the host's network remains one.
+  bool FitsSystemJob() const {
+    for (const auto& [name, service] : stack_.services()) {
+      if (&stack_.OwnerOf(*service) != service) return false;
+      const Value* deploy = Find(*service, "deploy");
+      if (!placer_.IsGlobal(
+              *service,
+              deploy != nullptr && TextAt(*deploy, "mode") == "global") ||
+          !ItemsAt(*service, "depends_on").empty())
+        return false;
+    }
+    return true;
+  }
+
+  void Add(const Value& value, Group& group) {
+    if (document_.reading().aborted()) return;
+    const std::string owner = "service " + Quoted(value.name);
+    Keys keys(document_, &value, owner);
+    Keys deploy(document_, keys["deploy"], "deploy of " + owner);
+    const ComposeSlot slot{composed_.job.groups_size() - 1, group.tasks_size()};
+    Task& task = *group.add_tasks() = usual_.tasks(0);
+    MeshService service{stack_, document_, value,
+                        keys,   deploy,    composed_,
+                        group,  task,      *group.add_services(),
+                        slot};
+    FillContainer(service);
+    if (service.IsGuest()) {
+      CheckGuest(service);
+    } else {
+      CompleteGroup(service);
+    }
+    // These only concern the loader, or Docker Compose's interactive commands.
+    for (const char* key : {"profiles", "attach", "develop"}) keys[key];
+    keys["depends_on"];  // See AddDependencies.
+    keys.RefuseRest(kRefusedWithMesh);
+    deploy.RefuseRest();
+    if (task.container().ByteSizeLong() == 0) task.clear_container();
+    document_.reading().Spend(task.ByteSizeLong());
+  }
+
+  void FillContainer(MeshService& service) const {
+    const std::string& name = service.value.name;
+    service.task.set_name(name);
+    service.task.set_driver("docker");
+    service.registration.set_name(DiscoveryName(name));
+    service.registration.add_tags(stack_.name());
+    if (service.IsGuest()) service.registration.set_task(name);
+    FillImage(service);
+    FillProcess(service);
+    FillPrivileges(service);
+    FillLimits(service);
+    FillConstraints(service);
+    FillMounts(service, sources_);
+    FillConfigsAndSecrets(service);
+    FillNetworks(service, addresses_);
+    FillIngress(service);
+    FillHealth(service);
+    FillRestarts(service);
+  }
+
+  void CompleteGroup(MeshService& owner) {
+    Group& group = owner.group;
+    for (const auto& [name, other] : stack_.services()) {
+      if (other != &owner.value && &stack_.OwnerOf(*other) == &owner.value)
+        Add(*other, group);
+    }
+    group.set_count(document_.Count(owner.deploy["replicas"],
+                                    document_.Count(owner.keys["scale"], 1)));
+    const std::string mode = document_.Choice(
+        owner.deploy["mode"], {"replicated", "global", "replicated-job"});
+    if (!is_system_job_ && placer_.IsGlobal(owner.value, mode == "global")) {
+      group.set_every_node(true);
+      group.set_count(1);
+      group.clear_may_complete();
+      return FillRollout(owner, /*global=*/true);
+    }
+    const bool global = placer_.Place(owner.value, mode == "global", group);
+    if (global) {
+      group.clear_may_complete();
+      *group.mutable_reschedule() = usual_.reschedule();
+    } else if (owner.container().network_mode() == "host" &&
+               !WantsDistinctHosts(group.constraints())) {
+      // Two replicas on one node would listen on the same ports.
+      AddConstraint("", kDistinctHosts, "true", group);
+    }
+    FillRollout(owner, global);
+  }
+
+  void CheckGuest(MeshService& guest) const {
+    const std::string reason = absl::StrCat(
+        "the service runs beside each replica of ", Quoted(guest.group.name()));
+    const Value* count = Either(guest.deploy["replicas"], guest.keys["scale"]);
+    if (count != nullptr && count->text != "1")
+      guest.Refuse(*count, Quoted(count->name), reason);
+    for (const char* key : {"mode", "update_config", "rollback_config"})
+      guest.NoEffect(guest.deploy[key], reason);
+    if (const int line = stack_.overlay().Of(guest.value.name).line; line != 0)
+      document_.Refuse(line, reason, "; name that service instead");
+  }
+
+  const Stack& stack_;
+  const Document& document_;
+  const BindSources& sources_;
+  const Group& usual_;
+  ComposedJob& composed_;
+  Placer placer_;
+  const AddressPlan addresses_ = PlanAddresses(stack_);
+  const bool is_system_job_ = FitsSystemJob();
+};
+
+}  // namespace
+
+void AddMeshGroups(const Stack& stack,
+                   const std::set<std::string>& deployed_volumes,
+                   const Group& usual, ComposedJob& composed) {
+  const BindSources sources = ClassifyBindSources(stack, deployed_volumes);
+  MeshTranslation(stack, sources, usual, composed).Run();
+  AddDependencies(stack, composed.job);
+}
+
+}  // namespace jaco::jobs::compose

@@ -1,0 +1,22 @@
+// The translation for ComposeForm::kMesh.
+
+#ifndef JACO_COMPOSE_MESH_GROUPS_H_
+#define JACO_COMPOSE_MESH_GROUPS_H_
+
+#include <set>
+#include <string>
+
+#include "jaco/compose/compose.h"
+#include "jaco/compose/mesh/stack.h"
+
+namespace jaco::jobs::compose {
+
+// Adds the groups and their inputs to `composed`, and sets the job's type.
+// `usual` is a group with one task and all defaults.
+void AddMeshGroups(const Stack& stack,
+                   const std::set<std::string>& deployed_volumes,
+                   const Group& usual, ComposedJob& composed);
+
+}  // namespace jaco::jobs::compose
+
+#endif  // JACO_COMPOSE_MESH_GROUPS_H_

@@ -1,0 +1,24 @@
+// Where common images keep their data. Docker Compose keeps an image's VOLUMEs
+// across updates. Here a volume affects placement and the update order, which
+// are decided before any node has the image, so this goes by the image's name.
+
+#ifndef JACO_COMPOSE_MESH_KNOWN_IMAGES_H_
+#define JACO_COMPOSE_MESH_KNOWN_IMAGES_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "jaco/compose/mesh/service.h"
+
+namespace jaco::jobs::compose {
+
+// Returns the data directories of an image, or none if it is unknown.
+std::vector<std::string> DataDirectoriesOf(absl::string_view image);
+
+// Returns those of the service, unless it mounts one or stores no data.
+std::vector<std::string> UnmountedDataOf(const MeshService& service);
+
+}  // namespace jaco::jobs::compose
+
+#endif  // JACO_COMPOSE_MESH_KNOWN_IMAGES_H_

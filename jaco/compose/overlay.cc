@@ -1,0 +1,149 @@
+#include "jaco/compose/overlay.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mesh_names.h"
+
+namespace jaco::jobs::compose {
+namespace {
+
+// Returns the value of a key that needs the mesh, or null if it is empty.
+const Value* MeshKey(Keys& keys, const char* name, Overlay& overlay) {
+  const Value* value = keys[name];
+  if (value == nullptr || file::IsZero(*value)) return nullptr;
+  overlay.mesh_keys.emplace_back(value->line, name);
+  return value;
+}
+
+void AddHosts(const Document& document, const Value* hosts, Override& service) {
+  if (service.placement != "hosts") {
+    if (hosts != nullptr)
+      document.Warn(hosts->line,
+                    "hosts has no effect without placement: hosts");
+    return;
+  }
+  for (const Value& host : document.Items(hosts)) {
+    const std::string name = document.Text(&host);
+    if (name.empty() || name.find_first_of(", ") != name.npos)
+      document.Misfit(host, "the name of a node", name);
+    service.hosts.insert(name);
+  }
+  if (service.hosts.empty())
+    document.Refuse(service.line, "placement: hosts needs a list of hosts");
+}
+
+void AddOverride(const Document& document, const Value& given,
+                 Overlay& overlay) {
+  Keys keys(document, &given, "an entry of services");
+  Override service{.line = given.line};
+  const std::string name = document.Text(keys["name"]);
+  if (const Value* replicas = keys["replicas"])
+    service.replicas = document.Count(replicas, 1);
+  service.placement =
+      document.Choice(keys["placement"], {"spread", "pack", "hosts", "global"});
+  AddHosts(document, keys["hosts"], service);
+  for (const Value& one : document.Items(MeshKey(keys, "networks", overlay)))
+    service.networks.insert(document.Text(&one));
+  keys.RefuseRest();
+  if (service.placement == "global" && service.replicas.has_value()) {
+    document.Refuse(given.line, "service ", Quoted(name),
+                    " uses placement=global; remove replicas");
+  }
+  if (name.empty()) {
+    document.Refuse(given.line, "an entry of services needs a name");
+  } else if (!overlay.services.emplace(name, std::move(service)).second) {
+    document.Refuse(given.line, "service ", Quoted(name), " has two entries");
+  }
+}
+
+Route RouteOf(const Document& document, const Value& given, bool acme) {
+  Keys keys(document, &given, "an entry of routes");
+  IngressRoute route;
+  const std::string service = document.Text(keys["service"]);
+  const Value* domain = keys["domain"];
+  route.set_domain(absl::AsciiStrToLower(document.Text(domain)));
+  if (domain == nullptr || service.empty()) {
+    document.Refuse(given.line, "a route needs a domain and a service");
+  } else if (!IsRouteDomain(route.domain())) {
+    document.Misfit(*domain, "a name such as shop.example.com", domain->text);
+  }
+  if (const Value* path = keys["path"]) {
+    route.set_path(std::string(absl::StripSuffix(document.Text(path), "/")));
+    if (!IsRoutePath(route.path()))
+      document.Misfit(*path, "a prefix such as /api", path->text);
+  }
+  route.set_strips_path(document.Flag(keys["strip_path"], false) &&
+                        !route.path().empty());
+  if (const Value* port = keys["port"]) {
+    route.set_port(document.Count(port, 0));
+    if (route.port() == 0 || route.port() > UINT16_MAX)
+      document.Misfit(*port, "a port from 1 to 65535", port->text);
+  }
+  const std::string tls =
+      document.Choice(keys["tls"], {"auto", "operator", "off"});
+  if (tls == "operator" || !acme) route.set_tls(IngressRoute::TLS_OPERATOR);
+  if (tls == "off") route.set_tls(IngressRoute::TLS_OFF);
+  keys.RefuseRest();
+  return {given.line, service, route};
+}
+
+void ReadRoutes(const Document& document, Keys& keys, Overlay& overlay) {
+  const bool acme = document.Flag(keys["acme"], true);
+  const Value* email = MeshKey(keys, "acme_email", overlay);
+  const std::string address = document.Text(email);
+  if (email != nullptr && !IsAcmeEmail(address))
+    document.Misfit(*email, "an e-mail address", address);
+  std::set<std::string> urls;
+  for (const Value& given : document.Items(MeshKey(keys, "routes", overlay))) {
+    if (overlay.routes.size() == kRoutesMax)
+      return document.Refuse(given.line, "a deployment can have at most ",
+                             kRoutesMax, " routes");
+    Route one = RouteOf(document, given, acme);
+    if (one.route.tls() == IngressRoute::TLS_ACME)
+      one.route.set_acme_email(address);
+    const std::string url = one.route.domain() + one.route.path();
+    if (!urls.insert(url).second)
+      document.Refuse(given.line, "there are two routes for ", Quoted(url));
+    if (!one.service.empty()) overlay.routes.push_back(std::move(one));
+  }
+}
+
+void ReadPathChoices(const Document& document, Keys& keys, Overlay& overlay) {
+  const Value* paths = MeshKey(keys, "paths", overlay);
+  if (paths == nullptr) return;
+  if (paths->kind != Value::kObject)
+    return document.Misfit(*paths, "keys and values", paths->text);
+  for (const Value& one : paths->items) {
+    overlay.paths.push_back(
+        {one.line, one.name,
+         document.Choice(&one, {"files", "volume", "seeded_volume", "host"})});
+  }
+}
+
+}  // namespace
+
+Overlay OverlayOf(const Document& document, const Value& root) {
+  Keys keys(document, &root, "the overlay");
+  Overlay overlay;
+  const Value* name = keys["deployment"];
+  overlay.deployment = document.Text(name);
+  if (name != nullptr && !IsName(overlay.deployment)) {
+    document.Misfit(*name, kNameRule, overlay.deployment);
+  }
+  overlay.environment = document.Text(keys["environment"]);
+  overlay.shell_environment = document.Flag(keys["shell_environment"], false);
+  for (const Value& service : document.Items(keys["services"]))
+    AddOverride(document, service, overlay);
+  const std::string form = document.Choice(keys["network"], {"mesh", "host"});
+  if (!form.empty())
+    overlay.form = form == "host" ? ComposeForm::kHost : ComposeForm::kMesh;
+  ReadRoutes(document, keys, overlay);
+  ReadPathChoices(document, keys, overlay);
+  keys.RefuseRest();
+  return overlay;
+}
+
+}  // namespace jaco::jobs::compose
