@@ -47,7 +47,7 @@ FEATURES = ['ops', 'compose', 'jobs', 'kv', 'auth', 'cluster', 'variables']
 # jaco/env, so it may not include these folders either.
 IMPURE = [
     'jaco/app/record/recorder.*', 'jaco/cli/**', 'jaco/*/cli/**', 'jaco/cmd/**',
-    'jaco/**/transport/**', 'jaco/env/posix/**',
+    'jaco/**/transport/**', 'jaco/env/posix/**', 'jaco/jobs/client/**',
     'jaco/agent/checks/**', 'jaco/agent/container/**', 'jaco/agent/host/**',
     'jaco/agent/images/**', 'jaco/agent/ingress/**', 'jaco/agent/inspect/**',
     'jaco/agent/network/**', 'jaco/agent/supervisor/**', 'jaco/agent/task/**',
@@ -89,8 +89,8 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/jobs/dns/**', ['arpa/*']),
     ('jaco/sim/dns/**', ['arpa/*'] + _PROTOBUF),
     ('jaco/sim/etcd_wire/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF + _JSON),
-    ('jaco/jobs/model/template/**',
-     ['openssl/evp.h', 'openssl/hmac.h', 're2/re2.h']),
+    ('jaco/jobs/template/**',
+     ['openssl/evp.h', 'openssl/hmac.h', 're2/re2.h'] + _PROTOBUF),
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
     ('jaco/ops/redis/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
     ('jaco/net/filter/**', ['re2/re2.h'] + _JSON),

@@ -5,7 +5,7 @@
 
 #include "jaco/agent/alloc_table.h"
 #include "jaco/agent/server_selector.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::agent {
 

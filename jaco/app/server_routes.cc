@@ -9,7 +9,7 @@
 #include "jaco/cluster/http/node_routes.h"
 #include "jaco/cluster/http/raft_routes.h"
 #include "jaco/compose/http/compose_routes.h"
-#include "jaco/jobs/http/exec/exec_routes.h"
+#include "jaco/jobs/http/exec_routes.h"
 #include "jaco/jobs/http/job_routes.h"
 #include "jaco/kv/etcd/kv_routes.h"
 #include "jaco/ops/audit/audit_routes.h"

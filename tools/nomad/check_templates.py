@@ -18,7 +18,7 @@ from typing import Any
 import dev_servers
 
 _CASES = (pathlib.Path(__file__).resolve().parents[2] /
-          'jaco/jobs/model/template/testdata/nomad.txt')
+          'jaco/jobs/template/testdata/nomad.txt')
 
 
 @dataclasses.dataclass

@@ -11,7 +11,7 @@
 #include "jaco/agent/runner/record.pb.h"
 #include "jaco/agent/runner/servers.h"
 #include "jaco/base/prng.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::agent {
 

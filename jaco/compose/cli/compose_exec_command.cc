@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_split.h"
 #include "jaco/compose/cli/compose_commands.h"
-#include "jaco/jobs/cli/exec/exec_commands.h"
+#include "jaco/jobs/cli/exec_commands.h"
 
 namespace jaco::cmd {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

@@ -7,7 +7,7 @@
 
 #include "jaco/cli/command_answer.h"
 #include "jaco/compose/compose.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

@@ -6,7 +6,7 @@
 #include "jaco/cli/command_answer.h"
 #include "jaco/compose/cli/secret_store.h"
 #include "jaco/compose/compose.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

@@ -4,7 +4,7 @@
 #define JACO_COMPOSE_CLI_REGISTRY_AUTH_H_
 
 #include "jaco/compose/cli/secret_store.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::cmd {

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "jaco/cli/command_answer.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::cmd {

@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "jaco/cli/command_answer.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::cmd {

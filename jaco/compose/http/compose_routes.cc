@@ -11,7 +11,7 @@
 #include "jaco/compose/compose.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/http/members_json.h"
-#include "jaco/jobs/http/parsing/parse_calls.h"
+#include "jaco/jobs/http/parse_calls.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/net/api/nomad_calls.h"
 

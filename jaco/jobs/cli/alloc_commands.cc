@@ -7,9 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
 #include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

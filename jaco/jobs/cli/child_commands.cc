@@ -11,9 +11,9 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/input_file.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_parent.h"
+#include "jaco/jobs/client/command_client.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/net/api/query.h"
 

@@ -13,9 +13,9 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/time_argument.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_plan.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

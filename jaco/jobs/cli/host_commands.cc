@@ -11,11 +11,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_devices.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/cli/output/command_usage.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

@@ -9,7 +9,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/input_file.h"
 #include "jaco/jobs/certificates/limits.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/cli/output/command_usage.h"
+#include "jaco/jobs/client/command_client.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::cmd {

@@ -5,18 +5,18 @@
 #include "jaco/jobs/cli/child_commands.h"
 #include "jaco/jobs/cli/deployment_commands.h"
 #include "jaco/jobs/cli/drain_commands.h"
-#include "jaco/jobs/cli/exec/exec_commands.h"
+#include "jaco/jobs/cli/exec_commands.h"
 #include "jaco/jobs/cli/host_commands.h"
 #include "jaco/jobs/cli/ingress_commands.h"
 #include "jaco/jobs/cli/inspect_commands.h"
 #include "jaco/jobs/cli/log_commands.h"
 #include "jaco/jobs/cli/namespace_commands.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/run_commands.h"
 #include "jaco/jobs/cli/scheduler_commands.h"
 #include "jaco/jobs/cli/status_commands.h"
 #include "jaco/jobs/cli/version_commands.h"
 #include "jaco/jobs/cli/volume_commands.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

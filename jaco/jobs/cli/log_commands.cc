@@ -14,10 +14,10 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/interruption.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

@@ -12,12 +12,12 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_text.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_file.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_plan.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

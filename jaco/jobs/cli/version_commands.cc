@@ -12,11 +12,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_plan.h"
 #include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

@@ -11,10 +11,10 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/input_file.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/cli/output/command_usage.h"
 #include "jaco/jobs/cli/volume_spec.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 namespace {

@@ -11,7 +11,7 @@
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mesh_names.h"
-#include "jaco/jobs/service/ingress/ingress_service.h"
+#include "jaco/jobs/service/ingress_service.h"
 #include "jaco/net/api/json_fields.h"
 #include "jaco/net/api/nomad_fields.h"
 

@@ -11,7 +11,7 @@
 #include "jaco/jobs/http/deployment_json.h"
 #include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/http/job_json.h"
-#include "jaco/jobs/http/parsing/parse_calls.h"
+#include "jaco/jobs/http/parse_calls.h"
 #include "jaco/jobs/http/requests_json.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_lists.h"

@@ -9,8 +9,8 @@
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/cron.h"
 #include "jaco/jobs/model/mesh.h"
-#include "jaco/jobs/model/template.h"
-#include "jaco/jobs/model/template/program.h"
+#include "jaco/jobs/template/program.h"
+#include "jaco/jobs/template/template.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace jaco::jobs;  // NOLINT(google-build-using-namespace)

@@ -9,9 +9,9 @@
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"
 #include "jaco/jobs/model/job_key.h"
-#include "jaco/jobs/model/template.h"
-#include "jaco/jobs/model/template/program.h"
 #include "jaco/jobs/model/validation_context.h"
+#include "jaco/jobs/template/program.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::jobs {
 namespace {

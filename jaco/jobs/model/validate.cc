@@ -12,8 +12,8 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/requirements.h"
-#include "jaco/jobs/model/template.h"
 #include "jaco/jobs/model/validation_context.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::jobs {
 namespace {

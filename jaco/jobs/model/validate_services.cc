@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "jaco/jobs/model/template.h"
 #include "jaco/jobs/model/validation_context.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::jobs {
 namespace {

@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/service/job_leader.h"
-#include "jaco/jobs/service/usage/usage_table.h"
+#include "jaco/jobs/service/usage_table.h"
 #include "jaco/server/node_handle.h"
 
 namespace jaco::server {

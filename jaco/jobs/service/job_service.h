@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "jaco/jobs/service/agent_endpoint.h"
-#include "jaco/jobs/service/ingress/ingress_service.h"
+#include "jaco/jobs/service/ingress_service.h"
 #include "jaco/jobs/service/job_leader.h"
 #include "jaco/jobs/service/job_waiters.h"
 #include "jaco/jobs/service/jobs.h"

@@ -10,8 +10,8 @@
 #include <tuple>
 
 #include "jaco/jobs/model/agent.pb.h"
-#include "jaco/jobs/model/template.h"
 #include "jaco/jobs/service/lookups/catalog_inputs.h"
+#include "jaco/jobs/template/template.h"
 #include "jaco/kv/service/kv_service.h"
 #include "jaco/server/node_handle.h"
 

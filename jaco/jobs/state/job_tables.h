@@ -15,8 +15,8 @@
 #include "absl/strings/string_view.h"
 #include "jaco/fsm/table.h"
 #include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/state/blob_table.h"
 #include "jaco/jobs/state/index.h"
-#include "jaco/jobs/state/uploads/blob_table.h"
 
 namespace jaco::fsm {
 

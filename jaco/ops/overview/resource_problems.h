@@ -10,7 +10,7 @@
 #include "absl/time/time.h"
 #include "jaco/jobs/certificates/ingress.pb.h"
 #include "jaco/jobs/inspect/full_disk.h"
-#include "jaco/jobs/service/ingress/order_schedule.h"
+#include "jaco/jobs/service/order_schedule.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/ops/monitor/daemon_status.h"
 #include "jaco/ops/overview/overview.h"

@@ -14,7 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/runner/agent_options.h"
 #include "jaco/jobs/model/agent.pb.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::agent {
 

@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/env/task_vault.h"
 #include "jaco/agent/runner/secrets/vault_state.pb.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::agent {
 

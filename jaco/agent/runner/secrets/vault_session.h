@@ -14,7 +14,7 @@
 #include "jaco/agent/runner/agent_options.h"
 #include "jaco/agent/runner/secrets/vault_state.pb.h"
 #include "jaco/base/time.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::agent {
 

@@ -14,7 +14,7 @@
 #include "jaco/agent/env/processes.h"
 #include "jaco/agent/runner/secrets/task_secrets.h"
 #include "jaco/agent/runner/spec/task_context.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::agent {
 

@@ -9,7 +9,7 @@
 #include "jaco/cli/cli_session.h"
 #include "jaco/compose/cli/uploads/local_blob.h"
 #include "jaco/compose/compose.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "jaco/cli/command_answer.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

@@ -12,7 +12,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

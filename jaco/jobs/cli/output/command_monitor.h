@@ -6,7 +6,7 @@
 #include <string>
 
 #include "jaco/cli/command_answer.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

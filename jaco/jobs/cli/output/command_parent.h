@@ -10,7 +10,7 @@
 #include "absl/time/time.h"
 #include "jaco/cli/command_answer.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

@@ -10,8 +10,8 @@
 
 #include "absl/time/time.h"
 #include "jaco/cli/command_answer.h"
-#include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_health.h"
+#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::cmd {
 

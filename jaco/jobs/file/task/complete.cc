@@ -8,7 +8,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mounts.h"
 #include "jaco/jobs/model/requirements.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::jobs::file {
 namespace {

@@ -10,7 +10,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/hcl/go_text.h"
 #include "jaco/jobs/model/job_key.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::server {
 namespace {

@@ -7,7 +7,7 @@
 #include "jaco/base/rare.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/jobs/service/job_log.h"
-#include "jaco/jobs/state/uploads/blob_table.h"
+#include "jaco/jobs/state/blob_table.h"
 
 namespace jaco::server {
 

@@ -6,7 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/jobs/service/ingress/ingress_service.h"
+#include "jaco/jobs/service/ingress_service.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/sim/jobs/ingress/sim_authority.h"
 #include "jaco/sim/jobs/testing/site.h"

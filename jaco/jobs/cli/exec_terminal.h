@@ -1,0 +1,24 @@
+// Connects this process's standard streams to an exec session.
+
+#ifndef JACO_JOBS_CLI_EXEC_TERMINAL_H_
+#define JACO_JOBS_CLI_EXEC_TERMINAL_H_
+
+#include "absl/status/statusor.h"
+#include "jaco/net/http/websocket_client.h"
+
+namespace jaco::cmd {
+
+struct TerminalOptions {
+  bool terminal = false;  // True if the command has a terminal.
+  bool reads_stdin = true;
+};
+
+// Returns the command's exit code, or 128 plus the number of a signal that
+// ended the session. With a terminal, standard input is in raw mode until the
+// return.
+absl::StatusOr<int> AttachToExec(net::WebSocketClient& socket,
+                                 TerminalOptions options);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_EXEC_TERMINAL_H_

@@ -1,0 +1,223 @@
+#include "jaco/jobs/http/exec_routes.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/exec/exec_messages.h"
+#include "jaco/jobs/http/route_calls.h"
+#include "jaco/jobs/service/exec_service.h"
+#include "jaco/jobs/service/job_authorizer.h"
+#include "jaco/net/api/json_fields.h"
+
+namespace jaco::net {
+namespace {
+
+// Opens its session on first use, which follows a valid upgrade.
+class ExecSocket final : public BodyStream {
+ public:
+  ExecSocket(server::ExecService* service, server::ExecRequest request)
+      : service_(service), request_(std::move(request)) {}
+  ~ExecSocket() override {
+    if (session_.ok()) (*session_)->End("the client disconnected");
+  }
+
+  std::optional<std::string> Next(Ready ready) override {
+    return Open() ? (*session_)->Next(std::move(ready)) : std::nullopt;
+  }
+  bool Receive(absl::string_view message, Ready ready) override {
+    return !Open() || (*session_)->Receive(message, std::move(ready));
+  }
+  std::string Heartbeat() override { return "{}"; }
+  std::string Failure() override {
+    return Open() ? (*session_)->failure()
+                  : std::string(session_.status().message());
+  }
+
+ private:
+  bool Open() {
+    if (service_ != nullptr)
+      session_ = std::exchange(service_, nullptr)->Open(std::move(request_));
+    return session_.ok();
+  }
+
+  server::ExecService* service_;
+  server::ExecRequest request_;
+  absl::StatusOr<std::shared_ptr<server::ExecSession>> session_;
+};
+
+// What a client asks for. An action has a job and no command.
+struct ExecTarget {
+  const server::Services* services = nullptr;
+  server::Caller caller;
+  Access access = Access::kExecTasks;
+  std::string allocation_id, task, job_key, action;
+  std::vector<std::string> command;
+  bool terminal = false;
+};
+
+// Returns the task if the caller's current permissions allow the session.
+absl::StatusOr<const jobs::Task*> AuthorizedTask(const ExecTarget& target) {
+  const auto caller =
+      target.services->Get<server::RequestGate>().Reauthenticate(target.caller);
+  if (!caller.ok()) return caller.status();
+  const jobs::JobTables& tables = target.services->Get<server::Jobs>().tables();
+  const jobs::Allocation* const allocation =
+      tables.FindAllocation(target.allocation_id);
+  if (allocation == nullptr ||
+      (!target.action.empty() && allocation->job_id() != target.job_key)) {
+    return NotFound(absl::StrCat("Unknown allocation ",
+                                 QuotedForMessage(target.allocation_id)));
+  }
+  absl::Status may =
+      CheckJobAccess(target.access, *caller, allocation->job_id());
+  if (!may.ok()) return may;
+  for (const jobs::Task& task : tables.GroupOf(*allocation).tasks()) {
+    if (task.name() != target.task) continue;
+    may = server::AuthorizeExec(*caller, tables.VersionOf(*allocation).job(),
+                                /*isolated=*/task.driver() != "raw_exec");
+    if (!may.ok()) return may;
+    return &task;
+  }
+  return NotFound(
+      absl::StrCat("unknown task name ", QuotedForMessage(target.task)));
+}
+
+absl::StatusOr<std::vector<std::string>> CommandOfTarget(
+    const ExecTarget& target) {
+  const auto task = AuthorizedTask(target);
+  if (!task.ok()) return task.status();
+  if (target.action.empty()) return target.command;
+  for (const jobs::Action& action : (*task)->actions()) {
+    if (action.name() != target.action) continue;
+    std::vector<std::string> words = {action.command()};
+    words.insert(words.end(), action.args().begin(), action.args().end());
+    return words;
+  }
+  return NotFound(absl::StrCat("action ", QuotedForMessage(target.action),
+                               " not found in task ",
+                               QuotedForMessage(target.task)));
+}
+
+void AcceptExec(const ExecTarget& target, Answer& answer) {
+  const auto command = CommandOfTarget(target);
+  if (!command.ok()) return answer.Fail(command.status());
+  auto* const service = target.services->Find<server::ExecService>();
+  if (service == nullptr) return answer.Fail(NoService());
+  const std::string& key = target.services->Get<server::Jobs>()
+                               .tables()
+                               .FindAllocation(target.allocation_id)
+                               ->job_id();
+  server::ExecRequest request = {
+      .caller = target.caller,
+      .allocation_id = target.allocation_id,
+      .task = target.task,
+      .command = *command,
+      .terminal = target.terminal,
+      .details = {{"namespace", std::string(jobs::NamespaceOf(key))},
+                  {"job", std::string(jobs::JobIdOf(key))},
+                  {"allocation", target.allocation_id},
+                  {"task", target.task},
+                  {"action", target.action},
+                  {"command", boost::json::serialize(boost::json::array(
+                                  command->begin(), command->end()))}},
+      .authorize = [target] { return AuthorizedTask(target).status(); }};
+  answer.Send(
+      {.status = kSwitchingProtocols,
+       .stream = std::make_unique<ExecSocket>(service, std::move(request))});
+}
+
+std::string RequiredExecParameter(const RouteCall& call,
+                                  const std::string& name,
+                                  absl::Status* status) {
+  std::string value = call.query.First(name).value_or("");
+  if (value.empty())
+    status->Update(FieldError(name, absl::StrCat("must provide ", name)));
+  return value;
+}
+
+void ServeExec(RouteCall call) {
+  server::Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  absl::Status status;
+  ExecTarget target = {&call.services(), call.caller, call.access};
+  target.task = RequiredExecParameter(call, "task", &status);
+  target.terminal = FlagOf(call, "tty", &status);
+  if (call.access == Access::kRunActions) {
+    target.job_key = call.argument;
+    target.action = RequiredExecParameter(call, "action", &status);
+    target.allocation_id = RequiredExecParameter(call, "allocID", &status);
+  } else {
+    const auto command =
+        jobs::DecodeExecCommand(call.query.First("command").value_or(""));
+    status.Update(command.status());
+    if (command.ok()) target.command = *command;
+    target.allocation_id = call.argument;
+  }
+  if (!status.ok()) return call.answer.Fail(status);
+  jobs->Await({Topic::kAllocation, target.allocation_id}, /*after=*/0,
+              Duration(), /*stale=*/false,
+              [target, answer = std::move(call.answer)](
+                  const absl::StatusOr<uint64_t>& index) mutable {
+                index.ok() ? AcceptExec(target, answer)
+                           : answer.Fail(index.status());
+              });
+}
+
+std::string EncodeJobActions(const jobs::Job& job) {
+  boost::json::array all;
+  for (const jobs::Group& group : job.groups()) {
+    for (const jobs::Task& task : group.tasks()) {
+      for (const jobs::Action& action : task.actions()) {
+        all.push_back(boost::json::object{
+            {"Name", action.name()},
+            {"Command", action.command()},
+            {"Args",
+             boost::json::array(action.args().begin(), action.args().end())},
+            {"TaskName", task.name()},
+            {"TaskGroupName", group.name()}});
+      }
+    }
+  }
+  return boost::json::serialize(all);
+}
+
+void ListJobActions(RouteCall call) {
+  std::string key = call.argument;
+  AnswerRead(
+      // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
+      std::move(call), {Topic::kJob, key}, [key](server::Jobs& jobs) -> Shown {
+        const jobs::JobVersion* const version = jobs.tables().FindCurrent(key);
+        if (version == nullptr) return NotFound("job not found");
+        return HttpResponse{.body = EncodeJobActions(version->job())};
+      });
+}
+
+constexpr Route kExecRoutes[] = {
+    {"GET",
+     "/v1/client/allocation/{id}/exec",
+     Access::kExecTasks,
+     ReadFrom::kLeader,
+     OfRow<Topic::kAllocation, ServeExec>,
+     {.websocket = true}},
+    {"GET",
+     "/v1/job/{id...}/action",
+     Access::kRunActions,
+     ReadFrom::kLeader,
+     OfJob<ServeExec>,
+     {.websocket = true}},
+    ReadRoute("/v1/job/{id...}/actions", OfJob<ListJobActions>),
+};
+
+}  // namespace
+
+RouteList ExecRoutes() { return {&kJobPaths, kExecRoutes}; }
+
+}  // namespace jaco::net

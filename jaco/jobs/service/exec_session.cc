@@ -1,0 +1,142 @@
+#include "jaco/jobs/service/exec_session.h"
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/exec/exec_messages.h"
+
+namespace jaco::server {
+namespace {
+
+constexpr Duration kExecTokenInterval = Seconds(1);
+// A command with a terminal waits this long for the terminal's size.
+constexpr Duration kTerminalSizeWait = Milliseconds(500);
+
+}  // namespace
+
+void ExecSession::Start() {
+  const auto send = [this](jobs::ExecStep step, jobs::ExecRelay::Done done) {
+    jobs::AgentRequest request;
+    request.set_allocation_id(request_.allocation_id);
+    request.set_task(request_.task);
+    *request.mutable_exec() = std::move(step);
+    dependencies_.jobs->Send(std::move(request), std::move(done));
+  };
+  tunnel_ = std::make_shared<jobs::ExecTunnel>(
+      jobs::ExecTunnel::Options{dependencies_.loop, dependencies_.clock,
+                                dependencies_.wait, send, [this] { Wake(); }});
+  for (const std::string& word : request_.command)
+    tunnel_->Write({jobs::ExecFrame::kArgument, word});
+  if (request_.terminal) tunnel_->Write({jobs::ExecFrame::kTerminal});
+  After(request_.terminal ? kTerminalSizeWait : Duration(),
+        &ExecSession::RunCommand);
+  After(kExecTokenInterval, &ExecSession::WatchToken);
+  request_.details["event"] = "start";
+  dependencies_.audit->RecordExec(
+      request_.caller, request_.details,
+      [self = shared_from_this()](const absl::Status& status) {
+        self->OnAudited(status);
+      });
+}
+
+void ExecSession::OnAudited(const absl::Status& status) {
+  if (!status.ok())
+    return End(absl::StrCat("cannot audit the session: ", status.message()));
+  audited_ = true;
+  if (ended()) return AuditEnd();
+  if (Authorize()) tunnel_->Open();
+}
+
+void ExecSession::End(absl::string_view failure) {
+  if (ended()) return;
+  failure_ = std::string(failure);
+  std::exchange(tunnel_, nullptr)->Close();
+  if (audited_) AuditEnd();
+  Wake();
+}
+
+void ExecSession::Abandon() { tunnel_.reset(); }
+
+void ExecSession::AuditEnd() {
+  request_.details["event"] = "end";
+  request_.details["error"] = failure_;
+  dependencies_.audit->RecordExec(request_.caller, request_.details,
+                                  [](const absl::Status&) {});
+}
+
+std::optional<std::string> ExecSession::Next(env::Task ready) {
+  while (Authorize()) {
+    const auto frame = tunnel_->Read();
+    if (!frame && tunnel_->status().ok()) {
+      has_output_ = std::move(ready);
+      return "";
+    }
+    if (!frame || frame->kind == jobs::ExecFrame::kFailure) {
+      End(frame ? frame->data : TunnelFailure());
+      break;
+    }
+    started_ = true;
+    if (frame->kind == jobs::ExecFrame::kExit) {
+      request_.details["exit_code"] = frame->data;
+      End("");
+    }
+    std::string message = jobs::EncodeExecOutput(*frame);
+    if (!message.empty()) return message;
+  }
+  return std::nullopt;
+}
+
+absl::string_view ExecSession::TunnelFailure() const {
+  const absl::Status& status = tunnel_->status();
+  if (!absl::IsOutOfRange(status)) return status.message();
+  return started_ ? "the command was killed, because its task stopped"
+                  : "the task has stopped, or an older version of jaco started "
+                    "it; restart the task and try again";
+}
+
+bool ExecSession::Receive(absl::string_view message, env::Task ready) {
+  const auto frames = jobs::DecodeExecInput(message);
+  if (!frames.ok())
+    End(absl::StrCat("invalid message: ", frames.status().message()));
+  if (!Authorize()) return true;
+  for (const jobs::ExecFrame& frame : *frames) {
+    // The first size goes before the start of the command, and input after it.
+    if (frame.kind != jobs::ExecFrame::kResize) RunCommand();
+    tunnel_->Write(frame);
+    RunCommand();
+  }
+  if (tunnel_->HasSpace()) return true;
+  has_space_ = std::move(ready);
+  return false;
+}
+
+void ExecSession::After(Duration delay, void (ExecSession::*step)()) {
+  dependencies_.loop->After(delay, [weak = weak_from_this(), step] {
+    const auto self = weak.lock();
+    if (self != nullptr && !self->ended()) ((*self).*step)();
+  });
+}
+
+void ExecSession::RunCommand() {
+  if (!std::exchange(told_to_run_, true))
+    tunnel_->Write({jobs::ExecFrame::kRun});
+}
+
+void ExecSession::WatchToken() {
+  if (Authorize()) After(kExecTokenInterval, &ExecSession::WatchToken);
+}
+
+bool ExecSession::Authorize() {
+  if (ended()) return false;
+  const absl::Status status = request_.authorize();
+  if (!status.ok()) End(status.message());
+  return status.ok();
+}
+
+void ExecSession::Wake() {
+  env::EventLoop& loop = *dependencies_.loop;
+  if (has_output_) loop.Post(std::exchange(has_output_, nullptr));
+  if (has_space_ && (ended() || tunnel_->HasSpace()))
+    loop.Post(std::exchange(has_space_, nullptr));
+}
+
+}  // namespace jaco::server
