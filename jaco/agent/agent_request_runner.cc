@@ -88,8 +88,8 @@ void AgentRequestRunner::ReadLog(const jobs::AgentRequest& agent_request,
        .offset = read.offset(),
        .from_end = read.from_end(),
        .bytes_max = std::min(read.bytes_max(), jobs::kLogReadBytesMax)},
-      [this, result = std::move(result)](
-          absl::StatusOr<env::LogPiece> piece) mutable {
+      [this,
+       result = std::move(result)](absl::StatusOr<LogPiece> piece) mutable {
         if (piece.ok()) {
           result.set_data(std::move(piece->data));
           result.set_offset(piece->offset);
@@ -102,7 +102,7 @@ void AgentRequestRunner::ReadLog(const jobs::AgentRequest& agent_request,
 void AgentRequestRunner::ReadDisk(const jobs::AgentRequest& agent_request) {
   alloc_table_.ExportDisk(agent_request.allocation_id(), agent_request.disk(),
                           [this, result = ResultOf(agent_request)](
-                              absl::StatusOr<env::DiskChunk> chunk) mutable {
+                              absl::StatusOr<DiskChunk> chunk) mutable {
                             if (chunk.ok()) {
                               result.set_data(std::move(chunk->bytes));
                               result.set_offset(chunk->offset);
@@ -124,7 +124,7 @@ void AgentRequestRunner::Inspect(const jobs::AgentRequest& agent_request) {
 
 // An allocation that the servers consider lost may still use a volume.
 void AgentRequestRunner::ChangeVolume(const jobs::AgentRequest& agent_request) {
-  env::TaskStorage& storage = *context_.outside.storage;
+  TaskStorage& storage = *context_.outside.storage;
   const bool creates = agent_request.has_create_volume();
   const std::string& id = creates ? agent_request.create_volume().id()
                                   : agent_request.delete_volume();

@@ -65,7 +65,7 @@ class AllocTable {
   // Reads from the archive of an allocation's disk, and keeps its files
   // meanwhile. Fails with conflict if the caller should try again later.
   void ExportDisk(const std::string& id, const jobs::DiskRead& read,
-                  env::TaskStorage::Result<env::DiskChunk> done);
+                  TaskStorage::Result<DiskChunk> done);
   // Returns true if tasks are running that the last response did not list, for
   // example after the servers restored a backup. No new allocation starts until
   // those tasks have exited and another response has arrived.

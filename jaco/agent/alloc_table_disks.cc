@@ -93,7 +93,7 @@ void AllocTable::CollectGarbage(const jobs::Work& work) {
 void AllocTable::RelieveDisk() {
   if (removals_ > 0 || std::exchange(measuring_, true)) return;
   context_.outside.storage->Usage(
-      [this](const absl::StatusOr<env::DiskUsage>& usage) {
+      [this](const absl::StatusOr<DiskUsage>& usage) {
         measuring_ = false;
         if (!usage.ok() ||
             (usage->bytes_percent <= context_.options.gc_disk_percent &&
@@ -160,7 +160,7 @@ const AllocRunner* AllocTable::FindStoppingWriter(
 }
 
 void AllocTable::ExportDisk(const std::string& id, const jobs::DiskRead& read,
-                            env::TaskStorage::Result<env::DiskChunk> done) {
+                            TaskStorage::Result<DiskChunk> done) {
   Entry& entry = entries_.at(id);
   if (!entry.runner->IsOver() || entry.exporting) {
     return done(MakeError(ErrorCode::kConflict,
@@ -172,7 +172,7 @@ void AllocTable::ExportDisk(const std::string& id, const jobs::DiskRead& read,
       id, TaskNamesOf(entry.runner->assignment()), read.offset(),
       std::min(read.bytes_max(), jobs::kDiskChunkBytesMax),
       [this, &entry,
-       done = std::move(done)](absl::StatusOr<env::DiskChunk> chunk) mutable {
+       done = std::move(done)](absl::StatusOr<DiskChunk> chunk) mutable {
         entry.exporting = false;
         entry.exported_unix_ms = WallMs();
         if (chunk.ok()) return done(std::move(chunk));

@@ -12,11 +12,11 @@ namespace {
 
 constexpr Duration kDnsLookupTimeout = Seconds(2);
 
-env::TaskNetworks::Services ServicesIn(const jobs::Work& work) {
-  env::TaskNetworks::Services services;
+TaskNetworks::Services ServicesIn(const jobs::Work& work) {
+  TaskNetworks::Services services;
   for (const jobs::Input& input : work.inputs()) {
     if (input.too_large()) continue;
-    std::vector<env::ServiceAddress>& addresses = services[input.name()];
+    std::vector<ServiceAddress>& addresses = services[input.name()];
     for (const jobs::Instance& one : input.instances()) {
       addresses.push_back(
           {.address = one.address(),
@@ -32,7 +32,7 @@ env::TaskNetworks::Services ServicesIn(const jobs::Work& work) {
 
 }  // namespace
 
-env::TaskNetworks::ServiceSource ServiceSourceOf(ServerSelector& servers) {
+TaskNetworks::ServiceSource ServiceSourceOf(ServerSelector& servers) {
   return [&servers](const std::vector<std::string>& names, auto done) {
     jobs::AgentCall call;
     call.mutable_lookup()->mutable_dns_names()->Add(names.begin(), names.end());

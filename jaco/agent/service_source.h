@@ -9,7 +9,7 @@
 namespace jaco::agent {
 
 // `servers` must outlive the result.
-env::TaskNetworks::ServiceSource ServiceSourceOf(ServerSelector& servers);
+TaskNetworks::ServiceSource ServiceSourceOf(ServerSelector& servers);
 
 }  // namespace jaco::agent
 

@@ -298,7 +298,7 @@ void Run(absl::string_view input) {
   services.Add<EchoBootstrap>();
   services.Add<EchoUsers>();
   services.Add<EchoAudit>();
-  services.Add<RouteJobs>();
+  services.Add<jobs::http::RouteJobs>();
   EchoLog log;
   HttpRequest request;
   request.wants_json = true;

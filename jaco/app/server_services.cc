@@ -64,7 +64,7 @@ std::string KeyStoreProbe(raft::LogIndex upto) {
 std::optional<Caller> AgentWithSecret(const fsm::ClusterState& state,
                                       const std::string& hash) {
   const jobs::Host* const host =
-      state.Get<fsm::JobState>().tables().FindHostBySecret(hash);
+      state.Get<jobs::JobState>().tables().FindHostBySecret(hash);
   if (host == nullptr) return std::nullopt;
   return Caller{.identity = absl::StrCat("host:", host->id()),
                 .agent = Caller::Agent::kHost};
@@ -72,7 +72,7 @@ std::optional<Caller> AgentWithSecret(const fsm::ClusterState& state,
 
 // See VariableService::NamespaceLookup.
 bool HasNamespace(const fsm::ClusterState& state, absl::string_view name) {
-  return state.Get<fsm::JobState>().tables().HasNamespace(name);
+  return state.Get<jobs::JobState>().tables().HasNamespace(name);
 }
 
 }  // namespace
@@ -88,14 +88,14 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& tokens = services->Add<TokenService>(node, AgentWithSecret);
   services->Add<RoleService>(node);
   auto& alarms = services->Add<AlarmService>(node);
-  services->Add<JobService>(node, keys, access);
-  services->Add<ParseQueue>(node->env().disk);
+  services->Add<jobs::JobService>(node, keys, access);
+  services->Add<jobs::ParseQueue>(node->env().disk);
   services->Add<AclService>(node);
   services->Add<SessionService>(node);
   services->Add<AccessAudit>(node);
   services->Add<VariableService>(node, HasNamespace);
   services->Add<EventService>(node);
-  services->Add<UploadService>(node, keys, &keys->space());
+  services->Add<jobs::UploadService>(node, keys, &keys->space());
 
   auto& certificates = services->Add<Certificates>(node);
   auto& cluster = services->Add<ClusterService>(node, &certificates);
@@ -128,10 +128,10 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
       services->Add<IntegrityMonitor>(node, keys, &alarms, integrity);
   services->Add<OverviewService>(OverviewSources{
       node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor,
-      &services->Get<Jobs>(), &services->Get<DaemonStatus>()});
+      &services->Get<jobs::Jobs>(), &services->Get<DaemonStatus>()});
   services->Add<ServerGate>(node, &tokens, &bootstrap, &actions);
-  services->Add<ExecService>(node, &services->Get<Jobs>(),
-                             &services->Get<AccessAudit>());
+  services->Add<jobs::ExecService>(node, &services->Get<jobs::Jobs>(),
+                                   &services->Get<AccessAudit>());
 }
 
 }  // namespace jaco::server

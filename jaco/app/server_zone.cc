@@ -30,12 +30,13 @@ ServerZone::ServerZone(std::string domain, server::Server* server,
 
 // Returns the healthy instances of the service, or nullptr if this server
 // cannot answer yet. The result is cached until the service changes.
-const std::vector<net::DnsInstance>* ServerZone::Find(const std::string& name) {
+const std::vector<jobs::DnsInstance>* ServerZone::Find(
+    const std::string& name) {
   if (server_.lifecycle() != server::Lifecycle::kMember ||
       !server_.HasCaughtUp()) {
     return nullptr;
   }
-  const jobs::JobTables& tables = server_.Get<server::Jobs>().tables();
+  const jobs::JobTables& tables = server_.Get<jobs::Jobs>().tables();
   std::vector<const std::string*> spellings;
   std::vector<uint64_t> marks;
   const auto& services = tables.index().services;

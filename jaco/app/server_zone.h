@@ -25,7 +25,7 @@ class ServerZone {
   ServerZone(const ServerZone&) = delete;
   ServerZone& operator=(const ServerZone&) = delete;
 
-  net::DnsZone& zone() { return zone_; }
+  jobs::DnsZone& zone() { return zone_; }
 
  private:
   struct CacheEntry {
@@ -33,16 +33,16 @@ class ServerZone {
     // ignoring case. The entry is stale once they change.
     std::vector<uint64_t> marks;
     Instant until;
-    std::vector<net::DnsInstance> instances;
+    std::vector<jobs::DnsInstance> instances;
   };
 
-  const std::vector<net::DnsInstance>* Find(const std::string& name);
+  const std::vector<jobs::DnsInstance>* Find(const std::string& name);
 
   server::Server& server_;
   const env::Clock& clock_;
   // Cached lookups, keyed by lower-case service name.
   std::map<std::string, CacheEntry> known_;
-  net::DnsZone zone_;
+  jobs::DnsZone zone_;
 };
 
 }  // namespace jaco::app

@@ -28,10 +28,10 @@ NamedResource NamedState() {
 
 ResourceList StateResources() {
   return {
-      NamedState<TokenState>(),    NamedState<UserState>(),
-      NamedState<RoleState>(),     NamedState<AlarmState>(),
-      NamedState<JobState>(),      NamedState<AclState>(),
-      NamedState<VariableState>(), NamedState<IngressState>(),
+      NamedState<TokenState>(),     NamedState<UserState>(),
+      NamedState<RoleState>(),      NamedState<AlarmState>(),
+      NamedState<jobs::JobState>(), NamedState<AclState>(),
+      NamedState<VariableState>(),  NamedState<jobs::IngressState>(),
       NamedState<SessionState>(),
   };
 }

@@ -176,6 +176,6 @@ const char* malloc_conf = "dirty_decay_ms:2000";
 }
 
 int main(int argc, char** argv) {
-  jaco::env::SuperviseIfAsked(argc, argv);
+  jaco::agent::SuperviseIfAsked(argc, argv);
   return jaco::cmd::Run(argc, argv);
 }

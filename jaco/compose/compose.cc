@@ -13,7 +13,7 @@
 #include "jaco/compose/overlay.h"
 #include "jaco/compose/translation.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns true if `root` looks like a compose file. Its `services` is a map,
@@ -99,16 +99,16 @@ std::set<std::string> ProfilesToChoose(ComposeFiles files) {
 }
 
 }  // namespace
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
-namespace jaco::jobs {
+namespace jaco::compose {
 
 absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
-  compose::Reading reading(&files.workstation);
-  const compose::Document document(&reading);
-  const auto [project, overlay] = compose::LoadAll(document, files);
+  Reading reading(&files.workstation);
+  const Document document(&reading);
+  const auto [project, overlay] = LoadAll(document, files);
   if (reading.aborted()) return reading.Verdict();
-  ComposedJob composed = compose::JobOf(document, project, overlay, files);
+  ComposedJob composed = JobOf(document, project, overlay, files);
   if (!reading.ok()) return reading.Verdict();
   composed.warnings = reading.warnings();
   for (const auto& [name, given] : overlay.services) {
@@ -128,7 +128,7 @@ absl::StatusOr<ComposedJob> CheckCompose(ComposeFiles files) {
       };
   absl::StatusOr<ComposedJob> composed = ReadCompose(files);
   if (composed.ok()) return composed;
-  const std::set<std::string> profiles = compose::ProfilesToChoose(files);
+  const std::set<std::string> profiles = ProfilesToChoose(files);
   if (profiles.empty()) return composed;
   files.project.profiles = {"*"};
   composed = ReadCompose(files);
@@ -151,12 +151,11 @@ absl::StatusOr<ComposedJob> CheckCompose(ComposeFiles files) {
 }
 
 absl::StatusOr<ComposeConfig> ReadComposeConfig(const ComposeFiles& files) {
-  compose::Reading reading(&files.workstation);
-  const auto [project, overlay] =
-      compose::LoadAll(compose::Document(&reading), files);
+  Reading reading(&files.workstation);
+  const auto [project, overlay] = LoadAll(Document(&reading), files);
   if (!reading.ok()) return reading.Verdict();
-  return ComposeConfig{compose::ToJson(project.root), reading.warnings(),
-                       compose::TextAt(project.root, "name"), overlay.form};
+  return ComposeConfig{ToJson(project.root), reading.warnings(),
+                       TextAt(project.root, "name"), overlay.form};
 }
 
-}  // namespace jaco::jobs
+}  // namespace jaco::compose

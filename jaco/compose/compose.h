@@ -14,7 +14,7 @@
 #include "jaco/compose/loader/options.h"
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::jobs {
+namespace jaco::compose {
 
 inline constexpr char kUsualOverlay[] = "jaco.yaml";
 
@@ -30,8 +30,8 @@ struct ComposeFiles {
   // If true, neither an overlay nor the variables of the process are used, and
   // the default name is "compose".
   bool standalone = false;
-  compose::ProjectOptions project;
-  compose::Workstation workstation;
+  ProjectOptions project;
+  Workstation workstation;
   // The form to use unless the overlay has the key `network`.
   ComposeForm form = ComposeForm::kMesh;
   // The named volumes that the deployed job mounts. A directory that has become
@@ -47,7 +47,7 @@ struct ComposeConfig {
 };
 
 struct ComposedJob {
-  Job job;  // Already validated by ValidationErrorsOf.
+  jobs::Job job;  // Already validated by ValidationErrorsOf.
   std::vector<std::string> warnings;
   std::set<std::string> hosts;  // The nodes that the overlay names.
   // What the client must store in the cluster before it submits the job.
@@ -71,6 +71,6 @@ absl::StatusOr<ComposedJob> CheckCompose(ComposeFiles files);
 // ReadCompose.
 absl::StatusOr<ComposeConfig> ReadComposeConfig(const ComposeFiles& files);
 
-}  // namespace jaco::jobs
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_COMPOSE_H_

@@ -29,8 +29,8 @@ size_t PartOf(const std::string& path) {
   return absl::EndsWith(path, "b.yml") ? 5 : 2;
 }
 
-jobs::ComposeFiles FilesOf(const std::vector<std::string>& parts) {
-  jobs::ComposeFiles files;
+compose::ComposeFiles FilesOf(const std::vector<std::string>& parts) {
+  compose::ComposeFiles files;
   files.workstation.working_directory = "/shop";
   files.workstation.read =
       [parts](const std::string& path) -> absl::StatusOr<std::string> {
@@ -41,13 +41,13 @@ jobs::ComposeFiles FilesOf(const std::vector<std::string>& parts) {
     return jaco::MakeError(jaco::ErrorCode::kNotFound, "no such file");
   };
   files.workstation.kind_of = [](const std::string& path) {
-    return static_cast<jobs::compose::PathKind>(path.size() % 5);
+    return static_cast<compose::PathKind>(path.size() % 5);
   };
   return files;
 }
 
-void CheckTranslation(const jobs::ComposeFiles& files, bool loads) {
-  const auto read = jobs::ReadCompose(files);
+void CheckTranslation(const compose::ComposeFiles& files, bool loads) {
+  const auto read = compose::ReadCompose(files);
   JACO_CHECK(loads || !read.ok());
   if (!read.ok()) {
     JACO_CHECK(jaco::IsUtf8(read.status().message()));
@@ -64,15 +64,15 @@ void CheckTranslation(const jobs::ComposeFiles& files, bool loads) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  jobs::ComposeFiles files = FilesOf(absl::StrSplit(
+  compose::ComposeFiles files = FilesOf(absl::StrSplit(
       absl::string_view(reinterpret_cast<const char*>(data), size),
       "\n====\n"));
-  const auto config = jobs::ReadComposeConfig(files);
+  const auto config = compose::ReadComposeConfig(files);
   if (config.ok()) {
     boost::json::error_code error;
     JACO_CHECK(boost::json::parse(config->json, error).is_object());
   }
-  if (size % 4 == 0) files.form = jobs::ComposeForm::kHost;
+  if (size % 4 == 0) files.form = compose::ComposeForm::kHost;
   CheckTranslation(files, config.ok());
   return 0;
 }

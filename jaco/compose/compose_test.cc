@@ -16,7 +16,7 @@
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::jobs {
+namespace jaco::compose {
 namespace {
 
 using ::testing::ElementsAre;
@@ -39,12 +39,12 @@ class ComposeTest : public ::testing::Test {
   std::string Error() { return std::string(Read().status().message()); }
 
   // Returns the job, and checks that it survives a round trip through JSON.
-  Job Good() {
+  jobs::Job Good() {
     const auto read = Read();
     EXPECT_TRUE(read.ok()) << read.status();
-    if (!read.ok()) return ReadJobFile("", "task: {t: {}}")->job;
-    const auto again = JobFromJson(JobToJson(read->job));
-    EXPECT_EQ(again.value_or(ReadJob()).job.DebugString(),
+    if (!read.ok()) return jobs::ReadJobFile("", "task: {t: {}}")->job;
+    const auto again = jobs::JobFromJson(jobs::JobToJson(read->job));
+    EXPECT_EQ(again.value_or(jobs::ReadJob()).job.DebugString(),
               read->job.DebugString());
     return read->job;
   }
@@ -56,14 +56,14 @@ class ComposeTest : public ::testing::Test {
         absl::StrCat("services:\n  web:\n    image: i\n    ",
                      absl::StrReplaceAll(keys, {{"\n", "\n    "}}), "\n");
   }
-  Group Web(absl::string_view keys) {
+  jobs::Group Web(absl::string_view keys) {
     SetWeb(keys);
     return Good().groups(0);
   }
   std::string Environment(absl::string_view keys) {
-    const Group group = Web(keys);
+    const jobs::Group group = Web(keys);
     std::string text;
-    for (const Pair& pair : group.tasks(0).env())
+    for (const jobs::Pair& pair : group.tasks(0).env())
       absl::StrAppend(&text, pair.key(), "=", pair.value(), ";");
     return text;
   }
@@ -98,7 +98,7 @@ services:
       resources: {limits: {cpus: "0.25", memory: 1.5G}}
       update_config: {parallelism: 2, failure_action: rollback, monitor: 25s}
 )";
-  const auto wanted = ReadJobFile("", R"(job "shop" {
+  const auto wanted = jobs::ReadJobFile("", R"(job "shop" {
     meta = { "jaco.compose" = true }
     group "main_db" {
       count = 3
@@ -132,10 +132,10 @@ TEST_F(ComposeTest, TheExampleIsGoodAsEditorsSaveIt) {
     std::ifstream file(absl::StrCat("examples/compose/", name));
     files_[absl::StrCat("d/", name)].assign(std::istreambuf_iterator(file), {});
   }
-  const Job plain = Good();
+  const jobs::Job plain = Good();
   EXPECT_THAT(Read()->warnings, IsEmpty());
   EXPECT_EQ(plain.groups(1).count(), 2);
-  EXPECT_EQ(*FindValue(plain.groups(0).tasks(0).env(), "MOTTO"),
+  EXPECT_EQ(*jobs::FindValue(plain.groups(0).tasks(0).env(), "MOTTO"),
             "Open all night");
   for (auto& [path, bytes] : files_) {
     std::string wide = "\xff\xfe";
@@ -156,7 +156,7 @@ TEST_F(ComposeTest, CommandAndEntrypoint) {
            {"entrypoint: []\ncommand: a b", "a: b"},
            {"entrypoint: ['']\ncommand: a b", "a: b"},
        }) {
-    const Task task = Web(keys).tasks(0);
+    const jobs::Task task = Web(keys).tasks(0);
     EXPECT_EQ(task.command() + ": " + absl::StrJoin(task.args(), "|"), wanted);
   }
 }
@@ -205,7 +205,7 @@ TEST_F(ComposeTest, FilesOfVariables) {
 TEST_F(ComposeTest, RestartsThatEnd) {
   for (const auto& [word, attempts] :
        {std::pair("no", 0), {"on-failure:4", 4}}) {
-    const Group group = Web(absl::StrCat("restart: ", word));
+    const jobs::Group group = Web(absl::StrCat("restart: ", word));
     EXPECT_EQ(group.tasks(0).restart().attempts(), attempts);
     EXPECT_FALSE(group.tasks(0).restart().waits());
     EXPECT_FALSE(group.reschedule().unlimited());
@@ -319,7 +319,7 @@ TEST_F(ComposeTest, Memory) {
 
 TEST_F(ComposeTest, Placement) {
   Override("name: web, replicas: 2, placement: hosts, hosts: [b, a]");
-  const Group pinned = Web("deploy: {replicas: 5}");
+  const jobs::Group pinned = Web("deploy: {replicas: 5}");
   EXPECT_EQ(pinned.count(), 2);
   ASSERT_EQ(pinned.constraints_size(), 2);
   EXPECT_EQ(pinned.constraints(0).right(), "a,b");
@@ -327,7 +327,7 @@ TEST_F(ComposeTest, Placement) {
   Override("name: web, placement: pack");
   EXPECT_THAT(Good().groups(0).spreads(), IsEmpty());
   Override("name: web, placement: global");
-  EXPECT_EQ(Good().type(), JOB_TYPE_SYSTEM);
+  EXPECT_EQ(Good().type(), jobs::JOB_TYPE_SYSTEM);
   files_["d/compose.yml"] += "  db: {image: i}";
   EXPECT_THAT(Error(), HasSubstr("\"web\" is global and \"db\" is not"));
 }
@@ -408,4 +408,4 @@ TEST_F(ComposeTest, VariablesCannotGrowWithoutBounds) {
 }
 
 }  // namespace
-}  // namespace jaco::jobs
+}  // namespace jaco::compose

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace jaco::jobs {
+namespace jaco::compose {
 
 // The position of an Upload or a Template that the client must complete.
 struct ComposeSlot {
@@ -73,6 +73,6 @@ struct ComposeSecret {
   ComposeSlot slot;
 };
 
-}  // namespace jaco::jobs
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_INPUTS_H_

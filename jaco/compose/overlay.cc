@@ -7,13 +7,13 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh_names.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns the value of a key that needs the mesh, or null if it is empty.
 const Value* MeshKey(Keys& keys, const char* name, Overlay& overlay) {
   const Value* value = keys[name];
-  if (value == nullptr || file::IsZero(*value)) return nullptr;
+  if (value == nullptr || hcl::IsZero(*value)) return nullptr;
   overlay.mesh_keys.emplace_back(value->line, name);
   return value;
 }
@@ -61,18 +61,18 @@ void AddOverride(const Document& document, const Value& given,
 
 Route RouteOf(const Document& document, const Value& given, bool acme) {
   Keys keys(document, &given, "an entry of routes");
-  IngressRoute route;
+  jobs::IngressRoute route;
   const std::string service = document.Text(keys["service"]);
   const Value* domain = keys["domain"];
   route.set_domain(absl::AsciiStrToLower(document.Text(domain)));
   if (domain == nullptr || service.empty()) {
     document.Refuse(given.line, "a route needs a domain and a service");
-  } else if (!IsRouteDomain(route.domain())) {
+  } else if (!jobs::IsRouteDomain(route.domain())) {
     document.Misfit(*domain, "a name such as shop.example.com", domain->text);
   }
   if (const Value* path = keys["path"]) {
     route.set_path(std::string(absl::StripSuffix(document.Text(path), "/")));
-    if (!IsRoutePath(route.path()))
+    if (!jobs::IsRoutePath(route.path()))
       document.Misfit(*path, "a prefix such as /api", path->text);
   }
   route.set_strips_path(document.Flag(keys["strip_path"], false) &&
@@ -84,8 +84,9 @@ Route RouteOf(const Document& document, const Value& given, bool acme) {
   }
   const std::string tls =
       document.Choice(keys["tls"], {"auto", "operator", "off"});
-  if (tls == "operator" || !acme) route.set_tls(IngressRoute::TLS_OPERATOR);
-  if (tls == "off") route.set_tls(IngressRoute::TLS_OFF);
+  if (tls == "operator" || !acme)
+    route.set_tls(jobs::IngressRoute::TLS_OPERATOR);
+  if (tls == "off") route.set_tls(jobs::IngressRoute::TLS_OFF);
   keys.RefuseRest();
   return {given.line, service, route};
 }
@@ -94,15 +95,15 @@ void ReadRoutes(const Document& document, Keys& keys, Overlay& overlay) {
   const bool acme = document.Flag(keys["acme"], true);
   const Value* email = MeshKey(keys, "acme_email", overlay);
   const std::string address = document.Text(email);
-  if (email != nullptr && !IsAcmeEmail(address))
+  if (email != nullptr && !jobs::IsAcmeEmail(address))
     document.Misfit(*email, "an e-mail address", address);
   std::set<std::string> urls;
   for (const Value& given : document.Items(MeshKey(keys, "routes", overlay))) {
-    if (overlay.routes.size() == kRoutesMax)
+    if (overlay.routes.size() == jobs::kRoutesMax)
       return document.Refuse(given.line, "a deployment can have at most ",
-                             kRoutesMax, " routes");
+                             jobs::kRoutesMax, " routes");
     Route one = RouteOf(document, given, acme);
-    if (one.route.tls() == IngressRoute::TLS_ACME)
+    if (one.route.tls() == jobs::IngressRoute::TLS_ACME)
       one.route.set_acme_email(address);
     const std::string url = one.route.domain() + one.route.path();
     if (!urls.insert(url).second)
@@ -146,4 +147,4 @@ Overlay OverlayOf(const Document& document, const Value& root) {
   return overlay;
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -15,7 +15,7 @@
 #include "jaco/compose/loader/document.h"
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // An entry of `services`.
 struct Override {
@@ -30,7 +30,7 @@ struct Override {
 struct Route {
   int line = 0;
   std::string service;
-  IngressRoute route;  // The port is 0 if it is not set.
+  jobs::IngressRoute route;  // The port is 0 if it is not set.
 };
 
 // An entry of `paths`, which says what the source of a bind mount becomes.
@@ -61,6 +61,6 @@ struct Overlay {
 
 Overlay OverlayOf(const Document& document, const Value& root);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_OVERLAY_H_

@@ -8,11 +8,11 @@
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 void PlaceReplicas(const Document& document, const Override& given,
-                   Group& group) {
+                   jobs::Group& group) {
   group.set_count(given.replicas.value_or(group.count()));
   if (given.placement == "hosts") {
     if (!given.hosts.empty() && group.count() > given.hosts.size()) {
@@ -21,15 +21,16 @@ void PlaceReplicas(const Document& document, const Override& given,
     }
     AddConstraint(kNodeName, "set_contains_any",
                   absl::StrJoin(given.hosts, ","), group);
-    AddConstraint("", kDistinctHosts, "true", group);
+    AddConstraint("", jobs::kDistinctHosts, "true", group);
   } else if (given.placement != "pack") {
-    Spread& spread = *group.add_spreads();
+    jobs::Spread& spread = *group.add_spreads();
     spread.set_attribute(std::string(kNodeName));
     spread.set_weight(100);
   }
 }
 
-void MakeGlobal(const Document& document, const Value& service, Group& group) {
+void MakeGlobal(const Document& document, const Value& service,
+                jobs::Group& group) {
   if (group.update().auto_revert() || !group.reschedule().unlimited()) {
     document.Refuse(service.line, "service ", Quoted(service.name),
                     " is global, and so cannot have ",
@@ -45,8 +46,8 @@ void MakeGlobal(const Document& document, const Value& service, Group& group) {
 }  // namespace
 
 void AddConstraint(absl::string_view left, absl::string_view operand,
-                   const std::string& right, Group& group) {
-  Constraint& constraint = *group.add_constraints();
+                   const std::string& right, jobs::Group& group) {
+  jobs::Constraint& constraint = *group.add_constraints();
   constraint.set_left(std::string(left));
   constraint.set_operand(std::string(operand));
   constraint.set_right(right);
@@ -58,7 +59,7 @@ bool Placer::IsGlobal(const Value& service, bool global) const {
          (global && given.placement.empty() && !given.replicas.has_value());
 }
 
-bool Placer::Place(const Value& service, bool global, Group& group) {
+bool Placer::Place(const Value& service, bool global, jobs::Group& group) {
   const Override given = overlay_.Of(service.name);
   if (IsGlobal(service, global)) {
     global_ = &service;
@@ -67,21 +68,21 @@ bool Placer::Place(const Value& service, bool global, Group& group) {
   }
   counted_ = &service;
   PlaceReplicas(document_, given, group);
-  const std::string* rebalance = FindValue(group.meta(), "rebalance");
+  const std::string* rebalance = jobs::FindValue(group.meta(), "rebalance");
   group.set_rebalance(rebalance != nullptr &&
                       absl::EqualsIgnoreCase(*rebalance, "true"));
   return false;
 }
 
-JobType Placer::Finish() const {
-  if (global_ == nullptr) return JOB_TYPE_SERVICE;
+jobs::JobType Placer::Finish() const {
+  if (global_ == nullptr) return jobs::JOB_TYPE_SERVICE;
   if (counted_ != nullptr) {
     document_.Refuse(global_->line, "service ", Quoted(global_->name),
                      " is global and ", Quoted(counted_->name),
                      " is not: global services need a deployment of their own, "
                      "or network: mesh");
   }
-  return JOB_TYPE_SYSTEM;
+  return jobs::JOB_TYPE_SYSTEM;
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -9,12 +9,12 @@
 #include "jaco/compose/overlay.h"
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 inline constexpr absl::string_view kNodeName = "${node.unique.name}";
 
 void AddConstraint(absl::string_view left, absl::string_view operand,
-                   const std::string& right, Group& group);
+                   const std::string& right, jobs::Group& group);
 
 class Placer {
  public:
@@ -24,9 +24,9 @@ class Placer {
 
   // Sets the group's count and placement rules. `global` is the compose file's
   // mode. Returns true if the service runs on every node.
-  bool Place(const Value& service, bool global, Group& group);
+  bool Place(const Value& service, bool global, jobs::Group& group);
   // Returns the job's type. Refuses a mix of global and other services.
-  JobType Finish() const;
+  jobs::JobType Finish() const;
   // Returns what Place would return.
   bool IsGlobal(const Value& service, bool global) const;
 
@@ -38,6 +38,6 @@ class Placer {
   const Value* counted_ = nullptr;
 };
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_PLACEMENT_H_

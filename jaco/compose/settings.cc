@@ -14,7 +14,7 @@
 #include "absl/types/span.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr uint64_t kMebibyte = 1 << 20;
@@ -51,21 +51,21 @@ void AddPairs(const Document& document, const Value* given,
   }
 }
 
-void CopyPairs(const Environment& from, Pairs* to) {
+void CopyPairs(const Environment& from, jobs::Pairs* to) {
   for (const auto& [key, value] : from) {
-    Pair& pair = *to->Add();
+    jobs::Pair& pair = *to->Add();
     pair.set_key(key);
     pair.set_value(value);
   }
 }
 
-void FillEnvironment(const Document& document, Keys& keys, Task& task) {
+void FillEnvironment(const Document& document, Keys& keys, jobs::Task& task) {
   Environment environment;
   AddPairs(document, keys["environment"], environment);
   CopyPairs(environment, task.mutable_env());
 }
 
-bool FillTest(const Document& document, const Value& test, Check& check) {
+bool FillTest(const Document& document, const Value& test, jobs::Check& check) {
   const absl::Span<const Value> words = test.items;
   const std::string kind = words.empty() ? "" : words[0].text;
   if (kind == "CMD" && words.size() >= 2) {
@@ -92,7 +92,7 @@ std::string SignalOf(const Document& document, const Value* given,
   if (given == nullptr) return std::string(otherwise);
   std::string signal = absl::AsciiStrToUpper(document.Text(given));
   if (!absl::StartsWith(signal, "SIG")) signal.insert(0, "SIG");
-  if (!IsSignal(signal))
+  if (!jobs::IsSignal(signal))
     document.Misfit(*given, "a signal name such as SIGTERM", given->text);
   return signal;
 }
@@ -118,7 +118,7 @@ uint32_t MegabytesOf(const Document& document, const Value* value) {
 
 uint32_t MilliCpusOf(const Document& document, const Value* value) {
   const std::string text = document.Text(value);
-  if (value == nullptr || file::PlainNumber(text) == "0") return 0;
+  if (value == nullptr || hcl::PlainNumber(text) == "0") return 0;
   const auto amount = static_cast<uint32_t>(AmountOf(text, 1'000, INT32_MAX));
   if (amount == 0)
     document.Misfit(*value, "a number of CPUs such as 0.5", text);
@@ -140,4 +140,4 @@ std::string DiscoveryName(absl::string_view service) {
   return absl::StrReplaceAll(service, {{"_", "-"}, {".", "-"}});
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -13,7 +13,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 inline constexpr int64_t kSecond = Seconds(1).nanoseconds();
 
@@ -26,11 +26,11 @@ inline const Value* Either(const Value* one, const Value* other) {
 Words WordsOf(const Document& document, const Value* value);
 // Adds the members of a map, and warns about those without a value.
 void AddPairs(const Document& document, const Value* given, Environment& pairs);
-void CopyPairs(const Environment& from, Pairs* to);
-void FillEnvironment(const Document& document, Keys& keys, Task& task);
+void CopyPairs(const Environment& from, jobs::Pairs* to);
+void FillEnvironment(const Document& document, Keys& keys, jobs::Task& task);
 // Fills in the check's command. Returns false if the test is disabled or
 // invalid.
-bool FillTest(const Document& document, const Value& test, Check& check);
+bool FillTest(const Document& document, const Value& test, jobs::Check& check);
 // Returns a name such as SIGTERM.
 std::string SignalOf(const Document& document, const Value* given,
                      absl::string_view otherwise);
@@ -46,6 +46,6 @@ uint32_t FileModeOf(const Document& document, const Value* value,
 // Returns the name of a compose service in service discovery.
 std::string DiscoveryName(absl::string_view service);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_SETTINGS_H_

@@ -19,17 +19,19 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/validate.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns a job with one group, one task and all defaults.
-Job UsualJob() { return ReadJobFile("", "task: {t: {driver: exec}}")->job; }
+jobs::Job UsualJob() {
+  return jobs::ReadJobFile("", "task: {t: {driver: exec}}")->job;
+}
 
 // Rewrites ${service.NAME} to refer to this job's own service, if the job has a
 // service with that name.
-void KeepServicesApart(Job& job) {
+void KeepServicesApart(jobs::Job& job) {
   std::map<std::string, std::string> tagged;
-  for (const Group& group : job.groups()) {
+  for (const jobs::Group& group : job.groups()) {
     const std::string& found_by = group.services(0).name();
     for (const std::string& name : {group.name(), found_by}) {
       for (const char* end : {"}", "|any}", "|passing}"}) {
@@ -42,16 +44,16 @@ void KeepServicesApart(Job& job) {
     if (absl::StrContains(*text, "${service."))
       absl::StrReplaceAll(tagged, text);
   };
-  for (Group& group : *job.mutable_groups()) {
-    Task& task = *group.mutable_tasks(0);
+  for (jobs::Group& group : *job.mutable_groups()) {
+    jobs::Task& task = *group.mutable_tasks(0);
     tag(task.mutable_command());
     for (std::string& word : *task.mutable_args()) tag(&word);
     if (task.has_container()) {
       for (std::string& word : *task.mutable_container()->mutable_entrypoint())
         tag(&word);
     }
-    for (Pair& pair : *task.mutable_env()) tag(pair.mutable_value());
-    for (Check& check : *group.mutable_services(0)->mutable_checks()) {
+    for (jobs::Pair& pair : *task.mutable_env()) tag(pair.mutable_value());
+    for (jobs::Check& check : *group.mutable_services(0)->mutable_checks()) {
       for (std::string& word : *check.mutable_args()) tag(&word);
     }
   }
@@ -60,10 +62,10 @@ void KeepServicesApart(Job& job) {
 bool HasValidServices(const Document& document, const Project& project) {
   const Value* given = Find(project.root, "services");
   if (given == nullptr || given->items.empty() ||
-      given->items.size() > kGroupsMax) {
+      given->items.size() > jobs::kGroupsMax) {
     document.Refuse(
         given == nullptr ? project.root.line : given->line,
-        "a compose file needs the key services, with 1 to ", kGroupsMax,
+        "a compose file needs the key services, with 1 to ", jobs::kGroupsMax,
         " named services",
         project.inactive.empty() ? "" : "; use --profile to enable some");
     return false;
@@ -88,9 +90,9 @@ void RefuseStrayNames(const Document& document, const Project& project,
         absl::c_linear_search(names, name))
       return;
     document.Refuse(line, "the compose file has no service ", Quoted(name),
-                    overlay.services.size() > kGroupsMax
+                    overlay.services.size() > jobs::kGroupsMax
                         ? ""
-                        : file::DidYouMean(name, names));
+                        : hcl::DidYouMean(name, names));
   };
   for (const auto& [name, given] : overlay.services) require(given.line, name);
   for (const Route& route : overlay.routes) require(route.line, route.service);
@@ -127,12 +129,12 @@ ComposedJob JobOf(const Document& document, const Project& project,
   if (!HasValidServices(document, project)) return {};
   RefuseStrayNames(document, project, overlay);
   ComposedJob composed{.job = UsualJob()};
-  Job& job = composed.job;
-  const Group usual = job.groups(0);
+  jobs::Job& job = composed.job;
+  const jobs::Group usual = job.groups(0);
   job.clear_groups();
   job.set_id(name);
   job.set_name(name);
-  SetValue(kComposeMeta, "true", job.mutable_meta());
+  jobs::SetValue(jobs::kComposeMeta, "true", job.mutable_meta());
   if (overlay.form.value_or(files.form) == ComposeForm::kHost) {
     AddHostGroups(document, project.root, overlay, usual, job);
   } else {
@@ -141,9 +143,9 @@ ComposedJob JobOf(const Document& document, const Project& project,
   }
   if (!document.reading().ok()) return {};
   KeepServicesApart(job);
-  for (const std::string& problem : ValidationErrorsOf(job))
+  for (const std::string& problem : jobs::ValidationErrorsOf(job))
     RefuseInvalid(document, project.root, problem);
   return composed;
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -7,7 +7,7 @@
 
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
 // YAML has no blocks, so Value::label holds a value's merge tag.
 inline constexpr char kResetTag[] = "!reset";
@@ -17,6 +17,6 @@ inline constexpr char kOverrideTag[] = "!override";
 // merge tags. Returns the documents that are not empty.
 std::vector<Value> ReadComposeYaml(Source& source);
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_COMPOSE_YAML_H_

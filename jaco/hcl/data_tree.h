@@ -9,7 +9,7 @@ namespace boost::json {
 class value;  // NOLINT(readability-identifier-naming): Boost's name
 }  // namespace boost::json
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
 Value ReadJson(Source& source);
 // Converts parsed JSON. The values have no line numbers, and `source` is only
@@ -22,6 +22,6 @@ Value ReadYaml(Source& source);
 // Like the above, but `resolve` decides the kind of each unquoted scalar.
 Value ReadYamlWith(Source& source, void (*resolve)(Value&));
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_DATA_TREE_H_

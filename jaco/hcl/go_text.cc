@@ -10,7 +10,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/unicode.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
 absl::string_view TakeCodePoint(absl::string_view* text) {
   const absl::string_view before = *text;
@@ -93,4 +93,4 @@ absl::string_view TakeReplacement(
   return group(name);
 }
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl

@@ -10,7 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
 // Removes and returns the first code point, if any, or one byte of invalid
 // UTF-8.
@@ -36,6 +36,6 @@ absl::string_view TakeReplacement(
     absl::string_view* text,
     absl::FunctionRef<absl::string_view(absl::string_view)> group);
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_GO_TEXT_H_

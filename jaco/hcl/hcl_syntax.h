@@ -9,7 +9,7 @@
 
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
 struct Syntax {
   enum Kind {
@@ -62,6 +62,6 @@ Syntax ParseHcl1Body(Source& source);
 // Parses the whole source as a single value.
 Syntax ParseHclValue(Source& source);
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_HCL_SYNTAX_H_

@@ -10,7 +10,7 @@
 #include "jaco/hcl/hcl_syntax.h"
 #include "jaco/hcl/hcl_types.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 namespace {
 
 using hcl::Definition;
@@ -66,9 +66,9 @@ class HclFile {
 
   void Validate(const Validation& rule, Evaluator& evaluator) {
     constexpr size_t kMessageBytesMax = 1024;
-    if (hcl::IsTrue(source_, evaluator.Of(*rule.condition))) return;
+    if (IsTrue(source_, evaluator.Of(*rule.condition))) return;
     const Value message =
-        hcl::As(source_, Value::kText, evaluator.Of(*rule.message));
+        As(source_, Value::kText, evaluator.Of(*rule.message));
     source_.Fail(rule.condition->line, "variable ", Quoted(rule.variable),
                  " is invalid: ", Escaped(message.text, kMessageBytesMax));
   }
@@ -206,7 +206,7 @@ class HclFile {
   static void KeepKind(Value::Kind kind, Value& value) {
     if (value.kind != Value::kText) return;
     Value converted = value;
-    if (hcl::Coerce(kind, converted) && converted.text == value.text) {
+    if (Coerce(kind, converted) && converted.text == value.text) {
       value.kind = kind;
     }
   }
@@ -238,4 +238,4 @@ Value ReadHclVariables(Source& source) {
   return Evaluator(source).Of(body);
 }
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl

@@ -10,7 +10,7 @@
 #include "jaco/hcl/local_files.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
 // Values for variables. Later members take precedence.
 struct HclInputs {
@@ -23,7 +23,7 @@ struct HclInputs {
   std::vector<File> files;
   const std::map<std::string, std::string>& flags;
   // If null, file() and its relatives are refused.
-  const hcl::LocalFiles* local_files = nullptr;
+  const LocalFiles* local_files = nullptr;
 };
 
 // Returns the file's single `job` block. References to anything other than
@@ -36,6 +36,6 @@ Value ReadHcl(Source& source);
 // Returns the attributes of a variable file as an object.
 Value ReadHclVariables(Source& source);
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_HCL_TREE_H_

@@ -11,7 +11,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 namespace {
 
 using ::testing::HasSubstr;
@@ -151,4 +151,4 @@ TEST(HclTreeTest, TryDoesNotHideLimits) {
 }
 
 }  // namespace
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl

@@ -8,7 +8,7 @@
 
 #include "jaco/hcl/eval/values.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 namespace {
 
 std::string Misfit(const Syntax& type, const Value& value) {
@@ -19,7 +19,7 @@ std::string ConvertScalar(const Syntax& type, Value& value) {
   const Value::Kind kind = type.text == "number" ? Value::kNumber
                            : type.text == "bool" ? Value::kBool
                                                  : Value::kText;
-  return hcl::Coerce(kind, value) ? "" : Misfit(type, value);
+  return Coerce(kind, value) ? "" : Misfit(type, value);
 }
 
 std::string ConvertTuple(const Syntax& types, Value& value) {
@@ -116,4 +116,4 @@ std::string ConvertTo(const Syntax& type, Value& value) {
   return "";
 }
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl

@@ -8,7 +8,7 @@
 #include "jaco/hcl/hcl_syntax.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
 // Records an error in `source` unless `type` is a supported type.
 void CheckType(Source& source, const Syntax& type);
@@ -17,6 +17,6 @@ void CheckType(Source& source, const Syntax& type);
 // empty string on success, or an error such as `"x" is not a valid number`.
 std::string ConvertTo(const Syntax& type, Value& value);
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_HCL_TYPES_H_

@@ -12,7 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "jaco/hcl/data_tree.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 namespace {
 
 // Returns the line number of each key in valid JSON, in order, and reports
@@ -135,4 +135,4 @@ Value TreeOfJson(Source& source, const boost::json::value& json) {
   return JsonWalk(source, {}).Of(json, 0, 0);
 }
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 // Only the CLI implements this interface. Relative paths start at the working
 // directory.
@@ -38,6 +38,6 @@ class LocalFiles {
   virtual std::string RandomUuid() const = 0;
 };
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_LOCAL_FILES_H_

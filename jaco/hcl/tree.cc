@@ -12,7 +12,7 @@
 #include "jaco/base/error.h"
 #include "jaco/base/unicode.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 namespace {
 
 constexpr size_t kQuotedBytesMax = 80;
@@ -251,4 +251,4 @@ std::string DidYouMean(absl::string_view word,
   return absl::StrCat("; did you mean ", Quoted(*meant), "?");
 }
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl

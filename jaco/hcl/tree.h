@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
 inline constexpr int kDepthMax = 32;
 // The maximum size of a file after expanding variables, locals and aliases.
@@ -128,6 +128,6 @@ std::optional<std::string> PlainNumber(absl::string_view text);
 std::string DidYouMean(absl::string_view word,
                        const std::vector<std::string>& known);
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_TREE_H_

@@ -17,7 +17,7 @@
 #include "jaco/hcl/compose_yaml.h"
 #include "jaco/hcl/data_tree.h"
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 namespace {
 
 // Builds values from parser events, because yaml-cpp's node API would hide
@@ -240,4 +240,4 @@ std::vector<Value> ReadComposeYaml(Source& source) {
   return ReadYamlDocuments(source, nullptr, /*compose=*/true);
 }
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl

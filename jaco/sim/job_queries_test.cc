@@ -15,12 +15,12 @@ namespace {
 
 class JobQueriesTest : public ::testing::Test {
  protected:
-  using Kind = server::JobTopic::Kind;
+  using Kind = jobs::JobTopic::Kind;
 
   // Starts a query that waits for the next change of the topic.
   void Block(Kind kind, std::string id) {
-    const server::JobTopic topic{kind, std::move(id)};
-    auto& service = site_.Leader().Get<server::Jobs>();
+    const jobs::JobTopic topic{kind, std::move(id)};
+    auto& service = site_.Leader().Get<jobs::Jobs>();
     service.Await(
         topic, 0, Duration(), /*stale=*/true,
         [this, &service, topic](const absl::StatusOr<uint64_t>& index) {
@@ -53,8 +53,8 @@ TEST(JobQueriesRestartTest, TheIndexStillCoversGarbageCollection) {
   Site site({.snapshot_entries = 1, .hosts = 2});
   const auto index_of_job = [&site] {
     uint64_t result = 0;
-    site.world.node(1).server()->Get<server::Jobs>().Await(
-        {server::JobTopic::Kind::kJob, "web"}, 0, Duration(), /*stale=*/true,
+    site.world.node(1).server()->Get<jobs::Jobs>().Await(
+        {jobs::JobTopic::Kind::kJob, "web"}, 0, Duration(), /*stale=*/true,
         [&](const absl::StatusOr<uint64_t>& index) { result = *index; });
     site.Run(Milliseconds(10));
     return result;

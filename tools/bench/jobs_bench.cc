@@ -90,9 +90,8 @@ struct Machine {
 // allocations and switches to the next server when a poll fails.
 class LightAgent {
  public:
-  LightAgent(sim::EventQueue& queue,
-             std::array<server::Jobs*, kServers> servers, uint64_t number,
-             uint64_t tasks)
+  LightAgent(sim::EventQueue& queue, std::array<jobs::Jobs*, kServers> servers,
+             uint64_t number, uint64_t tasks)
       : queue_(queue), servers_(servers), turn_(number - 1) {
     call_.set_host_id(UuidOf(Mix64(number), number));
     call_.set_secret(call_.host_id());
@@ -110,7 +109,7 @@ class LightAgent {
   void Stop() { stopped_ = true; }
 
  private:
-  server::Jobs& Server() { return *servers_[turn_ % kServers]; }
+  jobs::Jobs& Server() { return *servers_[turn_ % kServers]; }
 
   void PollAfter(Duration pause) {
     queue_.Schedule(queue_.now() + pause, sim::kWorldOwner, {}, [this] {
@@ -165,7 +164,7 @@ class LightAgent {
   }
 
   sim::EventQueue& queue_;
-  const std::array<server::Jobs*, kServers> servers_;
+  const std::array<jobs::Jobs*, kServers> servers_;
   uint64_t turn_;
   bool stopped_ = false;
   jobs::AgentCall call_;
@@ -300,8 +299,8 @@ class Trial {
     return tables.deployments().size() - tables.index().running.size();
   }
 
-  server::Jobs& JobsAt(size_t server) {
-    return machines_[server]->server->Get<server::Jobs>();
+  jobs::Jobs& JobsAt(size_t server) {
+    return machines_[server]->server->Get<jobs::Jobs>();
   }
 
   uint64_t Least(uint64_t (*count)(const jobs::JobTables&)) {

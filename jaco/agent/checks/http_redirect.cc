@@ -12,7 +12,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/host_port.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Removes and returns the text before the first of `delimiters`.
@@ -117,4 +117,4 @@ std::optional<Probe> FollowRedirect(Probe probe, const HttpRedirect& redirect) {
   return probe;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

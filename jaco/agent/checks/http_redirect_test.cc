@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "jaco/agent/checks/http_verdict.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 class HttpRedirectTest : public testing::Test {
@@ -95,4 +95,4 @@ TEST_F(HttpRedirectTest, TheStatusDecidesMethodAndBody) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Removes and returns the first line, or returns nullopt if it is incomplete.
@@ -85,4 +85,4 @@ std::optional<HttpVerdict> HttpVerdictOf(absl::string_view answer) {
   return std::nullopt;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

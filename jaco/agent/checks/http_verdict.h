@@ -7,7 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/env/processes.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct HttpRedirect {
   std::string location;
@@ -26,6 +26,6 @@ struct HttpVerdict {
 // servers pass as they do with curl.
 std::optional<HttpVerdict> HttpVerdictOf(absl::string_view answer);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CHECKS_HTTP_VERDICT_H_

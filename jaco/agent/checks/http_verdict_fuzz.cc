@@ -10,12 +10,12 @@
 
 namespace {
 
-void CheckRedirect(const jaco::env::HttpRedirect& redirect) {
-  const jaco::env::Probe probe = {.address = "192.0.2.1",
-                                  .port = 81,
-                                  .path = "/a/b?q",
-                                  .headers = {{"Host", "web"}}};
-  const auto next = jaco::env::FollowRedirect(probe, redirect);
+void CheckRedirect(const jaco::agent::HttpRedirect& redirect) {
+  const jaco::agent::Probe probe = {.address = "192.0.2.1",
+                                    .port = 81,
+                                    .path = "/a/b?q",
+                                    .headers = {{"Host", "web"}}};
+  const auto next = jaco::agent::FollowRedirect(probe, redirect);
   if (!next) return;
   JACO_CHECK(next->address == probe.address && next->port == probe.port);
   JACO_CHECK(next->path.starts_with('/'));
@@ -27,8 +27,8 @@ void CheckRedirect(const jaco::env::HttpRedirect& redirect) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const absl::string_view text(reinterpret_cast<const char*>(data), size);
-  const auto whole = jaco::env::HttpVerdictOf(text);
-  if (const auto early = jaco::env::HttpVerdictOf(text.substr(0, size / 2))) {
+  const auto whole = jaco::agent::HttpVerdictOf(text);
+  if (const auto early = jaco::agent::HttpVerdictOf(text.substr(0, size / 2))) {
     JACO_CHECK(whole && whole->result.passed == early->result.passed);
     JACO_CHECK(whole->redirect == early->redirect);
   }

@@ -25,7 +25,7 @@
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kOutputBytesMax = 512;
@@ -79,7 +79,7 @@ std::optional<std::string> RequestOf(const Probe& probe) {
 }
 
 // Starts a non-blocking connect. Sets errno on failure.
-Descriptor Dial(const std::string& address, uint16_t port) {
+env::Descriptor Dial(const std::string& address, uint16_t port) {
   const addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
                           .ai_socktype = SOCK_STREAM};
   addrinfo* found = nullptr;
@@ -90,7 +90,7 @@ Descriptor Dial(const std::string& address, uint16_t port) {
   }
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found,
                                                              freeaddrinfo);
-  Descriptor connection(
+  env::Descriptor connection(
       socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!connection.ok() ||
       (connect(connection.get(), found->ai_addr, found->ai_addrlen) != 0 &&
@@ -109,7 +109,7 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
       : all_(*all),
         number_(number),
         probe_(std::move(probe)),
-        started_(PosixClock().Now() - elapsed),
+        started_(env::PosixClock().Now() - elapsed),
         done_(std::move(done)),
         socket_(all_.loop_->io_context()),
         timer_(all_.loop_->After(probe_.timeout - elapsed, [this] {
@@ -129,18 +129,18 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
     DialNext(0);
   }
 
-  Descriptor OrderScript() {
+  env::Descriptor OrderScript() {
     const std::string launch_spec =
         EncodeLaunchSpec({.spec = {.command = probe_.command,
                                    .args = probe_.args,
                                    .lease = started_ + probe_.timeout}});
     int ends[2] = {-1, -1};
     socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends);
-    Descriptor own(ends[0]), theirs(ends[1]);
+    env::Descriptor own(ends[0]), theirs(ends[1]);
     if (!own.ok() ||
         send(own.get(), launch_spec.data(), launch_spec.size(), 0) < 0) {
       FailSoon(absl::StrCat("cannot send the script to the supervisor: ",
-                            ErrnoText(errno)));
+                            env::ErrnoText(errno)));
       return {};
     }
     Take(std::move(own), Socket::wait_read, &PendingProbe::HearScript);
@@ -177,7 +177,7 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
   // Connects to the next address, or fails with `error` if none is left.
   void DialNext(int error) {
     while (!addresses_.empty()) {
-      Descriptor connection = Dial(addresses_.front(), probe_.port);
+      env::Descriptor connection = Dial(addresses_.front(), probe_.port);
       error = errno;
       addresses_.pop_front();
       if (!connection.ok()) continue;
@@ -188,7 +188,7 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
     FailSoon(NoConnection(error));
   }
 
-  void Take(Descriptor file, Socket::wait_type event, Step step) {
+  void Take(env::Descriptor file, Socket::wait_type event, Step step) {
     boost::system::error_code error;
     socket_.assign(file.get(), error);
     if (error) return FailSoon(error.message());
@@ -204,7 +204,8 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
   }
 
   std::string NoConnection(int error) const {
-    return absl::StrCat("cannot connect to ", peer_, ": ", ErrnoText(error));
+    return absl::StrCat("cannot connect to ", peer_, ": ",
+                        env::ErrnoText(error));
   }
 
   void OnConnected() {
@@ -237,8 +238,8 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
 
   void Receive() {
     errno = 0;
-    const std::string bytes =
-        ReadRest(socket_.native_handle(), kAnswerBytesMax - received_bytes_);
+    const std::string bytes = env::ReadRest(socket_.native_handle(),
+                                            kAnswerBytesMax - received_bytes_);
     const bool goes_on = errno == EAGAIN;
     received_bytes_ += bytes.size();
     if (done_) Process(bytes);
@@ -294,7 +295,7 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
   void ContinueWith(const Probe& probe) {
     shutdown(socket_.native_handle(), SHUT_WR);
     const Duration elapsed =
-        std::min(PosixClock().Now() - started_, probe.timeout);
+        std::min(env::PosixClock().Now() - started_, probe.timeout);
     PendingProbe& next =
         all_.Add(probe, elapsed, std::exchange(done_, nullptr));
     next.requests_ = requests_ + 1;
@@ -339,7 +340,7 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
   int requests_ = 1;       // Includes the requests that were redirected.
   Done done_;
   Socket socket_;
-  TimerId timer_;
+  env::TimerId timer_;
   std::string peer_;
   std::optional<Resolver> resolver_;
   std::deque<std::string> addresses_;  // Those that have not been tried.
@@ -350,14 +351,14 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
   size_t received_bytes_ = 0;
 };
 
-Probes::Probes(PosixEventLoop* loop) : loop_(loop) {}
+Probes::Probes(env::PosixEventLoop* loop) : loop_(loop) {}
 Probes::~Probes() = default;
 
 void Probes::Connect(const Probe& probe, Done done) {
   Add(probe, Duration(), std::move(done)).Connect();
 }
 
-Descriptor Probes::OrderScript(const Probe& probe, Done done) {
+env::Descriptor Probes::OrderScript(const Probe& probe, Done done) {
   return Add(probe, Duration(), std::move(done)).OrderScript();
 }
 
@@ -369,4 +370,4 @@ Probes::PendingProbe& Probes::Add(const Probe& probe, Duration elapsed,
   return *pending;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/host_port.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The limit is low because compressed headers grow a thousandfold at worst.
@@ -70,4 +70,4 @@ std::optional<ProbeResult> GrpcHealthCall::Feed(absl::string_view bytes) {
 
 std::string GrpcHealthCall::TakeOutput() { return std::exchange(output_, ""); }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

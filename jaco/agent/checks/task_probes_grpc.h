@@ -9,7 +9,7 @@
 #include "jaco/agent/env/processes.h"
 #include "jaco/net/grpc/grpc_client_session.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // One call of the standard gRPC health service, without any I/O.
 class GrpcHealthCall {
@@ -29,6 +29,6 @@ class GrpcHealthCall {
   std::string output_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CHECKS_TASK_PROBES_GRPC_H_

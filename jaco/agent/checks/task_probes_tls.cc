@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/ip_address.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr unsigned char kHttp2Protocol[] = {2, 'h', '2'};
@@ -87,4 +87,4 @@ absl::Status ProbeTls::LastError() const {
       absl::NullSafeStringView(ERR_reason_error_string(error)));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -12,7 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/env/processes.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 class ProbeTls {
  public:
@@ -37,6 +37,6 @@ class ProbeTls {
   std::string unsent_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CHECKS_TASK_PROBES_TLS_H_

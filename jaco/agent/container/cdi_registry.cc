@@ -16,7 +16,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kCdiSpecBytesMax = 1 << 20;
@@ -88,7 +88,7 @@ CdiRegistry::CdiRegistry(const std::vector<std::string>& directories) {
 }
 
 void CdiRegistry::Read(const std::string& path) {
-  const auto text = ReadAt(AT_FDCWD, RealPath(path), kCdiSpecBytesMax + 1);
+  const auto text = env::ReadAt(AT_FDCWD, RealPath(path), kCdiSpecBytesMax + 1);
   if (!text || text->size() > kCdiSpecBytesMax) {
     errors_.push_back(path +
                       (text ? " is larger than 1 MiB" : " cannot be read"));
@@ -138,4 +138,4 @@ absl::StatusOr<CdiEdits> CdiRegistry::EditsFor(
   return edits;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

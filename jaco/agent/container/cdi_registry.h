@@ -11,7 +11,7 @@
 #include "jaco/agent/container/cdi_spec.h"
 #include "jaco/agent/container/host_devices.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns true for a name such as "nvidia.com/gpu=0", and false for a path.
 bool IsCdiName(absl::string_view device);
@@ -50,6 +50,6 @@ class CdiRegistry {
   std::vector<std::string> errors_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_CDI_REGISTRY_H_

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "jaco/agent/host/store_files.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using ::testing::ElementsAre;
@@ -70,4 +70,4 @@ TEST(CdiRegistryTest, NamesTheEditsThatItCannotApply) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

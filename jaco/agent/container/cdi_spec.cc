@@ -12,11 +12,11 @@
 #include "jaco/hcl/data_tree.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
-using jobs::file::Quoted;
-using jobs::file::Value;
+using hcl::Quoted;
+using hcl::Value;
 
 constexpr size_t kCdiNameBytesMax = 128;
 
@@ -29,7 +29,7 @@ bool IsCdiWord(absl::string_view word) {
 
 class CdiParser {
  public:
-  explicit CdiParser(jobs::file::Source& source) : source_(source) {}
+  explicit CdiParser(hcl::Source& source) : source_(source) {}
 
   CdiSpec Spec(const Value& root) {
     AllowKeys(root, "cdiVersion kind annotations devices containerEdits");
@@ -55,8 +55,7 @@ class CdiParser {
  private:
   void Expect(bool holds, const Value& value, absl::string_view what) {
     if (holds) return;
-    source_.Fail(value.line, "expected ", what, ", not ",
-                 jobs::file::Shown(value));
+    source_.Fail(value.line, "expected ", what, ", not ", hcl::Shown(value));
   }
 
   void Allow(const Value& place, absl::string_view what, absl::string_view word,
@@ -71,7 +70,7 @@ class CdiParser {
     Expect(object.kind == Value::kObject || object.kind == Value::kNull, object,
            "an object");
     for (const Value& one : object.items) {
-      if (!jobs::file::IsZero(one)) Allow(one, "key", one.name, keys);
+      if (!hcl::IsZero(one)) Allow(one, "key", one.name, keys);
     }
   }
 
@@ -186,7 +185,7 @@ class CdiParser {
     return edits;
   }
 
-  jobs::file::Source& source_;
+  hcl::Source& source_;
   const Value null_ = {};
 };
 
@@ -194,12 +193,12 @@ class CdiParser {
 
 absl::StatusOr<CdiSpec> ParseCdiSpec(absl::string_view path,
                                      absl::string_view text) {
-  jobs::file::Source source(path, text);
+  hcl::Source source(path, text);
   CdiSpec spec = CdiParser(source).Spec(absl::EndsWith(path, ".json")
-                                            ? jobs::file::ReadJson(source)
-                                            : jobs::file::ReadYaml(source));
+                                            ? hcl::ReadJson(source)
+                                            : hcl::ReadYaml(source));
   if (!source.ok()) return source.status();
   return spec;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -14,7 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/env/processes.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct CdiNode {
   TaskDevice paths;  // Empty permissions mean none.
@@ -56,6 +56,6 @@ struct CdiSpec {
 absl::StatusOr<CdiSpec> ParseCdiSpec(absl::string_view path,
                                      absl::string_view text);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_CDI_SPEC_H_

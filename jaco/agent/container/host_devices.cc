@@ -4,7 +4,7 @@
 #include "jaco/agent/host/host_view.h"
 #include "jaco/agent/host/store_files.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr int kDeviceDepthMax = 8;
@@ -45,4 +45,4 @@ absl::StatusOr<HostDevices> FindHostDevices(const DockerOptions& docker) {
   return found;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/agent/env/processes.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct HostDevice {
   struct stat info = {};
@@ -21,6 +21,6 @@ using HostDevices = std::map<std::string, HostDevice>;  // By container path.
 // below it. Returns kNotFound if a requested path has no device.
 absl::StatusOr<HostDevices> FindHostDevices(const DockerOptions& docker);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_HOST_DEVICES_H_

@@ -17,7 +17,7 @@
 #include "jaco/agent/images/image_root.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Returns 0 if the container has stopped.
@@ -33,17 +33,18 @@ int64_t MainProcessOf(const std::string& bundle) {
 
 // Opens a task's directory in /proc. The second query shows that the pid was
 // not reused in between.
-Descriptor OpenSibling(LaunchSpec launch_spec, const std::string& task) {
+env::Descriptor OpenSibling(LaunchSpec launch_spec, const std::string& task) {
   launch_spec.id.task = task;
   const std::string bundle = BundlePath(launch_spec);
   const int64_t pid = MainProcessOf(bundle);
-  Descriptor process = OpenDirectoryAt(AT_FDCWD, absl::StrCat("/proc/", pid));
+  env::Descriptor process =
+      env::OpenDirectoryAt(AT_FDCWD, absl::StrCat("/proc/", pid));
   if (MainProcessOf(bundle) != pid) return {};
   return process;
 }
 
-Descriptor OpenNamespaceAt(int directory, const char* path) {
-  return Descriptor(openat(directory, path, O_RDONLY | O_CLOEXEC));
+env::Descriptor OpenNamespaceAt(int directory, const char* path) {
+  return env::Descriptor(openat(directory, path, O_RDONLY | O_CLOEXEC));
 }
 
 absl::Status SiblingIsDown(const std::string& task) {
@@ -52,22 +53,23 @@ absl::Status SiblingIsDown(const std::string& task) {
 }
 
 // A mount can only be copied from within its namespace.
-absl::Status ShareMemory(const Descriptor& process, LaunchSpec& launch_spec) {
+absl::Status ShareMemory(const env::Descriptor& process,
+                         LaunchSpec& launch_spec) {
   absl::Status status = EnterMountNamespace();
   if (!status.ok()) return status;
-  const Descriptor own = OpenNamespaceAt(AT_FDCWD, "/proc/self/ns/mnt");
-  const Descriptor other = OpenNamespaceAt(process.get(), "ns/mnt");
+  const env::Descriptor own = OpenNamespaceAt(AT_FDCWD, "/proc/self/ns/mnt");
+  const env::Descriptor other = OpenNamespaceAt(process.get(), "ns/mnt");
   if (setns(other.get(), CLONE_NEWNS) != 0)
     return SiblingIsDown(launch_spec.spec.isolation->docker->ipc_task);
-  const Descriptor tree =
+  const env::Descriptor tree =
       NewBindMount(FindInRoot("/", "/dev/shm"), 0, /*follows_host=*/false);
   if (setns(own.get(), CLONE_NEWNS) != 0)
-    return ErrnoStatus("return to", "its mount namespace", errno);
+    return env::ErrnoStatus("return to", "its mount namespace", errno);
   const std::string path = BundlePath(launch_spec) + "/shm";
   mkdir(BundlePath(launch_spec).c_str(), 0700);
   mkdir(path.c_str(), 0700);
-  if (!AttachMount(tree, OpenDirectoryAt(AT_FDCWD, path)))
-    return ErrnoStatus("share", "/dev/shm", errno);
+  if (!AttachMount(tree, env::OpenDirectoryAt(AT_FDCWD, path)))
+    return env::ErrnoStatus("share", "/dev/shm", errno);
   auto& mounts = launch_spec.spec.isolation->mounts;
   mounts.insert(mounts.begin(),
                 TaskMount{TaskMount::Kind::kVolume, path, "/dev/shm"});
@@ -86,11 +88,11 @@ absl::Status JoinedNamespaces::Open(LaunchSpec& launch_spec) {
     docker->pid_namespace = SharedPathOf(pid_);
   }
   if (docker->ipc_task.empty()) return absl::OkStatus();
-  const Descriptor process = OpenSibling(launch_spec, docker->ipc_task);
+  const env::Descriptor process = OpenSibling(launch_spec, docker->ipc_task);
   ipc_ = OpenNamespaceAt(process.get(), "ns/ipc");
   if (!ipc_.ok()) return SiblingIsDown(docker->ipc_task);
   docker->ipc_namespace = SharedPathOf(ipc_);
   return ShareMemory(process, launch_spec);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -7,7 +7,7 @@
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 class JoinedNamespaces {
  public:
@@ -19,9 +19,9 @@ class JoinedNamespaces {
   absl::Status Open(LaunchSpec& launch_spec);
 
  private:
-  Descriptor pid_, ipc_;
+  env::Descriptor pid_, ipc_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_JOINED_NAMESPACES_H_

@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 template <typename T>
 boost::json::array ArrayOf(const std::vector<T>& items) {
@@ -23,6 +23,6 @@ inline boost::json::array WordsOf(absl::string_view text) {
   return ArrayOf<std::string>(absl::StrSplit(text, ' ', absl::SkipEmpty()));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_JSON_ARRAYS_H_

@@ -13,7 +13,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 struct ShareFlag {
@@ -71,7 +71,7 @@ absl::StatusOr<std::vector<std::string>> ResolvedOptions(
   return options;
 }
 
-absl::Status SetShareOption(const Descriptor& context,
+absl::Status SetShareOption(const env::Descriptor& context,
                             const std::string& option) {
   const std::string name = option.substr(0, option.find('='));
   const char* value = name == option ? nullptr : &option[name.size() + 1];
@@ -80,16 +80,18 @@ absl::Status SetShareOption(const Descriptor& context,
                name.c_str(), value, 0) == 0) {
     return absl::OkStatus();
   }
-  return ErrnoStatus("set the option", name, errno);
+  return env::ErrnoStatus("set the option", name, errno);
 }
 
 }  // namespace
 
-absl::StatusOr<Descriptor> NewShareMount(const TaskMount& share,
-                                         uint32_t attributes) {
-  const Descriptor context(fsopen(share.file_system.c_str(), FSOPEN_CLOEXEC));
+absl::StatusOr<env::Descriptor> NewShareMount(const TaskMount& share,
+                                              uint32_t attributes) {
+  const env::Descriptor context(
+      fsopen(share.file_system.c_str(), FSOPEN_CLOEXEC));
   if (!context.ok()) {
-    if (errno != ENODEV) return ErrnoStatus("use", share.file_system, errno);
+    if (errno != ENODEV)
+      return env::ErrnoStatus("use", share.file_system, errno);
     return absl::UnimplementedError("the node's kernel does not support " +
                                     share.file_system);
   }
@@ -108,11 +110,11 @@ absl::StatusOr<Descriptor> NewShareMount(const TaskMount& share,
   }
   if (!status.ok()) return status;
   if (fsconfig(context.get(), FSCONFIG_CMD_CREATE, nullptr, nullptr, 0) != 0) {
-    return ErrnoStatus("connect to", share.source, errno);
+    return env::ErrnoStatus("connect to", share.source, errno);
   }
-  Descriptor tree(fsmount(context.get(), FSMOUNT_CLOEXEC, attributes));
-  if (!tree.ok()) return ErrnoStatus("mount", share.source, errno);
+  env::Descriptor tree(fsmount(context.get(), FSMOUNT_CLOEXEC, attributes));
+  if (!tree.ok()) return env::ErrnoStatus("mount", share.source, errno);
   return tree;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

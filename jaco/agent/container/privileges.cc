@@ -10,7 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // In the order of the kernel's numbers.
@@ -200,4 +200,4 @@ absl::StatusOr<Privileges> PrivilegesOf(const ProcessSpec& spec, bool is_root,
   return PrivilegeChooser(spec, host).Choose(is_root);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

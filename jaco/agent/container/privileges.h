@@ -12,7 +12,7 @@
 #include "jaco/agent/env/processes.h"
 #include "jaco/agent/host/isolation_options.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct ResourceLimit {
   std::string name;  // For example, RLIMIT_NOFILE.
@@ -38,6 +38,6 @@ struct Privileges {
 absl::StatusOr<Privileges> PrivilegesOf(const ProcessSpec& spec, bool is_root,
                                         const IsolationOptions& host);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_PRIVILEGES_H_

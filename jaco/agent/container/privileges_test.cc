@@ -6,7 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 absl::StatusOr<Privileges> PrivilegesFor(const Isolation& isolation,
@@ -64,4 +64,4 @@ TEST(PrivilegesTest, AddedCapabilitiesWinOverDroppedOnes) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

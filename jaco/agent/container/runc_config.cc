@@ -20,7 +20,7 @@
 #include "jaco/agent/container/seccomp_profile.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 namespace json = boost::json;
@@ -48,14 +48,15 @@ bool HasCgroupsV2() {
 // Returns true if the kernel can limit swap. In cgroup v2 the control file
 // exists only in child cgroups, not in the root.
 bool CanLimitSwap() {
-  const Descriptor root = OpenDirectoryAt(AT_FDCWD, "/sys/fs/cgroup");
+  const env::Descriptor root = env::OpenDirectoryAt(AT_FDCWD, "/sys/fs/cgroup");
   const auto has = [&root](const std::string& file) {
     return faccessat(root.get(), file.c_str(), F_OK, 0) == 0;
   };
   return has("memory/memory.memsw.limit_in_bytes") || has("memory.swap.max") ||
-         std::ranges::any_of(NamesIn(root.get()), [&](const std::string& name) {
-           return has(name + "/memory.swap.max");
-         });
+         std::ranges::any_of(env::NamesIn(root.get()),
+                             [&](const std::string& name) {
+                               return has(name + "/memory.swap.max");
+                             });
 }
 
 // Adds the counters from which a container could infer what other tasks
@@ -385,4 +386,4 @@ std::string HookProcessOf(const std::string& config, const TaskHook& hook,
   return json::serialize(process);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

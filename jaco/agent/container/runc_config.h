@@ -15,7 +15,7 @@
 #include "jaco/agent/env/processes.h"
 #include "jaco/agent/images/image_text.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The settings that differ between task containers.
 struct Container {
@@ -45,6 +45,6 @@ std::string HookProcessOf(const std::string& config, const TaskHook& hook,
                           const std::optional<Account>& account,
                           const std::set<std::string>& capabilities);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_RUNC_CONFIG_H_

@@ -16,7 +16,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/agent/container/json_arrays.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The calls that are allowed with any arguments. runc skips the names that
@@ -243,4 +243,4 @@ boost::json::object SeccompProfile(const Privileges& privileges,
           {"syscalls", denies ? DenyListRules() : AllowListRules(privileges)}};
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -5,7 +5,7 @@
 
 #include "jaco/agent/container/privileges.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns the `linux.seccomp` object of runc's configuration. The allow list
 // has no call that Docker's default profile denies to a container with the same
@@ -14,6 +14,6 @@ namespace jaco::env {
 boost::json::object SeccompProfile(const Privileges& privileges,
                                    bool allows_x32);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_SECCOMP_PROFILE_H_

@@ -35,7 +35,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Neither Debian nor systemd allocates user IDs in this range.
@@ -232,7 +232,8 @@ class BundleMaker {
   // /.dockerenv to find out whether they run in a container.
   void AddDockerFiles() const {
     MakeInRoot(rootfs_, ".dockerenv", /*is_directory=*/false);
-    const Descriptor etc = MakeInRoot(rootfs_, "etc", /*is_directory=*/true);
+    const env::Descriptor etc =
+        MakeInRoot(rootfs_, "etc", /*is_directory=*/true);
     if (etc.ok()) std::ignore = symlinkat("/proc/mounts", etc.get(), "mtab");
   }
 
@@ -321,15 +322,16 @@ class BundleMaker {
   // its users, because many entrypoints switch from root to another user.
   absl::Status BindDirectories() {
     mounts_.push_back({.source = "../alloc", .target = "/alloc"});
-    const Descriptor home = OpenDirectoryAt(AT_FDCWD, HomeOf(launch_spec_));
+    const env::Descriptor home =
+        env::OpenDirectoryAt(AT_FDCWD, HomeOf(launch_spec_));
     for (const auto& [name, mode] : kOwnDirectories) {
       mkdirat(home.get(), name, 0700);
-      const Descriptor directory = OpenDirectoryAt(home.get(), name);
+      const env::Descriptor directory = env::OpenDirectoryAt(home.get(), name);
       if (!directory.ok() ||
           fchmod(directory.get(), docker_ ? 0777 : mode) != 0 ||
           fchown(directory.get(), container_.account.uid,
                  container_.account.gid) != 0) {
-        return ErrnoStatus("change the owner of the task's", name, errno);
+        return env::ErrnoStatus("change the owner of the task's", name, errno);
       }
       if (docker_ && absl::string_view(name) == "tmp") continue;
       mounts_.push_back({.source = name, .target = name});
@@ -354,8 +356,8 @@ class BundleMaker {
   // Leaves a VOLUME without files to the volume around it, so that its data
   // outlives the allocation. Returns false if it needs a volume of its own.
   bool KeepInOuterMount(const std::string& target) {
-    const Descriptor found = FindInRoot(rootfs_, target);
-    if (!IsInLastingMount(target) || !NamesIn(found.get()).empty())
+    const env::Descriptor found = FindInRoot(rootfs_, target);
+    if (!IsInLastingMount(target) || !env::NamesIn(found.get()).empty())
       return false;
     struct stat info = {};
     if (found.ok()) fstat(found.get(), &info);
@@ -384,7 +386,7 @@ class BundleMaker {
           absl::StrCat(bundle_, "/volumes/", Murmur3(target).low);
       status.Update(MakePrivateDirectory(bundle_ + "/volumes"));
       if (mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) {
-        status.Update(ErrnoStatus("create the volume for", target, errno));
+        status.Update(env::ErrnoStatus("create the volume for", target, errno));
       }
       mounts_.push_back({.kind = TaskMount::Kind::kVolume,
                          .source = path,
@@ -469,12 +471,12 @@ class BundleMaker {
   absl::Status WriteConfig(const std::string& path) const {
     const std::string link = bundle_ + "/config.json";
     unlink(link.c_str());
-    const Descriptor file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
-    if (file.ok() && WriteAll(file.get(), RuncConfigOf(container_)) &&
+    const env::Descriptor file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
+    if (file.ok() && env::WriteAll(file.get(), RuncConfigOf(container_)) &&
         symlink(path.c_str(), link.c_str()) == 0) {
       return absl::OkStatus();
     }
-    return ErrnoStatus("write", link, errno);
+    return env::ErrnoStatus("write", link, errno);
   }
 
   const LaunchSpec& launch_spec_;
@@ -523,4 +525,4 @@ std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,
   return command;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -22,7 +22,7 @@
 #include "jaco/agent/images/image_text.h"
 #include "jaco/agent/task/task_protocol.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 std::string BundlePath(const LaunchSpec& launch_spec);
 
@@ -42,6 +42,6 @@ absl::StatusOr<ImageConfig> MakeBundle(const LaunchSpec& launch_spec,
 std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,
                                        const ProcessSpec& spec);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_TASK_BUNDLE_H_

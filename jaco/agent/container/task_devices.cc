@@ -8,7 +8,7 @@
 #include "jaco/agent/container/task_mounts.h"
 #include "jaco/agent/host/host_tool.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 absl::Status ApplyCdiEdits(const CdiEdits& edits, Container& container,
@@ -64,4 +64,4 @@ absl::Status AddTaskDevices(Container& container,
   return edits.ok() ? ApplyCdiEdits(*edits, container, mounts) : edits.status();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

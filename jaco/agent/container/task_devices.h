@@ -7,7 +7,7 @@
 #include "jaco/agent/container/runc_config.h"
 #include "jaco/agent/env/processes.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Gives a Docker container its devices. A device with a CDI name also brings
 // the variables, groups, hooks and mounts of its spec. The container's account
@@ -15,6 +15,6 @@ namespace jaco::env {
 absl::Status AddTaskDevices(Container& container,
                             std::vector<TaskMount>& mounts);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_TASK_DEVICES_H_

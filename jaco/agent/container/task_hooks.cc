@@ -23,7 +23,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kHookFileBytesMax = 32 << 20;
@@ -46,10 +46,10 @@ absl::StatusOr<std::string> DescribeHook(const LaunchSpec& launch_spec,
     account->groups.push_back(account->gid);
   }
   const std::string path = BundlePath(launch_spec) + "/config.json";
-  const Descriptor config(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!config.ok()) return ErrnoStatus("open", path, errno);
-  return HookProcessOf(ReadRest(config.get(), kHookFileBytesMax), hook, account,
-                       privileges->capabilities);
+  const env::Descriptor config(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!config.ok()) return env::ErrnoStatus("open", path, errno);
+  return HookProcessOf(env::ReadRest(config.get(), kHookFileBytesMax), hook,
+                       account, privileges->capabilities);
 }
 
 // The description is a file in memory, because it has the environment. The
@@ -59,19 +59,19 @@ absl::Status RunHook(const LaunchSpec& launch_spec, pid_t task,
                      const TaskHook& hook, int out) {
   const auto text = DescribeHook(launch_spec, task, hook);
   if (!text.ok()) return text.status();
-  const Descriptor file(memfd_create("hook", MFD_CLOEXEC));
+  const env::Descriptor file(memfd_create("hook", MFD_CLOEXEC));
   int ends[2];
-  if (!WriteAll(file.get(), *text) || pipe2(ends, O_CLOEXEC) != 0)
-    return ErrnoStatus("make", "its input", errno);
+  if (!env::WriteAll(file.get(), *text) || pipe2(ends, O_CLOEXEC) != 0)
+    return env::ErrnoStatus("make", "its input", errno);
   close(ends[1]);
-  const Descriptor input(ends[0]);
+  const env::Descriptor input(ends[0]);
   const auto pid =
       RunDetached(BundlePath(launch_spec), "exec", {}, {input.get(), out, out},
                   {"--process", SharedPathOf(file)});
   if (!pid.ok()) return pid.status();
   int status = 0;
   if (waitpid(*pid, &status, 0) != *pid)
-    return ErrnoStatus("wait for", "its process", errno);
+    return env::ErrnoStatus("wait for", "its process", errno);
   if (status == 0) return absl::OkStatus();
   return absl::UnknownError(
       absl::StrCat("exit code ", WIFEXITED(status) ? WEXITSTATUS(status)
@@ -87,7 +87,7 @@ pid_t ForkHooks(const LaunchSpec& launch_spec, const TaskLaunch& launch,
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   if (getppid() != launch.supervisor) _exit(1);
-  KeepOnly({launch.err});
+  env::KeepOnly({launch.err});
   TakeBrand(launch.brand);
   umask(022);
   EnterMountNamespace().IgnoreError();
@@ -98,11 +98,11 @@ pid_t ForkHooks(const LaunchSpec& launch_spec, const TaskLaunch& launch,
     const absl::Status status =
         RunHook(launch_spec, task, hooks[i], launch.err);
     if (status.ok()) continue;
-    WriteAll(launch.err, absl::StrCat("jaco: hook ", i + 1,
-                                      " failed: ", status.message(), "\n"));
+    env::WriteAll(launch.err, absl::StrCat("jaco: hook ", i + 1, " failed: ",
+                                           status.message(), "\n"));
     _exit(1);
   }
   _exit(0);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

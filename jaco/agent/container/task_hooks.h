@@ -11,7 +11,7 @@
 #include "jaco/agent/task/task_launch.h"
 #include "jaco/agent/task/task_protocol.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Forks a process that runs `hooks` one after another in the container whose
 // main process is `task`. It exits with 1 after the first failure, and else
@@ -19,6 +19,6 @@ namespace jaco::env {
 pid_t ForkHooks(const LaunchSpec& launch_spec, const TaskLaunch& launch,
                 pid_t task, const std::vector<TaskHook>& hooks);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_TASK_HOOKS_H_

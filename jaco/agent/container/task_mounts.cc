@@ -19,7 +19,7 @@
 #include "jaco/agent/images/image_root.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using MountKind = TaskMount::Kind;
@@ -36,32 +36,33 @@ absl::Status MakeSystemDirectories(const std::string& rootfs) {
   for (const char* name : kSystemDirectories) {
     const std::string path = rootfs + name;
     if ((mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) ||
-        !OpenDirectoryAt(AT_FDCWD, path).ok()) {
-      return ErrnoStatus("create the task's", name, errno);
+        !env::OpenDirectoryAt(AT_FDCWD, path).ok()) {
+      return env::ErrnoStatus("create the task's", name, errno);
     }
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<Descriptor> OpenMountSource(const TaskDirectory& home,
-                                           const Account& user,
-                                           const TaskMount& mount) {
+absl::StatusOr<env::Descriptor> OpenMountSource(const TaskDirectory& home,
+                                                const Account& user,
+                                                const TaskMount& mount) {
   if (mount.kind == MountKind::kVolume) return OpenVolume(user, mount);
   if (mount.kind == MountKind::kOwnFile) {
     auto found = home.Find(mount.source, mount.creates_source);
     if (found.ok()) MarkAsMounted(*found);
     return found;
   }
-  Descriptor found = mount.creates_source
-                         ? MakeInRoot("/", mount.source, /*is_directory=*/true)
-                         : FindInRoot("/", mount.source);
-  if (!found.ok()) return ErrnoStatus("open", mount.source, errno);
+  env::Descriptor found =
+      mount.creates_source
+          ? MakeInRoot("/", mount.source, /*is_directory=*/true)
+          : FindInRoot("/", mount.source);
+  if (!found.ok()) return env::ErrnoStatus("open", mount.source, errno);
   return found;
 }
 
-absl::StatusOr<Descriptor> NewMountFor(const TaskDirectory& home,
-                                       const Account& user,
-                                       const TaskMount& mount) {
+absl::StatusOr<env::Descriptor> NewMountFor(const TaskDirectory& home,
+                                            const Account& user,
+                                            const TaskMount& mount) {
   uint32_t attributes = mount.read_only ? MOUNT_ATTR_RDONLY : 0;
   if (mount.kind != MountKind::kHostPath) {
     attributes |= MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
@@ -69,7 +70,7 @@ absl::StatusOr<Descriptor> NewMountFor(const TaskDirectory& home,
   if (mount.kind == MountKind::kFileSystem) {
     return NewShareMount(mount, attributes);
   }
-  Descriptor tree;
+  env::Descriptor tree;
   if (mount.kind == MountKind::kTmpfs) {
     std::vector<std::string> options = mount.options;
     if (std::erase(options, "exec") == 0) attributes |= MOUNT_ATTR_NOEXEC;
@@ -80,7 +81,7 @@ absl::StatusOr<Descriptor> NewMountFor(const TaskDirectory& home,
     tree = NewBindMount(*source, attributes,
                         absl::EndsWith(mount.propagation, "slave"));
   }
-  if (!tree.ok()) return absl::UnknownError(ErrnoText(errno));
+  if (!tree.ok()) return absl::UnknownError(env::ErrnoText(errno));
   return tree;
 }
 
@@ -90,12 +91,12 @@ absl::Status MakeMount(const std::string& rootfs, const TaskDirectory& home,
   if (!tree.ok()) return CannotMount(mount, tree.status().message());
   struct stat source = {}, point = {}, root = {};
   fstat(tree->get(), &source);
-  const Descriptor target =
+  const env::Descriptor target =
       MakeInRoot(rootfs, mount.target, S_ISDIR(source.st_mode));
   if (!target.ok() || fstat(target.get(), &point) != 0 ||
       stat(rootfs.c_str(), &root) != 0) {
-    return CannotMount(mount,
-                       "cannot create the mount point: " + ErrnoText(errno));
+    return CannotMount(
+        mount, "cannot create the mount point: " + env::ErrnoText(errno));
   }
   if (point.st_dev == root.st_dev && point.st_ino == root.st_ino) {
     return CannotMount(mount, "it is the root directory");
@@ -107,7 +108,7 @@ absl::Status MakeMount(const std::string& rootfs, const TaskDirectory& home,
                            : "it is a file, but the source is a directory");
   }
   if (AttachMount(*tree, target)) return absl::OkStatus();
-  return CannotMount(mount, ErrnoText(errno));
+  return CannotMount(mount, env::ErrnoText(errno));
 }
 
 // Completes and checks `mount`, and fills its volume.
@@ -177,4 +178,4 @@ absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
   return left;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -13,7 +13,7 @@
 #include "jaco/agent/images/image_text.h"
 #include "jaco/agent/task/task_inputs.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns `path` as an absolute path without "." and "..".
 std::string NormalTarget(const std::string& path);
@@ -27,6 +27,6 @@ absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
     const std::string& rootfs, const TaskDirectory& home, const Account& user,
     std::vector<TaskMount> mounts);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_TASK_MOUNTS_H_

@@ -16,7 +16,7 @@
 #include "jaco/agent/images/image_root.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Writes a layer to `directory` that gives all files of `layers` to root. The
@@ -131,7 +131,7 @@ absl::StatusOr<std::string> TaskRoot::OwnerLayer(const std::string& top) const {
     absl::Status status = WriteOwnerLayer(LayerDirectories(), scratch);
     if (status.ok()) status = store_.Seal({scratch});
     if (status.ok() && rename(scratch.c_str(), path.c_str()) != 0) {
-      status = ErrnoStatus("create", path, errno);
+      status = env::ErrnoStatus("create", path, errno);
     }
     return status;
   };
@@ -163,7 +163,7 @@ absl::Status TaskRoot::GiveTo(uint32_t owner) const {
     if (status.ok()) {
       return chown(rootfs_.c_str(), owner, owner) == 0
                  ? ReplaceContents(overlay_ + "/owner", absl::StrCat(owner))
-                 : ErrnoStatus("change the owner of", rootfs_, errno);
+                 : env::ErrnoStatus("change the owner of", rootfs_, errno);
     }
     // Overlays of ID-mapped layers need Linux 5.19 and user namespaces.
     if (absl::IsUnimplemented(status)) {
@@ -231,4 +231,4 @@ absl::Status TaskRoot::Explain(const absl::Status& status) const {
   return absl::UnavailableError(status.message());
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

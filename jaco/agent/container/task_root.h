@@ -25,7 +25,7 @@
 #include "jaco/agent/images/image_store.h"
 #include "jaco/agent/task/task_protocol.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // All methods block. kUnavailable means that a retry may succeed.
 class TaskRoot {
@@ -75,6 +75,6 @@ class TaskRoot {
   bool is_new_overlay_ = false;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_TASK_ROOT_H_

@@ -16,7 +16,7 @@
 #include "jaco/agent/images/image_root.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kReadyFiles[] = "/ready";
@@ -48,7 +48,7 @@ absl::Status StageVolumeFiles(const FillSource& from, const TaskMount& mount,
   }
   if (fchown(volume, info.st_uid, info.st_gid) != 0 ||
       fchmod(volume, info.st_mode & 07777) != 0) {
-    return ErrnoStatus("change the owner of", mount.source, errno);
+    return env::ErrnoStatus("change the owner of", mount.source, errno);
   }
   if (access(files.c_str(), F_OK) != 0) return absl::OkStatus();
   if (from.owner != nullptr) {
@@ -57,39 +57,39 @@ absl::Status StageVolumeFiles(const FillSource& from, const TaskMount& mount,
                  absl::StrCat("+", info.st_uid, ":+", info.st_gid), files});
     if (!given.ok()) return given.status();
   }
-  const Descriptor parent = OpenDirectoryAt(AT_FDCWD, stage);
+  const env::Descriptor parent = env::OpenDirectoryAt(AT_FDCWD, stage);
   if (syncfs(parent.get()) != 0 ||
       rename(files.c_str(), (stage + kReadyFiles).c_str()) != 0 ||
       fsync(parent.get()) != 0) {
-    return ErrnoStatus("sync", files, errno);
+    return env::ErrnoStatus("sync", files, errno);
   }
   return absl::OkStatus();
 }
 
 // Moves the files in `from` to `volume`, except those that it already has.
 absl::Status MoveIntoVolume(const std::string& from, int volume) {
-  const Descriptor files = OpenDirectoryAt(AT_FDCWD, from);
-  if (!files.ok()) return ErrnoStatus("open", from, errno);
-  for (const std::string& name : NamesIn(files.get())) {
+  const env::Descriptor files = env::OpenDirectoryAt(AT_FDCWD, from);
+  if (!files.ok()) return env::ErrnoStatus("open", from, errno);
+  for (const std::string& name : env::NamesIn(files.get())) {
     if (renameat2(files.get(), name.c_str(), volume, name.c_str(),
                   RENAME_NOREPLACE) != 0 &&
         errno != EEXIST) {
-      return ErrnoStatus("fill the volume with", name, errno);
+      return env::ErrnoStatus("fill the volume with", name, errno);
     }
   }
   return fsync(volume) == 0 ? absl::OkStatus()
-                            : ErrnoStatus("sync", "the volume", errno);
+                            : env::ErrnoStatus("sync", "the volume", errno);
 }
 
 // Fills an empty volume. The copy is made beside the volume,
 // where no task can interfere, so a failed copy leaves the volume empty. If
 // moving the copy is interrupted, the next call moves the rest.
 absl::Status FillIfEmpty(const FillSource& from, const TaskMount& mount) {
-  const Descriptor volume = OpenDirectoryAt(AT_FDCWD, mount.source);
+  const env::Descriptor volume = env::OpenDirectoryAt(AT_FDCWD, mount.source);
   std::string stage = mount.source;
   stage.insert(stage.rfind('/') + 1, ".fill-");
   const std::string ready = stage + kReadyFiles;
-  const auto is_empty = [&] { return NamesIn(volume.get()).empty(); };
+  const auto is_empty = [&] { return env::NamesIn(volume.get()).empty(); };
   const auto is_staged = [&] { return access(ready.c_str(), F_OK) == 0; };
   if (!volume.ok() || (!is_empty() && !is_staged())) return absl::OkStatus();
   const auto lock = LockDirectory(stage, LOCK_EX);
@@ -105,29 +105,30 @@ absl::Status FillIfEmpty(const FillSource& from, const TaskMount& mount) {
 }
 
 // Gives an empty directory of root's to `user`.
-absl::Status GiveIfUnused(const Descriptor& directory, const Account& user) {
+absl::Status GiveIfUnused(const env::Descriptor& directory,
+                          const Account& user) {
   struct stat info = {};
   if (fstat(directory.get(), &info) != 0 || !S_ISDIR(info.st_mode) ||
-      info.st_uid != 0 || !NamesIn(directory.get()).empty() ||
+      info.st_uid != 0 || !env::NamesIn(directory.get()).empty() ||
       fchownat(directory.get(), "", user.uid, user.gid, AT_EMPTY_PATH) == 0) {
     return absl::OkStatus();
   }
-  return ErrnoStatus("change the owner of", "the volume", errno);
+  return env::ErrnoStatus("change the owner of", "the volume", errno);
 }
 
-absl::StatusOr<Descriptor> EnterSubpath(const Descriptor& parent,
-                                        const std::string& name) {
+absl::StatusOr<env::Descriptor> EnterSubpath(const env::Descriptor& parent,
+                                             const std::string& name) {
   if (!IsPlainName(name)) {
     return absl::InvalidArgumentError("the subpath leads out of the volume");
   }
   if (mkdirat(parent.get(), name.c_str(), 0755) != 0 && errno != EEXIST) {
-    return ErrnoStatus("create", name, errno);
+    return env::ErrnoStatus("create", name, errno);
   }
-  Descriptor found(
+  env::Descriptor found(
       openat(parent.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
   struct stat info = {};
   if (!found.ok() || fstat(found.get(), &info) != 0) {
-    return ErrnoStatus("open", name, errno);
+    return env::ErrnoStatus("open", name, errno);
   }
   if (!S_ISLNK(info.st_mode)) return found;
   return absl::FailedPreconditionError(name + " in the volume is a link");
@@ -161,20 +162,20 @@ absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
   const auto seed = home.Find(mount.seed, /*creates=*/false);
   if (!seed.ok()) return seed.status();
   // Another task could replace a directory with a symlink during the copy.
-  const Descriptor view = NewBindMount(
+  const env::Descriptor view = NewBindMount(
       *seed, MOUNT_ATTR_RDONLY | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSYMFOLLOW,
       /*follows_host=*/false);
-  if (!view.ok()) return ErrnoStatus("mount", mount.seed, errno);
+  if (!view.ok()) return env::ErrnoStatus("mount", mount.seed, errno);
   const Account owner = SeedOwner(rootfs, user, mount.target);
   return FillIfEmpty(
       {SharedPathOf(view) + "/.", "/", mount.owned_by_user ? &owner : nullptr},
       mount);
 }
 
-absl::StatusOr<Descriptor> OpenVolume(const Account& user,
-                                      const TaskMount& mount) {
-  absl::StatusOr<Descriptor> found = FindInRoot("/", mount.source);
-  if (!found->ok()) return ErrnoStatus("open", mount.source, errno);
+absl::StatusOr<env::Descriptor> OpenVolume(const Account& user,
+                                           const TaskMount& mount) {
+  absl::StatusOr<env::Descriptor> found = FindInRoot("/", mount.source);
+  if (!found->ok()) return env::ErrnoStatus("open", mount.source, errno);
   const bool gives = mount.owned_by_user && !mount.read_only;
   for (const std::string& name : ComponentsOfPath(mount.subpath)) {
     // The subpath's parents will not be empty for a later mount.
@@ -188,4 +189,4 @@ absl::StatusOr<Descriptor> OpenVolume(const Account& user,
   return found;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

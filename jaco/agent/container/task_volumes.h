@@ -12,7 +12,7 @@
 #include "jaco/agent/task/task_inputs.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Fills an empty volume from its seed in `home` or from the image in `rootfs`,
 // if `mount` asks for that. `user` is the task's user. Blocks.
@@ -21,9 +21,9 @@ absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
 
 // Returns an O_PATH descriptor of the volume or of its subpath, which becomes a
 // directory if it is missing.
-absl::StatusOr<Descriptor> OpenVolume(const Account& user,
-                                      const TaskMount& mount);
+absl::StatusOr<env::Descriptor> OpenVolume(const Account& user,
+                                           const TaskMount& mount);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_CONTAINER_TASK_VOLUMES_H_

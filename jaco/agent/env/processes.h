@@ -16,7 +16,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/byte_stream.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Identifies one attempt to run a task. Both names must be valid directory
 // names.
@@ -308,7 +308,7 @@ class Processes {
   // Connects to a helper that runs one command inside the process's sandbox and
   // speaks the protocol of jobs/exec/exec_frames.h. Closing the stream kills
   // the command. Returns null if the process cannot be reached.
-  virtual std::unique_ptr<ByteStream> Exec(const ProcessId& /*id*/) {
+  virtual std::unique_ptr<env::ByteStream> Exec(const ProcessId& /*id*/) {
     return nullptr;
   }
 
@@ -322,6 +322,6 @@ class Processes {
                       absl::AnyInvocable<void()> done) = 0;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_ENV_PROCESSES_H_

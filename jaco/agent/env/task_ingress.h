@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // An allocation that receives traffic.
 struct IngressBackend {
@@ -108,6 +108,6 @@ class TaskIngress {
       absl::AnyInvocable<void(absl::StatusOr<IssuedCertificate>)> done) = 0;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_ENV_TASK_INGRESS_H_

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct NetworkId {
   std::string allocation;
@@ -180,6 +180,6 @@ class TaskNetworks {
   virtual void SetServiceSource(ServiceSource source) = 0;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_ENV_TASK_NETWORKS_H_

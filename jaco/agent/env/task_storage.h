@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // A job's artifact block, with its variables replaced.
 struct ArtifactSpec {
@@ -132,6 +132,6 @@ class TaskStorage {
   virtual void Usage(Result<DiskUsage> done) = 0;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_ENV_TASK_STORAGE_H_

@@ -6,7 +6,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct VaultRequest {
   std::string method;
@@ -37,6 +37,6 @@ class TaskVault {
   virtual void Call(VaultRequest request, Done done) = 0;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_ENV_TASK_VAULT_H_

@@ -13,7 +13,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kToolOutputBytesMax = 4 << 20;
@@ -24,9 +24,9 @@ absl::StatusOr<bool> RunToEnd(const std::vector<std::string>& arguments,
   for (const absl::string_view place : absl::StrSplit(kSystemPath, ':')) {
     const std::string program = absl::StrCat(place, "/", arguments[0]);
     if (access(program.c_str(), X_OK) != 0) continue;
-    const auto pid = Spawn(
+    const auto pid = env::Spawn(
         program, arguments,
-        WithFetchVariables({absl::StrCat("PATH=", kSystemPath)}), streams);
+        env::WithFetchVariables({absl::StrCat("PATH=", kSystemPath)}), streams);
     if (!pid.ok()) return absl::UnknownError(pid.status().message());
     int status = 0;
     return waitpid(*pid, &status, 0) == *pid && status == 0;
@@ -54,13 +54,14 @@ absl::Status LastErrorOf(absl::string_view tool, absl::string_view log) {
                                 : absl::StripAsciiWhitespace(line)));
 }
 
-std::string TextOf(const Descriptor& file) {
+std::string TextOf(const env::Descriptor& file) {
   lseek(file.get(), 0, SEEK_SET);
-  return ReadRest(file.get(), kToolOutputBytesMax);
+  return env::ReadRest(file.get(), kToolOutputBytesMax);
 }
 
 std::string TakeFile(const std::string& path) {
-  std::string text = ReadAt(AT_FDCWD, path, kToolOutputBytesMax).value_or("");
+  std::string text =
+      env::ReadAt(AT_FDCWD, path, kToolOutputBytesMax).value_or("");
   unlink(path.c_str());
   return text;
 }
@@ -68,8 +69,8 @@ std::string TakeFile(const std::string& path) {
 }  // namespace
 
 absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments) {
-  const Descriptor out(memfd_create("out", MFD_CLOEXEC));
-  const Descriptor err(memfd_create("err", MFD_CLOEXEC));
+  const env::Descriptor out(memfd_create("out", MFD_CLOEXEC));
+  const env::Descriptor err(memfd_create("err", MFD_CLOEXEC));
   const auto succeeded = RunToEnd(arguments, {-1, out.get(), err.get()});
   if (!succeeded.ok()) return succeeded.status();
   if (*succeeded) return TextOf(out);
@@ -96,4 +97,4 @@ absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
   return succeeded.ok() ? LastErrorOf("runc", log) : succeeded.status();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

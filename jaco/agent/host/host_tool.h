@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 inline constexpr absl::string_view kSystemPath =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -33,6 +33,6 @@ absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
                                   const std::vector<int>& streams,
                                   const std::vector<std::string>& options = {});
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_HOST_TOOL_H_

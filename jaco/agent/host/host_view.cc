@@ -4,7 +4,7 @@
 #include <climits>
 #include <cstdlib>
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr const char* kSharedDirectories[] = {"/etc/alternatives",
@@ -50,4 +50,4 @@ HiddenPaths HiddenPathsFor(const std::string& file) {
   return cover;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

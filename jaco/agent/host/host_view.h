@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace jaco::env {
+namespace jaco::agent {
 
 inline constexpr const char* kHostPrograms[] = {
     "/bin", "/etc", "/lib", "/lib32", "/lib64", "/opt", "/sbin", "/usr"};
@@ -26,6 +26,6 @@ struct HiddenPaths {
 };
 HiddenPaths HiddenPathsFor(const std::string& file);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_HOST_VIEW_H_

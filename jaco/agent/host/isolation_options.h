@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Host-wide settings for isolated tasks.
 struct IsolationOptions {
@@ -33,6 +33,6 @@ struct IsolationOptions {
   bool secrets_on_disk = false;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_ISOLATION_OPTIONS_H_

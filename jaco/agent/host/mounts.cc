@@ -21,7 +21,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // With metacopy, chown copies no data. With redirect_dir, a task can rename the
@@ -33,7 +33,7 @@ constexpr char kTrialAttribute[] = "trusted.jaco";
 
 // Returns an error for the system call that has just failed.
 absl::Status MountError(absl::string_view operation, const std::string& path) {
-  const absl::Status status = ErrnoStatus(operation, path, errno);
+  const absl::Status status = env::ErrnoStatus(operation, path, errno);
   if (absl::IsResourceExhausted(status)) return status;
   return absl::UnimplementedError(status.message());
 }
@@ -44,7 +44,7 @@ absl::Status PrepareOverlay(const std::string& directory,
   for (const std::string& path :
        {directory, directory + "/diff", directory + "/empty", work, target}) {
     if (mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) {
-      return ErrnoStatus("create", path, errno);
+      return env::ErrnoStatus("create", path, errno);
     }
   }
   // An earlier volatile mount leaves this mark, which prevents the next mount.
@@ -65,13 +65,13 @@ bool MountVolatile(const std::string& target, const std::string& options) {
   };
   if (attempt()) return true;
   if (errno != EIO) return false;
-  syncfs(OpenDirectoryAt(AT_FDCWD, target).get());
+  syncfs(env::OpenDirectoryAt(AT_FDCWD, target).get());
   return attempt();
 }
 
 // Returns a user namespace that swaps the IDs 0 and `id`. The other IDs must be
 // mapped too, or overlayfs could not read their files.
-Descriptor SwappingUserNamespace(uint32_t id) {
+env::Descriptor SwappingUserNamespace(uint32_t id) {
   const auto child = static_cast<pid_t>(
       syscall(SYS_clone, CLONE_NEWUSER | SIGCHLD, 0, 0, 0, 0));
   if (child < 0) return {};
@@ -84,10 +84,10 @@ Descriptor SwappingUserNamespace(uint32_t id) {
       absl::StrCat("0 ", id, " 1\n", id, " 0 1\n1 1 ", id - 1, "\n", id + 1,
                    " ", id + 1, " ", UINT32_MAX - id - 1, "\n");
   const auto write_map = [&](const char* name) {
-    return WriteAll(OpenRegularAt(AT_FDCWD, process + name, O_WRONLY).get(),
-                    map);
+    return env::WriteAll(
+        env::OpenRegularAt(AT_FDCWD, process + name, O_WRONLY).get(), map);
   };
-  Descriptor users(
+  env::Descriptor users(
       write_map("/uid_map") && write_map("/gid_map")
           ? open((process + "/ns/user").c_str(), O_RDONLY | O_CLOEXEC)
           : -1);
@@ -97,8 +97,8 @@ Descriptor SwappingUserNamespace(uint32_t id) {
 }
 
 bool MountOnItself(const std::string& directory, mount_attr attributes) {
-  const Descriptor tree(open_tree(AT_FDCWD, directory.c_str(),
-                                  OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC));
+  const env::Descriptor tree(open_tree(AT_FDCWD, directory.c_str(),
+                                       OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC));
   return tree.ok() &&
          mount_setattr(tree.get(), "", AT_EMPTY_PATH, &attributes,
                        sizeof(attributes)) == 0 &&
@@ -113,7 +113,7 @@ absl::Status EnterMountNamespace() {
       mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0) {
     return absl::OkStatus();
   }
-  return ErrnoStatus("create", "a mount namespace", errno);
+  return env::ErrnoStatus("create", "a mount namespace", errno);
 }
 
 absl::Status MountOverlay(const std::vector<std::string>& layers,
@@ -121,10 +121,10 @@ absl::Status MountOverlay(const std::vector<std::string>& layers,
                           const std::string& target) {
   absl::Status status = PrepareOverlay(directory, target);
   // Paths of descriptors are short and contain no commas or colons.
-  std::vector<Descriptor> opened;
+  std::vector<env::Descriptor> opened;
   const auto short_path = [&](const std::string& path) {
-    Descriptor file = OpenDirectoryAt(AT_FDCWD, path);
-    if (!file.ok()) status.Update(ErrnoStatus("open", path, errno));
+    env::Descriptor file = env::OpenDirectoryAt(AT_FDCWD, path);
+    if (!file.ok()) status.Update(env::ErrnoStatus("open", path, errno));
     opened.push_back(std::move(file));
     return absl::StrCat("/proc/self/fd/", opened.back().get());
   };
@@ -162,7 +162,7 @@ void HideStrayWhiteouts(const std::string& directory) {
 }
 
 absl::Status MountWithRootAs(uint32_t id, const std::string& directory) {
-  const Descriptor users = SwappingUserNamespace(id);
+  const env::Descriptor users = SwappingUserNamespace(id);
   if (users.ok() &&
       MountOnItself(directory,
                     {.attr_set = MOUNT_ATTR_IDMAP,
@@ -177,9 +177,9 @@ void MountWithoutSetuid(const std::string& directory) {
   MountOnItself(directory, {.attr_set = MOUNT_ATTR_NOSUID});
 }
 
-Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes,
-                    const std::vector<std::string>& options) {
-  const Descriptor context(fsopen("tmpfs", FSOPEN_CLOEXEC));
+env::Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes,
+                         const std::vector<std::string>& options) {
+  const env::Descriptor context(fsopen("tmpfs", FSOPEN_CLOEXEC));
   const auto set = [&context](const char* key, const std::string& value) {
     return fsconfig(context.get(), FSCONFIG_SET_STRING, key, value.c_str(),
                     0) == 0;
@@ -199,14 +199,14 @@ Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes,
   if (fsconfig(context.get(), FSCONFIG_CMD_CREATE, nullptr, nullptr, 0) != 0) {
     return {};
   }
-  return Descriptor(fsmount(context.get(), FSMOUNT_CLOEXEC, attributes));
+  return env::Descriptor(fsmount(context.get(), FSMOUNT_CLOEXEC, attributes));
 }
 
-Descriptor NewBindMount(const Descriptor& source, uint32_t attributes,
-                        bool follows_host) {
+env::Descriptor NewBindMount(const env::Descriptor& source, uint32_t attributes,
+                             bool follows_host) {
   constexpr unsigned kWholeTree = AT_EMPTY_PATH | AT_RECURSIVE;
-  Descriptor tree(open_tree(source.get(), "",
-                            kWholeTree | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC));
+  env::Descriptor tree(open_tree(
+      source.get(), "", kWholeTree | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC));
   mount_attr change = {.attr_set = attributes, .propagation = MS_PRIVATE};
   if (follows_host) change.propagation = MS_SLAVE;
   if (!tree.ok() ||
@@ -216,11 +216,11 @@ Descriptor NewBindMount(const Descriptor& source, uint32_t attributes,
   return tree;
 }
 
-bool AttachMount(const Descriptor& tree, const Descriptor& target) {
+bool AttachMount(const env::Descriptor& tree, const env::Descriptor& target) {
   return move_mount(tree.get(), "", target.get(), "",
                     MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) == 0;
 }
 
 void Unmount(const std::string& target) { umount2(target.c_str(), MNT_DETACH); }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

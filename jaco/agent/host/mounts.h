@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Moves the process to a new mount namespace, whose mounts do not reach the
 // host.
@@ -47,16 +47,16 @@ void MountWithoutSetuid(const std::string& directory);
 
 // Returns a new tmpfs. If `bytes` is 0, it has the kernel's default size.
 // Each of `options` is KEY=VALUE.
-Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes,
-                    const std::vector<std::string>& options = {});
+env::Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes,
+                         const std::vector<std::string>& options = {});
 // Returns a recursive bind mount of `source`. If `follows_host` is set, it
 // receives the host's later mounts.
-Descriptor NewBindMount(const Descriptor& source, uint32_t attributes,
-                        bool follows_host);
-bool AttachMount(const Descriptor& tree, const Descriptor& target);
+env::Descriptor NewBindMount(const env::Descriptor& source, uint32_t attributes,
+                             bool follows_host);
+bool AttachMount(const env::Descriptor& tree, const env::Descriptor& target);
 
 void Unmount(const std::string& target);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_MOUNTS_H_

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 int SignalNumber(absl::string_view name) {
   const std::string upper = absl::AsciiStrToUpper(name);
@@ -29,4 +29,4 @@ int SignalNumber(absl::string_view name) {
   return 0;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -4,7 +4,7 @@
 
 #include "gtest/gtest.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 TEST(SignalNamesTest, AcceptsTheSpellingsOfImages) {
@@ -18,4 +18,4 @@ TEST(SignalNamesTest, AcceptsTheSpellingsOfImages) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -15,7 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kStoreFileBytesMax = 32 << 20;
@@ -38,7 +38,7 @@ class TreeRemover {
 
  private:
   void Empty(int directory, int depth) {
-    for (const std::string& name : NamesIn(directory)) {
+    for (const std::string& name : env::NamesIn(directory)) {
       if (unlinkat(directory, name.c_str(), 0) == 0 || errno != EISDIR)
         continue;
       // Removing a mount point fails with EBUSY, so it is skipped.
@@ -61,7 +61,7 @@ class TreeRemover {
       if (renameat(parent, name.c_str(), top_, moved.c_str()) == 0) ++moved_;
       return;
     }
-    const Descriptor directory = OpenDirectoryAt(parent, name);
+    const env::Descriptor directory = env::OpenDirectoryAt(parent, name);
     if (directory.ok()) Empty(directory.get(), depth);
     unlinkat(parent, name.c_str(), AT_REMOVEDIR);
   }
@@ -73,52 +73,53 @@ class TreeRemover {
 }  // namespace
 
 std::string ReadOrEmpty(const std::string& path) {
-  const Descriptor file = OpenRegularAt(AT_FDCWD, path, O_RDONLY);
-  return file.ok() ? ReadRest(file.get(), kStoreFileBytesMax) : "";
+  const env::Descriptor file = env::OpenRegularAt(AT_FDCWD, path, O_RDONLY);
+  return file.ok() ? env::ReadRest(file.get(), kStoreFileBytesMax) : "";
 }
 
 absl::Status ReplaceContents(const std::string& path, absl::string_view text) {
   const std::string draft = path + ".new";
-  const Descriptor file =
-      OpenRegularAt(AT_FDCWD, draft, O_WRONLY | O_CREAT | O_TRUNC, 0644);
-  if (file.ok() && WriteAll(file.get(), text) &&
+  const env::Descriptor file =
+      env::OpenRegularAt(AT_FDCWD, draft, O_WRONLY | O_CREAT | O_TRUNC, 0644);
+  if (file.ok() && env::WriteAll(file.get(), text) &&
       rename(draft.c_str(), path.c_str()) == 0) {
     return absl::OkStatus();
   }
-  const absl::Status status = ErrnoStatus("write", path, errno);
+  const absl::Status status = env::ErrnoStatus("write", path, errno);
   unlink(draft.c_str());
   return status;
 }
 
 std::vector<std::string> NamesInPath(const std::string& path) {
-  return NamesIn(OpenDirectoryAt(AT_FDCWD, path + "/.").get());
+  return env::NamesIn(env::OpenDirectoryAt(AT_FDCWD, path + "/.").get());
 }
 
 absl::Status MakePrivateDirectory(const std::string& path) {
   if (mkdir(path.c_str(), 0700) == 0 || errno == EEXIST) {
     return absl::OkStatus();
   }
-  return ErrnoStatus("create", path, errno);
+  return env::ErrnoStatus("create", path, errno);
 }
 
-bool LockExisting(const Descriptor& directory, int kind) {
+bool LockExisting(const env::Descriptor& directory, int kind) {
   struct stat info = {};
   return flock(directory.get(), kind) == 0 &&
          fstat(directory.get(), &info) == 0 && info.st_nlink > 0;
 }
 
-absl::StatusOr<Descriptor> LockDirectory(const std::string& path, int kind) {
+absl::StatusOr<env::Descriptor> LockDirectory(const std::string& path,
+                                              int kind) {
   for (int i = 0; i < kLockTriesMax; ++i) {
     const absl::Status made = MakePrivateDirectory(path);
     if (!made.ok()) return made;
-    Descriptor lock = OpenDirectoryAt(AT_FDCWD, path);
+    env::Descriptor lock = env::OpenDirectoryAt(AT_FDCWD, path);
     if (lock.ok() && LockExisting(lock, kind)) return lock;
   }
-  return absl::UnknownError(ErrnoStatus("lock", path, errno).message());
+  return absl::UnknownError(env::ErrnoStatus("lock", path, errno).message());
 }
 
 bool RemoveTree(const std::string& path) {
-  const Descriptor top = OpenDirectoryAt(AT_FDCWD, path);
+  const env::Descriptor top = env::OpenDirectoryAt(AT_FDCWD, path);
   if (top.ok()) TreeRemover(top.get()).EmptyTop();
   return remove(path.c_str()) == 0 || errno == ENOENT;
 }
@@ -134,8 +135,8 @@ std::vector<std::string> ComponentsOfPath(const std::string& path) {
   return names;
 }
 
-std::string SharedPathOf(const Descriptor& file) {
+std::string SharedPathOf(const env::Descriptor& file) {
   return absl::StrCat("/proc/", getpid(), "/fd/", file.get());
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -11,7 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns the contents of a small file, or an empty string on any error.
 std::string ReadOrEmpty(const std::string& path);
@@ -27,11 +27,12 @@ absl::Status MakePrivateDirectory(const std::string& path);
 
 // Creates a directory if necessary and waits for a lock on it. `kind` is
 // LOCK_SH or LOCK_EX. Retries if the directory is deleted in the meantime.
-absl::StatusOr<Descriptor> LockDirectory(const std::string& path, int kind);
+absl::StatusOr<env::Descriptor> LockDirectory(const std::string& path,
+                                              int kind);
 
 // Locks an open directory with flock. Also returns false if the directory has
 // been deleted, because its path may then name a newer one.
-bool LockExisting(const Descriptor& directory, int kind);
+bool LockExisting(const env::Descriptor& directory, int kind);
 
 // Recursively deletes `path`, to any depth, without following symlinks or
 // entering other mounts. Returns false if anything is left.
@@ -44,8 +45,8 @@ bool IsPlainName(absl::string_view name);
 std::vector<std::string> ComponentsOfPath(const std::string& path);
 
 // Returns a path by which root's processes can open a descriptor of this one.
-std::string SharedPathOf(const Descriptor& file);
+std::string SharedPathOf(const env::Descriptor& file);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_STORE_FILES_H_

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // A file of an uploaded image, with its namespace and then its digests, one per
 // line.
@@ -27,6 +27,6 @@ inline std::string UploadedImagePath(absl::string_view root,
   return absl::StrCat(UploadsPath(root, allocation), "/image-", task);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_UPLOAD_PATHS_H_

@@ -24,7 +24,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr off_t kCapturedBytesMax = 1 << 20;
@@ -33,8 +33,8 @@ constexpr int kWatchIntervalMs = 100;
 constexpr char kReachableDirectory[] = "/var/tmp";
 
 // Returns a file in memory that cannot grow beyond kCapturedBytesMax.
-Descriptor NewCapture() {
-  Descriptor file(memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+env::Descriptor NewCapture() {
+  env::Descriptor file(memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING));
   if (!file.ok() || ftruncate(file.get(), kCapturedBytesMax) != 0 ||
       fcntl(file.get(), F_ADD_SEALS, F_SEAL_GROW) != 0) {
     return {};
@@ -42,10 +42,10 @@ Descriptor NewCapture() {
   return file;
 }
 
-std::string CapturedText(const Descriptor& file) {
+std::string CapturedText(const env::Descriptor& file) {
   const off_t size = lseek(file.get(), 0, SEEK_CUR);
   lseek(file.get(), 0, SEEK_SET);
-  return ReadRest(file.get(), static_cast<size_t>(size));
+  return env::ReadRest(file.get(), static_cast<size_t>(size));
 }
 
 // Makes the working directory reachable by an absolute path, which git needs.
@@ -93,7 +93,7 @@ absl::StatusOr<std::string> FindInSystemPath(const std::string& name) {
 absl::StatusOr<pid_t> StartTool(const ToolCall& call, const int (&files)[3]) {
   const auto program = FindInSystemPath(call.arguments[0]);
   if (!program.ok()) return program.status();
-  std::vector<std::string> variables = WithFetchVariables(call.variables);
+  std::vector<std::string> variables = env::WithFetchVariables(call.variables);
   variables.push_back(absl::StrCat("PATH=", kSystemPath));
   // curl and git read this one variable only in lower case.
   const char* const proxy = getenv("HTTP_PROXY");
@@ -101,22 +101,23 @@ absl::StatusOr<pid_t> StartTool(const ToolCall& call, const int (&files)[3]) {
     variables.push_back(absl::StrCat("http_proxy=", proxy));
   }
   variables.emplace_back("LC_ALL=C.UTF-8");
-  const std::vector<char*> argv = PointersTo(call.arguments);
-  const std::vector<char*> envp = PointersTo(variables);
+  const std::vector<char*> argv = env::PointersTo(call.arguments);
+  const std::vector<char*> envp = env::PointersTo(variables);
   const pid_t pid = fork();
-  if (pid < 0) return ErrnoStatus("start", *program, errno);
+  if (pid < 0) return env::ErrnoStatus("start", *program, errno);
   if (pid > 0) return pid;
   if (PrepareChild(call, files))
     execve(program->c_str(), argv.data(), envp.data());
   const char* const reason = strerrordesc_np(errno);
-  WriteAll(STDERR_FILENO, "cannot start: ");
-  WriteAll(STDERR_FILENO, reason);
+  env::WriteAll(STDERR_FILENO, "cannot start: ");
+  env::WriteAll(STDERR_FILENO, reason);
   _exit(1);
 }
 
 // Leaves the process unreaped, so that the ID of its group cannot be reused.
 absl::Status AwaitExit(pid_t pid, absl::FunctionRef<absl::Status()> watch) {
-  const Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  const env::Descriptor process(
+      static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
   while (true) {
     pollfd exited = {process.get(), POLLIN};
     poll(&exited, 1, kWatchIntervalMs);
@@ -148,12 +149,13 @@ absl::Status ToolError(const std::string& tool, absl::string_view log) {
 
 absl::StatusOr<std::string> RunWatchedTool(
     const ToolCall& call, absl::FunctionRef<absl::Status()> watch) {
-  const Descriptor in(memfd_create("input", MFD_CLOEXEC));
-  const Descriptor out = NewCapture();
-  const Descriptor err = NewCapture();
-  if (!in.ok() || !out.ok() || !err.ok() || !WriteAll(in.get(), call.input) ||
+  const env::Descriptor in(memfd_create("input", MFD_CLOEXEC));
+  const env::Descriptor out = NewCapture();
+  const env::Descriptor err = NewCapture();
+  if (!in.ok() || !out.ok() || !err.ok() ||
+      !env::WriteAll(in.get(), call.input) ||
       lseek(in.get(), 0, SEEK_SET) != 0) {
-    return ErrnoStatus("start", call.arguments[0], errno);
+    return env::ErrnoStatus("start", call.arguments[0], errno);
   }
   const auto pid = StartTool(
       call, {in.get(), call.output < 0 ? out.get() : call.output, err.get()});
@@ -168,4 +170,4 @@ absl::StatusOr<std::string> RunWatchedTool(
   return CapturedText(out);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

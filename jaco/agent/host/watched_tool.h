@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct ToolCall {
   std::vector<std::string> arguments;  // The first is found in kSystemPath.
@@ -35,6 +35,6 @@ struct ToolCall {
 absl::StatusOr<std::string> RunWatchedTool(
     const ToolCall& call, absl::FunctionRef<absl::Status()> watch);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_WATCHED_TOOL_H_

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace jaco::env {
+namespace jaco::agent {
 
 WorkerPool::~WorkerPool() {
   {
@@ -37,4 +37,4 @@ void WorkerPool::Work() {
   }
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

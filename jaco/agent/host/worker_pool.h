@@ -10,7 +10,7 @@
 
 #include "absl/functional/any_invocable.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Starts jobs in order, on threads that are created when they are needed.
 class WorkerPool {
@@ -33,6 +33,6 @@ class WorkerPool {
   std::vector<std::thread> threads_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_WORKER_POOL_H_

@@ -18,7 +18,7 @@
 #include "jaco/agent/images/image_text.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kCacheDirectory[] = "/image-cache";
@@ -75,7 +75,7 @@ class CachedImage {
   std::string tag() const { return path_ + ":image"; }
 
   absl::Status Lock(int kind) {
-    lock_ = Descriptor();
+    lock_ = env::Descriptor();
     auto lock = LockDirectory(path_, kind);
     if (!lock.ok()) return lock.status();
     lock_ = *std::move(lock);
@@ -102,13 +102,14 @@ class CachedImage {
     if (status.ok()) status = Copy(scratch);
     if (!status.ok() && (!is_there || source_.must_refresh)) return status;
     if (is_there) std::ignore = RunTool({"umoci", "gc", "--layout", path_});
-    futimens(OpenRegularAt(lock_.get(), kWholeName, O_WRONLY | O_CREAT).get(),
-             nullptr);
+    futimens(
+        env::OpenRegularAt(lock_.get(), kWholeName, O_WRONLY | O_CREAT).get(),
+        nullptr);
     return absl::OkStatus();
   }
 
   absl::Status Copy(const std::string& scratch) const {
-    for (const std::string& name : NamesIn(lock_.get())) {
+    for (const std::string& name : env::NamesIn(lock_.get())) {
       if (absl::StartsWith(name, "oci-put-blob")) {
         unlinkat(lock_.get(), name.c_str(), 0);
       }
@@ -126,14 +127,14 @@ class CachedImage {
 
   const ImageSource source_;
   const std::string path_;
-  Descriptor lock_;
+  env::Descriptor lock_;
 };
 
 uint64_t BytesOfLayout(const std::string& path) {
   uint64_t bytes = 0;
   for (const std::string& place : {path, path + "/blobs/sha256"}) {
-    const Descriptor directory = OpenDirectoryAt(AT_FDCWD, place);
-    for (const std::string& name : NamesIn(directory.get())) {
+    const env::Descriptor directory = env::OpenDirectoryAt(AT_FDCWD, place);
+    for (const std::string& name : env::NamesIn(directory.get())) {
       struct stat info = {};
       fstatat(directory.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW);
       bytes += static_cast<uint64_t>(info.st_size);
@@ -163,8 +164,8 @@ absl::Status TakeCachedLayout(
 void TrimCachedLayouts(const std::string& root, uint64_t bytes_max) {
   const std::string cache = root + kCacheDirectory;
   std::vector<std::pair<absl::Time, std::string>> layouts;
-  const Descriptor all = OpenDirectoryAt(AT_FDCWD, cache);
-  for (const std::string& name : NamesIn(all.get())) {
+  const env::Descriptor all = env::OpenDirectoryAt(AT_FDCWD, cache);
+  for (const std::string& name : env::NamesIn(all.get())) {
     struct stat info = {};
     fstatat(all.get(), name.c_str(), &info, 0);
     layouts.emplace_back(absl::TimeFromTimespec(info.st_mtim),
@@ -174,7 +175,7 @@ void TrimCachedLayouts(const std::string& root, uint64_t bytes_max) {
   uint64_t kept = 0;
   for (const auto& [time, path] : layouts) {
     const uint64_t bytes = BytesOfLayout(path);
-    const Descriptor lock = OpenDirectoryAt(AT_FDCWD, path);
+    const env::Descriptor lock = env::OpenDirectoryAt(AT_FDCWD, path);
     const bool is_idle = LockExisting(lock, LOCK_EX | LOCK_NB);
     if (is_idle && (kept + bytes > bytes_max ||
                     faccessat(lock.get(), kWholeName, F_OK, 0) != 0)) {
@@ -185,4 +186,4 @@ void TrimCachedLayouts(const std::string& root, uint64_t bytes_max) {
   }
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/agent/images/image_source.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Pulls an image if necessary and unpacks it with umoci into `rootfs`, which
 // must not exist. `scratch` must be an empty directory. Returns the image's
@@ -35,6 +35,6 @@ absl::Status TakeCachedLayout(
 // fits in `bytes_max`. Layouts that are being read or written are kept.
 void TrimCachedLayouts(const std::string& root, uint64_t bytes_max);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_IMAGES_IMAGE_CACHE_H_

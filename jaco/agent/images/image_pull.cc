@@ -18,7 +18,7 @@
 #include "jaco/agent/images/layer_text.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Two files in a stored layer's directory that only skopeo needs: the entry of
@@ -43,8 +43,8 @@ void AllowLayerReuse(const std::string& directory, const std::string& scope) {
   if (scope.empty()) {
     unlink(path.c_str());
   } else if (!MayReuseLayer(directory, scope)) {
-    WriteAll(OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_APPEND).get(),
-             " " + scope);
+    env::WriteAll(env::OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_APPEND).get(),
+                  " " + scope);
   }
 }
 
@@ -139,7 +139,7 @@ class PullDirectory {
          absl::StrCat("../", id, "/diff")}};
     for (const auto& [path, target] : links) {
       if (symlink(target.c_str(), path.c_str()) != 0) {
-        return ErrnoStatus("create", path, errno);
+        return env::ErrnoStatus("create", path, errno);
       }
     }
     linked_.insert(id);
@@ -154,7 +154,7 @@ class PullDirectory {
     if (rename(TarSplitPath(layer.id).c_str(),
                (path + kTarSplitFile).c_str()) != 0) {
       return absl::UnimplementedError(
-          ErrnoStatus("move", TarSplitPath(layer.id), errno).message());
+          env::ErrnoStatus("move", TarSplitPath(layer.id), errno).message());
     }
     std::string lower;
     for (const std::string& id : parents) {
@@ -295,4 +295,4 @@ absl::StatusOr<StoredImage> PullImage(const std::string& root,
   return ImagePuller(root, source, bundle).Get();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

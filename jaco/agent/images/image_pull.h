@@ -12,7 +12,7 @@
 #include "jaco/agent/images/image_source.h"
 #include "jaco/agent/images/image_store.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns an image from the store in `root`, with its layers pinned for
 // `bundle`. Pulls the image if it is missing or stale. Returns kUnimplemented
@@ -22,6 +22,6 @@ absl::StatusOr<StoredImage> PullImage(const std::string& root,
                                       const ImageSource& source,
                                       const std::string& bundle);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_IMAGES_IMAGE_PULL_H_

@@ -18,7 +18,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The maximum number of attempts to resolve a path. openat2 fails with EAGAIN
@@ -28,14 +28,15 @@ constexpr int kResolveTriesMax = 100;
 // The maximum number of missing files and dangling symlinks in one path.
 constexpr int kMakeStepsMax = 128;
 
-Descriptor MakeWithinSteps(const std::string& root, const std::string& path,
-                           bool is_directory, int* steps) {
-  Descriptor found = FindInRoot(root, path);
+env::Descriptor MakeWithinSteps(const std::string& root,
+                                const std::string& path, bool is_directory,
+                                int* steps) {
+  env::Descriptor found = FindInRoot(root, path);
   const size_t slash = path.rfind('/');
   if (found.ok() || errno != ENOENT || --*steps < 0) return found;
   const std::string above = slash == 0 ? "/" : path.substr(0, slash);
   const std::string name = path.substr(slash + 1);
-  const Descriptor parent = MakeWithinSteps(root, above, true, steps);
+  const env::Descriptor parent = MakeWithinSteps(root, above, true, steps);
   if (!parent.ok()) return {};
   char link[PATH_MAX] = {};
   if (readlinkat(parent.get(), name.c_str(), link, sizeof(link) - 1) > 0) {
@@ -52,33 +53,33 @@ Descriptor MakeWithinSteps(const std::string& root, const std::string& path,
 
 }  // namespace
 
-Descriptor FindInRoot(const std::string& root, const std::string& path) {
-  const Descriptor top = OpenDirectoryAt(AT_FDCWD, root);
+env::Descriptor FindInRoot(const std::string& root, const std::string& path) {
+  const env::Descriptor top = env::OpenDirectoryAt(AT_FDCWD, root);
   const open_how how = {.flags = O_PATH | O_CLOEXEC,
                         .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
   for (int i = 0; i < kResolveTriesMax; ++i) {
-    Descriptor found(static_cast<int>(
+    env::Descriptor found(static_cast<int>(
         syscall(SYS_openat2, top.get(), path.c_str(), &how, sizeof(how))));
     if (found.ok() || errno != EAGAIN) return found;
   }
   return {};
 }
 
-Descriptor MakeInRoot(const std::string& root, const std::string& path,
-                      bool is_directory) {
+env::Descriptor MakeInRoot(const std::string& root, const std::string& path,
+                           bool is_directory) {
   int steps = kMakeStepsMax;
   return MakeWithinSteps(root, "/" + path, is_directory, &steps);
 }
 
 std::string ReadInRoot(const std::string& root, const std::string& path,
                        size_t bytes_max) {
-  const Descriptor found = FindInRoot(root, path);
+  const env::Descriptor found = FindInRoot(root, path);
   struct stat info = {};
   if (fstat(found.get(), &info) != 0 || !S_ISREG(info.st_mode)) return "";
-  const Descriptor file(
+  const env::Descriptor file(
       open(absl::StrCat("/proc/self/fd/", found.get()).c_str(),
            O_RDONLY | O_CLOEXEC));
-  return ReadRest(file.get(), bytes_max);
+  return env::ReadRest(file.get(), bytes_max);
 }
 
 void MakeDirectoriesInRoot(const std::string& root, const std::string& path,
@@ -87,7 +88,7 @@ void MakeDirectoriesInRoot(const std::string& root, const std::string& path,
   for (const absl::string_view part :
        absl::StrSplit(path, '/', absl::SkipEmpty())) {
     const std::string name(part);
-    const Descriptor parent = FindInRoot(root, above);
+    const env::Descriptor parent = FindInRoot(root, above);
     if (!parent.ok()) return;
     if (mkdirat(parent.get(), name.c_str(), 0755) == 0) {
       std::ignore =
@@ -100,8 +101,8 @@ void MakeDirectoriesInRoot(const std::string& root, const std::string& path,
 absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
                            const std::string& scratch,
                            const std::string& target) {
-  const Descriptor found = FindInRoot(root, path);
-  if (NamesIn(found.get()).empty()) return absl::OkStatus();
+  const env::Descriptor found = FindInRoot(root, path);
+  if (env::NamesIn(found.get()).empty()) return absl::OkStatus();
   const std::string source = SharedPathOf(found) + "/.";
   HideStrayWhiteouts(source);
   const std::vector<std::string> steps[] = {
@@ -117,4 +118,4 @@ absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
   return absl::OkStatus();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -12,16 +12,16 @@
 #include "absl/status/status.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Resolves `path` to an O_PATH descriptor. The file itself is not opened,
 // because an image may contain device nodes. Sets errno on failure.
-Descriptor FindInRoot(const std::string& root, const std::string& path);
+env::Descriptor FindInRoot(const std::string& root, const std::string& path);
 
 // Like FindInRoot, but creates a missing directory or empty file, and its
 // parents. For a dangling symlink, creates the symlink's target.
-Descriptor MakeInRoot(const std::string& root, const std::string& path,
-                      bool is_directory);
+env::Descriptor MakeInRoot(const std::string& root, const std::string& path,
+                           bool is_directory);
 
 // Returns the first `bytes_max` bytes of a regular file, or an empty string if
 // `path` is anything else.
@@ -42,6 +42,6 @@ absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
                            const std::string& scratch,
                            const std::string& target);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_IMAGES_IMAGE_ROOT_H_

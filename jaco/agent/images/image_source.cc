@@ -22,7 +22,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The longest that an unresponsive registry delays a task whose image is
@@ -60,7 +60,8 @@ absl::StatusOr<ImageSource> LocalSource(const ImageName& name,
   const std::string file =
       name.transport == "oci" ? path + "/index.json" : path;
   if (stat(file.c_str(), &info) != 0) {
-    return absl::UnavailableError(ErrnoStatus("read", file, errno).message());
+    return absl::UnavailableError(
+        env::ErrnoStatus("read", file, errno).message());
   }
   const std::string text =
       absl::StrCat(name.transport, ":", real, name.reference.empty() ? "" : ":",
@@ -87,7 +88,7 @@ absl::StatusOr<ImageSource> LoadedSource(const LaunchSpec& launch_spec,
   const std::string key =
       ImageKeyOf(absl::StrCat("load ", id.allocation, " ", info.st_ino, " ",
                               info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec));
-  const auto shared = std::make_shared<Descriptor>(std::move(*file));
+  const auto shared = std::make_shared<env::Descriptor>(std::move(*file));
   return ImageSource{.arguments = {"docker-archive:" + SharedPathOf(*shared)},
                      .key = key,
                      .scope = key,
@@ -116,9 +117,10 @@ absl::Status UseTaskCredentials(const DockerOptions& docker,
                    absl::Base64Escape(absl::StrCat(docker.registry_user, ":",
                                                    docker.registry_password)),
                    R"("}}})");
-  source.file = std::make_shared<Descriptor>(memfd_create("auth", MFD_CLOEXEC));
-  if (!source.file->ok() || !WriteAll(source.file->get(), text)) {
-    return ErrnoStatus("write", "the registry credentials", errno);
+  source.file =
+      std::make_shared<env::Descriptor>(memfd_create("auth", MFD_CLOEXEC));
+  if (!source.file->ok() || !env::WriteAll(source.file->get(), text)) {
+    return env::ErrnoStatus("write", "the registry credentials", errno);
   }
   source.arguments = {"--authfile=" + SharedPathOf(*source.file)};
   source.scope = ImageKeyOf(text);
@@ -161,7 +163,7 @@ absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
   }
   if (docker.pull_timeout > Duration()) source.timeout = docker.pull_timeout;
   if (docker.force_pull || (request.refresh_latest && name->is_latest)) {
-    source.stale_until = PosixClock().WallNow();
+    source.stale_until = env::PosixClock().WallNow();
   }
   // For registries that are not listed as insecure, the host's registries.conf
   // decides whether TLS is verified.
@@ -222,4 +224,4 @@ bool ReportsFullDisk(const absl::Status& status) {
          absl::StrContains(text, "disk quota exceeded");
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -14,7 +14,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct ImageSource {
   // Arguments for `skopeo inspect`, with the image name last.
@@ -34,7 +34,7 @@ struct ImageSource {
   // private to. Empty if every task of this host may use the image.
   std::string scope = {};
   // The open credentials or archive that `arguments` refer to, if any.
-  std::shared_ptr<Descriptor> file = {};
+  std::shared_ptr<env::Descriptor> file = {};
 };
 
 struct ImageRequest {
@@ -63,6 +63,6 @@ absl::Status CopyImage(const ImageSource& source,
 // Returns true if a system call or a tool has failed because the disk is full.
 bool ReportsFullDisk(const absl::Status& status);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_IMAGES_IMAGE_SOURCE_H_

@@ -21,7 +21,7 @@
 #include "jaco/agent/images/layer_text.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kPinsFile[] = "/layers";
@@ -53,9 +53,9 @@ bool CollectPins(const std::string& path, int depth,
 }
 
 absl::Status SyncStorePath(const std::string& path) {
-  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const env::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.ok() && fsync(file.get()) == 0) return absl::OkStatus();
-  return ErrnoStatus("sync", path, errno);
+  return env::ErrnoStatus("sync", path, errno);
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ absl::Status ImageStore::MakeDirectories() const {
   return status;
 }
 
-absl::StatusOr<Descriptor> ImageStore::Lock() const {
+absl::StatusOr<env::Descriptor> ImageStore::Lock() const {
   const absl::Status made = MakeDirectories();
   if (!made.ok()) return made;
   return LockDirectory(LayersPath(), LOCK_EX);
@@ -129,13 +129,13 @@ absl::Status ImageStore::WithScratch(
   const std::string path = absl::StrCat(path_, "/work/", name);
   const auto lock = LockDirectory(path, LOCK_EX);
   if (!lock.ok()) return lock.status();
-  for (const std::string& left : NamesIn(lock->get())) {
+  for (const std::string& left : env::NamesIn(lock->get())) {
     RemoveTree(absl::StrCat(path, "/", left));
   }
   // The name is new, because the tools of a killed launch may still be writing.
   std::string scratch = path + "/XXXXXX";
   if (mkdtemp(scratch.data()) == nullptr) {
-    return ErrnoStatus("create a directory in", path, errno);
+    return env::ErrnoStatus("create a directory in", path, errno);
   }
   const absl::Status status = work(scratch);
   RemoveTree(scratch);
@@ -151,9 +151,9 @@ absl::Status ImageStore::Seal(
         directory + "/bytes", usage->substr(0, usage->find('\t')));
     if (!written.ok()) return written;
   }
-  const Descriptor layers = OpenDirectoryAt(AT_FDCWD, LayersPath());
+  const env::Descriptor layers = env::OpenDirectoryAt(AT_FDCWD, LayersPath());
   if (directories.empty() || syncfs(layers.get()) == 0) return absl::OkStatus();
-  return ErrnoStatus("sync", path_, errno);
+  return env::ErrnoStatus("sync", path_, errno);
 }
 
 absl::Status ImageStore::Add(const std::string& key, const StoredImage& image,
@@ -167,7 +167,7 @@ absl::Status ImageStore::Add(const std::string& key, const StoredImage& image,
       return absl::AbortedError("a layer was evicted during the pull");
     }
     if (rename(sealed.at(id).c_str(), LayerPath(id).c_str()) != 0) {
-      return ErrnoStatus("create", LayerPath(id), errno);
+      return env::ErrnoStatus("create", LayerPath(id), errno);
     }
   }
   const std::string draft = path_ + "/draft";
@@ -177,7 +177,7 @@ absl::Status ImageStore::Add(const std::string& key, const StoredImage& image,
   if (status.ok()) status = SyncStorePath(draft);
   if (status.ok()) status = SyncStorePath(LayersPath());
   if (status.ok() && rename(draft.c_str(), ImagePath(key).c_str()) != 0) {
-    status = ErrnoStatus("create", ImagePath(key), errno);
+    status = env::ErrnoStatus("create", ImagePath(key), errno);
   }
   if (status.ok()) status = SyncStorePath(ImagePath(""));
   return status.ok() ? WritePins(image, bundle) : status;
@@ -248,7 +248,7 @@ void ImageStore::EvictLayersExcept(const std::set<std::string>& kept) const {
 void ImageStore::DeleteGarbage() const {
   for (const std::string& name : NamesInPath(path_ + "/work")) {
     const std::string path = absl::StrCat(path_, "/work/", name);
-    const Descriptor lock = OpenDirectoryAt(AT_FDCWD, path);
+    const env::Descriptor lock = env::OpenDirectoryAt(AT_FDCWD, path);
     if (!LockExisting(lock, LOCK_EX | LOCK_NB)) continue;
     // A power failure must not bring a half-deleted layer back to layers/.
     if (rmdir(path.c_str()) != 0 && SyncStorePath(LayersPath()).ok()) {
@@ -267,4 +267,4 @@ void ImageStore::Trim(uint64_t bytes_max) const {
   TrimCachedLayouts(root_, bytes_max - std::min(used, bytes_max));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

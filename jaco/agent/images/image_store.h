@@ -29,7 +29,7 @@
 #include "absl/time/time.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct StoredImage {
   std::vector<std::string> layers;  // IDs, lowest first.
@@ -88,7 +88,7 @@ class ImageStore {
  private:
   std::string ImagePath(const std::string& key) const;
   absl::Status MakeDirectories() const;
-  absl::StatusOr<Descriptor> Lock() const;
+  absl::StatusOr<env::Descriptor> Lock() const;
   std::optional<StoredImage> Read(const std::string& key) const;
   std::vector<std::string> KeysByLastUse() const;
   uint64_t BytesOf(const std::string& id) const;
@@ -99,6 +99,6 @@ class ImageStore {
   const std::string root_, path_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_IMAGES_IMAGE_STORE_H_

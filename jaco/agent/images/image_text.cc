@@ -15,7 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kImageGroupsMax = 64;
@@ -236,4 +236,4 @@ absl::StatusOr<Account> FindAccount(absl::string_view name,
   return account;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct ImageName {
   std::string transport;  // docker, oci, oci-archive or docker-archive.
@@ -50,6 +50,6 @@ absl::StatusOr<Account> FindAccount(absl::string_view name,
                                     absl::string_view passwd,
                                     absl::string_view group);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_IMAGES_IMAGE_TEXT_H_

@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 std::string Parts(absl::string_view text) {
@@ -75,4 +75,4 @@ TEST(ImageTextTest, UsersAreNamesOrNumbers) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -7,7 +7,7 @@
 
 #include "absl/strings/ascii.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kLayerIdDigits = 64;
@@ -73,4 +73,4 @@ std::optional<std::vector<LayerRecord>> ParseLayerChain(
   return chain;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -11,7 +11,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The paths of all layers must fit in one page of mount options.
 inline constexpr size_t kImageLayersMax = 200;
@@ -35,6 +35,6 @@ std::optional<LayerRecord> ParseLayerRecord(absl::string_view text);
 std::optional<std::vector<LayerRecord>> ParseLayerChain(
     absl::string_view images_json, absl::string_view layers_json);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_IMAGES_LAYER_TEXT_H_

@@ -5,7 +5,7 @@
 #include "absl/strings/str_replace.h"
 #include "gtest/gtest.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Returns the first digit of each layer. A and B stand for whole IDs.
@@ -40,4 +40,4 @@ TEST(LayerTextTest, MalformedChainsAreRefused) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

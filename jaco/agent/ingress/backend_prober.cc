@@ -11,15 +11,15 @@
 
 #include "jaco/agent/network/bridge/subnet.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr uint16_t kDiscardPort = 9;
 constexpr Duration kProbeTimeout = Milliseconds(900);
 constexpr int kProbeMissesMax = 2;
 
-Descriptor StartProbe(const std::string& address) {
-  Descriptor link(
+env::Descriptor StartProbe(const std::string& address) {
+  env::Descriptor link(
       socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const sockaddr_in place = {
       AF_INET, htons(kDiscardPort), {htonl(ParseIpv4(address).value_or(0))}};
@@ -29,7 +29,7 @@ Descriptor StartProbe(const std::string& address) {
   return link;
 }
 
-bool HasResponded(const Descriptor& link) {
+bool HasResponded(const env::Descriptor& link) {
   pollfd ready = {.fd = link.get(), .events = POLLOUT};
   int error = 0;
   socklen_t size = sizeof(error);
@@ -72,4 +72,4 @@ void BackendProber::ForgetUnused(Instant now) {
   });
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -9,7 +9,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Finds the unreachable backends of UDP ports and of TCP ranges, which HAProxy
 // cannot check. A probe is a TCP connection to the discard port, where a
@@ -27,7 +27,7 @@ class BackendProber {
 
  private:
   struct Probe {
-    Descriptor link;
+    env::Descriptor link;
     Instant deadline;
     Instant last_used;
     int misses = 0;
@@ -36,6 +36,6 @@ class BackendProber {
   std::map<std::string, Probe> probes_;  // By address.
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_BACKEND_PROBER_H_

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace jaco::env {
+namespace jaco::agent {
 
 inline constexpr char kLetsEncrypt[] =
     "https://acme-v02.api.letsencrypt.org/directory";
@@ -32,6 +32,6 @@ struct IngressOptions {
   std::vector<std::string> server_listeners = {};
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_INGRESS_OPTIONS_H_

@@ -16,17 +16,16 @@
 #include "jaco/jobs/certificates/ingress_state.h"
 #include "jaco/jobs/certificates/key_pair.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 TEST(KeyPairTest, AcceptsOnlyWhatAProxyCanServe) {
   const auto [chain, key] = SelfSignedPair("*.shop.test");
-  const auto read =
-      ingress::ReadKeyPair("a.shop.test", key + chain, chain + key);
+  const auto read = jobs::ReadKeyPair("a.shop.test", key + chain, chain + key);
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(read->chain(), chain);  // The chain is stored unencrypted.
   EXPECT_EQ(read->key(), key);
-  EXPECT_TRUE(ingress::ReadKeyPair("*.shop.test", chain, key).ok());
+  EXPECT_TRUE(jobs::ReadKeyPair("*.shop.test", chain, key).ok());
   const std::vector<std::vector<std::string>> refused = {
       {"shop.test", chain, key, "not valid for shop.test"},
       {"a.b.shop.test", chain, key, "not valid for"},
@@ -36,9 +35,8 @@ TEST(KeyPairTest, AcceptsOnlyWhatAProxyCanServe) {
       {"a.shop.test", chain, SelfSignedPair("x").key, "does not belong"},
       {"a.shop.test", chain + std::string(30'000, '\n'), key, "at most"}};
   for (const auto& row : refused) {
-    EXPECT_THAT(
-        ingress::ReadKeyPair(row[0], row[1], row[2]).status().ToString(),
-        ::testing::HasSubstr(row[3]));
+    EXPECT_THAT(jobs::ReadKeyPair(row[0], row[1], row[2]).status().ToString(),
+                ::testing::HasSubstr(row[3]));
   }
 }
 
@@ -55,7 +53,7 @@ TEST(AcmeTest, KnowsPrivateNames) {
 }
 
 TEST(ListenerFinderTest, LeavesAPortToAProgramThatRestarts) {
-  Descriptor owner(socket(AF_INET, SOCK_STREAM, 0));
+  env::Descriptor owner(socket(AF_INET, SOCK_STREAM, 0));
   sockaddr_in place = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
   socklen_t size = sizeof(place);
   ASSERT_EQ(bind(owner.get(), reinterpret_cast<sockaddr*>(&place), size), 0);
@@ -70,7 +68,7 @@ TEST(ListenerFinderTest, LeavesAPortToAProgramThatRestarts) {
         finder.Find(spec, {}, {}, Instant() + Seconds(second), problems);
     EXPECT_EQ(found.All().empty(), second < 10);
     EXPECT_EQ(problems.empty(), second == 10);
-    owner = Descriptor();
+    owner = env::Descriptor();
   }
 }
 
@@ -93,7 +91,7 @@ TEST(ProxyConfigTest, RulesDoNotGrowWithDomainsAndMapsNeedAReload) {
 TEST(IngressStateTest, OnlyTheHolderFinishesAndTheOperatorComesFirst) {
   fsm::Tables tables;
   fsm::AuditTable audit(&tables);
-  fsm::IngressState state(&tables, {});
+  jobs::IngressState state(&tables, {});
   const std::string claim = "claim { domain: 'a.b' timeout_ns: 9 ";
   const std::string result =
       "result { domain: 'a.b' certificate { domain: 'a.b' chain: 'acme' } ";
@@ -132,4 +130,4 @@ TEST(IngressStateTest, OnlyTheHolderFinishesAndTheOperatorComesFirst) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -16,7 +16,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/model/mesh_names.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 std::string IngressIdOf(const IngressOptions& options) {
@@ -98,7 +98,7 @@ absl::Status NodeIngress::PrepareFiles() {
   if (!IsInMemory(directory_) &&
       mount("tmpfs", directory_.c_str(), "tmpfs",
             MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=0700") != 0) {
-    return ErrnoStatus("mount a tmpfs for keys on", directory_, errno);
+    return env::ErrnoStatus("mount a tmpfs for keys on", directory_, errno);
   }
   if (!files_) {
     files_.emplace(directory_);
@@ -136,4 +136,4 @@ void NodeIngress::RemoveFiles() {
   rmdir(options_.run_directory.c_str());  // Fails if another agent uses it.
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -16,7 +16,7 @@
 #include "jaco/agent/ingress/udp_ports.h"
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns the directory with the files of an agent's ingress.
 std::string IngressDirectoryOf(const IngressOptions& options);
@@ -52,6 +52,6 @@ class NodeIngress {
   UdpPorts udp_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_NODE_INGRESS_H_

@@ -15,7 +15,7 @@
 #include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr Duration kIngressRoundInterval = Seconds(1);
@@ -26,7 +26,7 @@ constexpr int kOrderDelayPollMs = 100;
 
 class PosixTaskIngress final : public TaskIngress {
  public:
-  PosixTaskIngress(IngressOptions options, EventLoop* loop, Logger* logger)
+  PosixTaskIngress(IngressOptions options, env::EventLoop* loop, Logger* logger)
       : options_(std::move(options)), loop_(*loop), logger_(*logger) {}
   ~PosixTaskIngress() override {
     *is_destroyed_ = true;
@@ -64,7 +64,7 @@ class PosixTaskIngress final : public TaskIngress {
  private:
   static bool HasLego() { return !FindNetworkTool("lego").empty(); }
 
-  void Post(Task task) {
+  void Post(env::Task task) {
     loop_.Post([is_gone = is_destroyed_, task = std::move(task)]() mutable {
       if (!*is_gone) task();
     });
@@ -122,9 +122,9 @@ class PosixTaskIngress final : public TaskIngress {
   }
 
   const IngressOptions options_;
-  EventLoop& loop_;
+  env::EventLoop& loop_;
   Logger& logger_;
-  PosixClock clock_;
+  env::PosixClock clock_;
   const std::shared_ptr<std::atomic<bool>> is_destroyed_ =
       std::make_shared<std::atomic<bool>>(false);
   std::optional<IngressSpec> spec_;
@@ -132,7 +132,7 @@ class PosixTaskIngress final : public TaskIngress {
   std::vector<std::string> problems_;
   bool is_in_round_ = false;
   bool needs_round_ = false;
-  TimerId timer_ = 0;
+  env::TimerId timer_ = 0;
   NodeIngress node_{options_};  // Only used on `node_thread_`.
   // Last, so that they stop first.
   WorkerPool node_thread_{1};
@@ -142,13 +142,13 @@ class PosixTaskIngress final : public TaskIngress {
 }  // namespace
 
 std::unique_ptr<TaskIngress> OpenPosixTaskIngress(IngressOptions options,
-                                                  EventLoop* loop,
+                                                  env::EventLoop* loop,
                                                   Logger* logger) {
   return std::make_unique<PosixTaskIngress>(std::move(options), loop, logger);
 }
 
 void RemoveTaskIngress(const IngressOptions& options) {
-  NodeIngress(options).Apply({}, PosixClock().Now());
+  NodeIngress(options).Apply({}, env::PosixClock().Now());
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -18,7 +18,7 @@
 #include "jaco/agent/network/mesh/mesh_routes.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr Duration kUdpRepairInterval = Seconds(10);
@@ -48,7 +48,7 @@ using UdpSockets = std::multimap<int, uint32_t>;
 UdpSockets ListUdpSockets() {
   std::string text;
   for (const char* path : {"/proc/net/udp", "/proc/net/udp6"})
-    text += ReadAt(AT_FDCWD, path, kSocketListBytesMax).value_or("");
+    text += env::ReadAt(AT_FDCWD, path, kSocketListBytesMax).value_or("");
   UdpSockets sockets;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     // A number, the local address and port, the remote address and port, ...
@@ -192,4 +192,4 @@ void UdpPorts::ResetFlows(const std::vector<ProxyPort>& ports) {
     DeleteUdpFlows({"--dst-nat", address});
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -11,7 +11,7 @@
 #include "jaco/agent/env/task_ingress.h"
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Forwards published UDP ports with an nftables table, which outlives this
 // object. The mesh's own rules admit the flows and translate their sources.
@@ -37,6 +37,6 @@ class UdpPorts {
   std::set<std::pair<uint16_t, std::string>> backends_;  // With their ports.
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_UDP_PORTS_H_

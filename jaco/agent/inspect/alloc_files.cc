@@ -17,7 +17,7 @@
 #include "jaco/agent/inspect/directories.h"
 #include "jaco/base/error.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 namespace {
 
 constexpr int kSymlinksMax = 16;
@@ -78,7 +78,7 @@ absl::StatusOr<PinnedFile> Resolve(const std::string& top,
   if (!stack[0].handle.ok() ||
       fstat(stack[0].handle.get(), &stack[0].info) != 0)
     return UnreadableByErrno(path, errno);
-  std::vector<std::string> rest = env::ComponentsOfPath(path);
+  std::vector<std::string> rest = ComponentsOfPath(path);
   std::ranges::reverse(rest);
   for (int links = 0; !rest.empty();) {
     PinnedFile next = {std::move(rest.back())};
@@ -102,7 +102,7 @@ absl::StatusOr<PinnedFile> Resolve(const std::string& top,
     const std::string target = LinkOf(next);
     if (absl::StartsWith(target, "/"))
       return Unreadable(path, "absolute symlinks are not followed");
-    const std::vector<std::string> names = env::ComponentsOfPath(target);
+    const std::vector<std::string> names = ComponentsOfPath(target);
     rest.insert(rest.end(), names.rbegin(), names.rend());
   }
   return std::move(stack.back());
@@ -146,8 +146,8 @@ std::string GoFileMode(mode_t mode) {
   return text;
 }
 
-FileInfo InfoOf(const PinnedFile& file) {
-  FileInfo info;
+inspect::FileInfo InfoOf(const PinnedFile& file) {
+  inspect::FileInfo info;
   info.set_name(file.name);
   info.set_mode(GoFileMode(file.info.st_mode));
   info.set_size_bytes(file.info.st_size);
@@ -162,11 +162,11 @@ bool IsBinaryByte(unsigned char byte) {
 
 }  // namespace
 
-absl::StatusOr<Listing> ListAllocFiles(const std::string& top,
-                                       const std::string& path) {
+absl::StatusOr<inspect::Listing> ListAllocFiles(const std::string& top,
+                                                const std::string& path) {
   const auto found = Resolve(top, path);
   if (!found.ok()) return found.status();
-  Listing listing;
+  inspect::Listing listing;
   size_t bytes = 0;
   const auto add = [&](int directory, const char* name) {
     if (listing.files_size() == kListedFilesMax || bytes > kFileReplyBytesMax) {
@@ -183,17 +183,17 @@ absl::StatusOr<Listing> ListAllocFiles(const std::string& top,
     return UnreadableByErrno(path, errno);
   std::sort(listing.mutable_files()->pointer_begin(),
             listing.mutable_files()->pointer_end(),
-            [](const FileInfo* a, const FileInfo* b) {
+            [](const inspect::FileInfo* a, const inspect::FileInfo* b) {
               return a->name() < b->name();
             });
   return listing;
 }
 
-absl::StatusOr<FileInfo> StatAllocFile(const std::string& top,
-                                       const std::string& path) {
+absl::StatusOr<inspect::FileInfo> StatAllocFile(const std::string& top,
+                                                const std::string& path) {
   const auto found = Resolve(top, path);
   if (!found.ok()) return found.status();
-  FileInfo info = InfoOf(*found);
+  inspect::FileInfo info = InfoOf(*found);
   if (const auto file = OpenContents(*found, path); file.ok()) {
     const std::string head = env::ReadRest(file->get(), kSniffedBytes);
     info.set_content_type(std::ranges::any_of(head, IsBinaryByte)
@@ -203,15 +203,15 @@ absl::StatusOr<FileInfo> StatAllocFile(const std::string& top,
   return info;
 }
 
-absl::StatusOr<FileChunk> ReadAllocFile(const std::string& top,
-                                        const FileRead& read) {
+absl::StatusOr<inspect::FileChunk> ReadAllocFile(
+    const std::string& top, const inspect::FileRead& read) {
   const auto found = Resolve(top, read.path());
   if (!found.ok()) return found.status();
   const auto file = OpenContents(*found, read.path());
   if (!file.ok()) return file.status();
   const auto size = static_cast<uint64_t>(found->info.st_size);
   const uint64_t distance = std::min(read.offset(), size);
-  FileChunk chunk;
+  inspect::FileChunk chunk;
   chunk.set_offset(read.from_end() ? size - distance : distance);
   chunk.set_file_bytes(size);
   chunk.set_inode(found->info.st_ino);
@@ -225,4 +225,4 @@ absl::StatusOr<FileChunk> ReadAllocFile(const std::string& top,
   return chunk;
 }
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent

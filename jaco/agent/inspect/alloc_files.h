@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/jobs/inspect/inspect.pb.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 
 inline constexpr int kListedFilesMax = 10'000;
 // The maximum size of a listing or a chunk. It fits in an agent's call.
@@ -20,14 +20,14 @@ inline constexpr uint32_t kFileReplyBytesMax = 900 << 10;
 // leading slash. These functions block. They fail with not_found for a missing
 // file, and with validation_failed for a path that leaves `top`, crosses a
 // mount point, or enters the secrets/ or private/ directory of a task.
-absl::StatusOr<Listing> ListAllocFiles(const std::string& top,
-                                       const std::string& path);
-absl::StatusOr<FileInfo> StatAllocFile(const std::string& top,
-                                       const std::string& path);
+absl::StatusOr<inspect::Listing> ListAllocFiles(const std::string& top,
+                                                const std::string& path);
+absl::StatusOr<inspect::FileInfo> StatAllocFile(const std::string& top,
+                                                const std::string& path);
 // Also fails for anything but a regular file, without opening it.
-absl::StatusOr<FileChunk> ReadAllocFile(const std::string& top,
-                                        const FileRead& read);
+absl::StatusOr<inspect::FileChunk> ReadAllocFile(const std::string& top,
+                                                 const inspect::FileRead& read);
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INSPECT_ALLOC_FILES_H_

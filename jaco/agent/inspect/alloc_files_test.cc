@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/inspect/disk_meter.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 namespace {
 
 namespace fs = std::filesystem;
@@ -37,7 +37,7 @@ class AllocFilesTest : public testing::Test {
   // Returns the bytes or the error message.
   std::string Read(const std::string& path, uint64_t offset = 0,
                    bool from_end = false) const {
-    FileRead read;
+    inspect::FileRead read;
     read.set_path(path);
     read.set_offset(offset);
     read.set_from_end(from_end);
@@ -151,4 +151,4 @@ TEST_F(AllocFilesTest, LinksAndHolesTakeNoSpace) {
 }
 
 }  // namespace
-}  // namespace jaco::inspect
+}  // namespace jaco::agent

@@ -8,7 +8,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 
 env::Descriptor OpenEntry(int directory, const char* name, int flags) {
   open_how how = {};
@@ -33,4 +33,4 @@ bool ForEachEntry(
   return true;
 }
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent

@@ -8,7 +8,7 @@
 #include "absl/functional/function_ref.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 
 // Each level of a traversal holds a file descriptor.
 inline constexpr size_t kDirectoryDepthMax = 64;
@@ -22,6 +22,6 @@ bool ForEachEntry(
     int parent, const char* name,
     absl::FunctionRef<bool(int directory, const char* entry)> visit);
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INSPECT_DIRECTORIES_H_

@@ -16,7 +16,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/agent/inspect/directories.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 namespace {
 
 // A tree that takes longer than this is large.
@@ -31,7 +31,7 @@ Duration ThreadCpuTime() {
 }
 
 void FindMount(absl::string_view path, absl::string_view mounts,
-               FileSystemUsage& usage) {
+               inspect::FileSystemUsage& usage) {
   for (const absl::string_view line : absl::StrSplit(mounts, '\n')) {
     const std::pair<absl::string_view, absl::string_view> words =
         absl::StrSplit(line, ' ');
@@ -49,9 +49,9 @@ void FindMount(absl::string_view path, absl::string_view mounts,
 
 }  // namespace
 
-FileSystemUsage MeasureFileSystem(const std::string& path,
-                                  absl::string_view mounts) {
-  FileSystemUsage usage;
+inspect::FileSystemUsage MeasureFileSystem(const std::string& path,
+                                           absl::string_view mounts) {
+  inspect::FileSystemUsage usage;
   struct statvfs info = {};
   if (statvfs(path.c_str(), &info) != 0) return usage;
   usage.set_size_bytes(info.f_blocks * info.f_frsize);
@@ -110,4 +110,4 @@ TreeMeter::Sizes TreeMeter::Update(const std::vector<std::string>& paths,
   return sizes;
 }
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent

@@ -13,12 +13,12 @@
 #include "jaco/base/time.h"
 #include "jaco/jobs/inspect/inspect.pb.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 
 // Returns the usage of the file system that holds `path`, with a size of 0 if
 // it is unknown. `mounts` is the text of /proc/mounts.
-FileSystemUsage MeasureFileSystem(const std::string& path,
-                                  absl::string_view mounts);
+inspect::FileSystemUsage MeasureFileSystem(const std::string& path,
+                                           absl::string_view mounts);
 
 // Adds up the blocks of directory trees. The more CPU time a tree takes, the
 // less often it is walked, so that all large trees together take 0.5 % of a
@@ -46,6 +46,6 @@ class TreeMeter {
   std::atomic<bool> cancelled_ = false;
 };
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INSPECT_DISK_METER_H_

@@ -8,7 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 namespace {
 
 // Linux reports ticks of USER_HZ, which is 100.
@@ -106,7 +106,7 @@ std::map<uint32_t, CoreTicks> ParseCoreTicks(absl::string_view text) {
   return cores;
 }
 
-void ParseMemoryInfo(absl::string_view text, NodeUsage& usage) {
+void ParseMemoryInfo(absl::string_view text, inspect::NodeUsage& usage) {
   const auto bytes = [text](absl::string_view key) {
     uint64_t kib = 0;
     return FindNumber(text, key, &kib) ? kib << 10 : 0;
@@ -118,4 +118,4 @@ void ParseMemoryInfo(absl::string_view text, NodeUsage& usage) {
       Excess(usage.memory_total_bytes(), usage.memory_available_bytes()));
 }
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent

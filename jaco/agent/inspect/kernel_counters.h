@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/inspect/inspect.pb.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 
 struct TaskCounters {
   uint64_t user_us = 0;
@@ -41,11 +41,11 @@ struct CoreTicks {
 // Returns the times in /proc/stat by core number.
 std::map<uint32_t, CoreTicks> ParseCoreTicks(absl::string_view text);
 // Sets the memory fields from /proc/meminfo.
-void ParseMemoryInfo(absl::string_view text, NodeUsage& usage);
+void ParseMemoryInfo(absl::string_view text, inspect::NodeUsage& usage);
 
 // Returns `a - b`, or 0 if that is negative.
 inline uint64_t Excess(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INSPECT_KERNEL_COUNTERS_H_

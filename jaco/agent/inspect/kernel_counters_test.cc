@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-namespace jaco::inspect {
+namespace jaco::agent {
 namespace {
 
 TEST(KernelCountersTest, BothCgroupVersionsGiveTheSameUnits) {
@@ -46,11 +46,11 @@ TEST(KernelCountersTest, ReadsTheNode) {
   EXPECT_EQ(cores.at(3).user, 3U);
   EXPECT_EQ(cores.at(3).system, 16U);
   EXPECT_EQ(cores.at(3).total, 36U);
-  NodeUsage usage;
+  inspect::NodeUsage usage;
   ParseMemoryInfo("MemTotal:  8 kB\nMemFree: 1 kB\nMemAvailable: 3 kB\n",
                   usage);
   EXPECT_EQ(usage.memory_used_bytes(), 5U << 10);
 }
 
 }  // namespace
-}  // namespace jaco::inspect
+}  // namespace jaco::agent

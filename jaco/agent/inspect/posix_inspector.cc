@@ -17,7 +17,7 @@
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/jobs/inspect/usage_history.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 namespace {
 
 constexpr int64_t kSampleIntervalMs = 10'000;
@@ -37,7 +37,7 @@ absl::StatusOr<std::string> Serialized(const absl::StatusOr<Message>& message) {
 }
 
 absl::StatusOr<std::string> ServeFiles(const std::string& top,
-                                       const Request& request) {
+                                       const inspect::Request& request) {
   if (request.has_list())
     return Serialized(ListAllocFiles(top, request.list()));
   if (request.has_stat()) return Serialized(StatAllocFile(top, request.stat()));
@@ -47,18 +47,18 @@ absl::StatusOr<std::string> ServeFiles(const std::string& top,
       "the agent does not support this request; upgrade the agent");
 }
 
-std::vector<VolumeUsage> MeasureVolumes(const Targets& targets,
-                                        const std::string& volume_dir) {
-  std::vector<VolumeUsage> volumes;
-  const std::string mounts = env::ReadOrEmpty("/proc/self/mounts");
+std::vector<inspect::VolumeUsage> MeasureVolumes(
+    const inspect::Targets& targets, const std::string& volume_dir) {
+  std::vector<inspect::VolumeUsage> volumes;
+  const std::string mounts = ReadOrEmpty("/proc/self/mounts");
   for (const auto& [name, path] : targets.static_volumes) {
-    VolumeUsage& volume = volumes.emplace_back();
+    inspect::VolumeUsage& volume = volumes.emplace_back();
     volume.set_name(name);
     *volume.mutable_file_system() = MeasureFileSystem(path, mounts);
   }
-  for (const std::string& id : env::NamesInPath(volume_dir)) {
+  for (const std::string& id : NamesInPath(volume_dir)) {
     if (!IsUuid(id) || volumes.size() >= kMeasuredVolumesMax) continue;
-    VolumeUsage& volume = volumes.emplace_back();
+    inspect::VolumeUsage& volume = volumes.emplace_back();
     volume.set_id(id);
     *volume.mutable_file_system() =
         MeasureFileSystem(absl::StrCat(volume_dir, "/", id), "");
@@ -66,7 +66,7 @@ std::vector<VolumeUsage> MeasureVolumes(const Targets& targets,
   return volumes;
 }
 
-class PosixInspector final : public Inspector {
+class PosixInspector final : public inspect::Inspector {
  public:
   PosixInspector(std::string root, std::string volume_dir, env::EventLoop* loop)
       : root_(std::move(root)),
@@ -74,17 +74,17 @@ class PosixInspector final : public Inspector {
         loop_(loop) {}
   ~PosixInspector() override { trees_.Cancel(); }
 
-  void Start(absl::AnyInvocable<Targets()> targets) override {
+  void Start(absl::AnyInvocable<inspect::Targets()> targets) override {
     targets_ = std::move(targets);
     Tick();
   }
 
   void Serve(const std::string& allocation, const std::string& bytes,
              Done done) override {
-    Request request;
+    inspect::Request request;
     const bool parsed = request.ParseFromString(bytes);
     const bool is_usage = request.has_usage() || request.has_history();
-    if (!parsed || (!is_usage && !env::IsPlainName(allocation))) {
+    if (!parsed || (!is_usage && !IsPlainName(allocation))) {
       return done(MakeError(ErrorCode::kValidationFailed,
                             "the request for the agent is invalid"));
     }
@@ -101,7 +101,7 @@ class PosixInspector final : public Inspector {
     }
     Run(
         files_,
-        [top = env::AllocationPath(root_, allocation),
+        [top = AllocationPath(root_, allocation),
          request = std::move(request)] { return ServeFiles(top, request); },
         WithTimeout(std::move(done)));
   }
@@ -109,10 +109,10 @@ class PosixInspector final : public Inspector {
   std::string TakeReport() override {
     if (latest_.unix_ms() == 0 || clock_.Now() < next_report_) return "";
     next_report_ = clock_.Now() + kReportInterval;
-    NodeUsage report = Node();
+    inspect::NodeUsage report = Node();
     report.clear_cores();
     size_t bytes = report.ByteSizeLong();
-    for (const AllocationUsage& allocation : latest_.allocations()) {
+    for (const inspect::AllocationUsage& allocation : latest_.allocations()) {
       if (allocation.tasks().empty()) continue;
       bytes += allocation.ByteSizeLong();
       if (bytes > kUsageReportBytesMax) break;
@@ -124,11 +124,11 @@ class PosixInspector final : public Inspector {
  private:
   struct Worker {
     size_t jobs = 0;
-    env::WorkerPool pool{1};
+    WorkerPool pool{1};
   };
   struct UsageRequest {
     std::string allocation;
-    Request request;
+    inspect::Request request;
     Done done;
   };
 
@@ -175,17 +175,17 @@ class PosixInspector final : public Inspector {
 
   void Sample() {
     if (sampling_.jobs > 0) return;
-    Targets targets = targets_();
+    inspect::Targets targets = targets_();
     history_.Retain(targets);
     Run(
         sampling_,
         [this, targets = std::move(targets)] {
           return sampler_.Sample(targets);
         },
-        [this](NodeUsage usage) { OnSample(std::move(usage)); });
+        [this](inspect::NodeUsage usage) { OnSample(std::move(usage)); });
   }
 
-  void OnSample(NodeUsage usage) {
+  void OnSample(inspect::NodeUsage usage) {
     latest_ = std::move(usage);
     FillDiskUsage();
     const Instant now = clock_.Now();
@@ -201,7 +201,7 @@ class PosixInspector final : public Inspector {
         [this, targets = targets_()] {
           return MeasureVolumes(targets, volume_dir_);
         },
-        [this](std::vector<VolumeUsage> volumes) {
+        [this](std::vector<inspect::VolumeUsage> volumes) {
           volumes_ = std::move(volumes);
         });
   }
@@ -221,19 +221,19 @@ class PosixInspector final : public Inspector {
 
   // Returns the directory with a container's changes to its image.
   std::string LayerOf(const std::string& id, const std::string& task) const {
-    return env::ControlPath(root_, id, task) + "/bundle/overlay/diff";
+    return ControlPath(root_, id, task) + "/bundle/overlay/diff";
   }
 
   // Blocks.
-  std::vector<std::string> TreesOf(const Targets& targets) const {
+  std::vector<std::string> TreesOf(const inspect::Targets& targets) const {
     std::vector<std::string> paths;
-    for (const std::string& id : env::NamesInPath(volume_dir_)) {
+    for (const std::string& id : NamesInPath(volume_dir_)) {
       if (IsUuid(id) && paths.size() < kMeasuredVolumesMax)
         paths.push_back(absl::StrCat(volume_dir_, "/", id));
     }
     for (const auto& [id, allocation] : targets.allocations) {
       if (allocation.finished) continue;
-      paths.push_back(env::AllocationPath(root_, id));
+      paths.push_back(AllocationPath(root_, id));
       for (const auto& [task, start] : allocation.running)
         paths.push_back(LayerOf(id, task));
     }
@@ -241,11 +241,12 @@ class PosixInspector final : public Inspector {
   }
 
   void FillDiskUsage() {
-    for (AllocationUsage& allocation : *latest_.mutable_allocations()) {
-      const auto own = sizes_.find(env::AllocationPath(root_, allocation.id()));
+    for (inspect::AllocationUsage& allocation :
+         *latest_.mutable_allocations()) {
+      const auto own = sizes_.find(AllocationPath(root_, allocation.id()));
       if (own == sizes_.end()) continue;
       uint64_t bytes = own->second;
-      for (const TaskUsage& task : allocation.tasks()) {
+      for (const inspect::TaskUsage& task : allocation.tasks()) {
         const auto layer = sizes_.find(LayerOf(allocation.id(), task.name()));
         if (layer != sizes_.end()) bytes += layer->second;
       }
@@ -253,22 +254,23 @@ class PosixInspector final : public Inspector {
     }
   }
 
-  NodeUsage Node() const {
-    NodeUsage node = latest_;
+  inspect::NodeUsage Node() const {
+    inspect::NodeUsage node = latest_;
     node.clear_allocations();
-    for (const VolumeUsage& known : volumes_) {
-      VolumeUsage& volume = *node.add_volumes() = known;
+    for (const inspect::VolumeUsage& known : volumes_) {
+      inspect::VolumeUsage& volume = *node.add_volumes() = known;
       const auto size = sizes_.find(absl::StrCat(volume_dir_, "/", known.id()));
       if (size != sizes_.end()) volume.set_used_bytes(size->second);
     }
     return node;
   }
 
-  std::string ServeUsage(const std::string& id, const Request& request) const {
+  std::string ServeUsage(const std::string& id,
+                         const inspect::Request& request) const {
     if (request.has_history())
       return history_.Read(id, request.history()).SerializeAsString();
     if (id.empty()) return Node().SerializeAsString();
-    for (const AllocationUsage& allocation : latest_.allocations()) {
+    for (const inspect::AllocationUsage& allocation : latest_.allocations()) {
       if (allocation.id() == id) return allocation.SerializeAsString();
     }
     return "";
@@ -278,13 +280,13 @@ class PosixInspector final : public Inspector {
   const std::string volume_dir_;
   env::EventLoop* const loop_;
   env::PosixClock clock_;
-  absl::AnyInvocable<Targets()> targets_;
-  NodeUsage latest_;
+  absl::AnyInvocable<inspect::Targets()> targets_;
+  inspect::NodeUsage latest_;
   Instant sampled_ = clock_.Now();
   Instant next_report_;
-  std::vector<VolumeUsage> volumes_;
+  std::vector<inspect::VolumeUsage> volumes_;
   TreeMeter::Sizes sizes_;
-  UsageHistory history_;
+  inspect::UsageHistory history_;
   std::vector<UsageRequest> awaiting_sample_;
 
   UsageSampler sampler_{root_};  // Only used by `sampling_`.
@@ -296,11 +298,11 @@ class PosixInspector final : public Inspector {
 
 }  // namespace
 
-std::unique_ptr<Inspector> NewPosixInspector(std::string root,
-                                             std::string volume_dir,
-                                             env::EventLoop* loop) {
+std::unique_ptr<inspect::Inspector> NewPosixInspector(std::string root,
+                                                      std::string volume_dir,
+                                                      env::EventLoop* loop) {
   return std::make_unique<PosixInspector>(std::move(root),
                                           std::move(volume_dir), loop);
 }
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent

@@ -9,14 +9,14 @@
 #include "jaco/env/event_loop.h"
 #include "jaco/jobs/inspect/inspector.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 
 // `root` is the agent's directory, and `volume_dir` holds the dynamic volumes.
 // `loop` must outlive the result, and must not run after its destruction.
-std::unique_ptr<Inspector> NewPosixInspector(std::string root,
-                                             std::string volume_dir,
-                                             env::EventLoop* loop);
+std::unique_ptr<inspect::Inspector> NewPosixInspector(std::string root,
+                                                      std::string volume_dir,
+                                                      env::EventLoop* loop);
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INSPECT_POSIX_INSPECTOR_H_

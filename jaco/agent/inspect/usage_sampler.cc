@@ -14,7 +14,7 @@
 #include "jaco/agent/task/task_remains.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 namespace {
 
 // Over a shorter time, one clock tick would look like a burst of CPU usage.
@@ -24,7 +24,7 @@ TaskCounters CountCgroups(const std::vector<std::string>& files) {
   TaskCounters counters;
   for (const std::string& path : files) {
     ParseCgroupFile(absl::string_view(path).substr(path.rfind('/') + 1),
-                    env::ReadOrEmpty(path), counters);
+                    ReadOrEmpty(path), counters);
   }
   return counters;
 }
@@ -32,19 +32,19 @@ TaskCounters CountCgroups(const std::vector<std::string>& files) {
 TaskCounters CountProcesses(const std::vector<pid_t>& pids) {
   TaskCounters counters;
   for (const pid_t pid : pids) {
-    AddProcessStat(env::ReadOrEmpty(absl::StrCat("/proc/", pid, "/stat")),
-                   counters);
+    AddProcessStat(ReadOrEmpty(absl::StrCat("/proc/", pid, "/stat")), counters);
   }
   return counters;
 }
 
-TaskUsage UsageBetween(const TaskCounters& before, const TaskCounters& now,
-                       Duration span, uint64_t core_mhz) {
+inspect::TaskUsage UsageBetween(const TaskCounters& before,
+                                const TaskCounters& now, Duration span,
+                                uint64_t core_mhz) {
   const auto ms =
       static_cast<uint64_t>(std::max(span, kRateSpanMin).milliseconds());
   const uint64_t user_us = Excess(now.user_us, before.user_us);
   const uint64_t system_us = Excess(now.system_us, before.system_us);
-  TaskUsage usage;
+  inspect::TaskUsage usage;
   usage.set_user_millicores(user_us / ms);
   usage.set_system_millicores(system_us / ms);
   usage.set_cpu_mhz((user_us + system_us) * core_mhz / ms / 1000);
@@ -63,11 +63,11 @@ UsageSampler::Task UsageSampler::Locate(const std::string& control) {
   Task task;
   const env::Descriptor directory = env::OpenDirectoryAt(AT_FDCWD, control);
   if (!directory.ok()) return task;
-  const auto record = env::ReadLastRecord(directory.get());
+  const auto record = ReadLastRecord(directory.get());
   if (!record.ok() || !record->has_value()) return task;
   task.brand = (*record)->brand;
   if (faccessat(directory.get(), "bundle", F_OK, 0) != 0) return task;
-  for (const std::string& cgroup : env::CgroupsOf(task.brand)) {
+  for (const std::string& cgroup : CgroupsOf(task.brand)) {
     for (const char* name : kCgroupCounterFiles) {
       std::string path = absl::StrCat(cgroup, "/", name);
       if (access(path.c_str(), R_OK) == 0)
@@ -77,9 +77,9 @@ UsageSampler::Task UsageSampler::Locate(const std::string& control) {
   return task;
 }
 
-void UsageSampler::SampleNode(uint64_t core_mhz, NodeUsage& usage) {
+void UsageSampler::SampleNode(uint64_t core_mhz, inspect::NodeUsage& usage) {
   auto previous =
-      std::exchange(cores_, ParseCoreTicks(env::ReadOrEmpty("/proc/stat")));
+      std::exchange(cores_, ParseCoreTicks(ReadOrEmpty("/proc/stat")));
   uint64_t millicores = 0;
   for (const auto& [number, now] : cores_) {
     const CoreTicks& before = previous[number];
@@ -87,33 +87,33 @@ void UsageSampler::SampleNode(uint64_t core_mhz, NodeUsage& usage) {
     const uint64_t system = Excess(now.system, before.system);
     const auto total =
         std::max<uint64_t>({1, user + system, Excess(now.total, before.total)});
-    CoreUsage& core = *usage.add_cores();
+    inspect::CoreUsage& core = *usage.add_cores();
     core.set_number(number);
     core.set_user_millicores(static_cast<uint32_t>(user * 1000 / total));
     core.set_system_millicores(static_cast<uint32_t>(system * 1000 / total));
     millicores += (user + system) * 1000 / total;
   }
   usage.set_cpu_mhz(millicores * core_mhz / 1000);
-  ParseMemoryInfo(env::ReadOrEmpty("/proc/meminfo"), usage);
+  ParseMemoryInfo(ReadOrEmpty("/proc/meminfo"), usage);
   struct sysinfo info = {};
   if (sysinfo(&info) == 0) usage.set_uptime_seconds(info.uptime);
-  *usage.mutable_disk() = MeasureFileSystem(
-      root_ + "/alloc", env::ReadOrEmpty("/proc/self/mounts"));
+  *usage.mutable_disk() =
+      MeasureFileSystem(root_ + "/alloc", ReadOrEmpty("/proc/self/mounts"));
 }
 
-NodeUsage UsageSampler::Sample(const Targets& targets) {
+inspect::NodeUsage UsageSampler::Sample(const inspect::Targets& targets) {
   const env::PosixClock clock;
-  NodeUsage node;
+  inspect::NodeUsage node;
   node.set_unix_ms(absl::ToUnixMillis(clock.WallNow()));
   SampleNode(targets.core_mhz, node);
   auto known = std::exchange(tasks_, {});
-  std::optional<env::PidsByBrand> pids;
+  std::optional<PidsByBrand> pids;
   for (const auto& [id, target] : targets.allocations) {
-    AllocationUsage& allocation = *node.add_allocations();
+    inspect::AllocationUsage& allocation = *node.add_allocations();
     allocation.set_id(id);
     allocation.set_unix_ms(node.unix_ms());
     for (const auto& [name, start_unix_ms] : target.running) {
-      const std::string control = env::ControlPath(root_, id, name);
+      const std::string control = ControlPath(root_, id, name);
       Task& task = tasks_[control] = std::move(known[control]);
       if (task.brand == 0 || task.start_unix_ms != start_unix_ms) {
         task = Locate(control);
@@ -123,12 +123,12 @@ NodeUsage UsageSampler::Sample(const Targets& targets) {
       }
       if (task.brand == 0) continue;
       const bool has_cgroup = !task.cgroup_files.empty();
-      if (!has_cgroup && !pids) pids = env::BrandedProcesses();
+      if (!has_cgroup && !pids) pids = BrandedProcesses();
       const TaskCounters counters = has_cgroup
                                         ? CountCgroups(task.cgroup_files)
                                         : CountProcesses((*pids)[task.brand]);
       const Instant now = clock.Now();
-      TaskUsage& usage = *allocation.add_tasks();
+      inspect::TaskUsage& usage = *allocation.add_tasks();
       usage = UsageBetween(std::exchange(task.counters, counters), counters,
                            now - std::exchange(task.sampled, now),
                            targets.core_mhz);
@@ -139,4 +139,4 @@ NodeUsage UsageSampler::Sample(const Targets& targets) {
   return node;
 }
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent

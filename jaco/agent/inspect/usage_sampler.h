@@ -14,7 +14,7 @@
 #include "jaco/jobs/inspect/inspect.pb.h"
 #include "jaco/jobs/inspect/inspector.h"
 
-namespace jaco::inspect {
+namespace jaco::agent {
 
 // Measures a task by its cgroups, or else by the processes that have its brand
 // (see task_remains.h). Supervisors are not involved, so they stay asleep and
@@ -27,7 +27,7 @@ class UsageSampler {
   // Returns everything but volumes and the disk usage of allocations. CPU usage
   // is the mean since the previous call, or since the start of a task or node
   // that was not seen before. Blocks.
-  NodeUsage Sample(const Targets& targets);
+  inspect::NodeUsage Sample(const inspect::Targets& targets);
 
  private:
   struct Task {
@@ -39,13 +39,13 @@ class UsageSampler {
   };
 
   static Task Locate(const std::string& control);
-  void SampleNode(uint64_t core_mhz, NodeUsage& usage);
+  void SampleNode(uint64_t core_mhz, inspect::NodeUsage& usage);
 
   const std::string root_;
   std::map<std::string, Task> tasks_;  // By control directory.
   std::map<uint32_t, CoreTicks> cores_;
 };
 
-}  // namespace jaco::inspect
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INSPECT_USAGE_SAMPLER_H_

@@ -14,17 +14,17 @@ constexpr Duration kIngressSyncInterval = Seconds(5);
 constexpr Duration kIngressRetryInterval = Seconds(1);
 
 std::string ForIngressReport(absl::string_view text) {
-  return cmd::Printable(text).substr(0, ingress::kProblemBytesMax);
+  return cmd::Printable(text).substr(0, jobs::kProblemBytesMax);
 }
 
 }  // namespace
 
-void IngressSync::SetSpec(env::IngressSpec spec) {
+void IngressSync::SetSpec(IngressSpec spec) {
   if (outside_.ingress == nullptr) return;
   const bool is_used = !spec.routes.empty() || !spec.ports.empty();
   std::map<std::string, std::string> emails;
-  for (const env::ProxyRoute& route : spec.routes) {
-    if (route.tls != env::ProxyRoute::Tls::kOff)
+  for (const ProxyRoute& route : spec.routes) {
+    if (route.tls != ProxyRoute::Tls::kOff)
       emails.try_emplace(route.domain, route.acme_email);
   }
   outside_.ingress->SetSpec(std::move(spec));
@@ -56,7 +56,7 @@ ingress::SyncRequest IngressSync::NextRequest() const {
     if (marks_.contains(domain)) one.set_mark(marks_.at(domain));
   }
   for (const std::string& problem : outside_.ingress->Problems()) {
-    if (request.problems_size() == ingress::kProblemsMax) break;
+    if (request.problems_size() == jobs::kProblemsMax) break;
     request.add_problems(ForIngressReport(problem));
   }
   if (!is_ordering_) {
@@ -129,14 +129,13 @@ void IngressSync::StartOrder(const ingress::SyncResponse& response,
   is_ordering_ = true;
   outside_.ingress->Order(
       {result.domain(), email->second, secrets_.account_seed, timeout},
-      [this, result](const absl::StatusOr<env::IssuedCertificate>& issued) {
+      [this, result](const absl::StatusOr<IssuedCertificate>& issued) {
         OnOrdered(result, issued);
       });
 }
 
-void IngressSync::OnOrdered(
-    ingress::OrderResult result,
-    const absl::StatusOr<env::IssuedCertificate>& issued) {
+void IngressSync::OnOrdered(ingress::OrderResult result,
+                            const absl::StatusOr<IssuedCertificate>& issued) {
   if (issued.ok()) {
     ingress::Certificate& certificate = *result.mutable_certificate();
     certificate.set_chain(issued->pair.chain);

@@ -27,7 +27,7 @@ class IngressSync {
       : outside_(context.outside), servers_(servers) {}
 
   // Passes `spec` to the node's ingress. Does nothing if the node has none.
-  void SetSpec(env::IngressSpec spec);
+  void SetSpec(IngressSpec spec);
 
  private:
   void SyncAfter(Duration pause);
@@ -37,7 +37,7 @@ class IngressSync {
   void TakeSecrets(const ingress::SyncResponse& response);
   void StartOrder(const ingress::SyncResponse& response, Instant deadline);
   void OnOrdered(ingress::OrderResult result,
-                 const absl::StatusOr<env::IssuedCertificate>& issued);
+                 const absl::StatusOr<IssuedCertificate>& issued);
 
   const AgentDeps& outside_;
   ServerSelector& servers_;
@@ -45,7 +45,7 @@ class IngressSync {
   // The ACME contact of each domain with HTTPS.
   std::map<std::string, std::string> emails_;
   std::map<std::string, uint64_t> marks_;  // Of the certificates in `secrets_`.
-  env::IngressSecrets secrets_;
+  IngressSecrets secrets_;
   bool secrets_changed_ = true;  // Since they were passed on.
   bool is_calling_ = false;
   bool calls_again_ = false;  // Without a pause after the current call.

@@ -13,8 +13,8 @@
 namespace jaco::agent {
 namespace {
 
-env::MeshMember MeshMemberOf(const jobs::MeshView::Member& member) {
-  using State = env::MeshMember::State;
+MeshMember MeshMemberOf(const jobs::MeshView::Member& member) {
+  using State = MeshMember::State;
   // A host name with variables is known only on the member's node.
   const std::string hostname = member.hostname().empty()
                                    ? DefaultHostnameOf(member.allocation_id())
@@ -26,15 +26,15 @@ env::MeshMember MeshMemberOf(const jobs::MeshView::Member& member) {
           .allocation = member.allocation_id()};
 }
 
-env::MeshMembership MembershipIn(const jobs::MeshView::Network& network,
-                                 const jobs::MeshView::Member& member) {
+MeshMembership MembershipIn(const jobs::MeshView::Network& network,
+                            const jobs::MeshView::Member& member) {
   return {MeshNetworkKey(network.name_space(), network.name()),
           {member.aliases().begin(), member.aliases().end()}};
 }
 
 // The view lists an allocation once for each of its networks.
-std::vector<env::MeshMember> MeshMembersOf(const jobs::MeshView& view) {
-  std::vector<env::MeshMember> members;
+std::vector<MeshMember> MeshMembersOf(const jobs::MeshView& view) {
+  std::vector<MeshMember> members;
   std::map<std::string, size_t> positions;
   for (const jobs::MeshView::Network& network : view.networks()) {
     for (const jobs::MeshView::Member& member : network.members()) {
@@ -52,9 +52,9 @@ std::vector<env::MeshMember> MeshMembersOf(const jobs::MeshView& view) {
   return members;
 }
 
-std::vector<env::IngressBackend> IngressBackendsOf(
+std::vector<IngressBackend> IngressBackendsOf(
     const google::protobuf::RepeatedPtrField<jobs::MeshView::Backend>& all) {
-  std::vector<env::IngressBackend> backends;
+  std::vector<IngressBackend> backends;
   backends.reserve(all.size());
   for (const jobs::MeshView::Backend& one : all) {
     backends.push_back({one.address(), static_cast<uint16_t>(one.port())});
@@ -62,26 +62,26 @@ std::vector<env::IngressBackend> IngressBackendsOf(
   return backends;
 }
 
-env::ProxyRoute::Tls ProxyTlsOf(jobs::IngressRoute::Tls tls) {
-  using Tls = env::ProxyRoute::Tls;
+ProxyRoute::Tls ProxyTlsOf(jobs::IngressRoute::Tls tls) {
+  using Tls = ProxyRoute::Tls;
   if (tls == jobs::IngressRoute::TLS_OFF) return Tls::kOff;
   return tls == jobs::IngressRoute::TLS_ACME ? Tls::kAcme : Tls::kOperator;
 }
 
 }  // namespace
 
-env::MeshView NetworkViewOf(const jobs::MeshView& view) {
-  env::MeshView result{.pool = view.pool(),
-                       .subnet = view.self().subnet(),
-                       .members = MeshMembersOf(view)};
+MeshView NetworkViewOf(const jobs::MeshView& view) {
+  MeshView result{.pool = view.pool(),
+                  .subnet = view.self().subnet(),
+                  .members = MeshMembersOf(view)};
   for (const jobs::MeshPeer& peer : view.peers()) {
     result.peers.push_back({peer.public_key(), peer.endpoint(), peer.subnet()});
   }
   return result;
 }
 
-env::IngressSpec IngressSpecOf(const jobs::MeshView& view) {
-  env::IngressSpec spec;
+IngressSpec IngressSpecOf(const jobs::MeshView& view) {
+  IngressSpec spec;
   for (const jobs::MeshView::Route& one : view.routes()) {
     const jobs::IngressRoute& route = one.route();
     spec.routes.push_back({.domain = route.domain(),

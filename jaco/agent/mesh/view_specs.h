@@ -9,8 +9,8 @@
 
 namespace jaco::agent {
 
-env::MeshView NetworkViewOf(const jobs::MeshView& view);
-env::IngressSpec IngressSpecOf(const jobs::MeshView& view);
+MeshView NetworkViewOf(const jobs::MeshView& view);
+IngressSpec IngressSpecOf(const jobs::MeshView& view);
 
 }  // namespace jaco::agent
 

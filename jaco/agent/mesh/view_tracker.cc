@@ -45,9 +45,9 @@ void ViewTracker::SaveNext() {
 }
 
 void ViewTracker::Apply(const jobs::MeshView& view) {
-  env::MeshView mesh = NetworkViewOf(view);
+  MeshView mesh = NetworkViewOf(view);
   members_.clear();
-  for (const env::MeshMember& member : mesh.members) {
+  for (const MeshMember& member : mesh.members) {
     members_.insert(member.allocation);
   }
   context_.outside.networks->SetMesh(std::move(mesh));

@@ -18,7 +18,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr int kReadyPollMs = 10;
@@ -58,7 +58,7 @@ struct RecordedProcess {
   }
 
   pid_t pid = 0;
-  Descriptor handle = {};
+  env::Descriptor handle = {};
 };
 
 RecordedProcess FindRecordedProcess(const std::string& stem) {
@@ -68,7 +68,7 @@ RecordedProcess FindRecordedProcess(const std::string& stem) {
       pid <= 1) {
     return {};
   }
-  Descriptor handle(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  env::Descriptor handle(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
   if (ProcessIdentity(pid) != identity) return {};
   return {pid, std::move(handle)};
 }
@@ -76,21 +76,21 @@ RecordedProcess FindRecordedProcess(const std::string& stem) {
 absl::Status SpawnRecorded(const std::string& stem,
                            std::vector<std::string> arguments,
                            const std::vector<std::string>& variables) {
-  const Descriptor log =
-      OpenRegularAt(AT_FDCWD, stem + ".log", O_WRONLY | O_CREAT | O_APPEND);
+  const env::Descriptor log = env::OpenRegularAt(AT_FDCWD, stem + ".log",
+                                                 O_WRONLY | O_CREAT | O_APPEND);
   int ends[2] = {};
   if (!log.ok() || pipe2(ends, O_CLOEXEC) != 0) {
-    return ErrnoStatus("create", stem + ".log", errno);
+    return env::ErrnoStatus("create", stem + ".log", errno);
   }
-  const Descriptor input(ends[0]);
-  Descriptor gate(ends[1]);
+  const env::Descriptor input(ends[0]);
+  env::Descriptor gate(ends[1]);
   arguments.insert(arguments.begin(), {"sh", "-c", kStartGate, "sh"});
-  const auto pid = Spawn("/bin/sh", arguments, variables,
-                         {input.get(), log.get(), log.get()});
+  const auto pid = env::Spawn("/bin/sh", arguments, variables,
+                              {input.get(), log.get(), log.get()});
   if (!pid.ok()) return pid.status();
   absl::Status status = ReplaceContents(stem + ".pid", ProcessIdentity(*pid));
-  if (status.ok()) WriteAll(gate.get(), "\n");
-  gate = Descriptor();
+  if (status.ok()) env::WriteAll(gate.get(), "\n");
+  gate = env::Descriptor();
   if (!status.ok()) waitpid(*pid, nullptr, 0);
   return status;
 }
@@ -141,11 +141,13 @@ void DetachedProgram::Stop(Duration grace) const {
 }
 
 std::string DetachedProgram::LastOutput() const {
-  const Descriptor log = OpenRegularAt(AT_FDCWD, stem_ + ".log", O_RDONLY);
+  const env::Descriptor log =
+      env::OpenRegularAt(AT_FDCWD, stem_ + ".log", O_RDONLY);
   lseek(log.get(), -kLastOutputBytesMax, SEEK_END);  // Fails for a short file.
-  return absl::StrJoin(absl::StrSplit(ReadRest(log.get(), kLastOutputBytesMax),
-                                      '\n', absl::SkipEmpty()),
-                       " ");
+  return absl::StrJoin(
+      absl::StrSplit(env::ReadRest(log.get(), kLastOutputBytesMax), '\n',
+                     absl::SkipEmpty()),
+      " ");
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // A program that outlives the agent. Its only state is in the files `stem`.pid
 // and `stem`.log, so any later object with the same `stem` adopts it. A reused
@@ -43,6 +43,6 @@ class DetachedProgram {
   std::string stem_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_DETACHED_PROGRAM_H_

@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "jaco/agent/host/store_files.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 TEST(DetachedProgramTest, OnlyTheRecordedProcessIsAdopted) {
@@ -34,4 +34,4 @@ TEST(DetachedProgramTest, AnErrorIncludesTheOutput) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

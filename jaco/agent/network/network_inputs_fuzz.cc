@@ -14,11 +14,11 @@
 #include "jaco/base/check.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 void FuzzResolver(const std::string& message) {
-  const PosixClock clock;
+  const env::PosixClock clock;
   ServiceCache cache(&clock);
   absl::AnyInvocable<void()> respond = [] {};
   cache.SetSource([&](const std::vector<std::string>& names, auto done) {
@@ -28,10 +28,11 @@ void FuzzResolver(const std::string& message) {
   });
   TaskResolver resolver(
       "jaco", &cache,
-      [](const net::DnsRequest&, net::DnsReply reply) { reply(""); }, Prng(1));
+      [](const jobs::DnsRequest&, jobs::DnsReply reply) { reply(""); },
+      Prng(1));
   int replies = 0;
   resolver.Answer({message}, [&](const std::string& answer) {
-    JACO_CHECK(answer.size() <= 1232 && !net::ReadDnsQuery(answer));
+    JACO_CHECK(answer.size() <= 1232 && !jobs::ReadDnsQuery(answer));
     ++replies;
   });
   respond();
@@ -51,11 +52,11 @@ void FuzzFiles(const std::string& text) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string bytes(reinterpret_cast<const char*>(data), size);
-  jaco::env::FuzzResolver(bytes);
-  jaco::env::FuzzFiles(bytes);
+  jaco::agent::FuzzResolver(bytes);
+  jaco::agent::FuzzFiles(bytes);
   return 0;
 }

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct NetworkOptions {
   // The agent's directory. It holds the file mesh.key, and its path
@@ -28,6 +28,6 @@ struct NetworkOptions {
   int mesh_mtu = 1420;         // The tunnel's MTU is at most this.
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_NETWORK_OPTIONS_H_

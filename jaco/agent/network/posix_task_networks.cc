@@ -34,7 +34,7 @@
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/jobs/dns/transport/dns_listener.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // How often the mesh is checked and resolv.conf is read. The mesh carries no
@@ -45,8 +45,8 @@ constexpr uint64_t kRepairsPerThoroughRepair = 5;
 constexpr Duration kViewWaitMax = Seconds(1);
 constexpr size_t kResolvConfBytesMax = 64 << 10;
 // Each has its own thread, so that a start does not wait for conntrack.
-constexpr Lane kTableLane = Lane::kApply;
-constexpr Lane kFlowsLane = Lane::kCompute;
+constexpr env::Lane kTableLane = env::Lane::kApply;
+constexpr env::Lane kFlowsLane = env::Lane::kCompute;
 
 bool MayManageNetworks() {
   constexpr uint32_t kNeeded = 1U << CAP_NET_ADMIN | 1U << CAP_SYS_ADMIN;
@@ -76,10 +76,10 @@ absl::Status CheckNamespaceSupport(absl::string_view mode) {
 
 DnsSettings NodeDnsOf(const NetworkOptions& options) {
   // The file is often a symlink.
-  const Descriptor file(
+  const env::Descriptor file(
       open(options.resolv_conf.c_str(), O_RDONLY | O_CLOEXEC));
   DnsSettings dns = ParseResolvConf(
-      file.ok() ? ReadRest(file.get(), kResolvConfBytesMax) : "");
+      file.ok() ? env::ReadRest(file.get(), kResolvConfBytesMax) : "");
   if (!options.dns_servers.empty()) dns.servers = options.dns_servers;
   return dns;
 }
@@ -109,7 +109,7 @@ ResolverClients ClientsOf(const NetworkTable& table, NetworkSpec::Mode mode) {
 
 class PosixTaskNetworks final : public TaskNetworks {
  public:
-  PosixTaskNetworks(NetworkOptions options, PosixEventLoop* loop,
+  PosixTaskNetworks(NetworkOptions options, env::PosixEventLoop* loop,
                     Logger* logger)
       : options_(std::move(options)), loop_(*loop), logger_(*logger) {}
   ~PosixTaskNetworks() override { loop_.Cancel(repair_timer_); }
@@ -174,7 +174,7 @@ class PosixTaskNetworks final : public TaskNetworks {
   // The resolver at the node's address on the bridge or in the mesh.
   struct GatewayResolver {
     TaskResolver resolver;
-    std::optional<net::DnsListener> listener = {};
+    std::optional<jobs::DnsListener> listener = {};
     std::string address = {};  // Empty unless it is listening.
   };
 
@@ -224,11 +224,11 @@ class PosixTaskNetworks final : public TaskNetworks {
   }
 
   // Runs `change` on the table's thread, logs its error, and then calls `done`.
-  void Submit(absl::AnyInvocable<absl::Status()> change, Task done) {
+  void Submit(absl::AnyInvocable<absl::Status()> change, env::Task done) {
     const auto snapshot = std::make_shared<Snapshot>();
     threads_.Submit(
         kTableLane,
-        [this, snapshot, change = std::move(change)](FileSystem&) mutable {
+        [this, snapshot, change = std::move(change)](env::FileSystem&) mutable {
           ApplyViewOlderThan(kViewWaitMax);
           absl::Status status = change();
           *snapshot = TakeSnapshot();
@@ -256,7 +256,7 @@ class PosixTaskNetworks final : public TaskNetworks {
     for (const PortMapping& port : snapshot.changed_ports) {
       threads_.Submit(
           kFlowsLane,
-          [port](FileSystem&) {
+          [port](env::FileSystem&) {
             ResetUdpFlows(port);
             return absl::OkStatus();
           },
@@ -311,9 +311,9 @@ class PosixTaskNetworks final : public TaskNetworks {
   }
 
   const NetworkOptions options_;
-  PosixEventLoop& loop_;
+  env::PosixEventLoop& loop_;
   Logger& logger_;
-  PosixClock clock_;
+  env::PosixClock clock_;
   DnsSettings node_dns_;
   ServiceCache cache_{&clock_};
   DnsForwarder forwarder_{&loop_};
@@ -322,13 +322,13 @@ class PosixTaskNetworks final : public TaskNetworks {
   absl::Status mesh_status_, mesh_error_;
   bool needs_repairs_ = false;
   uint64_t repairs_ = 0;
-  TimerId repair_timer_ = 0;  // Stays set until the repair is done.
+  env::TimerId repair_timer_ = 0;  // Stays set until the repair is done.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   PendingView pending_view_;
   bool has_had_view_ = false;     // Only used on kTableLane.
   NetworkTable table_{options_};  // Only used on kTableLane.
-  PosixFileSystem files_;
-  PosixDisk threads_{&loop_, &files_};  // Last, so that they stop first.
+  env::PosixFileSystem files_;
+  env::PosixDisk threads_{&loop_, &files_};  // Last, so that they stop first.
 };
 
 }  // namespace
@@ -367,7 +367,7 @@ std::string BridgeAddress(const NetworkOptions& options) {
 }
 
 std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,
-                                                    PosixEventLoop* loop,
+                                                    env::PosixEventLoop* loop,
                                                     Logger* logger) {
   return std::make_unique<PosixTaskNetworks>(std::move(options), loop, logger);
 }
@@ -379,4 +379,4 @@ void RemoveTaskNetworks(const NetworkOptions& options,
   table.SetMesh({});
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -12,8 +12,10 @@
 #include "jaco/base/logger.h"
 
 namespace jaco::env {
-
 class PosixEventLoop;
+}  // namespace jaco::env
+
+namespace jaco::agent {
 
 // Returns the reason why this node cannot create bridge networks, such as a
 // missing program, or OK. Changes nothing on the node.
@@ -33,7 +35,7 @@ std::string BridgeAddress(const NetworkOptions& options);
 // CheckBridgeSupport fails, with the node's own DNS servers. Both pointers must
 // outlive the result.
 std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,
-                                                    PosixEventLoop* loop,
+                                                    env::PosixEventLoop* loop,
                                                     Logger* logger);
 
 // Removes an agent's networks, interfaces, rules and resolvers, except for what
@@ -42,6 +44,6 @@ std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,
 void RemoveTaskNetworks(const NetworkOptions& options,
                         const std::set<std::string>& kept = {});
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_POSIX_TASK_NETWORKS_H_

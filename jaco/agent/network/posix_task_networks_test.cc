@@ -27,7 +27,7 @@
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/jobs/dns/transport/dns_listener.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using ::testing::HasSubstr;
@@ -97,13 +97,13 @@ class TaskNetworksTest : public testing::Test {
 
   std::string Resolve(const std::string& client, const std::string& name,
                       int type, const char* server = kGateway) {
-    const Descriptor file = SocketIn(client, type, connect, {server, 53});
+    const env::Descriptor file = SocketIn(client, type, connect, {server, 53});
     const std::string query = DnsQueryFor(name);
     const std::string length =
         type == SOCK_STREAM
-            ? net::DnsNumber(static_cast<uint16_t>(query.size()))
+            ? jobs::DnsNumber(static_cast<uint16_t>(query.size()))
             : "";
-    WriteAll(file.get(), length + query);
+    env::WriteAll(file.get(), length + query);
     std::string answer;
     std::thread reader([&] {
       answer = ReceiveOnce(file);
@@ -117,7 +117,7 @@ class TaskNetworksTest : public testing::Test {
   // Nothing listens at the first DNS server.
   NetworkOptions options_ = {.root = "/agent",
                              .dns_servers = {"192.0.2.2", "127.0.0.53"}};
-  PosixEventLoop loop_;
+  env::PosixEventLoop loop_;
   NullLogger logger_;
   std::unique_ptr<TaskNetworks> networks_;
 };
@@ -168,14 +168,14 @@ TEST_F(TaskNetworksTest, ATaskCanSendOnlyFromItsOwnAddresses) {
 TEST_F(TaskNetworksTest, AUdpClientReachesTheReplacement) {
   if (FindNetworkTool("conntrack").empty()) GTEST_SKIP() << "no conntrack";
   Acquire({"keeps-the-bridge"});
-  const Descriptor client =
+  const env::Descriptor client =
       SocketIn(kPeer, SOCK_DGRAM, connect, {kNodeAddress, 8080});
   for (const char* id : {"a", "b"}) {
-    const Descriptor server = SocketIn(Acquire({id}, Publishing(8080)),
-                                       SOCK_DGRAM, bind, {"0.0.0.0", 80});
+    const env::Descriptor server = SocketIn(Acquire({id}, Publishing(8080)),
+                                            SOCK_DGRAM, bind, {"0.0.0.0", 80});
     std::string heard;
     for (int i = 0; i < 5 && heard != id; ++i) {
-      WriteAll(client.get(), id);
+      env::WriteAll(client.get(), id);
       heard = ReceiveOnce(server);
     }
     EXPECT_EQ(heard, id);
@@ -184,7 +184,8 @@ TEST_F(TaskNetworksTest, AUdpClientReachesTheReplacement) {
 }
 
 TEST_F(TaskNetworksTest, ATakenPortIsNamedAndNothingRemains) {
-  const Descriptor taken = SocketIn(kNode, SOCK_STREAM, bind, {"0.0.0.0", 81});
+  const env::Descriptor taken =
+      SocketIn(kNode, SOCK_STREAM, bind, {"0.0.0.0", 81});
   listen(taken.get(), 1);
   EXPECT_EQ(Try({"a"}, Publishing(81)).status().message(),
             "cannot publish port \"http\" on 192.0.2.1:81: the port is already "
@@ -194,7 +195,8 @@ TEST_F(TaskNetworksTest, ATakenPortIsNamedAndNothingRemains) {
   EXPECT_EQ(Remains(), "");
   Acquire({"a", "first"}, Publishing(82));
   Restart({"a"});
-  const Descriptor late = SocketIn(kNode, SOCK_STREAM, bind, {"0.0.0.0", 82});
+  const env::Descriptor late =
+      SocketIn(kNode, SOCK_STREAM, bind, {"0.0.0.0", 82});
   EXPECT_NE(listen(late.get(), 1), 0);
   EXPECT_FALSE(Try({"a", "second"}, Publishing(82)).ok());
   Release({"a", "first"});
@@ -216,7 +218,7 @@ TEST_F(TaskNetworksTest, TheNextAgentKeepsOrSweepsNetworks) {
   EXPECT_EQ(SeenAs(kPeer, {kNodeAddress, 8080}, web), "192.0.2.2");
   Enter(web);
   const int task =
-      Spawn(FindNetworkTool("sleep"), {"sleep", "60"}, {}, {-1, -1, -1})
+      env::Spawn(FindNetworkTool("sleep"), {"sleep", "60"}, {}, {-1, -1, -1})
           .value();
   Enter(kNode);
   RemoveNamespaceFile(web);  // As in a new mount namespace.
@@ -276,8 +278,8 @@ TEST_F(TaskNetworksTest, RulesReturnAfterAFirewallReload) {
 }
 
 TEST_F(TaskNetworksTest, TasksResolveServicesAndOtherNames) {
-  net::DnsZone zone("example", nullptr, Prng(1));
-  net::DnsListener upstream(loop_.io_context(), &zone);
+  jobs::DnsZone zone("example", nullptr, Prng(1));
+  jobs::DnsListener upstream(loop_.io_context(), &zone);
   ASSERT_TRUE(upstream.Listen("0.0.0.0:53").ok());
   const TaskNetwork task = Try({"a"}, {.job_namespace = "test"}).value();
   EXPECT_THAT(task.dns.servers, testing::ElementsAre(kGateway));
@@ -301,8 +303,8 @@ TEST_F(TaskNetworksTest, TasksResolveServicesAndOtherNames) {
 
 TEST_F(TaskNetworksTest, MeshTasksResolveNamesWithAndWithoutTheAgent) {
   if (FindNetworkTool("dnsmasq").empty()) GTEST_SKIP() << "no dnsmasq";
-  net::DnsZone zone("example", nullptr, Prng(1));
-  net::DnsListener upstream(loop_.io_context(), &zone);
+  jobs::DnsZone zone("example", nullptr, Prng(1));
+  jobs::DnsListener upstream(loop_.io_context(), &zone);
   ASSERT_TRUE(upstream.Listen("127.0.0.53:53").ok());
   options_.dns_servers = {"127.0.0.53"};
   Restart({});
@@ -355,4 +357,4 @@ TEST_F(TaskNetworksTest, HostModeWorksWithoutPlugins) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

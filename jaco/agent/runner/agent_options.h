@@ -15,12 +15,12 @@
 #include "jaco/env/event_loop.h"
 #include "jaco/jobs/model/rows.pb.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 class TaskIngress;
 class TaskNetworks;
 class TaskStorage;
 class TaskVault;
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 namespace jaco::inspect {
 class Inspector;
@@ -63,12 +63,12 @@ struct AgentDeps {
   env::Disk* disk = nullptr;
   env::Entropy* entropy = nullptr;
   Logger* logger = nullptr;
-  env::Processes* processes = nullptr;
+  Processes* processes = nullptr;
   Servers* servers = nullptr;
-  env::TaskNetworks* networks = nullptr;
-  env::TaskStorage* storage = nullptr;
-  env::TaskVault* vault = nullptr;      // Null if the node has no Vault.
-  env::TaskIngress* ingress = nullptr;  // Null if the node serves no ingress.
+  TaskNetworks* networks = nullptr;
+  TaskStorage* storage = nullptr;
+  TaskVault* vault = nullptr;      // Null if the node has no Vault.
+  TaskIngress* ingress = nullptr;  // Null if the node serves no ingress.
   inspect::Inspector* inspector = nullptr;  // Null on a simulated node.
   // Called before the agent becomes a new node because a clone has taken over
   // its identity. May be null.

@@ -50,7 +50,7 @@ TaskStateTracker AllocRunner::TrackerFor(int task) {
   return TaskStateTracker(record_.mutable_tasks(task), WallMs());
 }
 
-env::ProcessId AllocRunner::IdOf(int task) const {
+ProcessId AllocRunner::IdOf(int task) const {
   return {assignment().id(), group().tasks(task).name(),
           record_.tasks(task).attempt()};
 }
@@ -282,7 +282,7 @@ Instant AllocRunner::StepTask(int task) {
   if (!confirmed_ || !HasLease()) return Instant::Never();
   if (!record_.tasks(task).begun()) return BeginAttempt(task);
   if (done_save_ < live.save || ports_.is_running()) return Instant::Never();
-  env::ProcessSpec spec = *std::exchange(live.spec, std::nullopt);
+  ProcessSpec spec = *std::exchange(live.spec, std::nullopt);
   if (stop_after() > Duration()) spec.lease = lease_;
   context_.outside.processes->Start(IdOf(task), std::move(spec), Follow(task));
   return Instant::Never();
@@ -319,7 +319,7 @@ Instant AllocRunner::StopTask(int task) {
   const Instant due = stopping_since_ + DelayOf(task);
   if (Now() < due && !abandoned_ && !record_.lost()) return due;
   if (IsSidecar(wanted) && !IsWorkDone()) return Instant::Never();
-  const env::StopPolicy policy = StopPolicyOf(wanted);
+  const StopPolicy policy = StopPolicyOf(wanted);
   if (!HasFailed(record_.tasks(task)) &&
       std::any_of(record_.tasks().begin(), record_.tasks().end(), HasFailed)) {
     TrackerFor(task).Note("Sibling Task Failed", "Another task has failed");
@@ -361,7 +361,7 @@ Instant AllocRunner::StepHealth() {
   return since;
 }
 
-env::Processes::Observer AllocRunner::Follow(int task) {
+Processes::Observer AllocRunner::Follow(int task) {
   tasks_[task].followed = true;
   tasks_[task].stop_sent = false;
   return {.running =
@@ -374,11 +374,10 @@ env::Processes::Observer AllocRunner::Follow(int task) {
                 }
                 Step();
               },
-          .ended = [this,
-                    task](const env::ProcessEnd& end) { OnEnded(task, end); }};
+          .ended = [this, task](const ProcessEnd& end) { OnEnded(task, end); }};
 }
 
-void AllocRunner::OnEnded(int task, const env::ProcessEnd& end) {
+void AllocRunner::OnEnded(int task, const ProcessEnd& end) {
   Live& live = tasks_[task];
   live.followed = live.restarts = false;
   record_.mutable_tasks(task)->clear_restart_asked();
@@ -387,10 +386,10 @@ void AllocRunner::OnEnded(int task, const env::ProcessEnd& end) {
   live.restart_at.reset();
   live.render_at.reset();
   live.waits.clear();
-  live.has_run |= end.kind == env::ProcessEnd::Kind::kExited;
+  live.has_run |= end.kind == ProcessEnd::Kind::kExited;
   ResetChecks(task);
   const jobs::Task& spec = group().tasks(task);
-  if (end.kind == env::ProcessEnd::Kind::kLeaseOver && !IsStopping(task)) {
+  if (end.kind == ProcessEnd::Kind::kLeaseOver && !IsStopping(task)) {
     JACO_RARE("agent: stop_on_client_after stops a task");
     record_.set_lost(true);
   }

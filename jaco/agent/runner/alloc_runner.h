@@ -108,7 +108,7 @@ class AllocRunner final : AllocSetup::Listener {
     std::optional<Instant> give_up_at = {};
     std::unique_ptr<TaskRenderer> renderer = {};  // Null if the task is dead.
     // The process to start once the attempt has been saved.
-    std::optional<env::ProcessSpec> spec = {};
+    std::optional<ProcessSpec> spec = {};
     bool restarts = false;   // True if the task is being stopped for a restart.
     bool unhealthy = false;  // True if a failing check caused that restart.
     // When to send the stop signal for the restart.
@@ -157,8 +157,8 @@ class AllocRunner final : AllocSetup::Listener {
   Instant Now() const { return context_.outside.clock->Now(); }
   int64_t WallMs() const;
   TaskStateTracker TrackerFor(int task);
-  env::ProcessId IdOf(int task) const;
-  env::Processes::Observer Follow(int task);
+  ProcessId IdOf(int task) const;
+  Processes::Observer Follow(int task);
   void Begin(jobs::Assignment assignment);
   void TakeAssignment();
   bool IsRunning(int task) const;
@@ -179,7 +179,7 @@ class AllocRunner final : AllocSetup::Listener {
   Instant StopTask(int task);
   Instant StepHealth();
   bool HasLease() const;
-  void OnEnded(int task, const env::ProcessEnd& end);
+  void OnEnded(int task, const ProcessEnd& end);
   void Change();
   void Save();
   void OnSaved(uint64_t save, const absl::Status& status);
@@ -230,7 +230,7 @@ class AllocRunner final : AllocSetup::Listener {
   bool LacksVariables(const Watch& watch) const;
   Instant StepChecks();
   void Ask(size_t position);
-  void OnAnswer(size_t position, const env::ProbeResult& result);
+  void OnAnswer(size_t position, const ProbeResult& result);
   void SetCheckState(size_t position, jobs::CheckStatus status,
                      const std::string& output);
   void PassInitially(int task);

@@ -158,7 +158,7 @@ void AllocRunner::Ask(size_t position) {
               CheckOf(watch),
               tasks_[task].check_variables.value_or(jobs::Variables::Values())),
       [this, alive = std::weak_ptr(alive_), position,
-       round = watch.round](const env::ProbeResult& result) {
+       round = watch.round](const ProbeResult& result) {
         if (alive.expired() || position >= watches_.size()) return;
         watches_[position].asking = false;
         if (watches_[position].round == round && !record_.stopping()) {
@@ -168,7 +168,7 @@ void AllocRunner::Ask(size_t position) {
       });
 }
 
-void AllocRunner::OnAnswer(size_t position, const env::ProbeResult& result) {
+void AllocRunner::OnAnswer(size_t position, const ProbeResult& result) {
   Watch& watch = watches_[position];
   const Instant since = RunningSince(watch);
   if (since == Instant::Never()) return;

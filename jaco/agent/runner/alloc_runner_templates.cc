@@ -242,7 +242,7 @@ void AllocRunner::Renew(int task, const std::vector<TaskOutput>& outputs,
                         const std::vector<int>& changed) {
   std::set<std::string> signals;
   std::vector<jobs::ChangeScript> scripts;
-  std::vector<env::TaskFile> written;
+  std::vector<TaskFile> written;
   auto hashes = record_.tasks(task).rendered();
   hashes.Resize(static_cast<int>(outputs.size()), 0);
   for (const int i : changed) {
@@ -289,7 +289,7 @@ void AllocRunner::RunChangeScript(int task, const jobs::ChangeScript& script) {
   context_.outside.processes->Ask(
       IdOf(task), ProbeOf(setup_->ContextOf(task), script),
       [this, alive = std::weak_ptr(alive_), task, id = IdOf(task),
-       script](const env::ProbeResult& result) {
+       script](const ProbeResult& result) {
         if (alive.expired() || id != IdOf(task) || !tasks_[task].followed ||
             tasks_[task].restarts || IsStopping(task)) {
           return;

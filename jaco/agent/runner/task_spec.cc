@@ -16,9 +16,9 @@ namespace jaco::agent {
 namespace {
 
 template <typename Script>
-env::Probe ScriptProbeOf(const Script& script, jobs::Variables& variables) {
-  env::Probe probe;
-  probe.kind = env::Probe::Kind::kScript;
+Probe ScriptProbeOf(const Script& script, jobs::Variables& variables) {
+  Probe probe;
+  probe.kind = Probe::Kind::kScript;
   probe.timeout = Nanoseconds(script.timeout_ns());
   probe.command = variables.Replace(script.command());
   probe.args = ReplaceEach(script.args(), variables);
@@ -27,7 +27,7 @@ env::Probe ScriptProbeOf(const Script& script, jobs::Variables& variables) {
 
 // A task without a network namespace has the node's address in every mode.
 void SetProbeTarget(const TaskContext& context, const jobs::Service& service,
-                    const jobs::Check& check, env::Probe& probe) {
+                    const jobs::Check& check, Probe& probe) {
   const std::string& label =
       check.port().empty() ? service.port() : check.port();
   const bool inherits = check.address_mode() == "auto";
@@ -50,20 +50,20 @@ void SetProbeTarget(const TaskContext& context, const jobs::Service& service,
 
 }  // namespace
 
-env::StopPolicy StopPolicyOf(const jobs::Task& task) {
-  env::StopPolicy policy{.timeout = Nanoseconds(task.kill_timeout_ns())};
+StopPolicy StopPolicyOf(const jobs::Task& task) {
+  StopPolicy policy{.timeout = Nanoseconds(task.kill_timeout_ns())};
   if (!task.kill_signal().empty() || jobs::IsContainer(task)) {
     policy.signal = task.kill_signal();
   }
   return policy;
 }
 
-absl::StatusOr<env::ProcessSpec> SpecOf(const TaskContext& context,
-                                        const TaskResources& resources,
-                                        RenderedTask rendered) {
+absl::StatusOr<ProcessSpec> SpecOf(const TaskContext& context,
+                                   const TaskResources& resources,
+                                   RenderedTask rendered) {
   const jobs::Task& task = context.task;
   jobs::Variables& variables = rendered.variables;
-  env::ProcessSpec spec;
+  ProcessSpec spec;
   for (TaskOutput& output : rendered.outputs) {
     if (!output.file.path.empty()) spec.files.push_back(std::move(output.file));
   }
@@ -98,8 +98,8 @@ absl::StatusOr<env::ProcessSpec> SpecOf(const TaskContext& context,
   return spec;
 }
 
-absl::StatusOr<env::ArtifactSpec> ArtifactSpecOf(
-    const TaskContext& context, const jobs::Artifact& artifact) {
+absl::StatusOr<ArtifactSpec> ArtifactSpecOf(const TaskContext& context,
+                                            const jobs::Artifact& artifact) {
   jobs::Variables variables = context.VariablesWithEnv();
   const std::string& written = artifact.destination();
   const auto path = context.RelativePath(
@@ -108,19 +108,17 @@ absl::StatusOr<env::ArtifactSpec> ArtifactSpecOf(
     return absl::InvalidArgumentError(absl::StrCat(
         "artifact destination ", written, ": ", path.status().message()));
   }
-  return env::ArtifactSpec{
-      .source = variables.Replace(artifact.source()),
-      .destination = *path,
-      .mode = artifact.mode(),
-      .options = ReplaceEach(artifact.options(), variables),
-      .headers = ReplaceEach(artifact.headers(), variables),
-      .insecure = artifact.insecure()};
+  return ArtifactSpec{.source = variables.Replace(artifact.source()),
+                      .destination = *path,
+                      .mode = artifact.mode(),
+                      .options = ReplaceEach(artifact.options(), variables),
+                      .headers = ReplaceEach(artifact.headers(), variables),
+                      .insecure = artifact.insecure()};
 }
 
-env::VolumeSpec VolumeSpecOf(const jobs::VolumeBinding& volume) {
+VolumeSpec VolumeSpecOf(const jobs::VolumeBinding& volume) {
   const jobs::VolumeOwner& owner = volume.owner();
-  env::VolumeSpec spec{
-      .id = volume.id(), .uid = owner.uid(), .gid = owner.gid()};
+  VolumeSpec spec{.id = volume.id(), .uid = owner.uid(), .gid = owner.gid()};
   if (owner.mode() != 0) spec.mode = owner.mode();
   return spec;
 }
@@ -140,17 +138,17 @@ std::set<std::string> VariablesIn(const jobs::Check& check) {
   return names;
 }
 
-env::Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
-                   const jobs::Check& check,
-                   jobs::Variables::Values from_templates) {
+Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
+              const jobs::Check& check,
+              jobs::Variables::Values from_templates) {
   jobs::Variables variables = context.VariablesWithEnv();
   variables.Add(std::move(from_templates));
   if (check.type() == jobs::CHECK_TYPE_SCRIPT) {
-    env::Probe script = ScriptProbeOf(check, variables);
-    if (check.from_image()) script.command = env::kImageCheckCommand;
+    Probe script = ScriptProbeOf(check, variables);
+    if (check.from_image()) script.command = kImageCheckCommand;
     return script;
   }
-  env::Probe probe;
+  Probe probe;
   probe.timeout = Nanoseconds(check.timeout_ns());
   SetProbeTarget(context, service, check, probe);
   if (check.type() == jobs::CHECK_TYPE_TCP) return probe;
@@ -158,11 +156,11 @@ env::Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
   probe.tls_skip_verify = check.tls_skip_verify();
   probe.tls_server_name = variables.Replace(check.tls_server_name());
   if (check.type() == jobs::CHECK_TYPE_GRPC) {
-    probe.kind = env::Probe::Kind::kGrpc;
+    probe.kind = Probe::Kind::kGrpc;
     probe.grpc_service = variables.Replace(check.grpc_service());
     return probe;
   }
-  probe.kind = env::Probe::Kind::kHttp;
+  probe.kind = Probe::Kind::kHttp;
   probe.method = check.method().empty() ? "GET" : check.method();
   probe.path = variables.Replace(check.path());
   probe.headers = ReplaceEach(check.headers(), variables);
@@ -170,8 +168,7 @@ env::Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
   return probe;
 }
 
-env::Probe ProbeOf(const TaskContext& context,
-                   const jobs::ChangeScript& script) {
+Probe ProbeOf(const TaskContext& context, const jobs::ChangeScript& script) {
   jobs::Variables variables = context.VariablesWithEnv();
   return ScriptProbeOf(script, variables);
 }

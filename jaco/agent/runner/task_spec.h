@@ -15,29 +15,28 @@
 
 namespace jaco::agent {
 
-env::StopPolicy StopPolicyOf(const jobs::Task& task);
+StopPolicy StopPolicyOf(const jobs::Task& task);
 
 // Returns the process to start for a task, without a lease. The files are the
 // rendered templates and tokens, followed by the payload. Errors are permanent.
-absl::StatusOr<env::ProcessSpec> SpecOf(const TaskContext& context,
-                                        const TaskResources& resources,
-                                        RenderedTask rendered);
+absl::StatusOr<ProcessSpec> SpecOf(const TaskContext& context,
+                                   const TaskResources& resources,
+                                   RenderedTask rendered);
 
 // Fails if the destination is outside the task's directories.
-absl::StatusOr<env::ArtifactSpec> ArtifactSpecOf(
-    const TaskContext& context, const jobs::Artifact& artifact);
+absl::StatusOr<ArtifactSpec> ArtifactSpecOf(const TaskContext& context,
+                                            const jobs::Artifact& artifact);
 
-env::VolumeSpec VolumeSpecOf(const jobs::VolumeBinding& volume);
+VolumeSpec VolumeSpecOf(const jobs::VolumeBinding& volume);
 
 // Returns the names of the environment variables that a check refers to.
 std::set<std::string> VariablesIn(const jobs::Check& check);
 
 // These return the probe for a check or a change script that runs in the task.
-env::Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
-                   const jobs::Check& check,
-                   jobs::Variables::Values from_templates = {});
-env::Probe ProbeOf(const TaskContext& context,
-                   const jobs::ChangeScript& script);
+Probe ProbeOf(const TaskContext& context, const jobs::Service& service,
+              const jobs::Check& check,
+              jobs::Variables::Values from_templates = {});
+Probe ProbeOf(const TaskContext& context, const jobs::ChangeScript& script);
 
 }  // namespace jaco::agent
 

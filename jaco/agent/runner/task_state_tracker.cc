@@ -9,7 +9,7 @@
 
 namespace jaco::agent {
 
-using Kind = env::ProcessEnd::Kind;
+using Kind = ProcessEnd::Kind;
 
 std::string EventText(absl::string_view text) {
   constexpr size_t kCharacterBytesMax = 4;
@@ -77,7 +77,7 @@ void TaskStateTracker::Repeat() {
 }
 
 std::optional<Duration> TaskStateTracker::OnEnd(
-    const env::ProcessEnd& end, const jobs::RestartPolicy& policy,
+    const ProcessEnd& end, const jobs::RestartPolicy& policy,
     Circumstances circumstances, Prng& prng) {
   record_.set_begun(false);
   if (end.kind == Kind::kUnknown) {
@@ -116,7 +116,7 @@ std::optional<Duration> TaskStateTracker::OnSetupFailure(
   return std::nullopt;
 }
 
-void TaskStateTracker::NoteEnd(const env::ProcessEnd& end,
+void TaskStateTracker::NoteEnd(const ProcessEnd& end,
                                absl::string_view port_conflict) {
   if (end.kind == Kind::kNoImage) {
     Note("Driver Failure", end.message);

@@ -46,7 +46,7 @@ class TaskStateTracker {
   };
   // Records that the process has exited. Returns the delay until the next
   // attempt, or nullopt if the task is dead.
-  std::optional<Duration> OnEnd(const env::ProcessEnd& end,
+  std::optional<Duration> OnEnd(const ProcessEnd& end,
                                 const jobs::RestartPolicy& policy,
                                 Circumstances circumstances, Prng& prng);
   // Does the same for an attempt that failed before it had a process. `type` is
@@ -57,7 +57,7 @@ class TaskStateTracker {
                                          Prng& prng);
 
  private:
-  void NoteEnd(const env::ProcessEnd& end, absl::string_view port_conflict);
+  void NoteEnd(const ProcessEnd& end, absl::string_view port_conflict);
   std::optional<Duration> ByPolicy(const jobs::RestartPolicy& policy,
                                    Prng& prng);
   Duration RestartIn(Duration delay);

@@ -13,7 +13,7 @@ namespace {
 using jobs::testing::Parsed;
 using ::testing::ElementsAre;
 using ::testing::IsSupersetOf;
-using Kind = env::ProcessEnd::Kind;
+using Kind = ProcessEnd::Kind;
 
 TEST(TaskSpecTest, ExpandsOnlyKnownVariables) {
   const auto assignment = Parsed<jobs::Assignment>(R"(
@@ -30,8 +30,7 @@ TEST(TaskSpecTest, ExpandsOnlyKnownVariables) {
       Parsed<jobs::HostFacts>("name: 'h' address: '::1' datacenter: 'dc1'");
   const TaskContext context{assignment, assignment.job().groups(0).tasks(0),
                             options, "id", "/a"};
-  const env::ProcessSpec spec =
-      *SpecOf(context, {}, {context.VariablesWithEnv()});
+  const ProcessSpec spec = *SpecOf(context, {}, {context.VariablesWithEnv()});
   EXPECT_EQ(spec.command, "/a/t/local/run");
   EXPECT_THAT(spec.args, ElementsAre("[::1]:80", "/x:/bin", "${NO:-dc1}",
                                      "${attr.none} ${"));
@@ -45,7 +44,7 @@ TEST(TaskSpecTest, ExpandsOnlyKnownVariables) {
 class TaskStateTrackerTest : public ::testing::Test {
  protected:
   // Returns the restart delay in whole seconds, or -1 if the task is dead.
-  int64_t End(int64_t second, const env::ProcessEnd& end,
+  int64_t End(int64_t second, const ProcessEnd& end,
               TaskStateTracker::Circumstances circumstances = {}) {
     const auto delay = TaskStateTracker(&record_, 1'000'000 + second * 1000)
                            .OnEnd(end, policy_, circumstances, prng_);

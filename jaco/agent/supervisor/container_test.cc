@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 #include "jaco/agent/supervisor/task_root_test.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using ::testing::HasSubstr;
@@ -533,4 +533,4 @@ TEST_P(EveryDriverTest, OwnsTheArtifactsThatItIsGiven) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

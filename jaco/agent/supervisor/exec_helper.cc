@@ -22,7 +22,7 @@
 #include "jaco/agent/supervisor/task_script.h"
 #include "jaco/jobs/exec/exec_frames.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using jobs::ExecFrame;
@@ -109,16 +109,16 @@ class ExecHelper {
                   process.status().message().substr(0, kTaskMessageBytesMax));
     }
     process_ = *std::move(process);
-    exit_ =
-        Descriptor(static_cast<int>(syscall(SYS_pidfd_open, process_.pid, 0)));
+    exit_ = env::Descriptor(
+        static_cast<int>(syscall(SYS_pidfd_open, process_.pid, 0)));
     done_ = !exit_.ok();
-    for (const Descriptor* file :
+    for (const env::Descriptor* file :
          {&process_.in, &process_.out, &process_.err}) {
       fcntl(file->get(), F_SETFL, O_NONBLOCK);
     }
     if (command_.terminal) {
-      terminal_ = Descriptor(ioctl(process_.in.get(), TIOCGPTPEER,
-                                   O_RDONLY | O_NOCTTY | O_CLOEXEC));
+      terminal_ = env::Descriptor(ioctl(process_.in.get(), TIOCGPTPEER,
+                                        O_RDONLY | O_NOCTTY | O_CLOEXEC));
     }
     Send(ExecFrame::kStarted, "");
   }
@@ -141,7 +141,7 @@ class ExecHelper {
       stdin_.assign(at_line_start_ ? 1 : 2, CEOF);
       input_ended_ = true;
     } else {
-      process_.in = Descriptor();
+      process_.in = env::Descriptor();
     }
   }
 
@@ -159,10 +159,10 @@ class ExecHelper {
     return !unsent_.empty();
   }
 
-  void Forward(Descriptor& file, ExecFrame::Kind kind) {
+  void Forward(env::Descriptor& file, ExecFrame::Kind kind) {
     if (!file.ok()) return;
     const auto bytes = ReadSome(file.get());
-    if (!bytes) file = Descriptor();
+    if (!bytes) file = env::Descriptor();
     if (bytes && !bytes->empty()) Send(kind, *bytes);
   }
 
@@ -203,12 +203,12 @@ class ExecHelper {
   const ExecRunner& runner_;
   ExecCommand command_;
   ExecProcess process_;
-  Descriptor exit_;                // Readable once the command has exited.
+  env::Descriptor exit_;           // Readable once the command has exited.
   std::string received_, unsent_;  // Encoded frames.
   std::string stdin_;
   // The command's side of its terminal. While this is open, the command can
   // close and reopen the terminal without ending the output.
-  Descriptor terminal_;
+  env::Descriptor terminal_;
   bool input_ended_ = false;  // Only set with a terminal.
   bool at_line_start_ = true;
   bool connected_ = true;
@@ -223,4 +223,4 @@ void ForkExec(int channel, const ExecRunner& runner) {
   _exit(0);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

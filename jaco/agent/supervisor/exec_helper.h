@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/agent/supervisor/exec_start.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The callbacks are as in ScriptRunner.
 struct ExecRunner {
@@ -20,6 +20,6 @@ struct ExecRunner {
 // command has started.
 void ForkExec(int channel, const ExecRunner& runner);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_EXEC_HELPER_H_

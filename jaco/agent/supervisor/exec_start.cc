@@ -20,21 +20,21 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kExecTerminalType[] = "TERM=xterm";
 constexpr size_t kExecConfigBytesMax = 32 << 20;
 
-Descriptor CopyDescriptor(const Descriptor& file) {
-  return Descriptor(fcntl(file.get(), F_DUPFD_CLOEXEC, 0));
+env::Descriptor CopyDescriptor(const env::Descriptor& file) {
+  return env::Descriptor(fcntl(file.get(), F_DUPFD_CLOEXEC, 0));
 }
 
-bool OpenExecPipe(Descriptor& reader, Descriptor& writer) {
+bool OpenExecPipe(env::Descriptor& reader, env::Descriptor& writer) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return false;
-  reader = Descriptor(ends[0]);
-  writer = Descriptor(ends[1]);
+  reader = env::Descriptor(ends[0]);
+  writer = env::Descriptor(ends[1]);
   return true;
 }
 
@@ -48,7 +48,7 @@ bool OpenExecTerminal(const winsize& size, ExecProcess& ours,
                       ExecProcess& theirs) {
   int ends[2];
   if (openpty(&ends[0], &ends[1], nullptr, nullptr, &size) != 0) return false;
-  const Descriptor master(ends[0]), slave(ends[1]);
+  const env::Descriptor master(ends[0]), slave(ends[1]);
   ours = {.in = CopyDescriptor(master), .out = CopyDescriptor(master)};
   theirs = {0, CopyDescriptor(slave), CopyDescriptor(slave),
             CopyDescriptor(slave)};
@@ -66,13 +66,14 @@ ProcessSpec SpecOfExec(const ExecCommand& command) {
 // user, capabilities and limits cannot differ. Returns "" if it is unreadable.
 std::string DescribeExec(const LaunchSpec& launch_spec,
                          const ExecCommand& command) {
-  const Descriptor file(open((BundlePath(launch_spec) + "/config.json").c_str(),
-                             O_RDONLY | O_CLOEXEC));
+  const env::Descriptor file(
+      open((BundlePath(launch_spec) + "/config.json").c_str(),
+           O_RDONLY | O_CLOEXEC));
   boost::json::error_code error;
   boost::json::parse_options options;
   options.allow_invalid_utf8 = true;
   boost::json::value config = boost::json::parse(
-      ReadRest(file.get(), kExecConfigBytesMax), error, {}, options);
+      env::ReadRest(file.get(), kExecConfigBytesMax), error, {}, options);
   if (error) return "";
   boost::json::object& process = config.at("process").as_object();
   const auto words = CommandWithin(launch_spec, SpecOfExec(command));
@@ -92,25 +93,26 @@ std::string DescribeExec(const LaunchSpec& launch_spec,
 absl::StatusOr<ExecProcess> RunWithConsole(const std::string& bundle,
                                            const std::string& description) {
   // The bundle's own path may be too long for a socket address.
-  const Descriptor directory = OpenDirectoryAt(AT_FDCWD, bundle + "/runc");
+  const env::Descriptor directory =
+      env::OpenDirectoryAt(AT_FDCWD, bundle + "/runc");
   const std::string path =
       absl::StrCat(SharedPathOf(directory), "/", getpid(), ".console");
   sockaddr_un address = {.sun_family = AF_UNIX};
   path.copy(address.sun_path, sizeof(address.sun_path) - 1);
   unlink(path.c_str());
   const absl::Cleanup remove = [&path] { unlink(path.c_str()); };
-  const Descriptor listener(
+  const env::Descriptor listener(
       socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (bind(listener.get(), reinterpret_cast<const sockaddr*>(&address),
            sizeof(address)) != 0 ||
       listen(listener.get(), 1) != 0) {
-    return ErrnoStatus("make", "a socket for the terminal", errno);
+    return env::ErrnoStatus("make", "a socket for the terminal", errno);
   }
   const auto pid =
       RunDetached(bundle, "exec", {}, {-1, -1, -1},
                   {"--process", description, "--console-socket", path});
   if (!pid.ok()) return pid.status();
-  const Descriptor connection(
+  const env::Descriptor connection(
       accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
   const auto message = ReceiveTaskMessage(connection.get());
   if (!message || !message->file.ok())
@@ -128,7 +130,7 @@ absl::StatusOr<ExecProcess> StartExecOnHost(LaunchSpec launch_spec,
   ExecProcess ours, theirs;
   if (!(command.terminal ? OpenExecTerminal(command.size, ours, theirs)
                          : OpenExecPipes(ours, theirs))) {
-    return ErrnoStatus("open", "the command's streams", errno);
+    return env::ErrnoStatus("open", "the command's streams", errno);
   }
   if (command.terminal) {
     std::erase_if(launch_spec.spec.env, [](const std::string& variable) {
@@ -147,15 +149,15 @@ absl::StatusOr<ExecProcess> StartExecOnHost(LaunchSpec launch_spec,
 absl::StatusOr<ExecProcess> StartExecInSandbox(const LaunchSpec& launch_spec,
                                                const ExecCommand& command) {
   // The description is a file in memory, because it has the environment.
-  const Descriptor file(memfd_create("exec", MFD_CLOEXEC));
+  const env::Descriptor file(memfd_create("exec", MFD_CLOEXEC));
   const std::string text = DescribeExec(launch_spec, command);
-  if (text.empty() || !WriteAll(file.get(), text))
-    return ErrnoStatus("copy", "the task's configuration", errno);
+  if (text.empty() || !env::WriteAll(file.get(), text))
+    return env::ErrnoStatus("copy", "the task's configuration", errno);
   const std::string bundle = BundlePath(launch_spec);
   if (command.terminal) return RunWithConsole(bundle, SharedPathOf(file));
   ExecProcess ours, theirs;
   if (!OpenExecPipes(ours, theirs))
-    return ErrnoStatus("open", "the command's streams", errno);
+    return env::ErrnoStatus("open", "the command's streams", errno);
   const auto pid = RunDetached(
       bundle, "exec", {}, {theirs.in.get(), theirs.out.get(), theirs.err.get()},
       {"--process", SharedPathOf(file)});
@@ -164,4 +166,4 @@ absl::StatusOr<ExecProcess> StartExecInSandbox(const LaunchSpec& launch_spec,
   return ours;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -14,7 +14,7 @@
 #include "jaco/agent/task/task_launch.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct ExecCommand {
   std::vector<std::string> words;
@@ -26,7 +26,7 @@ struct ExecCommand {
 // terminal, `in` and `out` are both its master, and `err` is not open.
 struct ExecProcess {
   pid_t pid = 0;
-  Descriptor in, out, err;
+  env::Descriptor in, out, err;
 };
 
 // Starts the command in the same way as a task that has no sandbox.
@@ -39,6 +39,6 @@ absl::StatusOr<ExecProcess> StartExecOnHost(LaunchSpec launch_spec,
 absl::StatusOr<ExecProcess> StartExecInSandbox(const LaunchSpec& launch_spec,
                                                const ExecCommand& command);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_EXEC_START_H_

@@ -8,10 +8,10 @@
 
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
-class ExecStream final : public ByteStream {
+class ExecStream final : public env::ByteStream {
  public:
   using Socket = boost::asio::local::stream_protocol::socket;
 
@@ -51,13 +51,13 @@ class ExecStream final : public ByteStream {
 
 }  // namespace
 
-std::unique_ptr<ByteStream> OpenExecStream(boost::asio::io_context& context,
-                                           Descriptor* theirs) {
+std::unique_ptr<env::ByteStream> OpenExecStream(
+    boost::asio::io_context& context, env::Descriptor* theirs) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return nullptr;
-  Descriptor ours(ends[0]);
-  *theirs = Descriptor(ends[1]);
+  env::Descriptor ours(ends[0]);
+  *theirs = env::Descriptor(ends[1]);
   ExecStream::Socket socket(context);
   boost::system::error_code error;
   socket.assign({}, ours.get(), error);
@@ -66,4 +66,4 @@ std::unique_ptr<ByteStream> OpenExecStream(boost::asio::io_context& context,
   return std::make_unique<ExecStream>(std::move(socket));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

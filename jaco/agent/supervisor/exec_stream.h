@@ -9,13 +9,13 @@
 #include "jaco/env/byte_stream.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Creates a socket pair, stores one end in `theirs` and returns the other.
 // Returns null on failure. `context` must outlive the stream.
-std::unique_ptr<ByteStream> OpenExecStream(boost::asio::io_context& context,
-                                           Descriptor* theirs);
+std::unique_ptr<env::ByteStream> OpenExecStream(
+    boost::asio::io_context& context, env::Descriptor* theirs);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_EXEC_STREAM_H_

@@ -15,23 +15,23 @@
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/posix_file_system.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr Duration kTrialTimeout = Seconds(20);
 constexpr char kTrialName[] = "trial";
 
 absl::Status RunTrial(const PosixProcessesOptions& options, Logger* logger) {
-  PosixFileSystem files;
-  PosixEventLoop loop;
-  PosixDisk disk(&loop, &files);
+  env::PosixFileSystem files;
+  env::PosixEventLoop loop;
+  env::PosixDisk disk(&loop, &files);
   const auto processes = OpenPosixProcesses(options, &loop, &disk, logger);
   if (!processes.ok()) return processes.status();
   ProcessEnd end;
   (*processes)
       ->Start({kTrialName, kTrialName},
               {.command = "true",
-               .lease = PosixClock().Now() + kTrialTimeout,
+               .lease = env::PosixClock().Now() + kTrialTimeout,
                .isolation = Isolation{.cpu_mhz = 1000, .memory_mb = 64}},
               {.ended = [&](ProcessEnd told) {
                 end = std::move(told);
@@ -62,4 +62,4 @@ absl::Status TryIsolation(PosixProcessesOptions options, Logger* logger) {
   return status;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

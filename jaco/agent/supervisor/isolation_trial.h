@@ -5,13 +5,13 @@
 #include "jaco/agent/supervisor/posix_processes.h"
 #include "jaco/base/logger.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Tests whether this host can isolate tasks by running `true` as an isolated
 // task in ROOT/trial, which is then removed. Returns the reason if it cannot.
 // Blocks.
 absl::Status TryIsolation(PosixProcessesOptions options, Logger* logger);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_ISOLATION_TRIAL_H_

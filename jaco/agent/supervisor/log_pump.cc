@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <utility>
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Each look wakes an idle supervisor, and a node may have hundreds of them.
@@ -18,7 +18,8 @@ constexpr int kLastReadsMax = 256;
 
 }  // namespace
 
-LogPump::LogPump(const LaunchSpec& launch_spec, std::array<Descriptor, 2> pipes)
+LogPump::LogPump(const LaunchSpec& launch_spec,
+                 std::array<env::Descriptor, 2> pipes)
     : launch_spec_(launch_spec),
       allocation_(AllocationPath(launch_spec.root, launch_spec.id.allocation)),
       control_(ControlPath(launch_spec.root, launch_spec.id.allocation,
@@ -70,7 +71,8 @@ bool LogPump::Carry(size_t stream) {
   char bytes[64 << 10];
   const ssize_t size = read(pipes_[stream].get(), bytes, sizeof(bytes));
   // A terminal reports its end as EIO.
-  if (size == 0 || (size < 0 && errno == EIO)) pipes_[stream] = Descriptor();
+  if (size == 0 || (size < 0 && errno == EIO))
+    pipes_[stream] = env::Descriptor();
   if (size > 0 && writers_[stream]) {
     writers_[stream]->Append({bytes, static_cast<size_t>(size)});
   }
@@ -89,4 +91,4 @@ bool LogPump::IsDirectoryDeleted() const {
   return fstat(kControlFd, &own) == 0 && own.st_ino != named.st_ino;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -12,7 +12,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The pump sends this signal to the main thread if a task directory is deleted.
 inline constexpr int kDirectoryDeletedSignal = SIGUSR1;
@@ -21,7 +21,7 @@ inline constexpr int kDirectoryDeletedSignal = SIGUSR1;
 // on its own thread so that a hung disk cannot delay the expiry of a lease.
 class LogPump {
  public:
-  LogPump(const LaunchSpec& launch_spec, std::array<Descriptor, 2> pipes);
+  LogPump(const LaunchSpec& launch_spec, std::array<env::Descriptor, 2> pipes);
 
   // Waits until all output has been written.
   ~LogPump();
@@ -35,13 +35,13 @@ class LogPump {
 
   const LaunchSpec& launch_spec_;
   const std::string allocation_, control_;
-  const PosixClock clock_;
-  std::array<Descriptor, 2> pipes_;
+  const env::PosixClock clock_;
+  std::array<env::Descriptor, 2> pipes_;
   std::array<std::optional<LogWriter>, 2> writers_;
-  const Descriptor finish_;
+  const env::Descriptor finish_;
   std::thread thread_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_LOG_PUMP_H_

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Cgroups v1 notify before the kill, and not when the whole node runs out of
@@ -18,21 +18,22 @@ constexpr Duration kOomPauseMin = Milliseconds(250);
 constexpr Duration kOomPauseMax = Seconds(10);
 constexpr Duration kOomPauseUnwatched = Seconds(1);
 
-Descriptor RegisterOomEventfd(const std::string& path, int oom_control) {
+env::Descriptor RegisterOomEventfd(const std::string& path, int oom_control) {
   const std::string control_path =
       path.substr(0, path.rfind('/')) + "/cgroup.event_control";
-  const Descriptor control(open(control_path.c_str(), O_WRONLY | O_CLOEXEC));
-  Descriptor events(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+  const env::Descriptor control(
+      open(control_path.c_str(), O_WRONLY | O_CLOEXEC));
+  env::Descriptor events(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   const std::string line = absl::StrCat(events.get(), " ", oom_control);
   if (!control.ok() || write(control.get(), line.data(), line.size()) < 0)
-    return Descriptor();
+    return env::Descriptor();
   return events;
 }
 
 }  // namespace
 
 void OomWatch::Start(const std::string& path, Instant now) {
-  events_ = Descriptor(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  events_ = env::Descriptor(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   is_eventfd_ = path.ends_with("/memory.oom_control");
   if (is_eventfd_) events_ = RegisterOomEventfd(path, events_.get());
   OnNotified(now);
@@ -66,4 +67,4 @@ bool OomWatch::TakeLook(Instant now) {
   return true;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

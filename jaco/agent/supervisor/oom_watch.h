@@ -11,7 +11,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 class OomWatch {
  public:
@@ -28,13 +28,13 @@ class OomWatch {
   bool TakeLook(Instant now);
 
  private:
-  Descriptor events_;
+  env::Descriptor events_;
   bool is_eventfd_ = false;
   bool notified_ = false;
   Duration pause_;
   Instant next_look_ = Instant::Never();
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_OOM_WATCH_H_

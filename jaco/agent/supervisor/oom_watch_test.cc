@@ -6,7 +6,7 @@
 #include <fstream>
 #include <string>
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Takes looks until their pause stops growing. Returns the time of the last.
@@ -47,4 +47,4 @@ TEST(OomWatchTest, ANotificationBringsTheNextLookForward) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

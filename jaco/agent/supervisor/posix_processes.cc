@@ -29,13 +29,13 @@
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 class PosixProcesses final : public Processes {
  public:
-  PosixProcesses(PosixProcessesOptions options, PosixEventLoop* loop,
-                 Disk* disk, Logger* logger)
+  PosixProcesses(PosixProcessesOptions options, env::PosixEventLoop* loop,
+                 env::Disk* disk, Logger* logger)
       : task_user_(geteuid() == 0 ? options.task_user : ""),
         disk_(disk),
         logger_(logger),
@@ -69,7 +69,7 @@ class PosixProcesses final : public Processes {
     if (SupervisorClient* follower = Find(id)) follower->Renew(lease);
   }
 
-  std::unique_ptr<ByteStream> Exec(const ProcessId& id) override {
+  std::unique_ptr<env::ByteStream> Exec(const ProcessId& id) override {
     SupervisorClient* const follower = Find(id);
     return follower == nullptr ? nullptr : follower->Exec();
   }
@@ -79,11 +79,12 @@ class PosixProcesses final : public Processes {
       absl::AnyInvocable<void(absl::StatusOr<LogPiece>)> done) override {
     const auto piece = std::make_shared<LogPiece>();
     disk_->Submit(
-        Lane::kLog,
+        env::Lane::kLog,
         [piece, range, is_fit = IsPlainName(allocation) && IsPlainName(task),
          place = LogLocation{DirectoryOf(allocation),
                              ControlPath(outside_.root, allocation, task),
-                             std::string(task), range.is_stderr}](FileSystem&) {
+                             std::string(task),
+                             range.is_stderr}](env::FileSystem&) {
           if (is_fit) *piece = ReadTaskLog(place, range);
           return absl::OkStatus();
         },
@@ -100,10 +101,10 @@ class PosixProcesses final : public Processes {
     auto submit = [this, id, files = std::move(files),
                    done = std::move(done)](bool runs) mutable {
       disk_->Submit(
-          Lane::kLog,
+          env::Lane::kLog,
           [runs, directory = DirectoryOf(id.allocation), task = id.task,
            secrets = outside_.SecretsOf(id),
-           files = std::move(files)](FileSystem&) {
+           files = std::move(files)](env::FileSystem&) {
             return runs ? TaskDirectory(directory, task, secrets->get())
                               .Write(files)
                         : absl::OkStatus();
@@ -123,7 +124,7 @@ class PosixProcesses final : public Processes {
     if (probe.kind != Probe::Kind::kScript) {
       return probes_.Connect(probe, std::move(done));
     }
-    Descriptor launch_spec = probes_.OrderScript(probe, std::move(done));
+    env::Descriptor launch_spec = probes_.OrderScript(probe, std::move(done));
     if (SupervisorClient* follower = Find(id))
       follower->Script(std::move(launch_spec));
   }
@@ -131,16 +132,16 @@ class PosixProcesses final : public Processes {
   void Remove(absl::string_view allocation,
               absl::AnyInvocable<void()> done) override {
     disk_->Submit(
-        Lane::kSnapshot,
+        env::Lane::kSnapshot,
         [is_fit = IsPlainName(allocation), files = DirectoryOf(allocation),
          records = ControlPath(outside_.root, allocation, ""),
          root = outside_.root,
-         cache_bytes = outside_.isolation.image_cache_bytes](FileSystem&) {
+         cache_bytes = outside_.isolation.image_cache_bytes](env::FileSystem&) {
           if (!is_fit) return absl::OkStatus();
           RemoveRecordsAndTasks(records);
           ImageStore(root).Trim(cache_bytes);
           return RemoveTree(files) ? absl::OkStatus()
-                                   : ErrnoStatus("delete", files, errno);
+                                   : env::ErrnoStatus("delete", files, errno);
         },
         [this, alive = std::weak_ptr(alive_), name = std::string(allocation),
          done = std::move(done)](const absl::Status& status) mutable {
@@ -175,7 +176,7 @@ class PosixProcesses final : public Processes {
   }
 
   const std::string task_user_;
-  Disk* const disk_;
+  env::Disk* const disk_;
   Logger* const logger_;
   SupervisorClient::Outside outside_;
   Probes probes_;
@@ -185,16 +186,16 @@ class PosixProcesses final : public Processes {
 };
 
 // Returns connections to all supervisors under `root`.
-std::vector<Descriptor> ConnectToAll(const std::string& root) {
-  std::vector<Descriptor> connections;
-  const Descriptor all = OpenDirectoryAt(AT_FDCWD, root + "/tasks");
-  for (const std::string& allocation : NamesIn(all.get())) {
-    const Descriptor tasks = OpenDirectoryAt(all.get(), allocation);
-    for (const std::string& task : NamesIn(tasks.get())) {
-      const Descriptor control = OpenDirectoryAt(tasks.get(), task);
-      for (const std::string& name : NamesIn(control.get())) {
+std::vector<env::Descriptor> ConnectToAll(const std::string& root) {
+  std::vector<env::Descriptor> connections;
+  const env::Descriptor all = env::OpenDirectoryAt(AT_FDCWD, root + "/tasks");
+  for (const std::string& allocation : env::NamesIn(all.get())) {
+    const env::Descriptor tasks = env::OpenDirectoryAt(all.get(), allocation);
+    for (const std::string& task : env::NamesIn(tasks.get())) {
+      const env::Descriptor control = env::OpenDirectoryAt(tasks.get(), task);
+      for (const std::string& name : env::NamesIn(control.get())) {
         if (!absl::EndsWith(name, ".socket")) continue;
-        Descriptor connection = ConnectToSupervisor(
+        env::Descriptor connection = ConnectToSupervisor(
             control.get(),
             static_cast<uint32_t>(strtoul(name.c_str(), nullptr, 10)));
         if (connection.ok()) connections.push_back(std::move(connection));
@@ -207,11 +208,11 @@ std::vector<Descriptor> ConnectToAll(const std::string& root) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Processes>> OpenPosixProcesses(
-    PosixProcessesOptions options, PosixEventLoop* loop, Disk* disk,
+    PosixProcessesOptions options, env::PosixEventLoop* loop, env::Disk* disk,
     Logger* logger) {
   char real[PATH_MAX];
   if (realpath(options.root.c_str(), real) == nullptr) {
-    return ErrnoStatus("find", options.root, errno);
+    return env::ErrnoStatus("find", options.root, errno);
   }
   options.root = real;
   // Task users must traverse alloc/ to reach their allocations' directories.
@@ -221,24 +222,24 @@ absl::StatusOr<std::unique_ptr<Processes>> OpenPosixProcesses(
   for (const auto& [path, mode] : directories) {
     if ((mkdir(path.c_str(), mode) != 0 && errno != EEXIST) ||
         chmod(path.c_str(), mode) != 0) {
-      return ErrnoStatus("make", path, errno);
+      return env::ErrnoStatus("make", path, errno);
     }
   }
-  if (fsync(OpenDirectoryAt(AT_FDCWD, options.root).get()) != 0) {
-    return ErrnoStatus("sync", options.root, errno);
+  if (fsync(env::OpenDirectoryAt(AT_FDCWD, options.root).get()) != 0) {
+    return env::ErrnoStatus("sync", options.root, errno);
   }
   return std::make_unique<PosixProcesses>(std::move(options), loop, disk,
                                           logger);
 }
 
 void StopAllTasks(const std::string& root, const StopPolicy& policy) {
-  const PosixClock clock;
+  const env::PosixClock clock;
   const Instant until = clock.Now() + policy.timeout + Seconds(1);
-  const std::vector<Descriptor> connections = ConnectToAll(root);
-  for (const Descriptor& connection : connections) {
+  const std::vector<env::Descriptor> connections = ConnectToAll(root);
+  for (const env::Descriptor& connection : connections) {
     SendStop(connection.get(), policy);
   }
-  for (const Descriptor& connection : connections) {
+  for (const env::Descriptor& connection : connections) {
     pollfd hangup = {connection.get(), POLLRDHUP};
     poll(&hangup, 1,
          static_cast<int>(
@@ -246,4 +247,4 @@ void StopAllTasks(const std::string& root, const StopPolicy& policy) {
   }
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

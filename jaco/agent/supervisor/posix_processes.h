@@ -11,8 +11,10 @@
 #include "jaco/env/disk.h"
 
 namespace jaco::env {
-
 class PosixEventLoop;
+}  // namespace jaco::env
+
+namespace jaco::agent {
 
 struct PosixProcessesOptions {
   // An existing directory that the caller has locked. alloc/ and tasks/ are
@@ -29,7 +31,7 @@ struct PosixProcessesOptions {
 // three pointers must outlive the result, which uses the disk lanes kLog and
 // kSnapshot. Fails only with file system errors.
 absl::StatusOr<std::unique_ptr<Processes>> OpenPosixProcesses(
-    PosixProcessesOptions options, PosixEventLoop* loop, Disk* disk,
+    PosixProcessesOptions options, env::PosixEventLoop* loop, env::Disk* disk,
     Logger* logger);
 
 // Stops every task under `root` according to `policy`. Blocks until the
@@ -37,6 +39,6 @@ absl::StatusOr<std::unique_ptr<Processes>> OpenPosixProcesses(
 // timeout.
 void StopAllTasks(const std::string& root, const StopPolicy& policy);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_POSIX_PROCESSES_H_

@@ -21,7 +21,7 @@
 #include "jaco/agent/supervisor/supervisor.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using Kind = ProcessEnd::Kind;
@@ -38,7 +38,7 @@ TEST_F(PosixProcessesTest, KeepsOutputAndExitCode) {
 }
 
 TEST_F(PosixProcessesTest, TheTaskInheritsNothing) {
-  const Descriptor leaked(open("/dev/null", O_RDONLY));
+  const env::Descriptor leaked(open("/dev/null", O_RDONLY));
   Run(
       Shell("ls /proc/$$/fd; umask; ls . ../alloc; pwd;"
             "exec grep -E 'SigBlk|SigIgn' /proc/self/status"));
@@ -131,8 +131,8 @@ TEST_F(PosixProcessesTest, NothingOutlivesAKilledSupervisor) {
   const int runaway = std::stoi(Begin(Shell(
       absl::StrCat("echo $PPID >boss; echo $$ >self;", kRunaway, "sleep 99"))));
   const auto pid = [this](const char* name) {
-    return std::stoi(
-        *ReadAt(AT_FDCWD, processes_->DirectoryOf("a1") + "/web/" + name, 99));
+    return std::stoi(*env::ReadAt(
+        AT_FDCWD, processes_->DirectoryOf("a1") + "/web/" + name, 99));
   };
   Reopen();
   kill(pid("boss"), SIGKILL);
@@ -167,7 +167,8 @@ TEST_F(PosixProcessesTest, RemoveEndsTheChildrenOfAKilledSupervisor) {
   const int runaway = std::stoi(
       Begin(Shell(absl::StrCat("echo $PPID >boss;", kRunaway, "sleep 99"))));
   Reopen();
-  kill(std::stoi(*ReadAt(AT_FDCWD, root_ + "/alloc/a1/web/boss", 99)), SIGKILL);
+  kill(std::stoi(*env::ReadAt(AT_FDCWD, root_ + "/alloc/a1/web/boss", 99)),
+       SIGKILL);
   Remove();
   EXPECT_FALSE(Lives(runaway));
 }
@@ -289,10 +290,10 @@ TEST_F(PosixProcessesTest, ACommandOutsideTheTaskDirectoryKeepsItsMode) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 int main(int argc, char** argv) {
-  jaco::env::SuperviseIfAsked(argc, argv);
+  jaco::agent::SuperviseIfAsked(argc, argv);
   testing::InitGoogleMock(&argc, argv);
   return RUN_ALL_TESTS();
 }

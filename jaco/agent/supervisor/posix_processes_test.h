@@ -28,10 +28,11 @@
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/posix_file_system.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 inline bool Lives(int pid) {
-  const auto stat = ReadAt(AT_FDCWD, absl::StrCat("/proc/", pid, "/stat"), 999);
+  const auto stat =
+      env::ReadAt(AT_FDCWD, absl::StrCat("/proc/", pid, "/stat"), 999);
   return stat && !stat->empty() && !absl::StrContains(*stat, ") Z ");
 }
 
@@ -65,7 +66,7 @@ class PosixProcessesTest : public testing::Test {
   static bool HasOtherUsers() {
     return geteuid() == 0 &&
            absl::StrContains(
-               ReadAt(AT_FDCWD, "/proc/self/uid_map", 99).value_or(""),
+               env::ReadAt(AT_FDCWD, "/proc/self/uid_map", 99).value_or(""),
                "4294967295");
   }
 
@@ -121,11 +122,12 @@ class PosixProcessesTest : public testing::Test {
   // Returns true if `user` can enter the directory of allocation a1 from
   // alloc/.
   bool GetsIntoA1(const char* user) const {
-    const Descriptor all = OpenDirectoryAt(AT_FDCWD, root_ + "/alloc");
+    const env::Descriptor all =
+        env::OpenDirectoryAt(AT_FDCWD, root_ + "/alloc");
     const passwd& entry = *getpwnam(user);
     setfsgid(entry.pw_gid);
     setfsuid(entry.pw_uid);
-    const bool gets_in = OpenDirectoryAt(all.get(), "a1/alloc").ok();
+    const bool gets_in = env::OpenDirectoryAt(all.get(), "a1/alloc").ok();
     setfsuid(0);
     setfsgid(0);
     return gets_in;
@@ -184,17 +186,17 @@ class PosixProcessesTest : public testing::Test {
 
   std::string root_ = testing::TempDir() + "/tasks-XXXXXX";
   IsolationOptions host_;
-  PosixClock clock_;
+  env::PosixClock clock_;
   KeptLines logger_;
-  PosixFileSystem files_;
-  PosixEventLoop loop_;
-  PosixDisk disk_{&loop_, &files_};
+  env::PosixFileSystem files_;
+  env::PosixEventLoop loop_;
+  env::PosixDisk disk_{&loop_, &files_};
   std::unique_ptr<Processes> processes_;
   ProcessId id_ = {"a1", "web", 0};
   bool running_ = false;
   std::optional<ProcessEnd> end_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_POSIX_PROCESSES_TEST_H_

@@ -27,7 +27,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kMemoryEventsBytesMax = 1024;
@@ -36,7 +36,7 @@ constexpr useconds_t kSweepPauseMicroseconds = 2000;
 constexpr char kGuardName[] = "jaco-guard";
 
 void AwaitSupervisorExit(int supervisor) {
-  KeepOnly({supervisor});
+  env::KeepOnly({supervisor});
   pollfd end = {supervisor, POLLIN};
   while (poll(&end, 1, -1) <= 0) continue;
 }
@@ -59,17 +59,18 @@ bool NeedsKeeper(const Isolation& isolation) {
 }
 
 // Returns a pipe that has no writer.
-Descriptor OpenEmptyInput() {
+env::Descriptor OpenEmptyInput() {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return {};
   close(ends[1]);
-  return Descriptor(ends[0]);
+  return env::Descriptor(ends[0]);
 }
 
 // Returns an input that stays open and never has data.
-Descriptor OpenIdleInput() {
-  const Descriptor reader = OpenEmptyInput();
-  return Descriptor(open(SharedPathOf(reader).c_str(), O_RDWR | O_CLOEXEC));
+env::Descriptor OpenIdleInput() {
+  const env::Descriptor reader = OpenEmptyInput();
+  return env::Descriptor(
+      open(SharedPathOf(reader).c_str(), O_RDWR | O_CLOEXEC));
 }
 
 // Runs the keeper, the init process of the task's PID namespace. The task
@@ -108,22 +109,23 @@ absl::Status Sandbox::Begin() {
     return absl::FailedPreconditionError(
         "the agent has a hard limit of file locks");
   }
-  const Descriptor self(static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0)));
-  if (self.ok()) config_ = Descriptor(memfd_create("config", MFD_CLOEXEC));
-  if (!config_.ok()) return ErrnoStatus("set up", "its sandbox", errno);
+  const env::Descriptor self(
+      static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0)));
+  if (self.ok()) config_ = env::Descriptor(memfd_create("config", MFD_CLOEXEC));
+  if (!config_.ok()) return env::ErrnoStatus("set up", "its sandbox", errno);
   config_path_ = SharedPathOf(config_);
   if (!NeedsKeeper(*launch_spec_.spec.isolation)) {
     const pid_t guard = fork();
     if (guard == 0) RunGuard(self.get(), brand_);
     return guard > 0 ? absl::OkStatus()
-                     : ErrnoStatus("fork", "its guard", errno);
+                     : env::ErrnoStatus("fork", "its guard", errno);
   }
   keeper_ = static_cast<pid_t>(
       syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, 0, 0, 0, 0));
   if (keeper_ == 0) Keep(self.get());
   if (keeper_ > 0) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("cannot create a PID namespace: ", ErrnoText(errno)));
+      absl::StrCat("cannot create a PID namespace: ", env::ErrnoText(errno)));
 }
 
 // This process is a subreaper, so a task that exits immediately remains its
@@ -135,7 +137,7 @@ void Sandbox::Build(const TaskLaunch& launch) const {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != launch.supervisor) _exit(1);
-  KeepOnly({launch.out, launch.err, launch.report});
+  env::KeepOnly({launch.out, launch.err, launch.report});
   const absl::StatusOr<pid_t> task = RunTask(launch);
   if (task.ok()) {
     SendTaskMessage(launch.report, kTaskWord, absl::StrCat(*task));
@@ -157,8 +159,8 @@ absl::StatusOr<pid_t> Sandbox::RunTask(const TaskLaunch& launch) const {
   if (!image.ok()) return image.status();
   SendTaskMessage(launch.report, kStopSignalWord, image->stop_signal);
   const auto& docker = launch_spec_.spec.isolation->docker;
-  const Descriptor input =
-      docker && docker->interactive ? OpenIdleInput() : Descriptor();
+  const env::Descriptor input =
+      docker && docker->interactive ? OpenIdleInput() : env::Descriptor();
   std::vector<int> streams = {input.get(), launch.out, launch.err};
   if (has_terminal()) streams.assign(streams.size(), launch.out);
   return RunDetached(BundlePath(launch_spec_), "run", {}, streams);
@@ -177,7 +179,7 @@ void Sandbox::OnRunning() {
 
 bool Sandbox::HasRunOutOfMemory() const {
   const std::string events =
-      ReadAt(AT_FDCWD, memory_events_, kMemoryEventsBytesMax).value_or("");
+      env::ReadAt(AT_FDCWD, memory_events_, kMemoryEventsBytesMax).value_or("");
   return absl::StrContains(events, "\noom_kill ") &&
          !absl::StrContains(events, "\noom_kill 0");
 }
@@ -197,8 +199,8 @@ void Sandbox::ForkScriptWithin(int channel) const {
     EnterMountNamespace().IgnoreError();
     // Unlike `runc run`, `runc exec` would pass on the host's /dev/null, whose
     // owner and mode the container's root could then change.
-    const Descriptor input = OpenEmptyInput();
-    if (!input.ok()) return ErrnoStatus("make", "its input", errno);
+    const env::Descriptor input = OpenEmptyInput();
+    if (!input.ok()) return env::ErrnoStatus("make", "its input", errno);
     return RunDetached(BundlePath(launch_spec_), "exec", *command,
                        {input.get(), out, out});
   };
@@ -230,4 +232,4 @@ void Sandbox::End() const {
   TaskRoot(launch_spec_, BundlePath(launch_spec_)).CleanUp();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -25,7 +25,7 @@
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 class Sandbox {
  public:
@@ -67,13 +67,13 @@ class Sandbox {
   const uint64_t brand_;
   pid_t keeper_ = 0;  // 0 if there is a guard.
   // runc's configuration is a file in memory, because it has the environment.
-  Descriptor config_;
+  env::Descriptor config_;
   std::string config_path_;
   bool has_run_ = false;
   std::vector<std::string> cgroups_;
   std::string memory_events_;  // The file that counts OOM kills.
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_SANDBOX_H_

@@ -27,7 +27,7 @@
 #include "jaco/agent/images/image_root.h"
 #include "jaco/agent/task/task_remains.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using Kind = ProcessEnd::Kind;
@@ -110,8 +110,9 @@ TEST_F(SandboxTest, TheLinksOfAnImageStayWithinIt) {
   struct stat info = {};
   ASSERT_EQ(stat((root_ + "/srv/app").c_str(), &info), 0);
   EXPECT_EQ(info.st_uid, 1234);
-  WriteAll(
-      OpenRegularAt(AT_FDCWD, root_ + "/srv/users", O_WRONLY | O_CREAT).get(),
+  env::WriteAll(
+      env::OpenRegularAt(AT_FDCWD, root_ + "/srv/users", O_WRONLY | O_CREAT)
+          .get(),
       "app");
   ASSERT_EQ(symlink("/srv/users", (root_ + "/passwd").c_str()), 0);
   EXPECT_EQ(ReadInRoot(root_, "/passwd", 99), "app");
@@ -121,7 +122,7 @@ TEST_F(SandboxTest, TheLinksOfAnImageStayWithinIt) {
 // Nothing listens on the proxy's port, so the pull fails. The image name uses
 // 0.0.0.0 because requests for 127.0.0.1 bypass the proxy.
 TEST_F(SandboxTest, AnImageIsFetchedThroughTheProxyOfTheAgent) {
-  const Descriptor port(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const env::Descriptor port(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
   auto* const plain = reinterpret_cast<sockaddr*>(&address);
   socklen_t size = sizeof(address);
@@ -278,7 +279,7 @@ TEST_F(SandboxTest, ScriptRunsInSandboxAndCleansUp) {
 TEST_F(SandboxTest, AScriptMountsNothingOnTheHost) {
   ASSERT_TRUE(TakeSharedMounts());
   Begin(Walled("echo up; exec sleep 99"));
-  const Descriptor mounts(open("/proc/self/mounts", O_RDONLY | O_CLOEXEC));
+  const env::Descriptor mounts(open("/proc/self/mounts", O_RDONLY | O_CLOEXEC));
   ASSERT_TRUE(mounts.ok());
   EXPECT_TRUE(Ask(Script("true")).passed);
   pollfd change = {mounts.get(), POLLPRI};
@@ -306,4 +307,4 @@ TEST_F(SandboxTest, RemoveEndsATaskAndItsCgroups) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

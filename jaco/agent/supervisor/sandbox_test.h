@@ -19,7 +19,7 @@
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/agent/task/task_remains.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 class SandboxTest : public PosixProcessesTest {
  protected:
@@ -55,8 +55,8 @@ class SandboxTest : public PosixProcessesTest {
   }
 
   uint64_t Brand() const {
-    const Descriptor control =
-        OpenDirectoryAt(AT_FDCWD, ControlPath(root_, id_.allocation, id_.task));
+    const env::Descriptor control = env::OpenDirectoryAt(
+        AT_FDCWD, ControlPath(root_, id_.allocation, id_.task));
     return (*ReadLastRecord(control.get()))->brand;
   }
 
@@ -64,7 +64,8 @@ class SandboxTest : public PosixProcessesTest {
   std::string Limit(const std::vector<std::string>& names) const {
     for (const std::string& cgroup : CgroupsOf(Brand())) {
       for (const std::string& name : names) {
-        const auto text = ReadAt(AT_FDCWD, absl::StrCat(cgroup, "/", name), 99);
+        const auto text =
+            env::ReadAt(AT_FDCWD, absl::StrCat(cgroup, "/", name), 99);
         if (text) return *text;
       }
     }
@@ -72,6 +73,6 @@ class SandboxTest : public PosixProcessesTest {
   }
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_SANDBOX_TEST_H_

@@ -13,7 +13,7 @@
 #include "jaco/agent/host/mounts.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr uint32_t kSecretsMbDefault = 16;
@@ -23,19 +23,19 @@ constexpr int kSecretsDepthMax = 32;
 bool CopySecrets(int from, int to, int depth);
 
 // Takes the owner from the open file, because a task may replace the name.
-bool CopyOpenSecret(const Descriptor& source, int to, const std::string& name,
-                    int depth) {
+bool CopyOpenSecret(const env::Descriptor& source, int to,
+                    const std::string& name, int depth) {
   struct stat info = {};
   if (fstat(source.get(), &info) != 0) return false;
-  Descriptor copy;
+  env::Descriptor copy;
   if (S_ISDIR(info.st_mode)) {
     mkdirat(to, name.c_str(), 0700);
-    copy = OpenDirectoryAt(to, name);
+    copy = env::OpenDirectoryAt(to, name);
     if (!copy.ok() || !CopySecrets(source.get(), copy.get(), depth + 1)) {
       return false;
     }
   } else {
-    copy = OpenRegularAt(to, name, O_WRONLY | O_CREAT | O_EXCL);
+    copy = env::OpenRegularAt(to, name, O_WRONLY | O_CREAT | O_EXCL);
     ssize_t sent = copy.ok() ? 1 : -1;
     while (sent > 0)
       sent = sendfile(copy.get(), source.get(), nullptr, INT_MAX);
@@ -48,14 +48,14 @@ bool CopyOpenSecret(const Descriptor& source, int to, const std::string& name,
 // Copies directories, regular files and symlinks, and skips other files.
 bool CopySecrets(int from, int to, int depth) {
   if (depth > kSecretsDepthMax) return true;
-  for (const std::string& name : NamesIn(from)) {
+  for (const std::string& name : env::NamesIn(from)) {
     char link[PATH_MAX] = {};
     if (readlinkat(from, name.c_str(), link, sizeof(link) - 1) > 0) {
       if (symlinkat(link, to, name.c_str()) != 0) return false;
       continue;
     }
-    Descriptor source = OpenDirectoryAt(from, name);
-    if (!source.ok()) source = OpenRegularAt(from, name, O_RDONLY);
+    env::Descriptor source = env::OpenDirectoryAt(from, name);
+    if (!source.ok()) source = env::OpenRegularAt(from, name, O_RDONLY);
     if (source.ok() && !CopyOpenSecret(source, to, name, depth)) return false;
   }
   return true;
@@ -71,38 +71,39 @@ std::string MountPointOf(std::string path) {
   return "/";
 }
 
-absl::StatusOr<Descriptor> CoverSecrets(const std::string& home,
-                                        const SecretsOptions& options) {
-  const Descriptor parent = OpenDirectoryAt(AT_FDCWD, home);
-  const Descriptor covered = OpenDirectoryAt(parent.get(), "secrets");
+absl::StatusOr<env::Descriptor> CoverSecrets(const std::string& home,
+                                             const SecretsOptions& options) {
+  const env::Descriptor parent = env::OpenDirectoryAt(AT_FDCWD, home);
+  const env::Descriptor covered = env::OpenDirectoryAt(parent.get(), "secrets");
   struct stat info = {};
   if (!covered.ok() || fstat(covered.get(), &info) != 0) {
-    return ErrnoStatus("open", "secrets/", errno);
+    return env::ErrnoStatus("open", "secrets/", errno);
   }
   const uint64_t mb =
       options.size_mb == 0 ? kSecretsMbDefault : options.size_mb;
-  const Descriptor tree =
+  const env::Descriptor tree =
       NewTmpfs(mb << 20, 0700, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV);
   if (!tree.ok()) {
     return absl::UnimplementedError(
-        ErrnoStatus("create", "a tmpfs", errno).message());
+        env::ErrnoStatus("create", "a tmpfs", errno).message());
   }
-  Descriptor secrets = OpenDirectoryAt(tree.get(), ".");
+  env::Descriptor secrets = env::OpenDirectoryAt(tree.get(), ".");
   const int from = options.previous < 0 ? covered.get() : options.previous;
   if (!CopySecrets(from, secrets.get(), 0)) {
-    return ErrnoStatus("copy", "the files of secrets/ to its tmpfs", errno);
+    return env::ErrnoStatus("copy", "the files of secrets/ to its tmpfs",
+                            errno);
   }
   if (fchown(secrets.get(), info.st_uid, info.st_gid) != 0 ||
       !AttachMount(tree, covered)) {
-    return ErrnoStatus("mount a tmpfs on", "secrets/", errno);
+    return env::ErrnoStatus("mount a tmpfs on", "secrets/", errno);
   }
   return secrets;
 }
 
 }  // namespace
 
-absl::StatusOr<Descriptor> MountSecrets(const std::string& home,
-                                        const SecretsOptions& options) {
+absl::StatusOr<env::Descriptor> MountSecrets(const std::string& home,
+                                             const SecretsOptions& options) {
   if (!options.shares_mounts) {
     const absl::Status entered = EnterMountNamespace();
     if (!entered.ok()) return absl::UnimplementedError(entered.message());
@@ -110,11 +111,11 @@ absl::StatusOr<Descriptor> MountSecrets(const std::string& home,
   }
   // One mount leaves its peer group while the tmpfs is mounted on it.
   const std::string top = MountPointOf(home);
-  const Descriptor peer = OpenDirectoryAt(AT_FDCWD, top);
+  const env::Descriptor peer = env::OpenDirectoryAt(AT_FDCWD, top);
   if (unshare(CLONE_NEWNS) != 0 ||
       mount(nullptr, top.c_str(), nullptr, MS_PRIVATE, nullptr) != 0) {
     return absl::UnimplementedError(
-        ErrnoStatus("create", "a mount namespace", errno).message());
+        env::ErrnoStatus("create", "a mount namespace", errno).message());
   }
   auto secrets = CoverSecrets(home, options);
   // This fails if the host's mount is private, and before Linux 5.15.
@@ -123,4 +124,4 @@ absl::StatusOr<Descriptor> MountSecrets(const std::string& home,
   return secrets;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

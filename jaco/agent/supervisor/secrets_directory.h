@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct SecretsOptions {
   uint32_t size_mb = 0;  // 0 means the default.
@@ -24,9 +24,9 @@ struct SecretsOptions {
 // Moves the process, which must be single-threaded, to a new mount namespace,
 // and mounts a tmpfs on secrets/ in the task's directory `home`. Returns the
 // open tmpfs, or kUnimplemented if the process may not mount.
-absl::StatusOr<Descriptor> MountSecrets(const std::string& home,
-                                        const SecretsOptions& options);
+absl::StatusOr<env::Descriptor> MountSecrets(const std::string& home,
+                                             const SecretsOptions& options);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_SECRETS_DIRECTORY_H_

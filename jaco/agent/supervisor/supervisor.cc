@@ -41,7 +41,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using Kind = ProcessEnd::Kind;
@@ -75,7 +75,7 @@ class Supervisor {
     while (task_ != 0) Step();
     EndDescendants();
     if (sandbox_) sandbox_->End();
-    hook_output_ = Descriptor();
+    hook_output_ = env::Descriptor();
     pump_.reset();
     end_.time = clock_.WallNow();
     if (record_.ok()) EndRecord(record_.get(), end_);
@@ -116,7 +116,8 @@ class Supervisor {
   }
 
   absl::Status MakeSecrets() {
-    const Descriptor previous = OpenDirectoryAt(kPreviousSecretsFd, ".");
+    const env::Descriptor previous =
+        env::OpenDirectoryAt(kPreviousSecretsFd, ".");
     close(kPreviousSecretsFd);
     if (launch_spec_.host.secrets_on_disk) return absl::OkStatus();
     auto secrets = MountSecrets(HomeOf(launch_spec_),
@@ -140,12 +141,13 @@ class Supervisor {
     sigset_t signals;
     sigfillset(&signals);
     sigprocmask(SIG_SETMASK, &signals, nullptr);
-    signals_ = Descriptor(signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
-    timer_ = Descriptor(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC));
+    signals_ =
+        env::Descriptor(signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
+    timer_ = env::Descriptor(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC));
     if (signals_.ok() && timer_.ok() && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0) {
       return absl::OkStatus();
     }
-    return ErrnoStatus("set up", "its supervisor", errno);
+    return env::ErrnoStatus("set up", "its supervisor", errno);
   }
 
   absl::Status Fork() {
@@ -153,10 +155,11 @@ class Supervisor {
     if (!OpenOutputStream(sandbox_ && sandbox_->has_terminal(), out) ||
         pipe2(err, O_CLOEXEC) != 0 ||
         socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, report) != 0) {
-      return ErrnoStatus("make", "its pipes", errno);
+      return env::ErrnoStatus("make", "its pipes", errno);
     }
-    const Descriptor theirs[] = {Descriptor(out[1]), Descriptor(err[1]),
-                                 Descriptor(report[1])};
+    const env::Descriptor theirs[] = {env::Descriptor(out[1]),
+                                      env::Descriptor(err[1]),
+                                      env::Descriptor(report[1])};
     for (const int fd : {out[0], err[0]}) {
       fcntl(fd, F_SETFL, O_NONBLOCK);
       // Give the pipe to the task's user, because only the owner of a pipe can
@@ -165,17 +168,17 @@ class Supervisor {
     }
     const TaskLaunch launch = {getpid(), brand_, out[1], err[1], report[1]};
     const pid_t pid = fork();
-    if (pid < 0) return ErrnoStatus("fork", "the task", errno);
+    if (pid < 0) return env::ErrnoStatus("fork", "the task", errno);
     if (pid == 0 && sandbox_) sandbox_->Build(launch);
     if (pid == 0) BecomeTask(launch_spec_, user_, launch);
     task_ = pid;
     building_ = sandbox_.has_value();
     launch_spec_.spec.files.clear();
-    report_ = Descriptor(report[0]);
+    report_ = env::Descriptor(report[0]);
     if (docker() != nullptr)
-      hook_output_ = Descriptor(fcntl(err[1], F_DUPFD_CLOEXEC, 0));
+      hook_output_ = env::Descriptor(fcntl(err[1], F_DUPFD_CLOEXEC, 0));
     pump_.emplace(launch_spec_,
-                  std::array{Descriptor(out[0]), Descriptor(err[0])});
+                  std::array{env::Descriptor(out[0]), env::Descriptor(err[0])});
     return absl::OkStatus();
   }
 
@@ -201,7 +204,7 @@ class Supervisor {
                                    {signals_.get(), POLLIN},
                                    {report_.get(), POLLIN},
                                    {kListenerFd, POLLIN}};
-    for (const Descriptor& agent : agents_) {
+    for (const env::Descriptor& agent : agents_) {
       entries.push_back({agent.get(), POLLIN});
     }
     poll(entries.data(), entries.size(), -1);
@@ -210,7 +213,8 @@ class Supervisor {
 
   void Accept() {
     while (true) {
-      Descriptor agent(accept4(kListenerFd, nullptr, nullptr, SOCK_CLOEXEC));
+      env::Descriptor agent(
+          accept4(kListenerFd, nullptr, nullptr, SOCK_CLOEXEC));
       if (!agent.ok()) return;
       if (running_) {
         SendTaskMessage(agent.get(), kRunningWord, "", secrets_.get());
@@ -221,14 +225,14 @@ class Supervisor {
   }
 
   void Tell(absl::string_view word, absl::string_view rest, int file = -1) {
-    for (const Descriptor& agent : agents_) {
+    for (const env::Descriptor& agent : agents_) {
       SendTaskMessage(agent.get(), word, rest, file);
     }
   }
 
   void HearAgents() {
     Accept();
-    std::erase_if(agents_, [this](const Descriptor& agent) {
+    std::erase_if(agents_, [this](const env::Descriptor& agent) {
       while (const auto message = ReceiveTaskMessage(agent.get())) {
         if (message->closed) return true;
         Obey(*message);
@@ -294,7 +298,7 @@ class Supervisor {
   }
 
   void OnLaunched() {
-    report_ = Descriptor();
+    report_ = env::Descriptor();
     if (end_.kind == Kind::kNoStart || building_) return;
     if (docker() == nullptr || docker()->post_start.empty()) {
       ReportRunning();
@@ -443,18 +447,18 @@ class Supervisor {
 
   LaunchSpec launch_spec_;
   TaskUser user_;
-  const PosixClock clock_;
+  const env::PosixClock clock_;
   const uint64_t brand_ = NewBrand();
-  Descriptor record_, signals_, timer_;
-  Descriptor report_;          // See TaskLaunch.
-  Descriptor secrets_;         // Open if secrets/ is a tmpfs.
+  env::Descriptor record_, signals_, timer_;
+  env::Descriptor report_;     // See TaskLaunch.
+  env::Descriptor secrets_;    // Open if secrets/ is a tmpfs.
   int stop_signal_ = SIGTERM;  // For a StopPolicy without a signal.
-  std::vector<Descriptor> agents_;
+  std::vector<env::Descriptor> agents_;
   std::optional<Sandbox> sandbox_;
   std::optional<LogPump> pump_;
   pid_t task_ = 0;   // 0 if the task is not running.
   pid_t hooks_ = 0;  // The process of ForkHooks, or 0.
-  Descriptor hook_output_;
+  env::Descriptor hook_output_;
   // True while task_ is the process that runs Sandbox::Build.
   bool building_ = false;
   bool running_ = false;
@@ -473,7 +477,8 @@ void SuperviseIfAsked(int argc, char** argv) {
   if (argc < 2 || argv[1] != kSupervisorArgument) return;
   prctl(PR_SET_NAME, kSupervisorName);
   umask(0);
-  auto launch_spec = DecodeLaunchSpec(ReadRest(STDIN_FILENO, kOrderBytesMax));
+  auto launch_spec =
+      DecodeLaunchSpec(env::ReadRest(STDIN_FILENO, kOrderBytesMax));
   // Standard output is /dev/null. Make it the task's standard input too.
   if (!launch_spec || dup2(STDOUT_FILENO, STDIN_FILENO) < 0 ||
       fcntl(kControlFd, F_SETFD, FD_CLOEXEC) != 0 ||
@@ -484,4 +489,4 @@ void SuperviseIfAsked(int argc, char** argv) {
   _exit(0);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

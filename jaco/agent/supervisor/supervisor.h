@@ -6,12 +6,12 @@
 #ifndef JACO_AGENT_SUPERVISOR_SUPERVISOR_H_
 #define JACO_AGENT_SUPERVISOR_SUPERVISOR_H_
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Runs the supervisor and never returns if this process was started as one. A
 // program that uses PosixProcesses must call this first in main.
 void SuperviseIfAsked(int argc, char** argv);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_SUPERVISOR_H_

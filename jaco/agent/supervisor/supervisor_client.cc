@@ -19,7 +19,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The pause between polls doubles from the minimum to the maximum.
@@ -41,7 +41,7 @@ SupervisorClient::SharedDescriptor SupervisorClient::Outside::SecretsOf(
     const ProcessId& id) const {
   const auto tasks = secrets.find(id.allocation);
   if (tasks == secrets.end() || !tasks->second.contains(id.task)) {
-    return std::make_shared<Descriptor>();
+    return std::make_shared<env::Descriptor>();
   }
   return tasks->second.at(id.task);
 }
@@ -75,15 +75,15 @@ void SupervisorClient::Renew(Instant lease) {
   Flush();
 }
 
-void SupervisorClient::Script(Descriptor launch_spec) {
+void SupervisorClient::Script(env::Descriptor launch_spec) {
   if (launch_spec.ok() && scripts_.size() < kScriptsWaitingMax) {
     scripts_.push_back(std::move(launch_spec));
   }
   Flush();
 }
 
-std::unique_ptr<ByteStream> SupervisorClient::Exec() {
-  Descriptor theirs;
+std::unique_ptr<env::ByteStream> SupervisorClient::Exec() {
+  env::Descriptor theirs;
   auto stream = OpenExecStream(outside_.loop->io_context(), &theirs);
   if (stream == nullptr || !socket_.is_open() ||
       !SendTaskMessage(socket_.native_handle(), kExecWord, "", theirs.get())) {
@@ -114,7 +114,7 @@ void SupervisorClient::Look() {
     return End(Kind::kNoStart,
                "the task or allocation name is not a valid directory name");
   }
-  const Descriptor control = OpenControl();
+  const env::Descriptor control = OpenControl();
   if (!control.ok()) return OnNoControl(errno);
   const bool is_free = flock(control.get(), LOCK_EX | LOCK_NB) == 0;
   const auto last = ReadLastRecord(control.get());
@@ -123,17 +123,17 @@ void SupervisorClient::Look() {
     return End(Kind::kVanished, "a later attempt has been started");
   }
   if (is_free) return Settle(control.get(), *last);
-  Descriptor connection = ConnectToSupervisor(control.get(), id_.attempt);
+  env::Descriptor connection = ConnectToSupervisor(control.get(), id_.attempt);
   if (!connection.ok()) return LookAgain();
   Listen(std::move(connection));
 }
 
-Descriptor SupervisorClient::OpenControl() const {
+env::Descriptor SupervisorClient::OpenControl() const {
   if (spec_) {
     mkdir(ControlPath(outside_.root, id_.allocation, "").c_str(), 0700);
     if (mkdir(control_path_.c_str(), 0700) != 0 && errno != EEXIST) return {};
   }
-  return OpenDirectoryAt(AT_FDCWD, control_path_);
+  return env::OpenDirectoryAt(AT_FDCWD, control_path_);
 }
 
 void SupervisorClient::OnNoControl(int error) {
@@ -142,7 +142,7 @@ void SupervisorClient::OnNoControl(int error) {
   }
   if (spec_) {
     return End(Kind::kNoStart,
-               ErrnoStatus("make", control_path_, error).message());
+               env::ErrnoStatus("make", control_path_, error).message());
   }
   if (error != ENOENT) return LookAgain();
   Settle(-1, std::nullopt);
@@ -151,7 +151,7 @@ void SupervisorClient::OnNoControl(int error) {
 // Reports the result of the process, or starts it. Called when no supervisor is
 // alive and none can start concurrently.
 void SupervisorClient::Settle(int control,
-                              const std::optional<TaskRecord>& last) {
+                              const std::optional<SupervisorRecord>& last) {
   const bool was_begun = last && last->attempt == id_.attempt;
   if (was_begun && last->end) return End(*last->end);
   if (told_end_) return End(*told_end_);
@@ -168,31 +168,34 @@ void SupervisorClient::Settle(int control,
 
 // Starts the supervisor, which inherits `control` and its lock.
 absl::Status SupervisorClient::Spawn(int control) {
-  const Descriptor listener = ListenForAgent(control, id_.attempt);
-  Descriptor connection;
+  const env::Descriptor listener = ListenForAgent(control, id_.attempt);
+  env::Descriptor connection;
   if (listener.ok()) connection = ConnectToSupervisor(control, id_.attempt);
   if (!connection.ok()) {
-    return ErrnoStatus("create a socket in", control_path_, errno);
+    return env::ErrnoStatus("create a socket in", control_path_, errno);
   }
-  const Descriptor launch_spec(memfd_create("order", MFD_CLOEXEC));
+  const env::Descriptor launch_spec(memfd_create("order", MFD_CLOEXEC));
   if (!launch_spec.ok() ||
-      !WriteAll(launch_spec.get(), EncodeLaunchSpec({outside_.root, id_, *spec_,
-                                                     outside_.isolation})) ||
+      !env::WriteAll(
+          launch_spec.get(),
+          EncodeLaunchSpec({outside_.root, id_, *spec_, outside_.isolation})) ||
       lseek(launch_spec.get(), 0, SEEK_SET) != 0) {
-    return ErrnoStatus("write", "the launch spec for its supervisor", errno);
+    return env::ErrnoStatus("write", "the launch spec for its supervisor",
+                            errno);
   }
-  const auto pid = SpawnSelf({kSupervisorName, std::string(kSupervisorArgument),
-                              id_.allocation, id_.task},
-                             WithFetchVariables(LoaderVariables()),
-                             {launch_spec.get(), -1, -1, control,
-                              listener.get(), outside_.SecretsOf(id_)->get()});
+  const auto pid =
+      env::SpawnSelf({kSupervisorName, std::string(kSupervisorArgument),
+                      id_.allocation, id_.task},
+                     env::WithFetchVariables(LoaderVariables()),
+                     {launch_spec.get(), -1, -1, control, listener.get(),
+                      outside_.SecretsOf(id_)->get()});
   if (!pid.ok()) return pid.status();
   child_ = *pid;
   Listen(std::move(connection));
   return absl::OkStatus();
 }
 
-void SupervisorClient::Listen(Descriptor connection) {
+void SupervisorClient::Listen(env::Descriptor connection) {
   boost::system::error_code error;
   socket_.assign(connection.get(), error);
   spec_.reset();
@@ -223,7 +226,7 @@ void SupervisorClient::Hear() {
     if (message->word == kEndWord) told_end_ = DecodeEnd(message->rest);
     if (message->word == kRunningWord) {
       outside_.secrets[id_.allocation][id_.task] =
-          std::make_shared<Descriptor>(std::move(message->file));
+          std::make_shared<env::Descriptor>(std::move(message->file));
       outside_.loop->Post([weak = weak_from_this()] {
         if (const auto self = weak.lock()) self->TellRunning();
       });
@@ -272,7 +275,7 @@ bool SupervisorClient::SendWaiting() {
 void SupervisorClient::End(Kind kind, absl::string_view message) {
   End({.kind = kind,
        .message = std::string(message),
-       .time = PosixClock().WallNow()});
+       .time = env::PosixClock().WallNow()});
 }
 
 // Notifies the observer in a separate loop task, after the lock is released.
@@ -292,4 +295,4 @@ void SupervisorClient::TellEnd() {
   std::exchange(observer_.ended, nullptr)(*std::move(told_end_));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -20,18 +20,18 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/posix_event_loop.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Tracks one process from `Start` or `Attach` until it exits. The lock on the
 // control directory shows whether the supervisor is alive. The lock is checked
 // whenever the connection to the supervisor closes.
 class SupervisorClient : public std::enable_shared_from_this<SupervisorClient> {
  public:
-  using SharedDescriptor = std::shared_ptr<const Descriptor>;
+  using SharedDescriptor = std::shared_ptr<const env::Descriptor>;
   struct Outside {
     std::string root;
     IsolationOptions isolation;
-    PosixEventLoop* loop = nullptr;
+    env::PosixEventLoop* loop = nullptr;
     absl::AnyInvocable<void(absl::string_view)> note;
     // The tmpfs of each task's last attempt, by allocation and task.
     std::map<std::string, std::map<std::string, SharedDescriptor>> secrets = {};
@@ -50,8 +50,8 @@ class SupervisorClient : public std::enable_shared_from_this<SupervisorClient> {
   void Stop(const StopPolicy& policy);
   void Signal(absl::string_view signal);
   void Renew(Instant lease);
-  void Script(Descriptor launch_spec);
-  std::unique_ptr<ByteStream> Exec();
+  void Script(env::Descriptor launch_spec);
+  std::unique_ptr<env::ByteStream> Exec();
   // Calls `step(true)` once the supervisor has written the task's initial
   // files, or `step(false)` if the process ends without having run.
   void WhenStarted(absl::AnyInvocable<void(bool)> step);
@@ -62,11 +62,11 @@ class SupervisorClient : public std::enable_shared_from_this<SupervisorClient> {
   void After(Duration delay, void (SupervisorClient::*step)());
   void LookAgain();
   void Look();
-  Descriptor OpenControl() const;
+  env::Descriptor OpenControl() const;
   void OnNoControl(int error);
-  void Settle(int control, const std::optional<TaskRecord>& last);
+  void Settle(int control, const std::optional<SupervisorRecord>& last);
   absl::Status Spawn(int control);
-  void Listen(Descriptor connection);
+  void Listen(env::Descriptor connection);
   void Await();
   void Hear();
   void TellRunning();
@@ -95,10 +95,10 @@ class SupervisorClient : public std::enable_shared_from_this<SupervisorClient> {
   bool stop_sent_ = false;
   std::optional<Instant> lease_;
   std::deque<std::string> signals_;
-  std::deque<Descriptor> scripts_;
+  std::deque<env::Descriptor> scripts_;
   bool flush_waits_ = false;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_SUPERVISOR_CLIENT_H_

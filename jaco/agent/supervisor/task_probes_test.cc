@@ -21,7 +21,7 @@
 #include "jaco/agent/supervisor/posix_processes_test.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using ::testing::HasSubstr;
@@ -79,12 +79,12 @@ class TaskProbesTest : public PosixProcessesTest {
   // probe has its result.
   ProbeResult AskServerThatSays(absl::string_view answer) {
     listen(listener_.get(), 1);
-    Descriptor connection;
+    env::Descriptor connection;
     std::thread server([&] {
-      connection = Descriptor(accept(listener_.get(), nullptr, nullptr));
+      connection = env::Descriptor(accept(listener_.get(), nullptr, nullptr));
       request_.clear();
       while (!absl::EndsWith(request_, "\r\n\r\n" + probe_.body)) {
-        request_ += ReadRest(connection.get(), 1);
+        request_ += env::ReadRest(connection.get(), 1);
       }
       send(connection.get(), answer.data(), answer.size(), MSG_NOSIGNAL);
     });
@@ -118,12 +118,12 @@ class TaskProbesTest : public PosixProcessesTest {
   // `context` is null.
   ProbeResult AskOver(SSL_CTX* context, const std::string& answer) {
     listen(listener_.get(), 1);
-    Descriptor connection;
+    env::Descriptor connection;
     std::thread server([&] {
       sigset_t all;
       sigfillset(&all);
       pthread_sigmask(SIG_BLOCK, &all, nullptr);  // OpenSSL may raise SIGPIPE.
-      connection = Descriptor(accept(listener_.get(), nullptr, nullptr));
+      connection = env::Descriptor(accept(listener_.get(), nullptr, nullptr));
       BIO* bio = BIO_new_socket(connection.get(), BIO_NOCLOSE);
       if (context != nullptr) bio = BIO_push(BIO_new_ssl(context, 0), bio);
       size_t size = 0;
@@ -138,14 +138,15 @@ class TaskProbesTest : public PosixProcessesTest {
   }
 
   void Serve(absl::string_view answer, int delay_ms) {
-    const Descriptor connection(accept(listener_.get(), nullptr, nullptr));
+    const env::Descriptor connection(accept(listener_.get(), nullptr, nullptr));
     if (!connection.ok()) return;
     poll(nullptr, 0, delay_ms);
     send(connection.get(), answer.data(), answer.size(), MSG_NOSIGNAL);
-    request_ = ReadRest(connection.get(), 9999);
+    request_ = env::ReadRest(connection.get(), 9999);
   }
 
-  const Descriptor listener_{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const env::Descriptor listener_{
+      socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   Probe probe_ = {.address = "127.0.0.1"};
   std::string request_;
 };
@@ -323,4 +324,4 @@ TEST_F(TaskProbesTest, NothingOfAScriptIsLeft) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

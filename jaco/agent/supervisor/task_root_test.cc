@@ -18,7 +18,7 @@
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using ::testing::HasSubstr;
@@ -221,17 +221,17 @@ TEST_F(TaskRootTest, APullSurvivesTheEvictionOfALayerThatItReuses) {
   RunIn("a1", "oci:all:base", "true");
   id_.allocation = "a2";
   StartStalledPull();
-  Descriptor pipe;
+  env::Descriptor pipe;
   ASSERT_TRUE(Until([&] {
     if (pipe.ok()) return true;
-    pipe = Descriptor(
+    pipe = env::Descriptor(
         open((root_ + "/pipe").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
     return pipe.ok();
   }));
   Remove();
   EXPECT_THAT(Stored("layers"), IsEmpty());
-  WriteAll(pipe.get(), OnHost("cat blob; mv blob $(readlink pipe)"));
-  pipe = Descriptor();
+  env::WriteAll(pipe.get(), OnHost("cat blob; mv blob $(readlink pipe)"));
+  pipe = env::Descriptor();
   EXPECT_EQ(AwaitEnd().message, "");
   EXPECT_EQ(Output(), "late\n");
   EXPECT_THAT(Stored("layers"), SizeIs(2));
@@ -294,10 +294,11 @@ class RegistryPullTest : public TaskRootTest {
     OnHost(
         "echo \"{version: 0.1, http: {addr: '127.0.0.1:5000'}, storage:"
         " {filesystem: {rootdirectory: $PWD/registry}}}\" >registry.yml");
-    registry_ = Spawn("/usr/bin/docker-registry",
-                      {"docker-registry", "serve", root_ + "/registry.yml"},
-                      variables, {-1, -1, -1})
-                    .value_or(0);
+    registry_ =
+        env::Spawn("/usr/bin/docker-registry",
+                   {"docker-registry", "serve", root_ + "/registry.yml"},
+                   variables, {-1, -1, -1})
+            .value_or(0);
     if (registry_ == 0) return false;
     EXPECT_TRUE(Until([this] { return !OnHost("ss -Hlt").empty(); }));
     return true;
@@ -320,7 +321,8 @@ class RegistryPullTest : public TaskRootTest {
   }
 
   const std::string app_ = "127.0.0.1:5000/app";
-  const Descriptor network_{open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)};
+  const env::Descriptor network_{
+      open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)};
   pid_t registry_ = 0;
 };
 
@@ -400,4 +402,4 @@ TEST_F(RegistryPullTest, TheCacheOfAnOlderAgentNeedsNoRegistry) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

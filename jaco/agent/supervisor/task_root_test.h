@@ -15,7 +15,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/supervisor/sandbox_test.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // `layer FROM TO SCRIPT` makes the image oci:all:TO from FROM and the files
 // that SCRIPT creates. `add FROM TO` takes the layer from new.tar instead.
@@ -114,6 +114,6 @@ class TaskRootTest : public SandboxTest {
   }
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_TASK_ROOT_TEST_H_

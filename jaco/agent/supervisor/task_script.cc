@@ -19,7 +19,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The size of the buffer that receives a script request. It is larger than a
@@ -32,14 +32,15 @@ constexpr useconds_t kScriptKillPauseMicroseconds = 2000;
 // false if the deadline passes or the requester disconnects first.
 bool AwaitScript(pid_t pid, int out, int channel, Instant until,
                  std::string* output) {
-  const Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  const env::Descriptor process(
+      static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
   pollfd entries[] = {
       {process.get(), POLLIN}, {channel, POLLRDHUP}, {out, POLLIN}};
   while (entries[0].revents == 0) {
-    const int64_t left = (until - PosixClock().Now()).milliseconds() + 1;
+    const int64_t left = (until - env::PosixClock().Now()).milliseconds() + 1;
     if (left <= 0 || entries[1].revents != 0) return false;
     poll(entries, 3, static_cast<int>(left));
-    *output += ReadRest(out, kScriptReadBytes)
+    *output += env::ReadRest(out, kScriptReadBytes)
                    .substr(0, kTaskMessageBytesMax - output->size());
   }
   return true;
@@ -53,10 +54,10 @@ ProbeResult RunScript(int channel, const ScriptRunner& way) {
   if (!launch_spec)
     return {false, "the task's supervisor runs a different version"};
   const Instant until = launch_spec->spec.lease;
-  if (PosixClock().Now() >= until) return {false, "the script timed out"};
+  if (env::PosixClock().Now() >= until) return {false, "the script timed out"};
   int out[2];
   if (pipe2(out, O_CLOEXEC) != 0 || fcntl(out[0], F_SETFL, O_NONBLOCK) != 0) {
-    return {false, absl::StrCat("cannot make a pipe: ", ErrnoText(errno))};
+    return {false, absl::StrCat("cannot make a pipe: ", env::ErrnoText(errno))};
   }
   const auto pid = way.start(launch_spec->spec, out[1]);
   if (!pid.ok()) return {false, std::string(pid.status().message())};
@@ -98,7 +99,7 @@ bool ForkHelper(int channel) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   if (getppid() != supervisor) _exit(1);
-  KeepOnly({channel});
+  env::KeepOnly({channel});
   return true;
 }
 
@@ -112,4 +113,4 @@ void ForkScript(int channel, const ScriptRunner& way) {
   _exit(0);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/agent/env/processes.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Callbacks that run a script in the same environment as its task.
 struct ScriptRunner {
@@ -37,6 +37,6 @@ int EndScript(pid_t pid);
 // Kills and reaps all descendants.
 void EndOrphans();
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_SUPERVISOR_TASK_SCRIPT_H_

@@ -14,7 +14,7 @@
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 namespace fs = std::filesystem;
@@ -49,7 +49,7 @@ TEST_F(TaskFilesTest, OffsetsCountOnAcrossRotationAndAttempts) {
   LogWriter(place_, 2, 4).Append("abcdef");
   EXPECT_THAT(Read(1, 100), FieldsAre("bcdef", 1, 6));
   LogWriter(place_, 2, 4).Append("ghijklmn");
-  EXPECT_THAT(NamesIn(OpenDirectoryAt(AT_FDCWD, logs_).get()),
+  EXPECT_THAT(env::NamesIn(env::OpenDirectoryAt(AT_FDCWD, logs_).get()),
               UnorderedElementsAre("web.stdout.2", "web.stdout.3"));
   EXPECT_THAT(Read(0, 100), FieldsAre("ijklmn", 8, 14));
   EXPECT_THAT(Read(9, 2), FieldsAre("jk", 9, 14));
@@ -89,7 +89,7 @@ TEST_F(TaskFilesTest, LinksAndFifosAreNoLogs) {
   fs::create_symlink(root_ + "/secret", logs_ + "/web.stdout.3");
   LogWriter(place_, 9, 4).Append("klmn");
   EXPECT_THAT(Read(0, 100), FieldsAre("ijklmn", 8, 14));
-  EXPECT_EQ(ReadAt(AT_FDCWD, root_ + "/secret", 100), "secret");
+  EXPECT_EQ(env::ReadAt(AT_FDCWD, root_ + "/secret", 100), "secret");
   fs::rename(logs_, root_ + "/elsewhere");
   fs::create_symlink(root_ + "/elsewhere", logs_);
   EXPECT_EQ(Read(0, 100).data, "");
@@ -97,10 +97,10 @@ TEST_F(TaskFilesTest, LinksAndFifosAreNoLogs) {
 
 TEST_F(TaskFilesTest, TreesOfAnyDepthAreRemovedButNothingBehindLinks) {
   fs::create_symlink(root_, logs_ + "/out");
-  Descriptor at = OpenDirectoryAt(AT_FDCWD, logs_);
+  env::Descriptor at = env::OpenDirectoryAt(AT_FDCWD, logs_);
   for (int i = 0; i < 3000; ++i) {
     ASSERT_EQ(mkdirat(at.get(), "deep", 0700), 0);
-    at = OpenDirectoryAt(at.get(), "deep");
+    at = env::OpenDirectoryAt(at.get(), "deep");
   }
   fs::permissions(logs_ + "/deep", fs::perms::none);
   EXPECT_TRUE(RemoveTree(place_.allocation_path));
@@ -109,12 +109,13 @@ TEST_F(TaskFilesTest, TreesOfAnyDepthAreRemovedButNothingBehindLinks) {
 }
 
 TEST_F(TaskFilesTest, AnAttemptIsBegunOnce) {
-  const Descriptor control = OpenDirectoryAt(AT_FDCWD, place_.control_path);
+  const env::Descriptor control =
+      env::OpenDirectoryAt(AT_FDCWD, place_.control_path);
   EXPECT_FALSE(ReadLastRecord(control.get())->has_value());
   ASSERT_TRUE(BeginRecord(control.get(), 9, 1).ok());
   const auto record = BeginRecord(control.get(), 10, 77);
   EXPECT_FALSE(BeginRecord(control.get(), 10, 78).ok());
-  EXPECT_THAT(NamesIn(control.get()), UnorderedElementsAre("10"));
+  EXPECT_THAT(env::NamesIn(control.get()), UnorderedElementsAre("10"));
   EXPECT_THAT(**ReadLastRecord(control.get()),
               FieldsAre(10, 77, testing::Eq(std::nullopt)));
   ASSERT_TRUE(EndRecord(record->get(), {.kind = ProcessEnd::Kind::kStopped,
@@ -153,4 +154,4 @@ TEST(TaskProtocolTest, AScriptIsEncodedAsReleasedSupervisorsExpect) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -15,7 +15,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kUnfinishedName[] = ".jaco-unfinished";
@@ -23,16 +23,17 @@ constexpr char kUnfinishedName[] = ".jaco-unfinished";
 constexpr char kMountedAttribute[] = "trusted.jaco.mounted";
 constexpr int kGiveDepthMax = 64;
 
-Descriptor OpenPathAt(int at, const std::string& name) {
-  return Descriptor(openat(at, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+env::Descriptor OpenPathAt(int at, const std::string& name) {
+  return env::Descriptor(
+      openat(at, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
 }
 
 // Opens `name` for writing if it has been passed to MarkAsMounted.
-Descriptor OpenIfMounted(int at, const std::string& name) {
-  const Descriptor found = OpenPathAt(at, name);
+env::Descriptor OpenIfMounted(int at, const std::string& name) {
+  const env::Descriptor found = OpenPathAt(at, name);
   const std::string path = SharedPathOf(found);
   if (getxattr(path.c_str(), kMountedAttribute, nullptr, 0) < 0) return {};
-  return Descriptor(open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
+  return env::Descriptor(open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
 }
 
 absl::Status AboutTaskPath(absl::string_view verb, absl::string_view path,
@@ -84,7 +85,7 @@ void MakeCommandFileExecutable(const std::string& home, ProcessSpec& spec) {
   }
 }
 
-void MarkAsMounted(const Descriptor& file) {
+void MarkAsMounted(const env::Descriptor& file) {
   struct stat info = {};
   if (fstat(file.get(), &info) == 0 && S_ISREG(info.st_mode)) {
     setxattr(SharedPathOf(file).c_str(), kMountedAttribute, "1", 1, 0);
@@ -93,11 +94,11 @@ void MarkAsMounted(const Descriptor& file) {
 
 TaskDirectory::TaskDirectory(const std::string& allocation_path,
                              std::string task, int secrets)
-    : allocation_(OpenDirectoryAt(AT_FDCWD, allocation_path)),
+    : allocation_(env::OpenDirectoryAt(AT_FDCWD, allocation_path)),
       task_(std::move(task)),
       secrets_(secrets) {
   // A task that owns its directory can replace local/.
-  const Descriptor home = OpenDirectoryAt(allocation_.get(), task_);
+  const env::Descriptor home = env::OpenDirectoryAt(allocation_.get(), task_);
   struct stat info = {};
   if (fstat(home.get(), &info) == 0 && info.st_uid == 0) {
     fstatat(home.get(), "local", &info, AT_SYMLINK_NOFOLLOW);
@@ -125,28 +126,28 @@ std::vector<std::string> TaskDirectory::Resolve(const std::string& path) const {
 
 bool TaskDirectory::MakeDirectory(int at, const std::string& name) const {
   if (mkdirat(at, name.c_str(), 0700) != 0) return errno == EEXIST;
-  const Descriptor made = OpenDirectoryAt(at, name);
+  const env::Descriptor made = env::OpenDirectoryAt(at, name);
   return made.ok() && fchmod(made.get(), 0755) == 0 &&
          (geteuid() != 0 || fchown(made.get(), uid_, gid_) == 0);
 }
 
 // Never creates the first name, which would be the directory of another task.
-absl::StatusOr<Descriptor> TaskDirectory::OpenParent(
+absl::StatusOr<env::Descriptor> TaskDirectory::OpenParent(
     const std::vector<std::string>& names, bool creates) const {
-  Descriptor at = OpenDirectoryAt(allocation_.get(), ".");
+  env::Descriptor at = env::OpenDirectoryAt(allocation_.get(), ".");
   for (size_t i = 0; i + 1 < names.size(); ++i) {
     if (creates && i > 0 && !MakeDirectory(at.get(), names[i])) {
-      return ErrnoStatus("create", names[i], errno);
+      return env::ErrnoStatus("create", names[i], errno);
     }
     const bool is_tmpfs =
         secrets_ >= 0 && i == 1 && names[0] == task_ && names[1] == "secrets";
-    at = is_tmpfs ? OpenDirectoryAt(secrets_, ".")
-                  : OpenDirectoryAt(at.get(), names[i]);
+    at = is_tmpfs ? env::OpenDirectoryAt(secrets_, ".")
+                  : env::OpenDirectoryAt(at.get(), names[i]);
     if (at.ok()) continue;
     return errno == ENOTDIR || errno == ELOOP
                ? absl::FailedPreconditionError(names[i] +
                                                " is a link or a file")
-               : ErrnoStatus("open", names[i], errno);
+               : env::ErrnoStatus("open", names[i], errno);
   }
   return at;
 }
@@ -154,7 +155,7 @@ absl::StatusOr<Descriptor> TaskDirectory::OpenParent(
 // Sets the mode first, because root's writes would keep a setuid bit.
 bool TaskDirectory::Fill(int made, const TaskFile& file, mode_t mode) const {
   const bool changes_owner = geteuid() == 0 || file.uid || file.gid;
-  return fchmod(made, mode) == 0 && WriteAll(made, file.bytes) &&
+  return fchmod(made, mode) == 0 && env::WriteAll(made, file.bytes) &&
          ftruncate(made, static_cast<off_t>(file.bytes.size())) == 0 &&
          (!changes_owner ||
           fchown(made, file.uid.value_or(uid_), file.gid.value_or(gid_)) == 0);
@@ -163,13 +164,14 @@ bool TaskDirectory::Fill(int made, const TaskFile& file, mode_t mode) const {
 bool TaskDirectory::Replace(int at, const std::string& name,
                             const TaskFile& file) const {
   const mode_t mode = ReplacementMode(at, name, file.mode & 0777);
-  if (const Descriptor mounted = OpenIfMounted(at, name); mounted.ok()) {
+  if (const env::Descriptor mounted = OpenIfMounted(at, name); mounted.ok()) {
     return Fill(mounted.get(), file, mode);
   }
   // Several tasks may write to alloc/ at the same time.
   const std::string draft = absl::StrCat(kUnfinishedName, "-", task_);
   unlinkat(at, draft.c_str(), 0);
-  const Descriptor made = OpenRegularAt(at, draft, O_WRONLY | O_CREAT | O_EXCL);
+  const env::Descriptor made =
+      env::OpenRegularAt(at, draft, O_WRONLY | O_CREAT | O_EXCL);
   if (made.ok() && Fill(made.get(), file, mode) &&
       renameat(at, draft.c_str(), at, name.c_str()) == 0) {
     return true;
@@ -194,7 +196,7 @@ absl::Status TaskDirectory::WriteOne(const TaskFile& file) const {
     unlinkat(parent->get(), names.back().c_str(), AT_REMOVEDIR);
   }
   if (Replace(parent->get(), names.back(), file)) return absl::OkStatus();
-  return ErrnoStatus("write", file.path, errno);
+  return env::ErrnoStatus("write", file.path, errno);
 }
 
 absl::Status TaskDirectory::Write(const std::vector<TaskFile>& files) const {
@@ -205,8 +207,8 @@ absl::Status TaskDirectory::Write(const std::vector<TaskFile>& files) const {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Descriptor> TaskDirectory::Find(const std::string& path,
-                                               bool creates) const {
+absl::StatusOr<env::Descriptor> TaskDirectory::Find(const std::string& path,
+                                                    bool creates) const {
   const std::vector<std::string> names = Resolve(path);
   if (names.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -216,19 +218,19 @@ absl::StatusOr<Descriptor> TaskDirectory::Find(const std::string& path,
   if (!parent.ok()) return AboutTaskPath("open", path, parent.status());
   if (creates && names.size() > 1 &&
       !MakeDirectory(parent->get(), names.back())) {
-    return ErrnoStatus("create", path, errno);
+    return env::ErrnoStatus("create", path, errno);
   }
-  Descriptor found = OpenPathAt(parent->get(), names.back());
+  env::Descriptor found = OpenPathAt(parent->get(), names.back());
   struct stat info = {};
   if (!found.ok() || fstat(found.get(), &info) != 0) {
-    return ErrnoStatus("open", path, errno);
+    return env::ErrnoStatus("open", path, errno);
   }
   if (!S_ISLNK(info.st_mode)) return found;
   return absl::FailedPreconditionError(path + " is a link");
 }
 
 // Skips files with several links, which may also be outside the allocation.
-bool TaskDirectory::GiveTree(const Descriptor& file, int depth) const {
+bool TaskDirectory::GiveTree(const env::Descriptor& file, int depth) const {
   struct stat info = {};
   if (!file.ok() || fstat(file.get(), &info) != 0 || depth > kGiveDepthMax) {
     return true;
@@ -239,7 +241,7 @@ bool TaskDirectory::GiveTree(const Descriptor& file, int depth) const {
       fchownat(file.get(), "", uid_, gid_, AT_EMPTY_PATH) != 0) {
     return false;
   }
-  for (const std::string& name : NamesIn(file.get())) {
+  for (const std::string& name : env::NamesIn(file.get())) {
     if (depth == 0 && name == "logs") continue;
     if (!GiveTree(OpenPathAt(file.get(), name), depth + 1)) return false;
   }
@@ -254,10 +256,10 @@ absl::Status TaskDirectory::GiveToUser(
     const auto found = Find(path, /*creates=*/false);
     // Depth 0 is alloc/ or a task's directory, which keep their owners.
     if (found.ok() && !GiveTree(*found, Resolve(path).size() == 1 ? 0 : 1)) {
-      return ErrnoStatus("change the owner of", path, errno);
+      return env::ErrnoStatus("change the owner of", path, errno);
     }
   }
   return absl::OkStatus();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

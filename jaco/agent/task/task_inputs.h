@@ -13,7 +13,7 @@
 #include "jaco/agent/env/processes.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Makes the entry of `spec.files` that `spec.command` names executable. `home`
 // is the task's directory on the host. Only `spec` changes, so no link that a
@@ -38,19 +38,20 @@ class TaskDirectory {
 
   // Returns an O_PATH descriptor of a file below the allocation's directory. If
   // `creates` is set, a missing file becomes a directory.
-  absl::StatusOr<Descriptor> Find(const std::string& path, bool creates) const;
+  absl::StatusOr<env::Descriptor> Find(const std::string& path,
+                                       bool creates) const;
 
  private:
   std::vector<std::string> Resolve(const std::string& path) const;
-  absl::StatusOr<Descriptor> OpenParent(const std::vector<std::string>& names,
-                                        bool creates) const;
+  absl::StatusOr<env::Descriptor> OpenParent(
+      const std::vector<std::string>& names, bool creates) const;
   bool MakeDirectory(int at, const std::string& name) const;
   absl::Status WriteOne(const TaskFile& file) const;
   bool Fill(int made, const TaskFile& file, mode_t mode) const;
   bool Replace(int at, const std::string& name, const TaskFile& file) const;
-  bool GiveTree(const Descriptor& file, int depth) const;
+  bool GiveTree(const env::Descriptor& file, int depth) const;
 
-  const Descriptor allocation_;
+  const env::Descriptor allocation_;
   const std::string task_;
   const int secrets_;
   uid_t uid_ = 0;
@@ -59,8 +60,8 @@ class TaskDirectory {
 
 // Makes TaskDirectory::Write change `file` in place from now on, because a bind
 // mount of the file would not show a replacement.
-void MarkAsMounted(const Descriptor& file);
+void MarkAsMounted(const env::Descriptor& file);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_TASK_TASK_INPUTS_H_

@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "jaco/agent/host/store_files.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 TEST(TaskInputsTest, AnAbsoluteCommandIsAPathAsTheTaskSeesIt) {
@@ -35,4 +35,4 @@ TEST(TaskInputsTest, AFileReplacesTheEmptyDirectoryThatAMountCreated) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

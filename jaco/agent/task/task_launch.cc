@@ -34,7 +34,7 @@
 #include "jaco/agent/task/task_remains.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr int kGroupsMax = 1024;
@@ -46,12 +46,12 @@ constexpr absl::string_view kUsualPath = "/usr/local/bin:/usr/bin:/bin";
 absl::Status Cannot(absl::string_view verb, absl::string_view thing) {
   const int error = errno;
   return absl::FailedPreconditionError(
-      absl::StrCat("cannot ", verb, " ", thing, ": ", ErrnoText(error)));
+      absl::StrCat("cannot ", verb, " ", thing, ": ", env::ErrnoText(error)));
 }
 
-Descriptor MakeDirectoryAt(int at, const std::string& name, mode_t mode) {
+env::Descriptor MakeDirectoryAt(int at, const std::string& name, mode_t mode) {
   if (mkdirat(at, name.c_str(), mode) != 0 && errno != EEXIST) return {};
-  return OpenDirectoryAt(at, name);
+  return env::OpenDirectoryAt(at, name);
 }
 
 // Returns the users of the tasks that have a directory in the allocation `top`.
@@ -61,7 +61,7 @@ std::set<uid_t> UsersIn(int top) {
   if (fstat(top, &info) == 0 && info.st_uid != geteuid()) {
     users.insert(info.st_uid);
   }
-  for (const std::string& name : NamesIn(top)) {
+  for (const std::string& name : env::NamesIn(top)) {
     if (name != "alloc" &&
         fstatat(top, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0) {
       users.insert(info.st_uid);
@@ -116,7 +116,7 @@ void MakeOwnDirectories(int home, const TaskUser& user) {
   const std::pair<const char*, mode_t> directories[] = {
       {"local", 0755}, {"secrets", 0700}, {"tmp", 0755}};
   for (const auto& [name, mode] : directories) {
-    const Descriptor made = MakeDirectoryAt(home, name, mode);
+    const env::Descriptor made = MakeDirectoryAt(home, name, mode);
     if (made.ok() && user.uid != geteuid()) {
       std::ignore = fchown(made.get(), user.uid, user.gid);
     }
@@ -129,8 +129,8 @@ absl::Status CannotRun(const std::string& program) {
   const int error = errno;
   absl::Status plain = Cannot("run", program);
   if (error != ENOENT || access(program.c_str(), F_OK) != 0) return plain;
-  const Descriptor file(open(program.c_str(), O_RDONLY | O_CLOEXEC));
-  const std::string head = ReadRest(file.get(), kFirstLineBytesMax);
+  const env::Descriptor file(open(program.c_str(), O_RDONLY | O_CLOEXEC));
+  const std::string head = env::ReadRest(file.get(), kFirstLineBytesMax);
   absl::string_view line = absl::string_view(head).substr(0, head.find('\n'));
   std::string cause =
       "its dynamic loader is missing: it was built for another system";
@@ -180,7 +180,7 @@ absl::Status OpenWay(const std::string& closed, const std::string& path) {
       mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) {
     return Cannot("make", "a mount namespace");
   }
-  const Descriptor real = OpenDirectoryAt(AT_FDCWD, path);
+  const env::Descriptor real = env::OpenDirectoryAt(AT_FDCWD, path);
   if (!real.ok() || mount("jaco", closed.c_str(), "tmpfs", MS_NOSUID | MS_NODEV,
                           "mode=755,size=64k") != 0) {
     return Cannot("cover", closed);
@@ -229,7 +229,7 @@ class Launcher {
     absl::Status status = JoinNetwork();
     if (status.ok() && changes_user()) status = Prepare();
     if (!status.ok()) return status;
-    const Descriptor home = OpenDirectoryAt(AT_FDCWD, home_);
+    const env::Descriptor home = env::OpenDirectoryAt(AT_FDCWD, home_);
     if (!home.ok() || fchdir(home.get()) != 0) return Cannot("enter", home_);
     if (status = GiveUpRoot(); !status.ok()) return status;
     // Set the parent-death signal after changing the user, because changing the
@@ -246,7 +246,7 @@ class Launcher {
   absl::Status JoinNetwork() const {
     const std::string& path = spec_.network_namespace;
     if (path.empty()) return absl::OkStatus();
-    const Descriptor network(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const env::Descriptor network(open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (network.ok() && setns(network.get(), CLONE_NEWNET) == 0) {
       return absl::OkStatus();
     }
@@ -343,8 +343,8 @@ class Launcher {
     dup2(launch_.out, STDOUT_FILENO);
     dup2(launch_.err, STDERR_FILENO);
     ResetSignals();
-    execve(program.c_str(), PointersTo(arguments).data(),
-           PointersTo(variables).data());
+    execve(program.c_str(), env::PointersTo(arguments).data(),
+           env::PointersTo(variables).data());
     return CannotRun(program);
   }
 
@@ -388,17 +388,17 @@ absl::Status MakeTaskDirectories(const LaunchSpec& launch_spec,
   // take.
   const std::string records =
       ControlPath(launch_spec.root, launch_spec.id.allocation, "");
-  const Descriptor turn = OpenDirectoryAt(AT_FDCWD, records);
+  const env::Descriptor turn = env::OpenDirectoryAt(AT_FDCWD, records);
   if (!turn.ok() || flock(turn.get(), LOCK_EX) != 0) {
     return Cannot("lock", records);
   }
   const std::string path =
       AllocationPath(launch_spec.root, launch_spec.id.allocation);
-  const Descriptor top = MakeDirectoryAt(AT_FDCWD, path, 0700);
+  const env::Descriptor top = MakeDirectoryAt(AT_FDCWD, path, 0700);
   if (!top.ok()) return Cannot("create the directory", path);
   absl::Status admitted = Admit(user, top.get(), path);
   if (!admitted.ok()) return admitted;
-  const Descriptor shared = MakeDirectoryAt(top.get(), "alloc", 01777);
+  const env::Descriptor shared = MakeDirectoryAt(top.get(), "alloc", 01777);
   if (!shared.ok()) return Cannot("create the directory", path + "/alloc");
   const std::pair<const char*, mode_t> directories[] = {
       {"logs", 0755}, {"data", 0777}, {"tmp", 01777}};
@@ -409,7 +409,8 @@ absl::Status MakeTaskDirectories(const LaunchSpec& launch_spec,
     }
   }
   const std::string home_path = HomeOf(launch_spec);
-  const Descriptor home = MakeDirectoryAt(top.get(), launch_spec.id.task, 0755);
+  const env::Descriptor home =
+      MakeDirectoryAt(top.get(), launch_spec.id.task, 0755);
   if (!home.ok()) return Cannot("create the directory", home_path);
   if (user.uid != geteuid() && fchown(home.get(), user.uid, user.gid) != 0) {
     return Cannot(absl::StrCat("give to the user ", user.name), home_path);
@@ -440,7 +441,7 @@ absl::StatusOr<pid_t> StartLikeTask(LaunchSpec launch_spec,
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
     return Cannot("make", "a socket");
   }
-  const Descriptor report(ends[0]);
+  const env::Descriptor report(ends[0]);
   for (const int fd : streams) std::ignore = fchown(fd, user.uid, user.gid);
   const TaskLaunch launch = {getpid(), brand, streams[1], streams[2], ends[1]};
   const pid_t pid = fork();
@@ -460,4 +461,4 @@ absl::StatusOr<pid_t> StartLikeTask(LaunchSpec launch_spec,
   }
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

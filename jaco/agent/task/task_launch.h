@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/agent/task/task_protocol.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct TaskUser {
   std::string name;
@@ -66,6 +66,6 @@ absl::StatusOr<pid_t> StartLikeTask(LaunchSpec launch_spec,
                                     const ProcessSpec& script,
                                     const std::array<int, 3>& streams);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_TASK_TASK_LAUNCH_H_

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The maximum number of log files per stream, regardless of the job's setting.
@@ -28,10 +28,11 @@ std::string LogFileName(const LogLocation& place, uint64_t number) {
   return absl::StrCat(place.task, ".", StreamName(place), ".", number);
 }
 
-Descriptor OpenLogs(const LogLocation& place) {
-  const Descriptor top = OpenDirectoryAt(AT_FDCWD, place.allocation_path);
-  const Descriptor shared = OpenDirectoryAt(top.get(), "alloc");
-  return OpenDirectoryAt(shared.get(), "logs");
+env::Descriptor OpenLogs(const LogLocation& place) {
+  const env::Descriptor top =
+      env::OpenDirectoryAt(AT_FDCWD, place.allocation_path);
+  const env::Descriptor shared = env::OpenDirectoryAt(top.get(), "alloc");
+  return env::OpenDirectoryAt(shared.get(), "logs");
 }
 
 struct LogList {
@@ -41,8 +42,9 @@ struct LogList {
 
 LogList ReadLogList(const LogLocation& place) {
   const std::string text =
-      ReadAt(AT_FDCWD, absl::StrCat(place.control_path, "/", StreamName(place)),
-             kLogListBytesMax)
+      env::ReadAt(AT_FDCWD,
+                  absl::StrCat(place.control_path, "/", StreamName(place)),
+                  kLogListBytesMax)
           .value_or("");
   LogList list;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
@@ -65,13 +67,13 @@ bool WriteLogList(int control, const char* name,
   }
   absl::StrAppend(&text, "end ", end, "\n");
   const std::string draft = absl::StrCat(name, ".new");
-  const Descriptor list =
-      OpenRegularAt(control, draft, O_WRONLY | O_CREAT | O_TRUNC);
-  return list.ok() && WriteAll(list.get(), text) &&
+  const env::Descriptor list =
+      env::OpenRegularAt(control, draft, O_WRONLY | O_CREAT | O_TRUNC);
+  return list.ok() && env::WriteAll(list.get(), text) &&
          renameat(control, draft.c_str(), control, name) == 0;
 }
 
-uint64_t SizeOfLog(const Descriptor& file) {
+uint64_t SizeOfLog(const env::Descriptor& file) {
   struct stat info = {};
   return fstat(file.get(), &info) == 0 ? static_cast<uint64_t>(info.st_size)
                                        : 0;
@@ -85,13 +87,13 @@ LogWriter::LogWriter(LogLocation place, uint32_t files_max,
       files_max_(std::min(files_max, kLogFilesMax)),
       file_bytes_max_(file_bytes_max),
       logs_(OpenLogs(place_)),
-      control_(OpenDirectoryAt(AT_FDCWD, place_.control_path)) {
+      control_(env::OpenDirectoryAt(AT_FDCWD, place_.control_path)) {
   LogList list = ReadLogList(place_);
   files_ = std::move(list.files);
   if (!files_.empty()) {
-    file_ =
-        OpenRegularAt(logs_.get(), LogFileName(place_, files_.back().number),
-                      O_WRONLY | O_APPEND);
+    file_ = env::OpenRegularAt(logs_.get(),
+                               LogFileName(place_, files_.back().number),
+                               O_WRONLY | O_APPEND);
     size_ = std::max(SizeOfLog(file_), list.end - files_.back().offset);
   }
   if (!file_.ok()) Rotate();
@@ -142,7 +144,7 @@ bool LogWriter::Rotate() {
   }
   const std::string name = LogFileName(place_, next.number);
   unlinkat(logs_.get(), name.c_str(), 0);
-  Descriptor file = OpenRegularAt(
+  env::Descriptor file = env::OpenRegularAt(
       logs_.get(), name, O_WRONLY | O_APPEND | O_CREAT | O_EXCL, kLogMode);
   if (!file.ok() ||
       !WriteLogList(control_.get(), StreamName(place_), files, next.offset)) {
@@ -158,9 +160,10 @@ LogPiece ReadTaskLog(const LogLocation& place, const LogRange& range) {
   const LogList list = ReadLogList(place);
   const std::vector<LogFileStart>& files = list.files;
   if (files.empty()) return {};
-  const Descriptor logs = OpenLogs(place);
+  const env::Descriptor logs = OpenLogs(place);
   const auto open = [&](const LogFileStart& file) {
-    return OpenRegularAt(logs.get(), LogFileName(place, file.number), O_RDONLY);
+    return env::OpenRegularAt(logs.get(), LogFileName(place, file.number),
+                              O_RDONLY);
   };
   LogPiece piece = {.end =
                         std::max(list.end, files.back().offset +
@@ -175,13 +178,13 @@ LogPiece ReadTaskLog(const LogLocation& place, const LogRange& range) {
     const uint64_t wanted =
         std::min<uint64_t>(end - at, range.bytes_max - piece.data.size());
     if (wanted == 0) break;
-    const Descriptor file = open(files[i]);
+    const env::Descriptor file = open(files[i]);
     lseek(file.get(), static_cast<off_t>(at - files[i].offset), SEEK_SET);
-    piece.data += ReadRest(file.get(), wanted);
+    piece.data += env::ReadRest(file.get(), wanted);
     // The file was deleted or truncated.
     if (piece.data.empty()) piece.offset = end;
   }
   return piece;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -14,7 +14,7 @@
 #include "jaco/agent/env/processes.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct LogLocation {
   std::string allocation_path;
@@ -47,15 +47,15 @@ class LogWriter {
   const LogLocation place_;
   const uint32_t files_max_;
   const uint64_t file_bytes_max_;
-  const Descriptor logs_, control_;
+  const env::Descriptor logs_, control_;
   std::vector<LogFileStart> files_;  // In ascending order.
-  Descriptor file_;                  // The last file in files_.
+  env::Descriptor file_;             // The last file in files_.
   uint64_t size_ = 0;                // Size of file_.
 };
 
 // Implements Processes::ReadLog. Blocks.
 LogPiece ReadTaskLog(const LogLocation& place, const LogRange& range);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_TASK_TASK_LOGS_H_

@@ -18,7 +18,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // An attempt's record has two parts of one disk sector each: the brand (see
@@ -63,22 +63,22 @@ sockaddr_un SocketAddress(int control, uint32_t attempt) {
   return address;
 }
 
-Descriptor NewSocket() {
-  return Descriptor(
+env::Descriptor NewSocket() {
+  return env::Descriptor(
       socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
 }
 
 // Syncs the control directory and the two directories above it.
 bool SyncUpwards(int control) {
   for (const char* name : {".", "..", "../.."}) {
-    const Descriptor directory = OpenDirectoryAt(control, name);
+    const env::Descriptor directory = env::OpenDirectoryAt(control, name);
     if (!directory.ok() || fsync(directory.get()) != 0) return false;
   }
   return true;
 }
 
 void DeleteEarlier(int control, uint32_t attempt) {
-  for (const std::string& name : NamesIn(control)) {
+  for (const std::string& name : env::NamesIn(control)) {
     uint32_t number = 0;
     if (absl::SimpleAtoi(name.substr(0, name.find('.')), &number) &&
         number < attempt) {
@@ -267,7 +267,7 @@ std::optional<TaskMessage> ReceiveTaskMessage(int socket) {
   }
   return TaskMessage{.word = std::move(parts.first),
                      .rest = std::move(parts.second),
-                     .file = Descriptor(file)};
+                     .file = env::Descriptor(file)};
 }
 
 bool SendStop(int socket, const StopPolicy& policy) {
@@ -276,9 +276,9 @@ bool SendStop(int socket, const StopPolicy& policy) {
       absl::StrCat(policy.signal, " ", policy.timeout.nanoseconds()));
 }
 
-Descriptor ListenForAgent(int control, uint32_t attempt) {
+env::Descriptor ListenForAgent(int control, uint32_t attempt) {
   unlinkat(control, SocketName(attempt).c_str(), 0);
-  Descriptor listener = NewSocket();
+  env::Descriptor listener = NewSocket();
   const sockaddr_un address = SocketAddress(control, attempt);
   if (!listener.ok() ||
       bind(listener.get(), reinterpret_cast<const sockaddr*>(&address),
@@ -289,8 +289,8 @@ Descriptor ListenForAgent(int control, uint32_t attempt) {
   return listener;
 }
 
-Descriptor ConnectToSupervisor(int control, uint32_t attempt) {
-  Descriptor connection = NewSocket();
+env::Descriptor ConnectToSupervisor(int control, uint32_t attempt) {
+  env::Descriptor connection = NewSocket();
   const sockaddr_un address = SocketAddress(control, attempt);
   if (!connection.ok() ||
       connect(connection.get(), reinterpret_cast<const sockaddr*>(&address),
@@ -369,36 +369,37 @@ std::optional<ProcessEnd> DecodeEnd(absl::string_view text) {
   return std::nullopt;
 }
 
-absl::StatusOr<std::optional<TaskRecord>> ReadLastRecord(int control) {
-  std::optional<TaskRecord> last;
+absl::StatusOr<std::optional<SupervisorRecord>> ReadLastRecord(int control) {
+  std::optional<SupervisorRecord> last;
   errno = 0;
-  const std::vector<std::string> names = NamesIn(control);
-  if (errno != 0) return ErrnoStatus("list", "the records of a task", errno);
+  const std::vector<std::string> names = env::NamesIn(control);
+  if (errno != 0)
+    return env::ErrnoStatus("list", "the records of a task", errno);
   for (const std::string& name : names) {
     uint32_t attempt = 0;
     if (absl::SimpleAtoi(name, &attempt) &&
         (!last || attempt > last->attempt)) {
-      last = TaskRecord{.attempt = attempt};
+      last = SupervisorRecord{.attempt = attempt};
     }
   }
   if (!last) return last;
   const auto text =
-      ReadAt(control, absl::StrCat(last->attempt), 2 * kPartBytes);
-  if (!text) return ErrnoStatus("read", "the record of a task", errno);
+      env::ReadAt(control, absl::StrCat(last->attempt), 2 * kPartBytes);
+  if (!text) return env::ErrnoStatus("read", "the record of a task", errno);
   if (!absl::SimpleAtoi(PartOf(*text, 0), &last->brand)) last->brand = 0;
   last->end = DecodeEnd(PartOf(*text, 1));
   return last;
 }
 
-absl::StatusOr<Descriptor> BeginRecord(int control, uint32_t attempt,
-                                       uint64_t brand) {
+absl::StatusOr<env::Descriptor> BeginRecord(int control, uint32_t attempt,
+                                            uint64_t brand) {
   std::string text = absl::StrCat(brand, "\n");
   text.resize(2 * kPartBytes);
-  Descriptor record = OpenRegularAt(control, absl::StrCat(attempt),
-                                    O_WRONLY | O_CREAT | O_EXCL);
-  if (!record.ok() || !WriteAll(record.get(), text) ||
+  env::Descriptor record = env::OpenRegularAt(control, absl::StrCat(attempt),
+                                              O_WRONLY | O_CREAT | O_EXCL);
+  if (!record.ok() || !env::WriteAll(record.get(), text) ||
       fsync(record.get()) != 0 || !SyncUpwards(control)) {
-    return ErrnoStatus("write", "the record of its start", errno);
+    return env::ErrnoStatus("write", "the record of its start", errno);
   }
   DeleteEarlier(control, attempt);
   return record;
@@ -406,7 +407,7 @@ absl::StatusOr<Descriptor> BeginRecord(int control, uint32_t attempt,
 
 bool EndRecord(int record, const ProcessEnd& end) {
   return lseek(record, kPartBytes, SEEK_SET) >= 0 &&
-         WriteAll(record, EncodeEnd(end)) && fdatasync(record) == 0;
+         env::WriteAll(record, EncodeEnd(end)) && fdatasync(record) == 0;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -28,7 +28,7 @@
 #include "jaco/agent/host/isolation_options.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The first argument that makes the program run as a supervisor.
 inline constexpr absl::string_view kSupervisorArgument = "--supervise-task";
@@ -73,14 +73,14 @@ struct TaskMessage {
   bool closed = false;  // The peer has closed the connection.
   std::string word;
   std::string rest;
-  Descriptor file = {};
+  env::Descriptor file = {};
 };
 // Returns the next message, or nullopt if none has arrived.
 std::optional<TaskMessage> ReceiveTaskMessage(int socket);
 
 // Both functions return non-blocking sockets and set errno on failure.
-Descriptor ListenForAgent(int control, uint32_t attempt);
-Descriptor ConnectToSupervisor(int control, uint32_t attempt);
+env::Descriptor ListenForAgent(int control, uint32_t attempt);
+env::Descriptor ConnectToSupervisor(int control, uint32_t attempt);
 
 std::string AllocationPath(absl::string_view root,
                            absl::string_view allocation);
@@ -104,20 +104,20 @@ std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text);
 std::string EncodeEnd(const ProcessEnd& end);
 std::optional<ProcessEnd> DecodeEnd(absl::string_view text);
 
-struct TaskRecord {
+struct SupervisorRecord {
   uint32_t attempt = 0;
   uint64_t brand = 0;  // See task_remains.h. 0 if unknown.
   std::optional<ProcessEnd> end;
 };
 // Returns the record of the last attempt started, or nullopt if there is none.
-absl::StatusOr<std::optional<TaskRecord>> ReadLastRecord(int control);
+absl::StatusOr<std::optional<SupervisorRecord>> ReadLastRecord(int control);
 // Durably creates an attempt's record, with space reserved for its result, and
 // deletes the files of earlier attempts. Fails if the attempt already has a
 // record.
-absl::StatusOr<Descriptor> BeginRecord(int control, uint32_t attempt,
-                                       uint64_t brand);
+absl::StatusOr<env::Descriptor> BeginRecord(int control, uint32_t attempt,
+                                            uint64_t brand);
 bool EndRecord(int record, const ProcessEnd& end);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_TASK_TASK_PROTOCOL_H_

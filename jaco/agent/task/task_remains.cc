@@ -25,7 +25,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/process_table.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // A brand (see task_remains.h) is stored as a resource limit, so brands lie in
@@ -43,16 +43,16 @@ constexpr int kEndPausesMax = 140;
 // Returns true if the process is alive. A live process whose main thread has
 // exited also appears as a zombie.
 bool IsAlive(int process) {
-  const std::vector<std::string> fields = StatFields(process);
-  const std::string& state = fields[kStateField];
+  const std::vector<std::string> fields = env::StatFields(process);
+  const std::string& state = fields[env::kStateField];
   return !state.empty() && state != "X" &&
-         (state != "Z" || fields[kThreadsField] != "1");
+         (state != "Z" || fields[env::kThreadsField] != "1");
 }
 
 uint64_t BrandOf(int process) {
   constexpr absl::string_view kLabel = "Max file locks";
   const std::string text =
-      ReadAt(process, "limits", kProcFileBytesMax).value_or("");
+      env::ReadAt(process, "limits", kProcFileBytesMax).value_or("");
   const size_t at = text.find(kLabel.data());
   if (at == std::string::npos) return 0;
   return strtoull(text.c_str() + at + kLabel.size(), nullptr, 10);
@@ -63,11 +63,11 @@ uint64_t BrandOf(int process) {
 bool KillThose(const std::vector<std::string>& pids,
                absl::FunctionRef<bool(int process)> is_meant) {
   bool found = false;
-  const Descriptor all = OpenDirectoryAt(AT_FDCWD, "/proc");
+  const env::Descriptor all = env::OpenDirectoryAt(AT_FDCWD, "/proc");
   for (const std::string& name : pids) {
     pid_t pid = 0;
     if (!absl::SimpleAtoi(name, &pid) || pid <= 0) continue;
-    const Descriptor process = OpenDirectoryAt(all.get(), name);
+    const env::Descriptor process = env::OpenDirectoryAt(all.get(), name);
     if (!process.ok() || !is_meant(process.get())) continue;
     found |= syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr,
                      0) == 0 ||
@@ -77,7 +77,7 @@ bool KillThose(const std::vector<std::string>& pids,
 }
 
 std::vector<std::string> AllPids() {
-  return NamesIn(OpenDirectoryAt(AT_FDCWD, "/proc").get());
+  return env::NamesIn(env::OpenDirectoryAt(AT_FDCWD, "/proc").get());
 }
 
 bool KillBrandedAmong(const std::vector<std::string>& pids, uint64_t brand) {
@@ -104,7 +104,8 @@ void FindCgroups(const std::string& path, const std::string& wanted,
 
 std::vector<std::string> PidsInCgroup(const std::string& cgroup) {
   return absl::StrSplit(
-      ReadAt(AT_FDCWD, cgroup + "/cgroup.procs", kPidListBytesMax).value_or(""),
+      env::ReadAt(AT_FDCWD, cgroup + "/cgroup.procs", kPidListBytesMax)
+          .value_or(""),
       '\n');
 }
 
@@ -114,7 +115,7 @@ bool RemoveCgroupTree(const std::string& path, const std::string& name) {
   if (rmdir(path.c_str()) == 0 || errno != EBUSY) return true;
   KillThose(PidsInCgroup(path), [&name](int process) {
     return absl::StrContains(
-        ReadAt(process, "cgroup", kProcFileBytesMax).value_or(""), name);
+        env::ReadAt(process, "cgroup", kProcFileBytesMax).value_or(""), name);
   });
   for (const std::string& below : NamesInPath(path)) {
     RemoveCgroupTree(absl::StrCat(path, "/", below), name);
@@ -153,7 +154,7 @@ PidsByBrand BrandedProcesses() {
     rlimit limit = {};
     if (prlimit(pid, RLIMIT_LOCKS, nullptr, &limit) != 0 && geteuid() == 0)
       limit.rlim_cur =
-          BrandOf(OpenDirectoryAt(AT_FDCWD, "/proc/" + name).get());
+          BrandOf(env::OpenDirectoryAt(AT_FDCWD, "/proc/" + name).get());
     if (limit.rlim_cur >= kBrandMin && limit.rlim_cur < kBrandMax)
       found[limit.rlim_cur].push_back(pid);
   }
@@ -189,16 +190,16 @@ bool CleanUpLeftovers(uint64_t brand) {
 void KillChildren() {
   const std::string self = absl::StrCat(getpid());
   KillThose(AllPids(), [&self](int process) {
-    return StatFields(process)[kParentField] == self;
+    return env::StatFields(process)[env::kParentField] == self;
   });
 }
 
 void RemoveRecordsAndTasks(const std::string& records) {
   // The control directory and brand of each task that has not ended.
-  std::vector<std::pair<Descriptor, uint64_t>> unended;
-  const Descriptor all = OpenDirectoryAt(AT_FDCWD, records);
-  for (const std::string& task : NamesIn(all.get())) {
-    Descriptor control = OpenDirectoryAt(all.get(), task);
+  std::vector<std::pair<env::Descriptor, uint64_t>> unended;
+  const env::Descriptor all = env::OpenDirectoryAt(AT_FDCWD, records);
+  for (const std::string& task : env::NamesIn(all.get())) {
+    env::Descriptor control = env::OpenDirectoryAt(all.get(), task);
     if (!control.ok()) continue;
     const auto last = ReadLastRecord(control.get());
     const bool is_known = last.ok() && last->has_value();
@@ -222,4 +223,4 @@ void RemoveRecordsAndTasks(const std::string& records) {
   RemoveTree(records);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // A brand is a random number that identifies the processes of one task attempt,
 // so that they can be found after their supervisor has died. It is stored as
@@ -52,6 +52,6 @@ void KillChildren();
 // seconds at most.
 void RemoveRecordsAndTasks(const std::string& records);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_TASK_TASK_REMAINS_H_

@@ -10,7 +10,7 @@
 #include "jaco/net/api/api_json.h"
 #include "jaco/net/http/http_client.h"
 
-namespace jaco::net {
+namespace jaco::agent {
 namespace {
 
 constexpr absl::string_view kAgentTarget = "/v1/agent/call";
@@ -18,7 +18,7 @@ constexpr absl::string_view kAgentTarget = "/v1/agent/call";
 // poll and one to report, and more would only burden the server.
 constexpr size_t kIdleLinesMax = 2;
 
-absl::StatusOr<jobs::Work> WorkOf(const absl::StatusOr<HttpAnswer>& answer,
+absl::StatusOr<jobs::Work> WorkOf(const absl::StatusOr<net::HttpAnswer>& answer,
                                   absl::string_view server) {
   if (!answer.ok()) {
     if (CodeOf(answer.status()) == ErrorCode::kPeerUntrusted) {
@@ -30,7 +30,7 @@ absl::StatusOr<jobs::Work> WorkOf(const absl::StatusOr<HttpAnswer>& answer,
       answer->status == 200 && work.ParseFromString(answer->body)) {
     return work;
   }
-  if (const auto error = DecodeError(answer->body); error.ok()) {
+  if (const auto error = net::DecodeError(answer->body); error.ok()) {
     return MakeError(
         ErrorCodeFromName(error->code).value_or(ErrorCode::kInternal),
         error->message);
@@ -44,8 +44,8 @@ absl::StatusOr<jobs::Work> WorkOf(const absl::StatusOr<HttpAnswer>& answer,
 }  // namespace
 
 struct AgentLink::Line {
-  agent::Destination to;
-  std::optional<HttpConversation> conversation;
+  Destination to;
+  std::optional<net::HttpConversation> conversation;
 };
 
 AgentLink::AgentLink(std::string own_socket, SocketCheck check,
@@ -57,7 +57,7 @@ AgentLink::~AgentLink() {
   for (auto& [number, call] : pending_) call.thread.join();
 }
 
-void AgentLink::Call(const agent::Destination& to, const jobs::AgentCall& call,
+void AgentLink::Call(const Destination& to, const jobs::AgentCall& call,
                      Duration timeout, Done done) {
   auto line = TakeLine(to);
   if (!line.ok()) return Refuse(line.status(), std::move(done));
@@ -90,7 +90,7 @@ absl::StatusOr<jobs::Work> AgentLink::Ask(Line& line, const std::string& body,
 }
 
 absl::StatusOr<std::unique_ptr<AgentLink::Line>> AgentLink::TakeLine(
-    const agent::Destination& to) {
+    const Destination& to) {
   if (pending_.size() >= kCallsMax) {
     return MakeError(ErrorCode::kRateLimited,
                      absl::StrCat(kCallsMax, " calls are already in progress"));
@@ -116,12 +116,12 @@ absl::StatusOr<std::unique_ptr<AgentLink::Line>> AgentLink::TakeLine(
     return MakeError(ErrorCode::kPeerUnreachable, target.status().message());
   }
   // Accept any server of the cluster, whatever host name was dialed.
-  line->conversation.emplace(HttpRemote{.host = target->host,
-                                        .port = target->port,
-                                        .authorities = to.authorities,
-                                        .any_host = true,
-                                        .token = to.token,
-                                        .interrupt = &interrupt_});
+  line->conversation.emplace(net::HttpRemote{.host = target->host,
+                                             .port = target->port,
+                                             .authorities = to.authorities,
+                                             .any_host = true,
+                                             .token = to.token,
+                                             .interrupt = &interrupt_});
   return line;
 }
 
@@ -140,4 +140,4 @@ void AgentLink::OnAnswer(uint64_t number, absl::StatusOr<jobs::Work> work) {
   call.done(std::move(work));
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::agent

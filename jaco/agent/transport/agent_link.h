@@ -12,12 +12,12 @@
 #include "jaco/env/event_loop.h"
 #include "jaco/net/interrupt.h"
 
-namespace jaco::net {
+namespace jaco::agent {
 
 // The agent's connection to the servers: to its local server over the unix
 // socket, and to the others over HTTPS. Each call runs on its own thread, and
 // connections are reused. Must be used on the event loop thread.
-class AgentLink final : public agent::Servers {
+class AgentLink final : public Servers {
  public:
   // Checks whether the socket at `path` can be trusted, since a unix socket
   // presents no certificate. Runs before each call, on that call's thread.
@@ -30,7 +30,7 @@ class AgentLink final : public agent::Servers {
 
   // See agent::Servers. Also fails with rate_limited beyond kCallsMax
   // concurrent calls.
-  void Call(const agent::Destination& to, const jobs::AgentCall& call,
+  void Call(const Destination& to, const jobs::AgentCall& call,
             Duration timeout, Done done) override;
 
  private:
@@ -41,7 +41,7 @@ class AgentLink final : public agent::Servers {
     std::thread thread;
   };
 
-  absl::StatusOr<std::unique_ptr<Line>> TakeLine(const agent::Destination& to);
+  absl::StatusOr<std::unique_ptr<Line>> TakeLine(const Destination& to);
   absl::StatusOr<jobs::Work> Ask(Line& line, const std::string& body,
                                  Duration timeout) const;
   void Refuse(absl::Status reason, Done done);
@@ -50,13 +50,13 @@ class AgentLink final : public agent::Servers {
   const std::string own_socket_;
   const SocketCheck check_;
   env::EventLoop* const loop_;
-  Interrupt interrupt_;
+  net::Interrupt interrupt_;
   std::deque<std::unique_ptr<Line>> idle_;  // most recently used first
   uint64_t calls_ = 0;
   std::map<uint64_t, Pending> pending_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
-}  // namespace jaco::net
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_TRANSPORT_AGENT_LINK_H_

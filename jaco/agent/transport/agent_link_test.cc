@@ -17,7 +17,7 @@
 #include "jaco/net/http/http_server.h"
 #include "jaco/net/tls/testing_authority.h"
 
-namespace jaco::net {
+namespace jaco::agent {
 namespace {
 
 class PostingLoop final : public env::EventLoop {
@@ -45,15 +45,16 @@ class AgentLinkTest : public testing::Test {
 
   // Responds with the caller's identity, unless the node id requests another
   // response.
-  void Answer(const HttpRequest& request, const server::Caller& caller,
-              HttpReply reply) {
+  void Answer(const net::HttpRequest& request, const server::Caller& caller,
+              net::HttpReply reply) {
     jobs::AgentCall call;
     EXPECT_EQ(request.target, "/v1/agent/call");
     EXPECT_TRUE(call.ParseFromString(std::string(request.body)));
     if (call.host_id() == "mute")
       return unanswered_.push_back(std::move(reply));
     if (call.host_id() == "twin") {
-      return reply(ErrorResponse(MakeError(ErrorCode::kConflict, "a twin")));
+      return reply(
+          net::ErrorResponse(MakeError(ErrorCode::kConflict, "a twin")));
     }
     jobs::Work work;
     work.add_servers(caller.identity);
@@ -61,10 +62,11 @@ class AgentLinkTest : public testing::Test {
   }
 
   void OpenServer() {
-    server_.emplace(
-        loop_.context, &logger_,
-        [this](const HttpRequest& request, const server::Caller& caller,
-               HttpReply reply) { Answer(request, caller, std::move(reply)); });
+    server_.emplace(loop_.context, &logger_,
+                    [this](const net::HttpRequest& request,
+                           const server::Caller& caller, net::HttpReply reply) {
+                      Answer(request, caller, std::move(reply));
+                    });
     ASSERT_TRUE(server_->ListenUnix(socket_).ok());
     const auto port = server_->ListenTls(
         "127.0.0.1:0", &tls_,
@@ -75,7 +77,7 @@ class AgentLinkTest : public testing::Test {
                authority_.authority().certificate};
   }
 
-  absl::StatusOr<jobs::Work> Call(const agent::Destination& to,
+  absl::StatusOr<jobs::Work> Call(const Destination& to,
                                   const std::string& host_id = "",
                                   Duration timeout = Seconds(20)) {
     jobs::AgentCall call;
@@ -91,11 +93,11 @@ class AgentLinkTest : public testing::Test {
   const std::string socket_ = absl::StrCat("/tmp/jaco-link-", getpid());
   PostingLoop loop_;
   NullLogger logger_;
-  TestAuthority authority_;
-  TlsIdentity tls_;
-  std::optional<HttpServer> server_;
-  std::vector<HttpReply> unanswered_;
-  agent::Destination remote_;
+  net::TestAuthority authority_;
+  net::TlsIdentity tls_;
+  std::optional<net::HttpServer> server_;
+  std::vector<net::HttpReply> unanswered_;
+  Destination remote_;
   AgentLink link_{socket_, &UnlessMarked, &loop_};
 };
 
@@ -131,9 +133,9 @@ TEST_F(AgentLinkTest, DistinguishesRejectionFromNoResponse) {
             ErrorCode::kPeerUnreachable);
   EXPECT_EQ(CodeOf(Call({.address = "no address"}).status()),
             ErrorCode::kPeerUnreachable);
-  remote_.authorities = TestAuthority(2).authority().certificate;
+  remote_.authorities = net::TestAuthority(2).authority().certificate;
   EXPECT_EQ(CodeOf(Call(remote_).status()), ErrorCode::kPeerUntrusted);
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::agent

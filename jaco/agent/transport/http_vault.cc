@@ -14,16 +14,16 @@
 #include "jaco/net/http/http_client.h"
 #include "jaco/net/interrupt.h"
 
-namespace jaco::net {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kVaultCallsMax = 8;
 constexpr absl::Duration kVaultTimeout = absl::Seconds(30);
 
 // Each call runs on its own thread. Each task has at most one call waiting.
-class HttpVault final : public env::TaskVault {
+class HttpVault final : public TaskVault {
  public:
-  HttpVault(HttpRemote remote, std::string auth_path, env::EventLoop* loop)
+  HttpVault(net::HttpRemote remote, std::string auth_path, env::EventLoop* loop)
       : remote_(std::move(remote)),
         auth_path_(std::move(auth_path)),
         loop_(loop) {}
@@ -34,16 +34,16 @@ class HttpVault final : public env::TaskVault {
 
   std::string AuthPath() const override { return auth_path_; }
 
-  void Call(env::VaultRequest request, Done done) override {
+  void Call(VaultRequest request, Done done) override {
     waiting_.push_back({std::move(request), std::move(done)});
     StartNext();
   }
 
  private:
   struct Pending {
-    env::VaultRequest request;
+    VaultRequest request;
     Done done;
-    absl::StatusOr<HttpAnswer> answer = absl::CancelledError();
+    absl::StatusOr<net::HttpAnswer> answer = absl::CancelledError();
     std::thread thread = {};
   };
 
@@ -60,12 +60,12 @@ class HttpVault final : public env::TaskVault {
     });
   }
 
-  absl::StatusOr<HttpAnswer> Ask(const env::VaultRequest& request) const {
-    HttpRemote remote = remote_;
+  absl::StatusOr<net::HttpAnswer> Ask(const VaultRequest& request) const {
+    net::HttpRemote remote = remote_;
     remote.token = request.token;
     remote.interrupt = &interrupt_;
-    return CallRemote(remote, request.method, "/v1/" + request.path,
-                      request.body, kVaultTimeout);
+    return net::CallRemote(remote, request.method, "/v1/" + request.path,
+                           request.body, kVaultTimeout);
   }
 
   void Finish(uint64_t number) {
@@ -73,14 +73,13 @@ class HttpVault final : public env::TaskVault {
     Pending call = std::move(running_.extract(number).mapped());
     StartNext();
     if (!call.answer.ok()) return call.done(call.answer.status());
-    call.done(
-        env::VaultResponse{call.answer->status, std::move(call.answer->body)});
+    call.done(VaultResponse{call.answer->status, std::move(call.answer->body)});
   }
 
-  const HttpRemote remote_;
+  const net::HttpRemote remote_;
   const std::string auth_path_;
   env::EventLoop* const loop_;
-  Interrupt interrupt_;
+  net::Interrupt interrupt_;
   std::deque<Pending> waiting_;
   std::map<uint64_t, Pending> running_;
   uint64_t calls_ = 0;
@@ -89,7 +88,7 @@ class HttpVault final : public env::TaskVault {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<env::TaskVault>> NewHttpVault(
+absl::StatusOr<std::unique_ptr<TaskVault>> NewHttpVault(
     const VaultOptions& options, env::EventLoop* loop) {
   absl::string_view rest = absl::StripSuffix(options.address, "/");
   const bool tls = absl::ConsumePrefix(&rest, "https://");
@@ -101,7 +100,7 @@ absl::StatusOr<std::unique_ptr<env::TaskVault>> NewHttpVault(
                      "vault_address must be a URL without a path, such as "
                      "https://vault.example.com:8200");
   }
-  HttpRemote remote;
+  net::HttpRemote remote;
   remote.host = target->host;
   remote.port = target->port;
   remote.tls = tls;
@@ -111,4 +110,4 @@ absl::StatusOr<std::unique_ptr<env::TaskVault>> NewHttpVault(
                                      loop);
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::agent

@@ -10,7 +10,7 @@
 #include "jaco/agent/env/task_vault.h"
 #include "jaco/env/event_loop.h"
 
-namespace jaco::net {
+namespace jaco::agent {
 
 struct VaultOptions {
   std::string address;  // For example, "https://vault.example.com:8200".
@@ -21,9 +21,9 @@ struct VaultOptions {
 
 // Returns a client without connecting, or validation_failed if the address is
 // malformed. `loop` must outlive the client.
-absl::StatusOr<std::unique_ptr<env::TaskVault>> NewHttpVault(
+absl::StatusOr<std::unique_ptr<TaskVault>> NewHttpVault(
     const VaultOptions& options, env::EventLoop* loop);
 
-}  // namespace jaco::net
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_TRANSPORT_HTTP_VAULT_H_

@@ -18,7 +18,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kExportFile[] = "/.disk-export";
@@ -50,7 +50,7 @@ absl::Status MoveDisk(const std::string& from, const std::string& to,
     if (!RemoveTree(absl::StrCat(to, "/", path)) ||
         renameat(source->get(), name, target->get(), name) != 0 ||
         fsync(target->get()) != 0) {
-      return ErrnoStatus("move", path, errno);
+      return env::ErrnoStatus("move", path, errno);
     }
   }
   return absl::OkStatus();
@@ -66,7 +66,7 @@ absl::Status StripPrivileges(const TreeEntry& entry) {
     result = fchmodat(entry.parent, entry.name.c_str(), mode & 0777, 0);
   }
   return result == 0 ? absl::OkStatus()
-                     : ErrnoStatus("import", entry.name, errno);
+                     : env::ErrnoStatus("import", entry.name, errno);
 }
 
 }  // namespace
@@ -127,10 +127,10 @@ absl::Status AllocDisks::Pack(const std::string& allocation,
   if (status.ok()) status = MakePrivateDirectory(RecordsOf(allocation));
   if (!status.ok()) return status;
   const std::string archive = RecordsOf(allocation) + kExportFile;
-  const Descriptor file = OpenRegularAt(AT_FDCWD, draft, O_RDONLY);
+  const env::Descriptor file = env::OpenRegularAt(AT_FDCWD, draft, O_RDONLY);
   if (!file.ok() || fsync(file.get()) != 0 ||
       rename(draft.c_str(), archive.c_str()) != 0) {
-    return ErrnoStatus("write", archive, errno);
+    return env::ErrnoStatus("write", archive, errno);
   }
   return absl::OkStatus();
 }
@@ -144,8 +144,8 @@ absl::Status AllocDisks::Unpack(const std::string& allocation) const {
       Tar(draft, {"-xpf", RecordsOf(allocation) + kImportFile});
   if (status.ok()) status = WalkTree(top->get(), StripPrivileges);
   if (!status.ok()) return status;
-  if (syncfs(top->get()) != 0) return ErrnoStatus("sync", draft, errno);
-  return MoveDisk(draft, FilesOf(allocation), NamesIn(top->get()));
+  if (syncfs(top->get()) != 0) return env::ErrnoStatus("sync", draft, errno);
+  return MoveDisk(draft, FilesOf(allocation), env::NamesIn(top->get()));
 }
 
 absl::Status AllocDisks::Tar(const std::string& directory,
@@ -163,4 +163,4 @@ absl::Status AllocDisks::Tar(const std::string& directory,
       .status();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/agent/env/task_storage.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Implements the TaskStorage functions of the same names. The calls block and
 // must not overlap. Allocation names must be valid directory names.
@@ -45,6 +45,6 @@ class AllocDisks {
   std::atomic<bool> cancelled_ = false;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_ALLOC_DISKS_H_

@@ -23,27 +23,27 @@
 #include "jaco/jobs/model/blob_digest.h"
 #include "jaco/server/crypto/sha256.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 absl::Status LinkBlob(const std::string& from, const std::string& to) {
   if (link(from.c_str(), to.c_str()) == 0 || errno == EEXIST) {
     return absl::OkStatus();
   }
-  return ErrnoStatus("create", to, errno);
+  return env::ErrnoStatus("create", to, errno);
 }
 
 // Verifies a download, and makes it durable and readable for the unprivileged
 // tool that unpacks it. Only root can enter the directories that hold it.
 absl::Status SealBlob(const std::string& path, const std::string& digest) {
-  const Descriptor file = OpenRegularAt(AT_FDCWD, path, O_RDONLY);
+  const env::Descriptor file = env::OpenRegularAt(AT_FDCWD, path, O_RDONLY);
   if (!file.ok() || fchmod(file.get(), 0644) != 0 || fsync(file.get()) != 0) {
-    return ErrnoStatus("write", path, errno);
+    return env::ErrnoStatus("write", path, errno);
   }
   server::Sha256 hash;
   std::string part;
   do {
-    part = ReadRest(file.get(), jobs::kBlobChunkBytes);
+    part = env::ReadRest(file.get(), jobs::kBlobChunkBytes);
     hash.Add(part);
   } while (!part.empty());
   const std::string actual = jobs::FormatBlobDigest(hash.Finish());
@@ -97,7 +97,7 @@ absl::Status BlobCache::Write(const std::string& allocation,
   if (status.ok() && !chunk.last) return status;
   if (status.ok()) status = SealBlob(partial, digest);
   if (status.ok() && rename(partial.c_str(), pinned.c_str()) != 0) {
-    status = ErrnoStatus("create", pinned, errno);
+    status = env::ErrnoStatus("create", pinned, errno);
   }
   unlink(partial.c_str());
   Trim();
@@ -117,8 +117,9 @@ absl::Status BlobCache::Install(const std::string& allocation,
       upload.is_image ? InstallImage(allocation, task, upload)
                       : InstallFiles(allocation, task, upload, staging);
   if (!status.ok()) return status;
-  const Descriptor top = OpenDirectoryAt(AT_FDCWD, root_);
-  return syncfs(top.get()) == 0 ? status : ErrnoStatus("sync", root_, errno);
+  const env::Descriptor top = env::OpenDirectoryAt(AT_FDCWD, root_);
+  return syncfs(top.get()) == 0 ? status
+                                : env::ErrnoStatus("sync", root_, errno);
 }
 
 absl::Status BlobCache::InstallFiles(const std::string& allocation,
@@ -179,4 +180,4 @@ void BlobCache::Trim(uint64_t bytes_max) const {
   }
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

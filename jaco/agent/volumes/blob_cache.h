@@ -13,7 +13,7 @@
 #include "jaco/agent/env/task_storage.h"
 #include "jaco/agent/volumes/artifact/staging.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The methods implement those of TaskStorage. They block, and may run on
 // several threads at once.
@@ -51,6 +51,6 @@ class BlobCache {
   const std::string root_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_BLOB_CACHE_H_

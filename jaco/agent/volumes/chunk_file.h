@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/agent/env/task_storage.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Both functions fail with kOutOfRange for an offset beyond the file's end.
 absl::StatusOr<DiskChunk> ReadChunk(const std::string& path, uint64_t offset,
@@ -19,6 +19,6 @@ absl::StatusOr<DiskChunk> ReadChunk(const std::string& path, uint64_t offset,
 // Creates the file if necessary. The file then ends with `chunk`.
 absl::Status WriteChunk(const std::string& path, const DiskChunk& chunk);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_CHUNK_FILE_H_

@@ -10,7 +10,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 mode_t ModeOfAllocPath(absl::string_view path) {
@@ -18,25 +18,25 @@ mode_t ModeOfAllocPath(absl::string_view path) {
   return path == "alloc/data" ? 0777 : 0755;
 }
 
-absl::StatusOr<Descriptor> Descend(const std::string& top,
-                                   const AllocPath& path, bool creates) {
-  Descriptor at = OpenDirectoryAt(AT_FDCWD, top);
-  if (!at.ok()) return ErrnoStatus("open", top, errno);
+absl::StatusOr<env::Descriptor> Descend(const std::string& top,
+                                        const AllocPath& path, bool creates) {
+  env::Descriptor at = env::OpenDirectoryAt(AT_FDCWD, top);
+  if (!at.ok()) return env::ErrnoStatus("open", top, errno);
   std::string reached;
   for (const std::string& name : path) {
     absl::StrAppend(&reached, reached.empty() ? "" : "/", name);
     const bool is_new = creates && mkdirat(at.get(), name.c_str(), 0755) == 0;
     if (creates && !is_new && errno != EEXIST) {
-      return ErrnoStatus("create", reached, errno);
+      return env::ErrnoStatus("create", reached, errno);
     }
-    at = OpenDirectoryAt(at.get(), name);
+    at = env::OpenDirectoryAt(at.get(), name);
     if (!at.ok() && errno == ENOTDIR) {
       return absl::FailedPreconditionError(
           absl::StrCat(reached, " is a link or a file"));
     }
     if (!at.ok() ||
         (is_new && fchmod(at.get(), ModeOfAllocPath(reached)) != 0)) {
-      return ErrnoStatus("open", reached, errno);
+      return env::ErrnoStatus("open", reached, errno);
     }
   }
   return at;
@@ -63,13 +63,13 @@ absl::StatusOr<AllocPath> ResolveTaskPath(const std::string& task,
   return names;
 }
 
-absl::StatusOr<Descriptor> OpenAllocPath(const std::string& top,
-                                         const AllocPath& path) {
+absl::StatusOr<env::Descriptor> OpenAllocPath(const std::string& top,
+                                              const AllocPath& path) {
   return Descend(top, path, /*creates=*/false);
 }
 
-absl::StatusOr<Descriptor> MakeAllocPath(const std::string& top,
-                                         const AllocPath& path) {
+absl::StatusOr<env::Descriptor> MakeAllocPath(const std::string& top,
+                                              const AllocPath& path) {
   const absl::Status made = MakePrivateDirectory(top);
   if (!made.ok()) return made;
   return Descend(top, path, /*creates=*/true);
@@ -82,18 +82,18 @@ absl::Status WalkTree(int directory,
     return absl::InvalidArgumentError(absl::StrCat(
         "directories are nested more than ", kTreeDepthMax, " levels deep"));
   }
-  for (const std::string& name : NamesIn(directory)) {
+  for (const std::string& name : env::NamesIn(directory)) {
     TreeEntry entry = {directory, name, depth};
     if (fstatat(directory, name.c_str(), &entry.info, AT_SYMLINK_NOFOLLOW) !=
         0) {
       if (errno == ENOENT) continue;
-      return ErrnoStatus("inspect", name, errno);
+      return env::ErrnoStatus("inspect", name, errno);
     }
     absl::Status status = visit(entry);
     if (status.ok() && S_ISDIR(entry.info.st_mode)) {
-      const Descriptor below = OpenDirectoryAt(directory, name);
+      const env::Descriptor below = env::OpenDirectoryAt(directory, name);
       if (!below.ok() && errno != ENOENT)
-        return ErrnoStatus("open", name, errno);
+        return env::ErrnoStatus("open", name, errno);
       if (below.ok()) status = WalkTree(below.get(), visit, depth + 1);
     }
     if (!status.ok()) return status;
@@ -101,4 +101,4 @@ absl::Status WalkTree(int directory,
   return absl::OkStatus();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

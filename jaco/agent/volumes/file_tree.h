@@ -16,7 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 inline constexpr size_t kTreeDepthMax = 256;
 
@@ -29,11 +29,11 @@ absl::StatusOr<AllocPath> ResolveTaskPath(const std::string& task,
                                           absl::string_view path);
 
 // Opens the directory `path` below the allocation's directory `top`.
-absl::StatusOr<Descriptor> OpenAllocPath(const std::string& top,
-                                         const AllocPath& path);
+absl::StatusOr<env::Descriptor> OpenAllocPath(const std::string& top,
+                                              const AllocPath& path);
 // Also creates missing directories, with the modes that `Processes` uses.
-absl::StatusOr<Descriptor> MakeAllocPath(const std::string& top,
-                                         const AllocPath& path);
+absl::StatusOr<env::Descriptor> MakeAllocPath(const std::string& top,
+                                              const AllocPath& path);
 
 struct TreeEntry {
   int parent = -1;
@@ -47,6 +47,6 @@ absl::Status WalkTree(int directory,
                       absl::FunctionRef<absl::Status(const TreeEntry&)> visit,
                       size_t depth = 0);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_FILE_TREE_H_

@@ -26,7 +26,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kParallelFetchesMax = 8;
@@ -60,14 +60,14 @@ absl::StatusOr<std::string> ReadTaskFile(const std::string& allocation_dir,
   names->pop_back();
   const auto parent = OpenAllocPath(allocation_dir, *names);
   if (absl::IsNotFound(parent.status()))
-    return ErrnoStatus("read", path, ENOENT);
+    return env::ErrnoStatus("read", path, ENOENT);
   if (!parent.ok()) return parent.status();
-  auto text = ReadAt(parent->get(), name, bytes_max + 1);
+  auto text = env::ReadAt(parent->get(), name, bytes_max + 1);
   if (!text && (errno == ELOOP || errno == EINVAL)) {
     return absl::FailedPreconditionError(
         absl::StrCat(path, " is not a regular file"));
   }
-  if (!text) return ErrnoStatus("read", path, errno);
+  if (!text) return env::ErrnoStatus("read", path, errno);
   if (text->size() <= bytes_max) return *std::move(text);
   return absl::InvalidArgumentError(
       absl::StrCat(path, " is larger than ", bytes_max, " bytes"));
@@ -81,14 +81,14 @@ uint32_t PercentUsed(uint64_t used, uint64_t available) {
 absl::StatusOr<DiskUsage> MeasureUsage(const std::string& path) {
   struct statvfs disk = {};
   if (statvfs(path.c_str(), &disk) != 0)
-    return ErrnoStatus("measure", path, errno);
+    return env::ErrnoStatus("measure", path, errno);
   return DiskUsage{PercentUsed(disk.f_blocks - disk.f_bfree, disk.f_bavail),
                    PercentUsed(disk.f_files - disk.f_ffree, disk.f_favail)};
 }
 
 class PosixTaskStorage final : public TaskStorage {
  public:
-  PosixTaskStorage(StorageOptions options, EventLoop* loop)
+  PosixTaskStorage(StorageOptions options, env::EventLoop* loop)
       : options_(std::move(options)), loop_(loop), disks_(options_.root) {}
 
   ~PosixTaskStorage() override {
@@ -224,7 +224,7 @@ class PosixTaskStorage final : public TaskStorage {
     });
   }
 
-  void PostIfAlive(Task task) {
+  void PostIfAlive(env::Task task) {
     loop_->Post(
         [alive = std::weak_ptr(alive_), task = std::move(task)]() mutable {
           if (!alive.expired()) task();
@@ -264,7 +264,7 @@ class PosixTaskStorage final : public TaskStorage {
   }
 
   const StorageOptions options_;
-  EventLoop* const loop_;
+  env::EventLoop* const loop_;
   AllocDisks disks_;
   const BlobCache blobs_{options_.root};
   std::map<uint64_t, PendingFetch> fetches_;
@@ -282,10 +282,10 @@ class PosixTaskStorage final : public TaskStorage {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<TaskStorage>> OpenPosixTaskStorage(
-    StorageOptions options, EventLoop* loop) {
+    StorageOptions options, env::EventLoop* loop) {
   char real[PATH_MAX];
   if (realpath(options.root.c_str(), real) == nullptr) {
-    return ErrnoStatus("find", options.root, errno);
+    return env::ErrnoStatus("find", options.root, errno);
   }
   options.root = real;
   // It is created on first use, so that the agent can start on a full disk.
@@ -293,4 +293,4 @@ absl::StatusOr<std::unique_ptr<TaskStorage>> OpenPosixTaskStorage(
   return std::make_unique<PosixTaskStorage>(std::move(options), loop);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -20,7 +20,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/posix_event_loop.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using ::testing::HasSubstr;
@@ -114,7 +114,7 @@ class TaskStorageTest : public testing::Test {
 
   std::string root_ = testing::TempDir() + "/storage-XXXXXX";
   const std::vector<std::string> tasks_ = {"t", "u", "missing"};
-  PosixEventLoop loop_;
+  env::PosixEventLoop loop_;
   std::unique_ptr<TaskStorage> storage_;
 };
 
@@ -233,7 +233,7 @@ TEST_F(TaskStorageTest, AnIncompleteDiskIsNotImported) {
 }
 
 TEST_F(TaskStorageTest, StalledFetchesBlockNothingAndCanBeCancelled) {
-  const Descriptor server(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const env::Descriptor server(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
   auto* const generic = reinterpret_cast<sockaddr*>(&address);
   socklen_t size = sizeof(address);
@@ -263,4 +263,4 @@ TEST_F(TaskStorageTest, StalledFetchesBlockNothingAndCanBeCancelled) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -6,7 +6,7 @@
 
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The directory for temporary files, below StorageOptions::root.
 inline constexpr char kScratchDirectory[] = "/scratch";
@@ -25,6 +25,6 @@ struct StorageOptions {
   ArtifactLimits artifacts;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_STORAGE_OPTIONS_H_

@@ -12,7 +12,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Holds an empty directory for each volume that this node has had.
@@ -26,7 +26,7 @@ absl::Status CheckVolumeId(const std::string& id) {
 }
 
 bool SyncDirectory(const std::string& path) {
-  const Descriptor directory = OpenDirectoryAt(AT_FDCWD, path + "/.");
+  const env::Descriptor directory = env::OpenDirectoryAt(AT_FDCWD, path + "/.");
   return directory.ok() && fsync(directory.get()) == 0;
 }
 
@@ -42,7 +42,7 @@ absl::Status CreateVolumeDir(const std::string& parent,
       chmod(draft.c_str(), volume.mode) != 0 ||
       rename(draft.c_str(), path.c_str()) != 0 || !SyncDirectory(parent) ||
       !SyncDirectory(parent + "/..")) {
-    return ErrnoStatus("create the volume", path, errno);
+    return env::ErrnoStatus("create the volume", path, errno);
   }
   return absl::OkStatus();
 }
@@ -82,7 +82,7 @@ absl::Status DeleteVolumeDir(const StorageOptions& options,
                   : errno == ENOENT;
   }
   return is_gone ? absl::OkStatus()
-                 : ErrnoStatus("delete the volume", path, errno);
+                 : env::ErrnoStatus("delete the volume", path, errno);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

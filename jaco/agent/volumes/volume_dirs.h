@@ -10,7 +10,7 @@
 #include "jaco/agent/env/task_storage.h"
 #include "jaco/agent/volumes/storage_options.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Fails if this node has had the volume and its directory is missing, so that
 // an unmounted disk does not look like an empty volume.
@@ -19,6 +19,6 @@ absl::Status MakeVolumeDir(const StorageOptions& options,
 absl::Status DeleteVolumeDir(const StorageOptions& options,
                              const std::string& id);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_VOLUME_DIRS_H_

@@ -106,11 +106,12 @@ class JobRoutesTest : public testing::Test {
       services_.Add<testing::NiceMock<server::MockRequestGate>>();
   server::MockClusterApi& cluster_ =
       services_.Add<testing::NiceMock<server::MockClusterApi>>();
-  RouteJobs& jobs_ = services_.Add<RouteJobs>();
+  jobs::http::RouteJobs& jobs_ = services_.Add<jobs::http::RouteJobs>();
   ApiRouter router_{&ServerRoutes(), &services_};
   server::Caller caller_{"ops"};
-  const std::string host_ = absl::StrCat("/v1/node/", RouteJobs::kHost);
-  const std::string allocation_ = RouteJobs::kAllocation;
+  const std::string host_ =
+      absl::StrCat("/v1/node/", jobs::http::RouteJobs::kHost);
+  const std::string allocation_ = jobs::http::RouteJobs::kAllocation;
   const std::string log_ =
       "/v1/client/fs/logs/" + allocation_ + "?task=t&type=stdout";
 };

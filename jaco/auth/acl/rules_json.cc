@@ -19,8 +19,8 @@
 namespace jaco::net {
 namespace {
 
-using jobs::file::Source;
-using jobs::file::Value;
+using hcl::Source;
+using hcl::Value;
 using server::TokenPermission;
 
 struct Word {
@@ -165,7 +165,7 @@ class RuleReader {
 
   void Refuse(const Value& value, const std::vector<std::string>& known) {
     source_.Fail(value.line, Quoted(value.name), " is not known here",
-                 jobs::file::DidYouMean(value.name, known));
+                 hcl::DidYouMean(value.name, known));
   }
 
   uint64_t BitsOf(const Value& value, absl::Span<const Word> words) {
@@ -174,9 +174,9 @@ class RuleReader {
       if (value.IsScalar() && word.text == value.text) return word.bits;
       known.emplace_back(word.text);
     }
-    const std::string hint = jobs::file::DidYouMean(value.text, known);
+    const std::string hint = hcl::DidYouMean(value.text, known);
     source_.Fail(
-        value.line, jobs::file::Shown(value), " is not known here",
+        value.line, hcl::Shown(value), " is not known here",
         hint.empty() ? "; use one of " + absl::StrJoin(known, ", ") : hint);
     return 0;
   }
@@ -292,7 +292,7 @@ class RuleReader {
   }
 
   static std::string Quoted(absl::string_view text) {
-    return jobs::file::Quoted(text);
+    return hcl::Quoted(text);
   }
 
   Source& source_;
@@ -308,8 +308,8 @@ absl::Status ReadPolicyRules(fsm::Policy* policy) {
   Source source("rules", text);
   const Value body =
       absl::StartsWith(absl::StripLeadingAsciiWhitespace(text), "{")
-          ? jobs::file::ReadJson(source)
-          : jobs::file::ReadHcl(source);
+          ? hcl::ReadJson(source)
+          : hcl::ReadHcl(source);
   policy->clear_rules();
   policy->clear_namespaces();
   policy->clear_host_volumes();

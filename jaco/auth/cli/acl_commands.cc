@@ -64,7 +64,7 @@ absl::Status CheckKnown(absl::string_view kind, absl::string_view name,
                         const std::vector<std::string>& known,
                         absl::string_view list_command) {
   if (std::ranges::count(known, name) > 0) return absl::OkStatus();
-  const std::string hint = jobs::file::DidYouMean(name, known);
+  const std::string hint = hcl::DidYouMean(name, known);
   return MakeError(ErrorCode::kValidationFailed,
                    absl::StrCat("unknown ", kind, " \"", ShowBytes(name), "\"",
                                 hint.empty() ? absl::StrCat("; see `jaco ",

@@ -32,9 +32,9 @@ void AddResources(CommandLine& line) {
   AddClusterCommands(line);
   AddServerCommands(line);
   AddNodeCommands(line);
-  AddJobCommands(line);
-  AddComposeCommands(line);
-  AddComposeExecCommand(line);
+  jobs::cli::AddJobCommands(line);
+  compose::cli::AddComposeCommands(line);
+  compose::cli::AddComposeExecCommand(line);
   AddTokenCommands(line);
   AddAclCommands(line);
   AddUserCommands(line);

@@ -42,12 +42,12 @@ Machine MeasureMachine(env::Host& host, const std::string& directory) {
           .cpu_info = SystemFile("/proc/cpuinfo"),
           .cpu_khz_max = SystemFile(
               "/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq"),
-          .storage_device = inspect::MeasureFileSystem(
+          .storage_device = agent::MeasureFileSystem(
                                 directory, SystemFile("/proc/self/mounts"))
                                 .device()};
 }
 
-env::NetworkOptions NetworkOf(const Config& config) {
+agent::NetworkOptions NetworkOf(const Config& config) {
   return {.root = AgentDirectoryOf(config),
           .cni_path = config.agent.cni_path,
           .subnet = config.agent.bridge_subnet,
@@ -57,21 +57,22 @@ env::NetworkOptions NetworkOf(const Config& config) {
           .mesh_mtu = static_cast<int>(config.agent.mesh_mtu)};
 }
 
-env::IngressOptions IngressOf(const Config& config) {
+agent::IngressOptions IngressOf(const Config& config) {
   const AgentConfig& agent = config.agent;
-  return {.root = AgentDirectoryOf(config),
-          .address = agent.ingress_address,
-          .http_port = static_cast<uint16_t>(agent.ingress_http_port),
-          .https_port = static_cast<uint16_t>(agent.ingress_https_port),
-          .trusted_proxies = agent.ingress_trusted_proxies,
-          .acme_enabled = agent.acme,
-          .acme_ca = agent.acme_ca.empty() ? env::kLetsEncrypt : agent.acme_ca,
-          .acme_ca_file = agent.acme_ca_file,
-          .acme_email = agent.acme_email,
-          .server_listeners = ServerListenersOf(config)};
+  return {
+      .root = AgentDirectoryOf(config),
+      .address = agent.ingress_address,
+      .http_port = static_cast<uint16_t>(agent.ingress_http_port),
+      .https_port = static_cast<uint16_t>(agent.ingress_https_port),
+      .trusted_proxies = agent.ingress_trusted_proxies,
+      .acme_enabled = agent.acme,
+      .acme_ca = agent.acme_ca.empty() ? agent::kLetsEncrypt : agent.acme_ca,
+      .acme_ca_file = agent.acme_ca_file,
+      .acme_email = agent.acme_email,
+      .server_listeners = ServerListenersOf(config)};
 }
 
-env::StorageOptions StorageOf(const Config& config) {
+agent::StorageOptions StorageOf(const Config& config) {
   const AgentConfig& agent = config.agent;
   return {
       .root = AgentDirectoryOf(config),
@@ -91,13 +92,13 @@ std::vector<std::string> PrivateFilesOf(const Config& config) {
   return files;
 }
 
-env::IsolationOptions IsolationOf(const Config& config,
-                                  const Machine& machine) {
+agent::IsolationOptions IsolationOf(const Config& config,
+                                    const Machine& machine) {
   const AgentConfig& agent = config.agent;
   std::vector<std::string> hidden = {"/etc/jaco", config.data_dir,
                                      config.record_dir, agent.volume_dir};
   for (const std::string& file : PrivateFilesOf(config)) {
-    const env::HiddenPaths cover = env::HiddenPathsFor(file);
+    const agent::HiddenPaths cover = agent::HiddenPathsFor(file);
     hidden.insert(hidden.end(), cover.hidden.begin(), cover.hidden.end());
   }
   return {

@@ -18,12 +18,13 @@ namespace jaco::cmd {
 // `directory`. This call blocks.
 Machine MeasureMachine(env::Host& host, const std::string& directory);
 
-env::NetworkOptions NetworkOf(const Config& config);
-env::IngressOptions IngressOf(const Config& config);
-env::StorageOptions StorageOf(const Config& config);
+agent::NetworkOptions NetworkOf(const Config& config);
+agent::IngressOptions IngressOf(const Config& config);
+agent::StorageOptions StorageOf(const Config& config);
 
 // Returns the sandbox options for the agent's isolated tasks.
-env::IsolationOptions IsolationOf(const Config& config, const Machine& machine);
+agent::IsolationOptions IsolationOf(const Config& config,
+                                    const Machine& machine);
 // Returns the paths that isolated tasks must not be able to open. The path of a
 // setting that is not set is empty.
 std::vector<std::string> PrivateFilesOf(const Config& config);

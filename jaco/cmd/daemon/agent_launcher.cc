@@ -75,9 +75,9 @@ AgentLauncher::~AgentLauncher() {
     kill(child_, SIGKILL);
     waitpid(child_, nullptr, 0);
   }
-  env::StopAllTasks(directory_, {.timeout = kDevStopTimeout});
-  env::RemoveTaskIngress(IngressOf(config_));
-  env::RemoveTaskNetworks(NetworkOf(config_));
+  agent::StopAllTasks(directory_, {.timeout = kDevStopTimeout});
+  agent::RemoveTaskIngress(IngressOf(config_));
+  agent::RemoveTaskNetworks(NetworkOf(config_));
 }
 
 void AgentLauncher::Poll() {

@@ -83,14 +83,14 @@ absl::StatusOr<std::string> ReadCaFile(absl::string_view key,
   return text;
 }
 
-absl::StatusOr<net::VaultOptions> VaultOf(const AgentConfig& agent) {
+absl::StatusOr<agent::VaultOptions> VaultOf(const AgentConfig& agent) {
   absl::StatusOr<std::string> authorities = "";
   if (!agent.vault_ca_file.empty()) {
     authorities = ReadCaFile("vault_ca_file", agent.vault_ca_file);
   }
   if (!authorities.ok()) return authorities.status();
-  return net::VaultOptions{agent.vault_address, *authorities,
-                           agent.vault_auth_path};
+  return agent::VaultOptions{agent.vault_address, *authorities,
+                             agent.vault_auth_path};
 }
 
 absl::Status CheckIngress(const AgentConfig& agent) {
@@ -196,18 +196,18 @@ class AgentProgram {
 
   absl::Status OpenTaskInterfaces() {
     const Machine machine = MeasureMachine(host_, directory_);
-    const env::PosixProcessesOptions tasks = {
+    const agent::PosixProcessesOptions tasks = {
         directory_, config_.agent.task_user, IsolationOf(config_, machine)};
-    auto processes = env::OpenPosixProcesses(tasks, &loop_, &disk_, &logger_);
+    auto processes = agent::OpenPosixProcesses(tasks, &loop_, &disk_, &logger_);
     if (!processes.ok()) return processes.status();
     processes_ = *std::move(processes);
-    auto storage = env::OpenPosixTaskStorage(StorageOf(config_), &loop_);
+    auto storage = agent::OpenPosixTaskStorage(StorageOf(config_), &loop_);
     if (!storage.ok()) return storage.status();
     storage_ = *std::move(storage);
-    inspector_ = inspect::NewPosixInspector(
+    inspector_ = agent::NewPosixInspector(
         directory_, StorageOf(config_).volume_dir, &loop_);
     networks_ =
-        env::OpenPosixTaskNetworks(NetworkOf(config_), &loop_, &logger_);
+        agent::OpenPosixTaskNetworks(NetworkOf(config_), &loop_, &logger_);
     monitor_.emplace(
         FactsMonitor::Parts{&config_, &host_, &loop_, &disk_, &logger_}, tasks,
         machine,
@@ -219,9 +219,9 @@ class AgentProgram {
   void OpenIngress() {
     if (config_.agent.mesh && config_.agent.ingress) {
       ingress_ =
-          env::OpenPosixTaskIngress(IngressOf(config_), &loop_, &logger_);
+          agent::OpenPosixTaskIngress(IngressOf(config_), &loop_, &logger_);
     } else {
-      env::RemoveTaskIngress(IngressOf(config_));
+      agent::RemoveTaskIngress(IngressOf(config_));
     }
   }
 
@@ -229,7 +229,7 @@ class AgentProgram {
     if (config_.agent.vault_address.empty()) return absl::OkStatus();
     const auto options = VaultOf(config_.agent);
     if (!options.ok()) return options.status();
-    auto vault = net::NewHttpVault(*options, &loop_);
+    auto vault = agent::NewHttpVault(*options, &loop_);
     if (!vault.ok())
       return BadSetting("vault_address", vault.status().message());
     vault_ = *std::move(vault);
@@ -241,8 +241,8 @@ class AgentProgram {
     agent_.reset();
     ingress_.reset();
     networks_.reset();
-    env::RemoveTaskIngress(IngressOf(config_));
-    env::RemoveTaskNetworks(NetworkOf(config_));
+    agent::RemoveTaskIngress(IngressOf(config_));
+    agent::RemoveTaskNetworks(NetworkOf(config_));
   }
 
   // Without an agent, the proxy would keep its ports and keys forever, and send
@@ -250,10 +250,10 @@ class AgentProgram {
   void RemoveUnusedNetworks() {
     const auto lock = AgentLock::Take(directory_);
     if (!lock.ok()) return;
-    const auto allocations = env::NamesInPath(directory_ + "/alloc");
-    env::RemoveTaskIngress(IngressOf(config_));
-    env::RemoveTaskNetworks(NetworkOf(config_),
-                            {allocations.begin(), allocations.end()});
+    const auto allocations = agent::NamesInPath(directory_ + "/alloc");
+    agent::RemoveTaskIngress(IngressOf(config_));
+    agent::RemoveTaskNetworks(NetworkOf(config_),
+                              {allocations.begin(), allocations.end()});
   }
 
   void OnStarted(const absl::Status& status) {
@@ -280,7 +280,7 @@ class AgentProgram {
   void OnOrphaned() {
     lock_->MarkOrphan();
     if (dev_) {
-      env::StopAllTasks(directory_, {.timeout = kDevStopTimeout});
+      agent::StopAllTasks(directory_, {.timeout = kDevStopTimeout});
       return End("the parent jacod exited");
     }
     if (has_started_ && agent_->IsIdle() &&
@@ -316,14 +316,14 @@ class AgentProgram {
   env::PosixEventLoop loop_;
   boost::asio::signal_set signals_{loop_.io_context(), SIGINT, SIGTERM};
   env::PosixDisk disk_{&loop_, &files_};
-  std::unique_ptr<env::Processes> processes_;
-  std::unique_ptr<env::TaskStorage> storage_;
-  std::unique_ptr<env::TaskNetworks> networks_;
-  std::unique_ptr<env::TaskIngress> ingress_;
-  std::unique_ptr<env::TaskVault> vault_;
+  std::unique_ptr<agent::Processes> processes_;
+  std::unique_ptr<agent::TaskStorage> storage_;
+  std::unique_ptr<agent::TaskNetworks> networks_;
+  std::unique_ptr<agent::TaskIngress> ingress_;
+  std::unique_ptr<agent::TaskVault> vault_;
   std::unique_ptr<inspect::Inspector> inspector_;
   std::optional<FactsMonitor> monitor_;
-  net::AgentLink link_{config_.unix_socket, &env::CheckSocketPath, &loop_};
+  agent::AgentLink link_{config_.unix_socket, &env::CheckSocketPath, &loop_};
   std::optional<agent::Agent> agent_;
   std::optional<CatalogApi> catalog_;
 };

@@ -15,11 +15,11 @@ constexpr Duration kCatalogLookupTimeout = Seconds(5);
 // All clients are anonymous and have one address, and Prometheus keeps one
 // connection per service.
 net::HttpServerOptions CatalogLimits() {
-  constexpr size_t kConnections = net::NodeCatalog::kWaitersMax;
+  constexpr size_t kConnections = jobs::http::NodeCatalog::kWaitersMax;
   return {.connections_max = kConnections,
           .strangers_max = kConnections,
           .strangers_of_one_max = kConnections,
-          .reply_timeout = net::NodeCatalog::kWaitMax + Seconds(30)};
+          .reply_timeout = jobs::http::NodeCatalog::kWaitMax + Seconds(30)};
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ class CatalogApi {
   env::PosixEventLoop* const loop_;
   Logger* const logger_;
   env::PosixClock clock_;
-  net::NodeCatalog catalog_;
+  jobs::http::NodeCatalog catalog_;
   net::HttpServer server_;
   absl::Status listening_ = absl::UnknownError("not tried yet");
 };

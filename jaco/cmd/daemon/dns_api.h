@@ -28,7 +28,7 @@ class DnsApi {
  private:
   const DnsConfig& config_;
   app::ServerZone zone_;
-  std::list<net::DnsListener> listeners_;
+  std::list<jobs::DnsListener> listeners_;
 };
 
 }  // namespace jaco::cmd

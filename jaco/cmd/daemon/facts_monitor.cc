@@ -21,19 +21,19 @@ constexpr Duration kFactsInterval = Seconds(5);
 constexpr uint64_t kRefreshesPerTrial = 12;
 
 absl::Status TestIsolation(const FactsMonitor::Parts& parts,
-                           const env::PosixProcessesOptions& tasks) {
-  if (parts.config->agent.exec) return env::TryIsolation(tasks, parts.logger);
+                           const agent::PosixProcessesOptions& tasks) {
+  if (parts.config->agent.exec) return agent::TryIsolation(tasks, parts.logger);
   return absl::FailedPreconditionError("the setting agent_exec is false");
 }
 
 absl::StatusOr<std::string> TestMesh(const Config& config) {
-  if (config.agent.mesh) return env::CheckMeshSupport(NetworkOf(config));
+  if (config.agent.mesh) return agent::CheckMeshSupport(NetworkOf(config));
   return absl::FailedPreconditionError("the setting agent_mesh is false");
 }
 
 // Keeps the first error, because a text that varies would change the facts.
 void RetryMissingFeatures(const FactsMonitor::Parts& parts,
-                          const env::PosixProcessesOptions& tasks,
+                          const agent::PosixProcessesOptions& tasks,
                           Machine* machine) {
   if (!machine->isolation.ok() && TestIsolation(parts, tasks).ok()) {
     machine->isolation = absl::OkStatus();
@@ -43,7 +43,7 @@ void RetryMissingFeatures(const FactsMonitor::Parts& parts,
     if (key.ok()) machine->mesh_key = std::move(key);
   }
   if (!machine->bridge.ok()) {
-    machine->bridge = env::CheckBridgeSupport(NetworkOf(*parts.config));
+    machine->bridge = agent::CheckBridgeSupport(NetworkOf(*parts.config));
   }
 }
 
@@ -56,15 +56,15 @@ void LogDeviceErrors(const Machine& machine, Logger* logger) {
 }  // namespace
 
 FactsMonitor::FactsMonitor(
-    const Parts& parts, env::PosixProcessesOptions tasks, Machine machine,
+    const Parts& parts, agent::PosixProcessesOptions tasks, Machine machine,
     absl::AnyInvocable<void(const jobs::HostFacts&)> changed)
     : parts_(parts),
       tasks_(std::move(tasks)),
       machine_(std::move(machine)),
       changed_(std::move(changed)) {
   machine_.isolation = TestIsolation(parts_, tasks_);
-  machine_.bridge = env::CheckBridgeSupport(NetworkOf(*parts_.config));
-  machine_.bridge_address = env::BridgeAddress(NetworkOf(*parts_.config));
+  machine_.bridge = agent::CheckBridgeSupport(NetworkOf(*parts_.config));
+  machine_.bridge_address = agent::BridgeAddress(NetworkOf(*parts_.config));
   machine_.mesh_key = TestMesh(*parts_.config);
   FindNodeDevices(&machine_);
   LogDeviceErrors(machine_, parts_.logger);
@@ -100,7 +100,7 @@ void FactsMonitor::LogLimitations() const {
                "task isolation is unavailable: ", machine_.isolation.message());
   }
   for (const std::string& file : PrivateFilesOf(*parts_.config)) {
-    if (env::HiddenPathsFor(file).lasts) continue;
+    if (agent::HiddenPathsFor(file).lasts) continue;
     log(LogLevel::kWarning, "isolated tasks will be able to read ", file,
         " if the file is replaced: move it to /etc/jaco");
   }
@@ -115,7 +115,8 @@ void FactsMonitor::Refresh() {
        parts = parts_, tasks = tasks_](env::FileSystem&) {
         *machine =
             Remeasured(*machine, MeasureMachine(*parts.host, tasks.root));
-        machine->bridge_address = env::BridgeAddress(NetworkOf(*parts.config));
+        machine->bridge_address =
+            agent::BridgeAddress(NetworkOf(*parts.config));
         if (needs_key) machine->mesh_key = TestMesh(*parts.config);
         if (retries) RetryMissingFeatures(parts, tasks, machine.get());
         if (retries) FindNodeDevices(machine.get());

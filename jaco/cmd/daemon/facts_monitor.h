@@ -30,7 +30,7 @@ class FactsMonitor {
 
   // Blocks while it tests whether tasks can be isolated and use networks.
   // `changed` is called on the loop.
-  FactsMonitor(const Parts& parts, env::PosixProcessesOptions tasks,
+  FactsMonitor(const Parts& parts, agent::PosixProcessesOptions tasks,
                Machine machine,
                absl::AnyInvocable<void(const jobs::HostFacts&)> changed);
 
@@ -46,7 +46,7 @@ class FactsMonitor {
   void Update(Machine machine);
 
   const Parts parts_;
-  const env::PosixProcessesOptions tasks_;
+  const agent::PosixProcessesOptions tasks_;
   Machine machine_;
   absl::AnyInvocable<void(const jobs::HostFacts&)> changed_;
   jobs::HostFacts facts_;

@@ -25,7 +25,7 @@ using DeviceProperties = std::map<std::string, std::string>;
 // Returns what NVIDIA's specs do not say about its GPUs, by CDI name.
 std::map<std::string, DeviceProperties> QueryNvidiaGpus(
     std::vector<std::string>& errors) {
-  const auto table = env::RunTool(
+  const auto table = agent::RunTool(
       {"timeout", "--signal=KILL", "10", "nvidia-smi", "--format=csv,noheader",
        "--query-gpu=index,uuid,name,memory.total,driver_version"});
   std::map<std::string, DeviceProperties> gpus;
@@ -70,7 +70,7 @@ jobs::DeviceGroup DeviceGroupOf(const std::string& name,
 }  // namespace
 
 void FindNodeDevices(Machine* machine) {
-  const env::CdiRegistry registry;
+  const agent::CdiRegistry registry;
   machine->devices.Clear();
   machine->device_errors = registry.errors();
   const std::vector<std::string> names = registry.Instances();

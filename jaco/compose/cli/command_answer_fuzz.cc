@@ -15,11 +15,11 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 void CheckFrames(absl::string_view bytes) {
-  LogFrames whole, halves;
+  jobs::cli::LogFrames whole, halves;
   const auto all = whole.Take(bytes);
   if (!all) return;
   const auto first = halves.Take(bytes.substr(0, bytes.size() / 2));
@@ -27,35 +27,38 @@ void CheckFrames(absl::string_view bytes) {
   JACO_CHECK(first && second && first->size() + second->size() == all->size());
 }
 
-void CheckWords(const Json& json) {
-  const JobStatusView view{json["Job"], json["Allocations"],
-                           json["Evaluations"], json["Nodes"],
-                           json["Deployment"]};
+void CheckWords(const cmd::Json& json) {
+  const jobs::cli::JobStatusView view{json["Job"], json["Allocations"],
+                                      json["Evaluations"], json["Nodes"],
+                                      json["Deployment"]};
   const ComposeEndpoints endpoints{
       json["Routes"].Items(), json["Ports"].Items(),
       json["Certificates"].Items(), json["Problems"].Items()};
   const std::string text =
       FormatEndpoints({endpoints}) +
-      DescribeProblemsOf(view, absl::UnixEpoch()) + FormatDiff(json["Diff"]) +
-      FormatDryRunResult(json) + FormatProgress(view.deployment) +
-      FormatChecks(json["Checks"]) + NextChildOf(view.job, absl::UnixEpoch()) +
-      Columns(FamilyOf(view.job, absl::UnixEpoch())) +
-      FormatJobProblems(json["Health"], "") +
-      FormatAllocations(view.allocations, absl::UnixEpoch(),
-                        HealthReport(json));
+      jobs::cli::DescribeProblemsOf(view, absl::UnixEpoch()) +
+      jobs::cli::FormatDiff(json["Diff"]) +
+      jobs::cli::FormatDryRunResult(json) +
+      jobs::cli::FormatProgress(view.deployment) +
+      jobs::cli::FormatChecks(json["Checks"]) +
+      jobs::cli::NextChildOf(view.job, absl::UnixEpoch()) +
+      cmd::Columns(jobs::cli::FamilyOf(view.job, absl::UnixEpoch())) +
+      jobs::cli::FormatJobProblems(json["Health"], "") +
+      jobs::cli::FormatAllocations(view.allocations, absl::UnixEpoch(),
+                                   jobs::cli::HealthReport(json));
   JACO_CHECK(std::none_of(text.begin(), text.end(), [](unsigned char c) {
     return (c < ' ' && c != '\n') || c == 0x7f;
   }));
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const absl::string_view bytes(reinterpret_cast<const char*>(data), size);
-  jaco::cmd::CheckFrames(bytes);
+  jaco::compose::cli::CheckFrames(bytes);
   if (const auto json = jaco::cmd::Json::Parse(bytes)) {
-    jaco::cmd::CheckWords(*json);
+    jaco::compose::cli::CheckWords(*json);
   }
   return 0;
 }

@@ -26,14 +26,14 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/requirements.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 struct ComposeOptions {
   std::string overlay;
   std::string overlay_by_flag;
   std::string compose;
-  jobs::compose::ProjectOptions project;
+  ProjectOptions project;
   std::string deployment;
   std::vector<std::string> recreate;
   std::optional<uint64_t> revision;
@@ -42,27 +42,28 @@ struct ComposeOptions {
   bool with_registry_auth = false;
 };
 
-jobs::ComposeFiles ComposeFilesOf(JobClient& client,
-                                  const ComposeOptions& options) {
-  jobs::ComposeFiles files{.overlay = options.overlay + options.overlay_by_flag,
-                           .project = options.project,
-                           .workstation = WorkstationOf(client.world())};
+ComposeFiles ComposeFilesOf(jobs::cli::JobClient& client,
+                            const ComposeOptions& options) {
+  ComposeFiles files{.overlay = options.overlay + options.overlay_by_flag,
+                     .project = options.project,
+                     .workstation = WorkstationOf(client.world())};
   if (options.compose.empty()) return files;
   files.project.files.insert(files.project.files.begin(), options.compose);
   if (files.overlay.empty() &&
-      JobInputFiles("").Exists(jobs::kUsualOverlay).value_or(true))
-    files.overlay = jobs::kUsualOverlay;
+      jobs::cli::JobInputFiles("").Exists(kUsualOverlay).value_or(true))
+    files.overlay = kUsualOverlay;
   return files;
 }
 
-void TellWarnings(JobClient& client, const std::vector<std::string>& warnings) {
+void TellWarnings(jobs::cli::JobClient& client,
+                  const std::vector<std::string>& warnings) {
   for (const std::string& warning : warnings)
-    client.session().Tell(Line("Warning: ", warning));
+    client.session().Tell(cmd::Line("Warning: ", warning));
 }
 
 // Prints the error or the warnings from reading a project.
 template <typename Result>
-std::optional<Result> ReportCompose(JobClient& client,
+std::optional<Result> ReportCompose(jobs::cli::JobClient& client,
                                     absl::StatusOr<Result> result) {
   std::optional<Result> composed = client.Take(std::move(result));
   if (composed) TellWarnings(client, composed->warnings);
@@ -75,10 +76,11 @@ std::string JobMember(const jobs::Job& job) {
 
 // Checks that every name belongs to a node. Returns false after printing an
 // error.
-bool KnowsHosts(JobClient& client, std::set<std::string> names) {
-  const auto hosts = names.empty() ? Json() : HostsIfAllowed(client);
+bool KnowsHosts(jobs::cli::JobClient& client, std::set<std::string> names) {
+  const auto hosts =
+      names.empty() ? cmd::Json() : jobs::cli::HostsIfAllowed(client);
   if (!hosts || hosts->IsNull()) return hosts.has_value();
-  for (const Json& host : hosts->Items()) names.erase(host["Name"].Text());
+  for (const cmd::Json& host : hosts->Items()) names.erase(host["Name"].Text());
   if (names.empty()) return true;
   client.Fail(ErrorCode::kNodeNotFound,
               absl::StrCat("the overlay lists the host \"", *names.begin(),
@@ -87,73 +89,82 @@ bool KnowsHosts(JobClient& client, std::set<std::string> names) {
   return false;
 }
 
-int ShowPlan(JobClient& client, const jobs::Job& job) {
+int ShowPlan(jobs::cli::JobClient& client, const jobs::Job& job) {
   const std::string body =
       absl::StrCat(R"({"Diff":true,)", JobMember(job), "}");
-  const auto plan = client.Put(PathOf("job", job.id(), "/plan"), body);
+  const auto plan =
+      client.Put(jobs::cli::PathOf("job", job.id(), "/plan"), body);
   if (!plan) return 1;
-  if (!ChangesAnything(*plan)) return client.Say("No changes\n");
-  const Json unplaced = (*plan)["FailedTGAllocs"];
-  const auto hosts =
-      unplaced.Members().empty() ? Json() : HostsIfAllowed(client);
+  if (!jobs::cli::ChangesAnything(*plan)) return client.Say("No changes\n");
+  const cmd::Json unplaced = (*plan)["FailedTGAllocs"];
+  const auto hosts = unplaced.Members().empty()
+                         ? cmd::Json()
+                         : jobs::cli::HostsIfAllowed(client);
   if (!hosts) return 1;
   return client.Say(absl::StrCat(
-      FormatDiff((*plan)["Diff"]), "\n", FormatDryRunResult(*plan),
-      WhyUnplaced(unplaced, Json::Parse(body).value_or(Json())["Job"],
-                  *hosts)));
+      jobs::cli::FormatDiff((*plan)["Diff"]), "\n",
+      jobs::cli::FormatDryRunResult(*plan),
+      jobs::cli::WhyUnplaced(
+          unplaced, cmd::Json::Parse(body).value_or(cmd::Json())["Job"],
+          *hosts)));
 }
 
 // With --wait, follows the evaluation in `answer`. `before` are the allocations
 // from before the change.
-int Follow(JobClient& client, const ComposeOptions& options,
-           const std::string& id, const Json& answer, const Json& before) {
+int Follow(jobs::cli::JobClient& client, const ComposeOptions& options,
+           const std::string& id, const cmd::Json& answer,
+           const cmd::Json& before) {
   const std::string evaluation = answer["EvalID"].Text();
   if (!options.wait || evaluation.empty()) return 0;
-  return FollowEvaluation(client, id, evaluation, before, WaitScope::kOutcome);
+  return jobs::cli::FollowEvaluation(client, id, evaluation, before,
+                                     jobs::cli::WaitScope::kOutcome);
 }
 
-std::optional<Json> AllocationsBefore(JobClient& client,
-                                      const ComposeOptions& options,
-                                      const std::string& id) {
-  return options.wait ? client.GetIfAny(PathOf("job", id, "/allocations"))
-                      : Json();
+std::optional<cmd::Json> AllocationsBefore(jobs::cli::JobClient& client,
+                                           const ComposeOptions& options,
+                                           const std::string& id) {
+  return options.wait
+             ? client.GetIfAny(jobs::cli::PathOf("job", id, "/allocations"))
+             : cmd::Json();
 }
 
-int RegisterCompose(JobClient& client, const ComposeOptions& options,
-                    const jobs::Job& job, const Json& was) {
+int RegisterCompose(jobs::cli::JobClient& client, const ComposeOptions& options,
+                    const jobs::Job& job, const cmd::Json& was) {
   const auto before = AllocationsBefore(client, options, job.id());
   if (!before) return 1;
   const auto answer =
       client.Put("/v1/jobs", absl::StrCat("{", JobMember(job), "}"));
-  const auto is = answer ? client.Get(PathOf("job", job.id())) : std::nullopt;
+  const auto is =
+      answer ? client.Get(jobs::cli::PathOf("job", job.id())) : std::nullopt;
   if (!is) return 1;
   const bool same = !was.IsNull() && was["JobModifyIndex"].Number() ==
                                          (*is)["JobModifyIndex"].Number();
-  if (client.Say(
-          same ? Line("No changes")
-               : Line("Applied revision: ", RevisionOf((*is)["Version"]))) != 0)
+  if (client.Say(same ? cmd::Line("No changes")
+                      : cmd::Line("Applied revision: ",
+                                  RevisionOf((*is)["Version"]))) != 0)
     return 1;
   return Follow(client, options, job.id(), *answer, *before);
 }
 
-bool HasPlaceholders(const jobs::ComposedJob& composed) {
+bool HasPlaceholders(const ComposedJob& composed) {
   return !composed.packs.empty() || !composed.builds.empty() ||
          !composed.secrets.empty();
 }
 
 // Finds problems such as a domain in use before anything is built or stored.
 // Returns true after printing an error.
-bool IsRefused(JobClient& client, const jobs::Job& job) {
-  const auto outcome = client.Repeat({"PUT", PathOf("job", job.id(), "/plan"),
-                                      absl::StrCat("{", JobMember(job), "}")});
+bool IsRefused(jobs::cli::JobClient& client, const jobs::Job& job) {
+  const auto outcome =
+      client.Repeat({"PUT", jobs::cli::PathOf("job", job.id(), "/plan"),
+                     absl::StrCat("{", JobMember(job), "}")});
   // A token may be allowed to submit jobs but not to plan them.
-  return !HasCode(outcome, ErrorCode::kPermissionDenied) &&
+  return !jobs::cli::HasCode(outcome, ErrorCode::kPermissionDenied) &&
          !client.Read(outcome);
 }
 
 // Completes and submits a job that may have secrets and uploads.
-int ApplyContainers(JobClient& client, const ComposeOptions& options,
-                    jobs::ComposedJob& composed, const Json& was) {
+int ApplyContainers(jobs::cli::JobClient& client, const ComposeOptions& options,
+                    ComposedJob& composed, const cmd::Json& was) {
   jobs::Job& job = composed.job;
   SecretStore secrets(&client, job.id());
   if (!secrets.LoadRevisions(was) || !AddSecrets(client, secrets, composed))
@@ -176,7 +187,7 @@ int ApplyContainers(JobClient& client, const ComposeOptions& options,
   return RegisterCompose(client, options, job, was);
 }
 
-int Apply(JobClient& client, const ComposeOptions& options) {
+int Apply(jobs::cli::JobClient& client, const ComposeOptions& options) {
   if (options.dry_run && options.wait) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "give either --dry-run or --wait");
@@ -198,7 +209,8 @@ int Apply(JobClient& client, const ComposeOptions& options) {
       !status.ok()) {
     return client.Fail(CodeOf(status), status.message());
   }
-  const auto wanted = Json::Parse(boost::json::serialize(jobs::JobToJson(job)));
+  const auto wanted =
+      cmd::Json::Parse(boost::json::serialize(jobs::JobToJson(job)));
   if (wanted) TellWarnings(client, DescribeRemovals(was, *wanted));
   if (jobs::IsContainer(job.groups(0).tasks(0))) {
     return ApplyContainers(client, options, composed, was);
@@ -213,24 +225,23 @@ int Apply(JobClient& client, const ComposeOptions& options) {
                          : RegisterCompose(client, options, job, was);
 }
 
-int Validate(JobClient& client, const ComposeOptions& options) {
+int Validate(jobs::cli::JobClient& client, const ComposeOptions& options) {
   if (!options.overlay.empty() && !options.overlay_by_flag.empty()) {
     return client.Fail(
         ErrorCode::kValidationFailed,
         "give the overlay either as an argument or with --jaco, not both");
   }
-  jobs::ComposeFiles files = ComposeFilesOf(client, options);
+  ComposeFiles files = ComposeFilesOf(client, options);
   files.standalone = !options.compose.empty() && options.overlay.empty() &&
                      options.overlay_by_flag.empty();
-  const auto composed =
-      ReportCompose(client, client.wants_table() ? jobs::CheckCompose(files)
-                                                 : jobs::ReadCompose(files));
+  const auto composed = ReportCompose(
+      client, client.wants_table() ? CheckCompose(files) : ReadCompose(files));
   if (!composed) return 1;
   if (client.wants_table()) {
     int64_t services = 0;
     for (const jobs::Group& group : composed->job.groups())
       services += group.tasks_size();
-    return client.Say(Line("Valid: ", Counted(services, "service")));
+    return client.Say(cmd::Line("Valid: ", cmd::Counted(services, "service")));
   }
   if (HasPlaceholders(*composed)) {
     TellWarnings(client, {"the job has placeholders for files, images or "
@@ -240,19 +251,20 @@ int Validate(JobClient& client, const ComposeOptions& options) {
       absl::StrCat("{", JobMember(composed->job), "}"));
 }
 
-int PrintProject(JobClient& client, const ComposeOptions& options) {
-  const auto config = ReportCompose(
-      client, jobs::ReadComposeConfig(ComposeFilesOf(client, options)));
+int PrintProject(jobs::cli::JobClient& client, const ComposeOptions& options) {
+  const auto config =
+      ReportCompose(client, ReadComposeConfig(ComposeFilesOf(client, options)));
   return config ? client.session().PrintBody(config->json) : 1;
 }
 
 // Returns the version to roll back to, or nullopt after printing an error.
-std::optional<Json> ChooseRevision(JobClient& client,
-                                   const ComposeOptions& options,
-                                   const std::vector<Json>& versions) {
+std::optional<cmd::Json> ChooseRevision(
+    jobs::cli::JobClient& client, const ComposeOptions& options,
+    const std::vector<cmd::Json>& versions) {
   std::vector<int64_t> earlier;
   for (size_t i = 1; i < versions.size(); ++i) {
-    if (versions[i]["Stop"].IsTrue() || !IsComposed(versions[i])) continue;
+    if (versions[i]["Stop"].IsTrue() || !jobs::cli::IsComposed(versions[i]))
+      continue;
     earlier.push_back(RevisionOf(versions[i]["Version"]));
     if (options.revision == static_cast<uint64_t>(earlier.back()))
       return versions[i];
@@ -271,38 +283,40 @@ std::optional<Json> ChooseRevision(JobClient& client,
   return std::nullopt;
 }
 
-int RollBack(JobClient& client, const ComposeOptions& options) {
+int RollBack(jobs::cli::JobClient& client, const ComposeOptions& options) {
   const std::string& id = options.deployment;
-  const auto history = FindComposed(client, id)
-                           ? client.Get(PathOf("job", id, "/versions"))
-                           : std::nullopt;
+  const auto history =
+      FindComposed(client, id)
+          ? client.Get(jobs::cli::PathOf("job", id, "/versions"))
+          : std::nullopt;
   const auto before =
       history ? AllocationsBefore(client, options, id) : std::nullopt;
   if (!before) return 1;
-  const std::vector<Json> versions = (*history)["Versions"].Items();
+  const std::vector<cmd::Json> versions = (*history)["Versions"].Items();
   const auto previous = ChooseRevision(client, options, versions);
   if (!previous) return 1;
-  const Json version = (*previous)["Version"];
+  const cmd::Json version = (*previous)["Version"];
   // Versions of a global deployment are never marked stable, so do not warn.
   if (!options.revision && !(*previous)["Stable"].IsTrue() &&
-      !IsOnEveryHost(*previous)) {
-    client.session().Tell(Line("Warning: revision ", RevisionOf(version),
-                               " was never healthy, but there is no healthy "
-                               "revision to roll back to"));
+      !jobs::cli::IsOnEveryHost(*previous)) {
+    client.session().Tell(
+        cmd::Line("Warning: revision ", RevisionOf(version),
+                  " was never healthy, but there is no healthy "
+                  "revision to roll back to"));
   }
   const auto answer = client.PutOnce(
-      PathOf("job", id, "/revert"),
-      absl::StrCat(R"({"JobID":)", JsonString(id), R"(,"JobVersion":)",
+      jobs::cli::PathOf("job", id, "/revert"),
+      absl::StrCat(R"({"JobID":)", cmd::JsonString(id), R"(,"JobVersion":)",
                    version.Number(), R"(,"EnforcePriorVersion":)",
                    versions[0]["Version"].Number(), "}"));
-  if (!answer ||
-      client.Say(Line("Rolled back to revision: ", RevisionOf(version))) != 0)
+  if (!answer || client.Say(cmd::Line("Rolled back to revision: ",
+                                      RevisionOf(version))) != 0)
     return 1;
   return Follow(client, options, id, *answer, *before);
 }
 
-Command WithProjectOptions(Command command, ComposeOptions& options) {
-  jobs::compose::ProjectOptions& project = options.project;
+cmd::Command WithProjectOptions(cmd::Command command, ComposeOptions& options) {
+  ProjectOptions& project = options.project;
   return command
       .Option("overlay", &options.overlay,
               "Path of the overlay (default: the project's jaco.yaml, if any)")
@@ -322,9 +336,11 @@ Command WithProjectOptions(Command command, ComposeOptions& options) {
 
 }  // namespace
 
-std::optional<Json> FindComposed(JobClient& client, const std::string& name) {
-  auto job = name.empty() ? Json() : client.GetIfAny(PathOf("job", name));
-  if (!job || IsComposed(*job)) return job;
+std::optional<cmd::Json> FindComposed(jobs::cli::JobClient& client,
+                                      const std::string& name) {
+  auto job = name.empty() ? cmd::Json()
+                          : client.GetIfAny(jobs::cli::PathOf("job", name));
+  if (!job || jobs::cli::IsComposed(*job)) return job;
   client.Fail(ErrorCode::kNotFound,
               absl::StrCat("there is no deployment \"", name, "\"; ",
                            job->IsNull()
@@ -334,12 +350,12 @@ std::optional<Json> FindComposed(JobClient& client, const std::string& name) {
   return std::nullopt;
 }
 
-void AddComposeCommands(CommandLine& line) {
+void AddComposeCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<ComposeOptions>();
   const char* const wait_help = "Wait until the replicas are healthy";
   WithProjectOptions(
       line.Add("apply", "Deploy a compose file, or update its stack",
-               "apply jaco.yaml", WithClient(options, Apply)),
+               "apply jaco.yaml", jobs::cli::WithClient(options, Apply)),
       *options)
       .Option(
           "--compose", &options->compose,
@@ -354,7 +370,7 @@ void AddComposeCommands(CommandLine& line) {
   WithProjectOptions(
       line.Add("validate",
                "Check a compose file and its overlay, without a server",
-               "validate jaco.yaml", WithClient(options, Validate)),
+               "validate jaco.yaml", jobs::cli::WithClient(options, Validate)),
       *options)
       .Option("--jaco", &options->overlay_by_flag,
               "Give the overlay as an option instead of an argument")
@@ -367,24 +383,25 @@ void AddComposeCommands(CommandLine& line) {
       line.Add(
           "compose config",
           "Print the merged and normalized compose project, without a server",
-          "compose config --profile debug", WithClient(options, PrintProject)),
+          "compose config --profile debug",
+          jobs::cli::WithClient(options, PrintProject)),
       *options)
       .Output()
       .ThisHost();
   AddComposeViewCommands(line);
   line.Add("rollback", "Roll a compose stack back to its last healthy revision",
-           "rollback shop", WithClient(options, RollBack))
+           "rollback shop", jobs::cli::WithClient(options, RollBack))
       .Required("stack", &options->deployment, "Name of the stack")
       .Option("--revision", &options->revision,
               "Roll back to this revision instead")
       .Flag("--wait", &options->wait, wait_help);
   const auto deletion = std::make_shared<DeleteOptions>();
   line.Add("delete", "Stop and delete a compose stack", "delete shop",
-           WithClient(deletion, DeleteComposed))
+           jobs::cli::WithClient(deletion, DeleteComposed))
       .Required("stack", &deletion->deployment, "Name of the stack")
       .Flag("--wait", &deletion->wait, "Wait until the replicas have stopped")
       .Flag("--volumes", &deletion->volumes,
             "Also delete its volumes and their data permanently");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -12,23 +12,26 @@
 #include "jaco/cli/command_line.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 // Adds the commands `apply`, `validate`, `status`, `logs`, `rollback` and
 // `delete`.
-void AddComposeCommands(CommandLine& line);
+void AddComposeCommands(cmd::CommandLine& line);
 // Adds the read-only commands, `status` and `logs`.
-void AddComposeViewCommands(CommandLine& line);
+void AddComposeViewCommands(cmd::CommandLine& line);
 // Adds the command `exec`.
-void AddComposeExecCommand(CommandLine& line);
+void AddComposeExecCommand(cmd::CommandLine& line);
 
 // Returns the job with this name if it was generated from a compose file.
 // Otherwise prints an error.
-std::optional<Json> FindComposed(JobClient& client, const std::string& name);
+std::optional<cmd::Json> FindComposed(jobs::cli::JobClient& client,
+                                      const std::string& name);
 // Converts a job version, which counts from 0, to a revision, which counts from
 // 1.
-inline int64_t RevisionOf(const Json& version) { return version.Number() + 1; }
+inline int64_t RevisionOf(const cmd::Json& version) {
+  return version.Number() + 1;
+}
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_COMPOSE_COMMANDS_H_

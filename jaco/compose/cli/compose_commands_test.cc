@@ -6,7 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "jaco/cmd/client/testing/command_testing.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 using testing::ElementsAre;
@@ -14,7 +14,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::StartsWith;
 
-class ComposeCommandsTest : public JobCliTest {
+class ComposeCommandsTest : public cmd::JobCliTest {
  protected:
   static constexpr char kJob[] = "GET /v1/job/web";
   static constexpr char kMissing[] = "!not_found job not found";
@@ -205,4 +205,4 @@ TEST_F(ComposeCommandsTest, LogsHaveBothStreamsOfTheService) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

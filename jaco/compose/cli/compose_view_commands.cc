@@ -23,7 +23,7 @@
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 struct ViewOptions {
@@ -38,11 +38,12 @@ struct ViewOptions {
   }
   // Returns the selected services that run in the allocation. A service that
   // shares another's network is a further task of that service's group.
-  std::vector<std::string> ServicesIn(const Json& job,
-                                      const Json& allocation) const {
+  std::vector<std::string> ServicesIn(const cmd::Json& job,
+                                      const cmd::Json& allocation) const {
     const std::string group = allocation["TaskGroup"].Text();
     std::vector<std::string> names = {group};
-    for (const Json& task : GroupOf(job, group)["Tasks"].Items()) {
+    for (const cmd::Json& task :
+         jobs::cli::GroupOf(job, group)["Tasks"].Items()) {
       if (task["Name"].Text() != group) names.push_back(task["Name"].Text());
     }
     std::erase_if(names, [this](const std::string& name) {
@@ -53,18 +54,19 @@ struct ViewOptions {
 };
 
 // Maps each service to the name of its group.
-std::map<std::string, std::string> GroupsByService(const Json& job) {
+std::map<std::string, std::string> GroupsByService(const cmd::Json& job) {
   std::map<std::string, std::string> groups;
-  for (const Json& group : job["TaskGroups"].Items()) {
+  for (const cmd::Json& group : job["TaskGroups"].Items()) {
     const std::string name = group["Name"].Text();
     groups[name] = name;
-    for (const Json& task : group["Tasks"].Items())
+    for (const cmd::Json& task : group["Tasks"].Items())
       groups[task["Name"].Text()] = name;
   }
   return groups;
 }
 
-std::optional<Json> FindTarget(JobClient& client, const ViewOptions& options) {
+std::optional<cmd::Json> FindTarget(jobs::cli::JobClient& client,
+                                    const ViewOptions& options) {
   auto job = FindComposed(client, options.deployment());
   if (!job || options.service().empty() ||
       GroupsByService(*job).contains(options.service()))
@@ -80,106 +82,113 @@ std::optional<Json> FindTarget(JobClient& client, const ViewOptions& options) {
 
 // Returns a name such as "shop-web-0". A global service uses the node's name
 // instead of the number.
-std::string ReplicaName(const Json& job, const std::string& service,
-                        const Json& allocation) {
+std::string ReplicaName(const cmd::Json& job, const std::string& service,
+                        const cmd::Json& allocation) {
   const std::string name = allocation["Name"].Text();
   const std::string slot = name.substr(name.rfind('[') + 1);
-  return absl::StrCat(job["ID"].Text(), "-", service, "-",
-                      IsOnEveryHost(job) || allocation["EveryNode"].IsTrue()
-                          ? allocation["NodeName"].Text()
-                          : slot.substr(0, slot.find(']')));
+  return absl::StrCat(
+      job["ID"].Text(), "-", service, "-",
+      jobs::cli::IsOnEveryHost(job) || allocation["EveryNode"].IsTrue()
+          ? allocation["NodeName"].Text()
+          : slot.substr(0, slot.find(']')));
 }
 
 // Returns the newest allocation of each replica, except those that were told to
 // stop and have finished.
-std::vector<Json> ReplicasOf(const Json& job, const Json& allocations,
-                             const ViewOptions& options) {
-  std::vector<Json> replicas = NewestOfEachName(allocations);
-  std::erase_if(replicas, [&](const Json& one) {
+std::vector<cmd::Json> ReplicasOf(const cmd::Json& job,
+                                  const cmd::Json& allocations,
+                                  const ViewOptions& options) {
+  std::vector<cmd::Json> replicas = jobs::cli::NewestOfEachName(allocations);
+  std::erase_if(replicas, [&](const cmd::Json& one) {
     return options.ServicesIn(job, one).empty() ||
-           (HasEnded(one) && !IsWanted(one));
+           (jobs::cli::HasEnded(one) && !jobs::cli::IsWanted(one));
   });
   return replicas;
 }
 
-std::optional<std::vector<JobStatusView>> StatusViewsOf(
-    JobClient& client, const ViewOptions& options) {
+std::optional<std::vector<jobs::cli::JobStatusView>> StatusViewsOf(
+    jobs::cli::JobClient& client, const ViewOptions& options) {
   const auto stubs = client.Get("/v1/jobs?meta=true&prefix=" +
                                 net::PercentEncode(options.deployment()));
   if (!stubs) return std::nullopt;
-  std::vector<JobStatusView> views;
-  for (const Json& stub : stubs->Items()) {
+  std::vector<jobs::cli::JobStatusView> views;
+  for (const cmd::Json& stub : stubs->Items()) {
     const std::string id = stub["ID"].Text();
-    if (!IsComposed(stub) ||
+    if (!jobs::cli::IsComposed(stub) ||
         (!options.target.empty() && id != options.deployment()))
       continue;
-    const auto job = client.GetIfAny(PathOf("job", id));
+    const auto job = client.GetIfAny(jobs::cli::PathOf("job", id));
     if (job && job->IsNull()) continue;
-    const auto view = job ? FetchJobStatusView(client, *job) : std::nullopt;
+    const auto view =
+        job ? jobs::cli::FetchJobStatusView(client, *job) : std::nullopt;
     if (!view) return std::nullopt;
     views.push_back(*view);
-    views.back().health = HealthReport::FetchJob(client, id);
+    views.back().health = jobs::cli::HealthReport::FetchJob(client, id);
   }
   return views;
 }
 
-std::string StateOf(const JobStatusView& view) {
+std::string StateOf(const jobs::cli::JobStatusView& view) {
   const std::string update = view.deployment["Status"].Text();
   if (view.job["Stop"].IsTrue()) return "stopped";
-  if (HasFailedDeployment(view)) return "failed";
+  if (jobs::cli::HasFailedDeployment(view)) return "failed";
   if (update == "paused") return update;
-  if (!UnplacedOf(view.evaluations).Members().empty()) return "pending";
+  if (!jobs::cli::UnplacedOf(view.evaluations).Members().empty())
+    return "pending";
   if (update == "running") return "updating";
-  const Json health = view.health.OfJob(view.job);
-  if (health.IsNull() ? !FailingOf(view.job, view.allocations).empty()
-                      : !health["problems"].Items().empty())
+  const cmd::Json health = view.health.OfJob(view.job);
+  if (health.IsNull()
+          ? !jobs::cli::FailingOf(view.job, view.allocations).empty()
+          : !health["problems"].Items().empty())
     return "degraded";
   return view.job["WaitingGroups"].IsNull() ? "active" : "updating";
 }
 
-std::string StateOfReplica(const Json& allocation, const Json& task) {
-  if (!IsWanted(allocation)) return "stopping";
+std::string StateOfReplica(const cmd::Json& allocation, const cmd::Json& task) {
+  if (!jobs::cli::IsWanted(allocation)) return "stopping";
   const std::string state = task["State"].Text();
-  if (HasEnded(allocation) || state.empty())
+  if (jobs::cli::HasEnded(allocation) || state.empty())
     return allocation["ClientStatus"].Text();
   if (state != "dead") return state;
   return task["Failed"].IsTrue() ? "failed" : "complete";
 }
 
-std::string HealthOfReplica(const Json& allocation,
-                            const HealthReport& report) {
-  if (!report.jobs().empty()) return HealthOf(allocation, report);
+std::string HealthOfReplica(const cmd::Json& allocation,
+                            const jobs::cli::HealthReport& report) {
+  if (!report.jobs().empty()) return jobs::cli::HealthOf(allocation, report);
   // An older server has only the deployment's verdict, which never changes.
-  return IsHealthy(allocation) && !WhyItFails(allocation).empty()
+  return jobs::cli::IsHealthy(allocation) &&
+                 !jobs::cli::WhyItFails(allocation).empty()
              ? "failing"
-             : HealthOf(allocation);
+             : jobs::cli::HealthOf(allocation);
 }
 
-void AddReplicaRows(const JobStatusView& view, const ViewOptions& options,
-                    Rows& rows) {
-  for (const Json& one : ReplicasOf(view.job, view.allocations, options)) {
+void AddReplicaRows(const jobs::cli::JobStatusView& view,
+                    const ViewOptions& options, cmd::Rows& rows) {
+  for (const cmd::Json& one : ReplicasOf(view.job, view.allocations, options)) {
     for (const std::string& service : options.ServicesIn(view.job, one)) {
-      const Json task = one["TaskStates"][service];
+      const cmd::Json task = one["TaskStates"][service];
       rows.push_back(
-          {ReplicaName(view.job, service, one), ShortId(one["ID"]),
+          {ReplicaName(view.job, service, one), cmd::ShortId(one["ID"]),
            one["NodeName"].Text(), absl::StrCat(RevisionOf(one["JobVersion"])),
            StateOfReplica(one, task), HealthOfReplica(one, view.health),
            absl::StrCat(task["Restarts"].Number()),
-           HasEnded(one) ? "" : one["MeshAddress"].Text()});
+           jobs::cli::HasEnded(one) ? "" : one["MeshAddress"].Text()});
     }
   }
 }
 
-std::string FormatTables(const std::vector<JobStatusView>& views,
+std::string FormatTables(const std::vector<jobs::cli::JobStatusView>& views,
                          const ViewOptions& options) {
   if (views.empty()) return "No deployments\n";
-  Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS", "HEALTH"}};
-  Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
-                    "HEALTH", "RESTARTS", "ADDRESS"}};
-  for (const JobStatusView& view : views) {
+  cmd::Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS", "HEALTH"}};
+  cmd::Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
+                         "HEALTH", "RESTARTS", "ADDRESS"}};
+  for (const jobs::cli::JobStatusView& view : views) {
     deployments.push_back(
         {view.job["ID"].Text(), absl::StrCat(RevisionOf(view.job["Version"])),
-         StateOf(view), FormatJobHealth(view.health.OfJob(view.job))});
+         StateOf(view),
+         jobs::cli::FormatJobHealth(view.health.OfJob(view.job))});
     AddReplicaRows(view, options, replicas);
   }
   if (views.front().health.jobs().empty()) {
@@ -190,16 +199,18 @@ std::string FormatTables(const std::vector<JobStatusView>& views,
     for (auto& row : replicas) row.pop_back();
   }
   return absl::StrCat(
-      "Deployments\n", Columns(deployments),
-      Section("Replicas", replicas.size() == 1 ? "" : Columns(replicas)));
+      "Deployments\n", cmd::Columns(deployments),
+      jobs::cli::Section("Replicas",
+                         replicas.size() == 1 ? "" : cmd::Columns(replicas)));
 }
 
 // Returns the endpoints of each job, or nullopt after an error.
 std::optional<std::vector<ComposeEndpoints>> EndpointsOf(
-    JobClient& client, const std::vector<JobStatusView>& views,
+    jobs::cli::JobClient& client,
+    const std::vector<jobs::cli::JobStatusView>& views,
     const ViewOptions& options) {
   std::vector<ComposeEndpoints> all;
-  for (const JobStatusView& view : views) {
+  for (const jobs::cli::JobStatusView& view : views) {
     const auto endpoints = FetchEndpoints(
         client, view.job, GroupsByService(view.job)[options.service()]);
     if (!endpoints) return std::nullopt;
@@ -210,34 +221,37 @@ std::optional<std::vector<ComposeEndpoints>> EndpointsOf(
 
 // Returns the problems of each job, or nullopt after an error.
 std::optional<std::string> FormatTroubles(
-    JobClient& client, const std::vector<JobStatusView>& views) {
+    jobs::cli::JobClient& client,
+    const std::vector<jobs::cli::JobStatusView>& views) {
   std::string text;
-  for (const JobStatusView& view : views) {
-    const auto checks = FailingChecksOf(client, view);
+  for (const jobs::cli::JobStatusView& view : views) {
+    const auto checks = jobs::cli::FailingChecksOf(client, view);
     if (!checks) return std::nullopt;
-    text += Section(
+    text += jobs::cli::Section(
         "Problems of " + view.job["ID"].Text(),
-        FormatJobProblems(view.health.OfJob(view.job),
-                          *checks + DescribeProblemsOf(view, absl::Now())));
+        jobs::cli::FormatJobProblems(
+            view.health.OfJob(view.job),
+            *checks + jobs::cli::DescribeProblemsOf(view, absl::Now())));
   }
   return text;
 }
 
-std::string JsonOfStatusViews(const std::vector<JobStatusView>& views,
-                              const std::vector<ComposeEndpoints>& endpoints,
-                              const ViewOptions& options) {
+std::string JsonOfStatusViews(
+    const std::vector<jobs::cli::JobStatusView>& views,
+    const std::vector<ComposeEndpoints>& endpoints,
+    const ViewOptions& options) {
   std::vector<std::string> items;
   for (size_t i = 0; i < views.size(); ++i) {
-    const JobStatusView& view = views[i];
-    const Json health = view.health.OfJob(view.job);
-    const Json waiting = view.job["WaitingGroups"];
+    const jobs::cli::JobStatusView& view = views[i];
+    const cmd::Json health = view.health.OfJob(view.job);
+    const cmd::Json waiting = view.job["WaitingGroups"];
     std::vector<std::string> replicas;
-    for (const Json& one : ReplicasOf(view.job, view.allocations, options))
+    for (const cmd::Json& one : ReplicasOf(view.job, view.allocations, options))
       replicas.push_back(one.Serialize());
     items.push_back(absl::StrCat(
         R"({"Name":)", view.job["ID"].Serialize(), R"(,"Revision":)",
         RevisionOf(view.job["Version"]), R"(,"Status":)",
-        JsonString(StateOf(view)), R"(,"Allocations":[)",
+        cmd::JsonString(StateOf(view)), R"(,"Allocations":[)",
         absl::StrJoin(replicas, ","), "]",
         waiting.IsNull() ? "" : R"(,"Waiting":)" + waiting.Serialize(),
         JsonMembersOf(endpoints[i]),
@@ -246,9 +260,9 @@ std::string JsonOfStatusViews(const std::vector<JobStatusView>& views,
   return absl::StrCat("[", absl::StrJoin(items, ","), "]");
 }
 
-int ShowStatus(JobClient& client, const ViewOptions& options) {
+int ShowStatus(jobs::cli::JobClient& client, const ViewOptions& options) {
   if (!options.target.empty() && !FindTarget(client, options)) return 1;
-  if (options.follow) EndWellWhenInterrupted();
+  if (options.follow) cmd::EndWellWhenInterrupted();
   for (std::string shown;; absl::SleepFor(client.world().follow_every)) {
     const auto views = StatusViewsOf(client, options);
     const auto endpoints =
@@ -272,23 +286,23 @@ int ShowStatus(JobClient& client, const ViewOptions& options) {
 // Prints stdout and stderr of every replica as replicas start and stop.
 class ReplicaLogs {
  public:
-  ReplicaLogs(JobClient* client, const ViewOptions* options)
+  ReplicaLogs(jobs::cli::JobClient* client, const ViewOptions* options)
       : client_(client), options_(options) {}
 
   // Prints new output from all logs.
-  void Round(const Json& job, const Json& allocations) {
+  void Round(const cmd::Json& job, const cmd::Json& allocations) {
     if (!std::exchange(begun_, true)) {
-      for (const Json& one : ReplicasOf(job, allocations, *options_))
+      for (const cmd::Json& one : ReplicasOf(job, allocations, *options_))
         Open(job, one, options_->tail);
-      for (const Json& one : allocations.Items()) {
-        if (HasEnded(one)) seen_.insert(one["ID"].Text());
+      for (const cmd::Json& one : allocations.Items()) {
+        if (jobs::cli::HasEnded(one)) seen_.insert(one["ID"].Text());
       }
     }
-    for (const Json& one : InOrder(allocations)) {
+    for (const cmd::Json& one : jobs::cli::InOrder(allocations)) {
       Open(job, one, std::nullopt);
       const auto logs = open_.find(one["ID"].Text());
       if (logs == open_.end()) continue;
-      const bool last = !options_->follow || HasEnded(one);
+      const bool last = !options_->follow || jobs::cli::HasEnded(one);
       Print(one, last, logs->second);
       if (last) open_.erase(logs);
     }
@@ -298,47 +312,51 @@ class ReplicaLogs {
   bool failed() const { return failed_; }
 
  private:
-  void Open(const Json& job, const Json& one, std::optional<uint64_t> tail) {
+  void Open(const cmd::Json& job, const cmd::Json& one,
+            std::optional<uint64_t> tail) {
     const std::string id = one["ID"].Text();
     if (one["TaskStates"][one["TaskGroup"].Text()].IsNull() ||
         !seen_.insert(id).second)
       return;
     for (const std::string& task : options_->ServicesIn(job, one)) {
       if (one["TaskStates"][task].IsNull()) continue;
-      const std::string label = ShowBytes(absl::StrCat(
+      const std::string label = cmd::ShowBytes(absl::StrCat(
           "[", ReplicaName(job, task, one), "@", one["NodeName"].Text(), "] "));
       for (const bool is_stderr : {false, true})
-        open_[id].emplace_back(id, task, TaskLog::Options{is_stderr, tail},
-                               label);
+        open_[id].emplace_back(
+            id, task, jobs::cli::TaskLog::Options{is_stderr, tail}, label);
       found_ = true;
     }
   }
 
-  void Print(const Json& one, bool last, std::vector<TaskLog>& logs) {
+  void Print(const cmd::Json& one, bool last,
+             std::vector<jobs::cli::TaskLog>& logs) {
     // Skip an unresponsive node for a while, because each request to it takes
     // seconds to time out.
     absl::Time& silent_until =
         silences_.try_emplace(one["NodeID"].Text(), absl::InfinitePast())
             .first->second;
-    for (TaskLog& log : logs) {
+    for (jobs::cli::TaskLog& log : logs) {
       const bool asked = absl::Now() >= silent_until;
-      const auto outcome = asked ? log.Print(*client_) : CliSession::Outcome();
+      const auto outcome =
+          asked ? log.Print(*client_) : cmd::CliSession::Outcome();
       if (last) log.Finish(*client_);
       if (asked && !outcome.error) continue;
-      if (HasCode(outcome, ErrorCode::kPeerUnreachable))
+      if (jobs::cli::HasCode(outcome, ErrorCode::kPeerUnreachable))
         silent_until = absl::Now() + client_->world().retry_for;
       failed_ = failed_ || last;
       if (!told_.insert(one["ID"].Text()).second) continue;
-      client_->session().Tell(
-          Line("Warning: no log of ", AllocationLabel(one), ": ",
-               asked ? outcome.error->message : "its node is not responding",
-               last ? "" : ", retrying"));
+      client_->session().Tell(cmd::Line(
+          "Warning: no log of ", jobs::cli::AllocationLabel(one), ": ",
+          asked ? outcome.error->message : "its node is not responding",
+          last ? "" : ", retrying"));
     }
   }
 
-  JobClient* const client_;
+  jobs::cli::JobClient* const client_;
   const ViewOptions* const options_;
-  std::map<std::string, std::vector<TaskLog>> open_;  // Keyed by allocation ID.
+  std::map<std::string, std::vector<jobs::cli::TaskLog>>
+      open_;  // Keyed by allocation ID.
   std::set<std::string> seen_, told_;
   // Maps the ID of an unresponsive node to the time until which it is skipped.
   std::map<std::string, absl::Time> silences_;
@@ -347,42 +365,44 @@ class ReplicaLogs {
   bool failed_ = false;
 };
 
-int PrintLogs(JobClient& client, const ViewOptions& options) {
+int PrintLogs(jobs::cli::JobClient& client, const ViewOptions& options) {
   const auto job = FindTarget(client, options);
   if (!job) return 1;
-  if (options.follow) EndWellWhenInterrupted();
+  if (options.follow) cmd::EndWellWhenInterrupted();
   const std::string id = options.deployment();
   ReplicaLogs logs(&client, &options);
   for (;; absl::SleepFor(client.world().follow_every / 2)) {
-    const auto allocations = client.GetIfAny(PathOf("job", id, "/allocations"));
+    const auto allocations =
+        client.GetIfAny(jobs::cli::PathOf("job", id, "/allocations"));
     if (!allocations) return 1;
     logs.Round(*job, *allocations);
     if (!options.follow || !client.world().out->good()) break;
-    if (!std::ranges::all_of(allocations->Items(), HasEnded)) continue;
-    const auto still = client.GetIfAny(PathOf("job", id));
+    if (!std::ranges::all_of(allocations->Items(), jobs::cli::HasEnded))
+      continue;
+    const auto still = client.GetIfAny(jobs::cli::PathOf("job", id));
     if (!still) return 1;
     if (still->IsNull()) break;
   }
   if (!logs.found()) {
     client.session().Tell(
-        Line("No replica has started; `jaco status ", id, "` says why."));
+        cmd::Line("No replica has started; `jaco status ", id, "` says why."));
   }
   return logs.failed() ? 1 : 0;
 }
 
 }  // namespace
 
-void AddComposeViewCommands(CommandLine& line) {
+void AddComposeViewCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<ViewOptions>();
   line.Add("status", "Show the status of compose stacks", "status shop/web",
-           WithClient(options, ShowStatus))
+           jobs::cli::WithClient(options, ShowStatus))
       .Option("stack", &options->target,
               "Show only this STACK or STACK/SERVICE")
       .Flag("-w,--watch", &options->follow,
             "Print the status again after each change")
       .Output();
   line.Add("logs", "Print the logs of a compose service",
-           "logs shop/web --follow", WithClient(options, PrintLogs))
+           "logs shop/web --follow", jobs::cli::WithClient(options, PrintLogs))
       .Required("service", &options->target,
                 "STACK/SERVICE, or STACK for all of its services")
       .Flag("-f,--follow", &options->follow,
@@ -391,4 +411,4 @@ void AddComposeViewCommands(CommandLine& line) {
               "Start with this many lines from the end of each log");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -8,32 +8,34 @@
 #include "jaco/compose/cli/secret_store.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 // Names the volumes of all revisions. With `deletes`, removes those of the
 // current one that a placement created. Returns false after printing an error.
-bool SettleVolumes(JobClient& client, const Json& job, bool deletes) {
+bool SettleVolumes(jobs::cli::JobClient& client, const cmd::Json& job,
+                   bool deletes) {
   const std::set<std::string> current = NamedVolumesOf(job);
   std::set<std::string> sources = current;
-  const Json history =
-      client.GetIfAllowed(PathOf("job", job["ID"].Text(), "/versions"));
-  for (const Json& version : history["Versions"].Items())
+  const cmd::Json history = client.GetIfAllowed(
+      jobs::cli::PathOf("job", job["ID"].Text(), "/versions"));
+  for (const cmd::Json& version : history["Versions"].Items())
     sources.merge(NamedVolumesOf(version));
   if (sources.empty()) return true;
   const std::string list = "/v1/volumes?type=host";
   const auto volumes = deletes ? client.Get(list) : client.GetIfAllowed(list);
   if (!volumes) return false;
   bool ok = true;
-  for (const Json& volume : volumes->Items()) {
+  for (const cmd::Json& volume : volumes->Items()) {
     const std::string name = volume["Name"].Text();
     if (!NamesVolume(sources, name) || volume["Deleting"].IsTrue()) continue;
     // A volume of an earlier revision may now hold another deployment's data.
     const bool keeps =
         !deletes || !volume["Named"].IsTrue() || !NamesVolume(current, name);
-    if (keeps || client.Delete(PathOf("volume/host", volume["ID"].Text()))) {
-      client.Say(Line(keeps ? "Kept" : "Deleted", " volume: ", name, " on ",
-                      volume["NodeName"].Text()));
+    if (keeps ||
+        client.Delete(jobs::cli::PathOf("volume/host", volume["ID"].Text()))) {
+      client.Say(cmd::Line(keeps ? "Kept" : "Deleted", " volume: ", name,
+                           " on ", volume["NodeName"].Text()));
     } else {
       ok = false;
     }
@@ -43,10 +45,11 @@ bool SettleVolumes(JobClient& client, const Json& job, bool deletes) {
 
 }  // namespace
 
-int DeleteComposed(JobClient& client, const DeleteOptions& options) {
+int DeleteComposed(jobs::cli::JobClient& client, const DeleteOptions& options) {
   const std::string& id = options.deployment;
   const auto remove = [&](absl::string_view query) {
-    return client.Read(client.Repeat({"DELETE", PathOf("job", id, query)}));
+    return client.Read(
+        client.Repeat({"DELETE", jobs::cli::PathOf("job", id, query)}));
   };
   const auto job = FindComposed(client, id);
   SecretStore secrets(&client, id);
@@ -54,16 +57,16 @@ int DeleteComposed(JobClient& client, const DeleteOptions& options) {
   const bool waits = options.wait || options.volumes;
   const bool stops_first = waits || HasContainers(*job);
   if (stops_first && !remove("")) return 1;
-  if (waits && FollowStop(client, id) != 0) return 1;
+  if (waits && jobs::cli::FollowStop(client, id) != 0) return 1;
   // The job goes last, so that the command can be repeated after an error.
   if (!SettleVolumes(client, *job, options.volumes) || !secrets.DeleteAll() ||
       !remove("?purge=true")) {
     if (!stops_first) return 1;
     client.session().Tell(
-        Line("Deployment \"", id, "\" is stopped, but not deleted."));
+        cmd::Line("Deployment \"", id, "\" is stopped, but not deleted."));
     return 1;
   }
-  return client.Say(Line("Deleted deployment: ", id));
+  return client.Say(cmd::Line("Deleted deployment: ", id));
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

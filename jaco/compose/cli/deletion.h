@@ -7,7 +7,7 @@
 
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 struct DeleteOptions {
   std::string deployment;
@@ -16,8 +16,8 @@ struct DeleteOptions {
 };
 
 // Deletes the deployment's job and secrets. Returns the exit code.
-int DeleteComposed(JobClient& client, const DeleteOptions& options);
+int DeleteComposed(jobs::cli::JobClient& client, const DeleteOptions& options);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_DELETION_H_

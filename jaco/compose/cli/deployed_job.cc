@@ -6,26 +6,26 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
-std::vector<Json> ServiceTasksOf(const Json& job) {
-  std::vector<Json> tasks;
-  for (const Json& group : job["TaskGroups"].Items()) {
-    for (const Json& task : group["Tasks"].Items()) tasks.push_back(task);
+std::vector<cmd::Json> ServiceTasksOf(const cmd::Json& job) {
+  std::vector<cmd::Json> tasks;
+  for (const cmd::Json& group : job["TaskGroups"].Items()) {
+    for (const cmd::Json& task : group["Tasks"].Items()) tasks.push_back(task);
   }
   return tasks;
 }
 
-bool HasContainers(const Json& job) {
-  return std::ranges::any_of(ServiceTasksOf(job), [](const Json& task) {
+bool HasContainers(const cmd::Json& job) {
+  return std::ranges::any_of(ServiceTasksOf(job), [](const cmd::Json& task) {
     return task["Driver"].Text() == "docker";
   });
 }
 
-std::set<std::string> NamedVolumesOf(const Json& job) {
+std::set<std::string> NamedVolumesOf(const cmd::Json& job) {
   std::set<std::string> sources;
-  for (const Json& task : ServiceTasksOf(job)) {
-    for (const Json& mount : task["Config"]["mount"].Items()) {
+  for (const cmd::Json& task : ServiceTasksOf(job)) {
+    for (const cmd::Json& mount : task["Config"]["mount"].Items()) {
       if (mount["type"].Text() == "volume")
         sources.insert(mount["source"].Text());
     }
@@ -46,4 +46,4 @@ bool NamesVolume(const std::set<std::string>& sources,
   });
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -18,7 +18,7 @@
 #include "jaco/base/error.h"
 #include "jaco/cli/io/input_file.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 using MaybeLogin = absl::StatusOr<std::optional<DockerConfig::Login>>;
@@ -35,8 +35,10 @@ std::string RegistryOfUrl(absl::string_view url) {
              : host;
 }
 
-Json EntryOfRegistry(const Json& entries, const std::string& registry) {
-  const Json exact = entries[registry == kDockerHub ? kDockerHubUrl : registry];
+cmd::Json EntryOfRegistry(const cmd::Json& entries,
+                          const std::string& registry) {
+  const cmd::Json exact =
+      entries[registry == kDockerHub ? kDockerHubUrl : registry];
   if (!exact.IsNull()) return exact;
   for (const auto& [url, entry] : entries.Members()) {
     if (RegistryOfUrl(url) == registry) return entry;
@@ -79,7 +81,7 @@ std::optional<std::string> RunCredentialHelper(std::string program,
     return std::nullopt;
   }
   waitpid(pid, nullptr, 0);
-  std::string output(kSecretBytesMax, '\0');
+  std::string output(cmd::kSecretBytesMax, '\0');
   const ssize_t size = pread(out, output.data(), output.size(), 0);
   output.resize(static_cast<size_t>(std::max<ssize_t>(size, 0)));
   return output;
@@ -92,7 +94,7 @@ MaybeLogin LoginFromHelper(const std::string& helper,
       program, registry == kDockerHub ? kDockerHubUrl : registry);
   if (!output) return UnusableLogin(registry, "cannot run " + program);
   if (output->starts_with("credentials not found")) return std::nullopt;
-  const auto login = Json::Parse(*output);
+  const auto login = cmd::Json::Parse(*output);
   if (!login) return UnusableLogin(registry, "`" + program + " get` failed");
   const std::string user = (*login)["Username"].Text();
   if (user == "<token>") return IdentityTokenError(registry);
@@ -100,7 +102,7 @@ MaybeLogin LoginFromHelper(const std::string& helper,
   return DockerConfig::Login{user, (*login)["Secret"].Text()};
 }
 
-MaybeLogin LoginFromEntry(const Json& entry, const std::string& registry) {
+MaybeLogin LoginFromEntry(const cmd::Json& entry, const std::string& registry) {
   if (!entry["identitytoken"].Text().empty())
     return IdentityTokenError(registry);
   std::string text;
@@ -130,18 +132,18 @@ std::string RegistryOfImage(absl::string_view image) {
   return is_host ? RegistryOfUrl(first) : kDockerHub;
 }
 
-absl::StatusOr<DockerConfig> DockerConfig::Read(const CliWorld& world) {
+absl::StatusOr<DockerConfig> DockerConfig::Read(const cmd::CliWorld& world) {
   const auto home = world.environment("HOME");
   const std::string directory = world.environment("DOCKER_CONFIG")
                                     .value_or(home ? *home + "/.docker" : "");
-  if (directory.empty()) return DockerConfig(Json());
+  if (directory.empty()) return DockerConfig(cmd::Json());
   const std::string path = directory + "/config.json";
-  const auto text = ReadInput(path, kDockerConfigBytesMax, nullptr);
+  const auto text = cmd::ReadInput(path, kDockerConfigBytesMax, nullptr);
   if (!text.ok()) {
     if (CodeOf(text.status()) != ErrorCode::kNotFound) return text.status();
-    return DockerConfig(Json());
+    return DockerConfig(cmd::Json());
   }
-  if (const auto json = Json::Parse(*text)) return DockerConfig(*json);
+  if (const auto json = cmd::Json::Parse(*text)) return DockerConfig(*json);
   return MakeError(ErrorCode::kValidationFailed, path + " is not valid JSON");
 }
 
@@ -151,10 +153,10 @@ bool DockerConfig::Mentions(const std::string& registry) const {
 }
 
 MaybeLogin DockerConfig::Find(const std::string& registry) const {
-  const Json own = EntryOfRegistry(json_["credHelpers"], registry);
+  const cmd::Json own = EntryOfRegistry(json_["credHelpers"], registry);
   const std::string helper = (own.IsNull() ? json_["credsStore"] : own).Text();
   if (!helper.empty()) return LoginFromHelper(helper, registry);
   return LoginFromEntry(EntryOfRegistry(json_["auths"], registry), registry);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -12,7 +12,7 @@
 #include "jaco/cli/cli_world.h"
 #include "jaco/cli/command_answer.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 inline constexpr char kDockerHub[] = "docker.io";
 
@@ -29,7 +29,7 @@ class DockerConfig {
   };
 
   // Reads config.json in $DOCKER_CONFIG or ~/.docker. A missing file is empty.
-  static absl::StatusOr<DockerConfig> Read(const CliWorld& world);
+  static absl::StatusOr<DockerConfig> Read(const cmd::CliWorld& world);
 
   // Returns true if the file has an entry for the registry.
   bool Mentions(const std::string& registry) const;
@@ -37,11 +37,11 @@ class DockerConfig {
   absl::StatusOr<std::optional<Login>> Find(const std::string& registry) const;
 
  private:
-  explicit DockerConfig(Json json) : json_(std::move(json)) {}
+  explicit DockerConfig(cmd::Json json) : json_(std::move(json)) {}
 
-  Json json_;
+  cmd::Json json_;
 };
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_DOCKER_CONFIG_H_

@@ -9,42 +9,44 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 // Returns the object `text` with the additional member "Service".
-Json WithServiceMember(const Json& job, const std::string& group,
-                       const std::string& text) {
-  return Json::Parse(absl::StrCat(R"({"Service":)",
-                                  JsonString(job["ID"].Text() + "/" + group),
-                                  ",", text.substr(1)))
-      .value_or(Json());
+cmd::Json WithServiceMember(const cmd::Json& job, const std::string& group,
+                            const std::string& text) {
+  return cmd::Json::Parse(
+             absl::StrCat(R"({"Service":)",
+                          cmd::JsonString(job["ID"].Text() + "/" + group), ",",
+                          text.substr(1)))
+      .value_or(cmd::Json());
 }
 
-bool HasMappedPorts(const Json& group) {
-  return std::ranges::any_of(group["Networks"].Items(), [](const Json& one) {
-    return one["Mode"].Text() == "mesh" &&
-           !(one["DynamicPorts"].Items().empty() &&
-             one["ReservedPorts"].Items().empty());
-  });
+bool HasMappedPorts(const cmd::Json& group) {
+  return std::ranges::any_of(group["Networks"].Items(),
+                             [](const cmd::Json& one) {
+                               return one["Mode"].Text() == "mesh" &&
+                                      !(one["DynamicPorts"].Items().empty() &&
+                                        one["ReservedPorts"].Items().empty());
+                             });
 }
 
 // Adds the ports that replicas of `groups` have on their own nodes.
-bool AddReplicaPorts(JobClient& client, const Json& job,
+bool AddReplicaPorts(jobs::cli::JobClient& client, const cmd::Json& job,
                      const std::set<std::string>& groups,
-                     std::vector<Json>& ports) {
+                     std::vector<cmd::Json>& ports) {
   if (groups.empty()) return true;
-  const auto all = client.GetIfAny(
-      PathOf("job", job["ID"].Text(), "/allocations?resources=true"));
+  const auto all = client.GetIfAny(jobs::cli::PathOf(
+      "job", job["ID"].Text(), "/allocations?resources=true"));
   if (!all) return false;
-  for (const Json& one : InOrder(*all)) {
+  for (const cmd::Json& one : jobs::cli::InOrder(*all)) {
     const std::string group = one["TaskGroup"].Text();
-    if (HasEnded(one) || !groups.contains(group)) continue;
-    for (const Json& port :
+    if (jobs::cli::HasEnded(one) || !groups.contains(group)) continue;
+    for (const cmd::Json& port :
          one["AllocatedResources"]["Shared"]["Ports"].Items()) {
       ports.push_back(WithServiceMember(
           job, group,
-          JsonObject(
+          jobs::cli::JsonObject(
               {{"Published", port["Value"]},
                {"Target", port[port["To"].Number() > 0 ? "To" : "Value"]},
                {"Address", port["HostIP"]},
@@ -54,14 +56,15 @@ bool AddReplicaPorts(JobClient& client, const Json& job,
   return true;
 }
 
-bool AddIngressState(JobClient& client, ComposeEndpoints& endpoints) {
+bool AddIngressState(jobs::cli::JobClient& client,
+                     ComposeEndpoints& endpoints) {
   if (endpoints.routes.empty() && endpoints.ports.empty()) return true;
   const auto ingress = client.Get("/v1/ingress");
   if (!ingress) return false;
   std::set<std::string> domains;
-  for (const Json& route : endpoints.routes)
+  for (const cmd::Json& route : endpoints.routes)
     domains.insert(route["Domain"].Text());
-  for (const Json& one : (*ingress)["Certificates"].Items()) {
+  for (const cmd::Json& one : (*ingress)["Certificates"].Items()) {
     if (domains.contains(one["Domain"].Text()))
       endpoints.certificates.push_back(one);
   }
@@ -69,14 +72,15 @@ bool AddIngressState(JobClient& client, ComposeEndpoints& endpoints) {
   return true;
 }
 
-std::vector<std::string> RowOfRoute(const Json& route) {
+std::vector<std::string> RowOfRoute(const cmd::Json& route) {
   return {absl::StrCat(route["TLS"].Text() == "off" ? "http://" : "https://",
                        route["Domain"].Text(), route["Path"].Text()),
           route["Service"].Text(), absl::StrCat(route["Port"].Number())};
 }
 
-std::vector<std::string> RowOfPublishedPort(const Json& port) {
-  const auto range = [count = port["PortCount"].Number()](const Json& first) {
+std::vector<std::string> RowOfPublishedPort(const cmd::Json& port) {
+  const auto range = [count =
+                          port["PortCount"].Number()](const cmd::Json& first) {
     return count <= 1
                ? absl::StrCat(first.Number())
                : absl::StrCat(first.Number(), "-", first.Number() + count - 1);
@@ -90,41 +94,41 @@ std::vector<std::string> RowOfPublishedPort(const Json& port) {
           range(port["Target"])};
 }
 
-std::vector<std::string> RowOfCertificate(const Json& one) {
+std::vector<std::string> RowOfCertificate(const cmd::Json& one) {
   return {one["Domain"].Text(), one["State"].Text(), one["Source"].Text(),
-          Moment(one["NotAfter"]), one["Error"].Text()};
+          cmd::Moment(one["NotAfter"]), one["Error"].Text()};
 }
 
-std::string SectionUnlessEmpty(absl::string_view title, const Rows& rows) {
-  return rows.size() == 1 ? "" : Section(title, Columns(rows));
+std::string SectionUnlessEmpty(absl::string_view title, const cmd::Rows& rows) {
+  return rows.size() == 1 ? "" : jobs::cli::Section(title, cmd::Columns(rows));
 }
 
 std::string JsonListMember(absl::string_view name,
-                           const std::vector<Json>& items) {
+                           const std::vector<cmd::Json>& items) {
   if (items.empty()) return "";
-  const auto append = [](std::string* out, const Json& one) {
+  const auto append = [](std::string* out, const cmd::Json& one) {
     *out += one.Serialize();
   };
-  return absl::StrCat(",", JsonString(name), ":[",
+  return absl::StrCat(",", cmd::JsonString(name), ":[",
                       absl::StrJoin(items, ",", append), "]");
 }
 
 }  // namespace
 
-std::optional<ComposeEndpoints> FetchEndpoints(JobClient& client,
-                                               const Json& job,
+std::optional<ComposeEndpoints> FetchEndpoints(jobs::cli::JobClient& client,
+                                               const cmd::Json& job,
                                                const std::string& group) {
   ComposeEndpoints endpoints;
   if (job["Stop"].IsTrue()) return endpoints;
   std::set<std::string> mapped;
-  for (const Json& one : job["TaskGroups"].Items()) {
+  for (const cmd::Json& one : job["TaskGroups"].Items()) {
     const std::string name = one["Name"].Text();
     if (!group.empty() && name != group) continue;
-    for (const Json& route : one["Routes"].Items()) {
+    for (const cmd::Json& route : one["Routes"].Items()) {
       endpoints.routes.push_back(
           WithServiceMember(job, name, route.Serialize()));
     }
-    for (const Json& port : one["IngressPorts"].Items()) {
+    for (const cmd::Json& port : one["IngressPorts"].Items()) {
       endpoints.ports.push_back(WithServiceMember(job, name, port.Serialize()));
     }
     if (HasMappedPorts(one)) mapped.insert(name);
@@ -137,25 +141,26 @@ std::optional<ComposeEndpoints> FetchEndpoints(JobClient& client,
 }
 
 std::string FormatEndpoints(const std::vector<ComposeEndpoints>& all) {
-  Rows routes = {{"URL", "SERVICE", "TARGET"}};
-  Rows ports = {{"PORT", "HOST", "SERVICE", "TARGET"}};
-  Rows certificates = {{"DOMAIN", "STATE", "SOURCE", "EXPIRES", "ERROR"}};
+  cmd::Rows routes = {{"URL", "SERVICE", "TARGET"}};
+  cmd::Rows ports = {{"PORT", "HOST", "SERVICE", "TARGET"}};
+  cmd::Rows certificates = {{"DOMAIN", "STATE", "SOURCE", "EXPIRES", "ERROR"}};
   std::set<std::string> problems;
   for (const ComposeEndpoints& endpoints : all) {
-    for (const Json& one : endpoints.routes) routes.push_back(RowOfRoute(one));
-    for (const Json& one : endpoints.ports)
+    for (const cmd::Json& one : endpoints.routes)
+      routes.push_back(RowOfRoute(one));
+    for (const cmd::Json& one : endpoints.ports)
       ports.push_back(RowOfPublishedPort(one));
-    for (const Json& one : endpoints.certificates)
+    for (const cmd::Json& one : endpoints.certificates)
       certificates.push_back(RowOfCertificate(one));
-    for (const Json& one : endpoints.problems)
+    for (const cmd::Json& one : endpoints.problems)
       problems.insert(
-          Line(one["NodeName"].Text(), ": ", one["Problem"].Text()));
+          cmd::Line(one["NodeName"].Text(), ": ", one["Problem"].Text()));
   }
-  return absl::StrCat(SectionUnlessEmpty("Routes", routes),
-                      SectionUnlessEmpty("Ports", ports),
-                      SectionUnlessEmpty("Certificates", certificates),
-                      Section("Problems of the ingress",
-                              FirstLines({problems.begin(), problems.end()})));
+  return absl::StrCat(
+      SectionUnlessEmpty("Routes", routes), SectionUnlessEmpty("Ports", ports),
+      SectionUnlessEmpty("Certificates", certificates),
+      jobs::cli::Section("Problems of the ingress",
+                         cmd::FirstLines({problems.begin(), problems.end()})));
 }
 
 std::string JsonMembersOf(const ComposeEndpoints& endpoints) {
@@ -165,4 +170,4 @@ std::string JsonMembersOf(const ComposeEndpoints& endpoints) {
                       JsonListMember("IngressProblems", endpoints.problems));
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -9,25 +9,26 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/model/mesh.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
-using MaybeComposed = absl::StatusOr<jobs::ComposedJob>;
+using MaybeComposed = absl::StatusOr<ComposedJob>;
 
 constexpr int kMeshFeatureLevel = 8;
 
 // The next three functions return an empty string if nothing is known to be
 // missing.
 
-std::string WhyLevelIsTooLow(JobClient& client) {
-  const Json level = client.GetIfAllowed("/v1/cluster/status")["feature_level"];
+std::string WhyLevelIsTooLow(jobs::cli::JobClient& client) {
+  const cmd::Json level =
+      client.GetIfAllowed("/v1/cluster/status")["feature_level"];
   if (level.Number() == 0 || level.Number() >= kMeshFeatureLevel) return "";
   return absl::StrCat("private networks and volumes need feature level ",
                       kMeshFeatureLevel, ", but the cluster is at ",
                       level.Number());
 }
 
-std::string WhyNodeLacksMesh(const Json& host) {
+std::string WhyNodeLacksMesh(const cmd::Json& host) {
   if (!host["Drivers"]["docker"]["Healthy"].IsTrue())
     return "it has no docker driver";
   if (host["Mesh"].IsNull()) return "its agent has no mesh";
@@ -37,9 +38,9 @@ std::string WhyNodeLacksMesh(const Json& host) {
   return why.starts_with("ISOLATION_UNAVAILABLE") ? why : "";
 }
 
-std::string WhyNoNodeHasMesh(JobClient& client) {
+std::string WhyNoNodeHasMesh(jobs::cli::JobClient& client) {
   std::string text;
-  for (const Json& host :
+  for (const cmd::Json& host :
        client.GetIfAllowed("/v1/nodes?prefix=&resources=true").Items()) {
     const std::string why = WhyNodeLacksMesh(host);
     if (why.empty()) return "";
@@ -49,33 +50,31 @@ std::string WhyNoNodeHasMesh(JobClient& client) {
   return text;
 }
 
-MaybeComposed ReadInForm(jobs::ComposeFiles files, jobs::ComposeForm form) {
+MaybeComposed ReadInForm(ComposeFiles files, ComposeForm form) {
   files.form = form;
-  return jobs::ReadCompose(files);
+  return ReadCompose(files);
 }
 
 absl::Status NeedsUpgrade(const std::string& why) {
   return MakeError(ErrorCode::kConfigMismatch, why + ": upgrade all servers");
 }
 
-MaybeComposed ReadInNamedForm(JobClient& client,
-                              const jobs::ComposeFiles& files,
-                              jobs::ComposeForm form) {
+MaybeComposed ReadInNamedForm(jobs::cli::JobClient& client,
+                              const ComposeFiles& files, ComposeForm form) {
   const std::string why =
-      form == jobs::ComposeForm::kMesh ? WhyLevelIsTooLow(client) : "";
+      form == ComposeForm::kMesh ? WhyLevelIsTooLow(client) : "";
   if (!why.empty()) return NeedsUpgrade(why);
   return ReadInForm(files, form);
 }
 
-MaybeComposed ReadNewDeployment(JobClient& client,
-                                const jobs::ComposeFiles& files) {
+MaybeComposed ReadNewDeployment(jobs::cli::JobClient& client,
+                                const ComposeFiles& files) {
   const std::string low_level = WhyLevelIsTooLow(client);
   const std::string why =
       low_level.empty() ? WhyNoNodeHasMesh(client) : low_level;
-  MaybeComposed on_mesh = ReadInForm(files, jobs::ComposeForm::kMesh);
+  MaybeComposed on_mesh = ReadInForm(files, ComposeForm::kMesh);
   if (why.empty()) return on_mesh;
-  if (auto on_host = ReadInForm(files, jobs::ComposeForm::kHost);
-      on_host.ok()) {
+  if (auto on_host = ReadInForm(files, ComposeForm::kHost); on_host.ok()) {
     on_host->warnings.push_back(why +
                                 "; the deployment uses the host's network "
                                 "until its overlay says `network: mesh`");
@@ -89,12 +88,10 @@ MaybeComposed ReadNewDeployment(JobClient& client,
   return on_mesh;
 }
 
-MaybeComposed ReadUpdate(const jobs::ComposeFiles& files,
-                         const Json& deployed) {
-  if (HasContainers(deployed))
-    return ReadInForm(files, jobs::ComposeForm::kMesh);
-  MaybeComposed on_host = ReadInForm(files, jobs::ComposeForm::kHost);
-  if (on_host.ok() || !ReadInForm(files, jobs::ComposeForm::kMesh).ok())
+MaybeComposed ReadUpdate(const ComposeFiles& files, const cmd::Json& deployed) {
+  if (HasContainers(deployed)) return ReadInForm(files, ComposeForm::kMesh);
+  MaybeComposed on_host = ReadInForm(files, ComposeForm::kHost);
+  if (on_host.ok() || !ReadInForm(files, ComposeForm::kMesh).ok())
     return on_host;
   return MakeError(
       CodeOf(on_host.status()),
@@ -106,19 +103,19 @@ MaybeComposed ReadUpdate(const jobs::ComposeFiles& files,
 
 }  // namespace
 
-std::optional<ChosenForm> ChooseForm(JobClient& client,
-                                     jobs::ComposeFiles files) {
-  const auto config = jobs::ReadComposeConfig(files);
+std::optional<ChosenForm> ChooseForm(jobs::cli::JobClient& client,
+                                     ComposeFiles files) {
+  const auto config = ReadComposeConfig(files);
   if (!config.ok() || config->name.empty()) {
     // The translation adds its own problems to those of the loader.
-    absl::Status status = jobs::ReadCompose(files).status();
+    absl::Status status = ReadCompose(files).status();
     status.Update(config.status());
     client.Fail(CodeOf(status), status.message());
     return std::nullopt;
   }
-  const auto deployed = client.GetIfAny(PathOf("job", config->name));
+  const auto deployed = client.GetIfAny(jobs::cli::PathOf("job", config->name));
   if (!deployed) return std::nullopt;
-  if (!deployed->IsNull() && !IsComposed(*deployed)) {
+  if (!deployed->IsNull() && !jobs::cli::IsComposed(*deployed)) {
     client.Fail(ErrorCode::kConflict,
                 absl::StrCat("there is a job \"", config->name,
                              "\" that was not created from a compose "
@@ -127,7 +124,8 @@ std::optional<ChosenForm> ChooseForm(JobClient& client,
   }
   // A volume outlives its deployment, so the cluster's volumes count too.
   files.deployed_volumes = NamedVolumesOf(*deployed);
-  for (const Json& one : client.GetIfAllowed("/v1/volumes?type=host").Items()) {
+  for (const cmd::Json& one :
+       client.GetIfAllowed("/v1/volumes?type=host").Items()) {
     if (!one["Deleting"].IsTrue())
       files.deployed_volumes.insert(one["Name"].Text());
   }
@@ -139,4 +137,4 @@ std::optional<ChosenForm> ChooseForm(JobClient& client,
   return ChosenForm{*std::move(composed), *deployed};
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

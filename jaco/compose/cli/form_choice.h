@@ -9,20 +9,20 @@
 #include "jaco/compose/compose.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 struct ChosenForm {
-  jobs::ComposedJob composed;
-  Json deployed;  // The deployment's current job, or null.
+  ComposedJob composed;
+  cmd::Json deployed;  // The deployment's current job, or null.
 };
 
 // Translates the files into the form that the overlay names, or else into the
 // form that the deployment already has. A new deployment uses the mesh, unless
 // the cluster cannot run that form and the files fit the other one. Returns
 // nullopt after printing an error.
-std::optional<ChosenForm> ChooseForm(JobClient& client,
-                                     jobs::ComposeFiles files);
+std::optional<ChosenForm> ChooseForm(jobs::cli::JobClient& client,
+                                     ComposeFiles files);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_FORM_CHOICE_H_

@@ -8,41 +8,41 @@
 #include "jaco/cli/io/input_file.h"
 #include "jaco/compose/cli/deployed_job.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 absl::StatusOr<std::string> ReadServiceSecret(
-    const jobs::ComposeSecretSource& source) {
+    const ComposeSecretSource& source) {
   if (!source.file.empty())
-    return ReadInput(source.file, kSecretBytesMax, nullptr);
+    return cmd::ReadInput(source.file, cmd::kSecretBytesMax, nullptr);
   if (source.value) return *source.value;
   return MakeError(
       ErrorCode::kValidationFailed,
       absl::StrCat("the variable ", source.variable, " is not set"));
 }
 
-void CopyDeployedImage(const Json& deployed, const std::string& service,
+void CopyDeployedImage(const cmd::Json& deployed, const std::string& service,
                        jobs::Upload& image) {
-  for (const Json& task : ServiceTasksOf(deployed)) {
+  for (const cmd::Json& task : ServiceTasksOf(deployed)) {
     if (task["Name"].Text() != service) continue;
-    for (const Json& upload : task["Uploads"].Items()) {
+    for (const cmd::Json& upload : task["Uploads"].Items()) {
       if (upload["Type"].Text() != "image") continue;
       image.clear_digests();
-      for (const Json& one : upload["Digests"].Items())
+      for (const cmd::Json& one : upload["Digests"].Items())
         image.add_digests(one.Text());
     }
   }
 }
 
-jobs::Task& TaskInSlot(jobs::Job& job, const jobs::ComposeSlot& slot) {
+jobs::Task& TaskInSlot(jobs::Job& job, const ComposeSlot& slot) {
   return *job.mutable_groups(slot.group)->mutable_tasks(slot.task);
 }
 
 }  // namespace
 
-bool AddSecrets(JobClient& client, SecretStore& store,
-                jobs::ComposedJob& composed) {
-  for (const jobs::ComposeSecret& secret : composed.secrets) {
+bool AddSecrets(jobs::cli::JobClient& client, SecretStore& store,
+                ComposedJob& composed) {
+  for (const ComposeSecret& secret : composed.secrets) {
     const auto value = ReadServiceSecret(secret.source);
     if (!value.ok()) {
       client.Fail(CodeOf(value.status()),
@@ -61,12 +61,13 @@ bool AddSecrets(JobClient& client, SecretStore& store,
   return true;
 }
 
-void SkipBuilds(JobClient& client, const Json& deployed,
-                jobs::ComposedJob& composed) {
-  for (const jobs::ComposeBuild& build : std::exchange(composed.builds, {})) {
-    client.session().Tell(Line("Note: a dry run does not build ", build.service,
-                               ", so it shows no change to that image"));
-    for (const jobs::ComposeSlot& slot : build.uploads) {
+void SkipBuilds(jobs::cli::JobClient& client, const cmd::Json& deployed,
+                ComposedJob& composed) {
+  for (const ComposeBuild& build : std::exchange(composed.builds, {})) {
+    client.session().Tell(cmd::Line("Note: a dry run does not build ",
+                                    build.service,
+                                    ", so it shows no change to that image"));
+    for (const ComposeSlot& slot : build.uploads) {
       jobs::Task& task = TaskInSlot(composed.job, slot);
       CopyDeployedImage(deployed, task.name(),
                         *task.mutable_uploads(slot.index));
@@ -74,4 +75,4 @@ void SkipBuilds(JobClient& client, const Json& deployed,
   }
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

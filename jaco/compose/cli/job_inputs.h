@@ -8,17 +8,17 @@
 #include "jaco/compose/compose.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 // Reads the secrets into `store`. Returns false after printing an error.
-bool AddSecrets(JobClient& client, SecretStore& store,
-                jobs::ComposedJob& composed);
+bool AddSecrets(jobs::cli::JobClient& client, SecretStore& store,
+                ComposedJob& composed);
 
 // Removes the builds for a dry run, because a build runs commands and pulls
 // images. The images get their digests from `deployed`, which may be null.
-void SkipBuilds(JobClient& client, const Json& deployed,
-                jobs::ComposedJob& composed);
+void SkipBuilds(jobs::cli::JobClient& client, const cmd::Json& deployed,
+                ComposedJob& composed);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_JOB_INPUTS_H_

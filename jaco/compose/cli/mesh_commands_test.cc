@@ -13,7 +13,7 @@
 #include "jaco/cmd/client/testing/command_testing.h"
 #include "jaco/compose/cli/docker_config.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 using testing::AllOf;
@@ -23,7 +23,7 @@ using testing::IsEmpty;
 using testing::Not;
 using testing::SizeIs;
 
-class MeshCommandsTest : public JobCliTest {
+class MeshCommandsTest : public cmd::JobCliTest {
  protected:
   static constexpr char kJob[] = "GET /v1/job/web";
   static constexpr char kGetVariable[] = "GET /v1/var/nomad/jobs/web/g/g";
@@ -75,12 +75,13 @@ class MeshCommandsTest : public JobCliTest {
     return Run(arguments);
   }
   // Returns the task that a successful `jaco apply` submits.
-  Json Applied(const std::vector<std::string>& flags = {}) {
+  cmd::Json Applied(const std::vector<std::string>& flags = {}) {
     if (Apply(flags) != 0) {
       ADD_FAILURE() << err_.str();
       return {};
     }
-    const Json body = Json::Parse(Sent("PUT /v1/jobs").back()).value();
+    const cmd::Json body =
+        cmd::Json::Parse(Sent("PUT /v1/jobs").back()).value();
     return body["Job"]["TaskGroups"].Items().at(0)["Tasks"].Items().at(0);
   }
   std::string DriverOfNewDeployment() {
@@ -184,7 +185,7 @@ TEST_F(MeshCommandsTest, ALoginIsSentOnRequestAndThenKept) {
                            absl::Base64Escape("me:open:sesame") + R"("}}})");
   EXPECT_TRUE(Applied()["Config"]["auth"].IsNull());
   EXPECT_THAT(err_.str(), HasSubstr("r.test unless you add"));
-  const Json task = Applied({"--with-registry-auth"});
+  const cmd::Json task = Applied({"--with-registry-auth"});
   EXPECT_THAT(task.Serialize(),
               AllOf(HasSubstr(R"("Hidden":true)"), Not(HasSubstr("sesame"))));
   OnRevision(",'Templates':" + task["Templates"].Serialize());
@@ -356,7 +357,7 @@ Problems of web
 Group "g" waits until "db" is healthy.
 )");
   EXPECT_EQ(Run({"status", "web", "-o", "json"}), 0) << err_.str();
-  const Json shown = Json::Parse(out_.str()).value().Items().at(0);
+  const cmd::Json shown = cmd::Json::Parse(out_.str()).value().Items().at(0);
   EXPECT_EQ(shown["Routes"].Items().at(0)["Service"].Text(), "web/g");
 }
 
@@ -372,4 +373,4 @@ TEST_F(MeshCommandsTest, NodeStatusSaysWhyANodeHasNoMesh) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

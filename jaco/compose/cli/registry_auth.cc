@@ -9,7 +9,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/docker_config.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 struct PullingTask {
@@ -35,8 +35,9 @@ std::map<std::string, std::vector<PullingTask>> TasksByRegistry(
 }
 
 std::string EnvironmentOfLogin(const DockerConfig::Login& login) {
-  return absl::StrCat("JACO_REGISTRY_USER=", JsonString(login.user),
-                      "\nJACO_REGISTRY_PASSWORD=", JsonString(login.password));
+  return absl::StrCat(
+      "JACO_REGISTRY_USER=", cmd::JsonString(login.user),
+      "\nJACO_REGISTRY_PASSWORD=", cmd::JsonString(login.password));
 }
 
 // `login` renders the result of EnvironmentOfLogin.
@@ -56,7 +57,8 @@ void PullWith(const jobs::Template& login, jobs::Task& task) {
 
 }  // namespace
 
-bool SendRegistryLogins(JobClient& client, SecretStore& store, jobs::Job& job) {
+bool SendRegistryLogins(jobs::cli::JobClient& client, SecretStore& store,
+                        jobs::Job& job) {
   const auto config = client.Take(DockerConfig::Read(client.world()));
   if (!config) return false;
   for (const auto& [registry, tasks] : TasksByRegistry(store, job)) {
@@ -64,7 +66,7 @@ bool SendRegistryLogins(JobClient& client, SecretStore& store, jobs::Job& job) {
     if (!login) return false;
     if (!login->has_value()) {
       client.session().Tell(
-          Line("Warning: you have no Docker login for ", registry));
+          cmd::Line("Warning: you have no Docker login for ", registry));
       continue;
     }
     for (const auto& [task, path] : tasks) {
@@ -77,7 +79,7 @@ bool SendRegistryLogins(JobClient& client, SecretStore& store, jobs::Job& job) {
   return true;
 }
 
-void KeepRegistryLogins(JobClient& client, const SecretStore& store,
+void KeepRegistryLogins(jobs::cli::JobClient& client, const SecretStore& store,
                         jobs::Job& job) {
   const auto config = DockerConfig::Read(client.world());
   for (const auto& [registry, tasks] : TasksByRegistry(store, job)) {
@@ -93,10 +95,10 @@ void KeepRegistryLogins(JobClient& client, const SecretStore& store,
     if (lacks_login && registry != kDockerHub && config.ok() &&
         config->Mentions(registry)) {
       client.session().Tell(
-          Line("Note: the nodes do not get your Docker login for ", registry,
-               " unless you add --with-registry-auth"));
+          cmd::Line("Note: the nodes do not get your Docker login for ",
+                    registry, " unless you add --with-registry-auth"));
     }
   }
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

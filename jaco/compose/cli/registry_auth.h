@@ -7,18 +7,19 @@
 #include "jaco/jobs/client/command_client.h"
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 // Puts the logins for the job's registries into `store`. The agents can read
 // them, but neither the job nor its containers have them. Returns false after
 // printing an error.
-bool SendRegistryLogins(JobClient& client, SecretStore& store, jobs::Job& job);
+bool SendRegistryLogins(jobs::cli::JobClient& client, SecretStore& store,
+                        jobs::Job& job);
 
 // Keeps the logins that the current revision uses, and names those that the
 // user could send.
-void KeepRegistryLogins(JobClient& client, const SecretStore& store,
+void KeepRegistryLogins(jobs::cli::JobClient& client, const SecretStore& store,
                         jobs::Job& job);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_REGISTRY_AUTH_H_

@@ -12,7 +12,7 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 // A key of a group's meta, where a change replaces the allocations.
@@ -20,31 +20,34 @@ constexpr char kRecreatedMark[] = "jaco.recreated";
 // A label of the first container, where a change is applied in place.
 constexpr char kRetriedMark[] = "jaco.retried";
 
-std::string NextMark(const Json& deployed) {
+std::string NextMark(const cmd::Json& deployed) {
   return absl::StrCat(RevisionOf(deployed["Version"]) + 1);
 }
 
-bool NeedsRetry(JobClient& client, const Json& job) {
+bool NeedsRetry(jobs::cli::JobClient& client, const cmd::Json& job) {
   if (job.IsNull() || job["Stop"].IsTrue()) return false;
   const std::string id = job["ID"].Text();
-  JobStatusView view;
+  jobs::cli::JobStatusView view;
   view.job = job;
-  view.deployment = client.GetIfAllowed(PathOf("job", id, "/deployment"));
-  view.allocations = client.GetIfAllowed(PathOf("job", id, "/allocations"));
-  return HasFailedDeployment(view) ||
-         std::ranges::any_of(FailingOf(job, view.allocations), HasEnded);
+  view.deployment =
+      client.GetIfAllowed(jobs::cli::PathOf("job", id, "/deployment"));
+  view.allocations =
+      client.GetIfAllowed(jobs::cli::PathOf("job", id, "/allocations"));
+  return jobs::cli::HasFailedDeployment(view) ||
+         std::ranges::any_of(jobs::cli::FailingOf(job, view.allocations),
+                             jobs::cli::HasEnded);
 }
 
 // Serializes `value` for comparisons, without marks and empty members.
-std::string WithoutMarks(const Json& value) {
+std::string WithoutMarks(const cmd::Json& value) {
   std::string text;
-  const auto add = [&text](const std::string& name, const Json& part) {
+  const auto add = [&text](const std::string& name, const cmd::Json& part) {
     const std::string inner = WithoutMarks(part);
     if (inner.empty() || name == kRecreatedMark || name == kRetriedMark) return;
-    absl::StrAppend(&text, JsonString(name), "(", inner, ")");
+    absl::StrAppend(&text, cmd::JsonString(name), "(", inner, ")");
   };
   const auto members = value.Members();
-  const std::vector<Json> items = value.Items();
+  const std::vector<cmd::Json> items = value.Items();
   for (const auto& [name, member] : members) add(name, member);
   for (size_t i = 0; i < items.size(); ++i) add(absl::StrCat(i), items[i]);
   if (value.IsNull() || value.IsList() || !members.empty()) return text;
@@ -53,12 +56,12 @@ std::string WithoutMarks(const Json& value) {
 
 }  // namespace
 
-absl::Status MarkRecreated(const Json& deployed,
+absl::Status MarkRecreated(const cmd::Json& deployed,
                            const std::vector<std::string>& services,
                            jobs::Job& job) {
   std::set<std::string> left(services.begin(), services.end());
   for (jobs::Group& group : *job.mutable_groups()) {
-    const Json before = GroupOf(deployed, group.name());
+    const cmd::Json before = jobs::cli::GroupOf(deployed, group.name());
     std::string mark = before["Meta"][kRecreatedMark].Text();
     for (const jobs::Task& task : group.tasks()) {
       if (left.erase(task.name()) > 0 && !before.IsNull())
@@ -73,31 +76,33 @@ absl::Status MarkRecreated(const Json& deployed,
                                 *left.begin(), "\" in its active profiles"));
 }
 
-void MarkRetried(JobClient& client, const Json& deployed, jobs::Job& job) {
+void MarkRetried(jobs::cli::JobClient& client, const cmd::Json& deployed,
+                 jobs::Job& job) {
   jobs::Group& first = *job.mutable_groups(0);
   std::string mark;
-  for (const Json& task : GroupOf(deployed, first.name())["Tasks"].Items()) {
-    for (const Json& labels : task["Config"]["labels"].Items())
+  for (const cmd::Json& task :
+       jobs::cli::GroupOf(deployed, first.name())["Tasks"].Items()) {
+    for (const cmd::Json& labels : task["Config"]["labels"].Items())
       mark += labels[kRetriedMark].Text();
   }
   if (NeedsRetry(client, deployed)) {
     mark = NextMark(deployed);
-    client.session().Tell(Line("Note: what has failed in revision ",
-                               RevisionOf(deployed["Version"]),
-                               " will be tried again"));
+    client.session().Tell(cmd::Line("Note: what has failed in revision ",
+                                    RevisionOf(deployed["Version"]),
+                                    " will be tried again"));
   }
   if (mark.empty()) return;
   jobs::SetValue(kRetriedMark, mark,
                  first.mutable_tasks(0)->mutable_container()->mutable_labels());
 }
 
-std::vector<std::string> DescribeRemovals(const Json& deployed,
-                                          const Json& wanted) {
+std::vector<std::string> DescribeRemovals(const cmd::Json& deployed,
+                                          const cmd::Json& wanted) {
   std::vector<std::string> warnings;
   std::set<std::string> services;
-  for (const Json& task : ServiceTasksOf(wanted))
+  for (const cmd::Json& task : ServiceTasksOf(wanted))
     services.insert(task["Name"].Text());
-  for (const Json& task : ServiceTasksOf(deployed)) {
+  for (const cmd::Json& task : ServiceTasksOf(deployed)) {
     if (services.contains(task["Name"].Text())) continue;
     warnings.push_back(absl::StrCat(
         "service \"", task["Name"].Text(),
@@ -113,11 +118,12 @@ std::vector<std::string> DescribeRemovals(const Json& deployed,
   return warnings;
 }
 
-std::optional<Json> RollbackTarget(const std::vector<Json>& versions) {
-  std::optional<Json> newest;
-  for (const Json& one : versions) {
+std::optional<cmd::Json> RollbackTarget(
+    const std::vector<cmd::Json>& versions) {
+  std::optional<cmd::Json> newest;
+  for (const cmd::Json& one : versions) {
     // Stopping a job also creates a version, but it is not a rollback target.
-    if (one["Stop"].IsTrue() || !IsComposed(one)) continue;
+    if (one["Stop"].IsTrue() || !jobs::cli::IsComposed(one)) continue;
     if (!versions[0]["Stop"].IsTrue() &&
         WithoutMarks(one["TaskGroups"]) ==
             WithoutMarks(versions[0]["TaskGroups"]))
@@ -128,4 +134,4 @@ std::optional<Json> RollbackTarget(const std::vector<Json>& versions) {
   return newest;
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -16,30 +16,31 @@
 #include "jaco/jobs/client/command_client.h"
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 // Below, `deployed` is the current job, or a null value.
 
 // Marks `job` so that it replaces the replicas of `services`. Returns not_found
 // if one of them is not in the job.
-absl::Status MarkRecreated(const Json& deployed,
+absl::Status MarkRecreated(const cmd::Json& deployed,
                            const std::vector<std::string>& services,
                            jobs::Job& job);
 
 // If the update or a replica of `deployed` has failed, marks `job` so that it
 // starts another update. The mark replaces no running replica. The job's tasks
 // must be containers.
-void MarkRetried(JobClient& client, const Json& deployed, jobs::Job& job);
+void MarkRetried(jobs::cli::JobClient& client, const cmd::Json& deployed,
+                 jobs::Job& job);
 
 // Returns a warning for each service and volume that only `deployed` has.
-std::vector<std::string> DescribeRemovals(const Json& deployed,
-                                          const Json& wanted);
+std::vector<std::string> DescribeRemovals(const cmd::Json& deployed,
+                                          const cmd::Json& wanted);
 
 // Returns the version to roll back to: the newest stable version that differs
 // from the current one in more than its marks, or else the newest that does.
 // `versions` starts with the current version.
-std::optional<Json> RollbackTarget(const std::vector<Json>& versions);
+std::optional<cmd::Json> RollbackTarget(const std::vector<cmd::Json>& versions);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_REVISIONS_H_

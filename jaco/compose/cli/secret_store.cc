@@ -17,7 +17,7 @@
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 // The servers' limits on variables.
@@ -54,10 +54,10 @@ void RenderSecretItem(const std::string& path, const std::string& item,
   file.set_error_on_missing_key(true);
 }
 
-void AddUsedItems(const Json& job,
+void AddUsedItems(const cmd::Json& job,
                   std::map<std::string, std::set<std::string>>& used) {
-  for (const Json& task : ServiceTasksOf(job)) {
-    for (const Json& file : task["Templates"].Items()) {
+  for (const cmd::Json& task : ServiceTasksOf(job)) {
+    for (const cmd::Json& file : task["Templates"].Items()) {
       const std::string text = file["EmbeddedTmpl"].Text();
       std::pair<absl::string_view, absl::string_view> parts =
           absl::StrSplit(text, kBeforeSecretItem);
@@ -69,10 +69,10 @@ void AddUsedItems(const Json& job,
   }
 }
 
-std::optional<Json> ReadVariableAnswer(JobClient& client,
-                                       const std::string& path,
-                                       const CliSession::Outcome& outcome) {
-  if (!HasCode(outcome, ErrorCode::kPermissionDenied))
+std::optional<cmd::Json> ReadVariableAnswer(
+    jobs::cli::JobClient& client, const std::string& path,
+    const cmd::CliSession::Outcome& outcome) {
+  if (!jobs::cli::HasCode(outcome, ErrorCode::kPermissionDenied))
     return client.Read(outcome);
   client.Fail(
       ErrorCode::kPermissionDenied,
@@ -84,21 +84,23 @@ std::optional<Json> ReadVariableAnswer(JobClient& client,
 
 }  // namespace
 
-bool SecretStore::LoadRevisions(const Json& current) {
+bool SecretStore::LoadRevisions(const cmd::Json& current) {
   if (current.IsNull()) return true;
-  const auto history = client_->Get(PathOf("job", deployment_, "/versions"));
+  const auto history =
+      client_->Get(jobs::cli::PathOf("job", deployment_, "/versions"));
   const auto allocations =
-      history ? client_->Get(PathOf("job", deployment_, "/allocations"))
-              : std::nullopt;
+      history
+          ? client_->Get(jobs::cli::PathOf("job", deployment_, "/allocations"))
+          : std::nullopt;
   if (!allocations) return false;
   AddUsedItems(current, used_by_current_);
   std::set<int64_t> running;
-  for (const Json& one : allocations->Items()) {
-    if (!HasEnded(one)) running.insert(one["JobVersion"].Number());
+  for (const cmd::Json& one : allocations->Items()) {
+    if (!jobs::cli::HasEnded(one)) running.insert(one["JobVersion"].Number());
   }
   needed_ = used_by_current_;
   bool has_stable = false;
-  for (const Json& version : (*history)["Versions"].Items()) {
+  for (const cmd::Json& version : (*history)["Versions"].Items()) {
     const int64_t number = version["Version"].Number();
     AddUsedItems(version, used_);
     AddUsedItems(version, used_by_version_[number]);
@@ -148,8 +150,9 @@ bool SecretStore::Reuse(const std::string& path, const std::string& name,
   }
   // A token that cannot read the variable must assume that the item is there.
   const auto outcome = client_->Repeat({"GET", "/v1/var/" + path});
-  const Json stored = Json::Parse(outcome.body).value_or(Json())["Items"];
-  if (outcome.error ? HasCode(outcome, ErrorCode::kNotFound)
+  const cmd::Json stored =
+      cmd::Json::Parse(outcome.body).value_or(cmd::Json())["Items"];
+  if (outcome.error ? jobs::cli::HasCode(outcome, ErrorCode::kNotFound)
                     : stored[SharedItemOf(name)].IsNull()) {
     return false;
   }
@@ -187,14 +190,14 @@ SecretStore::Variable* SecretStore::Load(const std::string& path) {
     return nullptr;
   }
   const auto outcome = client_->Repeat({"GET", "/v1/var/" + path});
-  const auto json = HasCode(outcome, ErrorCode::kNotFound)
-                        ? Json()
+  const auto json = jobs::cli::HasCode(outcome, ErrorCode::kNotFound)
+                        ? cmd::Json()
                         : ReadVariableAnswer(*client_, path, outcome);
   return json ? &Remember(path, *json) : nullptr;
 }
 
 SecretStore::Variable& SecretStore::Remember(const std::string& path,
-                                             const Json& json) {
+                                             const cmd::Json& json) {
   Variable& variable = variables_[path];
   variable.index = json["ModifyIndex"].Number();
   for (const auto& [item, value] : json["Items"].Members()) {
@@ -212,7 +215,7 @@ SecretStore::Variable& SecretStore::Remember(const std::string& path,
 void SecretStore::LoadUnused() {
   const std::string own = "nomad/jobs/" + deployment_;
   if (!IsVariablePath(own)) return;
-  for (const Json& entry :
+  for (const cmd::Json& entry :
        client_->GetIfAllowed("/v1/vars?prefix=" + own).Items()) {
     const std::string path = entry["Path"].Text();
     if ((path + "/").starts_with(own + "/") && !variables_.contains(path)) {
@@ -278,20 +281,20 @@ bool SecretStore::MakeRoom(const std::string& path) {
   if (bytes > kSecretItemsBytesMax) return false;
   for (const std::string& item : discarded) {
     client_->session().Tell(
-        Line("Warning: ", path, " has no room to keep the old value ", item,
-             ", so the revisions that used it cannot run again"));
+        cmd::Line("Warning: ", path, " has no room to keep the old value ",
+                  item, ", so the revisions that used it cannot run again"));
   }
   return true;
 }
 
 bool SecretStore::Write(const std::string& path, const Variable& variable) {
   if (variable.wanted == variable.stored) return true;
-  CliSession::Request request{
+  cmd::CliSession::Request request{
       "DELETE", absl::StrCat("/v1/var/", path, "?cas=", variable.index)};
   std::vector<std::string> members;
   members.reserve(variable.wanted.size());
   for (const auto& [item, value] : variable.wanted) {
-    members.push_back(JsonString(item) + ":" + JsonString(value));
+    members.push_back(cmd::JsonString(item) + ":" + cmd::JsonString(value));
   }
   if (!members.empty()) {
     request.method = "PUT";
@@ -308,4 +311,4 @@ bool SecretStore::Write(const std::string& path, const Variable& variable) {
   return false;
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

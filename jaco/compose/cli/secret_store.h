@@ -17,7 +17,7 @@
 #include "jaco/jobs/client/command_client.h"
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 // Only `Save` and `DeleteAll` change the cluster, and they leave the items that
 // an operator wrote. Methods that send requests return false after printing an
@@ -25,12 +25,12 @@ namespace jaco::cmd {
 class SecretStore {
  public:
   // `client` must outlive the store.
-  SecretStore(JobClient* client, std::string deployment)
+  SecretStore(jobs::cli::JobClient* client, std::string deployment)
       : client_(client), deployment_(std::move(deployment)) {}
 
   // Learns which items the revisions use. Call it first, with the deployed job
   // or a null value.
-  bool LoadRevisions(const Json& current);
+  bool LoadRevisions(const cmd::Json& current);
 
   // Returns the most specific variable that the task may read, or an empty
   // string if the deployment's name cannot be part of a path.
@@ -61,7 +61,7 @@ class SecretStore {
   };
 
   Variable* Load(const std::string& path);
-  Variable& Remember(const std::string& path, const Json& json);
+  Variable& Remember(const std::string& path, const cmd::Json& json);
   void LoadUnused();
   std::string ItemFor(const std::string& path, const std::string& name,
                       const std::string& encoded);
@@ -70,7 +70,7 @@ class SecretStore {
   bool MakeRoom(const std::string& path);
   bool Write(const std::string& path, const Variable& variable);
 
-  JobClient* const client_;
+  jobs::cli::JobClient* const client_;
   const std::string deployment_;
   std::map<std::string, Variable> variables_;
   ItemsByPath used_;  // By any revision.
@@ -84,6 +84,6 @@ class SecretStore {
   int64_t settled_index_ = 0;
 };
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_SECRET_STORE_H_

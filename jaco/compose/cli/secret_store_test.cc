@@ -7,10 +7,10 @@
 #include "absl/strings/substitute.h"
 #include "jaco/cmd/client/testing/command_testing.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
-using SecretStoreTest = JobCliTest;
+using SecretStoreTest = cmd::JobCliTest;
 
 TEST_F(SecretStoreTest, TheOldestValueThatIsNotNeededMakesRoom) {
   constexpr char kVersion[] =
@@ -47,10 +47,10 @@ TEST_F(SecretStoreTest, TheOldestValueThatIsNotNeededMakesRoom) {
   std::ofstream(root_ + "/pw") << std::string(9'000, 'x');
   ASSERT_EQ(Run({"apply", root_ + "/jaco.yaml"}), 0) << err_.str();
   EXPECT_THAT(err_.str(), testing::HasSubstr("old value jaco_compose_pw_3"));
-  const Json stored = Json::Parse(Sent(kPut).at(0)).value()["Items"];
+  const cmd::Json stored = cmd::Json::Parse(Sent(kPut).at(0)).value()["Items"];
   for (int i = 1; i <= 6; ++i)
     EXPECT_EQ(stored[absl::StrCat("jaco_compose_pw_", i)].IsNull(), i == 3);
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -16,10 +16,10 @@
 #include "jaco/jobs/file/settings.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
-using jobs::compose::PathKind;
+using compose::PathKind;
 
 bool HasOnlyPlaceholders(const std::string& path) {
   DIR* const directory = opendir(path.c_str());
@@ -50,18 +50,20 @@ PathKind KindOfPath(const std::string& path) {
 
 }  // namespace
 
-jobs::compose::Workstation WorkstationOf(const CliWorld& world) {
+Workstation WorkstationOf(const cmd::CliWorld& world) {
   const auto files =
       std::make_shared<std::map<std::string, absl::StatusOr<std::string>>>();
-  jobs::compose::Workstation workstation{
+  Workstation workstation{
       .read =
           [files, in = world.in](const std::string& path) {
             const auto [file, is_new] = files->try_emplace(path);
             if (is_new)
-              file->second = ReadInput(path, jobs::kSubmissionBytesMax, in);
+              file->second =
+                  cmd::ReadInput(path, jobs::kSubmissionBytesMax, in);
             return file->second;
           },
-      .working_directory = JobInputFiles("").WorkingDirectory().value_or("/"),
+      .working_directory =
+          jobs::cli::JobInputFiles("").WorkingDirectory().value_or("/"),
       .home_directory = world.environment("HOME").value_or(""),
       .kind_of = KindOfPath};
   // CliWorld cannot tell an empty variable from an unset one, as ${A-b} must.
@@ -73,4 +75,4 @@ jobs::compose::Workstation WorkstationOf(const CliWorld& world) {
   return workstation;
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -6,12 +6,12 @@
 #include "jaco/cli/cli_world.h"
 #include "jaco/compose/loader/options.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 // Returns a workstation that reads each file only once, so that a project on
 // standard input or in a pipe can be loaded several times.
-jobs::compose::Workstation WorkstationOf(const CliWorld& world);
+Workstation WorkstationOf(const cmd::CliWorld& world);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_WORKSTATION_H_

@@ -5,7 +5,7 @@
 #include "jaco/compose/loader/values.h"
 #include "jaco/compose/placement.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr Refused kRefusedAtTop[] = {
@@ -26,7 +26,8 @@ bool HasOnlyDefaultNetwork(const Value& root) {
 }  // namespace
 
 void AddHostGroups(const Document& document, const Value& root,
-                   const Overlay& overlay, const Group& usual, Job& job) {
+                   const Overlay& overlay, const jobs::Group& usual,
+                   jobs::Job& job) {
   Keys keys(document, &root, "the file");
   keys["name"];
   keys["services"];
@@ -36,7 +37,7 @@ void AddHostGroups(const Document& document, const Value& root,
     document.Refuse(line, Quoted(key), " needs network: mesh in the overlay");
   Placer placer(document, overlay);
   for (const auto& [name, service] : ByName(ItemsAt(root, "services"))) {
-    Group& group = *job.add_groups() = usual;
+    jobs::Group& group = *job.add_groups() = usual;
     placer.Place(*service, FillGroup(document, *service, group), group);
     group.mutable_services(0)->add_tags(job.id());
   }
@@ -44,4 +45,4 @@ void AddHostGroups(const Document& document, const Value& root,
   if (document.reading().ok()) WarnOfHostNames(document, root);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

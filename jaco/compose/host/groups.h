@@ -7,13 +7,14 @@
 #include "jaco/compose/overlay.h"
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Adds a group for each service of the project `root`, and sets the job's type.
 // `usual` is a group with one task and all defaults.
 void AddHostGroups(const Document& document, const Value& root,
-                   const Overlay& overlay, const Group& usual, Job& job);
+                   const Overlay& overlay, const jobs::Group& usual,
+                   jobs::Job& job);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_HOST_GROUPS_H_

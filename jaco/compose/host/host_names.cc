@@ -11,7 +11,7 @@
 #include "jaco/compose/loader/interpolation.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr absl::string_view kHostCharacters =
@@ -67,4 +67,4 @@ void WarnOfHostNames(const Document& document, const Value& project) {
   }
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

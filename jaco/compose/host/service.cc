@@ -7,7 +7,7 @@
 #include "jaco/compose/loader/values.h"
 #include "jaco/compose/settings.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr Refused kRefusedInService[] = {
@@ -43,7 +43,7 @@ constexpr Refused kRefusedInDeploy[] = {
 
 // Sets the task's command and args. The task's command overrides the image's
 // entrypoint, and its args override the image's command.
-void FillCommand(const Document& document, Keys& keys, Task& task) {
+void FillCommand(const Document& document, Keys& keys, jobs::Task& task) {
   const Value* entrypoint = keys["entrypoint"];
   const Value* command = keys["command"];
   Words words = WordsOf(document, entrypoint);
@@ -65,7 +65,7 @@ void FillCommand(const Document& document, Keys& keys, Task& task) {
                            words.end());
 }
 
-void FillStop(const Document& document, Keys& keys, Task& task) {
+void FillStop(const Document& document, Keys& keys, jobs::Task& task) {
   const std::string signal = SignalOf(document, keys["stop_signal"], "SIGTERM");
   task.set_kill_signal(signal == "SIGINT" ? "" : signal);
   task.set_kill_timeout_ns(
@@ -73,7 +73,7 @@ void FillStop(const Document& document, Keys& keys, Task& task) {
 }
 
 void FillTask(const Document& document, const Value& service, Keys& keys,
-              Task& task) {
+              jobs::Task& task) {
   task.set_name(service.name);
   task.set_image(document.Text(keys["image"]));
   task.set_user(document.Text(keys["user"]));
@@ -91,7 +91,8 @@ bool IsOnDefaultNetwork(const Value& service) {
 
 }  // namespace
 
-bool FillGroup(const Document& document, const Value& service, Group& group) {
+bool FillGroup(const Document& document, const Value& service,
+               jobs::Group& group) {
   const std::string owner = "service " + Quoted(service.name);
   Keys keys(document, &service, owner);
   Keys deploy(document, keys["deploy"], "deploy of " + owner);
@@ -106,7 +107,7 @@ bool FillGroup(const Document& document, const Value& service, Group& group) {
   CopyPairs(labels, group.mutable_meta());
   FillTask(document, service, keys, *group.mutable_tasks(0));
   FillResources(document, keys, deploy, *group.mutable_tasks(0));
-  Service& found = *group.add_services();
+  jobs::Service& found = *group.add_services();
   found.set_name(DiscoveryName(service.name));
   FillPorts(document, keys, group);
   FillHealthCheck(document, keys, found);
@@ -123,4 +124,4 @@ bool FillGroup(const Document& document, const Value& service, Group& group) {
   return global;
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

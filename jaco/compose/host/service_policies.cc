@@ -12,26 +12,27 @@
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns how long a task may need before its health check gives a result.
-int64_t HealthCheckDelay(const Service& service) {
+int64_t HealthCheckDelay(const jobs::Service& service) {
   if (service.checks().empty()) return 0;
-  const Check& check = service.checks(0);
+  const jobs::Check& check = service.checks(0);
   return check.restart_grace_ns() +
          2 * (check.interval_ns() + check.timeout_ns());
 }
 
 }  // namespace
 
-void FillHealthCheck(const Document& document, Keys& keys, Service& service) {
+void FillHealthCheck(const Document& document, Keys& keys,
+                     jobs::Service& service) {
   const Value* given = keys["healthcheck"];
   if (given == nullptr) return;
   Keys health(document, given, "healthcheck");
-  Check check;
+  jobs::Check check;
   check.set_name("healthcheck");
-  check.set_type(CHECK_TYPE_SCRIPT);
+  check.set_type(jobs::CHECK_TYPE_SCRIPT);
   check.set_interval_ns(document.Nanoseconds(health["interval"], 0));
   check.set_timeout_ns(document.Nanoseconds(health["timeout"], 0));
   check.set_restart_limit(document.Count(health["retries"], 0));
@@ -54,13 +55,13 @@ void FillHealthCheck(const Document& document, Keys& keys, Service& service) {
   }
 }
 
-void FillRestart(const Document& document, Keys& keys, Group& group) {
+void FillRestart(const Document& document, Keys& keys, jobs::Group& group) {
   const Value* given = keys["restart"];
   if (given == nullptr) return;
   const std::string word = document.Text(given);
   absl::string_view limit = word;
   int32_t attempts = 0;
-  RestartPolicy& restart = *group.mutable_restart();
+  jobs::RestartPolicy& restart = *group.mutable_restart();
   restart.set_delay_ns(kSecond);
   if (word == "always" || word == "unless-stopped" || word == "on-failure") {
     restart.set_attempts(10);
@@ -70,7 +71,7 @@ void FillRestart(const Document& document, Keys& keys, Group& group) {
              (absl::ConsumePrefix(&limit, "on-failure:") &&
               absl::SimpleAtoi(limit, &attempts) && attempts >= 0)) {
     restart.set_attempts(attempts);
-    restart.set_interval_ns(kDurationMax.nanoseconds());
+    restart.set_interval_ns(jobs::kDurationMax.nanoseconds());
     group.mutable_reschedule()->set_unlimited(false);
   } else {
     document.Misfit(
@@ -89,7 +90,7 @@ void FillRestart(const Document& document, Keys& keys, Group& group) {
 // Sets the task's CPU and memory. A task has a single amount of each, which is
 // both its reservation and its limit. One CPU counts as 1,000 MHz.
 void FillResources(const Document& document, Keys& keys, Keys& deploy,
-                   Task& task) {
+                   jobs::Task& task) {
   Keys resources(document, deploy["resources"], "resources");
   Keys limits(document, resources["limits"], "limits");
   Keys reserved(document, resources["reservations"], "reservations");
@@ -108,13 +109,13 @@ void FillResources(const Document& document, Keys& keys, Keys& deploy,
   reserved.RefuseRest({{"devices generic_resources", ""}});
 }
 
-void FillUpdate(const Document& document, Keys& deploy, Group& group) {
+void FillUpdate(const Document& document, Keys& deploy, jobs::Group& group) {
   Keys keys(document, deploy["update_config"], "update_config");
-  Rolling& update = *group.mutable_update();
+  jobs::Rolling& update = *group.mutable_update();
   // A parallelism of 0 replaces all allocations at once, but the deployment
   // still monitors their health.
   const uint32_t parallelism = document.Count(keys["parallelism"], 1);
-  update.set_max_parallel(parallelism == 0 ? kCountMax : parallelism);
+  update.set_max_parallel(parallelism == 0 ? jobs::kCountMax : parallelism);
   const int64_t monitor =
       document.Nanoseconds(keys["monitor"], update.min_healthy_time_ns());
   update.set_min_healthy_time_ns(
@@ -130,4 +131,4 @@ void FillUpdate(const Document& document, Keys& deploy, Group& group) {
   update.set_progress_deadline_ns(2 * update.healthy_deadline_ns());
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

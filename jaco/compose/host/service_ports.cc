@@ -10,7 +10,7 @@
 #include "jaco/compose/loader/ports.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 Mapping LongMapping(const Document& document, const Value& given) {
@@ -54,8 +54,8 @@ std::optional<PortRange> PortsOf(const Document& document, const Value& given) {
 
 }  // namespace
 
-void FillPorts(const Document& document, Keys& keys, Group& group) {
-  Service& service = *group.mutable_services(0);
+void FillPorts(const Document& document, Keys& keys, jobs::Group& group) {
+  jobs::Service& service = *group.mutable_services(0);
   std::map<std::string, uint32_t> labels;
   int refused_line = 0;  // A range has many entries, but gets one error.
   for (const Value* list : {keys["ports"], keys["expose"]}) {
@@ -69,17 +69,17 @@ void FillPorts(const Document& document, Keys& keys, Group& group) {
       if (service.port().empty()) service.set_port(absl::StrCat(range->first));
       for (uint32_t port = range->first; port <= range->second; ++port) {
         labels[absl::StrCat(port)] = port;
-        if (labels.size() > kPortsMax)
+        if (labels.size() > jobs::kPortsMax)
           return document.Refuse(given.line, "a service can have at most ",
-                                 kPortsMax, " ports");
+                                 jobs::kPortsMax, " ports");
       }
     }
   }
   for (const auto& [label, number] : labels) {
-    Port& port = *group.add_ports();
+    jobs::Port& port = *group.add_ports();
     port.set_label(label);
     port.set_number(number);
   }
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

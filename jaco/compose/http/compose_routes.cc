@@ -15,16 +15,15 @@
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/net/api/nomad_calls.h"
 
-namespace jaco::net {
+namespace jaco::compose {
 namespace {
 
-jobs::compose::Workstation WorkstationOfRequest(
-    const job_body::Members& members) {
+Workstation WorkstationOfRequest(const jobs::http::job_body::Members& members) {
   std::map<std::string, std::string> texts = {
       {"compose.yaml", members.String("Compose")},
-      {jobs::kUsualOverlay, members.String("Overlay")},
+      {kUsualOverlay, members.String("Overlay")},
       {".env", members.String("Env")}};
-  jobs::compose::Workstation workstation;
+  Workstation workstation;
   workstation.working_directory = "/project";
   workstation.read =
       [texts = std::move(texts)](
@@ -40,45 +39,46 @@ jobs::compose::Workstation WorkstationOfRequest(
   };
   // A mounted path that counted as missing would silently become an empty
   // volume.
-  workstation.kind_of = [](const std::string&) {
-    return jobs::compose::PathKind::kFile;
-  };
+  workstation.kind_of = [](const std::string&) { return PathKind::kFile; };
   return workstation;
 }
 
 absl::StatusOr<std::string> TranslateComposeRequest(
-    const job_body::Members& members) {
+    const jobs::http::job_body::Members& members) {
   if (members.String("Compose").empty())
-    return job_body::Invalid("Compose must be specified");
-  jobs::ComposeFiles files;
+    return jobs::http::job_body::Invalid("Compose must be specified");
+  ComposeFiles files;
   files.project.name = members.String("Name");
   files.workstation = WorkstationOfRequest(members);
-  if (members.Bool("HostNetwork")) files.form = jobs::ComposeForm::kHost;
-  const auto composed = jobs::ReadCompose(files);
+  if (members.Bool("HostNetwork")) files.form = ComposeForm::kHost;
+  const auto composed = ReadCompose(files);
   if (!composed.ok()) return composed.status();
   if (!composed->packs.empty() || !composed->builds.empty() ||
       !composed->secrets.empty()) {
-    return job_body::Invalid(
+    return jobs::http::job_body::Invalid(
         "the project has builds, secrets or mounts of its own files; deploy it "
         "with `jaco apply`");
   }
-  return boost::json::serialize(
-      boost::json::object{{"Job", jobs::JobToJson(composed->job)},
-                          {"Warnings", TextsValue(composed->warnings)}});
+  return boost::json::serialize(boost::json::object{
+      {"Job", jobs::JobToJson(composed->job)},
+      {"Warnings", jobs::http::TextsValue(composed->warnings)}});
 }
 
 absl::StatusOr<std::string> ParseCompose(absl::string_view body) {
-  return job_body::Decode<std::string>(body, TranslateComposeRequest);
+  return jobs::http::job_body::Decode<std::string>(body,
+                                                   TranslateComposeRequest);
 }
 
-constexpr Route kComposeRoutes[] = {ReadOnlyPutRoute(
-    "/v1/compose/parse", AnswerParsed<ParseCompose>, Access::kParseJobs)};
+constexpr net::Route kComposeRoutes[] = {net::ReadOnlyPutRoute(
+    "/v1/compose/parse", jobs::http::AnswerParsed<ParseCompose>,
+    net::Access::kParseJobs)};
 
 }  // namespace
 
-RouteList ComposeRoutes() {
-  static const absl::Span<const Route> kAll = WithPosts({kComposeRoutes});
-  return {&kJobPaths, kAll};
+net::RouteList ComposeRoutes() {
+  static const absl::Span<const net::Route> kAll =
+      net::WithPosts({kComposeRoutes});
+  return {&net::kJobPaths, kAll};
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::compose

@@ -12,7 +12,7 @@
 #include "jaco/compose/loader/values.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 const Refused* FindRefused(absl::Span<const Refused> all,
@@ -44,7 +44,7 @@ void Document::Misfit(const Value& value, absl::string_view wanted,
   const std::pair<const Value*, int> misfit(&value, value.line);
   if (std::exchange(misfit_, misfit) == misfit) return;
   Refuse(value.line, Takes(value), wanted, ", not ",
-         value.IsScalar() ? Quoted(text) : file::Shown(value));
+         value.IsScalar() ? Quoted(text) : hcl::Shown(value));
 }
 
 std::string Document::Text(const Value* value) const {
@@ -88,7 +88,7 @@ int64_t Document::Nanoseconds(const Value* value, int64_t otherwise) const {
   absl::Duration time;
   const int64_t ns =
       absl::ParseDuration(text, &time) ? absl::ToInt64Nanoseconds(time) : -1;
-  if (ns >= 0 && ns <= kDurationMax.nanoseconds()) return ns;
+  if (ns >= 0 && ns <= jobs::kDurationMax.nanoseconds()) return ns;
   Misfit(*value, "a duration such as 30s or 1m30s", text);
   return otherwise;
 }
@@ -133,8 +133,8 @@ void Keys::RefuseRest(absl::Span<const Refused> refused) {
     const Refused* found = FindRefused(refused, item.name);
     if (found == nullptr) {
       document_.Refuse(item.line, "unknown key ", Quoted(item.name), " in ",
-                       owner_, file::DidYouMean(item.name, known_));
-    } else if (!file::IsZero(item) && file::PlainNumber(item.text) != "0") {
+                       owner_, hcl::DidYouMean(item.name, known_));
+    } else if (!hcl::IsZero(item) && hcl::PlainNumber(item.text) != "0") {
       document_.Refuse(item.line, Quoted(item.name), " in ", owner_,
                        " is not supported", found->reason.empty() ? "" : ": ",
                        found->reason);
@@ -142,4 +142,4 @@ void Keys::RefuseRest(absl::Span<const Refused> refused) {
   }
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

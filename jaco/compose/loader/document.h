@@ -14,7 +14,7 @@
 #include "absl/types/span.h"
 #include "jaco/compose/loader/reading.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // The rule for the names of deployments and services.
 inline constexpr absl::string_view kNameRule =
@@ -89,6 +89,6 @@ class Keys {
   std::vector<std::string> known_;
 };
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_DOCUMENT_H_

@@ -15,7 +15,7 @@
 #include "jaco/compose/loader/interpolation.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 void SkipBlanks(absl::string_view& rest) {
@@ -117,7 +117,7 @@ class EnvFiles {
  private:
   void TakeVariable(absl::string_view& rest, int line, bool raw) {
     const std::string name = TakeEnvName(rest);
-    if (name.empty() || !document_.reading().Spend(file::kValueBytes)) return;
+    if (name.empty() || !document_.reading().Spend(hcl::kValueBytes)) return;
     lines_[name] = line;
     if (!absl::ConsumePrefix(&rest, "=") && !absl::ConsumePrefix(&rest, ":")) {
       if (outer_.contains(name) &&
@@ -179,4 +179,4 @@ void InlineEnvFiles(const Scope& scope, Value& service) {
   InlineFiles(scope, "label_file", "labels", service);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -8,7 +8,7 @@
 
 #include "jaco/compose/loader/scope.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Returns `outer` plus the variables in `paths` that `outer` lacks. A later
 // file overrides an earlier one. Without `paths`, reads .env in `directory` if
@@ -23,6 +23,6 @@ Environment LoadVariables(const Document& document,
 // environment and labels.
 void InlineEnvFiles(const Scope& scope, Value& service);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_ENV_FILE_H_

@@ -13,7 +13,7 @@
 #include "jaco/compose/loader/normalize.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // The files or services that are being loaded, the outermost first.
@@ -231,4 +231,4 @@ Value LoadFiles(const Scope& scope, const std::vector<std::string>& paths) {
   return project;
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -9,7 +9,7 @@
 
 #include "jaco/compose/loader/scope.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // The maximum length of a chain of `include` or of `extends`.
 inline constexpr size_t kChainMax = 32;
@@ -17,6 +17,6 @@ inline constexpr size_t kChainMax = 32;
 // Returns the normalized and merged contents of `paths`.
 Value LoadFiles(const Scope& scope, const std::vector<std::string>& paths);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_FILES_H_

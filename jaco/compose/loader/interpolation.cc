@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Consumes a name made of letters, digits and "_".
@@ -59,7 +59,7 @@ class Interpolation {
     const bool colon = absl::ConsumePrefix(&rest_, ":");
     const absl::string_view sign = Take(rest_, 1);
     if (name.empty() || (sign != "-" && sign != "+" && sign != "?") ||
-        depth == file::kDepthMax) {
+        depth == hcl::kDepthMax) {
       return Malformed();
     }
     const std::string* value = Find(name);
@@ -132,4 +132,4 @@ std::string Interpolate(const Document& document, int line,
   return Interpolation(document, line, text, scopes).Text(0, true);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

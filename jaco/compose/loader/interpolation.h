@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/compose/loader/document.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Replaces $$, $A and ${A}, as well as ${A:-b}, ${A:+b} and ${A:?b} with or
 // without the colon. Each value comes from the first of `scopes` that defines
@@ -22,6 +22,6 @@ std::string Interpolate(const Document& document, int line,
 // Removes up to `bytes` from the start of `rest` and returns them.
 absl::string_view Take(absl::string_view& rest, size_t bytes);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_INTERPOLATION_H_

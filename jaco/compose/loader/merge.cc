@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 std::string IdentityOf(const Type& type, const Value& item) {
@@ -87,4 +87,4 @@ void RemoveDuplicates(const Type& type, Value& value) {
   }
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

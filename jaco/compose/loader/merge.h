@@ -5,7 +5,7 @@
 
 #include "jaco/compose/loader/schema.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Merges `later` into `base`. Values tagged !reset or !override replace those
 // in `base` and keep their tags, so that they also apply if the result is
@@ -18,6 +18,6 @@ void ApplyTags(Value& value);
 // Keeps the last of the items that have one identity, in the first one's place.
 void RemoveDuplicates(const Type& type, Value& value);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_MERGE_H_

@@ -15,7 +15,7 @@
 #include "jaco/compose/loader/merge.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 bool IsExtension(const Value& member) {
@@ -76,7 +76,7 @@ void RefuseUnknown(const Document& document, const Type& type,
       known.emplace_back(key);
   }
   document.Refuse(member.line, "unknown key ", Quoted(member.name), " in ",
-                  owner, file::DidYouMean(member.name, known));
+                  owner, hcl::DidYouMean(member.name, known));
 }
 
 bool HasRequiredKeys(const Document& document, const Type& type,
@@ -116,7 +116,7 @@ bool ConformItem(const Scope& scope, const Type& parent,
     if (type->kind == Type::kRecord) item.kind = Value::kObject;
     return true;
   }
-  if (parent.kind == Type::kRecord && file::IsZero(item)) {
+  if (parent.kind == Type::kRecord && hcl::IsZero(item)) {
     const bool replaces = type->merging == Type::kReplace;
     const bool empty =
         !replaces && (!HasKindOf(*type, item) || type->kind == Type::kRecord);
@@ -164,4 +164,4 @@ void Normalize(const Scope& scope, const Type& type, const std::string& owner,
     Become(value, Value::kObject);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -7,7 +7,7 @@
 
 #include "jaco/compose/loader/schema.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Substitutes variables, rewrites short syntax, resolves paths and checks
 // `value` against `type`. Removes x- keys, keys without a value, and invalid
@@ -15,6 +15,6 @@ namespace jaco::jobs::compose {
 void Normalize(const Scope& scope, const Type& type, const std::string& owner,
                Value& value);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_NORMALIZE_H_

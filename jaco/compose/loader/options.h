@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 using Environment = std::map<std::string, std::string>;
 
@@ -44,6 +44,6 @@ struct ProjectOptions {
   std::string name;
 };
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_OPTIONS_H_

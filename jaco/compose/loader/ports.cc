@@ -15,7 +15,7 @@
 #include "jaco/base/ip_address.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 void ExpandPort(Value& port) {
@@ -101,4 +101,4 @@ void ExpandPorts(const Scope& scope, Value& ports) {
   }
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -11,7 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/compose/loader/scope.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Only `target` is required, and ports may be ranges.
 struct Mapping {
@@ -34,6 +34,6 @@ std::optional<PortRange> RangeOf(const Document& document, int line,
 // target port.
 void ExpandPorts(const Scope& scope, Value& ports);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_PORTS_H_

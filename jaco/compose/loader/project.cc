@@ -19,7 +19,7 @@
 #include "jaco/compose/loader/scope.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 using Names = std::vector<std::string>;
@@ -113,7 +113,7 @@ std::string DeclaredName(const Scope& scope, const Names& paths) {
   for (const std::string& path : paths) {
     for (const Value& root : document.reading().LoadYaml(path)) {
       const Value* given = Find(root, "name");
-      if (given == nullptr || file::IsZero(*given)) continue;
+      if (given == nullptr || hcl::IsZero(*given)) continue;
       name = given->label == kResetTag
                  ? ""
                  : AsProjectName(Interpolate(document, given->line,
@@ -257,4 +257,4 @@ Project LoadProject(const Document& document, const ProjectOptions& options,
   return Completed(scope, options.profiles, std::move(project));
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

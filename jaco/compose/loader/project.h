@@ -10,7 +10,7 @@
 #include "jaco/compose/loader/document.h"
 #include "jaco/compose/loader/options.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 struct Project {
   // A map in the form of ProjectType, with the name, the services of the active
@@ -38,6 +38,6 @@ std::string FindDirectory(const Document& document,
 Project LoadProject(const Document& document, const ProjectOptions& options,
                     const std::string& directory, const Environment& outer);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_PROJECT_H_

@@ -13,7 +13,7 @@
 #include "jaco/base/error.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 using ::testing::HasSubstr;
@@ -158,4 +158,4 @@ TEST(LoaderTest, SmallFilesCannotGrowWithoutBounds) {
 }
 
 }  // namespace
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

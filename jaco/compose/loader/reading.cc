@@ -15,7 +15,7 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr size_t kReadErrorBytesMax = 512;
@@ -35,14 +35,14 @@ absl::StatusOr<LoadedFile> Reading::Read(const std::string& path) {
   if (!Spend(path.size())) return fatal_;
   const absl::StatusOr<std::string> bytes = workstation_->read(path);
   if (!bytes.ok()) return bytes.status();
-  if (bytes->size() > kSubmissionBytesMax) {
+  if (bytes->size() > jobs::kSubmissionBytesMax) {
     return MakeError(
         ErrorCode::kTooLarge,
-        absl::StrCat(file::Source(path, "").Place(0), ": the file has ",
+        absl::StrCat(hcl::Source(path, "").Place(0), ": the file has ",
                      bytes->size(), " bytes; the limit is ",
-                     kSubmissionBytesMax));
+                     jobs::kSubmissionBytesMax));
   }
-  absl::StatusOr<std::string> text = file::TextOfFile(path, *bytes);
+  absl::StatusOr<std::string> text = hcl::TextOfFile(path, *bytes);
   if (!text.ok()) return text.status();
   const int start = next_start_;
   paths_[start] = path;
@@ -75,8 +75,8 @@ const LoadedFile* Reading::Load(const std::string& path,
     Abort(loaded.status());
   } else {
     Refuse(named_by->line, absl::StrCat(named_by->name, ": ",
-                                        file::Escaped(loaded.status().message(),
-                                                      kReadErrorBytesMax)));
+                                        hcl::Escaped(loaded.status().message(),
+                                                     kReadErrorBytesMax)));
   }
   return nullptr;
 }
@@ -87,8 +87,8 @@ std::vector<Value> Reading::LoadYaml(const std::string& path,
   const LoadedFile* loaded =
       Spend(kBytesMax / (4 * kFilesMax)) ? Load(path, named_by) : nullptr;
   if (loaded == nullptr) return {};
-  file::Source source(path, loaded->text);
-  std::vector<Value> roots = file::ReadComposeYaml(source);
+  hcl::Source source(path, loaded->text);
+  std::vector<Value> roots = hcl::ReadComposeYaml(source);
   if (!source.ok()) Abort(source.status());
   if (!Spend(source.spent_bytes())) return {};
   for (Value& root : roots) ShiftLines(root, loaded->start);
@@ -100,7 +100,7 @@ void Reading::Add(int line, absl::string_view message,
   if (findings.size() == kLinesMax) return;
   const auto& [start, path] = *std::prev(paths_.upper_bound(line));
   findings.emplace(path, line - start,
-                   absl::StrCat(file::Source(path, "").Place(line - start),
+                   absl::StrCat(hcl::Source(path, "").Place(line - start),
                                 line == 0 ? "" : ": ", message));
 }
 
@@ -134,4 +134,4 @@ absl::Status Reading::Verdict() const {
                    " problems:\n  ", absl::StrJoin(Lines(problems_), "\n  ")));
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -17,12 +17,12 @@
 #include "jaco/hcl/compose_yaml.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
-using file::kOverrideTag;
-using file::kResetTag;
-using file::Quoted;
-using file::Value;
+using hcl::kOverrideTag;
+using hcl::kResetTag;
+using hcl::Quoted;
+using hcl::Value;
 
 struct LoadedFile {
   std::string text;  // In UTF-8, with "\n" line endings.
@@ -41,7 +41,7 @@ class Reading {
   // the same size.
   static constexpr size_t kLinesMax = 50;
   static constexpr size_t kFilesMax = 1'000;
-  static constexpr size_t kBytesMax = 2 * file::kExpandedBytesMax;
+  static constexpr size_t kBytesMax = 2 * hcl::kExpandedBytesMax;
 
   // `workstation` must outlive the object.
   explicit Reading(const Workstation* workstation)
@@ -107,6 +107,6 @@ class Reading {
   size_t spent_ = 0;
 };
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_READING_H_

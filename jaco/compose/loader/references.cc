@@ -13,7 +13,7 @@
 #include "absl/types/span.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns the dependencies that other keys than depends_on imply.
@@ -188,4 +188,4 @@ Value ResolveResources(const Document& document, Value& project) {
   return unused;
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

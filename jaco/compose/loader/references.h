@@ -8,7 +8,7 @@
 
 #include "jaco/compose/loader/document.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Adds the dependencies that links, volumes_from and `service:NAME` imply.
 // Reports cycles and missing services. `inactive` are the services that no
@@ -21,6 +21,6 @@ void ResolveDependencies(const Document& document,
 // Returns a map of the removed networks.
 Value ResolveResources(const Document& document, Value& project);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_REFERENCES_H_

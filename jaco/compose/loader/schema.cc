@@ -5,7 +5,7 @@
 #include "jaco/compose/loader/short_syntax.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 namespace schema {
 
@@ -457,4 +457,4 @@ const Type* Type::Of(absl::string_view key) const {
 const Type& ProjectType() { return schema::kProject; }
 const Type& ServiceType() { return schema::kService; }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -7,7 +7,7 @@
 #include "absl/types/span.h"
 #include "jaco/compose/loader/scope.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 struct Type;
 
@@ -50,6 +50,6 @@ struct Type {
 const Type& ProjectType();
 const Type& ServiceType();
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_SCHEMA_H_

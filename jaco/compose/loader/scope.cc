@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 std::string DirectoryOf(const std::string& path) {
   return path.substr(0, path.rfind('/') + 1);
@@ -57,4 +57,4 @@ std::string Scope::PathOf(const Value& value) const {
   return home + value.text.substr(1);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

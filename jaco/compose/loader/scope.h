@@ -8,7 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/compose/loader/document.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Returns the directory part of `path`, which is empty for a bare name.
 std::string DirectoryOf(const std::string& path);
@@ -31,6 +31,6 @@ struct Scope {
   std::string directory;
 };
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_SCOPE_H_

@@ -18,7 +18,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Splits `text` at whitespace, handling quotes and backslashes like a shell.
@@ -118,7 +118,7 @@ void ResolveInput(const Scope& scope, Value& value) {
 }
 
 void ExpandList(const Scope&, Value& value) {
-  if (!value.IsScalar() || file::IsZero(value)) return;
+  if (!value.IsScalar() || hcl::IsZero(value)) return;
   Value item = Become(value, Value::kList);
   value.items.push_back(std::move(item));
 }
@@ -153,8 +153,7 @@ void ExpandCommand(const Scope& scope, Value& value) {
     return scope.document.Refuse(value.line, "a quote in ", value.name,
                                  " is not closed");
   }
-  if (!scope.document.reading().Spend(words->size() * file::kValueBytes))
-    return;
+  if (!scope.document.reading().Spend(words->size() * hcl::kValueBytes)) return;
   for (const std::string& word : *words) {
     value.items.push_back(MakeText(value.line, word));
     if (!IsOneOf(word, "&& || | > >>")) continue;
@@ -279,4 +278,4 @@ void ExpandResource(const Scope& scope, Value& value) {
   if (Value* device = Find(*options, "device")) ResolvePath(scope, *device);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -6,7 +6,7 @@
 
 #include "jaco/compose/loader/scope.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Makes a path absolute.
 void ResolvePath(const Scope& scope, Value& value);
@@ -42,6 +42,6 @@ void ExpandMount(const Scope& scope, Value& value);
 // Expands the definition of a network, volume, config or secret.
 void ExpandResource(const Scope& scope, Value& value);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_SHORT_SYNTAX_H_

@@ -14,7 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 std::string JsonText(const std::string& text) {
@@ -104,7 +104,7 @@ Value Become(Value& value, Value::Kind kind) {
 }
 
 size_t BytesOf(const Value& value) {
-  size_t bytes = file::kValueBytes + value.name.size() + value.text.size();
+  size_t bytes = hcl::kValueBytes + value.name.size() + value.text.size();
   for (const Value& item : value.items) bytes += BytesOf(item);
   return bytes;
 }
@@ -125,4 +125,4 @@ std::string ToJson(const Value& value) {
   return absl::StrCat("{", absl::StrJoin(parts, ","), "}");
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -11,7 +11,7 @@
 #include "absl/types/span.h"
 #include "jaco/compose/loader/reading.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Returns true if `word` is among the space-separated `words`.
 bool IsOneOf(absl::string_view word, absl::string_view words);
@@ -46,6 +46,6 @@ size_t BytesOf(const Value& value);
 // result is a compose file with the same meaning.
 std::string ToJson(const Value& value);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_VALUES_H_

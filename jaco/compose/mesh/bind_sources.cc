@@ -22,7 +22,7 @@
 #include "jaco/compose/mesh/known_images.h"
 #include "jaco/compose/mesh/stack.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr size_t kBindPathBytesMax = 1'024;
@@ -296,4 +296,4 @@ std::string VolumeNameFor(const Stack& stack, absl::string_view path) {
                       absl::Hex(Crc32c(path), absl::kZeroPad8));
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/compose/mesh/stack.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 struct BindSource {
   enum Kind {
@@ -45,6 +45,6 @@ bool IsWithin(absl::string_view path, absl::string_view directory);
 // data by this name, so it must never change.
 std::string VolumeNameFor(const Stack& stack, absl::string_view path);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_MESH_BIND_SOURCES_H_

@@ -16,7 +16,7 @@
 #include "jaco/compose/placement.h"
 #include "jaco/jobs/model/constraint.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns the attribute for one of Swarm's names, or an empty string.
@@ -71,7 +71,7 @@ void FillConstraints(MeshService& service) {
   for (const Value& given : document.Items(keys["constraints"]))
     AddSwarmConstraint(service, given);
   for (const Value& given : document.Items(keys["preferences"])) {
-    Spread& spread = *service.group.add_spreads();
+    jobs::Spread& spread = *service.group.add_spreads();
     spread.set_attribute(NodeAttributeOf(TextAt(given, "spread")));
     spread.set_weight(100);
     if (spread.attribute().empty())
@@ -79,9 +79,9 @@ void FillConstraints(MeshService& service) {
   }
   if (const uint32_t max = document.Count(keys["max_replicas_per_node"], 0);
       max > 0)
-    AddConstraint("${node.unique.id}", kDistinctProperty,
+    AddConstraint("${node.unique.id}", jobs::kDistinctProperty,
                   max == 1 ? "" : absl::StrCat(max), service.group);
   keys.RefuseRest();
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

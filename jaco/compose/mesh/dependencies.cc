@@ -10,36 +10,36 @@
 #include "jaco/compose/mesh/service.h"
 #include "jaco/compose/mesh/stack.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
-using GroupsByName = std::map<std::string, Group*>;
+using GroupsByName = std::map<std::string, jobs::Group*>;
 
 // Returns true if the group `from` is `to`, or waits for it through any chain.
 bool WaitsFor(const GroupsByName& groups, const std::string& from,
               const std::string& to) {
   std::set<std::string> seen;
   for (std::vector<std::string> open = {from}; !open.empty();) {
-    const Group& group = *groups.at(open.back());
+    const jobs::Group& group = *groups.at(open.back());
     open.pop_back();
     if (group.name() == to) return true;
-    for (const Dependency& next : group.dependencies()) {
+    for (const jobs::Dependency& next : group.dependencies()) {
       if (seen.insert(next.group()).second) open.push_back(next.group());
     }
   }
   return false;
 }
 
-Dependency::Condition ConditionOf(const Value& given) {
+jobs::Dependency::Condition ConditionOf(const Value& given) {
   const std::string word = TextAt(given, "condition");
-  if (word == "service_started") return Dependency::CONDITION_STARTED;
-  return word == "service_healthy" ? Dependency::CONDITION_HEALTHY
-                                   : Dependency::CONDITION_COMPLETED;
+  if (word == "service_started") return jobs::Dependency::CONDITION_STARTED;
+  return word == "service_healthy" ? jobs::Dependency::CONDITION_HEALTHY
+                                   : jobs::Dependency::CONDITION_COMPLETED;
 }
 
 // Keeps the stricter of two dependencies on the same group.
-void MergeDependency(const Dependency& added, Group& group) {
-  for (Dependency& one : *group.mutable_dependencies()) {
+void MergeDependency(const jobs::Dependency& added, jobs::Group& group) {
+  for (jobs::Dependency& one : *group.mutable_dependencies()) {
     if (one.group() != added.group()) continue;
     one.set_condition(std::max(one.condition(), added.condition()));
     one.set_is_optional(one.is_optional() && added.is_optional());
@@ -51,22 +51,23 @@ void MergeDependency(const Dependency& added, Group& group) {
 class DependencyTranslation {
  public:
   // The arguments must outlive the object.
-  DependencyTranslation(const Stack& stack, Job& job)
+  DependencyTranslation(const Stack& stack, jobs::Job& job)
       : stack_(stack), document_(stack.document()) {
-    for (Group& group : *job.mutable_groups()) groups_[group.name()] = &group;
+    for (jobs::Group& group : *job.mutable_groups())
+      groups_[group.name()] = &group;
   }
 
   void Add(const Value& service, const Value& given) {
     const Value* other = stack_.Lookup("services", given.name);
     if (other == nullptr) return;  // The dependency is optional.
-    Group& group = *groups_.at(stack_.OwnerOf(service).name);
-    Dependency dependency;
+    jobs::Group& group = *groups_.at(stack_.OwnerOf(service).name);
+    jobs::Dependency dependency;
     dependency.set_group(stack_.OwnerOf(*other).name);
     const bool on_guest = dependency.group() != given.name;
     dependency.set_condition(ConditionOf(given));
     dependency.set_is_optional(TextAt(given, "required") == "false");
     if (given.name == group.name() &&
-        dependency.condition() == Dependency::CONDITION_STARTED)
+        dependency.condition() == jobs::Dependency::CONDITION_STARTED)
       return;  // A guest starts after its owner.
     // The loader refuses cycles of services, but groups can still form one.
     const bool merged = groups_.size() < stack_.services().size();
@@ -77,7 +78,8 @@ class DependencyTranslation {
                             Quoted(service.name), " does not wait for ",
                             Quoted(given.name));
     }
-    if (on_guest && dependency.condition() == Dependency::CONDITION_COMPLETED) {
+    if (on_guest &&
+        dependency.condition() == jobs::Dependency::CONDITION_COMPLETED) {
       document_.Refuse(given.line, "cannot wait for ", Quoted(given.name),
                        " to complete, because it shares a network namespace; "
                        "remove its network_mode");
@@ -103,7 +105,7 @@ class DependencyTranslation {
 
 }  // namespace
 
-void AddDependencies(const Stack& stack, Job& job) {
+void AddDependencies(const Stack& stack, jobs::Job& job) {
   DependencyTranslation translation(stack, job);
   // Owners come first, so that a cycle is broken at a guest if possible.
   for (const bool owners : {true, false}) {
@@ -119,4 +121,4 @@ void AddDependencies(const Stack& stack, Job& job) {
   }
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

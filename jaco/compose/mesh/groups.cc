@@ -12,7 +12,7 @@
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/constraint.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr Refused kRefusedWithMesh[] = {
@@ -31,7 +31,7 @@ class MeshTranslation {
  public:
   // The arguments must outlive the object.
   MeshTranslation(const Stack& stack, const BindSources& sources,
-                  const Group& usual, ComposedJob& composed)
+                  const jobs::Group& usual, ComposedJob& composed)
       : stack_(stack),
         document_(stack.document()),
         sources_(sources),
@@ -42,7 +42,7 @@ class MeshTranslation {
   void Run() {
     for (const auto& [name, service] : stack_.services()) {
       if (&stack_.OwnerOf(*service) != service) continue;
-      Group& group = *composed_.job.add_groups() = usual_;
+      jobs::Group& group = *composed_.job.add_groups() = usual_;
       group.set_name(name);
       group.clear_tasks();
       Add(*service, group);
@@ -66,13 +66,13 @@ class MeshTranslation {
     return true;
   }
 
-  void Add(const Value& value, Group& group) {
+  void Add(const Value& value, jobs::Group& group) {
     if (document_.reading().aborted()) return;
     const std::string owner = "service " + Quoted(value.name);
     Keys keys(document_, &value, owner);
     Keys deploy(document_, keys["deploy"], "deploy of " + owner);
     const ComposeSlot slot{composed_.job.groups_size() - 1, group.tasks_size()};
-    Task& task = *group.add_tasks() = usual_.tasks(0);
+    jobs::Task& task = *group.add_tasks() = usual_.tasks(0);
     MeshService service{stack_, document_, value,
                         keys,   deploy,    composed_,
                         group,  task,      *group.add_services(),
@@ -113,7 +113,7 @@ class MeshTranslation {
   }
 
   void CompleteGroup(MeshService& owner) {
-    Group& group = owner.group;
+    jobs::Group& group = owner.group;
     for (const auto& [name, other] : stack_.services()) {
       if (other != &owner.value && &stack_.OwnerOf(*other) == &owner.value)
         Add(*other, group);
@@ -133,9 +133,9 @@ class MeshTranslation {
       group.clear_may_complete();
       *group.mutable_reschedule() = usual_.reschedule();
     } else if (owner.container().network_mode() == "host" &&
-               !WantsDistinctHosts(group.constraints())) {
+               !jobs::WantsDistinctHosts(group.constraints())) {
       // Two replicas on one node would listen on the same ports.
-      AddConstraint("", kDistinctHosts, "true", group);
+      AddConstraint("", jobs::kDistinctHosts, "true", group);
     }
     FillRollout(owner, global);
   }
@@ -155,7 +155,7 @@ class MeshTranslation {
   const Stack& stack_;
   const Document& document_;
   const BindSources& sources_;
-  const Group& usual_;
+  const jobs::Group& usual_;
   ComposedJob& composed_;
   Placer placer_;
   const AddressPlan addresses_ = PlanAddresses(stack_);
@@ -166,10 +166,10 @@ class MeshTranslation {
 
 void AddMeshGroups(const Stack& stack,
                    const std::set<std::string>& deployed_volumes,
-                   const Group& usual, ComposedJob& composed) {
+                   const jobs::Group& usual, ComposedJob& composed) {
   const BindSources sources = ClassifyBindSources(stack, deployed_volumes);
   MeshTranslation(stack, sources, usual, composed).Run();
   AddDependencies(stack, composed.job);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

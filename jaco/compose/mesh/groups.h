@@ -9,14 +9,14 @@
 #include "jaco/compose/compose.h"
 #include "jaco/compose/mesh/stack.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Adds the groups and their inputs to `composed`, and sets the job's type.
 // `usual` is a group with one task and all defaults.
 void AddMeshGroups(const Stack& stack,
                    const std::set<std::string>& deployed_volumes,
-                   const Group& usual, ComposedJob& composed);
+                   const jobs::Group& usual, ComposedJob& composed);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_MESH_GROUPS_H_

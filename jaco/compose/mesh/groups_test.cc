@@ -11,7 +11,7 @@
 #include "jaco/compose/compose.h"
 #include "jaco/jobs/file/job_file.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 using ::testing::HasSubstr;
@@ -53,7 +53,7 @@ class ComposeMeshTest : public ::testing::Test {
     SCOPED_TRACE(one.web + one.rest + one.overlay);
     const auto read = Read(one);
     ASSERT_TRUE(read.ok()) << read.status();
-    const auto again = JobFromJson(JobToJson(read->job));
+    const auto again = jobs::JobFromJson(jobs::JobToJson(read->job));
     ASSERT_TRUE(again.ok()) << again.status();
     EXPECT_EQ(again->job.DebugString(), read->job.DebugString());
     const std::string text = absl::StrReplaceAll(
@@ -426,4 +426,4 @@ TEST_F(ComposeMeshTest, RefusesByNameAndLine) {
 }
 
 }  // namespace
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

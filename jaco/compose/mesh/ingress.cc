@@ -15,7 +15,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh_names.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns the number at the start of "80", "80-89" or "80/tcp", or 0.
@@ -61,7 +61,7 @@ bool AddServiceRoutes(MeshService& service,
   const int before = service.group.routes_size();
   for (const Route& given : service.stack.overlay().routes) {
     if (given.service != name) continue;
-    IngressRoute& route = *service.group.add_routes() = given.route;
+    jobs::IngressRoute& route = *service.group.add_routes() = given.route;
     if (route.port() == 0 && ports.size() == 1) route.set_port(ports[0]);
     if (service.group.network().mode() != "mesh") {
       service.document.Refuse(given.line, "a route cannot lead to service ",
@@ -85,45 +85,46 @@ std::string ListenAddressOf(const MeshService& service, const Value& given) {
                           "the port is published on 127.0.0.1 instead of ::1");
     return "127.0.0.1";
   }
-  if (!IsListenAddress(address))
+  if (!jobs::IsListenAddress(address))
     service.Refuse(given, "the address " + Quoted(address),
                    "use an IPv4 address");
   return address;
 }
 
 // Publishes a port only on the replica's node, for both TCP and UDP.
-void AddNodePort(const IngressPort& wanted, Group& group) {
+void AddNodePort(const jobs::IngressPort& wanted, jobs::Group& group) {
   const std::string label =
       wanted.published() == 0
           ? absl::StrCat("p", wanted.target())
           : absl::StrCat("p", wanted.target(), "_", wanted.published());
   auto& ports = *group.mutable_ports();
-  if (ports.size() > kPortsMax || absl::c_any_of(ports, [&](const Port& one) {
-        return one.label() == label;
-      }))
+  if (ports.size() > jobs::kPortsMax ||
+      absl::c_any_of(
+          ports, [&](const jobs::Port& one) { return one.label() == label; }))
     return;
-  Port& port = *ports.Add();
+  jobs::Port& port = *ports.Add();
   port.set_label(label);
   port.set_number(wanted.published());
   port.set_to(wanted.target());
-  std::sort(
-      ports.pointer_begin(), ports.pointer_end(),
-      [](const Port* a, const Port* b) { return a->label() < b->label(); });
+  std::sort(ports.pointer_begin(), ports.pointer_end(),
+            [](const jobs::Port* a, const jobs::Port* b) {
+              return a->label() < b->label();
+            });
 }
 
 // Returns true if `port` maps as `range` would if the range were long enough.
-bool MapsAlike(const IngressPort& range, const IngressPort& port) {
+bool MapsAlike(const jobs::IngressPort& range, const jobs::IngressPort& port) {
   return range.udp() == port.udp() && range.address() == port.address() &&
          range.published() + port.target() == port.published() + range.target();
 }
 
 void AddIngressPort(MeshService& service, const Value& given,
-                    const IngressPort& port) {
-  for (const Group& group : service.composed.job.groups()) {
+                    const jobs::IngressPort& port) {
+  for (const jobs::Group& group : service.composed.job.groups()) {
     // The charge bounds the comparisons.
     if (!service.document.reading().Spend(group.ingress_ports_size() / 8))
       return;
-    for (const IngressPort& range : group.ingress_ports()) {
+    for (const jobs::IngressPort& range : group.ingress_ports()) {
       if (range.udp() != port.udp() || port.published() < range.published() ||
           port.published() >= range.published() + range.count())
         continue;
@@ -134,7 +135,7 @@ void AddIngressPort(MeshService& service, const Value& given,
                                      port.published(), "; choose another port");
     }
   }
-  for (IngressPort& range : *service.group.mutable_ingress_ports()) {
+  for (jobs::IngressPort& range : *service.group.mutable_ingress_ports()) {
     if (MapsAlike(range, port) &&
         range.published() + range.count() == port.published())
       return range.set_count(range.count() + 1);
@@ -144,7 +145,7 @@ void AddIngressPort(MeshService& service, const Value& given,
 
 void PublishPort(MeshService& service, const Value& given, bool routed) {
   const Document& document = service.document;
-  IngressPort port;
+  jobs::IngressPort port;
   port.set_published(FirstPortIn(TextAt(given, "published")));
   port.set_target(FirstPortIn(TextAt(given, "target")));
   port.set_count(1);
@@ -183,4 +184,4 @@ void FillIngress(MeshService& service) {
     PublishPort(service, given, routed);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -13,7 +13,7 @@
 #include "jaco/compose/mesh/bind_sources.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // The data is in data/ before version 18, and in VERSION/docker/ since then.
@@ -71,18 +71,18 @@ bool RunsItsServer(const MeshService& service, const KnownImage& image) {
          service.stack.IsAwaited(service.value, "service_healthy");
 }
 
-bool AsksForPersistence(const Task& task) {
+bool AsksForPersistence(const jobs::Task& task) {
   const std::string command = absl::StrJoin(task.args(), " ");
   const std::vector<std::string> saves = absl::StrSplit(command, "--save ");
   return absl::StrContains(command, "--appendonly yes") ||
          (saves.size() > 1 && absl::ascii_isdigit(saves.back()[0]));
 }
 
-bool CoversData(const Task& task, absl::string_view target,
+bool CoversData(const jobs::Task& task, absl::string_view target,
                 const std::string& directory) {
   if (IsWithin(directory, target)) return true;
   if (directory != kPostgresHome) return false;
-  if (const std::string* data = FindValue(task.env(), "PGDATA"))
+  if (const std::string* data = jobs::FindValue(task.env(), "PGDATA"))
     return IsWithin(*data, target);
   return absl::ConsumePrefix(&target, directory + "/") &&
          (target == "data" || target.find_first_of("123456789") == 0);
@@ -97,7 +97,7 @@ std::vector<std::string> DataDirectoriesOf(absl::string_view image) {
 }
 
 std::vector<std::string> UnmountedDataOf(const MeshService& service) {
-  const Task& task = service.task;
+  const jobs::Task& task = service.task;
   const std::string image = TextAt(service.value, "image");
   const KnownImage* known = FindKnownImage(image);
   if (known == nullptr || !RunsItsServer(service, *known)) return {};
@@ -106,9 +106,9 @@ std::vector<std::string> UnmountedDataOf(const MeshService& service) {
       !AsksForPersistence(task))
     return {};
   std::vector<std::string> targets;
-  for (const Mount& mount : task.container().mounts())
+  for (const jobs::Mount& mount : task.container().mounts())
     targets.push_back(mount.target());
-  for (const VolumeMount& mount : task.volume_mounts())
+  for (const jobs::VolumeMount& mount : task.volume_mounts())
     targets.push_back(mount.destination());
   const auto is_covered = [&](const std::string& directory) {
     return absl::c_any_of(targets, [&](const std::string& target) {
@@ -121,4 +121,4 @@ std::vector<std::string> UnmountedDataOf(const MeshService& service) {
   return directories;
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

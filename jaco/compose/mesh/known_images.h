@@ -11,7 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/compose/mesh/service.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // Returns the data directories of an image, or none if it is unknown.
 std::vector<std::string> DataDirectoriesOf(absl::string_view image);
@@ -19,6 +19,6 @@ std::vector<std::string> DataDirectoriesOf(absl::string_view image);
 // Returns those of the service, unless it mounts one or stores no data.
 std::vector<std::string> UnmountedDataOf(const MeshService& service);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_MESH_KNOWN_IMAGES_H_

@@ -16,7 +16,7 @@
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr uint32_t kUsualReservationMb = 64;
@@ -32,7 +32,7 @@ bool IsNegative(const Value* value) {
 
 void FillMemory(MeshService& service, Keys& limits, Keys& reserved) {
   const Document& document = service.document;
-  Container& container = service.container();
+  jobs::Container& container = service.container();
   const Value* given = Either(limits["memory"], service.Given("mem_limit"));
   const uint32_t limit = IsNegative(given) ? 0 : MegabytesOf(document, given);
   uint32_t memory = MegabytesOf(
@@ -66,7 +66,7 @@ uint32_t PositiveCount(uint64_t number) {
 
 void FillCpu(MeshService& service, Keys& limits, Keys& reserved) {
   const Document& document = service.document;
-  Task& task = service.task;
+  jobs::Task& task = service.task;
   uint32_t limit =
       MilliCpusOf(document, Either(limits["cpus"], service.Given("cpus")));
   const uint32_t period = std::max(
@@ -96,22 +96,22 @@ void FillProcessLimits(MeshService& service, Keys& limits) {
   if (ulimits == nullptr) return;
   for (const auto& [name, one] : ByName(ulimits->items)) {
     if (name == "locks") continue;  // Linux does not enforce this limit.
-    SetValue(name,
-             absl::StrCat(TextAt(*one, "soft"), ":", TextAt(*one, "hard")),
-             service.container().mutable_ulimits());
+    jobs::SetValue(
+        name, absl::StrCat(TextAt(*one, "soft"), ":", TextAt(*one, "hard")),
+        service.container().mutable_ulimits());
   }
 }
 
 void AddDevice(const std::string& source, const std::string& target,
-               const std::string& permissions, Container& container) {
-  Device& device = *container.add_devices();
+               const std::string& permissions, jobs::Container& container) {
+  jobs::Device& device = *container.add_devices();
   device.set_host_path(source);
   device.set_container_path(target.empty() ? source : target);
   device.set_permissions(permissions.empty() ? "rwm" : permissions);
 }
 
 // Adds a device by its CDI name. As in Docker, containers share GPUs.
-void AddGpu(absl::string_view id, Container& container) {
+void AddGpu(absl::string_view id, jobs::Container& container) {
   AddDevice(
       absl::StrCat(absl::StrContains(id, '=') ? "" : "nvidia.com/gpu=", id), "",
       "", container);
@@ -128,16 +128,16 @@ void AddGpuRequest(MeshService& service, const Value& request) {
     ids = {"all"};
   } else if (ids.empty()) {
     const uint32_t wanted =
-        std::min<uint32_t>(document.Count(count, 0), kMountsMax + 1);
+        std::min<uint32_t>(document.Count(count, 0), jobs::kMountsMax + 1);
     while (ids.size() < wanted) ids.push_back(absl::StrCat(ids.size()));
   }
-  if (service.container().devices_size() > kMountsMax) return;
+  if (service.container().devices_size() > jobs::kMountsMax) return;
   for (const std::string& id : ids) AddGpu(id, service.container());
   keys.RefuseRest({{"options", "put them in the node's CDI spec"}});
 }
 
 void FillDevices(MeshService& service, Keys& reserved) {
-  Container& container = service.container();
+  jobs::Container& container = service.container();
   for (const Value* list : {reserved["devices"], service.keys["gpus"]}) {
     for (const Value& request : service.document.Items(list))
       AddGpuRequest(service, request);
@@ -148,7 +148,7 @@ void FillDevices(MeshService& service, Keys& reserved) {
                    "use an image that runs with runc");
   if (service.Text("runtime") == "nvidia" && container.devices().empty()) {
     const std::string* given =
-        FindValue(service.task.env(), "NVIDIA_VISIBLE_DEVICES");
+        jobs::FindValue(service.task.env(), "NVIDIA_VISIBLE_DEVICES");
     const std::string visible = given == nullptr ? "all" : *given;
     for (const absl::string_view id :
          absl::StrSplit(visible, absl::ByAnyChar(", "), absl::SkipEmpty())) {
@@ -176,4 +176,4 @@ void FillLimits(MeshService& service) {
       {{"generic_resources", "use devices, or a placement constraint"}});
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -24,7 +24,7 @@
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // An entry of `volumes`, which volumes_from may take from another service.
@@ -40,7 +40,8 @@ void CollectMounts(const MeshService& service, const Value& from,
                    std::map<std::string, MountEntry>& entries) {
   if (!seen.insert(from.name).second) return;
   for (const Value& one : ItemsAt(from, "volumes")) {
-    if (entries.size() > kMountsMax) return;  // Validation refuses the task.
+    if (entries.size() > jobs::kMountsMax)
+      return;  // Validation refuses the task.
     entries.emplace(
         WithoutDots(TextAt(one, "target")),
         MountEntry{&one, &from,
@@ -85,8 +86,8 @@ bool IsSystemPath(const std::string& path) {
 }
 
 void ApplyTmpfsOptions(const MeshService& service, const Value& given,
-                       absl::string_view options, Mount& mount) {
-  mount.set_kind(Mount::KIND_TMPFS);
+                       absl::string_view options, jobs::Mount& mount) {
+  mount.set_kind(jobs::Mount::KIND_TMPFS);
   std::vector<absl::string_view> passed;
   for (const absl::string_view option :
        absl::StrSplit(options, ',', absl::SkipEmpty())) {
@@ -118,7 +119,7 @@ class MountTranslation {
 
   void Add(const std::string& target, const MountEntry& entry) {
     const Value& given = *entry.value;
-    Mount mount;
+    jobs::Mount mount;
     mount.set_target(target);
     mount.set_read_only(entry.read_only);
     const std::string type = TextAt(given, "type");
@@ -129,7 +130,7 @@ class MountTranslation {
       if (sources_.contains(path)) FillBind(given, path, mount);
     } else if (type == "tmpfs") {
       Keys options(document_, Find(given, "tmpfs"), "tmpfs");
-      mount.set_kind(Mount::KIND_TMPFS);
+      mount.set_kind(jobs::Mount::KIND_TMPFS);
       mount.set_tmpfs_bytes(SizeOf(document_, options["size"]));
       mount.set_tmpfs_mode(FileModeOf(document_, options["mode"], 0));
     } else if (type != "volume") {
@@ -149,8 +150,8 @@ class MountTranslation {
   // file later keeps its data.
   void AddImageVolumes() {
     for (const std::string& target : UnmountedDataOf(service_)) {
-      Mount& mount = *service_.container().add_mounts();
-      mount.set_kind(Mount::KIND_VOLUME);
+      jobs::Mount& mount = *service_.container().add_mounts();
+      mount.set_kind(jobs::Mount::KIND_VOLUME);
       mount.set_source(AnonymousName(service_.value, target));
       mount.set_target(target);
       document_.Warn(service_.value.line, "service ",
@@ -169,8 +170,8 @@ class MountTranslation {
     if (!service_.stack.overlay().Of(owner.name).placement.empty() ||
         document_.Text(deploy["mode"]) == "global" || SelectsNodes())
       return;
-    Mount& mount = *service_.container().add_mounts();
-    mount.set_kind(Mount::KIND_VOLUME);
+    jobs::Mount& mount = *service_.container().add_mounts();
+    mount.set_kind(jobs::Mount::KIND_VOLUME);
     mount.set_source(service_.stack.name() + ".host-paths");
     mount.set_target("/.jaco-node");
     mount.set_read_only(true);
@@ -190,12 +191,13 @@ class MountTranslation {
 
   bool SelectsNodes() const {
     return absl::c_any_of(
-        service_.group.constraints(), [](const Constraint& one) {
+        service_.group.constraints(), [](const jobs::Constraint& one) {
           return one.operand() == "=" && !one.left().starts_with("${attr.");
         });
   }
 
-  void FillBind(const Value& given, const std::string& path, Mount& mount) {
+  void FillBind(const Value& given, const std::string& path,
+                jobs::Mount& mount) {
     const BindSource& source = sources_.at(path);
     if (!source.chosen &&
         (IsEngineSocket(path) || IsEngineSocket(mount.target()))) {
@@ -214,7 +216,7 @@ class MountTranslation {
             absl::StrCat("local/empty-", service_.container().mounts_size()));
         return mount.set_creates_source(true);
       case BindSource::kVolume:
-        mount.set_kind(Mount::KIND_VOLUME);
+        mount.set_kind(jobs::Mount::KIND_VOLUME);
         mount.set_source(source.volume);
         mount.set_subpath(source.subpath);
         mount.set_owned_by_user(!mount.read_only());
@@ -225,7 +227,8 @@ class MountTranslation {
     }
   }
 
-  void FillHostPath(const Value& given, const std::string& path, Mount& mount) {
+  void FillHostPath(const Value& given, const std::string& path,
+                    jobs::Mount& mount) {
     Keys options(document_, Find(given, "bind"), "bind");
     mount.set_source(path);
     // A job writes such a mount as SOURCE:TARGET.
@@ -234,7 +237,7 @@ class MountTranslation {
         !absl::StrContains(path + mount.target(), ':'));
     document_.Choice(options["recursive"], {"enabled", "readonly"});
     const std::string propagation = document_.Text(options["propagation"]);
-    const Container& container = service_.container();
+    const jobs::Container& container = service_.container();
     if (absl::EndsWith(propagation, "shared") &&
         (container.privileged() ||
          absl::c_linear_search(container.cap_add(), "SYS_ADMIN") ||
@@ -253,9 +256,9 @@ class MountTranslation {
   }
 
   void FillNamed(const Value& given, const std::string& name,
-                 Mount& mount) const {
+                 jobs::Mount& mount) const {
     Keys options(document_, Find(given, "volume"), "volume");
-    mount.set_kind(Mount::KIND_VOLUME);
+    mount.set_kind(jobs::Mount::KIND_VOLUME);
     mount.set_source(name);
     mount.set_no_copy(document_.Flag(options["nocopy"], false));
     mount.set_subpath(std::string(
@@ -270,7 +273,7 @@ class MountTranslation {
   }
 
   void FillDeclared(const Value& given, const Value& volume,
-                    Mount& mount) const {
+                    jobs::Mount& mount) const {
     if (const Value* driver = MeshService::NonZero(Find(volume, "driver"));
         driver != nullptr && driver->text != "local")
       return service_.Refuse(*driver,
@@ -294,7 +297,7 @@ class MountTranslation {
     if (!IsOneOf(type, "nfs nfs4 cifs smb3"))
       service_.Refuse(*settings, "the volume type " + Quoted(type),
                       "mount it on the node, and bind that path");
-    mount.set_kind(Mount::KIND_FILE_SYSTEM);
+    mount.set_kind(jobs::Mount::KIND_FILE_SYSTEM);
     mount.set_source(device);
     mount.set_file_system(type);
     mount.set_file_system_options(flags);
@@ -302,25 +305,25 @@ class MountTranslation {
 
   // A request waits for its volume, whereas a mount would create an empty one.
   void RequestExternal(const Value& given, const std::string& name,
-                       const Mount& mount) {
+                       const jobs::Mount& mount) {
     RefuseSubpath(given);
-    VolumeMount& added = *service_.task.add_volume_mounts();
+    jobs::VolumeMount& added = *service_.task.add_volume_mounts();
     added.set_volume(name);
     added.set_destination(mount.target());
     added.set_read_only(mount.read_only());
     Keys options(document_, Find(given, "volume"), "volume");
     added.set_fills_from_image(!document_.Flag(options["nocopy"], false));
     auto& requests = *service_.group.mutable_volumes();
-    for (VolumeRequest& request : requests) {
+    for (jobs::VolumeRequest& request : requests) {
       if (request.name() == name)
         return request.set_read_only(request.read_only() && mount.read_only());
     }
-    VolumeRequest& request = *requests.Add();
+    jobs::VolumeRequest& request = *requests.Add();
     request.set_name(name);
     request.set_source(name);
     request.set_read_only(mount.read_only());
     std::sort(requests.pointer_begin(), requests.pointer_end(),
-              [](const VolumeRequest* a, const VolumeRequest* b) {
+              [](const jobs::VolumeRequest* a, const jobs::VolumeRequest* b) {
                 return a->name() < b->name();
               });
   }
@@ -346,7 +349,7 @@ void FillMounts(MeshService& service, const BindSources& sources) {
   for (const Value& given : service.document.Items(service.keys["tmpfs"])) {
     const std::pair<std::string, std::string> parts =
         absl::StrSplit(given.text, absl::MaxSplits(':', 1));
-    Mount& mount = *mounts.Add();
+    jobs::Mount& mount = *mounts.Add();
     mount.set_target(WithoutDots(parts.first));
     ApplyTmpfsOptions(service, given, parts.second, mount);
   }
@@ -354,7 +357,7 @@ void FillMounts(MeshService& service, const BindSources& sources) {
   // This is the order in which the servers read the mounts of a job.
   std::stable_partition(
       mounts.pointer_begin(), mounts.pointer_end(),
-      [](const Mount* mount) { return mount->creates_source(); });
+      [](const jobs::Mount* mount) { return mount->creates_source(); });
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -19,7 +19,7 @@
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/mesh_names.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns true if a text in `value` contains the whole IP address.
@@ -56,7 +56,7 @@ void CheckIpv6Address(const MeshService& service, const Value& address,
 
 // An alias in the form of an address would be a fixed address.
 bool IsDnsAlias(const std::string& name) {
-  return IsMeshAlias(name) && !IsListenAddress(name);
+  return jobs::IsMeshAlias(name) && !jobs::IsListenAddress(name);
 }
 
 // Returns the names that the service has in all of its networks.
@@ -121,8 +121,8 @@ void CheckNetwork(const Document& document, const Value& network) {
                       "enable_icc and host_binding_ipv4 are not supported: use "
                       "separate networks, and addresses in ports");
     } else if ((IsOneOf(key.name, "driver_opts enable_ipv6") &&
-                !file::IsZero(key)) ||
-               (key.name == "enable_ipv4" && file::IsZero(key))) {
+                !hcl::IsZero(key)) ||
+               (key.name == "enable_ipv4" && hcl::IsZero(key))) {
       document.Warn(key.line, Quoted(key.name),
                     " has no effect: all networks use the cluster's IPv4 pool "
                     "and interfaces");
@@ -131,11 +131,11 @@ void CheckNetwork(const Document& document, const Value& network) {
 }
 
 // Returns the group's membership in a network. A guest may add to it.
-MeshNetwork& MeshNamed(const std::string& name, Group& group) {
-  for (MeshNetwork& mesh : *group.mutable_network()->mutable_meshes()) {
+jobs::MeshNetwork& MeshNamed(const std::string& name, jobs::Group& group) {
+  for (jobs::MeshNetwork& mesh : *group.mutable_network()->mutable_meshes()) {
     if (mesh.name() == name) return mesh;
   }
-  MeshNetwork& mesh = *group.mutable_network()->add_meshes();
+  jobs::MeshNetwork& mesh = *group.mutable_network()->add_meshes();
   mesh.set_name(name);
   return mesh;
 }
@@ -171,7 +171,7 @@ void JoinMeshNetworks(MeshService& service, const AddressPlan& plan,
   const std::set<std::string> common = CommonNamesOf(service);
   for (auto& [name, names] : aliases) {
     names.insert(common.begin(), common.end());
-    MeshNetwork& mesh = MeshNamed(name, service.group);
+    jobs::MeshNetwork& mesh = MeshNamed(name, service.group);
     names.insert(mesh.aliases().begin(), mesh.aliases().end());
     mesh.set_gateway(gateways[name]);
     mesh.mutable_aliases()->Assign(names.begin(), names.end());
@@ -199,7 +199,7 @@ void FillNames(MeshService& service, Owner& owner) {
       !domain.empty() && !absl::StrContains(name, '.'))
     name = absl::StrCat(name.empty() ? service.value.name : name, ".", domain);
   owner.set_hostname(name);
-  Dns dns;
+  jobs::Dns dns;
   for (const auto& [key, list] : {std::pair("dns", dns.mutable_servers()),
                                   {"dns_search", dns.mutable_searches()},
                                   {"dns_opt", dns.mutable_options()}}) {
@@ -272,10 +272,10 @@ void FillNetworks(MeshService& service, const AddressPlan& plan) {
   if (given != nullptr && absl::StrContains(mode, ':'))
     service.Refuse(*given, "network_mode " + Quoted(mode),
                    "name a service of this project that has its own network");
-  Network& network = *service.group.mutable_network();
+  jobs::Network& network = *service.group.mutable_network();
   network.set_mode(mode == "none" ? mode : "mesh");
   FillNames(service, network);
   if (mode != "none") JoinMeshNetworks(service, plan, mode);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

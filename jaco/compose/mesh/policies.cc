@@ -17,7 +17,7 @@
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // The time between leaving the ingress and DNS, and the stop signal.
@@ -32,19 +32,20 @@ constexpr uint32_t kRestartsPerInterval = 10;
 
 // Returns true if two versions of the group can run at once, as far as its
 // settings show.
-bool IsStateless(const Group& group) {
+bool IsStateless(const jobs::Group& group) {
   if (group.network().mode() != "mesh" ||
       absl::c_any_of(group.ports(),
-                     [](const Port& one) { return one.number() != 0; }) ||
-      absl::c_any_of(group.volumes(),
-                     [](const VolumeRequest& one) { return !one.read_only(); }))
+                     [](const jobs::Port& one) { return one.number() != 0; }) ||
+      absl::c_any_of(group.volumes(), [](const jobs::VolumeRequest& one) {
+        return !one.read_only();
+      }))
     return false;
-  for (const Task& task : group.tasks()) {
+  for (const jobs::Task& task : group.tasks()) {
     if (!task.container().devices().empty() || task.container().privileged())
       return false;
-    for (const Mount& mount : task.container().mounts()) {
-      const bool own = mount.kind() == Mount::KIND_TMPFS ||
-                       (mount.kind() == Mount::KIND_BIND &&
+    for (const jobs::Mount& mount : task.container().mounts()) {
+      const bool own = mount.kind() == jobs::Mount::KIND_TMPFS ||
+                       (mount.kind() == jobs::Mount::KIND_BIND &&
                         !mount.source().starts_with("/"));
       if (!own && !mount.read_only() &&
           !IsOneOf(mount.source(), "/etc/localtime /etc/timezone"))
@@ -66,16 +67,17 @@ bool IsServer(const MeshService& service) {
 // often publish ports that nothing listens on, so a published port counts only
 // if it is the only one.
 void AddReadinessChecks(MeshService& service) {
-  const Group& group = service.group;
+  const jobs::Group& group = service.group;
   std::set<uint32_t> ports;
-  for (const IngressRoute& route : group.routes()) ports.insert(route.port());
+  for (const jobs::IngressRoute& route : group.routes())
+    ports.insert(route.port());
   if (ports.empty() && IsStateless(group) && group.ingress_ports_size() == 1) {
-    const IngressPort& only = group.ingress_ports(0);
+    const jobs::IngressPort& only = group.ingress_ports(0);
     if (!only.udp() && only.count() == 1) ports.insert(only.target());
   }
   for (const uint32_t number : ports) {
     const std::string port = absl::StrCat(number);
-    Check& check = *service.registration.add_checks();
+    jobs::Check& check = *service.registration.add_checks();
     check.set_name("port " + port);
     if (port != service.registration.port()) check.set_port(port);
     check.set_address_mode("alloc");
@@ -87,14 +89,14 @@ void AddReadinessChecks(MeshService& service) {
 
 // Returns a script check without a command. As in Docker, 0 selects a default,
 // and a failing check restarts nothing.
-Check TimedCheck(const Document& document, Keys& keys) {
+jobs::Check TimedCheck(const Document& document, Keys& keys) {
   const auto time = [&](const char* key) {
     const int64_t given = document.Nanoseconds(keys[key], 0);
     return given == 0 ? 30 * kSecond : std::max(given, kCheckTimeMin);
   };
-  Check check;
+  jobs::Check check;
   check.set_name("healthcheck");
-  check.set_type(CHECK_TYPE_SCRIPT);
+  check.set_type(jobs::CHECK_TYPE_SCRIPT);
   check.set_interval_ns(time("interval"));
   check.set_timeout_ns(std::min(time("timeout"), kCheckTimeoutLimit));
   check.set_start_period_ns(document.Nanoseconds(keys["start_period"], 0));
@@ -108,7 +110,8 @@ Check TimedCheck(const Document& document, Keys& keys) {
 // databases first run a temporary server on a Unix socket, which passes the
 // usual tests, and many files work only because Docker does not check that
 // early. A service with routes would be unreachable during the wait.
-void DelayFirstCheck(const MeshService& service, Keys& keys, Check& check) {
+void DelayFirstCheck(const MeshService& service, Keys& keys,
+                     jobs::Check& check) {
   int64_t wait = service.document.Nanoseconds(keys["start_interval"], 0);
   if (!service.stack.IsAwaited(service.value, "service_healthy") ||
       !service.group.routes().empty())
@@ -154,8 +157,8 @@ RestartRule RestartRuleOf(MeshService& service) {
   return {"on-failure", static_cast<uint32_t>(attempts)};
 }
 
-RestartPolicy RestartPolicyOf(const RestartRule& rule, bool limited) {
-  RestartPolicy policy;
+jobs::RestartPolicy RestartPolicyOf(const RestartRule& rule, bool limited) {
+  jobs::RestartPolicy policy;
   policy.set_delay_ns(rule.delay_ns);
   policy.set_waits(!limited);
   if (!limited) {
@@ -167,16 +170,17 @@ RestartPolicy RestartPolicyOf(const RestartRule& rule, bool limited) {
   policy.set_attempts(rule.condition == "none" ? 0 : rule.attempts);
   const bool fits =
       rule.attempts > 0 && rule.window_ns / rule.attempts > rule.delay_ns;
-  policy.set_interval_ns(fits ? rule.window_ns : kDurationMax.nanoseconds());
+  policy.set_interval_ns(fits ? rule.window_ns
+                              : jobs::kDurationMax.nanoseconds());
   return policy;
 }
 
 void FillUpdateTimes(const Document& document, Keys& keys, bool global,
-                     Group& group) {
-  Rolling& update = *group.mutable_update();
+                     jobs::Group& group) {
+  jobs::Rolling& update = *group.mutable_update();
   int64_t check_time = 0;
-  for (const Service& registration : group.services()) {
-    for (const Check& check : registration.checks())
+  for (const jobs::Service& registration : group.services()) {
+    for (const jobs::Check& check : registration.checks())
       check_time =
           std::max(check_time, check.start_period_ns() + check.interval_ns());
   }
@@ -193,14 +197,14 @@ void FillUpdateTimes(const Document& document, Keys& keys, bool global,
 }
 
 void FillUpdateOrder(MeshService& service, const Value* given, bool global) {
-  Group& group = service.group;
+  jobs::Group& group = service.group;
   const std::string order =
       service.document.Choice(given, {"start-first", "stop-first"});
   if (order == "stop-first") return;
   const bool exclusive =
-      absl::c_any_of(group.constraints(), [](const Constraint& one) {
-        return one.operand() == kDistinctHosts ||
-               one.operand() == kDistinctProperty;
+      absl::c_any_of(group.constraints(), [](const jobs::Constraint& one) {
+        return one.operand() == jobs::kDistinctHosts ||
+               one.operand() == jobs::kDistinctProperty;
       });
   if (global || exclusive || !IsStateless(group))
     return service.NoEffect(given,
@@ -225,7 +229,7 @@ void FillHealth(MeshService& service) {
   const Document& document = service.document;
   const Value* given = service.keys["healthcheck"];
   Keys keys(document, given, "healthcheck");
-  Check check = TimedCheck(document, keys);
+  jobs::Check check = TimedCheck(document, keys);
   if (document.Flag(keys["disable"], false)) return;
   if (given != nullptr) DelayFirstCheck(service, keys, check);
   if (const Value* test = MeshService::NonZero(keys["test"])) {
@@ -265,11 +269,11 @@ void FillRestarts(MeshService& service) {
       !service.IsGuest() && (rule.condition == "none" || rule.attempts > 0);
   *service.task.mutable_restart() = RestartPolicyOf(rule, limited);
   if (service.IsGuest()) {
-    service.task.mutable_lifecycle()->set_hook(Lifecycle::HOOK_POSTSTART);
+    service.task.mutable_lifecycle()->set_hook(jobs::Lifecycle::HOOK_POSTSTART);
     service.task.mutable_lifecycle()->set_sidecar(rule.condition == "any");
     return;
   }
-  Group& group = service.group;
+  jobs::Group& group = service.group;
   *group.mutable_restart() = service.task.restart();
   group.set_may_complete(completes);
   group.mutable_reschedule()->set_unlimited(!limited);
@@ -279,10 +283,10 @@ void FillRestarts(MeshService& service) {
 
 void FillRollout(MeshService& service, bool global) {
   const Document& document = service.document;
-  Group& group = service.group;
+  jobs::Group& group = service.group;
   Keys keys(document, service.deploy["update_config"], "update_config");
   const uint32_t parallelism = document.Count(keys["parallelism"], 1);
-  group.mutable_update()->set_max_parallel(parallelism == 0 ? kCountMax
+  group.mutable_update()->set_max_parallel(parallelism == 0 ? jobs::kCountMax
                                                             : parallelism);
   const std::string action = document.Choice(keys["failure_action"],
                                              {"pause", "rollback", "continue"});
@@ -304,4 +308,4 @@ void FillRollout(MeshService& service, bool global) {
     group.set_shutdown_delay_ns(kDrainTime);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -15,7 +15,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 void FillArguments(MeshService& service) {
@@ -33,7 +33,7 @@ void FillArguments(MeshService& service) {
 }
 
 void FillHook(const Document& document, const Value& given,
-              ContainerHook& hook) {
+              jobs::ContainerHook& hook) {
   Keys keys(document, &given, "a hook");
   for (const std::string& word : WordsOf(document, keys["command"]))
     hook.add_command(word);
@@ -53,7 +53,7 @@ void FillStopping(MeshService& service) {
   const int64_t wanted = document.Nanoseconds(grace, 10 * kSecond);
   // The hooks get half of the timeout, and the program keeps its grace period.
   const int64_t shares = service.container().pre_stop().empty() ? 1 : 2;
-  const int64_t max = kKillTimeoutMax.nanoseconds() / shares;
+  const int64_t max = jobs::kKillTimeoutMax.nanoseconds() / shares;
   if (grace != nullptr && wanted > max)
     document.Warn(grace->line, "stop_grace_period is reduced to the limit of ",
                   max / kSecond, "s");
@@ -67,12 +67,13 @@ void FillLabels(MeshService& service) {
     AddPairs(service.document, given, labels);
   CopyPairs(labels, service.container().mutable_labels());
   if (labels.contains("rebalance"))
-    SetValue("rebalance", labels["rebalance"], service.group.mutable_meta());
+    jobs::SetValue("rebalance", labels["rebalance"],
+                   service.group.mutable_meta());
 }
 
 void FillLogging(MeshService& service) {
   const Document& document = service.document;
-  Task& task = service.task;
+  jobs::Task& task = service.task;
   Keys logging(document, service.keys["logging"], "logging");
   const Value* driver = Either(logging["driver"], service.keys["log_driver"]);
   Keys options(document, Either(logging["options"], service.keys["log_opt"]),
@@ -142,7 +143,7 @@ void AddSecurityOption(MeshService& service, const Value& given) {
 void FillProcess(MeshService& service) {
   service.task.set_user(service.Text("user"));
   service.task.set_work_dir(service.Text("working_dir"));
-  Container& container = service.container();
+  jobs::Container& container = service.container();
   container.set_init(service.Flag("init"));
   container.set_interactive(service.Flag("stdin_open"));
   container.set_tty(service.Flag("tty"));
@@ -160,7 +161,7 @@ void FillProcess(MeshService& service) {
 
 void FillPrivileges(MeshService& service) {
   const Document& document = service.document;
-  Container& container = service.container();
+  jobs::Container& container = service.container();
   container.set_privileged(service.Flag("privileged"));
   for (const std::string& name : CapabilitiesAt(service, "cap_add"))
     container.add_cap_add(name);
@@ -188,4 +189,4 @@ void FillPrivileges(MeshService& service) {
   document.Choice(service.Given("isolation"), {"default"});
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

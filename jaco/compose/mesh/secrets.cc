@@ -13,7 +13,7 @@
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 constexpr uint32_t kUsualGrantMode = 0444;
@@ -26,7 +26,7 @@ std::string LiteralTemplate(const std::string& text) {
 
 // Makes the template read an item of the job's variable.
 void ReadExternalItem(const MeshService& service, const Value& resource,
-                      Template& rendered) {
+                      jobs::Template& rendered) {
   const std::string item = TextAt(resource, "name");
   const std::string path = "nomad/jobs/" + service.stack.name();
   if (!IsName(item))
@@ -43,7 +43,7 @@ void ReadExternalItem(const MeshService& service, const Value& resource,
       absl::StrReplaceAll(item, {{"-", "_"}, {".", "_"}}),
       " }}{{ end }}{{ end }}"));
   rendered.set_error_on_missing_key(true);
-  rendered.set_change_mode(CHANGE_MODE_RESTART);
+  rendered.set_change_mode(jobs::CHANGE_MODE_RESTART);
   service.document.Warn(resource.line, Quoted(resource.name),
                         " is external; the service reads the item ",
                         Quoted(item), " of the variable ", path);
@@ -60,9 +60,9 @@ std::string AddGrantedFile(MeshService& service, const Value& grant,
     return AddPack(service, source.file);
   }
   const int index = service.task.templates_size();
-  Template& rendered = *service.task.add_templates();
+  jobs::Template& rendered = *service.task.add_templates();
   rendered.set_destination(absl::StrCat("secrets/compose-", index));
-  rendered.set_change_mode(CHANGE_MODE_NOOP);
+  rendered.set_change_mode(jobs::CHANGE_MODE_NOOP);
   rendered.set_mode(FileModeOf(document, Find(grant, "mode"), kUsualGrantMode));
   if (const Value* uid = Find(grant, "uid"))
     rendered.set_uid(document.Count(uid, 0));
@@ -84,7 +84,8 @@ void AddGrant(MeshService& service, const std::string& section,
               const Value& grant) {
   const Value* resource =
       service.stack.Lookup(section, TextAt(grant, "source"));
-  if (resource == nullptr || service.container().mounts_size() > kMountsMax ||
+  if (resource == nullptr ||
+      service.container().mounts_size() > jobs::kMountsMax ||
       !service.document.reading().Spend(BytesOf(*resource)))
     return;
   for (const Value& key : resource->items) {
@@ -94,7 +95,7 @@ void AddGrant(MeshService& service, const std::string& section,
   }
   const bool is_secret = section == "secrets";
   const std::string target = TextAt(grant, "target");
-  Mount& mount = *service.container().add_mounts();
+  jobs::Mount& mount = *service.container().add_mounts();
   mount.set_source(AddGrantedFile(service, grant, *resource, is_secret));
   mount.set_target(
       WithoutDots(PathIn(is_secret ? "/run/secrets" : "/",
@@ -131,4 +132,4 @@ void FillConfigsAndSecrets(MeshService& service) {
   }
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -12,21 +12,21 @@
 #include "jaco/compose/mesh/stack.h"
 #include "jaco/compose/mesh/subnets.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 // A service that is being translated.
 struct MeshService {
   // Returns true if the service runs in the group of another, whose network
   // namespace it shares.
   bool IsGuest() const { return slot.task > 0; }
-  Container& container() const { return *task.mutable_container(); }
+  jobs::Container& container() const { return *task.mutable_container(); }
   // Returns the value of a key, or null if it is not set, empty, 0 or false.
   const Value* Given(absl::string_view key) { return NonZero(keys[key]); }
   std::string Text(absl::string_view key) { return document.Text(keys[key]); }
   bool Flag(absl::string_view key) { return document.Flag(keys[key], false); }
 
   static const Value* NonZero(const Value* given) {
-    return given == nullptr || file::IsZero(*given) ? nullptr : given;
+    return given == nullptr || hcl::IsZero(*given) ? nullptr : given;
   }
 
   // Refuses `given` at its line. `what` names the key or the value.
@@ -47,9 +47,9 @@ struct MeshService {
   Keys& keys;
   Keys& deploy;
   ComposedJob& composed;
-  Group& group;
-  Task& task;
-  Service& registration;
+  jobs::Group& group;
+  jobs::Task& task;
+  jobs::Service& registration;
   ComposeSlot slot;
 };
 
@@ -91,8 +91,8 @@ void FillRollout(MeshService& service, bool global);
 void FillConstraints(MeshService& service);
 
 // dependencies.cc. Must be called once the job has its type and groups.
-void AddDependencies(const Stack& stack, Job& job);
+void AddDependencies(const Stack& stack, jobs::Job& job);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_MESH_SERVICE_H_

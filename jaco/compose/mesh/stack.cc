@@ -7,7 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/compose/loader/values.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 Stack::Stack(const Document& document, const Project& project,
              const Overlay& overlay)
@@ -65,4 +65,4 @@ const Value* Stack::FindOwner(const Value& service) const {
   return &service;  // The references form a cycle, which FillNetworks refuses.
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

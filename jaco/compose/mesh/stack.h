@@ -12,7 +12,7 @@
 #include "jaco/compose/loader/project.h"
 #include "jaco/compose/overlay.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 class Stack {
  public:
@@ -63,6 +63,6 @@ class Stack {
   std::set<std::string> required_;
 };
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_MESH_STACK_H_

@@ -13,7 +13,7 @@
 #include "jaco/compose/loader/values.h"
 #include "jaco/jobs/model/mesh_names.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Only the start of a subnet is used, since 10.0.0.0/8 contains the mesh's
@@ -78,7 +78,7 @@ class SubnetPlanner {
         document_.Warn(config.line,
                        "\"subnet\" has no effect: a network uses only its "
                        "first IPv4 subnet");
-      } else if (IsAddressWithPrefix(subnet)) {
+      } else if (jobs::IsAddressWithPrefix(subnet)) {
         ReadSubnet(config, subnet);
       } else {
         document_.Misfit(*Find(config, "subnet"), "a subnet from /8 to /30",
@@ -96,12 +96,12 @@ class SubnetPlanner {
     for (const Value& one : ItemsAt(config, "aux_addresses"))
       taken_.insert(one.text);
     range_ = TextAt(config, "ip_range");
-    if (!IsAddressWithPrefix(range_)) range_ = subnet;
+    if (!jobs::IsAddressWithPrefix(range_)) range_ = subnet;
   }
 
   void Fix(const Value& network, const std::string& service,
            const Value& given) {
-    if (!IsListenAddress(given.text))
+    if (!jobs::IsListenAddress(given.text))
       return document_.Misfit(given, "an IPv4 address", given.text);
     if (!taken_.insert(given.text).second)
       document_.Refuse(given.line, "the address ", Quoted(given.text),
@@ -157,4 +157,4 @@ AddressPlan PlanAddresses(const Stack& stack) {
   return plan;
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -8,7 +8,7 @@
 
 #include "jaco/compose/mesh/stack.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 
 struct NetworkAddresses {
   std::string gateway;  // As in MeshNetwork.
@@ -21,6 +21,6 @@ using AddressPlan = std::map<std::string, NetworkAddresses>;  // By network key.
 // their clients by that subnet.
 AddressPlan PlanAddresses(const Stack& stack);
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_MESH_SUBNETS_H_

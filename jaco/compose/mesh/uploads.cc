@@ -13,12 +13,12 @@
 #include "jaco/compose/mesh/stack.h"
 #include "jaco/compose/settings.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
-ComposeSlot AddUpload(MeshService& service, Upload::Kind kind,
+ComposeSlot AddUpload(MeshService& service, jobs::Upload::Kind kind,
                       const std::string& destination) {
-  Upload& upload = *service.task.add_uploads();
+  jobs::Upload& upload = *service.task.add_uploads();
   upload.set_kind(kind);
   upload.add_digests("sha256:" + std::string(64, '0'));
   upload.set_destination(destination);
@@ -168,7 +168,7 @@ void FillImage(MeshService& service) {
   auto same = std::ranges::find(builds, recipe, &ComposeBuild::recipe);
   if (same == builds.end())
     same = builds.insert(same, {builder->name, service.task.image(), recipe});
-  same->uploads.push_back(AddUpload(service, Upload::KIND_IMAGE, ""));
+  same->uploads.push_back(AddUpload(service, jobs::Upload::KIND_IMAGE, ""));
 }
 
 std::string AddPack(MeshService& service, const std::string& path) {
@@ -179,10 +179,10 @@ std::string AddPack(MeshService& service, const std::string& path) {
   if (slots.empty() || slots.back().group != service.slot.group ||
       slots.back().task != service.slot.task)
     slots.push_back(
-        AddUpload(service, Upload::KIND_FILES,
+        AddUpload(service, jobs::Upload::KIND_FILES,
                   absl::StrCat("uploads/", service.task.uploads_size())));
   return absl::StrCat(service.task.uploads(slots.back().index).destination(),
                       "/", kComposePackEntry);
 }
 
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -15,7 +15,7 @@
 #include "jaco/base/check.h"
 #include "jaco/hcl/eval/values.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 constexpr size_t kPlaces = 200;
@@ -189,4 +189,4 @@ int ExponentOf(absl::string_view plain) {
   return distance > 0 ? distance - 1 : distance;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

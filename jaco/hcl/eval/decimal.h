@@ -12,7 +12,7 @@
 
 struct bignum_st;  // NOLINT(readability-identifier-naming): OpenSSL's name
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 // The maximum length of an operand's text.
 inline constexpr size_t kNumberBytesMax = 512;
@@ -59,6 +59,6 @@ std::string Rounded(absl::string_view plain, int places);
 // Returns the power of ten of the first significant digit, or 0 for zero.
 int ExponentOf(absl::string_view plain);
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_EVAL_DECIMAL_H_

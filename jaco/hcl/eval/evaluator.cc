@@ -11,7 +11,7 @@
 #include "jaco/hcl/functions/function.h"
 #include "jaco/hcl/hcl_types.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 // Gives the items of each list, map and set in `value` one type.
@@ -183,4 +183,4 @@ Value Evaluator::Convert(const Syntax& syntax, int depth) {
   return source_.Copy(value, syntax.line, depth);
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

@@ -14,7 +14,7 @@
 #include "jaco/hcl/local_files.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 // A variable or a local.
 struct Definition {
@@ -104,6 +104,6 @@ class Evaluator {
   std::vector<Binding> bindings_;  // The innermost is last.
 };
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_EVAL_EVALUATOR_H_

@@ -7,7 +7,7 @@
 #include "jaco/hcl/eval/evaluator.h"
 #include "jaco/hcl/eval/values.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 struct DynamicParts {
@@ -147,4 +147,4 @@ std::optional<std::string> Evaluator::LabelOf(const Syntax& labels, int depth) {
   return As(source_, Value::kText, list.items[0]).text;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

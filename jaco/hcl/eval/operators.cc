@@ -7,7 +7,7 @@
 #include "jaco/hcl/eval/evaluator.h"
 #include "jaco/hcl/eval/values.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 Decimal Arithmetic(Source& source, const Syntax& sign, const Decimal& a,
@@ -78,4 +78,4 @@ Value Evaluator::Condition(const Syntax& syntax, int depth) {
   return source_.Copy(result, 0, depth);
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

@@ -8,7 +8,7 @@
 #include "jaco/hcl/eval/evaluator.h"
 #include "jaco/hcl/eval/values.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 std::string NearestDefinition(const std::string& name,
                               const Definitions& definitions) {
@@ -115,4 +115,4 @@ Value Evaluator::Splat(const Value& whole, const Syntax& splat, int depth) {
   return list;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

@@ -13,7 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 int CompareNumbers(absl::string_view a, absl::string_view b) {
@@ -191,4 +191,4 @@ const Value* ItemOf(Source& source, const Value& whole, const Value& key) {
   return nullptr;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

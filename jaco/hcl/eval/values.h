@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 Value TextValue(absl::string_view text);
 Value BoolValue(bool truth);
@@ -40,6 +40,6 @@ bool Precedes(const Value& a, const Value& b);
 // Returns the item of a list or object, or null after recording an error.
 const Value* ItemOf(Source& source, const Value& whole, const Value& key);
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_EVAL_VALUES_H_

@@ -10,7 +10,7 @@
 #include "jaco/hcl/go_text.h"
 #include "re2/re2.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 // Upper-case letters and the distance to their lower case. If the distance is
@@ -88,4 +88,4 @@ std::optional<std::string> InCase(absl::string_view character, bool upper) {
   return same;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

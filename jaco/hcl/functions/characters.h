@@ -9,7 +9,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 // Removes and returns what a reader sees as one character: a code point with
 // its marks, a flag or a sequence of joined emoji. `text` must not be empty.
@@ -23,6 +23,6 @@ absl::string_view FirstGraphemes(absl::string_view text, size_t count);
 // the other case outside the common Latin, Greek and Cyrillic alphabets.
 std::optional<std::string> InCase(absl::string_view character, bool upper);
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_FUNCTIONS_CHARACTERS_H_

@@ -9,7 +9,7 @@
 #include "jaco/hcl/eval/values.h"
 #include "jaco/hcl/functions/function.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 // Gives the items of all arguments one type.
@@ -282,4 +282,4 @@ absl::Span<const Function> CollectionFunctions() {
   return kFunctions;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

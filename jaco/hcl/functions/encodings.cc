@@ -20,7 +20,7 @@
 #include "jaco/hcl/local_files.h"
 #include "re2/re2.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 void AppendJsonText(absl::string_view text, std::string& json) {
@@ -204,4 +204,4 @@ std::string JsonOf(const Value& value) {
   return json;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

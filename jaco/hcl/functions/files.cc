@@ -19,7 +19,7 @@
 #include "jaco/hcl/functions/function.h"
 #include "re2/re2.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 constexpr size_t kLocalFileBytesMax = 2 << 20;
@@ -188,4 +188,4 @@ absl::Span<const Function> FileFunctions() {
   return kFunctions;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

@@ -14,7 +14,7 @@
 #include "jaco/hcl/functions/function.h"
 #include "re2/re2.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 // A conversion such as "%-8.2f".
@@ -228,4 +228,4 @@ absl::Span<const Function> FormatFunctions() {
   return kFunctions;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

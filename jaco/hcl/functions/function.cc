@@ -16,7 +16,7 @@
 #include "jaco/hcl/eval/decimal.h"
 #include "jaco/hcl/eval/values.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 // Keeps sums of integer arguments from overflowing.
@@ -134,4 +134,4 @@ Value Decoded(Call& call, Value (*parse)(Source&)) {
                                                         : call.Fail(cause);
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

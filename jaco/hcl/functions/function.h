@@ -13,7 +13,7 @@
 #include "jaco/hcl/local_files.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 // A call of a function, with its evaluated arguments.
 struct Call {
@@ -71,6 +71,6 @@ std::string JsonOf(const Value& value);
 // Runs `parse` on the first argument, within the limits of the call.
 Value Decoded(Call& call, Value (*parse)(Source&));
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_FUNCTIONS_FUNCTION_H_

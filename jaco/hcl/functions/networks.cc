@@ -13,7 +13,7 @@
 #include "jaco/hcl/eval/values.h"
 #include "jaco/hcl/functions/function.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 absl::uint128 LowBits(int count) {
@@ -137,4 +137,4 @@ absl::Span<const Function> NetworkFunctions() {
   return kFunctions;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

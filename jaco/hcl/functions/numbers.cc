@@ -12,7 +12,7 @@
 #include "jaco/hcl/eval/values.h"
 #include "jaco/hcl/functions/function.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 constexpr size_t kRangeItemsMax = 1024;  // As in Nomad.
@@ -151,4 +151,4 @@ absl::Span<const Function> NumberFunctions() {
   return kFunctions;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

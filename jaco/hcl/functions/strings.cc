@@ -19,7 +19,7 @@
 #include "jaco/hcl/go_text.h"
 #include "re2/re2.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 constexpr absl::string_view kWhiteSpace =
@@ -251,4 +251,4 @@ absl::Span<const Function> StringFunctions() {
   return kFunctions;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

@@ -13,7 +13,7 @@
 #include "jaco/hcl/functions/function.h"
 #include "re2/re2.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 struct Timestamp {
@@ -107,4 +107,4 @@ absl::Span<const Function> TimeFunctions() {
   return kFunctions;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

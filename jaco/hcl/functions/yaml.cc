@@ -18,7 +18,7 @@
 #include "jaco/hcl/go_text.h"
 #include "re2/re2.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 constexpr size_t kYamlColumns = 80;
@@ -204,4 +204,4 @@ absl::Span<const Function> YamlFunctions() {
   return kFunctions;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

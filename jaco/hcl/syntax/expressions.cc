@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/hcl/syntax/parser.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 struct BinaryOperator {
@@ -246,4 +246,4 @@ Syntax Parser::Step(int depth) {
       .kind = Syntax::kText, .line = line_, .text = std::string(Advance(size))};
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

@@ -8,7 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/unicode.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 namespace {
 
 constexpr absl::string_view kShellHint =
@@ -168,18 +168,14 @@ std::string Parser::Label(int depth) {
   return label.text;
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl
 
-namespace jaco::jobs::file {
+namespace jaco::hcl {
 
-Syntax ParseHclBody(Source& source) { return hcl::Parser(source).WholeBody(); }
+Syntax ParseHclBody(Source& source) { return Parser(source).WholeBody(); }
 
-Syntax ParseHcl1Body(Source& source) {
-  return hcl::Parser(source).WholeHcl1Body();
-}
+Syntax ParseHcl1Body(Source& source) { return Parser(source).WholeHcl1Body(); }
 
-Syntax ParseHclValue(Source& source) {
-  return hcl::Parser(source).WholeValue();
-}
+Syntax ParseHclValue(Source& source) { return Parser(source).WholeValue(); }
 
-}  // namespace jaco::jobs::file
+}  // namespace jaco::hcl

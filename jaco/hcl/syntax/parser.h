@@ -16,7 +16,7 @@
 #include "jaco/hcl/hcl_syntax.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 // A recursive descent parser that works directly on characters. After an error
 // it skips to the end of the text, which terminates every loop.
@@ -140,6 +140,6 @@ class Parser {
   bool stripping_ = false;  // Whether only white space has followed a "~}".
 };
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl
 
 #endif  // JACO_HCL_SYNTAX_PARSER_H_

@@ -13,7 +13,7 @@
 #include "absl/types/span.h"
 #include "jaco/hcl/syntax/parser.h"
 
-namespace jaco::jobs::file::hcl {
+namespace jaco::hcl {
 
 Syntax Parser::QuotedText(int depth) {
   Syntax text{.kind = Syntax::kTemplate, .line = line_};
@@ -210,4 +210,4 @@ void Parser::Nest(Syntax& directive, absl::Span<Syntax>& rest, int depth) {
   Fail(line, "%{", directive.text, "} has no %{end", directive.text, "}");
 }
 
-}  // namespace jaco::jobs::file::hcl
+}  // namespace jaco::hcl

@@ -8,7 +8,7 @@
 #include "jaco/base/time.h"
 #include "jaco/jobs/certificates/limits.h"
 
-namespace jaco::fsm {
+namespace jaco::jobs {
 namespace {
 
 using ingress::Order;
@@ -56,10 +56,10 @@ bool IngressState::IsLeased(const std::string& domain) const {
   return order != nullptr && order->phase() == Order::PHASE_LEASED;
 }
 
-void IngressState::AddCommands(Commands* commands) {
+void IngressState::AddCommands(fsm::Commands* commands) {
   commands->Handle<ingress::Command>(
       kCommand,
-      [this](const CommandContext& context,
+      [this](const fsm::CommandContext& context,
              const ingress::Command& command) -> absl::StatusOr<std::string> {
         const absl::Status status = Run(context, command);
         if (!status.ok()) return status;
@@ -67,7 +67,7 @@ void IngressState::AddCommands(Commands* commands) {
       });
 }
 
-absl::Status IngressState::Run(const CommandContext& context,
+absl::Status IngressState::Run(const fsm::CommandContext& context,
                                const ingress::Command& command) {
   if (!context.has_cluster) {
     return MakeError(
@@ -99,12 +99,10 @@ absl::Status IngressState::Run(const CommandContext& context,
 
 absl::Status IngressState::Store(const ingress::Certificate& certificate) {
   const auto* const known = certificates_.Find(certificate.domain());
-  if (known == nullptr &&
-      certificates_.rows().size() >= ingress::kCertificatesMax) {
-    return MakeError(
-        ErrorCode::kTooLarge,
-        absl::StrCat("a cluster has at most ", ingress::kCertificatesMax,
-                     " certificates: delete some"));
+  if (known == nullptr && certificates_.rows().size() >= kCertificatesMax) {
+    return MakeError(ErrorCode::kTooLarge,
+                     absl::StrCat("a cluster has at most ", kCertificatesMax,
+                                  " certificates: delete some"));
   }
   // The operator may have stored a certificate during an order.
   if (known == nullptr || !known->from_operator() ||
@@ -114,30 +112,30 @@ absl::Status IngressState::Store(const ingress::Certificate& certificate) {
   return absl::OkStatus();
 }
 
-absl::Status IngressState::Put(const CommandContext& context,
+absl::Status IngressState::Put(const fsm::CommandContext& context,
                                const ingress::Certificate& certificate) {
   const absl::Status status = Store(certificate);
   if (status.ok()) {
-    context.Audit(AUDIT_TYPE_CERTIFICATE_ISSUED, "ingress_put",
+    context.Audit(fsm::AUDIT_TYPE_CERTIFICATE_ISSUED, "ingress_put",
                   certificate.domain());
   }
   return status;
 }
 
-absl::Status IngressState::Remove(const CommandContext& context,
+absl::Status IngressState::Remove(const fsm::CommandContext& context,
                                   const std::string& domain) {
   if (certificates_.Find(domain) == nullptr) {
     return MakeError(ErrorCode::kNotFound,
                      absl::StrCat("no certificate is stored for ", domain));
   }
   certificates_.Remove(domain);
-  context.Audit(AUDIT_TYPE_CERTIFICATE_ISSUED, "ingress_delete", domain);
+  context.Audit(fsm::AUDIT_TYPE_CERTIFICATE_ISSUED, "ingress_delete", domain);
   // A replacement need not wait for the pause after the last order.
   const bool is_paused = OrderIndex(domain) != 0 && !IsLeased(domain);
   return is_paused ? Renew(context, domain) : absl::OkStatus();
 }
 
-Order IngressState::NextOrder(const CommandContext& context,
+Order IngressState::NextOrder(const fsm::CommandContext& context,
                               const std::string& domain) const {
   const Order* const known = orders_.Find(domain);
   Order order = known == nullptr ? Order() : *known;
@@ -147,7 +145,7 @@ Order IngressState::NextOrder(const CommandContext& context,
   return order;
 }
 
-absl::Status IngressState::Renew(const CommandContext& context,
+absl::Status IngressState::Renew(const fsm::CommandContext& context,
                                  const std::string& domain) {
   if (IsLeased(domain)) {
     return MakeError(
@@ -164,10 +162,10 @@ absl::Status IngressState::Renew(const CommandContext& context,
   return absl::OkStatus();
 }
 
-absl::Status IngressState::Lease(const CommandContext& context,
+absl::Status IngressState::Lease(const fsm::CommandContext& context,
                                  const ingress::Claim& claim) {
   if (claim.timeout_ns() <= 0 ||
-      claim.timeout_ns() > ingress::kOrderTimeoutMax.nanoseconds()) {
+      claim.timeout_ns() > kOrderTimeoutMax.nanoseconds()) {
     return MakeError(ErrorCode::kValidationFailed,
                      "the timeout of the order is out of range");
   }
@@ -185,7 +183,7 @@ absl::Status IngressState::Lease(const CommandContext& context,
   return absl::OkStatus();
 }
 
-absl::Status IngressState::Finish(const CommandContext& context,
+absl::Status IngressState::Finish(const fsm::CommandContext& context,
                                   const ingress::OrderResult& result) {
   Order order = NextOrder(context, result.domain());
   if (!IsLeased(result.domain()) || order.host_id() != result.host_id() ||
@@ -231,4 +229,4 @@ void IngressState::Collect(const ingress::Garbage& garbage) {
   }
 }
 
-}  // namespace jaco::fsm
+}  // namespace jaco::jobs

@@ -33,22 +33,28 @@ struct RowTraits<ingress::NodeProblems> {
   static Key KeyOf(const ingress::NodeProblems& row) { return row.host_id(); }
 };
 
-class IngressState final : public Resource {
+}  // namespace jaco::fsm
+
+namespace jaco::jobs {
+
+class IngressState final : public fsm::Resource {
  public:
   static constexpr absl::string_view kName = "ingress";
   // The field number of ingress::Command in a `Command`.
   static constexpr int kCommand = 1007;
 
-  IngressState(Tables* tables, const StateLimits& /*limits*/)
-      : certificates_(tables, OnRestore::kReplaced),
-        orders_(tables, OnRestore::kStays),
-        problems_(tables, OnRestore::kCleared) {}
+  IngressState(fsm::Tables* tables, const fsm::StateLimits& /*limits*/)
+      : certificates_(tables, fsm::OnRestore::kReplaced),
+        orders_(tables, fsm::OnRestore::kStays),
+        problems_(tables, fsm::OnRestore::kCleared) {}
 
-  const Table<ingress::Certificate>& certificates() const {
+  const fsm::Table<ingress::Certificate>& certificates() const {
     return certificates_;
   }
-  const Table<ingress::Order>& orders() const { return orders_; }
-  const Table<ingress::NodeProblems>& problems() const { return problems_; }
+  const fsm::Table<ingress::Order>& orders() const { return orders_; }
+  const fsm::Table<ingress::NodeProblems>& problems() const {
+    return problems_;
+  }
 
   // Returns the certificate that a route of `domain` uses, or null. The
   // operator's certificates, including wildcards, come before ACME's.
@@ -56,33 +62,35 @@ class IngressState final : public Resource {
   // Returns the index of the domain's order, or 0 if it has none.
   uint64_t OrderIndex(const std::string& domain) const;
 
-  void AddCommands(Commands* commands) override;
+  void AddCommands(fsm::Commands* commands) override;
   // Applies `command`. After an error, the state is unchanged.
-  absl::Status Run(const CommandContext& context,
+  absl::Status Run(const fsm::CommandContext& context,
                    const ingress::Command& command);
 
  private:
   absl::Status Store(const ingress::Certificate& certificate);
-  absl::Status Put(const CommandContext& context,
+  absl::Status Put(const fsm::CommandContext& context,
                    const ingress::Certificate& certificate);
-  absl::Status Remove(const CommandContext& context, const std::string& domain);
-  absl::Status Renew(const CommandContext& context, const std::string& domain);
-  absl::Status Lease(const CommandContext& context,
+  absl::Status Remove(const fsm::CommandContext& context,
+                      const std::string& domain);
+  absl::Status Renew(const fsm::CommandContext& context,
+                     const std::string& domain);
+  absl::Status Lease(const fsm::CommandContext& context,
                      const ingress::Claim& claim);
-  absl::Status Finish(const CommandContext& context,
+  absl::Status Finish(const fsm::CommandContext& context,
                       const ingress::OrderResult& result);
   void SetProblems(const ingress::NodeProblems& problems);
   void Collect(const ingress::Garbage& garbage);
   // Returns the domain's order, or a new one, with the command's index.
-  ingress::Order NextOrder(const CommandContext& context,
+  ingress::Order NextOrder(const fsm::CommandContext& context,
                            const std::string& domain) const;
   bool IsLeased(const std::string& domain) const;
 
-  Table<ingress::Certificate> certificates_;
-  Table<ingress::Order> orders_;
-  Table<ingress::NodeProblems> problems_;
+  fsm::Table<ingress::Certificate> certificates_;
+  fsm::Table<ingress::Order> orders_;
+  fsm::Table<ingress::NodeProblems> problems_;
 };
 
-}  // namespace jaco::fsm
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_CERTIFICATES_INGRESS_STATE_H_

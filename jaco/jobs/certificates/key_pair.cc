@@ -15,7 +15,7 @@
 #include "jaco/jobs/certificates/limits.h"
 #include "jaco/jobs/certificates/openssl_objects.h"
 
-namespace jaco::ingress {
+namespace jaco::jobs {
 namespace {
 
 // Debian's OpenSSL refuses to serve anything weaker.
@@ -93,9 +93,9 @@ absl::Status CheckPair(const std::string& domain,
 
 }  // namespace
 
-absl::StatusOr<Certificate> ReadKeyPair(const std::string& domain,
-                                        absl::string_view chain,
-                                        absl::string_view key) {
+absl::StatusOr<ingress::Certificate> ReadKeyPair(const std::string& domain,
+                                                 absl::string_view chain,
+                                                 absl::string_view key) {
   if (std::max(chain.size(), key.size()) > kPemBytesMax) {
     return Unusable(absl::StrCat("a chain or a key can be at most ",
                                  kPemBytesMax >> 10, " KiB"));
@@ -108,7 +108,7 @@ absl::StatusOr<Certificate> ReadKeyPair(const std::string& domain,
   const absl::Status status =
       CheckPair(domain, certificates, private_key.get());
   if (!status.ok()) return status;
-  Certificate result;
+  ingress::Certificate result;
   result.set_domain(domain);
   for (const OwnedX509& one : certificates)
     result.mutable_chain()->append(PemOf(*one));
@@ -119,4 +119,4 @@ absl::StatusOr<Certificate> ReadKeyPair(const std::string& domain,
   return result;
 }
 
-}  // namespace jaco::ingress
+}  // namespace jaco::jobs

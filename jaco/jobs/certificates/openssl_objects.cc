@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-namespace jaco::ingress {
+namespace jaco::jobs {
 namespace {
 
 std::string TextInBio(const OwnedBio& bio) {
@@ -36,4 +36,4 @@ std::string PemOf(const EVP_PKEY& key) {
   return TextInBio(bio);
 }
 
-}  // namespace jaco::ingress
+}  // namespace jaco::jobs

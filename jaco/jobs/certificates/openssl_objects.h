@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-namespace jaco::ingress {
+namespace jaco::jobs {
 
 template <auto kFree>
 struct FreeWith {
@@ -26,6 +26,6 @@ std::string PemOf(const X509& certificate);
 std::string PemOf(const X509_REQ& request);
 std::string PemOf(const EVP_PKEY& key);
 
-}  // namespace jaco::ingress
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_CERTIFICATES_OPENSSL_OBJECTS_H_

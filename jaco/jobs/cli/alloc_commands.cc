@@ -11,7 +11,7 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr char kIdHelp[] = "Allocation ID or ID prefix";
@@ -36,7 +36,7 @@ int StopAllocation(JobClient& client, const AllocOptions& options) {
   if (!answer) return 1;
   const std::string evaluation = (*answer)["EvalID"].Text();
   if (options.detach || evaluation.empty()) {
-    return client.Say(Line("Stopping ", AllocationLabel(*one)));
+    return client.Say(cmd::Line("Stopping ", AllocationLabel(*one)));
   }
   return FollowEvaluation(client, job, evaluation, *before,
                           WaitScope::kNewAllocations);
@@ -53,7 +53,7 @@ int SendAgentRequest(JobClient& client, const AllocOptions& options,
       {"PUT", PathOf("client/allocation", (*one)["ID"].Text(), agent_request),
        body});
   if (!client.Read(outcome)) return 1;
-  return client.Say(Line(
+  return client.Say(cmd::Line(
       done, options.task.empty() ? "" : "task \"" + options.task + "\" of ",
       AllocationLabel(*one)));
 }
@@ -61,7 +61,7 @@ int SendAgentRequest(JobClient& client, const AllocOptions& options,
 int RestartAllocation(JobClient& client, const AllocOptions& options) {
   return SendAgentRequest(
       client, options, "/restart",
-      absl::StrCat(R"({"TaskName":)", JsonString(options.task),
+      absl::StrCat(R"({"TaskName":)", cmd::JsonString(options.task),
                    options.all_tasks ? R"(,"AllTasks":true})" : "}"),
       "Restarting ");
 }
@@ -71,14 +71,14 @@ int SignalAllocation(JobClient& client, const AllocOptions& options) {
   if (!absl::StartsWith(signal, "SIG")) signal.insert(0, "SIG");
   return SendAgentRequest(
       client, options, "/signal",
-      absl::StrCat(R"({"Task":)", JsonString(options.task), R"(,"Signal":)",
-                   JsonString(signal), "}"),
+      absl::StrCat(R"({"Task":)", cmd::JsonString(options.task),
+                   R"(,"Signal":)", cmd::JsonString(signal), "}"),
       absl::StrCat("Sent ", signal, " to "));
 }
 
 }  // namespace
 
-void AddAllocCommands(CommandLine& line) {
+void AddAllocCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<AllocOptions>();
   const auto with = [options](int (*run)(JobClient&, const AllocOptions&)) {
     return [options, run](JobClient& client) { return run(client, *options); };
@@ -104,4 +104,4 @@ void AddAllocCommands(CommandLine& line) {
                 "Signal to send, such as SIGHUP or HUP");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -3,11 +3,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds the commands `alloc stop`, `alloc restart` and `alloc signal`.
-void AddAllocCommands(CommandLine& line);
+void AddAllocCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_ALLOC_COMMANDS_H_

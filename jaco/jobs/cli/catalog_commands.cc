@@ -14,7 +14,7 @@
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 struct ServiceOptions {
@@ -32,15 +32,16 @@ using ListedServices =
     std::map<std::pair<std::string, std::string>, ListedService>;
 
 // The report adds the services that have no instance in the catalog.
-ListedServices MergeServices(const Json& spaces, const HealthReport& report) {
+ListedServices MergeServices(const cmd::Json& spaces,
+                             const HealthReport& report) {
   ListedServices services;
-  for (const Json& space : spaces.Items()) {
-    for (const Json& one : space["Services"].Items())
+  for (const cmd::Json& space : spaces.Items()) {
+    for (const cmd::Json& one : space["Services"].Items())
       services[{space["Namespace"].Text(), one["ServiceName"].Text()}].tags =
-          Joined(one["Tags"]);
+          cmd::Joined(one["Tags"]);
   }
-  for (const Json& job : report.jobs()) {
-    for (const Json& one : job["services"].Items()) {
+  for (const cmd::Json& job : report.jobs()) {
+    for (const cmd::Json& one : job["services"].Items()) {
       ListedService& service =
           services[{job["namespace"].Text(), one["name"].Text()}];
       service.healthy += one["healthy"].Number();
@@ -57,7 +58,7 @@ int ListServices(JobClient& client) {
     return client.session().PrintBody(spaces->Serialize());
   const HealthReport report = HealthReport::Fetch(client);
   const ListedServices services = MergeServices(*spaces, report);
-  Rows rows = {{"NAME", "TAGS", "NAMESPACE", "HEALTHY"}};
+  cmd::Rows rows = {{"NAME", "TAGS", "NAMESPACE", "HEALTHY"}};
   bool has_namespaces = false;
   for (const auto& [key, one] : services) {
     rows.push_back({key.second, one.tags, key.first,
@@ -68,19 +69,19 @@ int ListServices(JobClient& client) {
     if (report.jobs().empty()) row.pop_back();
     if (!has_namespaces) row.erase(row.begin() + 2);
   }
-  if (rows.size() > 1) return client.Say(Columns(rows));
+  if (rows.size() > 1) return client.Say(cmd::Columns(rows));
   return client.Say(
       "No services. Running jobs register the services in their `service` "
       "blocks.\n");
 }
 
-std::string AddressOf(const Json& entry) {
+std::string AddressOf(const cmd::Json& entry) {
   const auto port = static_cast<uint16_t>(entry["Port"].Number());
   const std::string host = entry["Address"].Text();
   return port == 0 ? host : JoinHostPort(host, port);
 }
 
-std::string VerdictOf(const Json& entry) {
+std::string VerdictOf(const cmd::Json& entry) {
   if (entry["Healthy"].IsTrue()) return "passing";
   const std::string why = WhyChecksFail(entry["Checks"]);
   return why.empty() ? "pending" : why;
@@ -103,19 +104,19 @@ int ShowService(JobClient& client, const ServiceOptions& options) {
   }
   if (!client.wants_table())
     return client.session().PrintBody(entries->Serialize());
-  Rows rows = {{"ADDRESS", "JOB", "ALLOCATION", "NODE", "TAGS", "HEALTH"}};
-  for (const Json& one : entries->Items()) {
+  cmd::Rows rows = {{"ADDRESS", "JOB", "ALLOCATION", "NODE", "TAGS", "HEALTH"}};
+  for (const cmd::Json& one : entries->Items()) {
     rows.push_back({AddressOf(one), one["JobID"].Text(),
-                    ShortId(one["AllocID"]), ShortId(one["NodeID"]),
-                    Joined(one["Tags"]), VerdictOf(one)});
+                    cmd::ShortId(one["AllocID"]), cmd::ShortId(one["NodeID"]),
+                    cmd::Joined(one["Tags"]), VerdictOf(one)});
   }
   AddNamespaceColumn(entries->Items(), rows);
-  return client.Say(Columns(rows));
+  return client.Say(cmd::Columns(rows));
 }
 
 }  // namespace
 
-void AddCatalogCommands(CommandLine& line) {
+void AddCatalogCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<ServiceOptions>();
   line.Group("service",
              "Look up the services of running jobs (service discovery)");
@@ -131,4 +132,4 @@ void AddCatalogCommands(CommandLine& line) {
       .Output();
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -3,11 +3,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds the commands `service list` and `service info`.
-void AddCatalogCommands(CommandLine& line);
+void AddCatalogCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_CATALOG_COMMANDS_H_

@@ -17,7 +17,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 struct ChildOptions {
@@ -57,8 +57,8 @@ std::optional<std::string> MetaOf(JobClient& client,
       return std::nullopt;
     }
     absl::StrAppend(&members, members.empty() ? "" : ",",
-                    JsonString(pair.substr(0, sign)), ":",
-                    JsonString(pair.substr(sign + 1)));
+                    cmd::JsonString(pair.substr(0, sign)), ":",
+                    cmd::JsonString(pair.substr(sign + 1)));
   }
   return members;
 }
@@ -68,8 +68,8 @@ std::optional<std::string> DispatchBody(JobClient& client,
   const auto meta = MetaOf(client, options.meta);
   if (!meta) return std::nullopt;
   const auto payload = options.payload
-                           ? ReadInput(*options.payload, jobs::kPayloadBytesMax,
-                                       client.world().in)
+                           ? cmd::ReadInput(*options.payload, kPayloadBytesMax,
+                                            client.world().in)
                            : std::string();
   if (!payload.ok()) {
     client.session().Fail(payload.status());
@@ -77,7 +77,7 @@ std::optional<std::string> DispatchBody(JobClient& client,
   }
   return absl::StrCat(R"({"Payload":")", absl::Base64Escape(*payload),
                       R"(","Meta":{)", *meta, R"(},"IdPrefixTemplate":)",
-                      JsonString(options.id_prefix), "}");
+                      cmd::JsonString(options.id_prefix), "}");
 }
 
 // Follows the child job `id`. `evaluation` is empty if the child is periodic or
@@ -87,14 +87,14 @@ int FollowChild(JobClient& client, const ChildOptions& options,
   if (options.detach) return 0;
   if (!evaluation.empty()) {
     return FollowEvaluation(
-        client, id, evaluation, Json(),
+        client, id, evaluation, cmd::Json(),
         options.wait ? WaitScope::kOutcome : WaitScope::kWholeJob);
   }
   const auto child = client.Get(PathOf("job", id));
   if (!child) return 1;
   if (IsParent(*child)) return client.Say(NextChildOf(*child, absl::Now()));
   client.Say(
-      Line("The job was already dispatched with this idempotency token."));
+      cmd::Line("The job was already dispatched with this idempotency token."));
   return options.wait ? AwaitOutcome(client, *child) : 0;
 }
 
@@ -111,7 +111,7 @@ int Dispatch(JobClient& client, const ChildOptions& options) {
                           : client.PutOnce(path, *body);
   if (!answer) return 1;
   const std::string id = (*answer)["DispatchedJobID"].Text();
-  if (client.Say(Line("Dispatched job \"", id, "\"")) != 0) return 1;
+  if (client.Say(cmd::Line("Dispatched job \"", id, "\"")) != 0) return 1;
   return FollowChild(client, options, id, (*answer)["EvalID"].Text());
 }
 
@@ -124,11 +124,11 @@ int Force(JobClient& client, const ChildOptions& options) {
   const auto evaluation = client.Get(PathOf("evaluation", evaluation_id));
   if (!evaluation) return 1;
   const std::string id = (*evaluation)["JobID"].Text();
-  if (client.Say(Line("Launched job \"", id, "\"")) != 0) return 1;
+  if (client.Say(cmd::Line("Launched job \"", id, "\"")) != 0) return 1;
   return FollowChild(client, options, id, evaluation_id);
 }
 
-Command AddChildOptions(Command command, ChildOptions* options) {
+cmd::Command AddChildOptions(cmd::Command command, ChildOptions* options) {
   return command.Required("job", &options->job, "Exact job ID")
       .Flag("--detach", &options->detach,
             "Return as soon as the child job is created")
@@ -137,7 +137,7 @@ Command AddChildOptions(Command command, ChildOptions* options) {
 
 }  // namespace
 
-void AddChildCommands(CommandLine& line) {
+void AddChildCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<ChildOptions>();
   AddChildOptions(
       AddNamespaced(line, "job dispatch", "Run a parameterized job once",
@@ -161,4 +161,4 @@ void AddChildCommands(CommandLine& line) {
       options.get());
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

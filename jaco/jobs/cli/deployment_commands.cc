@@ -15,7 +15,7 @@
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr char kDeploymentIdHelp[] = "Deployment ID or ID prefix";
@@ -31,8 +31,8 @@ struct DeploymentOptions {
   bool detach = false;
 };
 
-std::optional<Json> DeploymentsOf(JobClient& client,
-                                  const std::optional<std::string>& job_id) {
+std::optional<cmd::Json> DeploymentsOf(
+    JobClient& client, const std::optional<std::string>& job_id) {
   if (!job_id) return client.Get("/v1/deployments");
   const auto job = client.FindJob(*job_id);
   if (!job) return std::nullopt;
@@ -44,20 +44,22 @@ int List(JobClient& client, const DeploymentOptions& options) {
   if (!list) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(list->Serialize());
-  std::vector<Json> all = list->Items();
+  std::vector<cmd::Json> all = list->Items();
   if (all.empty()) return client.Say("No deployments.\n");
-  std::ranges::stable_sort(all, std::greater(), [](const Json& one) {
+  std::ranges::stable_sort(all, std::greater(), [](const cmd::Json& one) {
     return one["CreateIndex"].Number();
   });
-  Rows rows = {{"ID", "JOB", "VERSION", "STATUS", "CREATED", "DESCRIPTION"}};
-  for (const Json& one : all) {
-    rows.push_back({ShortId(one["ID"]), one["JobID"].Text(),
+  cmd::Rows rows = {
+      {"ID", "JOB", "VERSION", "STATUS", "CREATED", "DESCRIPTION"}};
+  for (const cmd::Json& one : all) {
+    rows.push_back({cmd::ShortId(one["ID"]), one["JobID"].Text(),
                     absl::StrCat(one["JobVersion"].Number()),
-                    one["Status"].Text(), Ago(one["CreateTime"], absl::Now()),
+                    one["Status"].Text(),
+                    cmd::Ago(one["CreateTime"], absl::Now()),
                     one["StatusDescription"].Text()});
   }
   AddNamespaceColumn(all, rows);
-  return client.Say(Columns(rows));
+  return client.Say(cmd::Columns(rows));
 }
 
 int Show(JobClient& client, const DeploymentOptions& options) {
@@ -77,9 +79,9 @@ int Show(JobClient& client, const DeploymentOptions& options) {
   }
   return client.Say(absl::StrCat(
       DescribeDeploymentStatus(*one), "\n",
-      Columns({{"ID:", id},
-               {"Job:", (*one)["JobID"].Text()},
-               {"Created:", Moment((*one)["CreateTime"])}}),
+      cmd::Columns({{"ID:", id},
+                    {"Job:", (*one)["JobID"].Text()},
+                    {"Created:", cmd::Moment((*one)["CreateTime"])}}),
       Section("Groups", FormatProgress(*one)),
       Section("Allocations", FormatAllocations(*all, absl::Now()))));
 }
@@ -87,8 +89,9 @@ int Show(JobClient& client, const DeploymentOptions& options) {
 // Sends a change and returns the updated deployment. `members` are appended to
 // the request body after the ID. The request is not retried, because the
 // servers would reject a duplicate.
-std::optional<Json> Change(JobClient& client, const Json& deployment,
-                           absl::string_view verb, const std::string& members) {
+std::optional<cmd::Json> Change(JobClient& client, const cmd::Json& deployment,
+                                absl::string_view verb,
+                                const std::string& members) {
   const std::string id = deployment["ID"].Text();
   if (!IsActive(deployment)) {
     client.Fail(ErrorCode::kConflict,
@@ -98,24 +101,25 @@ std::optional<Json> Change(JobClient& client, const Json& deployment,
   }
   const auto answer = client.PutOnce(
       PathOf(absl::StrCat("deployment/", verb), id),
-      absl::StrCat(R"({"DeploymentID":)", JsonString(id), members, "}"));
+      absl::StrCat(R"({"DeploymentID":)", cmd::JsonString(id), members, "}"));
   return answer ? client.Get(PathOf("deployment", id)) : std::nullopt;
 }
 
-int GoOn(JobClient& client, const Json& deployment, bool detach) {
+int GoOn(JobClient& client, const cmd::Json& deployment, bool detach) {
   return detach ? client.Say(DescribeDeploymentStatus(deployment))
                 : FollowDeployment(client, deployment["ID"].Text());
 }
 
-int PromoteCanaries(JobClient& client, const Json& deployment,
+int PromoteCanaries(JobClient& client, const cmd::Json& deployment,
                     const DeploymentOptions& options) {
-  const auto after = Change(
-      client, deployment, "promote",
-      options.groups.empty() ? R"(,"All":true)"
-                             : R"(,"Groups":)" + JsonStrings(options.groups));
+  const auto after =
+      Change(client, deployment, "promote",
+             options.groups.empty()
+                 ? R"(,"All":true)"
+                 : R"(,"Groups":)" + cmd::JsonStrings(options.groups));
   if (!after) return 1;
-  client.Say(Line("Promoted the canaries of job \"", deployment["JobID"].Text(),
-                  "\""));
+  client.Say(cmd::Line("Promoted the canaries of job \"",
+                       deployment["JobID"].Text(), "\""));
   return GoOn(client, *after, options.detach);
 }
 
@@ -136,9 +140,10 @@ int PromoteJob(JobClient& client, const DeploymentOptions& options) {
                    "` shows its last one"));
 }
 
-std::optional<Json> FindAndChange(JobClient& client, const std::string& prefix,
-                                  absl::string_view verb,
-                                  const std::string& members) {
+std::optional<cmd::Json> FindAndChange(JobClient& client,
+                                       const std::string& prefix,
+                                       absl::string_view verb,
+                                       const std::string& members) {
   const auto one = client.FindDeployment(prefix);
   return one ? Change(client, *one, verb, members) : std::nullopt;
 }
@@ -170,7 +175,7 @@ std::optional<std::string> IdsOf(JobClient& client,
     if (!one) return std::nullopt;
     ids.push_back((*one)["ID"].Text());
   }
-  return JsonStrings(ids);
+  return cmd::JsonStrings(ids);
 }
 
 int SetHealth(JobClient& client, const DeploymentOptions& options) {
@@ -196,7 +201,7 @@ int SetHealth(JobClient& client, const DeploymentOptions& options) {
   return client.Say(text + DescribeDeploymentStatus(*after));
 }
 
-void AddPromoteOptions(Command& command, DeploymentOptions* options) {
+void AddPromoteOptions(cmd::Command& command, DeploymentOptions* options) {
   command
       .Each("--group", &options->groups,
             "Promote only this group (default: all groups)")
@@ -205,7 +210,7 @@ void AddPromoteOptions(Command& command, DeploymentOptions* options) {
 
 }  // namespace
 
-void AddDeploymentCommands(CommandLine& line) {
+void AddDeploymentCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<DeploymentOptions>();
   line.Group("deployment",
              "Monitor and control rolling updates and canary deployments");
@@ -260,4 +265,4 @@ void AddDeploymentCommands(CommandLine& line) {
             "Mark these allocations as unhealthy");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -3,12 +3,12 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds `job promote` and the `deployment` commands: list, status, promote,
 // pause, resume, fail and health.
-void AddDeploymentCommands(CommandLine& line);
+void AddDeploymentCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_DEPLOYMENT_COMMANDS_H_

@@ -3,7 +3,7 @@
 
 #include "jaco/cmd/client/testing/command_testing.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 using testing::ElementsAre;
@@ -25,7 +25,7 @@ constexpr char kJob[] =
     "'Checks':[{}]}]}]}";
 constexpr char kCanary[] = "'DesiredCanaries':1,'HealthyAllocs':1";
 
-class DeploymentCommandsTest : public JobCliTest {
+class DeploymentCommandsTest : public cmd::JobCliTest {
  protected:
   DeploymentCommandsTest() {
     std::ofstream(file_) << R"(job "web" {
@@ -316,4 +316,4 @@ TEST_F(DeploymentCommandsTest, AnAllocationShowsChecksAndWhatEndedIt) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -17,7 +17,7 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr char kNodeHelp[] = "Node name or ID prefix";
@@ -54,7 +54,7 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
   if (options.force) return -1;
   const std::string text = options.deadline.value_or("1h");
   absl::Duration time;
-  if (!absl::ParseDuration(TimeForServer(text), &time) ||
+  if (!absl::ParseDuration(cmd::TimeForServer(text), &time) ||
       time < absl::Nanoseconds(1) || time == absl::InfiniteDuration()) {
     return MakeError(
         ErrorCode::kValidationFailed,
@@ -64,8 +64,8 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
   return absl::ToInt64Nanoseconds(time);
 }
 
-bool BelongsToItsNode(const Json& allocation) {
-  const Json job = allocation["Job"];
+bool BelongsToItsNode(const cmd::Json& allocation) {
+  const cmd::Json job = allocation["Job"];
   return IsOnEveryHost(job) ||
          GroupOf(job, allocation["TaskGroup"].Text())["EveryNode"].IsTrue();
 }
@@ -75,30 +75,30 @@ bool BelongsToItsNode(const Json& allocation) {
 // drain.
 std::string HoldUpsOf(const JobStatusView& view, const std::string& host_id) {
   if (IsBatch(view.job) || IsOnEveryHost(view.job)) return "";
-  const std::vector<Json> all = NewestOfEachName(view.allocations);
-  const auto stays = [&](const Json& one) {
+  const std::vector<cmd::Json> all = NewestOfEachName(view.allocations);
+  const auto stays = [&](const cmd::Json& one) {
     return one["NodeID"].Text() == host_id && IsWanted(one) && !HasEnded(one);
   };
   std::set<std::string> groups;
-  for (const Json& one : all) {
+  for (const cmd::Json& one : all) {
     if (stays(one) && !one["EveryNode"].IsTrue())
       groups.insert(one["TaskGroup"].Text());
   }
   std::vector<std::string> lines;
-  for (const Json& one : all) {
+  for (const cmd::Json& one : all) {
     if (!groups.contains(one["TaskGroup"].Text()) || stays(one) ||
         !IsWanted(one) || IsHealthy(one) ||
         (HasEnded(one) && one["FollowupEvalID"].Text().empty())) {
       continue;
     }
     const std::string why = WhyItFails(one);
-    lines.push_back(Line("The drain waits for ", AllocationLabel(one),
-                         HasEnded(one)
-                             ? ", which has failed and is yet to be replaced"
-                             : ", which is not healthy yet",
-                         why.empty() ? "" : ": ", why));
+    lines.push_back(
+        cmd::Line("The drain waits for ", AllocationLabel(one),
+                  HasEnded(one) ? ", which has failed and is yet to be replaced"
+                                : ", which is not healthy yet",
+                  why.empty() ? "" : ": ", why));
   }
-  return FirstLines(lines);
+  return cmd::FirstLines(lines);
 }
 
 // Prints the progress of a drain without repeating messages.
@@ -109,9 +109,9 @@ class DrainReport {
 
   // Prints status changes. Returns true if any allocation that must leave has
   // not finished.
-  bool Tell(const Json& allocations, bool ignore_system) {
+  bool Tell(const cmd::Json& allocations, bool ignore_system) {
     bool busy = false;
-    for (const Json& one : InOrder(allocations)) {
+    for (const cmd::Json& one : InOrder(allocations)) {
       const std::string id = one["ID"].Text();
       if (HasEnded(one) && !told_.contains(id)) continue;
       if (ignore_system && BelongsToItsNode(one) && IsWanted(one)) continue;
@@ -119,18 +119,19 @@ class DrainReport {
       if (jobs_.size() < kDrainedJobsMax) {
         jobs_.emplace(one["Namespace"].Text(), one["JobID"].Text());
       }
-      TellOnce(id, Line(AllocationLabel(one), StatusTextOf(one)));
+      TellOnce(id, cmd::Line(AllocationLabel(one), StatusTextOf(one)));
     }
     return busy;
   }
 
-  void TellDeadline(const Json& drain) {
+  void TellDeadline(const cmd::Json& drain) {
     if (drain["Deadline"].Nanoseconds() < 0) return;
-    TellOnce("deadline",
-             drain["Deadline"].Nanoseconds() == 0
-                 ? Line("There is no deadline: allocations that cannot move "
+    TellOnce(
+        "deadline",
+        drain["Deadline"].Nanoseconds() == 0
+            ? cmd::Line("There is no deadline: allocations that cannot move "
                         "will stay.")
-                 : Line("The deadline is ", Moment(drain["ForceDeadline"]),
+            : cmd::Line("The deadline is ", cmd::Moment(drain["ForceDeadline"]),
                         ": any remaining allocations will be stopped then."));
   }
 
@@ -150,13 +151,13 @@ class DrainReport {
           WhyUnplaced(UnplacedOf(view->evaluations), *job, view->hosts) +
           HoldUpsOf(*view, host_id_);
       if (end) told_.erase(about);
-      if (!why.empty()) TellOnce(about, Line("Job \"", id, "\":") + why);
+      if (!why.empty()) TellOnce(about, cmd::Line("Job \"", id, "\":") + why);
     }
     return true;
   }
 
  private:
-  static absl::string_view StatusTextOf(const Json& one) {
+  static absl::string_view StatusTextOf(const cmd::Json& one) {
     if (HasEnded(one)) return " has stopped";
     if (!IsWanted(one)) return " is stopping";
     if (BelongsToItsNode(one))
@@ -197,8 +198,9 @@ int FollowDrain(JobClient& client, const std::string& id,
       next_look = pace.waited() + client.world().retry_for;
     }
     if (!done) continue;
-    return client.Say(Line("Drained node ", name, ". `jaco node eligibility ",
-                           name, " --enable` makes it eligible again."));
+    return client.Say(cmd::Line("Drained node ", name,
+                                ". `jaco node eligibility ", name,
+                                " --enable` makes it eligible again."));
   }
 }
 
@@ -213,12 +215,12 @@ int PlanDrain(JobClient& client, const std::string& id) {
 // Ignores errors, because older servers lack the route and the drain itself
 // reports the others.
 void WarnOfDrain(JobClient& client, const std::string& id) {
-  const auto plan = Json::Parse(
+  const auto plan = cmd::Json::Parse(
       client.session().Call({"GET", PathOf("node", id, "/drain/plan")}).body);
   if (plan) client.Say(FormatDataWarnings(*plan));
 }
 
-int Drain(CliSession& session, const HostOptions& options) {
+int Drain(cmd::CliSession& session, const HostOptions& options) {
   JobClient client(&session);
   const auto deadline = DeadlineOf(options);
   if (!deadline.ok()) {
@@ -239,15 +241,15 @@ int Drain(CliSession& session, const HostOptions& options) {
   if (!client.Put(PathOf("node", id, "/drain"), body)) return 1;
   if (options.disable) {
     return client.Say(
-        Line("Node ", name,
-             " is not draining and is eligible for new allocations."));
+        cmd::Line("Node ", name,
+                  " is not draining and is eligible for new allocations."));
   }
-  client.Say(Line("Draining node ", name));
+  client.Say(cmd::Line("Draining node ", name));
   return options.detach ? 0
                         : FollowDrain(client, id, name, options.ignore_system);
 }
 
-int SetEligibility(CliSession& session, const HostOptions& options) {
+int SetEligibility(cmd::CliSession& session, const HostOptions& options) {
   JobClient client(&session);
   if (options.enable == options.disable) {
     return client.Fail(ErrorCode::kValidationFailed,
@@ -265,13 +267,14 @@ int SetEligibility(CliSession& session, const HostOptions& options) {
                     " --disable` cancels the drain");
   }
   if (!client.Read(outcome)) return 1;
-  return client.Say(Line("Node ", name,
-                         options.enable ? " takes new allocations."
-                                        : " takes no new allocations; its "
-                                          "current allocations keep running."));
+  return client.Say(cmd::Line("Node ", name,
+                              options.enable
+                                  ? " takes new allocations."
+                                  : " takes no new allocations; its "
+                                    "current allocations keep running."));
 }
 
-int Purge(CliSession& session, const HostOptions& options) {
+int Purge(cmd::CliSession& session, const HostOptions& options) {
   JobClient client(&session);
   const auto host = client.FindHost(options.node, /*rather_down=*/true);
   if (!host) return 1;
@@ -279,17 +282,19 @@ int Purge(CliSession& session, const HostOptions& options) {
       client.Repeat({"PUT", PathOf("node", (*host)["ID"].Text(), "/purge")});
   const bool gone = client.repeated() && HasCode(outcome, ErrorCode::kNotFound);
   if (!gone && !client.Read(outcome)) return 1;
-  return client.Say(Line("Purged node ", (*host)["Name"].Text()));
+  return client.Say(cmd::Line("Purged node ", (*host)["Name"].Text()));
 }
 
 }  // namespace
 
-void AddDrainCommands(CommandLine& line) {
+void AddDrainCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<HostOptions>();
-  const auto with = [options](int (*run)(CliSession&, const HostOptions&)) {
-    return
-        [options, run](CliSession& session) { return run(session, *options); };
-  };
+  const auto with =
+      [options](int (*run)(cmd::CliSession&, const HostOptions&)) {
+        return [options, run](cmd::CliSession& session) {
+          return run(session, *options);
+        };
+      };
   line.Add("node drain",
            "Move all allocations off a node and wait until it is empty",
            "node drain node-2 --deadline 10m", with(Drain))
@@ -321,4 +326,4 @@ void AddDrainCommands(CommandLine& line) {
       .Required("node", &options->node, kNodeHelp);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -20,24 +20,24 @@
 #include "jaco/net/api/body_stream.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // The name of a group and the name of one of its tasks.
 using GroupTask = std::pair<std::string, std::string>;
 
-bool DefinesAction(const Json& task, const std::string& name) {
-  return std::ranges::any_of(task["Actions"].Items(), [&](const Json& action) {
-    return action["Name"].Text() == name;
-  });
+bool DefinesAction(const cmd::Json& task, const std::string& name) {
+  return std::ranges::any_of(
+      task["Actions"].Items(),
+      [&](const cmd::Json& action) { return action["Name"].Text() == name; });
 }
 
 // Returns the only task of the job that the options allow.
-std::optional<GroupTask> ChooseExecTask(JobClient& client, const Json& job,
+std::optional<GroupTask> ChooseExecTask(JobClient& client, const cmd::Json& job,
                                         const ExecOptions& options) {
   std::vector<GroupTask> all, fitting;
-  for (const Json& group : job["TaskGroups"].Items()) {
-    for (const Json& task : group["Tasks"].Items()) {
+  for (const cmd::Json& group : job["TaskGroups"].Items()) {
+    for (const cmd::Json& task : group["Tasks"].Items()) {
       if (!options.action.empty() && !DefinesAction(task, options.action))
         continue;
       const GroupTask& one =
@@ -70,7 +70,7 @@ std::optional<GroupTask> ChooseExecTask(JobClient& client, const Json& job,
   return std::nullopt;
 }
 
-std::string ExecUrl(const Json& allocation, const std::string& task,
+std::string ExecUrl(const cmd::Json& allocation, const std::string& task,
                     const ExecOptions& options) {
   const std::string id = allocation["ID"].Text();
   const std::string query = absl::StrCat(
@@ -81,14 +81,14 @@ std::string ExecUrl(const Json& allocation, const std::string& task,
                         query, "&allocID=", net::PercentEncode(id),
                         "&action=", net::PercentEncode(options.action));
   }
-  return absl::StrCat(PathOf("client/allocation", id, "/exec"), query,
-                      "&command=",
-                      net::PercentEncode(options.command.empty()
-                                             ? R"(["/bin/sh"])"
-                                             : JsonStrings(options.command)));
+  return absl::StrCat(
+      PathOf("client/allocation", id, "/exec"), query, "&command=",
+      net::PercentEncode(options.command.empty()
+                             ? R"(["/bin/sh"])"
+                             : cmd::JsonStrings(options.command)));
 }
 
-int RunExecSession(JobClient& client, const Json& allocation,
+int RunExecSession(JobClient& client, const cmd::Json& allocation,
                    const std::string& task, const ExecOptions& options) {
   const bool at_terminal = options.interactive &&
                            client.world().out_is_terminal &&
@@ -97,7 +97,7 @@ int RunExecSession(JobClient& client, const Json& allocation,
   auto connection = client.session().client().Upgrade(
       absl::StrCat(ExecUrl(allocation, task, options),
                    "&tty=", terminal ? "true" : "false"),
-      CliSession::kTimeout);
+      cmd::CliSession::kTimeout);
   if (!connection.ok()) return client.session().Fail(connection.status());
   if (const net::HttpAnswer& answer = connection->answer;
       answer.status != net::kSwitchingProtocols) {
@@ -138,20 +138,21 @@ int RunOrListActions(JobClient& client, const ExecOptions& options) {
   if (!actions) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(actions->Serialize());
-  Rows rows = {{"ACTION", "GROUP", "TASK", "COMMAND"}};
-  for (const Json& action : actions->Items()) {
+  cmd::Rows rows = {{"ACTION", "GROUP", "TASK", "COMMAND"}};
+  for (const cmd::Json& action : actions->Items()) {
     std::string command = action["Command"].Text();
-    for (const Json& word : action["Args"].Items())
+    for (const cmd::Json& word : action["Args"].Items())
       absl::StrAppend(&command, " ", word.Text());
     rows.push_back({action["Name"].Text(), action["TaskGroupName"].Text(),
                     action["TaskName"].Text(), command});
   }
-  return client.Say(rows.size() == 1 ? "No actions\n" : Columns(rows));
+  return client.Say(rows.size() == 1 ? "No actions\n" : cmd::Columns(rows));
 }
 
 }  // namespace
 
-int ExecInJob(JobClient& client, const Json& job, const ExecOptions& options) {
+int ExecInJob(JobClient& client, const cmd::Json& job,
+              const ExecOptions& options) {
   const auto chosen = ChooseExecTask(client, job, options);
   if (!chosen) return 1;
   const auto& [group, task] = *chosen;
@@ -159,7 +160,7 @@ int ExecInJob(JobClient& client, const Json& job, const ExecOptions& options) {
   if (!all) return 1;
   const std::string slot =
       options.index ? absl::StrCat("[", *options.index, "]") : "";
-  for (const Json& one : InOrder(*all)) {
+  for (const cmd::Json& one : InOrder(*all)) {
     if (IsWanted(one) && one["ClientStatus"].Text() != "unknown" &&
         !HasEnded(one) && one["TaskGroup"].Text() == group &&
         one["TaskStates"][task]["State"].Text() == "running" &&
@@ -176,7 +177,7 @@ int ExecInJob(JobClient& client, const Json& job, const ExecOptions& options) {
           job["ID"].Text(), "`"));
 }
 
-Command WithStreamFlags(Command command, ExecOptions* options) {
+cmd::Command WithStreamFlags(cmd::Command command, ExecOptions* options) {
   return command
       .Flag("-t,--tty", &options->tty,
             "Allocate a terminal, which is the default at a terminal")
@@ -185,7 +186,7 @@ Command WithStreamFlags(Command command, ExecOptions* options) {
             "Pass on standard input, which is the default; -n does not");
 }
 
-void AddExecCommands(CommandLine& line) {
+void AddExecCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<ExecOptions>();
   WithStreamFlags(AddNamespaced(line, "alloc exec",
                                 "Open a shell or run a command in a task",
@@ -213,4 +214,4 @@ void AddExecCommands(CommandLine& line) {
       .Output();
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -11,7 +11,7 @@
 #include "jaco/cli/command_line.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 inline constexpr char kExecCommandHelp[] =
     "Command and its arguments (default: /bin/sh)";
@@ -28,14 +28,15 @@ struct ExecOptions {
 
 // Runs the command in the first matching allocation in which the task is
 // running. Returns the exit code.
-int ExecInJob(JobClient& client, const Json& job, const ExecOptions& options);
+int ExecInJob(JobClient& client, const cmd::Json& job,
+              const ExecOptions& options);
 
 // Adds the flags for the terminal and for standard input.
-Command WithStreamFlags(Command command, ExecOptions* options);
+cmd::Command WithStreamFlags(cmd::Command command, ExecOptions* options);
 
 // Requires the groups "alloc" and "job".
-void AddExecCommands(CommandLine& line);
+void AddExecCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_EXEC_COMMANDS_H_

@@ -20,7 +20,7 @@
 #include "jaco/cli/command_answer.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr absl::Duration kExecHeartbeatInterval = absl::Seconds(10);
@@ -90,7 +90,7 @@ class ExecTerminal {
   void TakeMessages() {
     while (output_.empty() && !result_) {
       if (const auto text = socket_.codec().TakeMessage()) {
-        Handle(Json::Parse(*text).value_or(Json()));
+        Handle(cmd::Json::Parse(*text).value_or(cmd::Json()));
       } else if (!connected_ || socket_.codec().input_ended()) {
         result_ = absl::UnavailableError(
             "lost the connection to the server before the command exited");
@@ -100,7 +100,7 @@ class ExecTerminal {
     }
   }
 
-  void Handle(const Json& message) {
+  void Handle(const cmd::Json& message) {
     const bool is_stderr = message["stdout"].IsNull();
     output_fd_ = is_stderr ? STDERR_FILENO : STDOUT_FILENO;
     absl::Base64Unescape(
@@ -203,4 +203,4 @@ absl::StatusOr<int> AttachToExec(net::WebSocketClient& socket,
   return ExecTerminal(socket, options).Run();
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

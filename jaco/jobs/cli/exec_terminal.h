@@ -6,7 +6,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/net/http/websocket_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 struct TerminalOptions {
   bool terminal = false;  // True if the command has a terminal.
@@ -19,6 +19,6 @@ struct TerminalOptions {
 absl::StatusOr<int> AttachToExec(net::WebSocketClient& socket,
                                  TerminalOptions options);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_EXEC_TERMINAL_H_

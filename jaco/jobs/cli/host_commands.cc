@@ -17,26 +17,26 @@
 #include "jaco/jobs/cli/output/command_usage.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
-std::string EligibilityOf(const Json& host) {
+std::string EligibilityOf(const cmd::Json& host) {
   return host["Drain"].IsTrue() ? "draining"
                                 : host["SchedulingEligibility"].Text();
 }
 
 // Returns the resources in use on each node, keyed by node ID.
-std::map<std::string, Load> LoadsOf(const Json& allocations) {
+std::map<std::string, Load> LoadsOf(const cmd::Json& allocations) {
   std::map<std::string, Load> loads;
-  for (const Json& one : allocations.Items()) {
+  for (const cmd::Json& one : allocations.Items()) {
     if (!HasEnded(one)) loads[one["NodeID"].Text()].Add(one);
   }
   return loads;
 }
 
 // Returns the used and total CPU, memory and disk, such as "500/8000 MHz".
-std::vector<std::string> SharesOf(const Load& load, const Json& host) {
-  const Json all = host["NodeResources"];
+std::vector<std::string> SharesOf(const Load& load, const cmd::Json& host) {
+  const cmd::Json all = host["NodeResources"];
   return {
       absl::StrCat(load.cpu_mhz, "/", all["Cpu"]["CpuShares"].Number(), " MHz"),
       absl::StrCat(load.memory_mb, "/", all["Memory"]["MemoryMB"].Number(),
@@ -45,20 +45,22 @@ std::vector<std::string> SharesOf(const Load& load, const Json& host) {
 }
 
 // Returns one line for each driver or mesh that cannot run tasks.
-std::string FormatLacks(const Json& hosts) {
+std::string FormatLacks(const cmd::Json& hosts) {
   std::vector<std::string> lines;
-  for (const Json& host : hosts.Items()) {
+  for (const cmd::Json& host : hosts.Items()) {
     for (const auto& [name, driver] : host["Drivers"].Members()) {
       if (driver["Healthy"].IsTrue()) continue;
-      lines.push_back(Line(host["Name"].Text(), " gets no ", name,
-                           " tasks: ", driver["HealthDescription"].Text()));
+      lines.push_back(
+          cmd::Line(host["Name"].Text(), " gets no ", name,
+                    " tasks: ", driver["HealthDescription"].Text()));
     }
     const std::string why = host["Mesh"]["Unavailable"].Text();
     if (why.empty()) continue;
-    lines.push_back(Line(host["Name"].Text(), " gets no mesh tasks: ", why));
+    lines.push_back(
+        cmd::Line(host["Name"].Text(), " gets no mesh tasks: ", why));
   }
   std::ranges::sort(lines);
-  return lines.empty() ? "" : "\n" + FirstLines(lines);
+  return lines.empty() ? "" : "\n" + cmd::FirstLines(lines);
 }
 
 int ListHosts(JobClient& client) {
@@ -75,21 +77,21 @@ int ListHosts(JobClient& client) {
       client.Get("/v1/allocations?resources=true&task_states=false");
   if (!all) return 1;
   std::map<std::string, Load> loads = LoadsOf(*all);
-  Rows rows = {{"NAME", "ID", "DATACENTER", "STATUS", "ELIGIBILITY",
-                "ALLOCATIONS", "CPU", "MEMORY"}};
-  for (const Json& host : hosts->Items()) {
+  cmd::Rows rows = {{"NAME", "ID", "DATACENTER", "STATUS", "ELIGIBILITY",
+                     "ALLOCATIONS", "CPU", "MEMORY"}};
+  for (const cmd::Json& host : hosts->Items()) {
     const Load& load = loads[host["ID"].Text()];
     const std::vector<std::string> shares = SharesOf(load, host);
-    rows.push_back({host["Name"].Text(), ShortId(host["ID"]),
+    rows.push_back({host["Name"].Text(), cmd::ShortId(host["ID"]),
                     host["Datacenter"].Text(), host["Status"].Text(),
                     EligibilityOf(host), absl::StrCat(load.allocations),
                     shares[0], shares[1]});
   }
   std::sort(rows.begin() + 1, rows.end());
-  return client.Say(Columns(rows) + FormatLacks(*hosts));
+  return client.Say(cmd::Columns(rows) + FormatLacks(*hosts));
 }
 
-void AddMeshRows(const Json& mesh, Rows& rows) {
+void AddMeshRows(const cmd::Json& mesh, cmd::Rows& rows) {
   if (mesh.IsNull()) return;
   const std::string why = mesh["Unavailable"].Text();
   rows.push_back({"Mesh:", why.empty() ? "healthy" : why});
@@ -99,9 +101,9 @@ void AddMeshRows(const Json& mesh, Rows& rows) {
   rows.push_back({"Ingress:", mesh["Ingress"].IsTrue() ? "yes" : "no"});
 }
 
-std::string FormatHostHead(const Json& host, const Load& load) {
+std::string FormatHostHead(const cmd::Json& host, const Load& load) {
   const std::vector<std::string> shares = SharesOf(load, host);
-  Rows rows = {
+  cmd::Rows rows = {
       {"Name:", host["Name"].Text()},
       {"ID:", host["ID"].Text()},
       {"Address:", host["Attributes"]["unique.network.ip-address"].Text()},
@@ -110,10 +112,10 @@ std::string FormatHostHead(const Json& host, const Load& load) {
       {"Class:", host["NodeClass"].Text()},
       {"Status:", host["Status"].Text()},
       {"Eligibility:", EligibilityOf(host)}};
-  if (const Json drain = host["DrainStrategy"]; !drain.IsNull()) {
+  if (const cmd::Json drain = host["DrainStrategy"]; !drain.IsNull()) {
     const bool endless = drain["Deadline"].Number() == 0;
     rows.push_back(
-        {"Deadline:", endless ? "none" : Moment(drain["ForceDeadline"])});
+        {"Deadline:", endless ? "none" : cmd::Moment(drain["ForceDeadline"])});
   }
   for (const auto& [name, driver] : host["Drivers"].Members()) {
     rows.push_back({absl::StrCat("Driver ", name, ":"),
@@ -125,45 +127,45 @@ std::string FormatHostHead(const Json& host, const Load& load) {
   rows.insert(
       rows.end(),
       {{"CPU:", shares[0]}, {"Memory:", shares[1]}, {"Disk:", shares[2]}});
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
 // Formats the attributes under the names that constraints use.
-std::string FormatAttributes(const Json& host) {
-  Rows rows;
+std::string FormatAttributes(const cmd::Json& host) {
+  cmd::Rows rows;
   for (const auto& [name, value] : host["Attributes"].Members()) {
     rows.push_back({absl::StrCat("${attr.", name, "}"), value.Text()});
   }
   for (const auto& [name, value] : host["Meta"].Members()) {
     rows.push_back({absl::StrCat("${meta.", name, "}"), value.Text()});
   }
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
-std::string FormatHostVolumes(const Json& host) {
-  Rows rows = {{"NAME", "ID", "ACCESS", "PATH"}};
+std::string FormatHostVolumes(const cmd::Json& host) {
+  cmd::Rows rows = {{"NAME", "ID", "ACCESS", "PATH"}};
   for (const auto& [name, volume] : host["HostVolumes"].Members()) {
-    rows.push_back({name, ShortId(volume["ID"]),
+    rows.push_back({name, cmd::ShortId(volume["ID"]),
                     volume["ReadOnly"].IsTrue() ? "read-only" : "read-write",
                     volume["Path"].Text()});
   }
-  return rows.size() == 1 ? "" : Columns(rows);
+  return rows.size() == 1 ? "" : cmd::Columns(rows);
 }
 
-std::string FormatHostNetworks(const Json& host) {
-  Rows rows;
+std::string FormatHostNetworks(const cmd::Json& host) {
+  cmd::Rows rows;
   for (const auto& [name, network] : host["HostNetworks"].Members()) {
     rows.push_back({name, network["CIDR"].Text()});
   }
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
-std::string FormatHostEvents(const Json& host) {
-  Rows rows;
-  for (const Json& event : host["Events"].Items()) {
-    rows.push_back({Moment(event["Timestamp"]), event["Message"].Text()});
+std::string FormatHostEvents(const cmd::Json& host) {
+  cmd::Rows rows;
+  for (const cmd::Json& event : host["Events"].Items()) {
+    rows.push_back({cmd::Moment(event["Timestamp"]), event["Message"].Text()});
   }
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
 int ShowHost(JobClient& client, const std::string& name) {
@@ -193,13 +195,13 @@ int ShowHost(JobClient& client, const std::string& name) {
 
 }  // namespace
 
-void AddHostCommands(CommandLine& line) {
+void AddHostCommands(cmd::CommandLine& line) {
   const auto name = std::make_shared<std::optional<std::string>>();
   line.Add("node status",
            "List the nodes that run tasks with their resource usage, or show "
            "one node",
            "node status node-2",
-           [name](CliSession& session) {
+           [name](cmd::CliSession& session) {
              JobClient client(&session);
              return *name ? ShowHost(client, **name) : ListHosts(client);
            })
@@ -207,4 +209,4 @@ void AddHostCommands(CommandLine& line) {
       .Output();
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -5,7 +5,7 @@
 
 #include "jaco/cmd/client/testing/command_testing.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 using testing::ElementsAre;
@@ -18,7 +18,7 @@ constexpr char kResources[] =
     "'MemoryMB':300}}},'Shared':{'Ports':[{'Label':'http','Value':20001,"
     "'HostIP':'::1'}]}}";
 
-class HostCommandsTest : public JobCliTest {
+class HostCommandsTest : public cmd::JobCliTest {
  protected:
   HostCommandsTest() {
     On(kHosts, {List({Host(2), Host(1)})});
@@ -160,4 +160,4 @@ TEST_F(HostCommandsTest, ASignalIsSentOnce) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

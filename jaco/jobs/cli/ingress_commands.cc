@@ -11,7 +11,7 @@
 #include "jaco/jobs/certificates/limits.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 struct CertificateOptions {
@@ -30,29 +30,30 @@ int ShowIngressStatus(JobClient& client,
   if (!status) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(status->Serialize());
-  Rows rows = {{"DOMAIN", "STATE", "SOURCE", "EXPIRES", "NEXT ATTEMPT"}};
+  cmd::Rows rows = {{"DOMAIN", "STATE", "SOURCE", "EXPIRES", "NEXT ATTEMPT"}};
   std::string problems;
-  for (const Json& one : (*status)["Certificates"].Items()) {
+  for (const cmd::Json& one : (*status)["Certificates"].Items()) {
     rows.push_back({one["Domain"].Text(), one["State"].Text(),
-                    one["Source"].Text(), Moment(one["NotAfter"]),
-                    Moment(one["NextAttempt"])});
+                    one["Source"].Text(), cmd::Moment(one["NotAfter"]),
+                    cmd::Moment(one["NextAttempt"])});
     if (!one["Error"].Text().empty())
-      problems += Line("  ", one["Domain"].Text(), ": ", one["Error"].Text());
+      problems +=
+          cmd::Line("  ", one["Domain"].Text(), ": ", one["Error"].Text());
   }
-  for (const Json& one : (*status)["Problems"].Items()) {
-    problems +=
-        Line("  node ", one["NodeName"].Text(), ": ", one["Problem"].Text());
+  for (const cmd::Json& one : (*status)["Problems"].Items()) {
+    problems += cmd::Line("  node ", one["NodeName"].Text(), ": ",
+                          one["Problem"].Text());
   }
-  return client.Say(
-      absl::StrCat(rows.size() > 1 ? Columns(rows) : "No route uses HTTPS\n",
-                   problems.empty() ? "" : "\nProblems:\n", problems));
+  return client.Say(absl::StrCat(
+      rows.size() > 1 ? cmd::Columns(rows) : "No route uses HTTPS\n",
+      problems.empty() ? "" : "\nProblems:\n", problems));
 }
 
 // Returns the file as a JSON string, or nullopt after printing an error.
 std::optional<std::string> ReadPemFile(JobClient& client,
                                        const std::string& path) {
-  const auto text = ReadInput(path, ingress::kPemBytesMax, client.world().in);
-  if (text.ok() && IsUtf8(*text)) return JsonString(*text);
+  const auto text = cmd::ReadInput(path, kPemBytesMax, client.world().in);
+  if (text.ok() && IsUtf8(*text)) return cmd::JsonString(*text);
   client.Fail(ErrorCode::kValidationFailed,
               text.ok() ? path + " is not in PEM format"
                         : std::string(text.status().message()));
@@ -67,23 +68,23 @@ int PutCertificate(JobClient& client, const CertificateOptions& options) {
   const std::string body =
       absl::StrCat(R"({"Chain":)", *chain, R"(,"Key":)", *key, "}");
   if (!client.Put(options.Path(), body)) return 1;
-  return client.Say(Line("Stored the certificate of ", options.domain));
+  return client.Say(cmd::Line("Stored the certificate of ", options.domain));
 }
 
 int DeleteCertificate(JobClient& client, const CertificateOptions& options) {
   if (!client.Delete(options.Path())) return 1;
-  return client.Say(Line("Deleted the certificate of ", options.domain));
+  return client.Say(cmd::Line("Deleted the certificate of ", options.domain));
 }
 
 int RenewCertificate(JobClient& client, const CertificateOptions& options) {
   if (!client.PutOnce(options.Path("/renew"), "{}")) return 1;
-  return client.Say(Line("Requested a certificate for ", options.domain,
-                         "; `jaco ingress status` shows the result"));
+  return client.Say(cmd::Line("Requested a certificate for ", options.domain,
+                              "; `jaco ingress status` shows the result"));
 }
 
 }  // namespace
 
-void AddIngressCommands(CommandLine& line) {
+void AddIngressCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<CertificateOptions>();
   line.Group("ingress", "Manage the proxy for routes and published ports");
   line.Add("ingress status", "Show TLS certificates and the nodes' problems",
@@ -108,4 +109,4 @@ void AddIngressCommands(CommandLine& line) {
       .Required("domain", &options->domain, "Domain of a route");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

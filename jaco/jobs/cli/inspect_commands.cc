@@ -14,7 +14,7 @@
 #include "jaco/jobs/client/command_client.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 struct AllocFsOptions {
@@ -33,41 +33,41 @@ struct JobInspectOptions {
 };
 
 // For a job, prefers a running allocation and then the newest one.
-std::optional<Json> AllocationToBrowse(JobClient& client,
-                                       const AllocFsOptions& options) {
+std::optional<cmd::Json> AllocationToBrowse(JobClient& client,
+                                            const AllocFsOptions& options) {
   if (!options.of_job) return client.FindAllocation(options.id);
   const auto job = client.FindJob(options.id);
   if (!job) return std::nullopt;
   const auto all =
       client.Get(PathOf("job", (*job)["ID"].Text(), "/allocations"));
   if (!all) return std::nullopt;
-  const auto rank = [](const Json& one) {
+  const auto rank = [](const cmd::Json& one) {
     return std::pair(one["ClientStatus"].Text() == "running",
                      one["CreateIndex"].Number());
   };
-  std::optional<Json> best;
-  for (const Json& one : all->Items()) {
+  std::optional<cmd::Json> best;
+  for (const cmd::Json& one : all->Items()) {
     if (!best || rank(one) > rank(*best)) best = one;
   }
   if (!best) client.Fail(ErrorCode::kNotFound, "the job has no allocations");
   return best;
 }
 
-int PrintFileInfos(JobClient& client, const Json& answer) {
+int PrintFileInfos(JobClient& client, const cmd::Json& answer) {
   if (!client.wants_table())
     return client.session().PrintBody(answer.Serialize());
-  const std::vector<Json> files =
-      answer.IsList() ? answer.Items() : std::vector<Json>{answer};
-  Rows rows = {{"MODE", "SIZE", "MODIFIED", "NAME"}};
-  for (const Json& file : files) {
+  const std::vector<cmd::Json> files =
+      answer.IsList() ? answer.Items() : std::vector<cmd::Json>{answer};
+  cmd::Rows rows = {{"MODE", "SIZE", "MODIFIED", "NAME"}};
+  for (const cmd::Json& file : files) {
     std::string name = file["Name"].Text();
     if (file["IsDir"].IsTrue() && name != "/") name.push_back('/');
     if (const std::string link = file["Link"].Text(); !link.empty())
       absl::StrAppend(&name, " -> ", link);
     rows.push_back({file["FileMode"].Text(), BinarySize(file["Size"].Number()),
-                    Moment(file["ModTime"]), name});
+                    cmd::Moment(file["ModTime"]), name});
   }
-  const int code = client.session().Say(Columns(rows));
+  const int code = client.session().Say(cmd::Columns(rows));
   if (!files.empty() && files.back()["Truncated"].IsTrue())
     client.session().Tell("The directory has more entries than are shown.\n");
   return code;
@@ -96,13 +96,13 @@ int BrowseAllocation(JobClient& client, const AllocFsOptions& options) {
                      "the file was deleted, or may no longer be read");
 }
 
-std::optional<Json> VersionToInspect(JobClient& client,
-                                     const JobInspectOptions& options) {
+std::optional<cmd::Json> VersionToInspect(JobClient& client,
+                                          const JobInspectOptions& options) {
   auto job = client.FindJob(options.id);
   if (!job || !options.version) return job;
   const auto all = client.Get(PathOf("job", (*job)["ID"].Text(), "/versions"));
   if (!all) return std::nullopt;
-  for (const Json& one : (*all)["Versions"].Items()) {
+  for (const cmd::Json& one : (*all)["Versions"].Items()) {
     if (static_cast<uint64_t>(one["Version"].Number()) == *options.version)
       return one;
   }
@@ -117,7 +117,7 @@ int PrintJobDefinition(JobClient& client, const JobInspectOptions& options) {
   if (!job) return 1;
   if (!options.source) {
     const std::string json = JsonObject({{"Job", *job}});
-    return client.wants_table() ? client.session().Say(FormatJson(json))
+    return client.wants_table() ? client.session().Say(cmd::FormatJson(json))
                                 : client.session().PrintBody(json);
   }
   const auto submission = client.Get(
@@ -131,7 +131,7 @@ int PrintJobDefinition(JobClient& client, const JobInspectOptions& options) {
 
 }  // namespace
 
-void AddInspectCommands(CommandLine& line) {
+void AddInspectCommands(cmd::CommandLine& line) {
   const auto fs = std::make_shared<AllocFsOptions>();
   AddNamespaced(
       line, "alloc fs", "List a directory or print a file of an allocation",
@@ -155,4 +155,4 @@ void AddInspectCommands(CommandLine& line) {
       .Output();
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

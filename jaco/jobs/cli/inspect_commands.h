@@ -5,10 +5,10 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
-void AddInspectCommands(CommandLine& line);
+void AddInspectCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_INSPECT_COMMANDS_H_

@@ -18,10 +18,10 @@
 #include "jaco/jobs/cli/volume_commands.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
-int CollectGarbage(CliSession& session) {
+int CollectGarbage(cmd::CliSession& session) {
   JobClient client(&session);
   if (!client.Put("/v1/system/gc", "")) return 1;
   return client.Say(
@@ -31,7 +31,7 @@ int CollectGarbage(CliSession& session) {
 
 }  // namespace
 
-void AddJobCommands(CommandLine& line) {
+void AddJobCommands(cmd::CommandLine& line) {
   line.Group("job", "Run services and batch jobs");
   line.Group("alloc",
              "Manage allocations, the instances of a job that run on nodes");
@@ -59,4 +59,4 @@ void AddJobCommands(CommandLine& line) {
   AddExecCommands(line);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -3,11 +3,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds all commands for jobs, allocations and the nodes that run them.
-void AddJobCommands(CommandLine& line);
+void AddJobCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_JOB_COMMANDS_H_

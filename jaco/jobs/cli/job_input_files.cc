@@ -10,7 +10,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/cli/io/input_file.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 absl::Status UnusableJobInput(const std::string& path,
@@ -31,7 +31,7 @@ absl::StatusOr<bool> JobInputFiles::Exists(const std::string& path) const {
 
 absl::StatusOr<std::string> JobInputFiles::Read(const std::string& path,
                                                 size_t bytes_max) const {
-  return ReadInput(path == "-" ? "./-" : path, bytes_max, nullptr);
+  return cmd::ReadInput(path == "-" ? "./-" : path, bytes_max, nullptr);
 }
 
 absl::StatusOr<std::vector<JobInputFiles::Entry>> JobInputFiles::List(
@@ -67,4 +67,4 @@ std::string JobInputFiles::RandomUuid() const {
   return UuidOf(bits(device), bits(device));
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

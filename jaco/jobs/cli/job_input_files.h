@@ -11,9 +11,9 @@
 #include "absl/status/statusor.h"
 #include "jaco/hcl/local_files.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
-class JobInputFiles : public jobs::file::hcl::LocalFiles {
+class JobInputFiles : public hcl::LocalFiles {
  public:
   // `home` is empty if the home directory is unknown.
   explicit JobInputFiles(std::string home) : home_(std::move(home)) {}
@@ -31,6 +31,6 @@ class JobInputFiles : public jobs::file::hcl::LocalFiles {
   std::string home_;
 };
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_JOB_INPUT_FILES_H_

@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "jaco/hcl/hcl_tree.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 class JobInputFilesTest : public ::testing::Test {
@@ -26,7 +26,7 @@ class JobInputFilesTest : public ::testing::Test {
   // Returns the text of the result, or the error.
   std::string Evaluate(const std::string& expression) const {
     const std::string text = absl::StrCat("job j { a = ", expression, " }");
-    jobs::file::Source source("f", text);
+    hcl::Source source("f", text);
     const JobInputFiles files(home_);
     const std::map<std::string, std::string> none;
     const auto job = ReadHclJob(source, {none, {}, none, &files});
@@ -73,4 +73,4 @@ TEST_F(JobInputFilesTest, MatchesPatterns) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

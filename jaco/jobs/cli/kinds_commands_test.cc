@@ -3,7 +3,7 @@
 
 #include "jaco/cmd/client/testing/command_testing.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 using testing::ElementsAre;
@@ -28,7 +28,7 @@ constexpr char kFamily[] =
     "{'ID':'web/new','ParentID':'web','Status':'running','CreateIndex':2},"
     "{'ID':'web/stranger','Status':'running'}]";
 
-class JobKindsTest : public JobCliTest {
+class JobKindsTest : public cmd::JobCliTest {
  protected:
   JobKindsTest() {
     std::ofstream(file_) << R"(job "web" {
@@ -69,7 +69,7 @@ TEST_F(JobKindsTest, AParentShowsItsChildrenWhichOutliveIt) {
   EXPECT_LT(status.find("web/new"), status.find("web/old"));
   EXPECT_THAT(status, Not(HasSubstr("stranger")));
   EXPECT_EQ(Run({"job", "status", "web", "-o", "json"}), 0);
-  EXPECT_THAT((*Json::Parse(out_.str()))["Children"].Items(), SizeIs(2));
+  EXPECT_THAT((*cmd::Json::Parse(out_.str()))["Children"].Items(), SizeIs(2));
   On("GET /v1/jobs", {kFamily});
   EXPECT_EQ(Run({"job", "status"}), 0);
   EXPECT_THAT(out_.str(), HasSubstr("batch/periodic"));
@@ -191,4 +191,4 @@ TEST_F(JobKindsTest, SettingsOfTheSchedulerThatAreNotGivenStay) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

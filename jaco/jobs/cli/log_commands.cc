@@ -19,7 +19,7 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // Limits the allocations followed at once, because each log needs one request
@@ -33,16 +33,16 @@ struct LogOptions {
   TaskLog::Options log;
 };
 
-void PauseBetweenReads(const CliWorld& world) {
+void PauseBetweenReads(const cmd::CliWorld& world) {
   absl::SleepFor(world.follow_every / 2);
 }
 
 // Returns the task names of one group, or of all groups if `group` is empty.
-std::set<std::string> TasksOf(const Json& job, const std::string& group) {
+std::set<std::string> TasksOf(const cmd::Json& job, const std::string& group) {
   std::set<std::string> names;
-  for (const Json& one : job["TaskGroups"].Items()) {
+  for (const cmd::Json& one : job["TaskGroups"].Items()) {
     if (!group.empty() && one["Name"].Text() != group) continue;
-    for (const Json& task : one["Tasks"].Items()) {
+    for (const cmd::Json& task : one["Tasks"].Items()) {
       names.insert(task["Name"].Text());
     }
   }
@@ -51,7 +51,7 @@ std::set<std::string> TasksOf(const Json& job, const std::string& group) {
 
 int FailForTask(JobClient& client, const std::string& task,
                 const std::set<std::string>& tasks) {
-  const std::string all = ShowBytes(absl::StrJoin(tasks, ", "));
+  const std::string all = cmd::ShowBytes(absl::StrJoin(tasks, ", "));
   if (task.empty()) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "name one of the tasks: " + all);
@@ -62,7 +62,7 @@ int FailForTask(JobClient& client, const std::string& task,
 }
 
 // Returns true if the error may be temporary.
-bool IsRetryable(const CliSession::Outcome& outcome) {
+bool IsRetryable(const cmd::CliSession::Outcome& outcome) {
   return outcome.unreachable || HasCode(outcome, ErrorCode::kPeerUnreachable) ||
          HasCode(outcome, ErrorCode::kTimeout) ||
          HasCode(outcome, ErrorCode::kRateLimited);
@@ -77,22 +77,23 @@ int PrintAllocationLog(JobClient& client, const LogOptions& options) {
   const std::string task =
       options.task.empty() && tasks.size() == 1 ? *tasks.begin() : options.task;
   if (!tasks.contains(task)) return FailForTask(client, task, tasks);
-  if (options.follow) EndWellWhenInterrupted();
+  if (options.follow) cmd::EndWellWhenInterrupted();
   const std::string id = (*one)["ID"].Text();
   TaskLog log(id, task, options.log);
   for (bool told = false; one; one = client.Get(PathOf("allocation", id))) {
-    const Json state = (*one)["TaskStates"][task];
+    const cmd::Json state = (*one)["TaskStates"][task];
     const bool last =
         !options.follow || HasEnded(*one) || state["State"].Text() == "dead";
     // The agent may not know the allocation yet.
     const bool unborn = state.IsNull() && !HasEnded(*one);
-    const auto outcome = unborn ? CliSession::Outcome() : log.Print(client);
+    const auto outcome =
+        unborn ? cmd::CliSession::Outcome() : log.Print(client);
     if (outcome.error && (last || !IsRetryable(outcome))) {
       return client.Fail(*outcome.error);
     }
     if (last || !client.world().out->good()) return 0;
     if (outcome.error && !told) {
-      client.session().Tell(Line(outcome.error->message, ", retrying"));
+      client.session().Tell(cmd::Line(outcome.error->message, ", retrying"));
     }
     told = outcome.error.has_value();
     PauseBetweenReads(client.world());
@@ -102,14 +103,14 @@ int PrintAllocationLog(JobClient& client, const LogOptions& options) {
 
 // Returns the allocations that should run or are still running. If none should
 // run, returns the newest of each name.
-std::vector<Json> CurrentOf(const Json& allocations) {
-  std::vector<Json> newest = NewestOfEachName(allocations);
+std::vector<cmd::Json> CurrentOf(const cmd::Json& allocations) {
+  std::vector<cmd::Json> newest = NewestOfEachName(allocations);
   std::set<std::string> wanted;
-  for (const Json& one : newest) {
+  for (const cmd::Json& one : newest) {
     if (IsWanted(one)) wanted.insert(one["ID"].Text());
   }
-  std::vector<Json> current = InOrder(allocations);
-  std::erase_if(current, [&](const Json& one) {
+  std::vector<cmd::Json> current = InOrder(allocations);
+  std::erase_if(current, [&](const cmd::Json& one) {
     return HasEnded(one) && !wanted.contains(one["ID"].Text());
   });
   return wanted.empty() ? newest : current;
@@ -122,14 +123,14 @@ class JobLogs {
       : client_(client), options_(options) {}
 
   // Prints new output from all logs. `allocations` are the job's allocations.
-  void Round(const Json& allocations) {
-    for (const Json& one : CurrentOf(allocations)) Adopt(one);
+  void Round(const cmd::Json& allocations) {
+    for (const cmd::Json& one : CurrentOf(allocations)) Adopt(one);
     if (!std::exchange(begun_, true)) {
-      for (const Json& one : allocations.Items()) {
+      for (const cmd::Json& one : allocations.Items()) {
         if (HasEnded(one)) seen_.insert(one["ID"].Text());
       }
     }
-    for (const Json& one : InOrder(allocations)) {
+    for (const cmd::Json& one : InOrder(allocations)) {
       // Open the logs of finished allocations too, because an allocation may
       // have started and finished since the last round.
       Adopt(one);
@@ -147,7 +148,7 @@ class JobLogs {
  private:
   using Logs = std::map<std::string, TaskLog>;  // Keyed by task name.
 
-  void Adopt(const Json& one) {
+  void Adopt(const cmd::Json& one) {
     const std::string id = one["ID"].Text();
     const auto tasks = one["TaskStates"].Members();
     if (tasks.empty() || seen_.contains(id)) return;
@@ -160,7 +161,7 @@ class JobLogs {
       const std::string label = absl::StrCat("[", one["Name"].Text(),
                                              tasks.size() > 1 ? "/" + task : "",
                                              "@", one["NodeName"].Text(), "] ");
-      open_[id].try_emplace(task, id, task, options, ShowBytes(label));
+      open_[id].try_emplace(task, id, task, options, cmd::ShowBytes(label));
       found_ = true;
     }
   }
@@ -168,18 +169,19 @@ class JobLogs {
   void TellOfLimit() {
     failed_ = true;
     if (std::exchange(told_of_limit_, true)) return;
-    client_->session().Tell(Line("Warning: only ", kLoggedAllocationsMax,
-                                 " allocations are read at a time; `jaco alloc "
-                                 "logs ID` reads any other"));
+    client_->session().Tell(
+        cmd::Line("Warning: only ", kLoggedAllocationsMax,
+                  " allocations are read at a time; `jaco alloc "
+                  "logs ID` reads any other"));
   }
 
-  void PrintAll(const Json& one, bool last, Logs* logs) {
+  void PrintAll(const cmd::Json& one, bool last, Logs* logs) {
     // Skip an unresponsive node, because each request to it takes seconds to
     // time out.
     Silence& silence = silences_[one["NodeID"].Text()];
     for (auto& [task, log] : *logs) {
       const bool asked = absl::Now() >= silence.until;
-      CliSession::Outcome outcome;
+      cmd::CliSession::Outcome outcome;
       if (asked) outcome = log.Print(*client_);
       if (HasCode(outcome, ErrorCode::kPeerUnreachable)) {
         silence = {options_->follow ? absl::Now() + client_->world().retry_for
@@ -192,12 +194,13 @@ class JobLogs {
     }
   }
 
-  void TellOfError(const Json& one, const net::ApiError& error, bool last) {
+  void TellOfError(const cmd::Json& one, const net::ApiError& error,
+                   bool last) {
     failed_ = failed_ || last;
     if (!told_.insert(one["ID"].Text()).second) return;
-    client_->session().Tell(Line("Warning: no log of ", AllocationLabel(one),
-                                 ": ", error.message,
-                                 last ? "" : ", retrying"));
+    client_->session().Tell(cmd::Line("Warning: no log of ",
+                                      AllocationLabel(one), ": ", error.message,
+                                      last ? "" : ", retrying"));
   }
 
   struct Silence {
@@ -231,7 +234,7 @@ int PrintJobLogs(JobClient& client, const LogOptions& options) {
   if (!options.task.empty() && !tasks.contains(options.task)) {
     return FailForTask(client, options.task, tasks);
   }
-  if (options.follow) EndWellWhenInterrupted();
+  if (options.follow) cmd::EndWellWhenInterrupted();
   const std::string id = (*job)["ID"].Text();
   JobLogs logs(&client, &options);
   for (; job; job = client.GetIfAny(PathOf("job", id))) {
@@ -245,14 +248,14 @@ int PrintJobLogs(JobClient& client, const LogOptions& options) {
     PauseBetweenReads(client.world());
   }
   if (job && !logs.found()) {
-    client.session().Tell(Line("No task of job \"", id,
-                               "\" has started; `jaco job status ", id,
-                               "` says why."));
+    client.session().Tell(cmd::Line("No task of job \"", id,
+                                    "\" has started; `jaco job status ", id,
+                                    "` says why."));
   }
   return !job || logs.failed() ? 1 : 0;
 }
 
-void AddLogOptions(Command command, LogOptions* options) {
+void AddLogOptions(cmd::Command command, LogOptions* options) {
   command
       .Flag("-f,--follow", &options->follow,
             "Follow the logs until the tasks have exited")
@@ -264,7 +267,7 @@ void AddLogOptions(Command command, LogOptions* options) {
 
 }  // namespace
 
-void AddLogCommands(CommandLine& line) {
+void AddLogCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<LogOptions>();
   AddLogOptions(
       AddNamespaced(line, "job logs", "Print the logs of all tasks of a job",
@@ -289,4 +292,4 @@ void AddLogCommands(CommandLine& line) {
       options.get());
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -4,7 +4,7 @@
 #include "jaco/cmd/client/testing/command_testing.h"
 #include "jaco/jobs/cli/output/command_frames.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 using testing::HasSubstr;
@@ -43,7 +43,7 @@ TEST(LastLinesTest, CountsFromTheEnd) {
   EXPECT_EQ(LastLines("a\n", 0), "");
 }
 
-class JobLogsTest : public JobCliTest {
+class JobLogsTest : public cmd::JobCliTest {
  protected:
   JobLogsTest() {
     On("GET /v1/job/web", {kWeb});
@@ -115,4 +115,4 @@ TEST_F(JobLogsTest, FollowingAJobTakesUpNewAllocations) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

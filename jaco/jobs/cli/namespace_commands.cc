@@ -12,7 +12,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 struct NamedOptions {
@@ -23,7 +23,7 @@ struct NamedOptions {
   std::vector<std::string> meta = {};
 };
 
-std::map<std::string, std::string> MetaOfNamed(const Json& named) {
+std::map<std::string, std::string> MetaOfNamed(const cmd::Json& named) {
   std::map<std::string, std::string> meta;
   for (const auto& [key, value] : named["Meta"].Members())
     meta[key] = value.Text();
@@ -35,13 +35,13 @@ int ListNamed(JobClient& client, const NamedOptions& options) {
   if (!all) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(all->Serialize());
-  Rows rows = {{"NAME", "DESCRIPTION", "META"}};
-  for (const Json& one : all->Items()) {
+  cmd::Rows rows = {{"NAME", "DESCRIPTION", "META"}};
+  for (const cmd::Json& one : all->Items()) {
     rows.push_back(
         {one["Name"].Text(), one["Description"].Text(),
          absl::StrJoin(MetaOfNamed(one), ", ", absl::PairFormatter("="))});
   }
-  return client.Say(Columns(rows));
+  return client.Say(cmd::Columns(rows));
 }
 
 int ApplyNamed(JobClient& client, const NamedOptions& options) {
@@ -61,23 +61,25 @@ int ApplyNamed(JobClient& client, const NamedOptions& options) {
   std::vector<std::string> members;
   for (const auto& [key, value] : meta) {
     if (!value.empty())
-      members.push_back(JsonString(key) + ":" + JsonString(value));
+      members.push_back(cmd::JsonString(key) + ":" + cmd::JsonString(value));
   }
   const std::string body = absl::StrCat(
-      R"({"Name":)", JsonString(options.name), R"(,"Description":)",
-      JsonString(options.description.value_or((*before)["Description"].Text())),
+      R"({"Name":)", cmd::JsonString(options.name), R"(,"Description":)",
+      cmd::JsonString(
+          options.description.value_or((*before)["Description"].Text())),
       R"(,"Meta":{)", absl::StrJoin(members, ","), "}}");
   if (!client.Put(path, body)) return 1;
-  return client.Say(Line(before->IsNull() ? "Created " : "Updated ",
-                         options.kind, " \"", options.name, "\""));
+  return client.Say(cmd::Line(before->IsNull() ? "Created " : "Updated ",
+                              options.kind, " \"", options.name, "\""));
 }
 
 int DeleteNamed(JobClient& client, const NamedOptions& options) {
   if (!client.Delete(PathOf(options.path, options.name))) return 1;
-  return client.Say(Line("Deleted ", options.kind, " \"", options.name, "\""));
+  return client.Say(
+      cmd::Line("Deleted ", options.kind, " \"", options.name, "\""));
 }
 
-void AddNamedCommands(CommandLine& line, NamedOptions names,
+void AddNamedCommands(cmd::CommandLine& line, NamedOptions names,
                       const std::string& example) {
   const auto options = std::make_shared<NamedOptions>(std::move(names));
   const std::string& kind = options->kind;
@@ -97,7 +99,7 @@ void AddNamedCommands(CommandLine& line, NamedOptions names,
 
 }  // namespace
 
-void AddNamespaceCommands(CommandLine& line) {
+void AddNamespaceCommands(cmd::CommandLine& line) {
   line.Group("namespace",
              "Manage namespaces, which separate jobs, variables and volumes");
   AddNamedCommands(line, {"namespace", "namespace"}, "shop");
@@ -105,4 +107,4 @@ void AddNamespaceCommands(CommandLine& line) {
   AddNamedCommands(line, {"node pool", "node/pool"}, "edge");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

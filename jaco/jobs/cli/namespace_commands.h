@@ -5,11 +5,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds `list`, `apply` and `delete` for both.
-void AddNamespaceCommands(CommandLine& line);
+void AddNamespaceCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_NAMESPACE_COMMANDS_H_

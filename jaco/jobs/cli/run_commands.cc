@@ -19,7 +19,7 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // `job plan` uses the same exit codes as Nomad.
@@ -39,13 +39,13 @@ struct StopOptions {
   bool detach = false;
 };
 
-std::optional<Json> AskForPlan(JobClient& client, const LoadedJob& job) {
+std::optional<cmd::Json> AskForPlan(JobClient& client, const LoadedJob& job) {
   return client.Put(PathOf("job", job.id, "/plan"),
                     absl::StrCat(R"({"Diff":true,"Job":)", job.job, "}"));
 }
 
-CliSession::Outcome SendJob(JobClient& client, const LoadedJob& job,
-                            std::optional<uint64_t> index) {
+cmd::CliSession::Outcome SendJob(JobClient& client, const LoadedJob& job,
+                                 std::optional<uint64_t> index) {
   return client.Repeat(
       {"PUT", "/v1/jobs",
        absl::StrCat(R"({"Job":)", job.job, R"(,"Submission":)", job.submission,
@@ -53,8 +53,8 @@ CliSession::Outcome SendJob(JobClient& client, const LoadedJob& job,
                     R"(,"JobModifyIndex":)", index.value_or(0), "}")});
 }
 
-std::optional<Json> Register(JobClient& client, const LoadedJob& job,
-                             std::optional<uint64_t> index) {
+std::optional<cmd::Json> Register(JobClient& client, const LoadedJob& job,
+                                  std::optional<uint64_t> index) {
   auto outcome = SendJob(client, job, index);
   if (HasCode(outcome, ErrorCode::kConflict) && client.repeated()) {
     // The conflict may come from an earlier attempt that succeeded but whose
@@ -84,7 +84,7 @@ int RunJob(JobClient& client, const RunOptions& options) {
   if (!before) return 1;
   const auto answer = Register(client, *job, options.check_index);
   if (!answer) return 1;
-  const Json evaluation = (*answer)["EvalID"];
+  const cmd::Json evaluation = (*answer)["EvalID"];
   // After a retry, "Unchanged" may only mean that the first attempt succeeded.
   const bool same = (*answer)["Unchanged"].IsTrue() && !client.repeated();
   const std::string done =
@@ -93,14 +93,14 @@ int RunJob(JobClient& client, const RunOptions& options) {
                    client.name_space(), same ? " (unchanged)" : "");
   if (const std::string warnings = (*answer)["Warnings"].Text();
       !warnings.empty()) {
-    client.session().Tell(ShowText(warnings) + "\n");
+    client.session().Tell(cmd::ShowText(warnings) + "\n");
   }
   if (evaluation.Text().empty()) {
-    client.Say(Line(done));
+    client.Say(cmd::Line(done));
     const auto parent = client.Get(PathOf("job", job->id));
     return parent ? client.Say(NextChildOf(*parent, absl::Now())) : 1;
   }
-  client.Say(Line(done, ", evaluation ", ShortId(evaluation)));
+  client.Say(cmd::Line(done, ", evaluation ", cmd::ShortId(evaluation)));
   if (options.detach) return 0;
   return FollowEvaluation(
       client, job->id, evaluation.Text(), *before,
@@ -108,24 +108,26 @@ int RunJob(JobClient& client, const RunOptions& options) {
 }
 
 std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
-                                        const Json& plan) {
-  const Json unplaced = plan["FailedTGAllocs"];
+                                        const cmd::Json& plan) {
+  const cmd::Json unplaced = plan["FailedTGAllocs"];
   const auto hosts =
-      unplaced.Members().empty() ? Json() : HostsIfAllowed(client);
+      unplaced.Members().empty() ? cmd::Json() : HostsIfAllowed(client);
   if (!hosts) return std::nullopt;
   const std::string launch = Coming(plan["NextPeriodicLaunch"], absl::Now());
   const std::string dry_run =
-      (launch.empty() ? ""
-                      : Line("The next launch would be at ", launch, ".")) +
+      (launch.empty()
+           ? ""
+           : cmd::Line("The next launch would be at ", launch, ".")) +
       FormatDryRunResult(plan) +
-      WhyUnplaced(unplaced, Json::Parse(job.job).value_or(Json()), *hosts);
+      WhyUnplaced(unplaced, cmd::Json::Parse(job.job).value_or(cmd::Json()),
+                  *hosts);
   return absl::StrCat(
       FormatDiff(plan["Diff"]), dry_run.empty() ? "" : "\n", dry_run, "\n",
       ChangesAnything(plan)
-          ? Line("`jaco job run --check-index ",
-                 plan["JobModifyIndex"].Number(),
-                 " FILE` does this, unless the job has changed by then.")
-          : Line("Nothing would change."));
+          ? cmd::Line("`jaco job run --check-index ",
+                      plan["JobModifyIndex"].Number(),
+                      " FILE` does this, unless the job has changed by then.")
+          : cmd::Line("Nothing would change."));
 }
 
 int PlanJob(JobClient& client, const JobFileOptions& options) {
@@ -147,8 +149,9 @@ std::string ObjectionOfCluster(JobClient& client, const LoadedJob& job) {
   const auto outcome = client.session().Call(
       {"PUT", "/v1/validate/job?namespace=%2A",
        absl::StrCat(R"({"Job":)", job.job, "}"), absl::Seconds(2)});
-  return Joined(Json::Parse(outcome.body).value_or(Json())["ValidationErrors"],
-                "\n  ");
+  return cmd::Joined(
+      cmd::Json::Parse(outcome.body).value_or(cmd::Json())["ValidationErrors"],
+      "\n  ");
 }
 
 int ValidateJob(JobClient& client, const JobFileOptions& options) {
@@ -163,7 +166,7 @@ int ValidateJob(JobClient& client, const JobFileOptions& options) {
     return client.session().PrintBody(
         absl::StrCat(R"({"Job":)", job->job, "}"));
   }
-  return client.Say(Line("Job \"", job->id, "\" is valid."));
+  return client.Say(cmd::Line("Job \"", job->id, "\" is valid."));
 }
 
 // Lists the job's children that are still running. Returns false after printing
@@ -172,14 +175,15 @@ bool TellOfChildren(JobClient& client, const std::string& id) {
   const auto children = ChildrenOf(client, id);
   if (!children) return false;
   std::vector<std::string> lines;
-  for (const Json& child : *children) {
+  for (const cmd::Json& child : *children) {
     if (child["Status"].Text() == "dead") continue;
-    lines.push_back(Line("  ", child["ID"].Text()));
+    lines.push_back(cmd::Line("  ", child["ID"].Text()));
   }
   if (lines.empty()) return true;
   client.Say(
-      Line("These child jobs keep running; `jaco job stop CHILD` stops one:") +
-      FirstLines(lines));
+      cmd::Line(
+          "These child jobs keep running; `jaco job stop CHILD` stops one:") +
+      cmd::FirstLines(lines));
   return true;
 }
 
@@ -192,14 +196,14 @@ int EndJob(JobClient& client, const StopOptions& options) {
   if (!options.detach || !options.purge) {
     if (!remove("")) return 1;
     if (options.detach) {
-      return client.Say(Line("Stopping job \"", options.job, "\""));
+      return client.Say(cmd::Line("Stopping job \"", options.job, "\""));
     }
     if (FollowStop(client, options.job) != 0) return 1;
-    client.Say(Line("Stopped job \"", options.job, "\""));
+    client.Say(cmd::Line("Stopped job \"", options.job, "\""));
   }
   if (!options.purge) return 0;
   if (!remove("?purge=true")) return 1;
-  return client.Say(Line("Purged job \"", options.job, "\""));
+  return client.Say(cmd::Line("Purged job \"", options.job, "\""));
 }
 
 int StopJob(JobClient& client, const StopOptions& options) {
@@ -208,11 +212,11 @@ int StopJob(JobClient& client, const StopOptions& options) {
   return !IsParent(*job) || TellOfChildren(client, options.job) ? 0 : 1;
 }
 
-Command AddFileCommand(CommandLine& line, const std::string& name,
-                       const std::string& help, const std::string& example,
-                       JobFileOptions* options,
-                       std::function<int(JobClient&)> run) {
-  Command command =
+cmd::Command AddFileCommand(cmd::CommandLine& line, const std::string& name,
+                            const std::string& help, const std::string& example,
+                            JobFileOptions* options,
+                            std::function<int(JobClient&)> run) {
+  cmd::Command command =
       AddNamespaced(line, "job " + name, help, example, std::move(run));
   command
       .Required("file", &options->path,
@@ -226,7 +230,7 @@ Command AddFileCommand(CommandLine& line, const std::string& name,
 
 }  // namespace
 
-void AddRunCommands(CommandLine& line) {
+void AddRunCommands(cmd::CommandLine& line) {
   const auto run = std::make_shared<RunOptions>();
   AddFileCommand(line, "run",
                  "Start or update a job, and follow its deployment or startup",
@@ -259,4 +263,4 @@ void AddRunCommands(CommandLine& line) {
       .Flag("--detach", &stop->detach, "Do not wait for the tasks");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

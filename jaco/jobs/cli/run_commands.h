@@ -3,11 +3,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds the commands `job run`, `job plan`, `job validate` and `job stop`.
-void AddRunCommands(CommandLine& line);
+void AddRunCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_RUN_COMMANDS_H_

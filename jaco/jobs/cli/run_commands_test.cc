@@ -4,7 +4,7 @@
 
 #include "jaco/cmd/client/testing/command_testing.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 using testing::HasSubstr;
@@ -30,7 +30,7 @@ constexpr char kNoFile[] =
     "'TaskStates':{'t':{'State':'pending','Events':[{'Type':'Driver Failure',"
     "'DisplayMessage':'no file'}]}}";
 
-class JobRunTest : public JobCliTest {
+class JobRunTest : public cmd::JobCliTest {
  protected:
   JobRunTest() {
     std::ofstream(file_) << kFile;
@@ -100,8 +100,9 @@ TEST_F(JobRunTest, VariablesComeFromThreePlaces) {
     more.insert(more.begin(), {"job", "run", "--detach"});
     more.push_back(file_);
     EXPECT_EQ(Run(more), 0) << err_.str();
-    const Json group =
-        (*Json::Parse(Sent(kRegister).back()))["Job"]["TaskGroups"].Items()[0];
+    const cmd::Json group =
+        (*cmd::Json::Parse(Sent(kRegister).back()))["Job"]["TaskGroups"]
+            .Items()[0];
     return group["Tasks"].Items()[0]["Config"]["command"].Text();
   };
   EXPECT_EQ(command({}), "plain");
@@ -377,7 +378,8 @@ TEST_F(JobRunTest, StatusSaysFirstWhatIsWrong) {
   EXPECT_EQ(Run({"job", "status", "web"}), 0);
   EXPECT_THAT(out_.str(), HasSubstr("does not replace it.\n\nID:"));
   EXPECT_EQ(Run({"job", "status", "web", "-o", "json"}), 0);
-  EXPECT_THAT((*Json::Parse(out_.str()))["Allocations"].Items(), SizeIs(3));
+  EXPECT_THAT((*cmd::Json::Parse(out_.str()))["Allocations"].Items(),
+              SizeIs(3));
 }
 
 TEST_F(JobRunTest, EscapesTerminalControlCharacters) {
@@ -388,7 +390,7 @@ TEST_F(JobRunTest, EscapesTerminalControlCharacters) {
   EXPECT_EQ(err_.str(), "Error: internal: b\\x1b\n");
 }
 
-TEST_F(JobCliTest, AnOlderServerDoesNotKnowJobs) {
+TEST_F(cmd::JobCliTest, AnOlderServerDoesNotKnowJobs) {
   On(kHosts, {"{'nodes':[]}"});
   for (const char* const group : {"job", "alloc", "node"}) {
     EXPECT_EQ(Run({group, "status", "web"}), 1);
@@ -397,4 +399,4 @@ TEST_F(JobCliTest, AnOlderServerDoesNotKnowJobs) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -11,7 +11,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr char kPath[] = "/v1/operator/scheduler/configuration";
@@ -34,39 +34,40 @@ struct SchedulerOptions {
   std::array<std::optional<bool>, kPreemptors.size()> preempts;
 };
 
-int ShowConfig(CliSession& session) {
+int ShowConfig(cmd::CliSession& session) {
   JobClient client(&session);
   const auto answer = client.Get(kPath);
   if (!answer) return 1;
   if (!client.wants_table()) return session.PrintBody(answer->Serialize());
-  const Json config = (*answer)["SchedulerConfig"];
-  Rows rows = {{"Algorithm:", config["SchedulerAlgorithm"].Text()}};
+  const cmd::Json config = (*answer)["SchedulerConfig"];
+  cmd::Rows rows = {{"Algorithm:", config["SchedulerAlgorithm"].Text()}};
   for (const auto& [type, member] : kPreemptors) {
     rows.push_back(
         {absl::StrCat("Preemption by ", type, " jobs:"),
          config["PreemptionConfig"][member].IsTrue() ? "true" : "false"});
   }
-  if (const Json pool = config["MeshPool"]; !pool.IsNull()) {
+  if (const cmd::Json pool = config["MeshPool"]; !pool.IsNull()) {
     rows.push_back({"Mesh pool:", pool.Text()});
   }
-  return client.Say(Columns(rows));
+  return client.Say(cmd::Columns(rows));
 }
 
-std::string Merged(const Json& config, const SchedulerOptions& options) {
+std::string Merged(const cmd::Json& config, const SchedulerOptions& options) {
   std::vector<std::string> members;
   for (size_t i = 0; i < kPreemptors.size(); ++i) {
     const char* const member = kPreemptors[i].member;
     const bool on = options.preempts[i].value_or(
         config["PreemptionConfig"][member].IsTrue());
-    members.push_back(JsonString(member) + (on ? ":true" : ":false"));
+    members.push_back(cmd::JsonString(member) + (on ? ":true" : ":false"));
   }
   return absl::StrCat(
       R"({"SchedulerAlgorithm":)",
-      JsonString(options.algorithm.empty() ? config["SchedulerAlgorithm"].Text()
-                                           : options.algorithm),
+      cmd::JsonString(options.algorithm.empty()
+                          ? config["SchedulerAlgorithm"].Text()
+                          : options.algorithm),
       options.mesh_pool.empty()
           ? ""
-          : R"(,"MeshPool":)" + JsonString(options.mesh_pool),
+          : R"(,"MeshPool":)" + cmd::JsonString(options.mesh_pool),
       R"(,"PreemptionConfig":{)", absl::StrJoin(members, ","), "}}");
 }
 
@@ -78,7 +79,7 @@ int SetConfig(JobClient& client, const SchedulerOptions& options) {
   }
   const auto before = client.Get(kPath);
   if (!before) return 1;
-  const Json config = (*before)["SchedulerConfig"];
+  const cmd::Json config = (*before)["SchedulerConfig"];
   if (!options.mesh_pool.empty() && config["MeshPool"].IsNull()) {
     return client.Fail(ErrorCode::kConfigMismatch,
                        "this server has no mesh: upgrade all servers");
@@ -95,14 +96,14 @@ int SetConfig(JobClient& client, const SchedulerOptions& options) {
 
 }  // namespace
 
-void AddSchedulerCommands(CommandLine& line) {
+void AddSchedulerCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<SchedulerOptions>();
   line.Group("operator", "Administer the cluster");
   line.Group("operator scheduler", "Configure how the scheduler places jobs");
   line.Add("operator scheduler get-config", "Show the scheduler settings",
            "operator scheduler get-config", ShowConfig)
       .Output();
-  Command set =
+  cmd::Command set =
       line.Add("operator scheduler set-config",
                "Change scheduler settings; omitted settings keep their values",
                "operator scheduler set-config --preempt-service=true",
@@ -120,4 +121,4 @@ void AddSchedulerCommands(CommandLine& line) {
   }
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -3,11 +3,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds the commands `operator scheduler get-config` and `set-config`.
-void AddSchedulerCommands(CommandLine& line);
+void AddSchedulerCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_SCHEDULER_COMMANDS_H_

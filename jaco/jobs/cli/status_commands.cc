@@ -21,18 +21,18 @@
 #include "jaco/jobs/cli/output/command_usage.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // The members of a group's entry in the job summary.
 constexpr absl::string_view kCounts[] = {"Queued",   "Starting", "Running",
                                          "Complete", "Failed",   "Lost"};
 
-std::string StatusOfJob(const Json& job) {
+std::string StatusOfJob(const cmd::Json& job) {
   return job["Status"].Text() + (job["Stop"].IsTrue() ? " (stopped)" : "");
 }
 
-std::string SumOverGroups(const Json& summary, absl::string_view count) {
+std::string SumOverGroups(const cmd::Json& summary, absl::string_view count) {
   int64_t sum = 0;
   for (const auto& [name, group] : summary["Summary"].Members()) {
     sum += group[count].Number();
@@ -40,24 +40,24 @@ std::string SumOverGroups(const Json& summary, absl::string_view count) {
   return absl::StrCat(sum);
 }
 
-std::string FormatJobs(const std::vector<Json>& jobs,
+std::string FormatJobs(const std::vector<cmd::Json>& jobs,
                        const HealthReport& report) {
-  Rows rows = {{"ID", "TYPE", "STATUS", "RUNNING", "UNPLACED", "COMPLETE",
-                "FAILED", "SUBMITTED"}};
-  for (const Json& job : jobs) {
+  cmd::Rows rows = {{"ID", "TYPE", "STATUS", "RUNNING", "UNPLACED", "COMPLETE",
+                     "FAILED", "SUBMITTED"}};
+  for (const cmd::Json& job : jobs) {
     rows.push_back({job["ID"].Text(), KindOf(job), StatusOfJob(job)});
     for (const char* count : {"Running", "Queued", "Complete", "Failed"}) {
       rows.back().push_back(
           IsParent(job) ? "" : SumOverGroups(job["JobSummary"], count));
     }
-    rows.back().push_back(Ago(job["SubmitTime"], absl::Now()));
+    rows.back().push_back(cmd::Ago(job["SubmitTime"], absl::Now()));
   }
   AddNamespaceColumn(jobs, rows);
-  if (report.jobs().empty()) return Columns(rows);
+  if (report.jobs().empty()) return cmd::Columns(rows);
   rows[0].emplace_back("HEALTH");
   for (size_t i = 0; i < jobs.size(); ++i)
     rows[i + 1].push_back(FormatJobHealth(report.OfJob(jobs[i])));
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
 int ListJobs(JobClient& client) {
@@ -65,7 +65,7 @@ int ListJobs(JobClient& client) {
   if (!jobs) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(jobs->Serialize());
-  std::vector<Json> shown = jobs->Items();
+  std::vector<cmd::Json> shown = jobs->Items();
   if (shown.empty()) {
     return client.Say(
         client.spans_namespaces()
@@ -74,42 +74,44 @@ int ListJobs(JobClient& client) {
               "--namespace '*' lists the jobs of all namespaces.\n");
   }
   std::set<std::string> ids;
-  for (const Json& job : shown) ids.insert(job["ID"].Text());
-  const size_t ended = std::erase_if(shown, [&](const Json& job) {
+  for (const cmd::Json& job : shown) ids.insert(job["ID"].Text());
+  const size_t ended = std::erase_if(shown, [&](const cmd::Json& job) {
     return job["Status"].Text() == "dead" &&
            ids.contains(job["ParentID"].Text());
   });
-  return client.Say(FormatJobs(shown, HealthReport::Fetch(client)) +
-                    (ended == 0
-                         ? ""
-                         : Line("Finished child jobs: ", ended,
-                                ". `jaco job status PARENT` lists them.")));
+  return client.Say(
+      FormatJobs(shown, HealthReport::Fetch(client)) +
+      (ended == 0 ? ""
+                  : cmd::Line("Finished child jobs: ", ended,
+                              ". `jaco job status PARENT` lists them.")));
 }
 
-void AddUnlessDefault(const char* label, const Json& value, Rows& rows) {
+void AddUnlessDefault(const char* label, const cmd::Json& value,
+                      cmd::Rows& rows) {
   const std::string text = value.Text();
   if (!text.empty() && text != "default") rows.push_back({label, text});
 }
 
-std::string FormatJobHead(const Json& job, const Json& health, absl::Time now) {
-  Rows rows = {{"ID:", job["ID"].Text()},
-               {"Type:", KindOf(job)},
-               {"Status:", StatusOfJob(job)},
-               {"Version:", absl::StrCat(job["Version"].Number())},
-               {"Priority:", absl::StrCat(job["Priority"].Number())},
-               {"Datacenters:", Joined(job["Datacenters"])},
-               {"Submitted:", Moment(job["SubmitTime"])}};
+std::string FormatJobHead(const cmd::Json& job, const cmd::Json& health,
+                          absl::Time now) {
+  cmd::Rows rows = {{"ID:", job["ID"].Text()},
+                    {"Type:", KindOf(job)},
+                    {"Status:", StatusOfJob(job)},
+                    {"Version:", absl::StrCat(job["Version"].Number())},
+                    {"Priority:", absl::StrCat(job["Priority"].Number())},
+                    {"Datacenters:", cmd::Joined(job["Datacenters"])},
+                    {"Submitted:", cmd::Moment(job["SubmitTime"])}};
   if (!health.IsNull()) rows.push_back({"Health:", FormatJobHealth(health)});
   AddUnlessDefault("Namespace:", job["Namespace"], rows);
   AddUnlessDefault("Node pool:", job["NodePool"], rows);
   std::ranges::move(FamilyOf(job, now), std::back_inserter(rows));
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
-std::string FormatGroups(const Json& job, const Json& summary) {
-  Rows rows = {{"GROUP", "COUNT", "UNPLACED", "STARTING", "RUNNING", "COMPLETE",
-                "FAILED", "LOST"}};
-  for (const Json& group : job["TaskGroups"].Items()) {
+std::string FormatGroups(const cmd::Json& job, const cmd::Json& summary) {
+  cmd::Rows rows = {{"GROUP", "COUNT", "UNPLACED", "STARTING", "RUNNING",
+                     "COMPLETE", "FAILED", "LOST"}};
+  for (const cmd::Json& group : job["TaskGroups"].Items()) {
     const std::string name = group["Name"].Text();
     rows.push_back(
         {name, absl::StrCat(group["Count"].Number(),
@@ -121,17 +123,17 @@ std::string FormatGroups(const Json& job, const Json& summary) {
           absl::StrCat(summary["Summary"][name][count].Number()));
     }
   }
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
-int ShowParent(JobClient& client, const Json& job) {
+int ShowParent(JobClient& client, const cmd::Json& job) {
   auto children = ChildrenOf(client, job["ID"].Text());
   if (!children) return 1;
   const HealthReport report = HealthReport::Fetch(client);
-  const Json health = report.OfJob(job);
+  const cmd::Json health = report.OfJob(job);
   if (!client.wants_table()) {
-    const auto list =
-        absl::StrJoin(*children, ",", [](std::string* to, const Json& child) {
+    const auto list = absl::StrJoin(
+        *children, ",", [](std::string* to, const cmd::Json& child) {
           to->append(child.Serialize());
         });
     return client.session().PrintBody(
@@ -149,7 +151,7 @@ int ShowParent(JobClient& client, const Json& job) {
                          : "\nIt has no children.\n" + NextChildOf(job, now)));
 }
 
-std::string FormatLatest(const Json& deployment) {
+std::string FormatLatest(const cmd::Json& deployment) {
   if (deployment.IsNull()) return "";
   return Section(
       absl::StrCat(TitleOf(deployment), ": ", deployment["Status"].Text()),
@@ -165,7 +167,7 @@ int ShowJob(JobClient& client, const std::string& id) {
       client.Get(PathOf("job", (*job)["ID"].Text(), "/summary"));
   if (!summary) return 1;
   const auto report = HealthReport::FetchJob(client, (*job)["ID"].Text());
-  const Json health = report.OfJob(*job);
+  const cmd::Json health = report.OfJob(*job);
   if (!client.wants_table()) {
     return client.session().PrintBody(
         JsonObject({{"Job", *job},
@@ -198,46 +200,47 @@ int ListAllocations(JobClient& client) {
   return client.Say(table.empty() ? "No allocations.\n" : table);
 }
 
-std::string Described(const Json& status, const Json& description) {
+std::string Described(const cmd::Json& status, const cmd::Json& description) {
   if (description.Text().empty()) return status.Text();
   return absl::StrCat(status.Text(), " (", description.Text(), ")");
 }
 
-std::string FormatAllocationHead(const Json& one, const Json& health) {
+std::string FormatAllocationHead(const cmd::Json& one,
+                                 const cmd::Json& health) {
   Load load;
   load.Add(one);
-  Rows rows = {
+  cmd::Rows rows = {
       {"ID:", one["ID"].Text()},
       {"Name:", one["Name"].Text()},
       {"Job:", absl::StrCat(one["JobID"].Text(), ", version ",
                             one["Job"]["Version"].Number())},
-      {"Node:",
-       absl::StrCat(one["NodeName"].Text(), " (", ShortId(one["NodeID"]), ")")},
+      {"Node:", absl::StrCat(one["NodeName"].Text(), " (",
+                             cmd::ShortId(one["NodeID"]), ")")},
       {"Desired:", Described(one["DesiredStatus"], one["DesiredDescription"])},
       {"Status:", Described(one["ClientStatus"], one["ClientDescription"])},
       {"Resources:", absl::StrCat(load.cpu_mhz, " MHz, ", load.memory_mb,
                                   " MB memory, ", load.disk_mb, " MB disk")},
-      {"Created:", Moment(one["CreateTime"])}};
+      {"Created:", cmd::Moment(one["CreateTime"])}};
   const auto add = [&rows](const char* name, const std::string& value) {
     if (!value.empty()) rows.push_back({name, value});
   };
   AddUnlessDefault("Namespace:", one["Namespace"], rows);
   add("Health:", Described(health["health"], health["why"]));
   add("Address:", one["NetworkStatus"]["Address"].Text());
-  add("Deployment:", ShortId(one["DeploymentID"]));
+  add("Deployment:", cmd::ShortId(one["DeploymentID"]));
   add("Judged:", HealthOf(one));
-  add("Replaces:", ShortId(one["PreviousAllocation"]));
-  add("Replaced by:", ShortId(one["NextAllocation"]));
-  for (const Json& victim : one["PreemptedAllocations"].Items()) {
-    add("Preempts:", ShortId(victim));
+  add("Replaces:", cmd::ShortId(one["PreviousAllocation"]));
+  add("Replaced by:", cmd::ShortId(one["NextAllocation"]));
+  for (const cmd::Json& victim : one["PreemptedAllocations"].Items()) {
+    add("Preempts:", cmd::ShortId(victim));
   }
-  add("Preempted by:", ShortId(one["PreemptedByAllocation"]));
-  return Columns(rows);
+  add("Preempted by:", cmd::ShortId(one["PreemptedByAllocation"]));
+  return cmd::Columns(rows);
 }
 
-std::string FormatPorts(const Json& allocation) {
-  Rows rows = {{"LABEL", "ADDRESS"}};
-  for (const Json& port :
+std::string FormatPorts(const cmd::Json& allocation) {
+  cmd::Rows rows = {{"LABEL", "ADDRESS"}};
+  for (const cmd::Json& port :
        allocation["AllocatedResources"]["Shared"]["Ports"].Items()) {
     const auto number = static_cast<uint16_t>(port["Value"].Number());
     rows.push_back(
@@ -246,25 +249,25 @@ std::string FormatPorts(const Json& allocation) {
       absl::StrAppend(&rows.back().back(), " -> ", to);
     }
   }
-  return rows.size() == 1 ? "" : Columns(rows);
+  return rows.size() == 1 ? "" : cmd::Columns(rows);
 }
 
-std::string FormatMountedVolumes(const Json& allocation) {
-  Rows rows = {{"NAME", "ID", "ACCESS"}};
-  for (const Json& volume : allocation["Volumes"].Items()) {
-    rows.push_back({volume["Name"].Text(), ShortId(volume["ID"]),
+std::string FormatMountedVolumes(const cmd::Json& allocation) {
+  cmd::Rows rows = {{"NAME", "ID", "ACCESS"}};
+  for (const cmd::Json& volume : allocation["Volumes"].Items()) {
+    rows.push_back({volume["Name"].Text(), cmd::ShortId(volume["ID"]),
                     volume["ReadOnly"].IsTrue() ? "read-only" : "read-write"});
   }
-  return rows.size() == 1 ? "" : Columns(rows);
+  return rows.size() == 1 ? "" : cmd::Columns(rows);
 }
 
 // Returns, for example, " (prestart sidecar)", or an empty string for a main
 // task.
-std::string LifecycleOf(const Json& allocation, const std::string& name) {
-  for (const Json& task :
+std::string LifecycleOf(const cmd::Json& allocation, const std::string& name) {
+  for (const cmd::Json& task :
        GroupOf(allocation["Job"], allocation["TaskGroup"].Text())["Tasks"]
            .Items()) {
-    const Json lifecycle = task["Lifecycle"];
+    const cmd::Json lifecycle = task["Lifecycle"];
     if (task["Name"].Text() != name || lifecycle["Hook"].Text().empty())
       continue;
     return absl::StrCat(" (", lifecycle["Hook"].Text(),
@@ -273,23 +276,24 @@ std::string LifecycleOf(const Json& allocation, const std::string& name) {
   return "";
 }
 
-std::string FormatTask(const Json& allocation, const std::string& name,
-                       const Json& task) {
-  Rows rows = {{"TIME", "EVENT", "MESSAGE"}};
+std::string FormatTask(const cmd::Json& allocation, const std::string& name,
+                       const cmd::Json& task) {
+  cmd::Rows rows = {{"TIME", "EVENT", "MESSAGE"}};
   bool outgrew = false;
-  for (const Json& event : task["Events"].Items()) {
+  for (const cmd::Json& event : task["Events"].Items()) {
     outgrew = outgrew || event["Details"]["oom_killed"].Text() == "true";
-    rows.push_back({Moment(event["Time"]), event["Type"].Text(),
+    rows.push_back({cmd::Moment(event["Time"]), event["Type"].Text(),
                     event["DisplayMessage"].Text()});
   }
   return Section(
       absl::StrCat("Task \"", name, "\"", LifecycleOf(allocation, name), ": ",
                    task["State"].Text(),
                    task["Failed"].IsTrue() ? ", failed, " : ", ",
-                   Counted(task["Restarts"].Number(), "restart")),
-      Columns(rows) + (outgrew ? Line("It was killed for using more memory "
-                                      "than its `resources` allow.")
-                               : ""));
+                   cmd::Counted(task["Restarts"].Number(), "restart")),
+      cmd::Columns(rows) +
+          (outgrew ? cmd::Line("It was killed for using more memory "
+                               "than its `resources` allow.")
+                   : ""));
 }
 
 int ShowAllocation(JobClient& client, const std::string& prefix) {
@@ -299,7 +303,7 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
     return client.session().PrintBody(one->Serialize());
   const auto checks =
       CheckedServicesOf((*one)["Job"]).empty()
-          ? Json()
+          ? cmd::Json()
           : client.GetIfAny(
                 PathOf("client/allocation", (*one)["ID"].Text(), "/checks"));
   if (!checks) return 1;
@@ -319,7 +323,7 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
 
 }  // namespace
 
-void AddStatusCommands(CommandLine& line) {
+void AddStatusCommands(cmd::CommandLine& line) {
   const auto id = std::make_shared<std::optional<std::string>>();
   AddNamespaced(line, "job status",
                 "List jobs, or show the status and problems of one job",
@@ -340,4 +344,4 @@ void AddStatusCommands(CommandLine& line) {
       .Output();
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -3,11 +3,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds the commands `job status` and `alloc status`.
-void AddStatusCommands(CommandLine& line);
+void AddStatusCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_STATUS_COMMANDS_H_

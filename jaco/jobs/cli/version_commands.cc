@@ -18,7 +18,7 @@
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr char kJobHelp[] = "Exact job ID";
@@ -33,27 +33,28 @@ struct VersionOptions {
   bool detach = false;
 };
 
-std::string FormatVersions(const Json& versions, const Json& deployments) {
+std::string FormatVersions(const cmd::Json& versions,
+                           const cmd::Json& deployments) {
   std::map<int64_t, std::string> outcomes;
-  for (const Json& one : deployments.Items()) {
+  for (const cmd::Json& one : deployments.Items()) {
     outcomes[one["JobVersion"].Number()] =
-        absl::StrCat(one["Status"].Text(), " (", ShortId(one["ID"]), ")");
+        absl::StrCat(one["Status"].Text(), " (", cmd::ShortId(one["ID"]), ")");
   }
-  Rows rows = {{"VERSION", "STABLE", "SUBMITTED", "DEPLOYMENT"}};
-  for (const Json& one : versions.Items()) {
+  cmd::Rows rows = {{"VERSION", "STABLE", "SUBMITTED", "DEPLOYMENT"}};
+  for (const cmd::Json& one : versions.Items()) {
     const int64_t number = one["Version"].Number();
     rows.push_back(
         {absl::StrCat(number, one["Stop"].IsTrue() ? " (stopped)" : ""),
-         one["Stable"].IsTrue() ? "yes" : "no", Moment(one["SubmitTime"]),
+         one["Stable"].IsTrue() ? "yes" : "no", cmd::Moment(one["SubmitTime"]),
          outcomes[number]});
   }
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
 // Diff i shows the changes from version i + 1 in the list to version i.
-std::string FormatDiffs(const Json& history) {
-  const std::vector<Json> versions = history["Versions"].Items();
-  const std::vector<Json> diffs = history["Diffs"].Items();
+std::string FormatDiffs(const cmd::Json& history) {
+  const std::vector<cmd::Json> versions = history["Versions"].Items();
+  const std::vector<cmd::Json> diffs = history["Diffs"].Items();
   std::string text;
   for (size_t i = 0; i < diffs.size() && i + 1 < versions.size(); ++i) {
     text += Section(
@@ -99,7 +100,7 @@ int Revert(JobClient& client, const VersionOptions& options) {
   const auto history = client.Get(PathOf("job", options.job, "/versions"));
   if (!history) return 1;
   std::vector<std::string> kept;
-  for (const Json& one : (*history)["Versions"].Items()) {
+  for (const cmd::Json& one : (*history)["Versions"].Items()) {
     kept.push_back(absl::StrCat(one["Version"].Number()));
   }
   const std::string wanted = absl::StrCat(options.version);
@@ -111,17 +112,17 @@ int Revert(JobClient& client, const VersionOptions& options) {
   }
   return ChangeJob(
       client, options, "/revert",
-      absl::StrCat(R"({"JobID":)", JsonString(options.job), R"(,"JobVersion":)",
-                   wanted, "}"),
-      Line("Reverting job \"", options.job, "\" to version ", wanted));
+      absl::StrCat(R"({"JobID":)", cmd::JsonString(options.job),
+                   R"(,"JobVersion":)", wanted, "}"),
+      cmd::Line("Reverting job \"", options.job, "\" to version ", wanted));
 }
 
 // Returns the group called `name`, or the job's only group if no name is given.
-std::optional<Json> FindGroup(JobClient& client, const Json& job,
-                              const std::optional<std::string>& name) {
-  const std::vector<Json> groups = job["TaskGroups"].Items();
+std::optional<cmd::Json> FindGroup(JobClient& client, const cmd::Json& job,
+                                   const std::optional<std::string>& name) {
+  const std::vector<cmd::Json> groups = job["TaskGroups"].Items();
   std::vector<std::string> names;
-  for (const Json& group : groups) {
+  for (const cmd::Json& group : groups) {
     names.push_back(group["Name"].Text());
     if (name ? names.back() == *name : groups.size() == 1) return group;
   }
@@ -144,11 +145,12 @@ bool MayScale(JobClient& client, const std::string& job_id) {
   const std::string advice =
       (*latest)["Status"].Text() == "paused"
           ? absl::StrCat("it is paused until `jaco deployment resume ",
-                         ShortId((*latest)["ID"]), "`")
+                         cmd::ShortId((*latest)["ID"]), "`")
       : AwaitsOperator(*latest)
           ? absl::StrCat("its canaries wait for `jaco job promote ", job_id,
                          "`")
-          : absl::StrCat("`jaco deployment status ", ShortId((*latest)["ID"]),
+          : absl::StrCat("`jaco deployment status ",
+                         cmd::ShortId((*latest)["ID"]),
                          " --follow` waits for it to finish");
   client.Fail(
       ErrorCode::kConflict,
@@ -173,17 +175,18 @@ int Scale(JobClient& client, const VersionOptions& options) {
       client, *job, words.size() == 2 ? std::optional(words[0]) : std::nullopt);
   if (!group || !MayScale(client, options.job)) return 1;
   const std::string name = (*group)["Name"].Text();
-  return ChangeJob(client, options, "/scale",
-                   absl::StrCat(R"({"Count":)", count, R"(,"Target":{"Group":)",
-                                JsonString(name), R"(},"Message":)",
-                                JsonString(options.message), "}"),
-                   Line("Scaling group \"", name, "\" of job \"", options.job,
-                        "\" from ", (*group)["Count"].Number(), " to ", count));
+  return ChangeJob(
+      client, options, "/scale",
+      absl::StrCat(R"({"Count":)", count, R"(,"Target":{"Group":)",
+                   cmd::JsonString(name), R"(},"Message":)",
+                   cmd::JsonString(options.message), "}"),
+      cmd::Line("Scaling group \"", name, "\" of job \"", options.job,
+                "\" from ", (*group)["Count"].Number(), " to ", count));
 }
 
 }  // namespace
 
-void AddVersionCommands(CommandLine& line) {
+void AddVersionCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<VersionOptions>();
   AddNamespaced(line, "job history", "List the versions of a job, newest first",
                 "job history web --diff", WithOptions(options, ShowHistory))
@@ -210,4 +213,4 @@ void AddVersionCommands(CommandLine& line) {
       .Flag("--detach", &options->detach, kDetachHelp);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -3,11 +3,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds the commands `job history`, `job revert` and `job scale`.
-void AddVersionCommands(CommandLine& line);
+void AddVersionCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_VERSION_COMMANDS_H_

@@ -16,7 +16,7 @@
 #include "jaco/jobs/cli/volume_spec.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr size_t kVolumeSpecBytesMax = 64 << 10;
@@ -29,33 +29,33 @@ struct VolumeOptions {
   bool force = false;
 };
 
-std::string StateOfVolume(const Json& volume) {
+std::string StateOfVolume(const cmd::Json& volume) {
   return volume["Deleting"].IsTrue() ? "deleting" : volume["State"].Text();
 }
 
-std::string FormatVolumes(const std::vector<Json>& volumes) {
-  Rows rows = {{"NAME", "ID", "NODE", "KIND", "STATE", "CREATED"}};
-  for (const Json& one : volumes) {
-    rows.push_back({one["Name"].Text(), ShortId(one["ID"]),
-                    one["NodeName"].Text(),
-                    one["Named"].IsTrue() ? "named" : "dynamic",
-                    StateOfVolume(one), Ago(one["CreateTime"], absl::Now())});
+std::string FormatVolumes(const std::vector<cmd::Json>& volumes) {
+  cmd::Rows rows = {{"NAME", "ID", "NODE", "KIND", "STATE", "CREATED"}};
+  for (const cmd::Json& one : volumes) {
+    rows.push_back(
+        {one["Name"].Text(), cmd::ShortId(one["ID"]), one["NodeName"].Text(),
+         one["Named"].IsTrue() ? "named" : "dynamic", StateOfVolume(one),
+         cmd::Ago(one["CreateTime"], absl::Now())});
   }
   AddNamespaceColumn(volumes, rows);
   std::sort(rows.begin() + 1, rows.end());
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
-std::string FormatClaims(const std::vector<Json>& claims) {
-  Rows rows = {{"ID", "JOB", "GROUP", "SLOT", "VOLUME", "NODE"}};
-  for (const Json& one : claims) {
-    rows.push_back({ShortId(one["ID"]), one["JobID"].Text(),
+std::string FormatClaims(const std::vector<cmd::Json>& claims) {
+  cmd::Rows rows = {{"ID", "JOB", "GROUP", "SLOT", "VOLUME", "NODE"}};
+  for (const cmd::Json& one : claims) {
+    rows.push_back({cmd::ShortId(one["ID"]), one["JobID"].Text(),
                     one["TaskGroupName"].Text(),
                     absl::StrCat(one["Slot"].Number()),
-                    one["VolumeName"].Text(), ShortId(one["NodeID"])});
+                    one["VolumeName"].Text(), cmd::ShortId(one["NodeID"])});
   }
   AddNamespaceColumn(claims, rows);
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
 // Describes the list of volumes or the list of claims.
@@ -63,7 +63,7 @@ struct VolumeList {
   const char* path;
   const char* kind;
   const char* command;
-  std::string (*format)(const std::vector<Json>&);
+  std::string (*format)(const std::vector<cmd::Json>&);
 };
 constexpr VolumeList kVolumeList = {"/v1/volumes?type=host", "volume",
                                     "volume status", FormatVolumes};
@@ -75,18 +75,19 @@ int PrintVolumeList(JobClient& client, const VolumeList& list) {
   if (!all) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(all->Serialize());
-  return client.Say(all->Items().empty() ? Line("No ", list.kind, "s.")
+  return client.Say(all->Items().empty() ? cmd::Line("No ", list.kind, "s.")
                                          : list.format(all->Items()));
 }
 
 // Returns the only entry with this name or ID prefix, or nullopt after printing
 // an error.
-std::optional<Json> FindInVolumeList(JobClient& client, const VolumeList& list,
-                                     const std::string& name) {
+std::optional<cmd::Json> FindInVolumeList(JobClient& client,
+                                          const VolumeList& list,
+                                          const std::string& name) {
   const auto all = client.Get(list.path);
   if (!all) return std::nullopt;
-  std::vector<Json> found = all->Items();
-  std::erase_if(found, [&name](const Json& one) {
+  std::vector<cmd::Json> found = all->Items();
+  std::erase_if(found, [&name](const cmd::Json& one) {
     return name.empty() || (one["Name"].Text() != name &&
                             (name.size() < kIdPrefixMin ||
                              !one["ID"].Text().starts_with(name)));
@@ -104,16 +105,16 @@ std::optional<Json> FindInVolumeList(JobClient& client, const VolumeList& list,
   return std::nullopt;
 }
 
-std::string VolumeLabel(const Json& volume) {
+std::string VolumeLabel(const cmd::Json& volume) {
   const std::string node = volume["NodeName"].Text();
   return absl::StrCat("volume \"", volume["Name"].Text(), "\" (",
-                      ShortId(volume["ID"]), ") on ",
-                      node.empty() ? ShortId(volume["NodeID"]) : node);
+                      cmd::ShortId(volume["ID"]), ") on ",
+                      node.empty() ? cmd::ShortId(volume["NodeID"]) : node);
 }
 
 int CreateVolume(JobClient& client, const VolumeOptions& options) {
   auto spec =
-      ReadInput(options.argument, kVolumeSpecBytesMax, client.world().in);
+      cmd::ReadInput(options.argument, kVolumeSpecBytesMax, client.world().in);
   if (spec.ok()) spec = VolumeSpecToJson(options.argument, *spec);
   if (!spec.ok())
     return client.Fail(CodeOf(spec.status()), spec.status().message());
@@ -121,14 +122,14 @@ int CreateVolume(JobClient& client, const VolumeOptions& options) {
                                      absl::StrCat(R"({"Volume":)", *spec, "}"));
   if (!answer) return 1;
   const std::string warning = (*answer)["Warnings"].Text();
-  if (!warning.empty()) client.session().Tell(Line("Warning: ", warning));
-  const Json volume = (*answer)["Volume"];
+  if (!warning.empty()) client.session().Tell(cmd::Line("Warning: ", warning));
+  const cmd::Json volume = (*answer)["Volume"];
   if (!client.wants_table())
     return client.session().PrintBody(volume.Serialize());
   const bool is_new =
       volume["CreateIndex"].Number() == volume["ModifyIndex"].Number();
   return client.Say(
-      Line(is_new ? "Created " : "Updated ", VolumeLabel(volume)));
+      cmd::Line(is_new ? "Created " : "Updated ", VolumeLabel(volume)));
 }
 
 int ShowVolumes(JobClient& client, const VolumeOptions& options) {
@@ -136,22 +137,23 @@ int ShowVolumes(JobClient& client, const VolumeOptions& options) {
   auto found = FindInVolumeList(client, kVolumeList, options.argument);
   if (found) found = client.Get(PathOf("volume/host", (*found)["ID"].Text()));
   if (!found) return 1;
-  const Json& volume = *found;
+  const cmd::Json& volume = *found;
   if (!client.wants_table())
     return client.session().PrintBody(volume.Serialize());
-  Rows rows = {{"Name:", volume["Name"].Text()},
-               {"ID:", volume["ID"].Text()},
-               {"Namespace:", volume["Namespace"].Text()},
-               {"Node:", absl::StrCat(volume["NodeName"].Text(), " (",
-                                      ShortId(volume["NodeID"]), ")")},
-               {"Path:", volume["HostPath"].Text()},
-               {"State:", StateOfVolume(volume)},
-               {"Created:", Moment(volume["CreateTime"])}};
-  for (const Json& capability : volume["RequestedCapabilities"].Items()) {
+  cmd::Rows rows = {
+      {"Name:", volume["Name"].Text()},
+      {"ID:", volume["ID"].Text()},
+      {"Namespace:", volume["Namespace"].Text()},
+      {"Node:", absl::StrCat(volume["NodeName"].Text(), " (",
+                             cmd::ShortId(volume["NodeID"]), ")")},
+      {"Path:", volume["HostPath"].Text()},
+      {"State:", StateOfVolume(volume)},
+      {"Created:", cmd::Moment(volume["CreateTime"])}};
+  for (const cmd::Json& capability : volume["RequestedCapabilities"].Items()) {
     rows.push_back({"Access mode:", capability["AccessMode"].Text()});
   }
   return client.Say(
-      Columns(rows) +
+      cmd::Columns(rows) +
       Section("Measured usage", FetchVolumeUsage(client, volume)) +
       Section("Allocations",
               FormatAllocations(volume["Allocations"], absl::Now())));
@@ -163,7 +165,7 @@ int DeleteVolume(JobClient& client, const VolumeOptions& options) {
                                        options.force ? "?force=true" : ""))) {
     return 1;
   }
-  return client.Say(Line("Deleted ", VolumeLabel(*volume)));
+  return client.Say(cmd::Line("Deleted ", VolumeLabel(*volume)));
 }
 
 int DeleteClaim(JobClient& client, const VolumeOptions& options) {
@@ -172,13 +174,13 @@ int DeleteClaim(JobClient& client, const VolumeOptions& options) {
       !client.Delete(PathOf("volumes/claim", (*claim)["ID"].Text()))) {
     return 1;
   }
-  return client.Say(Line("Deleted claim ", ShortId((*claim)["ID"]),
-                         ". The volume and its data remain."));
+  return client.Say(cmd::Line("Deleted claim ", cmd::ShortId((*claim)["ID"]),
+                              ". The volume and its data remain."));
 }
 
 }  // namespace
 
-void AddVolumeCommands(CommandLine& line) {
+void AddVolumeCommands(cmd::CommandLine& line) {
   constexpr char kHelp[] = "Volume name, or at least 8 characters of its ID";
   const auto options = std::make_shared<VolumeOptions>();
   line.Group("volume", "Manage dynamic host volumes and named volumes");
@@ -213,4 +215,4 @@ void AddVolumeCommands(CommandLine& line) {
                 "At least 8 characters of the claim's ID");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

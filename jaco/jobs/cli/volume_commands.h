@@ -5,11 +5,11 @@
 
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Adds `volume create`, `status`, `delete` and `claim`.
-void AddVolumeCommands(CommandLine& line);
+void AddVolumeCommands(cmd::CommandLine& line);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_VOLUME_COMMANDS_H_

@@ -15,7 +15,7 @@
 #include "jaco/hcl/hcl_tree.h"
 #include "jaco/hcl/tree.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // A key of the file, and its member in the API.
@@ -36,10 +36,10 @@ constexpr SpecKey kParameterKeys[] = {
 
 class VolumeSpecReader {
  public:
-  using Value = jobs::file::Value;
+  using Value = hcl::Value;
 
   // `source` must outlive the reader.
-  explicit VolumeSpecReader(jobs::file::Source* source) : source_(*source) {}
+  explicit VolumeSpecReader(hcl::Source* source) : source_(*source) {}
 
   boost::json::object Read(const Value& body) {
     boost::json::object volume;
@@ -80,8 +80,8 @@ class VolumeSpecReader {
       to[member] = item.text;
       return;
     }
-    source_.Fail(item.line, jobs::file::Quoted(item.name), " is not known here",
-                 jobs::file::DidYouMean(item.name, known));
+    source_.Fail(item.line, hcl::Quoted(item.name), " is not known here",
+                 hcl::DidYouMean(item.name, known));
   }
 
   boost::json::object Block(const Value& block,
@@ -115,22 +115,22 @@ class VolumeSpecReader {
     return 0;
   }
 
-  jobs::file::Source& source_;
+  hcl::Source& source_;
 };
 
 }  // namespace
 
 absl::StatusOr<std::string> VolumeSpecToJson(absl::string_view name,
                                              absl::string_view bytes) {
-  auto text = jobs::file::TextOfFile(name, bytes);
+  auto text = hcl::TextOfFile(name, bytes);
   if (!text.ok()) return text.status();
   // Nomad reads these files as HCL 1, in which "${" is plain text.
   absl::StrReplaceAll({{"$${", "$${"}, {"${", "$${"}}, &*text);
-  jobs::file::Source source(name, *text);
+  hcl::Source source(name, *text);
   const boost::json::object volume =
-      VolumeSpecReader(&source).Read(jobs::file::ReadHcl(source));
+      VolumeSpecReader(&source).Read(hcl::ReadHcl(source));
   if (!source.ok()) return source.status();
   return boost::json::serialize(volume);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -6,8 +6,8 @@
 #include "jaco/jobs/cli/volume_spec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  jaco::cmd::VolumeSpecToJson("fuzz",
-                              {reinterpret_cast<const char*>(data), size})
+  jaco::jobs::cli::VolumeSpecToJson("fuzz",
+                                    {reinterpret_cast<const char*>(data), size})
       .IgnoreError();
   return 0;
 }

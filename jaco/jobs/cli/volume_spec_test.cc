@@ -6,7 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 TEST(VolumeSpecTest, ConvertsToTheMembersOfTheApi) {
@@ -47,4 +47,4 @@ TEST(VolumeSpecTest, NamesMistakesWithTheirLine) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

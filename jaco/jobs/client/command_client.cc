@@ -13,40 +13,41 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr size_t kChoicesShown = 10;
 
-bool LacksRoute(const CliSession::Outcome& outcome) {
+bool LacksRoute(const cmd::CliSession::Outcome& outcome) {
   return HasCode(outcome, ErrorCode::kNotFound) &&
          absl::StartsWith(outcome.error->message, "no such path");
 }
 
-std::vector<Json> WithIdPrefix(const Json& list, const std::string& prefix) {
-  std::vector<Json> found = list.Items();
-  std::erase_if(found, [&](const Json& item) {
+std::vector<cmd::Json> WithIdPrefix(const cmd::Json& list,
+                                    const std::string& prefix) {
+  std::vector<cmd::Json> found = list.Items();
+  std::erase_if(found, [&](const cmd::Json& item) {
     return prefix.empty() || !absl::StartsWith(item["ID"].Text(), prefix);
   });
   return found;
 }
 
 // Formats the matches of an ambiguous name, one per line.
-std::string Choices(const std::vector<Json>& found) {
+std::string Choices(const std::vector<cmd::Json>& found) {
   std::string text;
   for (size_t i = 0; i < std::min(found.size(), kChoicesShown); ++i) {
     const std::string id = found[i]["ID"].Text();
-    const Json own_name = found[i]["Name"];
+    const cmd::Json own_name = found[i]["Name"];
     const std::string name =
         (own_name.IsNull() ? found[i]["JobID"] : own_name).Text();
     const std::string status = found[i]["Status"].Text();
     const std::string name_space = found[i]["Namespace"].Text();
-    absl::StrAppend(&text, "\n  ", ShowBytes(id),
-                    name == id ? "" : "  " + ShowBytes(name),
-                    status.empty() ? "" : "  " + ShowBytes(status),
+    absl::StrAppend(&text, "\n  ", cmd::ShowBytes(id),
+                    name == id ? "" : "  " + cmd::ShowBytes(name),
+                    status.empty() ? "" : "  " + cmd::ShowBytes(status),
                     name_space.empty() || name_space == "default"
                         ? ""
-                        : "  in namespace " + ShowBytes(name_space));
+                        : "  in namespace " + cmd::ShowBytes(name_space));
   }
   return text + (found.size() > kChoicesShown ? "\n  ..." : "");
 }
@@ -58,16 +59,17 @@ std::string PathOf(absl::string_view kind, absl::string_view id,
   return absl::StrCat("/v1/", kind, "/", net::PercentEncode(id), rest);
 }
 
-bool HasCode(const CliSession::Outcome& outcome, ErrorCode code) {
+bool HasCode(const cmd::CliSession::Outcome& outcome, ErrorCode code) {
   return outcome.error && outcome.error->code == ErrorCodeName(code);
 }
 
-Command AddNamespaced(CommandLine& line, const std::string& path,
-                      const std::string& help, const std::string& example,
-                      std::function<int(JobClient&)> run) {
+cmd::Command AddNamespaced(cmd::CommandLine& line, const std::string& path,
+                           const std::string& help, const std::string& example,
+                           std::function<int(JobClient&)> run) {
   const auto name = std::make_shared<std::optional<std::string>>();
-  Command command = line.Add(
-      path, help, example, [name, run = std::move(run)](CliSession& session) {
+  cmd::Command command = line.Add(
+      path, help, example,
+      [name, run = std::move(run)](cmd::CliSession& session) {
         JobClient client(&session);
         client.UseNamespace(name->value_or(
             session.world().environment("NOMAD_NAMESPACE").value_or("")));
@@ -78,7 +80,7 @@ Command AddNamespaced(CommandLine& line, const std::string& path,
   return command;
 }
 
-CliSession::Outcome JobClient::Call(CliSession::Request request) {
+cmd::CliSession::Outcome JobClient::Call(cmd::CliSession::Request request) {
   if (!name_space_.empty()) {
     absl::StrAppend(&request.target,
                     absl::StrContains(request.target, '?') ? "&" : "?",
@@ -94,35 +96,37 @@ std::string JobClient::WithNamespaceOption(absl::string_view text) const {
     for (const char* group :
          {"job", "alloc", "deployment", "service", "volume"}) {
       if (!part.starts_with(absl::StrCat("jaco ", group, " "))) continue;
-      absl::StrAppend(&part, " --namespace ", ShowBytes(name_space_));
+      absl::StrAppend(&part, " --namespace ", cmd::ShowBytes(name_space_));
     }
   }
   return absl::StrJoin(parts, "`");
 }
 
-std::optional<Json> JobClient::Open(absl::string_view kind, const Json& entry) {
+std::optional<cmd::Json> JobClient::Open(absl::string_view kind,
+                                         const cmd::Json& entry) {
   if (spans_namespaces()) UseNamespace(entry["Namespace"].Text());
   return Get(PathOf(kind, entry["ID"].Text()));
 }
 
-bool JobClient::MayPass(const CliSession::Outcome& outcome) const {
+bool JobClient::MayPass(const cmd::CliSession::Outcome& outcome) const {
   return (outcome.unreachable && reached_) ||
          HasCode(outcome, ErrorCode::kTimeout) ||
          HasCode(outcome, ErrorCode::kRateLimited);
 }
 
-CliSession::Outcome JobClient::Repeat(const CliSession::Request& request) {
+cmd::CliSession::Outcome JobClient::Repeat(
+    const cmd::CliSession::Request& request) {
   return RepeatCall([&] { return Call(request); });
 }
 
-CliSession::Outcome JobClient::RepeatCall(
-    absl::FunctionRef<CliSession::Outcome()> call) {
+cmd::CliSession::Outcome JobClient::RepeatCall(
+    absl::FunctionRef<cmd::CliSession::Outcome()> call) {
   repeated_ = false;
-  CliSession::Outcome outcome = call();
+  cmd::CliSession::Outcome outcome = call();
   const absl::Time give_up = absl::Now() + world().retry_for;
   while (MayPass(outcome) && absl::Now() < give_up) {
     if (!std::exchange(repeated_, true)) {
-      session_->Tell(Line(outcome.error->message, ", retrying"));
+      session_->Tell(cmd::Line(outcome.error->message, ", retrying"));
     }
     absl::SleepFor(world().retry_every);
     outcome = call();
@@ -131,39 +135,41 @@ CliSession::Outcome JobClient::RepeatCall(
   return outcome;
 }
 
-std::optional<Json> JobClient::Read(const CliSession::Outcome& outcome) {
+std::optional<cmd::Json> JobClient::Read(
+    const cmd::CliSession::Outcome& outcome) {
   if (outcome.error) {
     LacksRoute(outcome) ? FailAsOld() : void(Fail(*outcome.error));
     return std::nullopt;
   }
-  auto answer = outcome.body.empty() ? Json() : Json::Parse(outcome.body);
+  auto answer =
+      outcome.body.empty() ? cmd::Json() : cmd::Json::Parse(outcome.body);
   if (!answer)
     Fail(ErrorCode::kInternal, "the server's response is not valid JSON");
   return answer;
 }
 
-std::optional<Json> JobClient::Get(const std::string& target) {
+std::optional<cmd::Json> JobClient::Get(const std::string& target) {
   return Read(Repeat({"GET", target}));
 }
 
-std::optional<Json> JobClient::GetIfAny(const std::string& target) {
+std::optional<cmd::Json> JobClient::GetIfAny(const std::string& target) {
   const auto outcome = Repeat({"GET", target});
   const bool missing =
       HasCode(outcome, ErrorCode::kNotFound) && !LacksRoute(outcome);
-  return missing ? Json() : Read(outcome);
+  return missing ? cmd::Json() : Read(outcome);
 }
 
-Json JobClient::GetIfAllowed(const std::string& target) {
-  return Json::Parse(Repeat({"GET", target}).body).value_or(Json());
+cmd::Json JobClient::GetIfAllowed(const std::string& target) {
+  return cmd::Json::Parse(Repeat({"GET", target}).body).value_or(cmd::Json());
 }
 
-std::optional<Json> JobClient::Put(const std::string& target,
-                                   const std::string& body) {
+std::optional<cmd::Json> JobClient::Put(const std::string& target,
+                                        const std::string& body) {
   return Read(Repeat({"PUT", target, body}));
 }
 
-std::optional<Json> JobClient::PutOnce(const std::string& target,
-                                       const std::string& body) {
+std::optional<cmd::Json> JobClient::PutOnce(const std::string& target,
+                                            const std::string& body) {
   return Read(Call({"PUT", target, body}));
 }
 
@@ -173,7 +179,7 @@ bool JobClient::Delete(const std::string& target) {
          Read(outcome).has_value();
 }
 
-std::optional<Json> JobClient::Hosts() {
+std::optional<cmd::Json> JobClient::Hosts() {
   auto hosts = Get("/v1/nodes?prefix=&resources=true");
   if (!hosts || hosts->IsList()) return hosts;
   // An older server responds with its cluster members instead.
@@ -181,16 +187,17 @@ std::optional<Json> JobClient::Hosts() {
   return std::nullopt;
 }
 
-std::optional<Json> JobClient::FindJob(const std::string& id, bool by_prefix) {
-  auto job =
-      id.empty() || spans_namespaces() ? Json() : GetIfAny(PathOf("job", id));
+std::optional<cmd::Json> JobClient::FindJob(const std::string& id,
+                                            bool by_prefix) {
+  auto job = id.empty() || spans_namespaces() ? cmd::Json()
+                                              : GetIfAny(PathOf("job", id));
   if (!job || !job->IsNull()) return job;
   const auto jobs = Get("/v1/jobs?prefix=" + net::PercentEncode(id));
   if (!jobs) return std::nullopt;
-  const std::vector<Json> found = WithIdPrefix(*jobs, id);
-  std::vector<Json> exact = found;
+  const std::vector<cmd::Json> found = WithIdPrefix(*jobs, id);
+  std::vector<cmd::Json> exact = found;
   std::erase_if(exact,
-                [&id](const Json& one) { return one["ID"].Text() != id; });
+                [&id](const cmd::Json& one) { return one["ID"].Text() != id; });
   if (exact.size() == 1) return Open("job", exact[0]);
   if (by_prefix && found.size() == 1) return Open("job", found[0]);
   if (!exact.empty()) {
@@ -208,17 +215,17 @@ std::optional<Json> JobClient::FindJob(const std::string& id, bool by_prefix) {
   return std::nullopt;
 }
 
-std::optional<Json> JobClient::FindById(absl::string_view kind,
-                                        absl::string_view list,
-                                        absl::string_view command,
-                                        const std::string& prefix) {
+std::optional<cmd::Json> JobClient::FindById(absl::string_view kind,
+                                             absl::string_view list,
+                                             absl::string_view command,
+                                             const std::string& prefix) {
   const std::string lower = absl::AsciiStrToLower(prefix);
   // Cut the prefix to an even number of hex digits, as Nomad's API requires.
   const std::string asked =
       lower.substr(0, std::min<size_t>(lower.size(), 8) / 2 * 2);
   const auto all = Get(absl::StrCat(list, net::PercentEncode(asked)));
   if (!all) return std::nullopt;
-  const std::vector<Json> found = WithIdPrefix(*all, lower);
+  const std::vector<cmd::Json> found = WithIdPrefix(*all, lower);
   if (found.size() == 1) return Open(kind, found[0]);
   if (found.empty()) {
     Fail(ErrorCode::kNotFound,
@@ -232,27 +239,28 @@ std::optional<Json> JobClient::FindById(absl::string_view kind,
   return std::nullopt;
 }
 
-std::optional<Json> JobClient::FindAllocation(const std::string& prefix) {
+std::optional<cmd::Json> JobClient::FindAllocation(const std::string& prefix) {
   return FindById("allocation",
                   "/v1/allocations?task_states=false&prefix=", "alloc status",
                   prefix);
 }
 
-std::optional<Json> JobClient::FindDeployment(const std::string& prefix) {
+std::optional<cmd::Json> JobClient::FindDeployment(const std::string& prefix) {
   return FindById("deployment", "/v1/deployments?prefix=", "deployment list",
                   prefix);
 }
 
-std::optional<Json> JobClient::FindHost(const std::string& name,
-                                        bool rather_down) {
+std::optional<cmd::Json> JobClient::FindHost(const std::string& name,
+                                             bool rather_down) {
   const auto hosts = Hosts();
   if (!hosts) return std::nullopt;
-  std::vector<Json> found = hosts->Items();
-  std::erase_if(found,
-                [&](const Json& host) { return host["Name"].Text() != name; });
+  std::vector<cmd::Json> found = hosts->Items();
+  std::erase_if(found, [&](const cmd::Json& host) {
+    return host["Name"].Text() != name;
+  });
   // Tell nodes with the same name apart by their status. A node whose disk was
   // wiped registers as a new node under its old name.
-  const auto is_meant = [&](const Json& host) {
+  const auto is_meant = [&](const cmd::Json& host) {
     return (host["Status"].Text() == "down") == rather_down;
   };
   if (std::ranges::count_if(found, is_meant) == 1) {
@@ -274,8 +282,8 @@ std::optional<Json> JobClient::FindHost(const std::string& name,
 
 int JobClient::Fail(const net::ApiError& error) {
   return session_->Fail(
-      {ShowBytes(error.code),
-       ShowText(WithNamespaceOption(
+      {cmd::ShowBytes(error.code),
+       cmd::ShowText(WithNamespaceOption(
            absl::StripTrailingAsciiWhitespace(error.message)))});
 }
 
@@ -291,7 +299,7 @@ void JobClient::FailAsOld() {
                     "list` shows their versions)"));
 }
 
-PollBackoff::PollBackoff(const CliWorld& world)
+PollBackoff::PollBackoff(const cmd::CliWorld& world)
     : begun_(absl::Now()), pause_max_(world.follow_every) {}
 
 void PollBackoff::Pause() {
@@ -300,4 +308,4 @@ void PollBackoff::Pause() {
 
 absl::Duration PollBackoff::waited() const { return absl::Now() - begun_; }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

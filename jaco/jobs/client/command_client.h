@@ -18,19 +18,19 @@
 #include "jaco/cli/command_answer.h"
 #include "jaco/cli/command_line.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Returns the path "/v1/KIND/ID" followed by `rest`.
 std::string PathOf(absl::string_view kind, absl::string_view id,
                    absl::string_view rest = "");
 
-bool HasCode(const CliSession::Outcome& outcome, ErrorCode code);
+bool HasCode(const cmd::CliSession::Outcome& outcome, ErrorCode code);
 
 // Methods that return an optional print any error and then return nullopt.
 class JobClient {
  public:
   // `session` must outlive the client.
-  explicit JobClient(CliSession* session) : session_(session) {}
+  explicit JobClient(cmd::CliSession* session) : session_(session) {}
 
   // Selects the namespace of later requests. Empty means the default one. With
   // "*", lists cover all namespaces, and the Find methods switch to the
@@ -42,47 +42,50 @@ class JobClient {
   bool spans_namespaces() const { return name_space_ == "*"; }
 
   // Sends a request once.
-  CliSession::Outcome Call(CliSession::Request request);
+  cmd::CliSession::Outcome Call(cmd::CliSession::Request request);
   // Sends an idempotent request. Retries for a limited time if the outcome is
   // unknown, or if a server that responded earlier has become unreachable.
-  CliSession::Outcome Repeat(const CliSession::Request& request);
+  cmd::CliSession::Outcome Repeat(const cmd::CliSession::Request& request);
   // Like `Repeat`, but calls `call` for each attempt.
-  CliSession::Outcome RepeatCall(absl::FunctionRef<CliSession::Outcome()> call);
+  cmd::CliSession::Outcome RepeatCall(
+      absl::FunctionRef<cmd::CliSession::Outcome()> call);
   // Returns true if the last `Repeat` retried its request.
   bool repeated() const { return repeated_; }
 
-  std::optional<Json> Read(const CliSession::Outcome& outcome);
-  std::optional<Json> Get(const std::string& target);
+  std::optional<cmd::Json> Read(const cmd::CliSession::Outcome& outcome);
+  std::optional<cmd::Json> Get(const std::string& target);
   // Like `Get`, but returns a null value if the object does not exist.
-  std::optional<Json> GetIfAny(const std::string& target);
+  std::optional<cmd::Json> GetIfAny(const std::string& target);
   // Like `Get`, but returns a null value on any error and prints nothing. Use
   // it for what a command can do without, and its token may be unable to read.
-  Json GetIfAllowed(const std::string& target);
+  cmd::Json GetIfAllowed(const std::string& target);
   // Sends an idempotent PUT, retrying like `Repeat`.
-  std::optional<Json> Put(const std::string& target, const std::string& body);
+  std::optional<cmd::Json> Put(const std::string& target,
+                               const std::string& body);
   // Sends a PUT that is not idempotent, without retrying.
-  std::optional<Json> PutOnce(const std::string& target,
-                              const std::string& body);
+  std::optional<cmd::Json> PutOnce(const std::string& target,
+                                   const std::string& body);
 
   // Deletes an object, retrying like `Repeat`. Returns false after printing an
   // error.
   bool Delete(const std::string& target);
 
   // Returns the list of nodes with their resources.
-  std::optional<Json> Hosts();
+  std::optional<cmd::Json> Hosts();
   // Returns the job with this ID or, if `by_prefix` is true, the only job whose
   // ID starts with `id`.
-  std::optional<Json> FindJob(const std::string& id, bool by_prefix = true);
+  std::optional<cmd::Json> FindJob(const std::string& id,
+                                   bool by_prefix = true);
   // Returns the full object of the only allocation whose ID starts with
   // `prefix`.
-  std::optional<Json> FindAllocation(const std::string& prefix);
+  std::optional<cmd::Json> FindAllocation(const std::string& prefix);
   // Returns the only deployment whose ID starts with `prefix`.
-  std::optional<Json> FindDeployment(const std::string& prefix);
+  std::optional<cmd::Json> FindDeployment(const std::string& prefix);
   // Returns the list entry of the node that has this name or ID prefix. If
   // several nodes have the name, picks the only one that is not down, or with
   // `rather_down` the only one that is down.
-  std::optional<Json> FindHost(const std::string& name,
-                               bool rather_down = false);
+  std::optional<cmd::Json> FindHost(const std::string& name,
+                                    bool rather_down = false);
 
   // These print a message and return the exit code. Error messages are escaped,
   // so they may contain user input. Commands that a message suggests get the
@@ -101,23 +104,24 @@ class JobClient {
     return std::nullopt;
   }
 
-  CliSession& session() { return *session_; }
-  const CliWorld& world() const { return session_->world(); }
+  cmd::CliSession& session() { return *session_; }
+  const cmd::CliWorld& world() const { return session_->world(); }
   bool wants_table() const { return session_->output() == "table"; }
 
  private:
-  bool MayPass(const CliSession::Outcome& outcome) const;
+  bool MayPass(const cmd::CliSession::Outcome& outcome) const;
   void FailAsOld();
   std::string WithNamespaceOption(absl::string_view text) const;
   // Returns the full object of a list entry.
-  std::optional<Json> Open(absl::string_view kind, const Json& entry);
+  std::optional<cmd::Json> Open(absl::string_view kind, const cmd::Json& entry);
   // `list` is a URL that ends with "prefix=". `command` is the CLI command that
   // lists objects of this `kind`, for use in error messages.
-  std::optional<Json> FindById(absl::string_view kind, absl::string_view list,
-                               absl::string_view command,
-                               const std::string& prefix);
+  std::optional<cmd::Json> FindById(absl::string_view kind,
+                                    absl::string_view list,
+                                    absl::string_view command,
+                                    const std::string& prefix);
 
-  CliSession* const session_;
+  cmd::CliSession* const session_;
   std::string name_space_;
   bool reached_ = false;
   bool repeated_ = false;
@@ -128,7 +132,7 @@ class JobClient {
 template <typename Options>
 auto WithClient(const std::shared_ptr<Options>& options,
                 int (*run)(JobClient&, const Options&)) {
-  return [options, run](CliSession& session) {
+  return [options, run](cmd::CliSession& session) {
     JobClient client(&session);
     return run(client, *options);
   };
@@ -136,9 +140,9 @@ auto WithClient(const std::shared_ptr<Options>& options,
 
 // Like CommandLine::Add, for a command that takes its namespace from
 // --namespace or $NOMAD_NAMESPACE.
-Command AddNamespaced(CommandLine& line, const std::string& path,
-                      const std::string& help, const std::string& example,
-                      std::function<int(JobClient&)> run);
+cmd::Command AddNamespaced(cmd::CommandLine& line, const std::string& path,
+                           const std::string& help, const std::string& example,
+                           std::function<int(JobClient&)> run);
 
 // Like WithClient, for AddNamespaced.
 template <typename Options>
@@ -151,7 +155,7 @@ auto WithOptions(const std::shared_ptr<Options>& options,
 // grow.
 class PollBackoff {
  public:
-  explicit PollBackoff(const CliWorld& world);
+  explicit PollBackoff(const cmd::CliWorld& world);
 
   void Pause();
   absl::Duration waited() const;
@@ -161,6 +165,6 @@ class PollBackoff {
   const absl::Duration pause_max_;
 };
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLIENT_COMMAND_CLIENT_H_

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/rare.h"
 
-namespace jaco::net {
+namespace jaco::jobs {
 namespace {
 
 // A datagram of this size is not fragmented on common network paths.
@@ -133,4 +133,4 @@ std::string WriteDnsAnswer(const DnsQuery& query, const DnsAnswer& answer,
                       option);
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs

@@ -13,7 +13,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::net {
+namespace jaco::jobs {
 
 struct DnsRequest {
   std::string message;
@@ -62,6 +62,6 @@ struct DnsAnswer {
 std::string WriteDnsAnswer(const DnsQuery& query, const DnsAnswer& answer,
                            bool over_tcp);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_DNS_DNS_MESSAGE_H_

@@ -15,7 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/jobs/dns/dns_message.h"
 
-namespace jaco::net {
+namespace jaco::jobs {
 namespace {
 
 // Upper bounds on the number of records that fit in a UDP and in a TCP
@@ -207,4 +207,4 @@ DnsAnswer DnsZone::FindInstances(const std::vector<std::string>& labels,
   return std::move(records.answer());
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs

@@ -14,7 +14,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/jobs/dns/dns_message.h"
 
-namespace jaco::net {
+namespace jaco::jobs {
 
 struct DnsInstance {
   std::string address;  // an IP address or a host name
@@ -47,6 +47,6 @@ class DnsZone {
   Prng prng_;
 };
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_DNS_DNS_ZONE_H_

@@ -12,7 +12,7 @@
 #include "gtest/gtest.h"
 #include "jaco/jobs/dns/dns_message.h"
 
-namespace jaco::net {
+namespace jaco::jobs {
 namespace {
 
 using ::testing::ElementsAre;
@@ -175,4 +175,4 @@ TEST_F(DnsZoneTest, RejectsMalformedQueries) {
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::jobs

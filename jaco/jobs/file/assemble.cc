@@ -17,7 +17,7 @@
 namespace jaco::jobs::file {
 namespace {
 
-std::string PlaceOf(const Source& source, const Setting& setting) {
+std::string PlaceOf(const hcl::Source& source, const Setting& setting) {
   return setting.line == 0 ? setting.path : source.Place(setting.line);
 }
 
@@ -243,7 +243,7 @@ void CopyTexts(const Setting& list, Repeated<std::string>* texts) {
   texts->Add(list.texts.begin(), list.texts.end());
 }
 
-Job AssembleJob(Source& source, const Setting& given, Form form,
+Job AssembleJob(hcl::Source& source, const Setting& given, Form form,
                 std::vector<std::string>& warnings) {
   Job job;
   const Assembly assembly{.source = source,

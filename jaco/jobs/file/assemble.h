@@ -14,7 +14,7 @@ namespace jaco::jobs::file {
 
 // Returns the job in canonical form, so that equivalent spellings give the same
 // result. Records an error in `source` if settings contradict each other.
-Job AssembleJob(Source& source, const Setting& given, Form form,
+Job AssembleJob(hcl::Source& source, const Setting& given, Form form,
                 std::vector<std::string>& warnings);
 
 }  // namespace jaco::jobs::file

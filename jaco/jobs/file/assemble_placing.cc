@@ -50,7 +50,7 @@ Constraint ConditionOf(const Assembly& assembly, const Setting& given) {
   if (!IsKnownOperand(condition.operand())) {
     assembly.Refuse(
         given.Block("operator"),
-        absl::StrCat("the operator ", Quoted(condition.operand()),
+        absl::StrCat("the operator ", hcl::Quoted(condition.operand()),
                      " is unknown; it can be: =, !=, <, <=, >, >=, regexp, "
                      "version, semver, set_contains, set_contains_any, is_set, "
                      "is_not_set, distinct_hosts, distinct_property"));
@@ -66,8 +66,8 @@ bool IsAboutAllocations(const Constraint& condition) {
 bool WantsDistinctHosts(const Assembly& assembly, const Setting& given,
                         const std::string& value) {
   if (!value.empty() && value != "true" && value != "false") {
-    assembly.Refuse(given,
-                    "distinct_hosts takes true or false, not " + Quoted(value));
+    assembly.Refuse(
+        given, "distinct_hosts takes true or false, not " + hcl::Quoted(value));
   }
   return value != "false";
 }

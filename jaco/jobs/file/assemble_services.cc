@@ -72,7 +72,7 @@ std::string ServiceName(const Assembly& assembly, const Setting& given,
   if (name.empty() || absl::StrContains(name, "${TASK}") ||
       WithFixedValues(assembly, given.line, name, group, task) != name) {
     assembly.Refuse(
-        given, "the service name " + Quoted(name) +
+        given, "the service name " + hcl::Quoted(name) +
                    " is empty or has a variable that is not available here");
   }
   return name;
@@ -90,7 +90,7 @@ void WarnOfUnused(const Assembly& assembly, const Setting& check,
     if (check.Block(key).IsEmpty()) continue;
     assembly.Warn(
         check.Block(key),
-        absl::StrCat(Quoted(key), " has no effect in a check of the type ",
+        absl::StrCat(hcl::Quoted(key), " has no effect in a check of the type ",
                      check.Text("type")));
   }
 }
@@ -243,7 +243,7 @@ void WarnOfTemplateVariables(const Assembly& assembly, const Setting& given,
         FindValue(task.env(), name) != nullptr)
       continue;
     assembly.Warn(given, "services do not see the variables of templates, so " +
-                             Quoted(name) + " is not expanded");
+                             hcl::Quoted(name) + " is not expanded");
     return;
   }
 }

@@ -59,7 +59,7 @@ struct Assembly {
   // Rejects a block that the job's type does not allow.
   void RefuseForType(const Setting& block) const;
 
-  Source& source;
+  hcl::Source& source;
   std::vector<std::string>& warnings;
   const Form form;
   const Job& job;  // Its names, type and meta are filled in first.

@@ -34,25 +34,26 @@ std::string JsonNumber(const std::string& text) {
 }
 
 struct FreeFormWriter {
-  std::string Write(const Value& value, int depth) {
+  std::string Write(const hcl::Value& value, int depth) {
     is_too_deep |= depth > kFreeFormDepthMax;
-    if (value.kind == Value::kNull || is_too_deep) return "null";
-    if (value.kind == Value::kBool) return absl::AsciiStrToLower(value.text);
-    if (value.kind == Value::kNumber) return JsonNumber(value.text);
-    if (value.kind == Value::kText) return JsonString(value.text);
-    if (value.kind == Value::kObject) return WriteObject(value, depth);
+    if (value.kind == hcl::Value::kNull || is_too_deep) return "null";
+    if (value.kind == hcl::Value::kBool)
+      return absl::AsciiStrToLower(value.text);
+    if (value.kind == hcl::Value::kNumber) return JsonNumber(value.text);
+    if (value.kind == hcl::Value::kText) return JsonString(value.text);
+    if (value.kind == hcl::Value::kObject) return WriteObject(value, depth);
     std::vector<std::string> items;
     items.reserve(value.items.size());
-    for (const Value& item : value.items) {
+    for (const hcl::Value& item : value.items) {
       items.push_back(Write(item, depth + 1));
     }
     return JsonList(items);
   }
 
-  std::string WriteObject(const Value& object, int depth) {
+  std::string WriteObject(const hcl::Value& object, int depth) {
     std::map<std::string, std::string> members;
     std::map<std::string, std::vector<std::string>> blocks;
-    for (const Value& item : object.items) {
+    for (const hcl::Value& item : object.items) {
       const std::string name = JsonString(item.name);
       if (!item.block) {
         members[name] = Write(item, depth + 1);
@@ -73,7 +74,7 @@ struct FreeFormWriter {
 
 }  // namespace
 
-std::optional<std::string> FreeFormJson(const Value& value) {
+std::optional<std::string> FreeFormJson(const hcl::Value& value) {
   FreeFormWriter writer;
   std::string text = writer.Write(value, 0);
   if (writer.is_too_deep || !IsUtf8(text)) return std::nullopt;

@@ -15,7 +15,7 @@ inline constexpr int kFreeFormDepthMax = 20;
 // Returns `value` as JSON with sorted keys and numbers of at most 12 digits.
 // Like Nomad, turns blocks into lists and labels into keys. Returns nullopt if
 // the result would be nested too deeply or would not be valid UTF-8.
-std::optional<std::string> FreeFormJson(const Value& value);
+std::optional<std::string> FreeFormJson(const hcl::Value& value);
 
 }  // namespace jaco::jobs::file
 

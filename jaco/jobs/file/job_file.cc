@@ -18,9 +18,9 @@ namespace jaco::jobs {
 namespace {
 
 using file::Form;
-using file::Source;
-using file::TextOfFile;
-using file::Value;
+using hcl::Source;
+using hcl::TextOfFile;
+using hcl::Value;
 
 absl::Status TooLarge(absl::string_view name, absl::string_view what,
                       size_t bytes) {
@@ -41,7 +41,7 @@ Form FormOf(absl::string_view name, absl::string_view text) {
     if (line[0] == '{' || line[0] == '[') {
       if (!named_yaml) return Form::kJson;
       Source trial(name, text);
-      file::ReadJson(trial);
+      hcl::ReadJson(trial);
       return trial.ok() ? Form::kJson : Form::kYaml;
     }
     if (line[0] == '/') return Form::kHcl;
@@ -68,7 +68,7 @@ size_t SizeOf(const JobVariables& variables) {
 }
 
 absl::StatusOr<Value> ReadHcl(Source& source, const JobVariables& variables) {
-  file::HclInputs inputs{
+  hcl::HclInputs inputs{
       variables.from_environment, {}, variables.flags, variables.local_files};
   // The sources point into these strings, so the vector must not reallocate.
   std::vector<std::string> texts;
@@ -79,11 +79,11 @@ absl::StatusOr<Value> ReadHcl(Source& source, const JobVariables& variables) {
     Source own(given.name, texts.emplace_back(*std::move(text)));
     const bool json =
         absl::StartsWith(absl::StripLeadingAsciiWhitespace(own.text()), "{");
-    Value values = json ? file::ReadJson(own) : file::ReadHclVariables(own);
+    Value values = json ? hcl::ReadJson(own) : hcl::ReadHclVariables(own);
     if (!own.ok()) return own.status();
     inputs.files.push_back({std::move(own), std::move(values)});
   }
-  return file::ReadHclJob(source, std::move(inputs));
+  return hcl::ReadHclJob(source, std::move(inputs));
 }
 
 // Returns the job inside {"Job": ...}, or `root` if there is no such wrapper.
@@ -91,8 +91,8 @@ Value Unwrapped(Source& source, Value root) {
   for (Value& job : root.items) {
     if (!absl::EqualsIgnoreCase(job.name, "job")) continue;
     for (const Value& other : root.items) {
-      if (&other == &job || file::IsZero(other)) continue;
-      source.Fail(other.line, "unknown key ", file::Quoted(other.name),
+      if (&other == &job || hcl::IsZero(other)) continue;
+      source.Fail(other.line, "unknown key ", hcl::Quoted(other.name),
                   " outside the job");
     }
     return std::move(job);
@@ -107,8 +107,8 @@ absl::StatusOr<Value> ReadTree(Source& source, Form form,
     source.Fail(
         0, "variables were given, but only HCL job files support variables");
   }
-  return Unwrapped(source, form == Form::kJson ? file::ReadJson(source)
-                                               : file::ReadYaml(source));
+  return Unwrapped(source, form == Form::kJson ? hcl::ReadJson(source)
+                                               : hcl::ReadYaml(source));
 }
 
 absl::StatusOr<ReadJob> JobOfTree(Source& source, const Value& tree,
@@ -148,7 +148,7 @@ absl::StatusOr<ReadJob> ReadJobFile(absl::string_view name,
 
 absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value) {
   Source source("Job", "");
-  return JobOfTree(source, file::TreeOfJson(source, value), Form::kJson);
+  return JobOfTree(source, hcl::TreeOfJson(source, value), Form::kJson);
 }
 
 }  // namespace jaco::jobs

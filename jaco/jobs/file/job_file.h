@@ -14,11 +14,11 @@
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
 
-namespace jaco::jobs {
-
-namespace file::hcl {
+namespace jaco::hcl {
 class LocalFiles;
-}  // namespace file::hcl
+}  // namespace jaco::hcl
+
+namespace jaco::jobs {
 
 // A parsed job with all defaults filled in. It has not been validated by
 // ValidationErrorsOf (validate.h) yet.
@@ -43,7 +43,7 @@ struct JobVariables {
   std::vector<File> files;
   std::map<std::string, std::string> flags;
   // What file() and its relatives read. If null, they are refused.
-  const file::hcl::LocalFiles* local_files = nullptr;
+  const hcl::LocalFiles* local_files = nullptr;
 };
 
 // Parses a job file in any of the three formats and any encoding that

@@ -66,7 +66,7 @@ std::optional<int64_t> ParseBytes(absl::string_view text) {
                     : absl::ConsumeSuffix(&digits, "g") ? 30
                                                         : 0;
   int64_t number = 0;
-  if (!absl::SimpleAtoi(PlainNumber(digits).value_or(""), &number) ||
+  if (!absl::SimpleAtoi(hcl::PlainNumber(digits).value_or(""), &number) ||
       number < 0 || number > INT64_MAX >> shift) {
     return std::nullopt;
   }

@@ -50,17 +50,17 @@ std::string JsonName(const Key& key) {
 
 // Returns true if `value` holds only zeros and words from `usual`. Nomad fills
 // in some blocks that way.
-bool IsFilledIn(const Value& value, absl::string_view usual) {
-  if (IsZero(value)) return true;
+bool IsFilledIn(const hcl::Value& value, absl::string_view usual) {
+  if (hcl::IsZero(value)) return true;
   if (usual.empty()) return false;
   if (value.IsScalar()) return IsListed(value.text, usual);
   return std::all_of(
       value.items.begin(), value.items.end(),
-      [&](const Value& item) { return IsFilledIn(item, usual); });
+      [&](const hcl::Value& item) { return IsFilledIn(item, usual); });
 }
 
-std::optional<int64_t> WholeNumber(const Value& value) {
-  const std::optional<std::string> plain = PlainNumber(value.text);
+std::optional<int64_t> WholeNumber(const hcl::Value& value) {
+  const std::optional<std::string> plain = hcl::PlainNumber(value.text);
   int64_t number = 0;
   if (!plain || !absl::SimpleAtoi(*plain, &number)) return std::nullopt;
   return number;
@@ -96,9 +96,9 @@ bool IsOfOutline(const Key* key) {
   return key != nullptr && IsListed(key->name, "type, driver, group, task");
 }
 
-bool HasContainerDriver(const Value& task) {
+bool HasContainerDriver(const hcl::Value& task) {
   return std::any_of(task.items.begin(), task.items.end(),
-                     [](const Value& item) {
+                     [](const hcl::Value& item) {
                        return SameLetters(item.name, "driver") &&
                               IsListed(item.text, "docker, podman");
                      });
@@ -108,27 +108,27 @@ class Checker {
  public:
   enum Scope { kOutline, kAll };
 
-  Checker(Source& source, Form form, Scope scope,
+  Checker(hcl::Source& source, Form form, Scope scope,
           std::vector<std::string>& warnings)
       : source_(source), form_(form), scope_(scope), warnings_(warnings) {}
 
-  Setting Job(const Value& job) {
+  Setting Job(const hcl::Value& job) {
     path_ = "Job";
     return Block(JobBlockKey(), job, job.label);
   }
 
  private:
-  std::string PlaceOf(const Value& value) const {
+  std::string PlaceOf(const hcl::Value& value) const {
     return value.line == 0 ? path_ : source_.Place(value.line);
   }
 
   template <typename... Words>
-  void Fail(const Value& value, const Words&... words) {
+  void Fail(const hcl::Value& value, const Words&... words) {
     source_.FailAt(PlaceOf(value), value.line, absl::StrCat(words...));
   }
 
   template <typename... Words>
-  void Warn(const Value& value, const Words&... words) {
+  void Warn(const hcl::Value& value, const Words&... words) {
     if (warnings_.size() == kWarningsMax) return;
     warnings_.push_back(absl::StrCat(PlaceOf(value), ": ", words...));
   }
@@ -138,7 +138,7 @@ class Checker {
                                                : std::string(key.name);
   }
 
-  Setting Blank(const Key& key, const Value& value) {
+  Setting Blank(const Key& key, const hcl::Value& value) {
     if (++settings_ > kSettingsMax) {
       Fail(value, "the job has more than ", kSettingsMax, " settings");
     }
@@ -159,9 +159,9 @@ class Checker {
     return nullptr;
   }
 
-  void Unknown(const Key& block, const Value& value) {
+  void Unknown(const Key& block, const hcl::Value& value) {
     // Ignore unknown members without a value, because newer clients send them.
-    if (form_ == Form::kJson && IsZero(value)) return;
+    if (form_ == Form::kJson && hcl::IsZero(value)) return;
     std::vector<std::string> known;
     for (const Key& key : block.keys) {
       if (in_config_ || (form_ != Form::kJson && IsInHcl(key))) {
@@ -169,15 +169,16 @@ class Checker {
       }
       if (form_ != Form::kHcl && !in_config_) known.push_back(JsonName(key));
     }
-    Fail(value, "unknown key ", Quoted(value.name), " in ", NameOf(block),
-         DidYouMean(value.name, known));
+    Fail(value, "unknown key ", hcl::Quoted(value.name), " in ", NameOf(block),
+         hcl::DidYouMean(value.name, known));
   }
 
-  Setting Block(const Key& key, const Value& value,
+  Setting Block(const Key& key, const hcl::Value& value,
                 const std::optional<std::string>& label) {
     Setting block = Blank(key, value);
-    if (value.kind != Value::kObject) {
-      Fail(value, NameOf(key), " takes keys and values, not ", Shown(value));
+    if (value.kind != hcl::Value::kObject) {
+      Fail(value, NameOf(key), " takes keys and values, not ",
+           hcl::Shown(value));
       return block;
     }
     if ((key.name == "group" || key.name == "task") &&
@@ -186,18 +187,18 @@ class Checker {
            " groups and tasks");
     }
     if (label.has_value()) {
-      block.text = TextOf(key, {Value::kText, value.line, *label});
+      block.text = TextOf(key, {hcl::Value::kText, value.line, *label});
     }
     std::set<const Key*> seen;
-    for (const Value& item : value.items) {
+    for (const hcl::Value& item : value.items) {
       const Key* member = Lookup(key, item.name);
       if (!source_.ok()) break;
       if (scope_ == kOutline && !IsOfOutline(member)) continue;
       if (member == nullptr) {
         Unknown(key, item);
-      } else if (item.kind != Value::kNull) {
+      } else if (item.kind != hcl::Value::kNull) {
         if (!seen.insert(member).second && !MayRepeat(*member)) {
-          Fail(item, Quoted(item.name), " is set twice");
+          Fail(item, hcl::Quoted(item.name), " is set twice");
         }
         Enter(*member, item, value, block);
       }
@@ -211,7 +212,7 @@ class Checker {
   }
 
   // Reads `value`, which is a member of `owner`, into `block`.
-  void Enter(const Key& key, const Value& value, const Value& owner,
+  void Enter(const Key& key, const hcl::Value& value, const hcl::Value& owner,
              Setting& block) {
     const size_t size = path_.size();
     if (value.line == 0) {
@@ -232,11 +233,11 @@ class Checker {
 
   // In a driver's config, a block may be wrapped in a list, and a map may come
   // in several parts.
-  void ConfigMember(const Key& key, const Value& value, Setting& block) {
-    if (value.kind == Value::kList &&
+  void ConfigMember(const Key& key, const hcl::Value& value, Setting& block) {
+    if (value.kind == hcl::Value::kList &&
         (key.type == Key::kMap ||
          (key.type == Key::kBlock && value.items.size() <= 1))) {
-      for (const Value& item : value.items) ConfigMember(key, item, block);
+      for (const hcl::Value& item : value.items) ConfigMember(key, item, block);
       return;
     }
     if (key.type != Key::kMap) return Member(key, value, block);
@@ -250,7 +251,7 @@ class Checker {
     Member(key, value, block);
   }
 
-  void Member(const Key& key, const Value& value, Setting& block) {
+  void Member(const Key& key, const hcl::Value& value, Setting& block) {
     if (key.use == Key::kServers) return;
     if (key.use != Key::kRead && key.use != Key::kPartly) {
       return Unread(key, value, OwnerOf(block));
@@ -267,35 +268,36 @@ class Checker {
       if (!IsListed(setting.text, key.values)) Other(key, value, "");
     }
     if (key.name == "attribute" && LacksBraces(setting.text)) {
-      Warn(value, Quoted(setting.text),
+      Warn(value, hcl::Quoted(setting.text),
            " is compared as plain text; the node's value is written ",
-           Quoted(absl::StrCat("${", setting.text, "}")));
+           hcl::Quoted(absl::StrCat("${", setting.text, "}")));
     }
     block.members.push_back(std::move(setting));
   }
 
-  void Other(const Key& key, const Value& value, absl::string_view owner) {
-    Fail(value, owner, NameOf(key), " ", Shown(value),
+  void Other(const Key& key, const hcl::Value& value, absl::string_view owner) {
+    Fail(value, owner, NameOf(key), " ", hcl::Shown(value),
          key.use == Key::kRead ? " is unknown" : " is not supported yet",
          "; it can be: ", key.values);
   }
 
-  void Unread(const Key& key, const Value& value, absl::string_view owner) {
+  void Unread(const Key& key, const hcl::Value& value,
+              absl::string_view owner) {
     if (IsUsual(key, value)) return;
     if (key.use == Key::kHarmless) {
-      Warn(value, Quoted(value.name), " has no effect here");
+      Warn(value, hcl::Quoted(value.name), " has no effect here");
     } else if (key.use == Key::kOfChild) {
       Fail(value, "job can't be submitted with '", key.name, "' set");
     } else if (key.type == Key::kAny) {
-      Fail(value, owner, Quoted(value.name), " is not supported yet");
+      Fail(value, owner, hcl::Quoted(value.name), " is not supported yet");
     } else {
       Other(key, value, owner);
     }
   }
 
-  bool IsUsual(const Key& key, const Value& value) {
+  bool IsUsual(const Key& key, const hcl::Value& value) {
     if (key.type == Key::kAny) {
-      if (form_ == Form::kHcl) return value.IsScalar() && IsZero(value);
+      if (form_ == Form::kHcl) return value.IsScalar() && hcl::IsZero(value);
       return IsFilledIn(value, key.values);
     }
     const Setting given = Typed(key, value);
@@ -307,15 +309,15 @@ class Checker {
   }
 
   // Reads repeated blocks from a list. Named blocks may also be given as a map.
-  void Blocks(const Key& key, const Value& value, Setting& block) {
+  void Blocks(const Key& key, const hcl::Value& value, Setting& block) {
     const bool by_name = key.type == Key::kNamedBlocks && !value.block &&
-                         value.kind == Value::kObject;
-    if (value.kind != Value::kList && !by_name) {
+                         value.kind == hcl::Value::kObject;
+    if (value.kind != hcl::Value::kList && !by_name) {
       return block.members.push_back(Block(key, value, value.label));
     }
     const size_t size = path_.size();
     for (size_t i = 0; i < value.items.size() && source_.ok(); ++i) {
-      const Value& item = value.items[i];
+      const hcl::Value& item = value.items[i];
       if (item.line == 0) absl::StrAppend(&path_, "[", i, "]");
       if (key.type == Key::kBlocksOrTexts && item.IsScalar()) {
         block.members.push_back(Blank(key, item));
@@ -328,7 +330,7 @@ class Checker {
     }
   }
 
-  Setting Typed(const Key& key, const Value& value) {
+  Setting Typed(const Key& key, const hcl::Value& value) {
     if (key.type == Key::kBlock) return Block(key, value, std::nullopt);
     Setting setting = Blank(key, value);
     if (key.type == Key::kText) setting.text = TextOf(key, value);
@@ -352,46 +354,48 @@ class Checker {
     return setting;
   }
 
-  void Misfit(const Key& key, absl::string_view wanted, const Value& value) {
-    Fail(value, NameOf(key), " takes ", wanted, ", not ", Shown(value));
+  void Misfit(const Key& key, absl::string_view wanted,
+              const hcl::Value& value) {
+    Fail(value, NameOf(key), " takes ", wanted, ", not ", hcl::Shown(value));
   }
 
-  std::string TextOf(const Key& key, const Value& value) {
+  std::string TextOf(const Key& key, const hcl::Value& value) {
     if (!value.IsScalar()) Misfit(key, "text", value);
     if (!IsUtf8(value.text)) Misfit(key, "text in UTF-8", value);
     return value.text;
   }
 
-  int64_t CountOf(const Key& key, const Value& value) {
+  int64_t CountOf(const Key& key, const hcl::Value& value) {
     const int64_t count = WholeNumber(value).value_or(-1);
     if (count >= 0 && count <= INT32_MAX) return count;
     Misfit(key, absl::StrCat("a whole number from 0 to ", INT32_MAX), value);
     return 0;
   }
 
-  int64_t SizeOf(const Key& key, const Value& value) {
+  int64_t SizeOf(const Key& key, const hcl::Value& value) {
     const std::optional<int64_t> bytes = ParseBytes(value.text);
     if (!bytes) Misfit(key, "a size such as 1024 or \"64m\"", value);
     return bytes.value_or(0);
   }
 
-  std::string FreeFormOf(const Key& key, const Value& value) {
-    if (value.kind != Value::kObject) Misfit(key, "keys and values", value);
+  std::string FreeFormOf(const Key& key, const hcl::Value& value) {
+    if (value.kind != hcl::Value::kObject)
+      Misfit(key, "keys and values", value);
     const std::optional<std::string> text = FreeFormJson(value);
     if (!text)
       Fail(value, NameOf(key), " is nested too deeply or is not UTF-8");
     return value.items.empty() ? "" : text.value_or("");
   }
 
-  int64_t WeightOf(const Key& key, const Value& value) {
+  int64_t WeightOf(const Key& key, const hcl::Value& value) {
     const int64_t weight = WholeNumber(value).value_or(INT64_MAX);
     if (weight >= -100 && weight <= 100) return weight;
     Misfit(key, "a whole number from -100 to 100", value);
     return 0;
   }
 
-  int64_t TimeOf(const Key& key, const Value& value) {
-    const bool number = value.kind == Value::kNumber;
+  int64_t TimeOf(const Key& key, const hcl::Value& value) {
+    const bool number = value.kind == hcl::Value::kNumber;
     const int64_t ns =
         (number ? WholeNumber(value) : NanosecondsOf(value.text)).value_or(-1);
     if (ns < 0 || ns > kDurationMax.nanoseconds()) {
@@ -406,7 +410,7 @@ class Checker {
     return ns;
   }
 
-  bool BoolOf(const Key& key, const Value& value) {
+  bool BoolOf(const Key& key, const hcl::Value& value) {
     const std::string word = absl::AsciiStrToLower(value.text);
     if (!IsListed(word, "true, false, 1, 0")) {
       Misfit(key, "true or false", value);
@@ -414,35 +418,36 @@ class Checker {
     return word == "true" || word == "1";
   }
 
-  std::vector<std::string> TextsOf(const Key& key, const Value& value) {
-    if (value.kind != Value::kList)
+  std::vector<std::string> TextsOf(const Key& key, const hcl::Value& value) {
+    if (value.kind != hcl::Value::kList)
       Misfit(key, "a list such as [\"a\"]", value);
     std::vector<std::string> texts;
-    for (const Value& item : value.items) {
+    for (const hcl::Value& item : value.items) {
       if (source_.ok()) texts.push_back(TextOf(key, item));
     }
     return texts;
   }
 
   std::map<std::string, std::string> PairsOf(const Key& key,
-                                             const Value& value) {
-    if (value.kind != Value::kObject) Misfit(key, "keys and values", value);
+                                             const hcl::Value& value) {
+    if (value.kind != hcl::Value::kObject)
+      Misfit(key, "keys and values", value);
     std::map<std::string, std::string> pairs;
-    for (const Value& item : value.items) {
-      if (item.kind == Value::kNull || !source_.ok()) continue;
+    for (const hcl::Value& item : value.items) {
+      if (item.kind == hcl::Value::kNull || !source_.ok()) continue;
       const std::string name =
-          TextOf(key, {Value::kText, item.line, item.name});
+          TextOf(key, {hcl::Value::kText, item.line, item.name});
       const bool list = key.type == Key::kMapOfLists && !item.IsScalar();
       const std::string text =
           list ? absl::StrJoin(TextsOf(key, item), ", ") : TextOf(key, item);
       if (!pairs.emplace(name, text).second) {
-        Fail(item, Quoted(name), " is set twice");
+        Fail(item, hcl::Quoted(name), " is set twice");
       }
     }
     return pairs;
   }
 
-  Source& source_;
+  hcl::Source& source_;
   const Form form_;
   const Scope scope_;
   std::vector<std::string>& warnings_;
@@ -454,7 +459,7 @@ class Checker {
 
 }  // namespace
 
-Setting CheckJob(Source& source, const Value& job, Form form,
+Setting CheckJob(hcl::Source& source, const hcl::Value& job, Form form,
                  std::vector<std::string>& warnings) {
   // Check the job type and drivers first. A job for an unsupported driver has
   // many unknown keys, but an error about the driver is more helpful.

@@ -62,7 +62,7 @@ std::optional<int64_t> ParseBytes(absl::string_view text);
 
 // Returns the settings of `job`. Records an error in `source` for anything
 // unknown or unsupported.
-Setting CheckJob(Source& source, const Value& job, Form form,
+Setting CheckJob(hcl::Source& source, const hcl::Value& job, Form form,
                  std::vector<std::string>& warnings);
 
 }  // namespace jaco::jobs::file

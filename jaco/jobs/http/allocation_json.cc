@@ -9,35 +9,35 @@
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/model/devices.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 
-const char* ClientStatusName(jobs::ClientStatus status) {
+const char* ClientStatusName(ClientStatus status) {
   switch (status) {
-    case jobs::CLIENT_STATUS_RUNNING:
+    case CLIENT_STATUS_RUNNING:
       return "running";
-    case jobs::CLIENT_STATUS_COMPLETE:
+    case CLIENT_STATUS_COMPLETE:
       return "complete";
-    case jobs::CLIENT_STATUS_FAILED:
+    case CLIENT_STATUS_FAILED:
       return "failed";
-    case jobs::CLIENT_STATUS_LOST:
+    case CLIENT_STATUS_LOST:
       return "lost";
     default:
       return "pending";
   }
 }
 
-const char* ClientDescription(const jobs::Allocation& allocation) {
+const char* ClientDescription(const Allocation& allocation) {
   switch (allocation.status()) {
-    case jobs::CLIENT_STATUS_RUNNING:
+    case CLIENT_STATUS_RUNNING:
       return "Tasks are running";
-    case jobs::CLIENT_STATUS_COMPLETE:
+    case CLIENT_STATUS_COMPLETE:
       return "All tasks have completed";
-    case jobs::CLIENT_STATUS_FAILED:
+    case CLIENT_STATUS_FAILED:
       return "Failed tasks";
-    case jobs::CLIENT_STATUS_LOST:
+    case CLIENT_STATUS_LOST:
       return "The node is down";
     default:
       return allocation.held() ? "Waiting for the previous allocation to finish"
@@ -45,28 +45,28 @@ const char* ClientDescription(const jobs::Allocation& allocation) {
   }
 }
 
-const char* DesiredStatusName(jobs::StopReason reason) {
-  if (reason == jobs::STOP_REASON_NONE) return "run";
-  return reason == jobs::STOP_REASON_PREEMPTED ? "evict" : "stop";
+const char* DesiredStatusName(StopReason reason) {
+  if (reason == STOP_REASON_NONE) return "run";
+  return reason == STOP_REASON_PREEMPTED ? "evict" : "stop";
 }
 
-std::string DesiredDescription(const jobs::Allocation& allocation) {
+std::string DesiredDescription(const Allocation& allocation) {
   switch (allocation.stop()) {
-    case jobs::STOP_REASON_NOT_NEEDED:
+    case STOP_REASON_NOT_NEEDED:
       return "the job does not need it any more";
-    case jobs::STOP_REASON_UPDATE:
+    case STOP_REASON_UPDATE:
       return "a new version of the job replaces it";
-    case jobs::STOP_REASON_MIGRATION:
+    case STOP_REASON_MIGRATION:
       return "its node is being drained";
-    case jobs::STOP_REASON_LOST:
+    case STOP_REASON_LOST:
       return "its node is down";
-    case jobs::STOP_REASON_RESCHEDULED:
+    case STOP_REASON_RESCHEDULED:
       return "it has failed and was rescheduled";
-    case jobs::STOP_REASON_OPERATOR:
+    case STOP_REASON_OPERATOR:
       return "an operator has stopped it";
-    case jobs::STOP_REASON_PREEMPTED:
+    case STOP_REASON_PREEMPTED:
       return "Preempted by alloc ID " + allocation.preempted_by();
-    case jobs::STOP_REASON_REBALANCED:
+    case STOP_REASON_REBALANCED:
       return !allocation.reschedules().empty() &&
                      allocation.reschedules().rbegin()->previous_id() ==
                          allocation.id()
@@ -77,7 +77,7 @@ std::string DesiredDescription(const jobs::Allocation& allocation) {
   }
 }
 
-json::object EventValue(const jobs::TaskEvent& event) {
+json::object EventValue(const TaskEvent& event) {
   json::object details;
   if (event.type() == "Terminated") {
     details["exit_code"] = absl::StrCat(event.exit_code());
@@ -95,17 +95,16 @@ json::object EventValue(const jobs::TaskEvent& event) {
           {"FailsTask", event.fails_task()}};
 }
 
-json::object TaskStatesValue(const jobs::Allocation& allocation) {
+json::object TaskStatesValue(const Allocation& allocation) {
   json::object states;
-  for (const jobs::TaskState& task : allocation.tasks()) {
+  for (const TaskState& task : allocation.tasks()) {
     json::array events;
-    for (const jobs::TaskEvent& event : task.events()) {
+    for (const TaskEvent& event : task.events()) {
       events.push_back(EventValue(event));
     }
-    const char* const state = task.phase() == jobs::TASK_PHASE_DEAD ? "dead"
-                              : task.phase() == jobs::TASK_PHASE_RUNNING
-                                  ? "running"
-                                  : "pending";
+    const char* const state = task.phase() == TASK_PHASE_DEAD      ? "dead"
+                              : task.phase() == TASK_PHASE_RUNNING ? "running"
+                                                                   : "pending";
     states[task.name()] =
         json::object{{"State", state},
                      {"Failed", task.failed()},
@@ -121,7 +120,7 @@ json::object TaskStatesValue(const jobs::Allocation& allocation) {
   return states;
 }
 
-json::value HealthValue(const jobs::Allocation& allocation) {
+json::value HealthValue(const Allocation& allocation) {
   const std::optional<bool> healthy = HealthOf(allocation);
   if (!healthy && !allocation.canary()) return nullptr;
   const int64_t unix_ms = allocation.deployment_id().empty()
@@ -135,9 +134,9 @@ json::value HealthValue(const jobs::Allocation& allocation) {
   return health;
 }
 
-json::value TrackerValue(const jobs::Allocation& allocation) {
+json::value TrackerValue(const Allocation& allocation) {
   json::array events;
-  for (const jobs::Reschedule& event : allocation.reschedules()) {
+  for (const Reschedule& event : allocation.reschedules()) {
     if (event.of_move()) continue;
     events.push_back(
         json::object{{"RescheduleTime", UnixNanos(event.unix_ms())},
@@ -153,11 +152,9 @@ json::value TrackerValue(const jobs::Allocation& allocation) {
 
 // Returns the ID of the delayed evaluation that will replace a failed
 // allocation, or an empty string.
-std::string FollowupOf(const jobs::JobTables& tables,
-                       const jobs::Allocation& allocation) {
-  if (allocation.status() != jobs::CLIENT_STATUS_FAILED ||
-      allocation.stop() != jobs::STOP_REASON_NONE ||
-      !allocation.next_id().empty()) {
+std::string FollowupOf(const JobTables& tables, const Allocation& allocation) {
+  if (allocation.status() != CLIENT_STATUS_FAILED ||
+      allocation.stop() != STOP_REASON_NONE || !allocation.next_id().empty()) {
     return "";
   }
   for (const auto& [key, open] : tables.IndexOfJob(allocation.job_id()).open) {
@@ -166,29 +163,28 @@ std::string FollowupOf(const jobs::JobTables& tables,
   return "";
 }
 
-std::string AddressOf(const jobs::JobTables& tables,
-                      const jobs::Allocation& allocation,
-                      const jobs::Port& port = {}) {
-  const jobs::Host* const host = tables.FindHost(allocation.host_id());
+std::string AddressOf(const JobTables& tables, const Allocation& allocation,
+                      const Port& port = {}) {
+  const Host* const host = tables.FindHost(allocation.host_id());
   return host == nullptr ? "" : jobs::AddressOf(port, host->facts());
 }
 
-bool IsStatic(const jobs::Group& group, const std::string& label) {
-  for (const jobs::Port& port : group.ports()) {
+bool IsStatic(const Group& group, const std::string& label) {
+  for (const Port& port : group.ports()) {
     if (port.label() == label) return port.number() != 0;
   }
   return false;
 }
 
-json::array NetworksValue(const jobs::JobTables& tables,
-                          const jobs::Allocation& allocation) {
+json::array NetworksValue(const JobTables& tables,
+                          const Allocation& allocation) {
   json::array networks;
-  const jobs::Group& group = tables.GroupOf(allocation);
+  const Group& group = tables.GroupOf(allocation);
   const std::string& mode = group.network().mode();
   if (allocation.ports().empty() && mode.empty()) return networks;
   json::array reserved;
   json::array dynamic;
-  for (const jobs::Port& port : allocation.ports()) {
+  for (const Port& port : allocation.ports()) {
     (IsStatic(group, port.label()) ? reserved : dynamic)
         .push_back(json::object{
             {"Label", port.label()},
@@ -207,23 +203,22 @@ json::array NetworksValue(const jobs::JobTables& tables,
 
 // The tasks with reserved cores share what the other tasks leave of the
 // allocation's CPU.
-uint64_t CpuOfTask(const jobs::Group& group, const jobs::Task& task,
-                   const jobs::Resources& sum) {
+uint64_t CpuOfTask(const Group& group, const Task& task, const Resources& sum) {
   if (task.cores() == 0 || sum.cores() == 0) return task.cpu_mhz();
   uint64_t reserved = sum.cpu_mhz();
-  for (const jobs::Task& other : group.tasks()) {
+  for (const Task& other : group.tasks()) {
     if (other.cores() == 0)
       reserved -= std::min<uint64_t>(reserved, other.cpu_mhz());
   }
   return reserved * task.cores() / sum.cores();
 }
 
-json::object AllocatedValue(const jobs::JobTables& tables,
-                            const jobs::Allocation& allocation) {
+json::object AllocatedValue(const JobTables& tables,
+                            const Allocation& allocation) {
   json::object tasks;
-  const jobs::Group& group = tables.GroupOf(allocation);
+  const Group& group = tables.GroupOf(allocation);
   auto core = allocation.cores().begin();
-  for (const jobs::Task& task : group.tasks()) {
+  for (const Task& task : group.tasks()) {
     json::object& of_task = tasks[task.name()].emplace_object();
     json::object& cpu = of_task["Cpu"].emplace_object();
     cpu["CpuShares"] = CpuOfTask(group, task, allocation.resources());
@@ -239,13 +234,12 @@ json::object AllocatedValue(const jobs::JobTables& tables,
     of_task["Networks"] = nullptr;
     if (task.devices().empty()) continue;
     json::array& devices = of_task["Devices"].emplace_array();
-    for (const auto* one :
-         jobs::DevicesOfTask(group, task, allocation.devices())) {
+    for (const auto* one : DevicesOfTask(group, task, allocation.devices())) {
       devices.push_back(AllocatedDeviceValue(*one));
     }
   }
   json::array ports;
-  for (const jobs::Port& port : allocation.ports()) {
+  for (const Port& port : allocation.ports()) {
     ports.push_back(
         json::object{{"Label", port.label()},
                      {"Value", port.number()},
@@ -266,21 +260,20 @@ json::object SumValue(uint64_t cpu_mhz, uint64_t memory_mb, uint64_t disk_mb) {
 }
 
 // Returns the members that an allocation and its list entry have in common.
-json::object CommonValue(const jobs::JobTables& tables,
-                         const jobs::Allocation& allocation) {
-  const jobs::Host* const host = tables.FindHost(allocation.host_id());
-  const jobs::StopReason stop = allocation.stop();
+json::object CommonValue(const JobTables& tables,
+                         const Allocation& allocation) {
+  const Host* const host = tables.FindHost(allocation.host_id());
+  const StopReason stop = allocation.stop();
   json::object transition{{"Migrate", nullptr},
                           {"Reschedule", nullptr},
                           {"ForceReschedule", nullptr}};
-  if (stop == jobs::STOP_REASON_MIGRATION ||
-      stop == jobs::STOP_REASON_OPERATOR ||
-      stop == jobs::STOP_REASON_REBALANCED) {
+  if (stop == STOP_REASON_MIGRATION || stop == STOP_REASON_OPERATOR ||
+      stop == STOP_REASON_REBALANCED) {
     transition["Migrate"] = true;
   }
   return {{"ID", allocation.id()},
           {"EvalID", allocation.evaluation_id()},
-          {"Name", jobs::NameOf(allocation)},
+          {"Name", NameOf(allocation)},
           {"Namespace", NamespaceText(allocation.job_id())},
           {"NodeID", allocation.host_id()},
           {"NodeName", host == nullptr ? "" : host->facts().name()},
@@ -304,9 +297,8 @@ json::object CommonValue(const jobs::JobTables& tables,
           {"ModifyTime", UnixNanos(allocation.modify_unix_ms())}};
 }
 
-void AddNetworkStatus(const jobs::Allocation& allocation,
-                      json::object& object) {
-  for (const jobs::TaskState& task : allocation.tasks()) {
+void AddNetworkStatus(const Allocation& allocation, json::object& object) {
+  for (const TaskState& task : allocation.tasks()) {
     if (task.address().empty()) continue;
     object["NetworkStatus"] =
         json::object{{"InterfaceName", "eth0"}, {"Address", task.address()}};
@@ -314,23 +306,23 @@ void AddNetworkStatus(const jobs::Allocation& allocation,
   }
 }
 
-void AddMeshAddress(const jobs::Allocation& allocation, json::object& object) {
+void AddMeshAddress(const Allocation& allocation, json::object& object) {
   if (allocation.mesh_address().empty()) return;
   object["MeshAddress"] = allocation.mesh_address();
 }
 
-void AddVolumes(const jobs::Allocation& allocation, json::object& object) {
+void AddVolumes(const Allocation& allocation, json::object& object) {
   if (allocation.volumes().empty()) return;
   json::array& volumes = object["Volumes"].emplace_array();
-  for (const jobs::VolumeBinding& volume : allocation.volumes()) {
+  for (const VolumeBinding& volume : allocation.volumes()) {
     volumes.push_back(json::object{{"Name", volume.name()},
                                    {"ID", volume.id()},
                                    {"ReadOnly", volume.read_only()}});
   }
 }
 
-json::object NodeScoreValue(const jobs::Allocation& allocation,
-                            const jobs::PlacementScores::Node& node) {
+json::object NodeScoreValue(const Allocation& allocation,
+                            const PlacementScores::Node& node) {
   constexpr int64_t kOne = 1'000'000;
   const auto fraction = [](int64_t millionths) {
     return static_cast<double>(millionths) / kOne;
@@ -349,14 +341,14 @@ json::object NodeScoreValue(const jobs::Allocation& allocation,
 }
 
 // An allocation that was placed at an older feature level has no scores.
-json::object PlacementValue(const jobs::JobTables& tables,
-                            const jobs::Allocation& allocation) {
-  const jobs::PlacementScores& scores = allocation.scores();
-  jobs::Unplaced counts;
+json::object PlacementValue(const JobTables& tables,
+                            const Allocation& allocation) {
+  const PlacementScores& scores = allocation.scores();
+  Unplaced counts;
   counts.set_hosts(std::max(scores.hosts(), 1U));
   counts.set_evaluated(std::max(scores.evaluated(), 1U));
   json::object metric =
-      MetricValue(counts, jobs::PoolOf(tables.VersionOf(allocation).job()));
+      MetricValue(counts, PoolOf(tables.VersionOf(allocation).job()));
   json::array nodes;
   for (const auto& node : scores.nodes())
     nodes.push_back(NodeScoreValue(allocation, node));
@@ -366,20 +358,20 @@ json::object PlacementValue(const jobs::JobTables& tables,
 
 }  // namespace
 
-std::string EncodeAllocation(const jobs::JobTables& tables,
-                             const jobs::Allocation& allocation) {
+std::string EncodeAllocation(const JobTables& tables,
+                             const Allocation& allocation) {
   json::object object = CommonValue(tables, allocation);
   object["Job"] = JobValue(tables, tables.VersionOf(allocation));
   object["TaskStates"] = TaskStatesValue(allocation);
   object["AllocatedResources"] = AllocatedValue(tables, allocation);
-  const jobs::Resources& sum = allocation.resources();
+  const Resources& sum = allocation.resources();
   json::object resources =
       SumValue(sum.cpu_mhz(), sum.memory_mb(), sum.disk_mb());
   resources["Cores"] = sum.cores();
   resources["Networks"] = NetworksValue(tables, allocation);
   object["Resources"] = std::move(resources);
   json::object& tasks = object["TaskResources"].emplace_object();
-  for (const jobs::Task& task : tables.GroupOf(allocation).tasks()) {
+  for (const Task& task : tables.GroupOf(allocation).tasks()) {
     json::object of_task = SumValue(
         CpuOfTask(tables.GroupOf(allocation), task, sum), task.memory_mb(), 0);
     of_task["Cores"] = task.cores();
@@ -395,19 +387,18 @@ std::string EncodeAllocation(const jobs::JobTables& tables,
   return json::serialize(object);
 }
 
-json::object StubValue(const jobs::JobTables& tables,
-                       const jobs::Allocation& allocation, StubParts parts) {
+json::object StubValue(const JobTables& tables, const Allocation& allocation,
+                       StubParts parts) {
   json::object stub = CommonValue(tables, allocation);
   AddMeshAddress(allocation, stub);
   stub["TaskStates"] = nullptr;
   if (parts.task_states) stub["TaskStates"] = TaskStatesValue(allocation);
-  const jobs::JobVersion* version =
-      tables.FindVersion(allocation.version_index());
+  const JobVersion* version = tables.FindVersion(allocation.version_index());
   if (version == nullptr) return stub;
-  stub["JobType"] = jobs::TypeName(version->job().type());
+  stub["JobType"] = TypeName(version->job().type());
   stub["JobVersion"] = version->number();
   if (allocation.host_seat() != 0 &&
-      version->job().type() == jobs::JOB_TYPE_SERVICE) {
+      version->job().type() == JOB_TYPE_SERVICE) {
     stub["EveryNode"] = true;
   }
   if (parts.resources) {
@@ -416,19 +407,19 @@ json::object StubValue(const jobs::JobTables& tables,
   return stub;
 }
 
-std::string EncodeAllocationStub(const jobs::JobTables& tables,
-                                 const jobs::Allocation& allocation,
+std::string EncodeAllocationStub(const JobTables& tables,
+                                 const Allocation& allocation,
                                  StubParts parts) {
   return json::serialize(StubValue(tables, allocation, parts));
 }
 
 std::string EncodeLogFrame(absl::string_view file, uint64_t offset,
                            absl::string_view data, absl::string_view event) {
-  json::object frame{{"File", Text(file)},
+  json::object frame{{"File", net::Text(file)},
                      {"Offset", offset},
                      {"Data", absl::Base64Escape(data)}};
-  if (!event.empty()) frame["FileEvent"] = Text(event);
+  if (!event.empty()) frame["FileEvent"] = net::Text(event);
   return json::serialize(frame);
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

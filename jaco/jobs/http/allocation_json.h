@@ -9,10 +9,10 @@
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/state/job_tables.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
-std::string EncodeAllocation(const jobs::JobTables& tables,
-                             const jobs::Allocation& allocation);
+std::string EncodeAllocation(const JobTables& tables,
+                             const Allocation& allocation);
 
 // Selects the optional members of an entry in an allocation list. The
 // allocation may be an outdated copy; if its version has been
@@ -21,14 +21,13 @@ struct StubParts {
   bool resources = false;
   bool task_states = true;
 };
-std::string EncodeAllocationStub(const jobs::JobTables& tables,
-                                 const jobs::Allocation& allocation,
-                                 StubParts parts);
+std::string EncodeAllocationStub(const JobTables& tables,
+                                 const Allocation& allocation, StubParts parts);
 
 // Encodes a chunk of a task's log. `offset` is the offset just past `data`.
 std::string EncodeLogFrame(absl::string_view file, uint64_t offset,
                            absl::string_view data, absl::string_view event);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_ALLOCATION_JSON_H_

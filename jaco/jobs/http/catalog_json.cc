@@ -10,35 +10,35 @@
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/model/job_key.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 
-const char* CheckStatusName(jobs::CheckStatus status) {
-  if (status == jobs::CHECK_STATUS_PASSING) return "success";
-  return status == jobs::CHECK_STATUS_FAILING ? "failure" : "pending";
+const char* CheckStatusName(CheckStatus status) {
+  if (status == CHECK_STATUS_PASSING) return "success";
+  return status == CHECK_STATUS_FAILING ? "failure" : "pending";
 }
 
 // Returns the checks of the service at index `position` in the allocation's
 // group.
-json::array ChecksValue(const jobs::JobTables& tables,
-                        const jobs::Allocation& allocation, int position) {
+json::array ChecksValue(const JobTables& tables, const Allocation& allocation,
+                        int position) {
   json::array checks;
   if (tables.FindVersion(allocation.version_index()) == nullptr ||
       tables.FindHost(allocation.host_id()) == nullptr) {
     return checks;
   }
-  const jobs::Group& group = tables.GroupOf(allocation);
-  const jobs::Service& service = group.services(position);
+  const Group& group = tables.GroupOf(allocation);
+  const Service& service = group.services(position);
   for (int i = 0; i < service.checks_size(); ++i) {
-    const jobs::CheckState& state = StateOf(allocation, group, position, i);
+    const CheckState& state = StateOf(allocation, group, position, i);
     checks.push_back(json::object{
         {"ID", absl::StrCat(allocation.id(), "-", position, "-", i)},
         {"Check", service.checks(i).name()},
-        {"Group", jobs::NameOf(allocation)},
+        {"Group", NameOf(allocation)},
         {"Task", service.task()},
-        {"Service", jobs::ServiceNameOf(allocation, group, position)},
+        {"Service", ServiceNameOf(allocation, group, position)},
         {"Mode", "healthiness"},
         {"Status", CheckStatusName(state.status())},
         {"Output", state.output()},
@@ -50,7 +50,7 @@ json::array ChecksValue(const jobs::JobTables& tables,
 using TagsByService = std::map<std::string, std::set<std::string>>;
 
 // Returns the tags of each service that has instances, keyed by namespace.
-std::map<std::string, TagsByService> TagsOf(const jobs::JobTables& tables,
+std::map<std::string, TagsByService> TagsOf(const JobTables& tables,
                                             const NamespaceFilter& namespaces,
                                             const std::string& prefix,
                                             const std::string& datacenter) {
@@ -58,9 +58,9 @@ std::map<std::string, TagsByService> TagsOf(const jobs::JobTables& tables,
   const auto& all = tables.index().services;
   for (auto it = all.lower_bound(prefix);
        it != all.end() && it->first.starts_with(prefix); ++it) {
-    for (const jobs::Instance& one : jobs::InstancesOf(tables, it->first)) {
+    for (const Instance& one : InstancesOf(tables, it->first)) {
       if (!datacenter.empty() && one.datacenter() != datacenter) continue;
-      const std::string name_space(jobs::NamespaceOf(one.job_id()));
+      const std::string name_space(NamespaceOf(one.job_id()));
       if (!namespaces.HasJob(one.job_id())) continue;
       tags[name_space][it->first].insert(one.tags().begin(), one.tags().end());
     }
@@ -68,9 +68,8 @@ std::map<std::string, TagsByService> TagsOf(const jobs::JobTables& tables,
   return tags;
 }
 
-json::array ConsulsChecks(const jobs::JobTables& tables,
-                          const jobs::Allocation& allocation,
-                          const jobs::Instance& instance) {
+json::array ConsulsChecks(const JobTables& tables, const Allocation& allocation,
+                          const Instance& instance) {
   json::array checks;
   checks.push_back(ConsulOverallCheck(instance));
   for (const json::value& check :
@@ -84,7 +83,7 @@ json::array ConsulsChecks(const jobs::JobTables& tables,
 
 }  // namespace
 
-std::string EncodeServices(const jobs::JobTables& tables,
+std::string EncodeServices(const JobTables& tables,
                            const NamespaceFilter& namespaces,
                            const std::string& prefix) {
   json::array rows;
@@ -100,16 +99,16 @@ std::string EncodeServices(const jobs::JobTables& tables,
   return json::serialize(rows);
 }
 
-std::string EncodeInstance(const jobs::JobTables& tables,
-                           const jobs::Allocation& allocation,
-                           const jobs::Instance& instance) {
+std::string EncodeInstance(const JobTables& tables,
+                           const Allocation& allocation,
+                           const Instance& instance) {
   return json::serialize(json::object{
       {"ID", instance.id()},
       {"ServiceName", instance.name()},
-      {"Namespace", std::string(jobs::NamespaceOf(instance.job_id()))},
+      {"Namespace", std::string(NamespaceOf(instance.job_id()))},
       {"NodeID", instance.host_id()},
       {"Datacenter", instance.datacenter()},
-      {"JobID", std::string(jobs::JobIdOf(instance.job_id()))},
+      {"JobID", std::string(JobIdOf(instance.job_id()))},
       {"AllocID", instance.allocation_id()},
       {"Tags", TextsValue(instance.tags())},
       {"Address", instance.address()},
@@ -121,9 +120,9 @@ std::string EncodeInstance(const jobs::JobTables& tables,
                              static_cast<int>(instance.position()))}});
 }
 
-std::string EncodeChecks(const jobs::JobTables& tables,
-                         const jobs::Allocation& allocation) {
-  if (jobs::IsFinished(allocation)) return "{}";
+std::string EncodeChecks(const JobTables& tables,
+                         const Allocation& allocation) {
+  if (IsFinished(allocation)) return "{}";
   json::object checks;
   for (int i = 0; i < tables.GroupOf(allocation).services_size(); ++i) {
     for (const json::value& check : ChecksValue(tables, allocation, i)) {
@@ -133,7 +132,7 @@ std::string EncodeChecks(const jobs::JobTables& tables,
   return json::serialize(checks);
 }
 
-std::string EncodeCatalog(const jobs::JobTables& tables,
+std::string EncodeCatalog(const JobTables& tables,
                           const NamespaceFilter& namespaces,
                           const std::string& datacenter) {
   TagsByService merged;
@@ -147,9 +146,8 @@ std::string EncodeCatalog(const jobs::JobTables& tables,
   return json::serialize(services);
 }
 
-std::string EncodeHealth(const jobs::JobTables& tables,
-                         const jobs::Allocation& allocation,
-                         const jobs::Instance& instance) {
+std::string EncodeHealth(const JobTables& tables, const Allocation& allocation,
+                         const Instance& instance) {
   json::object entry =
       ConsulHealthEntry(instance, ConsulsChecks(tables, allocation, instance));
   json::object& service = entry["Service"].as_object();
@@ -158,9 +156,9 @@ std::string EncodeHealth(const jobs::JobTables& tables,
   return json::serialize(entry);
 }
 
-std::string EncodeHealthChecks(const jobs::JobTables& tables,
-                               const jobs::Allocation& allocation,
-                               const jobs::Instance& instance,
+std::string EncodeHealthChecks(const JobTables& tables,
+                               const Allocation& allocation,
+                               const Instance& instance,
                                const std::string& state) {
   std::string rows;
   for (const json::value& check : ConsulsChecks(tables, allocation, instance)) {
@@ -170,4 +168,4 @@ std::string EncodeHealthChecks(const jobs::JobTables& tables,
   return rows;
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -22,12 +22,12 @@
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/state/catalog.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // A filter for service instances. Empty fields match everything.
 struct Wanted {
-  bool Has(const jobs::Instance& instance) const {
+  bool Has(const Instance& instance) const {
     const auto is_tagged = [&instance](const std::string& tag) {
       return std::ranges::count(instance.tags(), tag) > 0;
     };
@@ -45,11 +45,11 @@ struct Wanted {
   std::vector<std::string> tags = {};
 };
 
-Wanted WantedOf(const RouteCall& call, const NamespaceFilter& namespaces,
+Wanted WantedOf(const net::RouteCall& call, const NamespaceFilter& namespaces,
                 absl::Status* status) {
   return {.namespaces = namespaces,
           .name = call.argument,
-          .passing = FlagOf(call, "passing", status),
+          .passing = net::FlagOf(call, "passing", status),
           .datacenter = call.query.First("dc").value_or(""),
           .tags = call.handles_filter ? WantedTags(call.query, status)
                                       : call.query.All("tag")};
@@ -62,12 +62,12 @@ using ShowInstance = std::function<decltype(EncodeInstance)>;
 // allocation, which expands to all its instances that match `wanted`.
 ShowRow InstanceRows(Wanted wanted, ShowInstance encode) {
   return [wanted = std::move(wanted), encode = std::move(encode)](
-             const jobs::JobTables& tables,
+             const JobTables& tables,
              const std::string& id) -> std::optional<std::string> {
-    const jobs::Allocation* const allocation = tables.FindAllocation(id);
+    const Allocation* const allocation = tables.FindAllocation(id);
     if (allocation == nullptr) return std::nullopt;
     std::vector<std::string> rows;
-    for (const jobs::Instance& one : jobs::InstancesOf(tables, *allocation)) {
+    for (const Instance& one : InstancesOf(tables, *allocation)) {
       if (wanted.Has(one)) rows.push_back(encode(tables, *allocation, one));
     }
     std::erase(rows, "");
@@ -82,7 +82,8 @@ struct Choice {
 };
 
 // Parses ?choose=COUNT|KEY. Stores the first error in `status`.
-std::optional<Choice> ChoiceOf(const RouteCall& call, absl::Status* status) {
+std::optional<Choice> ChoiceOf(const net::RouteCall& call,
+                               absl::Status* status) {
   const std::string text = call.query.First("choose").value_or("");
   if (text.empty()) return std::nullopt;
   const std::pair<std::string, std::string> parts =
@@ -106,7 +107,7 @@ void Choose(const Choice& choice, std::vector<std::string>& ids) {
   ids.resize(std::min(ids.size(), choice.count));
 }
 
-void ListInstances(RouteCall call, const NamespaceFilter& namespaces,
+void ListInstances(net::RouteCall call, const NamespaceFilter& namespaces,
                    decltype(&EncodeInstance) encode) {
   absl::Status status;
   // Consul's route and ?choose take only the filter that `Wanted` applies.
@@ -114,10 +115,10 @@ void ListInstances(RouteCall call, const NamespaceFilter& namespaces,
   const Wanted wanted = WantedOf(call, namespaces, &status);
   const std::optional<Choice> choice = ChoiceOf(call, &status);
   if (!status.ok()) return call.answer.Fail(status);
-  const auto open = [wanted, choice](const jobs::JobTables& tables,
-                                     ListRange range) {
+  const auto open = [wanted, choice](const JobTables& tables,
+                                     net::ListRange range) {
     std::vector<std::string> ids;
-    for (const jobs::Instance& one : jobs::InstancesOf(tables, wanted.name)) {
+    for (const Instance& one : InstancesOf(tables, wanted.name)) {
       if (wanted.Has(one)) ids.push_back(one.allocation_id());
     }
     ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
@@ -131,33 +132,34 @@ void ListInstances(RouteCall call, const NamespaceFilter& namespaces,
 
 // ---- Nomad's routes.
 
-void ListServices(RouteCall call) {
+void ListServices(net::RouteCall call) {
   const std::string prefix = call.query.First("prefix").value_or("");
   // `nomad service info` finds its service by prefix. That request already has
   // the filter for the instances, which Nomad ignores here too.
   call.handles_filter = !prefix.empty();
   const NamespaceFilter namespaces(call, server::kReadJobs);
   AnswerRead(std::move(call), {Topic::kService},
-             [namespaces, prefix](server::Jobs& jobs) {
-               return HttpResponse{
+             [namespaces, prefix](Jobs& jobs) {
+               return net::HttpResponse{
                    .body = EncodeServices(jobs.tables(), namespaces, prefix)};
              });
 }
 
-void ShowService(RouteCall call) {
+void ShowService(net::RouteCall call) {
   const NamespaceFilter namespaces(call, server::kReadJobs);
   ListInstances(std::move(call), namespaces, EncodeInstance);
 }
 
-void ListServicesOfJob(RouteCall call) {
+void ListServicesOfJob(net::RouteCall call) {
   const std::string id = call.argument;
   AnswerList(
       std::move(call), {Topic::kJob, id},
-      [id](const jobs::JobTables& tables,
-           const ListRange& range) -> absl::StatusOr<IdCursor> {
-        if (tables.FindJob(id) == nullptr) return NotFound("job not found");
+      [id](const JobTables& tables,
+           const net::ListRange& range) -> absl::StatusOr<IdCursor> {
+        if (tables.FindJob(id) == nullptr)
+          return net::NotFound("job not found");
         std::vector<std::string> ids;
-        for (const jobs::Allocation* allocation : tables.AllocationsOf(id)) {
+        for (const Allocation* allocation : tables.AllocationsOf(id)) {
           if (!allocation->services().empty()) ids.push_back(allocation->id());
         }
         return CursorOver(std::move(ids), range);
@@ -170,9 +172,9 @@ void ListServicesOfJob(RouteCall call) {
 
 // Renames the X-Nomad-* response headers to X-Consul-*. Their values are the
 // same.
-Answer WithConsulsHeaders(Answer answer) {
-  const ClientTraits asker = answer.asker();
-  return {[answer = std::move(answer)](HttpResponse response) mutable {
+net::Answer WithConsulsHeaders(net::Answer answer) {
+  const net::ClientTraits asker = answer.asker();
+  return {[answer = std::move(answer)](net::HttpResponse response) mutable {
             for (auto& [name, value] : response.headers) {
               absl::string_view rest = name;
               if (!absl::ConsumePrefix(&rest, "X-Nomad-")) continue;
@@ -180,28 +182,28 @@ Answer WithConsulsHeaders(Answer answer) {
             }
             answer.Send(std::move(response));
           },
-          &kJobPaths, asker};
+          &net::kJobPaths, asker};
 }
 
-template <Handler kHandler>
-void AsConsul(RouteCall call) {
+template <net::Handler kHandler>
+void AsConsul(net::RouteCall call) {
   const absl::Status status = CheckConsulQuery(call.query);
   if (!status.ok()) return call.answer.Fail(status);
   call.answer = WithConsulsHeaders(std::move(call.answer));
   kHandler(std::move(call));
 }
 
-void ListCatalog(RouteCall call) {
+void ListCatalog(net::RouteCall call) {
   const std::string datacenter = call.query.First("dc").value_or("");
   const auto namespaces = NamespaceFilter::All(call, server::kReadJobs);
-  AnswerRead(std::move(call), {Topic::kService},
-             [namespaces, datacenter](server::Jobs& jobs) {
-               return HttpResponse{.body = EncodeCatalog(
-                                       jobs.tables(), namespaces, datacenter)};
-             });
+  AnswerRead(
+      std::move(call), {Topic::kService}, [namespaces, datacenter](Jobs& jobs) {
+        return net::HttpResponse{
+            .body = EncodeCatalog(jobs.tables(), namespaces, datacenter)};
+      });
 }
 
-void ShowHealth(RouteCall call) {
+void ShowHealth(net::RouteCall call) {
   call.handles_filter = true;
   const auto namespaces = NamespaceFilter::All(call, server::kReadJobs);
   ListInstances(std::move(call), namespaces, EncodeHealth);
@@ -209,7 +211,7 @@ void ShowHealth(RouteCall call) {
 
 // Watchers compare successive responses. Every instance has a check that
 // contains its ID, so replacing an instance always changes the response.
-void ListChecks(RouteCall call) {
+void ListChecks(net::RouteCall call) {
   const std::string state = call.argument;
   if (state != "any" && state != "passing" && state != "warning" &&
       state != "critical") {
@@ -217,7 +219,7 @@ void ListChecks(RouteCall call) {
         MakeError(ErrorCode::kValidationFailed,
                   "the check state must be any, passing, warning or critical"));
   }
-  const auto open = [](const jobs::JobTables& tables, const ListRange& range) {
+  const auto open = [](const JobTables& tables, const net::ListRange& range) {
     std::set<std::string> ids;
     for (const auto& [name, service] : tables.index().services) {
       for (const auto& [serial, one] : service.live) ids.insert(one->id());
@@ -233,17 +235,17 @@ void ListChecks(RouteCall call) {
   AnswerList(std::move(call), {Topic::kService}, open, std::move(show));
 }
 
-constexpr Route kCatalogRoutes[] = {
-    ReadRoute("/v1/services", ListServices),
-    ReadRoute("/v1/service/{name}", ShowService),
-    ReadRoute("/v1/job/{id...}/services", OfJob<ListServicesOfJob>),
-    ReadRoute("/v1/catalog/services", AsConsul<ListCatalog>),
-    ReadRoute("/v1/health/service/{name}", AsConsul<ShowHealth>),
-    ReadRoute("/v1/health/state/{state}", AsConsul<ListChecks>),
+constexpr net::Route kCatalogRoutes[] = {
+    net::ReadRoute("/v1/services", ListServices),
+    net::ReadRoute("/v1/service/{name}", ShowService),
+    net::ReadRoute("/v1/job/{id...}/services", OfJob<ListServicesOfJob>),
+    net::ReadRoute("/v1/catalog/services", AsConsul<ListCatalog>),
+    net::ReadRoute("/v1/health/service/{name}", AsConsul<ShowHealth>),
+    net::ReadRoute("/v1/health/state/{state}", AsConsul<ListChecks>),
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfCatalog() { return kCatalogRoutes; }
+absl::Span<const net::Route> RoutesOfCatalog() { return kCatalogRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

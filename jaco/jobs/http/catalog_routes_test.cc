@@ -6,17 +6,17 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/state/catalog.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 using ::testing::HasSubstr;
 using ::testing::SizeIs;
 
 // The service "www" has one instance that passes its check and one that fails.
-class CatalogRoutesTest : public JobRoutesTest {
+class CatalogRoutesTest : public net::JobRoutesTest {
  protected:
   CatalogRoutesTest() {
-    jobs::JobVersion version = *jobs_.rows.FindVersion(10);
+    JobVersion version = *jobs_.rows.FindVersion(10);
     version.mutable_job()->clear_groups();
     PutRow(version, R"(job { groups { name: 'g' tasks { name: 't' }
         services { name: 'admin' }
@@ -36,13 +36,13 @@ class CatalogRoutesTest : public JobRoutesTest {
 
   // Adds a running allocation of a job in the namespace "test".
   void ServeInTest(const std::string& group, const std::string& fields = "") {
-    jobs_.AddJob(jobs::JobKey("test", "shop"), 20);
-    jobs::JobVersion version = *jobs_.rows.FindVersion(20);
+    jobs_.AddJob(JobKey("test", "shop"), 20);
+    JobVersion version = *jobs_.rows.FindVersion(20);
     version.mutable_job()->clear_groups();
     PutRow(version,
            "job { groups { name: 'g' tasks { name: 't' } " + group + "}}");
-    const jobs::Job& job = jobs_.rows.FindVersion(20)->job();
-    jobs::Allocation allocation;
+    const Job& job = jobs_.rows.FindVersion(20)->job();
+    Allocation allocation;
     allocation.set_job_id(job.id());
     allocation.set_host_id(jobs_.rows.FindAllocation("sick")->host_id());
     allocation.set_slot(3);
@@ -64,9 +64,9 @@ TEST_F(CatalogRoutesTest, ServicesAreListedWithTheirTags) {
 }
 
 TEST_F(CatalogRoutesTest, InstancesShowTheirHealth) {
-  const Got got = Get("/v1/service/www?prefix=www");
+  const net::Got got = Get("/v1/service/www?prefix=www");
   EXPECT_EQ(jobs_.waits.back().topic,
-            (server::JobTopic{server::JobTopic::Kind::kService, "www"}));
+            (JobTopic{JobTopic::Kind::kService, "www"}));
   EXPECT_EQ(got.At("/0/Address"), R"("10.0.0.1")");
   EXPECT_EQ(got.At("/0/Port"), "80");
   EXPECT_EQ(got.At("/1/Healthy"), "false");
@@ -86,7 +86,7 @@ TEST_F(CatalogRoutesTest, ChooseIsStableWhenOtherInstancesLeave) {
   std::set<std::string> chosen;
   for (int key = 0; key < 100; ++key) {
     const std::string target = absl::StrCat("/v1/service/www?choose=1%7C", key);
-    const Got first = Get(target);
+    const net::Got first = Get(target);
     ASSERT_THAT(first.Ids(), SizeIs(1));
     chosen.insert(first.At("/0/AllocID"));
     if (first.At("/0/Healthy") == "true") {
@@ -110,7 +110,7 @@ TEST_F(CatalogRoutesTest, AnAllocationHasChecksUntilItEnds) {
 TEST_F(CatalogRoutesTest, ConsulsClientsGetTheirShapesAndHeaders) {
   EXPECT_EQ(Get("/v1/catalog/services").body, R"({"admin":[],"www":["a"]})");
   EXPECT_EQ(Get("/v1/catalog/services?dc=other").body, "{}");
-  Got got = Get("/v1/health/service/www?index=3&wait=100ms&stale=");
+  net::Got got = Get("/v1/health/service/www?index=3&wait=100ms&stale=");
   EXPECT_EQ(got.headers["X-Consul-Index"], "77");
   EXPECT_EQ(got.At("/0/Service/Port"), "80");
   EXPECT_EQ(got.At("/0/Checks/1/Status"), R"("passing")");
@@ -130,8 +130,8 @@ TEST_F(CatalogRoutesTest, OnlyNomadsRoutesArePerNamespace) {
   EXPECT_THAT(Get("/v1/job/shop/services?namespace=test").Ids(), SizeIs(1));
   EXPECT_EQ(Get("/v1/catalog/services").At("/www"), R"(["a","b"])");
   const auto seen_from = [this](const char* name_space) {
-    auto instances = jobs::InstancesForDns(jobs_.rows, "www");
-    jobs::KeepNearestNamespace(name_space, instances);
+    auto instances = InstancesForDns(jobs_.rows, "www");
+    KeepNearestNamespace(name_space, instances);
     return instances.size();
   };
   EXPECT_EQ(seen_from("test"), 1);
@@ -146,7 +146,7 @@ TEST_F(CatalogRoutesTest, NamesAndMetaMayContainVariables) {
   EXPECT_EQ(Get(target).At("/0/Service/Meta"), R"({"slot":"3"})");
   ChangeAllocation("shop", "canary: true");
   EXPECT_EQ(Get(target).At("/0/Service/Meta"), R"({"new":""})");
-  EXPECT_THAT(jobs::InstancesForDns(jobs_.rows, "db-shop-g-3-x").at(0).tags(),
+  EXPECT_THAT(InstancesForDns(jobs_.rows, "db-shop-g-3-x").at(0).tags(),
               testing::ElementsAre("c"));
 }
 
@@ -163,7 +163,7 @@ TEST_F(CatalogRoutesTest, AddressesFollowTheModeAndTheHostNetwork) {
   ServeInTest(R"(services { name: 'db' port: 'p' }
       services { name: 'db' port: 'p' address_mode: 'alloc' })",
               "ports { label: 'p' number: 20000 to: 80 host_network: 'vpn' }");
-  const Got got = Get("/v1/service/db?namespace=test");
+  const net::Got got = Get("/v1/service/db?namespace=test");
   EXPECT_EQ(got.At("/0/Address") + got.At("/0/Port"), R"("10.8.0.1"20000)");
   EXPECT_EQ(got.At("/1/Address") + got.At("/1/Port"), R"("172.26.64.2"80)");
 }
@@ -188,13 +188,12 @@ TEST_F(CatalogRoutesTest, AFilterSelectsInstances) {
 }
 
 TEST_F(CatalogRoutesTest, TheListOfChecksShowsEveryInstance) {
-  Got all = Get("/v1/health/state/any?index=3");
-  EXPECT_EQ(jobs_.waits.back().topic,
-            server::JobTopic{server::JobTopic::Kind::kService});
+  net::Got all = Get("/v1/health/state/any?index=3");
+  EXPECT_EQ(jobs_.waits.back().topic, JobTopic{JobTopic::Kind::kService});
   EXPECT_EQ(all.headers["X-Consul-Index"], "77");
   EXPECT_EQ(all.At("/3/ServiceID"), R"("_nomad-task-sick-group-g-admin-")");
   EXPECT_EQ(all.At("/6"), "absent");
-  const Got critical = Get("/v1/health/state/critical");
+  const net::Got critical = Get("/v1/health/state/critical");
   EXPECT_EQ(critical.At("/1/Output"), R"("refused")");
   EXPECT_EQ(critical.At("/2"), "absent");
   EXPECT_EQ(Get("/v1/health/state/warning").body, "[]");
@@ -205,4 +204,4 @@ TEST_F(CatalogRoutesTest, TheListOfChecksShowsEveryInstance) {
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

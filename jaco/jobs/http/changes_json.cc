@@ -11,55 +11,53 @@
 #include "jaco/jobs/model/mesh.h"
 #include "jaco/net/api/nomad_calls.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 using job_body::Decode;
 using job_body::Invalid;
 using job_body::Members;
-using MaybeCommand = absl::StatusOr<jobs::Command>;
+using MaybeCommand = absl::StatusOr<Command>;
 
 bool NamesAnother(const Members& members, absl::string_view name,
                   const std::string& id) {
   const std::string named = members.String(name);
-  return !named.empty() && named != jobs::JobIdOf(id);
+  return !named.empty() && named != JobIdOf(id);
 }
 
 // Decodes a job command. `read` fills in the message that `field` selects, or
 // returns an error.
 template <typename Change, typename Read>
 MaybeCommand DecodeOfJob(const std::string& id, absl::string_view body,
-                         Change* (jobs::Command::*field)(), Read read) {
-  return Decode<jobs::Command>(
-      body, [&](const Members& members) -> MaybeCommand {
-        if (NamesAnother(members, "JobID", id)) {
-          return Invalid("Job ID does not match");
-        }
-        jobs::Command command;
-        Change& change = *(command.*field)();
-        change.set_job_id(id);
-        if (absl::Status status = read(members, change); !status.ok())
-          return status;
-        return command;
-      });
+                         Change* (Command::*field)(), Read read) {
+  return Decode<Command>(body, [&](const Members& members) -> MaybeCommand {
+    if (NamesAnother(members, "JobID", id)) {
+      return Invalid("Job ID does not match");
+    }
+    Command command;
+    Change& change = *(command.*field)();
+    change.set_job_id(id);
+    if (absl::Status status = read(members, change); !status.ok())
+      return status;
+    return command;
+  });
 }
 
 template <typename Read>
 MaybeCommand DecodeOfDeployment(const std::string& id, absl::string_view body,
                                 Read read) {
-  return Decode<jobs::Command>(
-      body, [&](const Members& members) -> MaybeCommand {
-        if (NamesAnother(members, "DeploymentID", id)) {
-          return Invalid("Deployment ID does not match");
-        }
-        jobs::Command command;
-        jobs::DeploymentChange& change = *command.mutable_deployment_change();
-        change.set_id(id);
-        if (absl::Status status = read(members, change); !status.ok())
-          return status;
-        return command;
-      });
+  return Decode<Command>(body, [&](const Members& members) -> MaybeCommand {
+    if (NamesAnother(members, "DeploymentID", id)) {
+      return Invalid("Deployment ID does not match");
+    }
+    Command command;
+    DeploymentChange& change = *command.mutable_deployment_change();
+    change.set_id(id);
+    if (absl::Status status = read(members, change); !status.ok())
+      return status;
+    return command;
+  });
 }
 
 template <typename Change>
@@ -70,19 +68,19 @@ absl::Status ReadVersion(const Members& members, Change& change) {
   return absl::OkStatus();
 }
 
-absl::Status ReadRevert(const Members& members, jobs::JobRevert& revert) {
+absl::Status ReadRevert(const Members& members, JobRevert& revert) {
   if (const auto prior = members.Number("EnforcePriorVersion")) {
     revert.set_prior_number(*prior);
   }
   return ReadVersion(members, revert);
 }
 
-absl::Status ReadStable(const Members& members, jobs::JobStable& stable) {
+absl::Status ReadStable(const Members& members, JobStable& stable) {
   stable.set_stable(members.Bool("Stable"));
   return ReadVersion(members, stable);
 }
 
-absl::Status ReadDispatch(const Members& members, jobs::JobDispatch& dispatch) {
+absl::Status ReadDispatch(const Members& members, JobDispatch& dispatch) {
   if (members.Integer("Priority") != 0) {
     return Invalid("a Priority other than the job's is not supported yet");
   }
@@ -95,8 +93,7 @@ absl::Status ReadDispatch(const Members& members, jobs::JobDispatch& dispatch) {
   return absl::OkStatus();
 }
 
-absl::Status ReadPromote(const Members& members,
-                         jobs::DeploymentChange& change) {
+absl::Status ReadPromote(const Members& members, DeploymentChange& change) {
   auto& groups = *change.mutable_promote()->mutable_groups();
   if (members.Bool("All")) return absl::OkStatus();
   members.ReadStrings("Groups", &groups);
@@ -104,8 +101,7 @@ absl::Status ReadPromote(const Members& members,
                         : absl::OkStatus();
 }
 
-absl::Status ReadVerdicts(const Members& members,
-                          jobs::DeploymentChange& change) {
+absl::Status ReadVerdicts(const Members& members, DeploymentChange& change) {
   auto& verdicts = *change.mutable_verdicts();
   members.ReadStrings("HealthyAllocationIDs", verdicts.mutable_healthy());
   members.ReadStrings("UnhealthyAllocationIDs", verdicts.mutable_unhealthy());
@@ -122,9 +118,9 @@ absl::Status CheckCount(const Members& members) {
     return Invalid("scaling action should not contain count if error is true");
   }
   if (count < 0) return Invalid("scaling action count can't be negative");
-  if (count <= jobs::kCountMax) return absl::OkStatus();
+  if (count <= kCountMax) return absl::OkStatus();
   return Invalid(absl::StrCat("the Count is ", count,
-                              ", but a job can have at most ", jobs::kCountMax,
+                              ", but a job can have at most ", kCountMax,
                               " allocations"));
 }
 
@@ -134,7 +130,7 @@ absl::StatusOr<ScaleRequest> ReadScale(const std::string& id,
   if (NamesAnother(target, "Job", id)) return Invalid("Job ID does not match");
   if (absl::Status status = CheckCount(members); !status.ok()) return status;
   ScaleRequest request;
-  jobs::JobScale& scale = request.scale;
+  JobScale& scale = request.scale;
   scale.set_job_id(id);
   scale.set_group(target.String("Group"));
   if (scale.group().empty()) {
@@ -159,7 +155,7 @@ absl::StatusOr<ScaleRequest> ReadScale(const std::string& id,
 constexpr const char* kSwitchesOff[] = {"RejectJobRegistration",
                                         "PauseEvalBroker"};
 
-absl::StatusOr<jobs::SchedulerConfig> ReadConfig(const Members& members) {
+absl::StatusOr<SchedulerConfig> ReadConfig(const Members& members) {
   if (!members.exists()) return Invalid("Request body is empty");
   for (const char* name : kSwitchesOff) {
     if (members.Bool(name)) {
@@ -169,11 +165,11 @@ absl::StatusOr<jobs::SchedulerConfig> ReadConfig(const Members& members) {
   const std::string algorithm = members.String("SchedulerAlgorithm");
   if (!algorithm.empty() && algorithm != "binpack" && algorithm != "spread") {
     return Invalid(absl::StrCat(
-        "invalid scheduler algorithm: ", QuotedForMessage(algorithm),
+        "invalid scheduler algorithm: ", net::QuotedForMessage(algorithm),
         " is neither binpack nor spread"));
   }
   const Members preemption = members.Object("PreemptionConfig");
-  jobs::SchedulerConfig config;
+  SchedulerConfig config;
   config.set_binpack(algorithm == "binpack");
   config.set_system_does_not_preempt(
       !preemption.Bool("SystemSchedulerEnabled"));
@@ -187,22 +183,21 @@ absl::StatusOr<jobs::SchedulerConfig> ReadConfig(const Members& members) {
 }  // namespace
 
 MaybeCommand DecodeRevert(const std::string& id, absl::string_view body) {
-  return DecodeOfJob(id, body, &jobs::Command::mutable_job_revert, ReadRevert);
+  return DecodeOfJob(id, body, &Command::mutable_job_revert, ReadRevert);
 }
 
 MaybeCommand DecodeStable(const std::string& id, absl::string_view body) {
-  return DecodeOfJob(id, body, &jobs::Command::mutable_job_stable, ReadStable);
+  return DecodeOfJob(id, body, &Command::mutable_job_stable, ReadStable);
 }
 
 MaybeCommand DecodeDispatch(const std::string& id, absl::string_view body) {
-  return DecodeOfJob(id, body, &jobs::Command::mutable_job_dispatch,
-                     ReadDispatch);
+  return DecodeOfJob(id, body, &Command::mutable_job_dispatch, ReadDispatch);
 }
 
 MaybeCommand DecodeForce(const std::string& id, absl::string_view body) {
   return DecodeOfJob(
-      id, body, &jobs::Command::mutable_job_force,
-      [](const Members&, jobs::JobForce&) { return absl::OkStatus(); });
+      id, body, &Command::mutable_job_force,
+      [](const Members&, JobForce&) { return absl::OkStatus(); });
 }
 
 MaybeCommand DecodeFail(const std::string& id, absl::string_view body) {
@@ -233,12 +228,11 @@ absl::StatusOr<ScaleRequest> DecodeScale(const std::string& id,
       body, [&id](const Members& members) { return ReadScale(id, members); });
 }
 
-absl::StatusOr<jobs::SchedulerConfig> DecodeSchedulerConfig(
-    absl::string_view body) {
-  return Decode<jobs::SchedulerConfig>(body, ReadConfig);
+absl::StatusOr<SchedulerConfig> DecodeSchedulerConfig(absl::string_view body) {
+  return Decode<SchedulerConfig>(body, ReadConfig);
 }
 
-std::string EncodeSchedulerConfig(const jobs::SchedulerConfig& config) {
+std::string EncodeSchedulerConfig(const SchedulerConfig& config) {
   json::object shown{
       {"SchedulerAlgorithm", config.binpack() ? "binpack" : "spread"},
       {"PreemptionConfig",
@@ -248,7 +242,7 @@ std::string EncodeSchedulerConfig(const jobs::SchedulerConfig& config) {
            {"BatchSchedulerEnabled", config.batch_preempts()},
            {"ServiceSchedulerEnabled", config.service_preempts()}}},
       {"MemoryOversubscriptionEnabled", true},
-      {"MeshPool", std::string(jobs::MeshPoolOf(config))},
+      {"MeshPool", std::string(MeshPoolOf(config))},
       {"CreateIndex", 0},
       {"ModifyIndex", config.modify_index()}};
   for (const char* name : kSwitchesOff) shown[name] = false;
@@ -256,9 +250,9 @@ std::string EncodeSchedulerConfig(const jobs::SchedulerConfig& config) {
                                       {"Index", config.modify_index()}});
 }
 
-std::string EncodeSchedulerOutcome(const jobs::Outcome& outcome) {
+std::string EncodeSchedulerOutcome(const Outcome& outcome) {
   return json::serialize(json::object{{"Updated", !outcome.unchanged()},
                                       {"Index", outcome.index()}});
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

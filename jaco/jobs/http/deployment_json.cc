@@ -6,20 +6,20 @@
 #include "jaco/base/time.h"
 #include "jaco/jobs/http/values_json.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 
-std::vector<std::string> CanariesOf(const jobs::JobTables& tables,
-                                    const jobs::Deployment& deployment,
+std::vector<std::string> CanariesOf(const JobTables& tables,
+                                    const Deployment& deployment,
                                     const std::string& group) {
   std::vector<std::string> ids;
   const auto& slots = tables.IndexOfGroup(deployment.job_id(), group).slots;
   for (auto it = slots.lower_bound({jobs::kCanaryKeyBase, 0});
        it != slots.end(); ++it) {
-    const jobs::Allocation& allocation = *it->second.allocation;
-    if (allocation.canary() && jobs::IsLive(allocation) &&
+    const Allocation& allocation = *it->second.allocation;
+    if (allocation.canary() && IsLive(allocation) &&
         allocation.deployment_id() == deployment.id()) {
       ids.push_back(allocation.id());
     }
@@ -27,16 +27,15 @@ std::vector<std::string> CanariesOf(const jobs::JobTables& tables,
   return ids;
 }
 
-json::value DeadlineValue(const jobs::GroupDeployment& group) {
+json::value DeadlineValue(const GroupDeployment& group) {
   if (group.waits()) return nullptr;
   const Duration deadline = Nanoseconds(group.update().progress_deadline_ns());
   if (deadline == Duration() || group.progress_unix_ms() == 0) return nullptr;
   return TimeOrNull(group.progress_unix_ms() + deadline.milliseconds());
 }
 
-json::object GroupValue(const jobs::JobTables& tables,
-                        const jobs::Deployment& deployment,
-                        const jobs::GroupDeployment& group) {
+json::object GroupValue(const JobTables& tables, const Deployment& deployment,
+                        const GroupDeployment& group) {
   return {{"AutoRevert", group.update().auto_revert()},
           {"AutoPromote", group.update().auto_promote()},
           {"ProgressDeadline", group.update().progress_deadline_ns()},
@@ -53,21 +52,19 @@ json::object GroupValue(const jobs::JobTables& tables,
 
 // Returns the ID of a scaling event's evaluation, or null if it has been
 // garbage-collected.
-json::value EvaluationOf(const jobs::JobIndex& index,
-                         const jobs::Scaling& scaling) {
+json::value EvaluationOf(const JobIndex& index, const Scaling& scaling) {
   const auto it = index.evaluations.lower_bound({scaling.index(), ""});
   if (it == index.evaluations.end() || it->first.first != scaling.index()) {
     return nullptr;
   }
-  return Text(it->second->id());
+  return net::Text(it->second->id());
 }
 
-json::value ScalingsValue(const jobs::JobTables& tables,
-                          const jobs::JobRecord& job,
+json::value ScalingsValue(const JobTables& tables, const JobRecord& job,
                           const std::string& group) {
   json::array events;
   for (int i = job.scalings_size() - 1; i >= 0; --i) {
-    const jobs::Scaling& scaling = job.scalings(i);
+    const Scaling& scaling = job.scalings(i);
     if (scaling.group() != group) continue;
     events.push_back(json::object{
         {"Time", UnixNanos(scaling.unix_ms())},
@@ -83,18 +80,18 @@ json::value ScalingsValue(const jobs::JobTables& tables,
   return events;
 }
 
-json::object ScaleValue(const jobs::JobTables& tables,
-                        const jobs::JobRecord& job, const jobs::Group& group) {
+json::object ScaleValue(const JobTables& tables, const JobRecord& job,
+                        const Group& group) {
   uint32_t placed = 0;
   uint32_t running = 0;
   uint32_t healthy = 0;
   uint32_t unhealthy = 0;
   for (const auto& [placement, entry] :
        tables.IndexOfGroup(job.id(), group.name()).slots) {
-    const jobs::Allocation& allocation = *entry.allocation;
-    if (!jobs::IsLive(allocation)) continue;
+    const Allocation& allocation = *entry.allocation;
+    if (!IsLive(allocation)) continue;
     ++placed;
-    if (allocation.status() == jobs::CLIENT_STATUS_RUNNING) ++running;
+    if (allocation.status() == CLIENT_STATUS_RUNNING) ++running;
     if (const auto health = HealthOf(allocation)) {
       ++(*health ? healthy : unhealthy);
     }
@@ -109,13 +106,13 @@ json::object ScaleValue(const jobs::JobTables& tables,
 
 }  // namespace
 
-std::string EncodeDeployment(const jobs::JobTables& tables,
-                             const jobs::Deployment& deployment) {
+std::string EncodeDeployment(const JobTables& tables,
+                             const Deployment& deployment) {
   json::object groups;
-  for (const jobs::GroupDeployment& group : deployment.groups()) {
+  for (const GroupDeployment& group : deployment.groups()) {
     groups[group.name()] = GroupValue(tables, deployment, group);
   }
-  const jobs::JobVersion* const version =
+  const JobVersion* const version =
       tables.FindVersion(deployment.version_index());
   return json::serialize(json::object{
       {"ID", deployment.id()},
@@ -127,7 +124,7 @@ std::string EncodeDeployment(const jobs::JobTables& tables,
       {"JobCreateIndex", deployment.job_create_index()},
       {"IsMultiregion", false},
       {"TaskGroups", std::move(groups)},
-      {"Status", jobs::StatusName(deployment.status())},
+      {"Status", StatusName(deployment.status())},
       {"StatusDescription", deployment.description()},
       {"EvalPriority", version == nullptr ? 0 : version->job().priority()},
       {"CreateIndex", deployment.create_index()},
@@ -136,7 +133,7 @@ std::string EncodeDeployment(const jobs::JobTables& tables,
       {"ModifyTime", UnixNanos(deployment.modify_unix_ms())}});
 }
 
-std::string EncodeDeploymentOutcome(const jobs::Outcome& outcome) {
+std::string EncodeDeploymentOutcome(const Outcome& outcome) {
   const bool evaluated = !outcome.evaluation_ids().empty();
   json::object answer{{"EvalID", evaluated ? outcome.evaluation_ids(0) : ""},
                       {"EvalCreateIndex", evaluated ? outcome.index() : 0},
@@ -149,11 +146,10 @@ std::string EncodeDeploymentOutcome(const jobs::Outcome& outcome) {
   return json::serialize(answer);
 }
 
-std::string EncodeScale(const jobs::JobTables& tables,
-                        const jobs::JobRecord& job) {
-  const jobs::JobVersion& current = *tables.FindCurrent(job.id());
+std::string EncodeScale(const JobTables& tables, const JobRecord& job) {
+  const JobVersion& current = *tables.FindCurrent(job.id());
   json::object groups;
-  for (const jobs::Group& group : current.job().groups()) {
+  for (const Group& group : current.job().groups()) {
     groups[group.name()] = ScaleValue(tables, job, group);
   }
   return json::serialize(json::object{{"JobID", JobIdText(job.id())},
@@ -164,4 +160,4 @@ std::string EncodeScale(const jobs::JobTables& tables,
                                       {"TaskGroups", std::move(groups)}});
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

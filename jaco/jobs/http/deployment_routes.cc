@@ -10,57 +10,56 @@
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 constexpr absl::string_view kNoDeployment = "deployment not found";
 
-std::optional<std::string> DeploymentRow(const jobs::JobTables& tables,
+std::optional<std::string> DeploymentRow(const JobTables& tables,
                                          const std::string& id) {
-  const jobs::Deployment* const deployment = tables.FindDeployment(id);
+  const Deployment* const deployment = tables.FindDeployment(id);
   if (deployment == nullptr) return std::nullopt;
   return EncodeDeployment(tables, *deployment);
 }
 
-void ListDeployments(RouteCall call) {
-  KeepRow keep =
-      RowsIn({call, server::kReadJobs}, &jobs::JobTables::FindDeployment);
+void ListDeployments(net::RouteCall call) {
+  KeepRow keep = RowsIn({call, server::kReadJobs}, &JobTables::FindDeployment);
   AnswerList(std::move(call), {Topic::kDeployment},
-             WholeTable(&jobs::JobTables::deployments), DeploymentRow,
+             WholeTable(&JobTables::deployments), DeploymentRow,
              std::move(keep));
 }
 
-void ShowDeployment(RouteCall call) {
+void ShowDeployment(net::RouteCall call) {
   const std::string id = call.argument;
   AnswerRead(std::move(call), {Topic::kDeployment, id},
              // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
-             [id](server::Jobs& jobs) -> Shown {
+             [id](Jobs& jobs) -> net::Shown {
                auto row = DeploymentRow(jobs.tables(), id);
-               if (!row) return NotFound(kNoDeployment);
-               return HttpResponse{.body = *std::move(row)};
+               if (!row) return net::NotFound(kNoDeployment);
+               return net::HttpResponse{.body = *std::move(row)};
              });
 }
 
-std::vector<std::string> AllocationsIn(const jobs::JobTables& tables,
+std::vector<std::string> AllocationsIn(const JobTables& tables,
                                        const std::string& id) {
   std::vector<std::string> ids;
-  const jobs::Deployment* const deployment = tables.FindDeployment(id);
+  const Deployment* const deployment = tables.FindDeployment(id);
   if (deployment == nullptr) return ids;
-  for (const jobs::Allocation* allocation :
+  for (const Allocation* allocation :
        tables.AllocationsOf(deployment->job_id())) {
     if (allocation->deployment_id() == id) ids.push_back(allocation->id());
   }
   return ids;
 }
 
-void ListAllocationsOfDeployment(RouteCall call) {
+void ListAllocationsOfDeployment(net::RouteCall call) {
   absl::Status status;
   ShowRow stubs = AllocationStubs(call, &status);
   if (!status.ok()) return call.answer.Fail(status);
   const std::string id = call.argument;
   AnswerList(
       std::move(call), {Topic::kDeployment, id},
-      [id](const jobs::JobTables& tables, const ListRange& range) {
+      [id](const JobTables& tables, const net::ListRange& range) {
         return CursorOver(AllocationsIn(tables, id), range);
       },
       std::move(stubs));
@@ -68,9 +67,9 @@ void ListAllocationsOfDeployment(RouteCall call) {
 
 // Returns the IDs of the job's deployments, newest first. With `all`, includes
 // those of earlier jobs with the same ID.
-std::vector<std::string> DeploymentsOf(const jobs::JobTables& tables,
+std::vector<std::string> DeploymentsOf(const JobTables& tables,
                                        const std::string& job_id, bool all) {
-  const jobs::JobRecord* const job = tables.FindJob(job_id);
+  const JobRecord* const job = tables.FindJob(job_id);
   const uint64_t since = all || job == nullptr ? 0 : job->create_index();
   std::vector<std::string> ids;
   const auto& deployments = tables.IndexOfJob(job_id).deployments;
@@ -81,62 +80,63 @@ std::vector<std::string> DeploymentsOf(const jobs::JobTables& tables,
   return ids;
 }
 
-void ListDeploymentsOfJob(RouteCall call) {
+void ListDeploymentsOfJob(net::RouteCall call) {
   absl::Status status;
-  const bool all = FlagOf(call, "all", &status);
+  const bool all = net::FlagOf(call, "all", &status);
   if (!status.ok()) return call.answer.Fail(status);
   const std::string id = call.argument;
   AnswerList(
       std::move(call), {Topic::kJob, id},
-      [id, all](const jobs::JobTables& tables, const ListRange& range) {
+      [id, all](const JobTables& tables, const net::ListRange& range) {
         return CursorOver(DeploymentsOf(tables, id, all), range);
       },
       DeploymentRow);
 }
 
-void ShowLatestOfJob(RouteCall call) {
+void ShowLatestOfJob(net::RouteCall call) {
   const std::string id = call.argument;
   // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
-  AnswerRead(std::move(call), {Topic::kJob, id}, [id](server::Jobs& jobs) {
+  AnswerRead(std::move(call), {Topic::kJob, id}, [id](Jobs& jobs) {
     const auto ids = DeploymentsOf(jobs.tables(), id, /*all=*/false);
-    return HttpResponse{
+    return net::HttpResponse{
         .body = DeploymentRow(jobs.tables(), ids.empty() ? "" : ids.front())
                     .value_or("null")};
   });
 }
 
 template <DecodeChange kDecode>
-void Change(RouteCall call) {
+void Change(net::RouteCall call) {
   if (!IsUuid(call.argument)) {
-    return call.answer.Fail(NotFound(kNoDeployment));
+    return call.answer.Fail(net::NotFound(kNoDeployment));
   }
   auto command = kDecode(call.argument, call.body);
   if (!command.ok()) return call.answer.Fail(command.status());
   AnswerChange(std::move(call), *std::move(command), EncodeDeploymentOutcome);
 }
 
-constexpr Route kRoutes[] = {
-    ReadRoute("/v1/deployments", ListDeployments),
-    ReadRoute("/v1/deployment/{id}", ShowDeployment),
-    ReadRoute("/v1/deployment/allocations/{id}", ListAllocationsOfDeployment),
-    ReadRoute("/v1/job/{id...}/deployment", OfJob<ShowLatestOfJob>),
-    ReadRoute("/v1/job/{id...}/deployments", OfJob<ListDeploymentsOfJob>),
-    PutRoute("/v1/deployment/fail/{id}",
-             OfRow<Topic::kDeployment, Change<DecodeFail>>,
-             Access::kFailDeployments),
-    PutRoute("/v1/deployment/pause/{id}",
-             OfRow<Topic::kDeployment, Change<DecodePause>>,
-             Access::kPauseDeployments),
-    PutRoute("/v1/deployment/promote/{id}",
-             OfRow<Topic::kDeployment, Change<DecodePromote>>,
-             Access::kPromoteDeployments),
-    PutRoute("/v1/deployment/allocation-health/{id}",
-             OfRow<Topic::kDeployment, Change<DecodeVerdicts>>,
-             Access::kSetAllocationHealth),
+constexpr net::Route kRoutes[] = {
+    net::ReadRoute("/v1/deployments", ListDeployments),
+    net::ReadRoute("/v1/deployment/{id}", ShowDeployment),
+    net::ReadRoute("/v1/deployment/allocations/{id}",
+                   ListAllocationsOfDeployment),
+    net::ReadRoute("/v1/job/{id...}/deployment", OfJob<ShowLatestOfJob>),
+    net::ReadRoute("/v1/job/{id...}/deployments", OfJob<ListDeploymentsOfJob>),
+    net::PutRoute("/v1/deployment/fail/{id}",
+                  OfRow<Topic::kDeployment, Change<DecodeFail>>,
+                  net::Access::kFailDeployments),
+    net::PutRoute("/v1/deployment/pause/{id}",
+                  OfRow<Topic::kDeployment, Change<DecodePause>>,
+                  net::Access::kPauseDeployments),
+    net::PutRoute("/v1/deployment/promote/{id}",
+                  OfRow<Topic::kDeployment, Change<DecodePromote>>,
+                  net::Access::kPromoteDeployments),
+    net::PutRoute("/v1/deployment/allocation-health/{id}",
+                  OfRow<Topic::kDeployment, Change<DecodeVerdicts>>,
+                  net::Access::kSetAllocationHealth),
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfDeployments() { return kRoutes; }
+absl::Span<const net::Route> RoutesOfDeployments() { return kRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -3,17 +3,16 @@
 #include "jaco/app/testing/route_fixture.h"
 #include "jaco/base/error.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-class DeploymentRoutesTest : public JobRoutesTest {
+class DeploymentRoutesTest : public net::JobRoutesTest {
  protected:
   DeploymentRoutesTest() {
-    PutRow(jobs::Deployment(),
-           "id: '" + id_ + R"(' job_id: 'web' version_index: 10
+    PutRow(Deployment(), "id: '" + id_ + R"(' job_id: 'web' version_index: 10
         version_number: 3 description: 'Deployment is running'
         groups { name: 'g' desired_total: 2 desired_canaries: 1 placed: 1 progress_unix_ms: 1000
                  update { progress_deadline_ns: 2000000000 auto_revert: true } })");
@@ -32,9 +31,9 @@ class DeploymentRoutesTest : public JobRoutesTest {
 };
 
 TEST_F(DeploymentRoutesTest, ADeploymentShowsItsDeadlineAndLiveCanaries) {
-  const Got got = Get("/v1/deployment/" + id_ + "?index=5");
+  const net::Got got = Get("/v1/deployment/" + id_ + "?index=5");
   EXPECT_EQ(jobs_.waits.back().topic,
-            (server::JobTopic{server::JobTopic::Kind::kDeployment, id_}));
+            (JobTopic{JobTopic::Kind::kDeployment, id_}));
   EXPECT_EQ(got.At("/Status"), R"("running")");
   EXPECT_EQ(got.At("/JobVersion"), "3");
   EXPECT_EQ(
@@ -58,7 +57,7 @@ TEST_F(DeploymentRoutesTest, AJobShowsItsOwnDeploymentsTheNewestFirst) {
   jobs_.AddJob("web", 20);
   EXPECT_EQ(Get("/v1/job/web/deployment").Said(), "200 null");
   EXPECT_EQ(Get("/v1/job/web/deployments").Said(), "200 []");
-  PutRow(jobs::Deployment(), "id: 'new' job_id: 'web' version_index: 20");
+  PutRow(Deployment(), "id: 'new' job_id: 'web' version_index: 20");
   EXPECT_EQ(Get("/v1/job/web/deployment").At("/ID"), R"("new")");
   EXPECT_THAT(Get("/v1/job/web/deployments?all=true").Ids(),
               ElementsAre("new", id_));
@@ -112,4 +111,4 @@ TEST_F(DeploymentRoutesTest, RejectsInvalidDeploymentChanges) {
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

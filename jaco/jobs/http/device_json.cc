@@ -5,12 +5,12 @@
 #include "jaco/jobs/model/devices.h"
 #include "jaco/net/api/json_fields.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 
-json::object DeviceNameValue(const jobs::DeviceGroup& group) {
+json::object DeviceNameValue(const DeviceGroup& group) {
   return {{"Vendor", group.vendor()},
           {"Type", group.type()},
           {"Name", group.model()}};
@@ -18,27 +18,27 @@ json::object DeviceNameValue(const jobs::DeviceGroup& group) {
 
 }  // namespace
 
-json::object NodeDeviceValue(const jobs::DeviceGroup& group) {
+json::object NodeDeviceValue(const DeviceGroup& group) {
   json::object value = DeviceNameValue(group);
   json::array& instances = value["Instances"].emplace_array();
   for (const std::string& name : group.instances()) {
     instances.push_back(
-        json::object{{"ID", Text(jobs::DeviceIdOf(name))}, {"Healthy", true}});
+        json::object{{"ID", net::Text(DeviceIdOf(name))}, {"Healthy", true}});
   }
   json::object& attributes = value["Attributes"].emplace_object();
-  for (const jobs::Pair& pair : group.attributes()) {
+  for (const Pair& pair : group.attributes()) {
     attributes[pair.key()].emplace_object()["String"] = pair.value();
   }
   return value;
 }
 
-json::object AllocatedDeviceValue(const jobs::DeviceGroup& group) {
+json::object AllocatedDeviceValue(const DeviceGroup& group) {
   json::object value = DeviceNameValue(group);
   json::array& ids = value["DeviceIDs"].emplace_array();
   for (const std::string& name : group.instances()) {
-    ids.emplace_back(Text(jobs::DeviceIdOf(name)));
+    ids.emplace_back(net::Text(DeviceIdOf(name)));
   }
   return value;
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -7,11 +7,11 @@
 
 #include "jaco/jobs/model/rows.pb.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
-boost::json::object NodeDeviceValue(const jobs::DeviceGroup& group);
-boost::json::object AllocatedDeviceValue(const jobs::DeviceGroup& group);
+boost::json::object NodeDeviceValue(const DeviceGroup& group);
+boost::json::object AllocatedDeviceValue(const DeviceGroup& group);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_DEVICE_JSON_H_

@@ -5,7 +5,7 @@
 
 #include "jaco/jobs/http/values_json.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
@@ -18,23 +18,23 @@ template <typename Tallies>
 json::value TalliesValue(const Tallies& tallies, uint64_t* sum) {
   if (tallies.empty()) return nullptr;
   json::object object;
-  for (const jobs::Tally& tally : tallies) {
+  for (const Tally& tally : tallies) {
     object[tally.name()] = tally.hosts();
     *sum += tally.hosts();
   }
   return object;
 }
 
-json::object EvaluationValue(const jobs::Evaluation& evaluation) {
+json::object EvaluationValue(const Evaluation& evaluation) {
   json::object object{
       {"ID", evaluation.id()},
       {"Namespace", NamespaceText(evaluation.job_id())},
       {"Priority", evaluation.priority()},
-      {"Type", jobs::TypeName(evaluation.job_type())},
+      {"Type", TypeName(evaluation.job_type())},
       {"TriggeredBy", evaluation.trigger()},
       {"JobID", JobIdText(evaluation.job_id())},
       {"JobModifyIndex", evaluation.version_index()},
-      {"Status", Text(EvaluationStatusName(evaluation.status()))},
+      {"Status", net::Text(EvaluationStatusName(evaluation.status()))},
       {"CreateIndex", evaluation.create_index()},
       {"ModifyIndex", evaluation.modify_index()},
       {"CreateTime", UnixNanos(evaluation.create_unix_ms())},
@@ -53,11 +53,11 @@ json::object EvaluationValue(const jobs::Evaluation& evaluation) {
   return object;
 }
 
-json::array RelatedValue(const jobs::JobTables& tables,
-                         const jobs::Evaluation& evaluation) {
+json::array RelatedValue(const JobTables& tables,
+                         const Evaluation& evaluation) {
   json::array related;
   for (const bool back : {true, false}) {
-    const jobs::Evaluation* at = &evaluation;
+    const Evaluation* at = &evaluation;
     for (int steps = 0; steps < kRelatedMax; ++steps) {
       at = tables.FindEvaluation(back ? at->previous_id() : at->blocked_id());
       if (at == nullptr) break;
@@ -69,15 +69,14 @@ json::array RelatedValue(const jobs::JobTables& tables,
 
 }  // namespace
 
-json::object MetricValue(const jobs::Unplaced& unplaced,
-                         absl::string_view pool) {
+json::object MetricValue(const Unplaced& unplaced, absl::string_view pool) {
   uint64_t available = 0;
   uint64_t filtered = 0;
   uint64_t exhausted = 0;
   json::object metric{
       {"NodesEvaluated", unplaced.evaluated()},
       {"NodesInPool", unplaced.hosts()},
-      {"NodePool", Text(pool)},
+      {"NodePool", net::Text(pool)},
       {"NodesAvailable", TalliesValue(unplaced.datacenters(), &available)},
       {"ConstraintFiltered", TalliesValue(unplaced.constraints(), &filtered)},
       {"DimensionExhausted", TalliesValue(unplaced.exhausted(), &exhausted)},
@@ -92,19 +91,16 @@ json::object MetricValue(const jobs::Unplaced& unplaced,
   return metric;
 }
 
-std::string EncodeEvaluation(const jobs::JobTables& tables,
-                             const jobs::Evaluation& evaluation,
-                             bool with_related) {
+std::string EncodeEvaluation(const JobTables& tables,
+                             const Evaluation& evaluation, bool with_related) {
   json::object object = EvaluationValue(evaluation);
   json::object queued;
   json::object failed;
-  const jobs::JobVersion* const current =
-      tables.FindCurrent(evaluation.job_id());
-  for (const jobs::Unplaced& unplaced : evaluation.unplaced()) {
+  const JobVersion* const current = tables.FindCurrent(evaluation.job_id());
+  for (const Unplaced& unplaced : evaluation.unplaced()) {
     queued[unplaced.group()] = unplaced.count();
     failed[unplaced.group()] = MetricValue(
-        unplaced,
-        current == nullptr ? jobs::kDefaultPool : jobs::PoolOf(current->job()));
+        unplaced, current == nullptr ? kDefaultPool : PoolOf(current->job()));
   }
   object["QueuedAllocations"] = std::move(queued);
   if (!failed.empty()) object["FailedTGAllocs"] = std::move(failed);
@@ -112,17 +108,17 @@ std::string EncodeEvaluation(const jobs::JobTables& tables,
   return json::serialize(object);
 }
 
-absl::string_view EvaluationStatusName(jobs::EvaluationStatus status) {
+absl::string_view EvaluationStatusName(EvaluationStatus status) {
   switch (status) {
-    case jobs::EVALUATION_STATUS_BLOCKED:
+    case EVALUATION_STATUS_BLOCKED:
       return "blocked";
-    case jobs::EVALUATION_STATUS_COMPLETE:
+    case EVALUATION_STATUS_COMPLETE:
       return "complete";
-    case jobs::EVALUATION_STATUS_CANCELED:
+    case EVALUATION_STATUS_CANCELED:
       return "canceled";
     default:
       return "pending";
   }
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -8,15 +8,14 @@
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/state/job_tables.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // With `with_related`, includes the preceding and following evaluations.
-std::string EncodeEvaluation(const jobs::JobTables& tables,
-                             const jobs::Evaluation& evaluation,
-                             bool with_related);
+std::string EncodeEvaluation(const JobTables& tables,
+                             const Evaluation& evaluation, bool with_related);
 // Returns Nomad's name for the status, such as "pending".
-absl::string_view EvaluationStatusName(jobs::EvaluationStatus status);
+absl::string_view EvaluationStatusName(EvaluationStatus status);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_EVALUATION_JSON_H_

@@ -8,18 +8,18 @@
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/model/job_key.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
-std::optional<std::string> EvaluationRow(const jobs::JobTables& tables,
+std::optional<std::string> EvaluationRow(const JobTables& tables,
                                          const std::string& id) {
-  const jobs::Evaluation* const evaluation = tables.FindEvaluation(id);
+  const Evaluation* const evaluation = tables.FindEvaluation(id);
   if (evaluation == nullptr) return std::nullopt;
   return EncodeEvaluation(tables, *evaluation, /*with_related=*/false);
 }
 
 // Adds the IDs of a job's evaluations, oldest first.
-void AddEvaluationsOf(const jobs::JobTables& tables, const std::string& job_key,
+void AddEvaluationsOf(const JobTables& tables, const std::string& job_key,
                       std::vector<std::string>& ids) {
   for (const auto& [key, evaluation] : tables.IndexOfJob(job_key).evaluations) {
     ids.push_back(evaluation->id());
@@ -27,7 +27,7 @@ void AddEvaluationsOf(const jobs::JobTables& tables, const std::string& job_key,
 }
 
 OpenList EvaluationsOfJob(const std::string& job_key) {
-  return [job_key](const jobs::JobTables& tables, const ListRange& range) {
+  return [job_key](const JobTables& tables, const net::ListRange& range) {
     std::vector<std::string> ids;
     AddEvaluationsOf(tables, job_key, ids);
     return CursorOver(std::move(ids), range);
@@ -36,92 +36,91 @@ OpenList EvaluationsOfJob(const std::string& job_key) {
 
 // Lists the evaluations of the jobs with this ID in all namespaces.
 OpenList EvaluationsOfJobsNamed(const std::string& id) {
-  return [id](const jobs::JobTables& tables, const ListRange& range) {
+  return [id](const JobTables& tables, const net::ListRange& range) {
     std::vector<std::string> ids;
     AddEvaluationsOf(tables, id, ids);
     for (const auto& [name, row] : tables.namespaces()) {
-      if (name == jobs::kDefaultNamespace) continue;
-      AddEvaluationsOf(tables, jobs::JobKey(name, id), ids);
+      if (name == kDefaultNamespace) continue;
+      AddEvaluationsOf(tables, JobKey(name, id), ids);
     }
     return CursorOver(std::move(ids), range);
   };
 }
 
-void ListEvaluations(RouteCall call) {
+void ListEvaluations(net::RouteCall call) {
   const std::string job_id = call.query.First("job").value_or("");
   const std::string status = call.query.First("status").value_or("");
   const NamespaceFilter filter(call, server::kReadJobs);
   AnswerList(
       std::move(call), {Topic::kEvaluation},
-      job_id.empty() ? WholeTable(&jobs::JobTables::evaluations)
+      job_id.empty() ? WholeTable(&JobTables::evaluations)
                      : EvaluationsOfJobsNamed(job_id),
       EvaluationRow,
-      [filter, job_id, status](const jobs::JobTables& tables,
-                               const std::string& id) {
-        const jobs::Evaluation* const row = tables.FindEvaluation(id);
+      [filter, job_id, status](const JobTables& tables, const std::string& id) {
+        const Evaluation* const row = tables.FindEvaluation(id);
         return row != nullptr && filter.HasJob(row->job_id()) &&
-               (job_id.empty() || jobs::JobIdOf(row->job_id()) == job_id) &&
+               (job_id.empty() || JobIdOf(row->job_id()) == job_id) &&
                (status.empty() ||
                 EvaluationStatusName(row->status()) == status);
       });
 }
 
-void ListEvaluationsOfJob(RouteCall call) {
+void ListEvaluationsOfJob(net::RouteCall call) {
   const std::string id = call.argument;
   AnswerList(std::move(call), {Topic::kJob, id}, EvaluationsOfJob(id),
              EvaluationRow);
 }
 
-void ShowEvaluation(RouteCall call) {
+void ShowEvaluation(net::RouteCall call) {
   absl::Status status;
-  const bool related = FlagOf(call, "related", &status);
+  const bool related = net::FlagOf(call, "related", &status);
   // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
   if (!status.ok()) return call.answer.Fail(status);
   const std::string id = call.argument;
   AnswerRead(std::move(call), {Topic::kEvaluation, id},
-             [id, related](server::Jobs& jobs) -> absl::StatusOr<HttpResponse> {
-               const jobs::Evaluation* const row =
-                   jobs.tables().FindEvaluation(id);
-               if (row == nullptr) return NotFound("eval not found");
-               return HttpResponse{
+             [id, related](Jobs& jobs) -> absl::StatusOr<net::HttpResponse> {
+               const Evaluation* const row = jobs.tables().FindEvaluation(id);
+               if (row == nullptr) return net::NotFound("eval not found");
+               return net::HttpResponse{
                    .body = EncodeEvaluation(jobs.tables(), *row, related)};
              });
 }
 
-std::vector<std::string> PlacedBy(const jobs::JobTables& tables,
+std::vector<std::string> PlacedBy(const JobTables& tables,
                                   const std::string& id) {
   std::vector<std::string> ids;
-  const jobs::Evaluation* const evaluation = tables.FindEvaluation(id);
+  const Evaluation* const evaluation = tables.FindEvaluation(id);
   if (evaluation == nullptr) return ids;
-  for (const jobs::Allocation* allocation :
+  for (const Allocation* allocation :
        tables.AllocationsOf(evaluation->job_id())) {
     if (allocation->evaluation_id() == id) ids.push_back(allocation->id());
   }
   return ids;
 }
 
-void ListAllocationsOfEvaluation(RouteCall call) {
+void ListAllocationsOfEvaluation(net::RouteCall call) {
   absl::Status status;
   ShowRow stubs = AllocationStubs(call, &status);
   if (!status.ok()) return call.answer.Fail(status);
   const std::string id = call.argument;
   AnswerList(
       std::move(call), {Topic::kEvaluation, id},
-      [id](const jobs::JobTables& tables, const ListRange& range) {
+      [id](const JobTables& tables, const net::ListRange& range) {
         return CursorOver(PlacedBy(tables, id), range);
       },
       std::move(stubs));
 }
 
-constexpr Route kEvaluationRoutes[] = {
-    ReadRoute("/v1/evaluations", ListEvaluations),
-    ReadRoute("/v1/evaluation/{id}", ShowEvaluation),
-    ReadRoute("/v1/evaluation/{id}/allocations", ListAllocationsOfEvaluation),
-    ReadRoute("/v1/job/{id...}/evaluations", OfJob<ListEvaluationsOfJob>),
+constexpr net::Route kEvaluationRoutes[] = {
+    net::ReadRoute("/v1/evaluations", ListEvaluations),
+    net::ReadRoute("/v1/evaluation/{id}", ShowEvaluation),
+    net::ReadRoute("/v1/evaluation/{id}/allocations",
+                   ListAllocationsOfEvaluation),
+    net::ReadRoute("/v1/job/{id...}/evaluations", OfJob<ListEvaluationsOfJob>),
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfEvaluations() { return kEvaluationRoutes; }
+absl::Span<const net::Route> RoutesOfEvaluations() { return kEvaluationRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

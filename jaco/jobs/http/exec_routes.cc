@@ -17,13 +17,13 @@
 #include "jaco/jobs/service/job_authorizer.h"
 #include "jaco/net/api/json_fields.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // Opens its session on first use, which follows a valid upgrade.
-class ExecSocket final : public BodyStream {
+class ExecSocket final : public net::BodyStream {
  public:
-  ExecSocket(server::ExecService* service, server::ExecRequest request)
+  ExecSocket(ExecService* service, ExecRequest request)
       : service_(service), request_(std::move(request)) {}
   ~ExecSocket() override {
     if (session_.ok()) (*session_)->End("the client disconnected");
@@ -48,46 +48,46 @@ class ExecSocket final : public BodyStream {
     return session_.ok();
   }
 
-  server::ExecService* service_;
-  server::ExecRequest request_;
-  absl::StatusOr<std::shared_ptr<server::ExecSession>> session_;
+  ExecService* service_;
+  ExecRequest request_;
+  absl::StatusOr<std::shared_ptr<ExecSession>> session_;
 };
 
 // What a client asks for. An action has a job and no command.
 struct ExecTarget {
   const server::Services* services = nullptr;
   server::Caller caller;
-  Access access = Access::kExecTasks;
+  net::Access access = net::Access::kExecTasks;
   std::string allocation_id, task, job_key, action;
   std::vector<std::string> command;
   bool terminal = false;
 };
 
 // Returns the task if the caller's current permissions allow the session.
-absl::StatusOr<const jobs::Task*> AuthorizedTask(const ExecTarget& target) {
+absl::StatusOr<const Task*> AuthorizedTask(const ExecTarget& target) {
   const auto caller =
       target.services->Get<server::RequestGate>().Reauthenticate(target.caller);
   if (!caller.ok()) return caller.status();
-  const jobs::JobTables& tables = target.services->Get<server::Jobs>().tables();
-  const jobs::Allocation* const allocation =
+  const JobTables& tables = target.services->Get<Jobs>().tables();
+  const Allocation* const allocation =
       tables.FindAllocation(target.allocation_id);
   if (allocation == nullptr ||
       (!target.action.empty() && allocation->job_id() != target.job_key)) {
-    return NotFound(absl::StrCat("Unknown allocation ",
-                                 QuotedForMessage(target.allocation_id)));
+    return net::NotFound(absl::StrCat(
+        "Unknown allocation ", net::QuotedForMessage(target.allocation_id)));
   }
   absl::Status may =
       CheckJobAccess(target.access, *caller, allocation->job_id());
   if (!may.ok()) return may;
-  for (const jobs::Task& task : tables.GroupOf(*allocation).tasks()) {
+  for (const Task& task : tables.GroupOf(*allocation).tasks()) {
     if (task.name() != target.task) continue;
-    may = server::AuthorizeExec(*caller, tables.VersionOf(*allocation).job(),
-                                /*isolated=*/task.driver() != "raw_exec");
+    may = AuthorizeExec(*caller, tables.VersionOf(*allocation).job(),
+                        /*isolated=*/task.driver() != "raw_exec");
     if (!may.ok()) return may;
     return &task;
   }
-  return NotFound(
-      absl::StrCat("unknown task name ", QuotedForMessage(target.task)));
+  return net::NotFound(
+      absl::StrCat("unknown task name ", net::QuotedForMessage(target.task)));
 }
 
 absl::StatusOr<std::vector<std::string>> CommandOfTarget(
@@ -95,34 +95,34 @@ absl::StatusOr<std::vector<std::string>> CommandOfTarget(
   const auto task = AuthorizedTask(target);
   if (!task.ok()) return task.status();
   if (target.action.empty()) return target.command;
-  for (const jobs::Action& action : (*task)->actions()) {
+  for (const Action& action : (*task)->actions()) {
     if (action.name() != target.action) continue;
     std::vector<std::string> words = {action.command()};
     words.insert(words.end(), action.args().begin(), action.args().end());
     return words;
   }
-  return NotFound(absl::StrCat("action ", QuotedForMessage(target.action),
-                               " not found in task ",
-                               QuotedForMessage(target.task)));
+  return net::NotFound(
+      absl::StrCat("action ", net::QuotedForMessage(target.action),
+                   " not found in task ", net::QuotedForMessage(target.task)));
 }
 
-void AcceptExec(const ExecTarget& target, Answer& answer) {
+void AcceptExec(const ExecTarget& target, net::Answer& answer) {
   const auto command = CommandOfTarget(target);
   if (!command.ok()) return answer.Fail(command.status());
-  auto* const service = target.services->Find<server::ExecService>();
-  if (service == nullptr) return answer.Fail(NoService());
-  const std::string& key = target.services->Get<server::Jobs>()
+  auto* const service = target.services->Find<ExecService>();
+  if (service == nullptr) return answer.Fail(net::NoService());
+  const std::string& key = target.services->Get<Jobs>()
                                .tables()
                                .FindAllocation(target.allocation_id)
                                ->job_id();
-  server::ExecRequest request = {
+  ExecRequest request = {
       .caller = target.caller,
       .allocation_id = target.allocation_id,
       .task = target.task,
       .command = *command,
       .terminal = target.terminal,
-      .details = {{"namespace", std::string(jobs::NamespaceOf(key))},
-                  {"job", std::string(jobs::JobIdOf(key))},
+      .details = {{"namespace", std::string(NamespaceOf(key))},
+                  {"job", std::string(JobIdOf(key))},
                   {"allocation", target.allocation_id},
                   {"task", target.task},
                   {"action", target.action},
@@ -130,33 +130,33 @@ void AcceptExec(const ExecTarget& target, Answer& answer) {
                                   command->begin(), command->end()))}},
       .authorize = [target] { return AuthorizedTask(target).status(); }};
   answer.Send(
-      {.status = kSwitchingProtocols,
+      {.status = net::kSwitchingProtocols,
        .stream = std::make_unique<ExecSocket>(service, std::move(request))});
 }
 
-std::string RequiredExecParameter(const RouteCall& call,
+std::string RequiredExecParameter(const net::RouteCall& call,
                                   const std::string& name,
                                   absl::Status* status) {
   std::string value = call.query.First(name).value_or("");
   if (value.empty())
-    status->Update(FieldError(name, absl::StrCat("must provide ", name)));
+    status->Update(net::FieldError(name, absl::StrCat("must provide ", name)));
   return value;
 }
 
-void ServeExec(RouteCall call) {
-  server::Jobs* const jobs = JobsOf(call);
+void ServeExec(net::RouteCall call) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
   absl::Status status;
   ExecTarget target = {&call.services(), call.caller, call.access};
   target.task = RequiredExecParameter(call, "task", &status);
-  target.terminal = FlagOf(call, "tty", &status);
-  if (call.access == Access::kRunActions) {
+  target.terminal = net::FlagOf(call, "tty", &status);
+  if (call.access == net::Access::kRunActions) {
     target.job_key = call.argument;
     target.action = RequiredExecParameter(call, "action", &status);
     target.allocation_id = RequiredExecParameter(call, "allocID", &status);
   } else {
     const auto command =
-        jobs::DecodeExecCommand(call.query.First("command").value_or(""));
+        DecodeExecCommand(call.query.First("command").value_or(""));
     status.Update(command.status());
     if (command.ok()) target.command = *command;
     target.allocation_id = call.argument;
@@ -171,11 +171,11 @@ void ServeExec(RouteCall call) {
               });
 }
 
-std::string EncodeJobActions(const jobs::Job& job) {
+std::string EncodeJobActions(const Job& job) {
   boost::json::array all;
-  for (const jobs::Group& group : job.groups()) {
-    for (const jobs::Task& task : group.tasks()) {
-      for (const jobs::Action& action : task.actions()) {
+  for (const Group& group : job.groups()) {
+    for (const Task& task : group.tasks()) {
+      for (const Action& action : task.actions()) {
         all.push_back(boost::json::object{
             {"Name", action.name()},
             {"Command", action.command()},
@@ -189,35 +189,35 @@ std::string EncodeJobActions(const jobs::Job& job) {
   return boost::json::serialize(all);
 }
 
-void ListJobActions(RouteCall call) {
+void ListJobActions(net::RouteCall call) {
   std::string key = call.argument;
   AnswerRead(
       // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
-      std::move(call), {Topic::kJob, key}, [key](server::Jobs& jobs) -> Shown {
-        const jobs::JobVersion* const version = jobs.tables().FindCurrent(key);
-        if (version == nullptr) return NotFound("job not found");
-        return HttpResponse{.body = EncodeJobActions(version->job())};
+      std::move(call), {Topic::kJob, key}, [key](Jobs& jobs) -> net::Shown {
+        const JobVersion* const version = jobs.tables().FindCurrent(key);
+        if (version == nullptr) return net::NotFound("job not found");
+        return net::HttpResponse{.body = EncodeJobActions(version->job())};
       });
 }
 
-constexpr Route kExecRoutes[] = {
+constexpr net::Route kExecRoutes[] = {
     {"GET",
      "/v1/client/allocation/{id}/exec",
-     Access::kExecTasks,
-     ReadFrom::kLeader,
+     net::Access::kExecTasks,
+     net::ReadFrom::kLeader,
      OfRow<Topic::kAllocation, ServeExec>,
      {.websocket = true}},
     {"GET",
      "/v1/job/{id...}/action",
-     Access::kRunActions,
-     ReadFrom::kLeader,
+     net::Access::kRunActions,
+     net::ReadFrom::kLeader,
      OfJob<ServeExec>,
      {.websocket = true}},
-    ReadRoute("/v1/job/{id...}/actions", OfJob<ListJobActions>),
+    net::ReadRoute("/v1/job/{id...}/actions", OfJob<ListJobActions>),
 };
 
 }  // namespace
 
-RouteList ExecRoutes() { return {&kJobPaths, kExecRoutes}; }
+net::RouteList ExecRoutes() { return {&net::kJobPaths, kExecRoutes}; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

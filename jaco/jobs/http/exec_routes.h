@@ -5,10 +5,10 @@
 
 #include "jaco/net/api/route.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
-RouteList ExecRoutes();
+net::RouteList ExecRoutes();
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_EXEC_ROUTES_H_

@@ -11,18 +11,18 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 
-std::string AttributeOf(const jobs::Host& host, absl::string_view name) {
-  const std::string* value = jobs::FindValue(host.facts().attributes(), name);
+std::string AttributeOf(const Host& host, absl::string_view name) {
+  const std::string* value = FindValue(host.facts().attributes(), name);
   return value == nullptr ? "" : *value;
 }
 
 // `problem` is empty if the driver is healthy.
-json::object DriverValue(const jobs::Host& host, const std::string& problem) {
+json::object DriverValue(const Host& host, const std::string& problem) {
   return {{"Detected", true},
           {"Healthy", problem.empty()},
           {"HealthDescription", problem.empty() ? "Healthy" : problem},
@@ -30,24 +30,24 @@ json::object DriverValue(const jobs::Host& host, const std::string& problem) {
           {"Attributes", json::object()}};
 }
 
-json::object DriversValue(const jobs::Host& host) {
+json::object DriversValue(const Host& host) {
   json::object drivers;
-  if (const std::string why = AttributeOf(host, jobs::kIsolationUnavailable);
+  if (const std::string why = AttributeOf(host, kIsolationUnavailable);
       !why.empty()) {
     drivers["exec"] = DriverValue(host, "ISOLATION_UNAVAILABLE: " + why);
   }
-  for (const jobs::Pair& attribute : host.facts().attributes()) {
+  for (const Pair& attribute : host.facts().attributes()) {
     absl::string_view name = attribute.key();
     if (!absl::ConsumePrefix(&name, "driver.")) continue;
     if (absl::StrContains(name, '.') || attribute.value() != "1") continue;
-    drivers[Json(name)] = DriverValue(host, "");
+    drivers[net::Json(name)] = DriverValue(host, "");
   }
   return drivers;
 }
 
-json::value DrainValue(const jobs::Host& host) {
+json::value DrainValue(const Host& host) {
   if (!host.has_drain()) return nullptr;
-  const jobs::Drain& drain = host.drain();
+  const Drain& drain = host.drain();
   const int64_t end_unix_ms =
       drain.deadline_ns() > 0
           ? drain.start_unix_ms() +
@@ -59,9 +59,9 @@ json::value DrainValue(const jobs::Host& host) {
                       {"StartedAt", TimeOrNull(drain.start_unix_ms())}};
 }
 
-json::value LastDrainValue(const jobs::Host& host) {
+json::value LastDrainValue(const Host& host) {
   if (!host.has_last_drain()) return nullptr;
-  const jobs::LastDrain& drain = host.last_drain();
+  const LastDrain& drain = host.last_drain();
   return json::object{{"StartedAt", TimeOrNull(drain.start_unix_ms())},
                       {"UpdatedAt", TimeOrNull(drain.update_unix_ms())},
                       {"Status", drain.status()},
@@ -69,7 +69,7 @@ json::value LastDrainValue(const jobs::Host& host) {
                       {"Meta", PairsValue(drain.meta())}};
 }
 
-json::object CapacityValue(const jobs::Resources& resources) {
+json::object CapacityValue(const Resources& resources) {
   json::object object;
   object["Cpu"].emplace_object()["CpuShares"] = resources.cpu_mhz();
   object["Memory"].emplace_object()["MemoryMB"] = resources.memory_mb();
@@ -77,24 +77,24 @@ json::object CapacityValue(const jobs::Resources& resources) {
   return object;
 }
 
-void AddResources(const jobs::HostFacts& facts, json::object& node) {
+void AddResources(const HostFacts& facts, json::object& node) {
   json::object all = CapacityValue(facts.capacity());
   all["Cpu"].get_object()["TotalCpuCores"] = facts.cores();
   all["Networks"].emplace_array().push_back(
       json::object{{"Mode", "host"}, {"IP", facts.address()}, {"MBits", 0}});
   json::array devices;
-  for (const jobs::DeviceGroup& group : facts.devices()) {
+  for (const DeviceGroup& group : facts.devices()) {
     devices.push_back(NodeDeviceValue(group));
   }
   if (!devices.empty()) all["Devices"] = std::move(devices);
-  all["MinDynamicPort"] = jobs::kDynamicPortMin;
-  all["MaxDynamicPort"] = jobs::kDynamicPortMax;
+  all["MinDynamicPort"] = kDynamicPortMin;
+  all["MaxDynamicPort"] = kDynamicPortMax;
   node["NodeResources"] = std::move(all);
   json::object reserved = CapacityValue({});
   reserved["Networks"].emplace_object()["ReservedHostPorts"] = "";
   node["ReservedResources"] = std::move(reserved);
   // Older clients require the members "Resources" and "Reserved".
-  const auto former = [](const jobs::Resources& resources) {
+  const auto former = [](const Resources& resources) {
     return json::object{{"CPU", resources.cpu_mhz()},
                         {"MemoryMB", resources.memory_mb()},
                         {"DiskMB", resources.disk_mb()}};
@@ -103,23 +103,22 @@ void AddResources(const jobs::HostFacts& facts, json::object& node) {
   node["Reserved"] = former({});
 }
 
-json::object NodeMeshValue(const jobs::Host& host) {
-  const jobs::MeshPeer& peer = host.mesh();
-  return {
-      {"Subnet", peer.subnet()},     {"Address", peer.address()},
-      {"Endpoint", peer.endpoint()}, {"PublicKey", peer.public_key()},
-      {"Ingress", peer.ingress()},   {"Unavailable", jobs::WhyNoMesh(host)}};
+json::object NodeMeshValue(const Host& host) {
+  const MeshPeer& peer = host.mesh();
+  return {{"Subnet", peer.subnet()},     {"Address", peer.address()},
+          {"Endpoint", peer.endpoint()}, {"PublicKey", peer.public_key()},
+          {"Ingress", peer.ingress()},   {"Unavailable", WhyNoMesh(host)}};
 }
 
 // Returns the members that a node and its list entry have in common.
-json::object NodeValue(const jobs::Host& host) {
+json::object NodeValue(const Host& host) {
   json::object node{
       {"ID", host.id()},
       {"Name", host.facts().name()},
       {"Datacenter", host.facts().datacenter()},
-      {"NodePool", Text(jobs::PoolOf(host.facts()))},
+      {"NodePool", net::Text(PoolOf(host.facts()))},
       {"NodeClass", host.facts().node_class()},
-      {"Status", jobs::IsReady(host) ? "ready" : "down"},
+      {"Status", IsReady(host) ? "ready" : "down"},
       {"StatusDescription", ""},
       {"SchedulingEligibility", host.ineligible() ? "ineligible" : "eligible"},
       {"Drain", host.has_drain()},
@@ -133,7 +132,7 @@ json::object NodeValue(const jobs::Host& host) {
   return node;
 }
 
-json::object NodeStubValue(const jobs::Host& host, HostParts parts) {
+json::object NodeStubValue(const Host& host, HostParts parts) {
   json::object stub = NodeValue(host);
   stub["Address"] = host.facts().address();
   stub["Version"] = AttributeOf(host, "nomad.version");
@@ -145,15 +144,15 @@ json::object NodeStubValue(const jobs::Host& host, HostParts parts) {
   return stub;
 }
 
-json::object HostVolumesValue(const jobs::Host& host,
-                              const std::vector<const jobs::Volume*>& dynamic) {
+json::object HostVolumesValue(const Host& host,
+                              const std::vector<const Volume*>& dynamic) {
   json::object volumes;
-  for (const jobs::StaticVolume& volume : host.facts().volumes()) {
+  for (const StaticVolume& volume : host.facts().volumes()) {
     volumes[volume.name()] = json::object{
         {"Path", volume.path()}, {"ReadOnly", volume.read_only()}, {"ID", ""}};
   }
-  for (const jobs::Volume* volume : dynamic) {
-    const std::string name = volume->name_space() == jobs::kDefaultNamespace
+  for (const Volume* volume : dynamic) {
+    const std::string name = volume->name_space() == kDefaultNamespace
                                  ? volume->name()
                                  : volume->name_space() + "/" + volume->name();
     volumes[name] = json::object{{"Path", PathOfVolume(host, *volume)},
@@ -163,9 +162,9 @@ json::object HostVolumesValue(const jobs::Host& host,
   return volumes;
 }
 
-json::object HostNetworksValue(const jobs::HostFacts& facts) {
+json::object HostNetworksValue(const HostFacts& facts) {
   json::object networks;
-  for (const jobs::HostNetwork& network : facts.networks()) {
+  for (const HostNetwork& network : facts.networks()) {
     const std::string& address = network.address();
     networks[network.name()] = json::object{
         {"Name", network.name()},
@@ -182,8 +181,8 @@ std::string EncodeDrainPlan(const std::vector<std::string>& warnings) {
   return json::serialize(plan);
 }
 
-std::string EncodeHost(const jobs::Host& host,
-                       const std::vector<const jobs::Volume*>& volumes) {
+std::string EncodeHost(const Host& host,
+                       const std::vector<const Volume*>& volumes) {
   json::object node = NodeValue(host);
   // Agents do not listen on a port. With an empty address, clients go through
   // the server.
@@ -196,7 +195,7 @@ std::string EncodeHost(const jobs::Host& host,
   node["HostVolumes"] = HostVolumesValue(host, volumes);
   node["HostNetworks"] = HostNetworksValue(host.facts());
   json::array& events = node["Events"].emplace_array();
-  for (const jobs::HostEvent& event : host.events()) {
+  for (const HostEvent& event : host.events()) {
     events.push_back(json::object{{"Message", event.message()},
                                   {"Subsystem", event.subsystem()},
                                   {"Details", nullptr},
@@ -207,8 +206,8 @@ std::string EncodeHost(const jobs::Host& host,
   return json::serialize(node);
 }
 
-std::string EncodeHostStub(const jobs::Host& host, HostParts parts,
-                           const jobs::Usage* allocated) {
+std::string EncodeHostStub(const Host& host, HostParts parts,
+                           const Usage* allocated) {
   json::value stub = NodeStubValue(host, parts);
   if (allocated != nullptr) {
     stub.as_object()["Allocated"] =
@@ -219,10 +218,10 @@ std::string EncodeHostStub(const jobs::Host& host, HostParts parts,
   return json::serialize(stub);
 }
 
-std::string EncodeHostOutcome(const jobs::Outcome& outcome) {
+std::string EncodeHostOutcome(const Outcome& outcome) {
   json::array ids;
   for (const std::string& id : outcome.evaluation_ids()) {
-    ids.push_back(Text(id));
+    ids.push_back(net::Text(id));
   }
   const uint64_t evaluated = ids.empty() ? 0 : outcome.index();
   return json::serialize(json::object{{"NodeModifyIndex", outcome.index()},
@@ -231,4 +230,4 @@ std::string EncodeHostOutcome(const jobs::Outcome& outcome) {
                                       {"Index", outcome.index()}});
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

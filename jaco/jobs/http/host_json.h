@@ -10,11 +10,11 @@
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/server/api.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Lists the node's static volumes together with `volumes`.
-std::string EncodeHost(const jobs::Host& host,
-                       const std::vector<const jobs::Volume*>& volumes = {});
+std::string EncodeHost(const Host& host,
+                       const std::vector<const Volume*>& volumes = {});
 
 std::string EncodeDrainPlan(const std::vector<std::string>& warnings);
 
@@ -24,12 +24,12 @@ struct HostParts {
   bool os = false;
 };
 // Includes the totals of the node's allocations unless `allocated` is null.
-std::string EncodeHostStub(const jobs::Host& host, HostParts parts,
-                           const jobs::Usage* allocated = nullptr);
+std::string EncodeHostStub(const Host& host, HostParts parts,
+                           const Usage* allocated = nullptr);
 
 // Encodes the response to any change of a node.
-std::string EncodeHostOutcome(const jobs::Outcome& outcome);
+std::string EncodeHostOutcome(const Outcome& outcome);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_HOST_JSON_H_

@@ -15,17 +15,17 @@
 #include "jaco/jobs/scheduler/data_warnings.h"
 #include "jaco/server/permissions.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 constexpr absl::string_view kNoHost = "node not found";
 
 // ---- Reads.
 
-std::vector<const jobs::Volume*> VolumesOn(const jobs::JobTables& tables,
-                                           const std::string& host_id,
-                                           const NamespaceFilter& filter) {
-  std::vector<const jobs::Volume*> volumes;
+std::vector<const Volume*> VolumesOn(const JobTables& tables,
+                                     const std::string& host_id,
+                                     const NamespaceFilter& filter) {
+  std::vector<const Volume*> volumes;
   for (const auto& [id, volume] : tables.volumes()) {
     if (volume.host_id() == host_id && filter.Has(volume.name_space())) {
       volumes.push_back(&volume);
@@ -34,54 +34,54 @@ std::vector<const jobs::Volume*> VolumesOn(const jobs::JobTables& tables,
   return volumes;
 }
 
-void ShowHost(RouteCall call) {
+void ShowHost(net::RouteCall call) {
   const auto readable = NamespaceFilter::All(call, server::kReadVolumes);
   const std::string id = call.argument;
   AnswerRead(
       std::move(call), {Topic::kHost, id},
-      [id, readable](server::Jobs& jobs) -> absl::StatusOr<HttpResponse> {
-        const jobs::Host* const host = jobs.tables().FindHost(id);
-        if (host == nullptr) return NotFound(kNoHost);
-        return HttpResponse{
+      [id, readable](Jobs& jobs) -> absl::StatusOr<net::HttpResponse> {
+        const Host* const host = jobs.tables().FindHost(id);
+        if (host == nullptr) return net::NotFound(kNoHost);
+        return net::HttpResponse{
             .body = EncodeHost(*host, VolumesOn(jobs.tables(), id, readable))};
       });
 }
 
-void ListAllocationsOfHost(RouteCall call) {
+void ListAllocationsOfHost(net::RouteCall call) {
   const std::string host_id = call.argument;
   // Allocations include their jobs, so listing them needs permission to read
   // jobs.
   KeepRow keep = RowsIn(NamespaceFilter::All(call, server::kReadJobs),
-                        &jobs::JobTables::FindAllocation);
+                        &JobTables::FindAllocation);
   AnswerList(
       std::move(call), {Topic::kHost, host_id},
-      [host_id](const jobs::JobTables& tables, const ListRange& range) {
+      [host_id](const JobTables& tables, const net::ListRange& range) {
         std::vector<std::string> ids;
         for (const auto& [serial, row] : tables.IndexOfHost(host_id).all) {
           ids.push_back(row->id());
         }
         return CursorOver(std::move(ids), range);
       },
-      [](const jobs::JobTables& tables,
+      [](const JobTables& tables,
          const std::string& id) -> std::optional<std::string> {
-        const jobs::Allocation* const row = tables.FindAllocation(id);
+        const Allocation* const row = tables.FindAllocation(id);
         if (row == nullptr) return std::nullopt;
         return EncodeAllocation(tables, *row);
       },
       std::move(keep));
 }
 
-void PlanDrain(RouteCall call) {
+void PlanDrain(net::RouteCall call) {
   const std::string id = call.argument;
   const auto readable = NamespaceFilter::All(call, server::kReadJobs);
   AnswerRead(
       std::move(call), {Topic::kHost, id},
-      [id, readable](server::Jobs& jobs) -> Shown {
-        if (jobs.tables().FindHost(id) == nullptr) return NotFound(kNoHost);
+      [id, readable](Jobs& jobs) -> net::Shown {
+        if (jobs.tables().FindHost(id) == nullptr)
+          return net::NotFound(kNoHost);
         std::vector<std::string> warnings;
         bool has_hidden = false;
-        for (const jobs::DrainWarning& one :
-             jobs::DrainWarnings(jobs.tables(), id)) {
+        for (const DrainWarning& one : DrainWarnings(jobs.tables(), id)) {
           if (readable.HasJob(one.job_id)) {
             warnings.push_back(one.text);
           } else {
@@ -92,7 +92,7 @@ void PlanDrain(RouteCall call) {
           warnings.emplace_back(
               "Jobs that this token may not read have data on the node.");
         }
-        return HttpResponse{.body = EncodeDrainPlan(warnings)};
+        return net::HttpResponse{.body = EncodeDrainPlan(warnings)};
       });
 }
 
@@ -100,92 +100,95 @@ void PlanDrain(RouteCall call) {
 
 // `field` selects the member of `Command` that receives `change`.
 template <typename Change>
-void ChangeHost(RouteCall call, absl::StatusOr<Change> change,
-                Change* (jobs::Command::*field)()) {
+void ChangeHost(net::RouteCall call, absl::StatusOr<Change> change,
+                Change* (Command::*field)()) {
   if (!change.ok()) return call.answer.Fail(change.status());
-  if (!IsUuid(call.argument)) return call.answer.Fail(NotFound(kNoHost));
+  if (!IsUuid(call.argument)) return call.answer.Fail(net::NotFound(kNoHost));
   change->set_host_id(call.argument);
-  jobs::Command command;
+  Command command;
   *(command.*field)() = *std::move(change);
   AnswerChange(std::move(call), std::move(command), EncodeHostOutcome);
 }
 
 // Also supports the legacy ?enable= parameter: true drains immediately, and
 // false makes the node eligible again.
-absl::StatusOr<jobs::HostDrain> DrainOf(const RouteCall& call) {
+absl::StatusOr<HostDrain> DrainOf(const net::RouteCall& call) {
   if (!call.query.First("enable")) return DecodeDrainRequest(call.body);
   const auto enable = call.query.Flag("enable");
   if (!enable.ok()) return enable.status();
-  jobs::HostDrain drain;
+  HostDrain drain;
   drain.set_enable(*enable);
   drain.set_deadline_ns(*enable ? -1 : 0);
   drain.set_mark_eligible(!*enable);
   return drain;
 }
 
-void DrainHost(RouteCall call) {
+void DrainHost(net::RouteCall call) {
   auto drain = DrainOf(call);
-  ChangeHost(std::move(call), std::move(drain),
-             &jobs::Command::mutable_host_drain);
+  ChangeHost(std::move(call), std::move(drain), &Command::mutable_host_drain);
 }
 
-void SetEligibility(RouteCall call) {
+void SetEligibility(net::RouteCall call) {
   auto eligibility = DecodeEligibilityRequest(call.body);
   ChangeHost(std::move(call), std::move(eligibility),
-             &jobs::Command::mutable_host_eligibility);
+             &Command::mutable_host_eligibility);
 }
 
-void EvaluateHost(RouteCall call) {
-  ChangeHost<jobs::HostEvaluate>(std::move(call), jobs::HostEvaluate(),
-                                 &jobs::Command::mutable_host_evaluate);
+void EvaluateHost(net::RouteCall call) {
+  ChangeHost<HostEvaluate>(std::move(call), HostEvaluate(),
+                           &Command::mutable_host_evaluate);
 }
 
-void PurgeHost(RouteCall call) {
-  ChangeHost<jobs::HostPurge>(std::move(call), jobs::HostPurge(),
-                              &jobs::Command::mutable_host_purge);
+void PurgeHost(net::RouteCall call) {
+  ChangeHost<HostPurge>(std::move(call), HostPurge(),
+                        &Command::mutable_host_purge);
 }
 
-constexpr Route kHostRoutes[] = {
-    ReadRoute("/v1/node/{id}", ShowHost, Access::kReadHosts),
-    ReadRoute("/v1/node/{id}/allocations", ListAllocationsOfHost,
-              Access::kReadHosts),
-    PutRoute("/v1/node/{id}/drain", DrainHost, Access::kWriteHosts),
-    PutRoute("/v1/node/{id}/eligibility", SetEligibility, Access::kWriteHosts),
-    PutRoute("/v1/node/{id}/evaluate", EvaluateHost, Access::kWriteHosts),
-    PutRoute("/v1/node/{id}/purge", PurgeHost, Access::kWriteHosts),
-    ReadRoute("/v1/node/{id}/drain/plan", PlanDrain, Access::kReadHosts),
-    ReadRoute("/v1/node/pool/{name}/nodes", ListHosts, Access::kReadHosts),
+constexpr net::Route kHostRoutes[] = {
+    net::ReadRoute("/v1/node/{id}", ShowHost, net::Access::kReadHosts),
+    net::ReadRoute("/v1/node/{id}/allocations", ListAllocationsOfHost,
+                   net::Access::kReadHosts),
+    net::PutRoute("/v1/node/{id}/drain", DrainHost, net::Access::kWriteHosts),
+    net::PutRoute("/v1/node/{id}/eligibility", SetEligibility,
+                  net::Access::kWriteHosts),
+    net::PutRoute("/v1/node/{id}/evaluate", EvaluateHost,
+                  net::Access::kWriteHosts),
+    net::PutRoute("/v1/node/{id}/purge", PurgeHost, net::Access::kWriteHosts),
+    net::ReadRoute("/v1/node/{id}/drain/plan", PlanDrain,
+                   net::Access::kReadHosts),
+    net::ReadRoute("/v1/node/pool/{name}/nodes", ListHosts,
+                   net::Access::kReadHosts),
 };
 
 }  // namespace
 
-void ListHosts(RouteCall call) {
+void ListHosts(net::RouteCall call) {
   absl::Status status;
-  const HostParts parts{.resources = FlagOf(call, "resources", &status),
-                        .os = FlagOf(call, "os", &status)};
-  const bool allocated = FlagOf(call, "allocated", &status);
+  const HostParts parts{.resources = net::FlagOf(call, "resources", &status),
+                        .os = net::FlagOf(call, "os", &status)};
+  const bool allocated = net::FlagOf(call, "allocated", &status);
   if (!status.ok()) return call.answer.Fail(status);
   const std::string pool = call.argument;
   AnswerList(
-      std::move(call), {Topic::kHost}, WholeTable(&jobs::JobTables::hosts),
-      [parts, allocated](const jobs::JobTables& tables,
+      std::move(call), {Topic::kHost}, WholeTable(&JobTables::hosts),
+      [parts, allocated](const JobTables& tables,
                          const std::string& id) -> std::optional<std::string> {
-        const jobs::Host* const host = tables.FindHost(id);
+        const Host* const host = tables.FindHost(id);
         if (host == nullptr) return std::nullopt;
         return EncodeHostStub(
             *host, parts, allocated ? &tables.IndexOfHost(id).used : nullptr);
       },
-      [pool](const jobs::JobTables& tables, const std::string& id) {
-        if (pool.empty() || pool == jobs::kAllPools) return true;
-        const jobs::Host* const host = tables.FindHost(id);
-        return host != nullptr && jobs::PoolOf(host->facts()) == pool;
+      [pool](const JobTables& tables, const std::string& id) {
+        if (pool.empty() || pool == kAllPools) return true;
+        const Host* const host = tables.FindHost(id);
+        return host != nullptr && PoolOf(host->facts()) == pool;
       },
-      [](const jobs::JobTables& tables, const std::string& id) {
-        const jobs::Host* const host = tables.FindHost(id);
+      [](const JobTables& tables, const std::string& id) {
+        const Host* const host = tables.FindHost(id);
         return host == nullptr ? "" : EncodeHost(*host);
       });
 }
 
-absl::Span<const Route> RoutesOfHosts() { return kHostRoutes; }
+absl::Span<const net::Route> RoutesOfHosts() { return kHostRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -15,7 +15,7 @@
 #include "jaco/net/api/json_fields.h"
 #include "jaco/net/api/nomad_fields.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 const char* StateOfOrder(const ingress::Order* order) {
@@ -24,7 +24,7 @@ const char* StateOfOrder(const ingress::Order* order) {
   return order->phase() == ingress::Order::PHASE_FAILED ? "failed" : "pending";
 }
 
-boost::json::object DomainJson(const server::IngressService& service,
+boost::json::object DomainJson(const IngressService& service,
                                const std::string& domain, bool uses_acme) {
   const auto* const row = service.state().CertificateFor(domain);
   const bool orders = uses_acme && (row == nullptr || !row->from_operator());
@@ -41,19 +41,20 @@ boost::json::object DomainJson(const server::IngressService& service,
     one["State"] =
         row->not_after_unix_ms() < service.NowUnixMs() ? "expired" : "valid";
     one["Source"] = row->from_operator() ? "operator" : "acme";
-    one["NotAfter"] = TimeText(absl::FromUnixMillis(row->not_after_unix_ms()));
+    one["NotAfter"] =
+        net::TimeText(absl::FromUnixMillis(row->not_after_unix_ms()));
   }
   if (order != nullptr && order->phase() == ingress::Order::PHASE_FAILED) {
-    one["NextAttempt"] = TimeText(absl::FromUnixMillis(order->unix_ms()) +
-                                  absl::Nanoseconds(order->pause_ns()));
+    one["NextAttempt"] = net::TimeText(absl::FromUnixMillis(order->unix_ms()) +
+                                       absl::Nanoseconds(order->pause_ns()));
   }
   return one;
 }
 
-boost::json::array DomainsJson(server::Jobs& jobs,
-                               const NamespaceFilter& filter, bool shows_all) {
-  const server::IngressService& service = *jobs.ingress();
-  server::HttpsDomains domains = server::HttpsDomainsOf(jobs.tables());
+boost::json::array DomainsJson(Jobs& jobs, const NamespaceFilter& filter,
+                               bool shows_all) {
+  const IngressService& service = *jobs.ingress();
+  HttpsDomains domains = HttpsDomainsOf(jobs.tables());
   for (const auto& [domain, row] : service.state().certificates().rows()) {
     if (shows_all) domains.try_emplace(domain);
   }
@@ -65,11 +66,11 @@ boost::json::array DomainsJson(server::Jobs& jobs,
   return list;
 }
 
-boost::json::array IngressProblemsJson(server::Jobs& jobs) {
+boost::json::array IngressProblemsJson(Jobs& jobs) {
   boost::json::array list;
   for (const auto& [id, row] : jobs.ingress()->state().problems().rows()) {
-    const jobs::Host* const host = server::ReporterOf(jobs.tables(), row);
-    if (host == nullptr || !jobs::IsReady(*host)) continue;
+    const Host* const host = ReporterOf(jobs.tables(), row);
+    if (host == nullptr || !IsReady(*host)) continue;
     for (const std::string& problem : row.problems()) {
       list.push_back(boost::json::object{{"NodeID", id},
                                          {"NodeName", host->facts().name()},
@@ -79,33 +80,33 @@ boost::json::array IngressProblemsJson(server::Jobs& jobs) {
   return list;
 }
 
-void ShowIngress(RouteCall call) {
+void ShowIngress(net::RouteCall call) {
   Show show = [filter = NamespaceFilter::All(call, server::kReadJobs),
-               caller = call.caller](server::Jobs& jobs) -> Shown {
-    if (jobs.ingress() == nullptr) return NoService();
+               caller = call.caller](Jobs& jobs) -> net::Shown {
+    if (jobs.ingress() == nullptr) return net::NoService();
     const boost::json::object status = {
         {"Certificates",
          DomainsJson(jobs, filter,
-                     CheckAccess(Access::kReadCluster, caller).ok())},
-        {"Problems", CheckAccess(Access::kReadHosts, caller).ok()
+                     net::CheckAccess(net::Access::kReadCluster, caller).ok())},
+        {"Problems", net::CheckAccess(net::Access::kReadHosts, caller).ok()
                          ? IngressProblemsJson(jobs)
                          : boost::json::array()}};
-    return HttpResponse{.body = boost::json::serialize(status)};
+    return net::HttpResponse{.body = boost::json::serialize(status)};
   };
   AnswerRead(std::move(call), {Topic::kJob}, std::move(show));
 }
 
-server::Reply<uint64_t> AnswerIngressChange(RouteCall& call) {
+server::Reply<uint64_t> AnswerIngressChange(net::RouteCall& call) {
   return std::move(call.answer).Then<uint64_t>([](uint64_t index) {
-    return Changed(index, "{}");
+    return net::Changed(index, "{}");
   });
 }
 
-void PutCertificate(server::IngressService& service, RouteCall& call) {
-  const auto object = ParseObject(call.body);
+void PutCertificate(IngressService& service, net::RouteCall& call) {
+  const auto object = net::ParseObject(call.body);
   if (!object.ok()) return call.answer.Fail(object.status());
   absl::Status status;
-  const NomadFields fields(*object, &status);
+  const net::NomadFields fields(*object, &status);
   const std::string chain = fields.String("Chain");
   const std::string key = fields.String("Key");
   if (!status.ok()) return call.answer.Fail(status);
@@ -113,41 +114,41 @@ void PutCertificate(server::IngressService& service, RouteCall& call) {
               AnswerIngressChange(call));
 }
 
-void DeleteCertificate(server::IngressService& service, RouteCall& call) {
+void DeleteCertificate(IngressService& service, net::RouteCall& call) {
   service.Remove(call.caller, call.argument, AnswerIngressChange(call));
 }
 
-void RenewCertificate(server::IngressService& service, RouteCall& call) {
+void RenewCertificate(IngressService& service, net::RouteCall& call) {
   service.Renew(call.caller, call.argument, AnswerIngressChange(call));
 }
 
-template <void (*kHandler)(server::IngressService&, RouteCall&)>
-void OfDomain(RouteCall call) {
+template <void (*kHandler)(IngressService&, net::RouteCall&)>
+void OfDomain(net::RouteCall call) {
   absl::AsciiStrToLower(&call.argument);
-  if (!jobs::IsRouteDomain(absl::StripPrefix(call.argument, "*."))) {
+  if (!IsRouteDomain(absl::StripPrefix(call.argument, "*."))) {
     return call.answer.Fail(MakeError(
         ErrorCode::kValidationFailed,
-        absl::StrCat(QuotedForMessage(call.argument),
+        absl::StrCat(net::QuotedForMessage(call.argument),
                      " is not a domain such as example.com or *.example.com")));
   }
-  server::Jobs* const jobs = JobsOf(call);
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  if (jobs->ingress() == nullptr) return call.answer.Fail(NoService());
+  if (jobs->ingress() == nullptr) return call.answer.Fail(net::NoService());
   kHandler(*jobs->ingress(), call);
 }
 
-constexpr Route kIngressRoutes[] = {
-    ReadRoute("/v1/ingress", ShowIngress, Access::kAnyToken),
-    PutRoute("/v1/ingress/certificate/{domain}", OfDomain<PutCertificate>,
-             Access::kOperator),
-    {"DELETE", "/v1/ingress/certificate/{domain}", Access::kOperator,
-     ReadFrom::kNothing, OfDomain<DeleteCertificate>},
-    PutRoute("/v1/ingress/certificate/{domain}/renew",
-             OfDomain<RenewCertificate>, Access::kOperator),
+constexpr net::Route kIngressRoutes[] = {
+    net::ReadRoute("/v1/ingress", ShowIngress, net::Access::kAnyToken),
+    net::PutRoute("/v1/ingress/certificate/{domain}", OfDomain<PutCertificate>,
+                  net::Access::kOperator),
+    {"DELETE", "/v1/ingress/certificate/{domain}", net::Access::kOperator,
+     net::ReadFrom::kNothing, OfDomain<DeleteCertificate>},
+    net::PutRoute("/v1/ingress/certificate/{domain}/renew",
+                  OfDomain<RenewCertificate>, net::Access::kOperator),
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfIngress() { return kIngressRoutes; }
+absl::Span<const net::Route> RoutesOfIngress() { return kIngressRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

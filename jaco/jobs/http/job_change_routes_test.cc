@@ -6,12 +6,12 @@
 #include "jaco/app/testing/route_fixture.h"
 #include "jaco/server/permissions.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
-using JobChangeRoutesTest = JobRoutesTest;
+using JobChangeRoutesTest = net::JobRoutesTest;
 
 constexpr char kScheduler[] = "/v1/operator/scheduler/configuration";
 
@@ -64,7 +64,7 @@ TEST_F(JobChangeRoutesTest, TheScaleHasTheNewestEventFirst) {
       scalings { group: 'other' } scalings { group: 'g' previous_count: 1 count: 2 index: 10 })");
   jobs_.AddAllocation("stopped");
   ChangeAllocation("stopped", "stop: STOP_REASON_NOT_NEEDED");
-  const Got got = Get("/v1/job/web/scale");
+  const net::Got got = Get("/v1/job/web/scale");
   EXPECT_EQ(got.At("/TaskGroups/g/Running"), "1");
   EXPECT_EQ(got.At("/TaskGroups/g/Events/0/Count"), "2");
   EXPECT_THAT(got.At("/TaskGroups/g/Events/0/EvalID"),
@@ -89,7 +89,7 @@ TEST_F(JobChangeRoutesTest, ChildrenAreDispatchedAndLaunched) {
   EXPECT_EQ(Asked("/v1/job/a/periodic/force"), R"(job_force { job_id: "a" })");
   jobs_.outcome.clear_evaluation_ids();
   jobs_.outcome.set_child_id("a/dispatch-1");
-  const Got got = Put("/v1/job/a/dispatch");
+  const net::Got got = Put("/v1/job/a/dispatch");
   EXPECT_EQ(got.At("/DispatchedJobID"), R"("a/dispatch-1")");
   EXPECT_EQ(got.At("/EvalID"), R"("")");
 }
@@ -102,10 +102,10 @@ TEST_F(JobChangeRoutesTest, AParentShowsItsChildrenAndLaunches) {
   jobs_.AddJob("web/periodic-1", 20);
   PutRow(*jobs_.rows.FindVersion(20), "job { parent_id: 'web' }");
   PutRow(*jobs_.rows.FindJob("web/periodic-1"), "parent_id: 'web'");
-  const Got job = Get("/v1/job/web");
+  const net::Got job = Get("/v1/job/web");
   EXPECT_EQ(job.At("/NextLaunch"), R"("1970-01-01T00:00:02Z")");
   EXPECT_EQ(job.At("/LastSkippedLaunch"), R"("1970-01-01T00:00:01Z")");
-  const Got all = Get("/v1/jobs");
+  const net::Got all = Get("/v1/jobs");
   EXPECT_EQ(all.At("/0/Periodic"), "true");
   EXPECT_EQ(all.At("/0/JobSummary/Children"),
             R"({"Pending":0,"Running":0,"Dead":1})");
@@ -119,14 +119,14 @@ TEST_F(JobChangeRoutesTest, AParentShowsItsChildrenAndLaunches) {
 TEST_F(JobChangeRoutesTest, PreemptionsShowInPlansAndAllocations) {
   jobs_.dry_run.groups["g"] = {.canary = 1, .preemptions = 1};
   jobs_.dry_run.victims = {allocation_};
-  const Got plan = Put("/v1/job/a/b/plan", Body(R"(,"Diff":true)"));
+  const net::Got plan = Put("/v1/job/a/b/plan", Body(R"(,"Diff":true)"));
   EXPECT_EQ(plan.At("/Annotations/DesiredTGUpdates/g/Preemptions"), "1");
   EXPECT_EQ(plan.At("/Annotations/PreemptedAllocs/0/JobID"), R"("web")");
   EXPECT_EQ(plan.At("/Diff/TaskGroups/0/Updates/canary"), "1");
   ChangeAllocation(allocation_,
                    R"(stop: STOP_REASON_PREEMPTED preempted_by: 'x' victims: 'y'
       tasks { name: 't' events { type: 'Terminated' oom_killed: true } })");
-  const Got got = Get("/v1/allocation/" + allocation_);
+  const net::Got got = Get("/v1/allocation/" + allocation_);
   EXPECT_EQ(got.At("/DesiredStatus"), R"("evict")");
   EXPECT_EQ(got.At("/PreemptedByAllocation"), R"("x")");
   EXPECT_EQ(got.At("/PreemptedAllocations"), R"(["y"])");
@@ -143,7 +143,7 @@ TEST_F(JobChangeRoutesTest, ReadsShowTheMeshAndWaitingGroups) {
 }
 
 TEST_F(JobChangeRoutesTest, TheSchedulerIsConfigured) {
-  const Got got = Get(kScheduler);
+  const net::Got got = Get(kScheduler);
   EXPECT_EQ(got.At("/SchedulerConfig/SchedulerAlgorithm"), R"("spread")");
   EXPECT_EQ(Asked(kScheduler, got.At("/SchedulerConfig")),
             R"(scheduler_change { config { mesh_pool: "10.248.0.0/16" } })");
@@ -167,7 +167,7 @@ TEST_F(JobChangeRoutesTest,
   PutRow(*jobs_.rows.FindHost(RouteJobs::kHost),
          R"(drain { ignore_system_jobs: true }
       facts { attributes { key: 'unique.isolation_unavailable' value: 'no runc' } })");
-  const Got got = Get(host_);
+  const net::Got got = Get(host_);
   EXPECT_EQ(got.At("/Drivers/exec/Healthy"), "false");
   EXPECT_EQ(got.At("/Drivers/exec/HealthDescription"),
             R"("ISOLATION_UNAVAILABLE: no runc")");
@@ -178,7 +178,7 @@ TEST_F(JobChangeRoutesTest,
 }
 
 TEST_F(JobChangeRoutesTest, NarrowCapabilityAllowsOnlyItsRoutes) {
-  const std::vector<HttpRequest> requests = {
+  const std::vector<net::HttpRequest> requests = {
       {"PUT", "/v1/jobs", ""},
       {"PUT", "/v1/job/web/dispatch", ""},
       {"PUT", "/v1/job/web/scale", ""},
@@ -192,7 +192,7 @@ TEST_F(JobChangeRoutesTest, NarrowCapabilityAllowsOnlyItsRoutes) {
     rights->granted = granted;
     caller_.rights = rights;
     std::string marks;
-    for (const HttpRequest& one : requests)
+    for (const net::HttpRequest& one : requests)
       marks += Ask(one).status == 403 ? '-' : 'y';
     return marks;
   };
@@ -204,4 +204,4 @@ TEST_F(JobChangeRoutesTest, NarrowCapabilityAllowsOnlyItsRoutes) {
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -5,7 +5,7 @@
 
 #include "jaco/jobs/model/mounts.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 constexpr char kHiddenText[] = "(hidden)";
@@ -34,12 +34,12 @@ bool HideKeyParameter(std::string& url) {
   return true;
 }
 
-bool HideCredentials(jobs::Artifact& artifact) {
+bool HideCredentials(Artifact& artifact) {
   bool hidden = !artifact.headers().empty();
-  for (jobs::Pair& header : *artifact.mutable_headers()) {
+  for (Pair& header : *artifact.mutable_headers()) {
     header.set_value(kHiddenText);
   }
-  for (jobs::Pair& option : *artifact.mutable_options()) {
+  for (Pair& option : *artifact.mutable_options()) {
     hidden |= HideUserInfo(*option.mutable_value());
     if (option.key() != "sshkey") continue;
     option.set_value(kHiddenText);
@@ -50,22 +50,22 @@ bool HideCredentials(jobs::Artifact& artifact) {
   return hidden;
 }
 
-bool HideCredentials(jobs::Container& container) {
+bool HideCredentials(Container& container) {
   bool hidden = !container.registry_password().empty();
   if (hidden) container.set_registry_password(kHiddenText);
-  for (jobs::Mount& mount : *container.mutable_mounts()) {
-    if (!jobs::MayHavePassword(mount.file_system_options())) continue;
+  for (Mount& mount : *container.mutable_mounts()) {
+    if (!MayHavePassword(mount.file_system_options())) continue;
     mount.set_file_system_options(kHiddenText);
     hidden = true;
   }
   return hidden;
 }
 
-bool HideCredentials(jobs::Job& job) {
+bool HideCredentials(Job& job) {
   bool hidden = false;
-  for (jobs::Group& group : *job.mutable_groups()) {
-    for (jobs::Task& task : *group.mutable_tasks()) {
-      for (jobs::Artifact& artifact : *task.mutable_artifacts()) {
+  for (Group& group : *job.mutable_groups()) {
+    for (Task& task : *group.mutable_tasks()) {
+      for (Artifact& artifact : *task.mutable_artifacts()) {
         hidden |= HideCredentials(artifact);
       }
       if (!task.has_container()) continue;
@@ -77,11 +77,11 @@ bool HideCredentials(jobs::Job& job) {
 
 }  // namespace
 
-bool HasCredentials(jobs::Job job) { return HideCredentials(job); }
+bool HasCredentials(Job job) { return HideCredentials(job); }
 
-jobs::Job JobToShow(jobs::Job job, Credentials credentials) {
+Job JobToShow(Job job, Credentials credentials) {
   if (credentials == Credentials::kHidden) HideCredentials(job);
   return job;
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

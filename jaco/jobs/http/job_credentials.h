@@ -5,16 +5,16 @@
 
 #include "jaco/jobs/model/job.pb.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 enum class Credentials { kHidden, kShown };
 
-bool HasCredentials(jobs::Job job);
+bool HasCredentials(Job job);
 
 // With kHidden, replaces registry passwords, and the headers, SSH keys and URL
 // passwords of artifacts.
-jobs::Job JobToShow(jobs::Job job, Credentials credentials);
+Job JobToShow(Job job, Credentials credentials);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_JOB_CREDENTIALS_H_

@@ -11,14 +11,14 @@
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/state/version_tags.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 
-const char* JobStatusName(jobs::JobStatus status) {
-  if (status == jobs::JobStatus::kRunning) return "running";
-  return status == jobs::JobStatus::kPending ? "pending" : "dead";
+const char* JobStatusName(JobStatus status) {
+  if (status == JobStatus::kRunning) return "running";
+  return status == JobStatus::kPending ? "pending" : "dead";
 }
 
 // These members must be present, because Go clients dereference them without
@@ -46,9 +46,9 @@ std::string WarningsText(const std::vector<std::string>& warnings) {
 
 // Returns a group's allocation counts by status, excluding earlier jobs with
 // the same ID.
-auto CountsOf(const jobs::JobIndex& index, const jobs::JobRecord& job,
+auto CountsOf(const JobIndex& index, const JobRecord& job,
               const std::string& group) {
-  decltype(jobs::GroupIndex::by_status) counts = {};
+  decltype(GroupIndex::by_status) counts = {};
   const auto found = index.groups.find(group);
   if (found == index.groups.end()) return counts;
   // Check whether an earlier job with this ID may have left allocations.
@@ -65,41 +65,39 @@ auto CountsOf(const jobs::JobIndex& index, const jobs::JobRecord& job,
   return counts;
 }
 
-uint32_t QueuedOf(const jobs::JobIndex& index, const std::string& group) {
+uint32_t QueuedOf(const JobIndex& index, const std::string& group) {
   uint32_t queued = 0;
   for (const auto& [key, evaluation] : index.open) {
-    for (const jobs::Unplaced& unplaced : evaluation->unplaced()) {
+    for (const Unplaced& unplaced : evaluation->unplaced()) {
       if (unplaced.group() == group) queued = unplaced.count();
     }
   }
   return queued;
 }
 
-json::object ChildrenValue(const jobs::JobTables& tables,
-                           const jobs::JobRecord& job) {
-  std::map<jobs::JobStatus, uint64_t> counts;
+json::object ChildrenValue(const JobTables& tables, const JobRecord& job) {
+  std::map<JobStatus, uint64_t> counts;
   for (const std::string& id : tables.ChildrenOf(job.id())) {
     ++counts[tables.StatusOf(id)];
   }
-  return {{"Pending", counts[jobs::JobStatus::kPending]},
-          {"Running", counts[jobs::JobStatus::kRunning]},
-          {"Dead", counts[jobs::JobStatus::kDead]}};
+  return {{"Pending", counts[JobStatus::kPending]},
+          {"Running", counts[JobStatus::kRunning]},
+          {"Dead", counts[JobStatus::kDead]}};
 }
 
-json::object SummaryValue(const jobs::JobTables& tables,
-                          const jobs::JobRecord& job) {
-  const jobs::JobIndex& index = tables.IndexOfJob(job.id());
-  const jobs::JobVersion& current = *tables.FindCurrent(job.id());
+json::object SummaryValue(const JobTables& tables, const JobRecord& job) {
+  const JobIndex& index = tables.IndexOfJob(job.id());
+  const JobVersion& current = *tables.FindCurrent(job.id());
   json::object groups;
-  for (const jobs::Group& group : current.job().groups()) {
+  for (const Group& group : current.job().groups()) {
     const auto counts = CountsOf(index, job, group.name());
     groups[group.name()] = json::object{
         {"Queued", current.stop() ? 0 : QueuedOf(index, group.name())},
-        {"Complete", counts[jobs::CLIENT_STATUS_COMPLETE]},
-        {"Failed", counts[jobs::CLIENT_STATUS_FAILED]},
-        {"Running", counts[jobs::CLIENT_STATUS_RUNNING]},
-        {"Starting", counts[jobs::CLIENT_STATUS_PENDING]},
-        {"Lost", counts[jobs::CLIENT_STATUS_LOST]},
+        {"Complete", counts[CLIENT_STATUS_COMPLETE]},
+        {"Failed", counts[CLIENT_STATUS_FAILED]},
+        {"Running", counts[CLIENT_STATUS_RUNNING]},
+        {"Starting", counts[CLIENT_STATUS_PENDING]},
+        {"Lost", counts[CLIENT_STATUS_LOST]},
         {"Unknown", 0}};
   }
   return {{"JobID", JobIdText(job.id())},
@@ -111,12 +109,12 @@ json::object SummaryValue(const jobs::JobTables& tables,
 }
 
 // `before` is null for a new job.
-json::object DiffValue(const jobs::JobVersion* before, const jobs::Job& after,
+json::object DiffValue(const JobVersion* before, const Job& after,
                        bool stop_after, Credentials credentials) {
-  const jobs::Job from =
-      before == nullptr ? jobs::Job() : JobToShow(before->job(), credentials);
-  const jobs::Job to = JobToShow(after, credentials);
-  json::object diff = jobs::JobDiff(before == nullptr ? nullptr : &from, &to);
+  const Job from =
+      before == nullptr ? Job() : JobToShow(before->job(), credentials);
+  const Job to = JobToShow(after, credentials);
+  json::object diff = JobDiff(before == nullptr ? nullptr : &from, &to);
   if (before == nullptr || before->stop() == stop_after) return diff;
   diff["Type"] = "Edited";
   json::value& fields = diff["Fields"];
@@ -130,7 +128,7 @@ json::object DiffValue(const jobs::JobVersion* before, const jobs::Job& after,
   return diff;
 }
 
-json::object UpdatesValue(const jobs::GroupDryRunResult& group) {
+json::object UpdatesValue(const GroupDryRunResult& group) {
   const std::pair<const char*, uint32_t> counts[] = {
       {"canary", group.canary},
       {"create", group.place},
@@ -146,20 +144,20 @@ json::object UpdatesValue(const jobs::GroupDryRunResult& group) {
   return updates;
 }
 
-void AddUpdates(const jobs::DryRunResult& dry_run, json::object& diff) {
+void AddUpdates(const DryRunResult& dry_run, json::object& diff) {
   json::array* const groups = diff["TaskGroups"].if_array();
   if (groups == nullptr) return;
   for (json::value& value : *groups) {
     json::object& group = value.as_object();
     const auto found =
-        dry_run.groups.find(std::string(View(group["Name"].as_string())));
+        dry_run.groups.find(std::string(net::View(group["Name"].as_string())));
     if (found == dry_run.groups.end()) continue;
     group["Updates"] = UpdatesValue(found->second);
   }
 }
 
-json::object AnnotationsValue(const jobs::JobTables& tables,
-                              const jobs::DryRunResult& dry_run) {
+json::object AnnotationsValue(const JobTables& tables,
+                              const DryRunResult& dry_run) {
   json::object groups;
   for (const auto& [name, group] : dry_run.groups) {
     groups[name] = json::object{{"Ignore", group.ignore},
@@ -173,7 +171,7 @@ json::object AnnotationsValue(const jobs::JobTables& tables,
   }
   json::array victims;
   for (const std::string& id : dry_run.victims) {
-    const jobs::Allocation* const victim = tables.FindAllocation(id);
+    const Allocation* const victim = tables.FindAllocation(id);
     if (victim == nullptr) continue;
     victims.push_back(StubValue(tables, *victim, {.task_states = false}));
   }
@@ -183,46 +181,43 @@ json::object AnnotationsValue(const jobs::JobTables& tables,
   return annotations;
 }
 
-json::value NextLaunchValue(const server::Jobs& jobs, const jobs::Job& job) {
-  return TimeOrNull(jobs::IsLaunched(job) ? jobs.NextLaunch(job) : 0);
+json::value NextLaunchValue(const Jobs& jobs, const Job& job) {
+  return TimeOrNull(IsLaunched(job) ? jobs.NextLaunch(job) : 0);
 }
 
 }  // namespace
 
-json::object JobValue(const jobs::JobTables& tables,
-                      const jobs::JobVersion& version,
+json::object JobValue(const JobTables& tables, const JobVersion& version,
                       Credentials credentials) {
-  const jobs::JobRecord* const record = tables.FindJob(version.job().id());
+  const JobRecord* const record = tables.FindJob(version.job().id());
   const bool exists =
       record != nullptr && record->create_index() == version.job_create_index();
   const bool current =
       exists && tables.FindCurrent(record->id())->index() == version.index();
-  json::object job = jobs::JobToJson(JobToShow(version.job(), credentials));
+  json::object job = JobToJson(JobToShow(version.job(), credentials));
   AddServersMembers(job);
   job["Stable"] = version.stable();
   job["Stop"] = version.stop();
-  job["Status"] = JobStatusName(exists ? tables.StatusOf(record->id())
-                                       : jobs::JobStatus::kDead);
+  job["Status"] =
+      JobStatusName(exists ? tables.StatusOf(record->id()) : JobStatus::kDead);
   job["Version"] = version.number();
   job["SubmitTime"] = UnixNanos(version.submit_unix_ms());
   job["CreateIndex"] = version.job_create_index();
   job["ModifyIndex"] = current ? record->modify_index() : version.index();
   job["JobModifyIndex"] = version.index();
-  const jobs::VersionTag* const tag =
-      exists ? jobs::TagOfVersion(*record, version.index()) : nullptr;
+  const VersionTag* const tag =
+      exists ? TagOfVersion(*record, version.index()) : nullptr;
   job["VersionTag"] = tag == nullptr ? json::value() : VersionTagValue(*tag);
   return job;
 }
 
-std::string EncodeJob(const jobs::JobTables& tables,
-                      const jobs::JobVersion& version) {
+std::string EncodeJob(const JobTables& tables, const JobVersion& version) {
   return json::serialize(JobValue(tables, version));
 }
 
-std::string EncodeCurrentJob(const server::Jobs& jobs,
-                             const jobs::JobRecord& job,
+std::string EncodeCurrentJob(const Jobs& jobs, const JobRecord& job,
                              Credentials credentials) {
-  const jobs::JobVersion& version = *jobs.tables().FindCurrent(job.id());
+  const JobVersion& version = *jobs.tables().FindCurrent(job.id());
   json::object object = JobValue(jobs.tables(), version, credentials);
   if (version.job().has_periodic()) {
     object["NextLaunch"] =
@@ -230,23 +225,23 @@ std::string EncodeCurrentJob(const server::Jobs& jobs,
     object["LastSkippedLaunch"] = TimeOrNull(job.skipped_unix_ms());
   }
   json::object waiting;
-  for (const jobs::WaitingGroup& group : job.waiting()) {
+  for (const WaitingGroup& group : job.waiting()) {
     waiting[group.name()] = TextsValue(group.awaited());
   }
   if (!waiting.empty()) object["WaitingGroups"] = std::move(waiting);
   return json::serialize(object);
 }
 
-std::string EncodeJobStub(const jobs::JobTables& tables,
-                          const jobs::JobRecord& job, bool with_meta) {
-  const jobs::JobVersion& version = *tables.FindCurrent(job.id());
+std::string EncodeJobStub(const JobTables& tables, const JobRecord& job,
+                          bool with_meta) {
+  const JobVersion& version = *tables.FindCurrent(job.id());
   json::object stub{{"ID", JobIdText(job.id())},
                     {"ParentID", JobIdText(version.job().parent_id())},
                     {"Name", version.job().name()},
                     {"Namespace", NamespaceText(job.id())},
                     {"Datacenters", TextsValue(version.job().datacenters())},
-                    {"NodePool", Text(jobs::PoolOf(version.job()))},
-                    {"Type", jobs::TypeName(version.job().type())},
+                    {"NodePool", net::Text(PoolOf(version.job()))},
+                    {"Type", TypeName(version.job().type())},
                     {"Priority", version.job().priority()},
                     {"Periodic", version.job().has_periodic()},
                     {"ParameterizedJob", version.job().has_parameterized()},
@@ -262,19 +257,17 @@ std::string EncodeJobStub(const jobs::JobTables& tables,
   return json::serialize(stub);
 }
 
-std::string EncodeJobSummary(const jobs::JobTables& tables,
-                             const jobs::JobRecord& job) {
+std::string EncodeJobSummary(const JobTables& tables, const JobRecord& job) {
   return json::serialize(SummaryValue(tables, job));
 }
 
-std::string EncodeJobVersions(const jobs::JobTables& tables,
-                              const jobs::JobRecord& job, bool with_diffs,
-                              const jobs::JobVersion* base,
+std::string EncodeJobVersions(const JobTables& tables, const JobRecord& job,
+                              bool with_diffs, const JobVersion* base,
                               Credentials credentials) {
   json::array versions;
   json::array diffs;
   for (int i = job.versions_size() - 1; i >= 0; --i) {
-    const jobs::JobVersion& version = *tables.FindVersion(job.versions(i));
+    const JobVersion& version = *tables.FindVersion(job.versions(i));
     versions.push_back(JobValue(tables, version, credentials));
     if (!with_diffs || (i == 0 && base == nullptr)) continue;
     diffs.push_back(DiffValue(
@@ -286,8 +279,8 @@ std::string EncodeJobVersions(const jobs::JobTables& tables,
   return json::serialize(answer);
 }
 
-std::string EncodeSubmission(const jobs::JobVersion& version) {
-  const jobs::Submission& submission = version.submission();
+std::string EncodeSubmission(const JobVersion& version) {
+  const Submission& submission = version.submission();
   return json::serialize(
       json::object{{"Source", submission.source()},
                    {"Format", submission.format()},
@@ -299,8 +292,8 @@ std::string EncodeSubmission(const jobs::JobVersion& version) {
                    {"JobModifyIndex", version.index()}});
 }
 
-std::string EncodeParsedJob(const jobs::Job& job) {
-  json::object object = jobs::JobToJson(job);
+std::string EncodeParsedJob(const Job& job) {
+  json::object object = JobToJson(job);
   AddServersMembers(object);
   return json::serialize(object);
 }
@@ -310,15 +303,15 @@ std::string EncodeValidation(const std::vector<std::string>& problems,
   return json::serialize(json::object{
       {"DriverConfigValidated", true},
       {"ValidationErrors", TextsValue(problems)},
-      {"Error", problems.empty() ? "" : jobs::DescribeProblems(problems)},
+      {"Error", problems.empty() ? "" : DescribeProblems(problems)},
       {"Warnings", WarningsText(warnings)}});
 }
 
-std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
-                       const jobs::DryRunResult& dry_run, bool with_diff,
+std::string EncodePlan(const Jobs& jobs, const Job& job,
+                       const DryRunResult& dry_run, bool with_diff,
                        std::vector<std::string> warnings,
                        Credentials credentials) {
-  const jobs::JobVersion* const current = jobs.tables().FindCurrent(job.id());
+  const JobVersion* const current = jobs.tables().FindCurrent(job.id());
   warnings.insert(warnings.end(), dry_run.warnings.begin(),
                   dry_run.warnings.end());
   json::object plan{
@@ -334,8 +327,8 @@ std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
   }
   if (!dry_run.unplaced.empty()) {
     json::object& failed = plan["FailedTGAllocs"].emplace_object();
-    for (const jobs::Unplaced& unplaced : dry_run.unplaced) {
-      failed[unplaced.group()] = MetricValue(unplaced, jobs::PoolOf(job));
+    for (const Unplaced& unplaced : dry_run.unplaced) {
+      failed[unplaced.group()] = MetricValue(unplaced, PoolOf(job));
     }
   }
   if (with_diff) {
@@ -347,7 +340,7 @@ std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
   return json::serialize(plan);
 }
 
-std::string EncodeJobOutcome(const jobs::Outcome& outcome,
+std::string EncodeJobOutcome(const Outcome& outcome,
                              const std::vector<std::string>& warnings) {
   const bool evaluated = !outcome.evaluation_ids().empty();
   json::object answer{{"EvalID", evaluated ? outcome.evaluation_ids(0) : ""},
@@ -377,4 +370,4 @@ std::string EncodeSearch(const std::vector<SearchMatches>& matches) {
                                       {"Truncations", std::move(truncations)}});
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

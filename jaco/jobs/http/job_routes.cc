@@ -22,13 +22,13 @@
 #include "jaco/jobs/state/version_tags.h"
 #include "jaco/net/api/protobuf_answer.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // Shows the credentials in a job only to callers who may submit jobs.
 class CredentialPolicy {
  public:
-  explicit CredentialPolicy(const RouteCall& call)
+  explicit CredentialPolicy(const net::RouteCall& call)
       : writable_(NamespaceFilter::All(call, server::kRegisterJobs)),
         read_only_(call.caller.read_only) {}
 
@@ -46,28 +46,28 @@ class CredentialPolicy {
 
 // Decodes the body and checks the caller's access to the job's namespace. As in
 // Nomad, a namespace in the request overrides the job's own.
-absl::StatusOr<JobRequest> AuthorizedJobOf(const RouteCall& call) {
+absl::StatusOr<JobRequest> AuthorizedJobOf(const net::RouteCall& call) {
   auto request = DecodeJobRequest(call.body);
   const std::string key = request.ok() ? request->registration.job().id() : "";
   const std::string name_space =
-      NamespaceOfRequest(call.query, call.body, jobs::NamespaceOf(key));
-  const absl::Status may = CheckAccess(
-      call.access, InJob(call.caller, name_space, jobs::JobIdOf(key)));
+      NamespaceOfRequest(call.query, call.body, NamespaceOf(key));
+  const absl::Status may = net::CheckAccess(
+      call.access, InJob(call.caller, name_space, JobIdOf(key)));
   if (!may.ok()) return may;
   if (request.ok()) {
     request->registration.mutable_job()->set_id(
-        jobs::JobKey(name_space, jobs::JobIdOf(key)));
+        JobKey(name_space, JobIdOf(key)));
   }
   return request;
 }
 
 // Returns the request if its job is valid and matches the ID in the path.
 // Otherwise responds with an error and returns nullopt.
-std::optional<JobRequest> ValidJobOf(RouteCall& call) {
+std::optional<JobRequest> ValidJobOf(net::RouteCall& call) {
   auto request = AuthorizedJobOf(call);
   absl::Status status = request.ok() ? request->unreadable : request.status();
   if (status.ok() && !call.argument.empty() &&
-      call.argument != jobs::JobIdOf(request->registration.job().id())) {
+      call.argument != JobIdOf(request->registration.job().id())) {
     status =
         MakeError(ErrorCode::kValidationFailed, "Job ID does not match name");
   }
@@ -75,9 +75,9 @@ std::optional<JobRequest> ValidJobOf(RouteCall& call) {
     call.answer.Fail(status);
     return std::nullopt;
   }
-  const auto problems = jobs::ValidationErrorsOf(request->registration.job());
+  const auto problems = ValidationErrorsOf(request->registration.job());
   if (problems.empty()) {
-    server::Jobs* const jobs = JobsOf(call);
+    Jobs* const jobs = JobsOf(call);
     if (jobs == nullptr) return std::nullopt;
     if (jobs->DropUnsupported(*request->registration.mutable_job())) {
       request->warnings.emplace_back(
@@ -89,53 +89,53 @@ std::optional<JobRequest> ValidJobOf(RouteCall& call) {
     if (warning) request->warnings.push_back(*std::move(warning));
     return *std::move(request);
   }
-  FailAsServer(call.answer, MakeError(ErrorCode::kValidationFailed,
-                                      jobs::DescribeProblems(problems)));
+  net::FailAsServer(call.answer, MakeError(ErrorCode::kValidationFailed,
+                                           DescribeProblems(problems)));
   return std::nullopt;
 }
 
-void RegisterJob(RouteCall call) {
+void RegisterJob(net::RouteCall call) {
   std::optional<JobRequest> request = ValidJobOf(call);
   if (!request) return;
-  jobs::Command command;
+  Command command;
   *command.mutable_job_register() = std::move(request->registration);
   ChangeJob(std::move(call), std::move(command), std::move(request->warnings));
 }
 
-void StopJob(RouteCall call) {
-  absl::Status status = CheckText(call.argument);
-  jobs::Command command;
+void StopJob(net::RouteCall call) {
+  absl::Status status = net::CheckText(call.argument);
+  Command command;
   command.mutable_job_stop()->set_job_id(call.argument);
-  command.mutable_job_stop()->set_purge(FlagOf(call, "purge", &status));
+  command.mutable_job_stop()->set_purge(net::FlagOf(call, "purge", &status));
   if (command.job_stop().purge()) {
     status.Update(
-        CheckJobAccess(Access::kPurgeJobs, call.caller, call.argument));
+        CheckJobAccess(net::Access::kPurgeJobs, call.caller, call.argument));
   }
   command.mutable_job_stop()->set_no_shutdown_delay(
-      FlagOf(call, "no_shutdown_delay", &status));
+      net::FlagOf(call, "no_shutdown_delay", &status));
   if (!status.ok()) return call.answer.Fail(status);
   ChangeJob(std::move(call), std::move(command));
 }
 
-void EvaluateJob(RouteCall call) {
+void EvaluateJob(net::RouteCall call) {
   auto request = DecodeEvaluateRequest(call.body);
-  absl::Status status = CheckText(call.argument);
+  absl::Status status = net::CheckText(call.argument);
   status.Update(request.status());
   if (!status.ok()) return call.answer.Fail(status);
   request->set_job_id(call.argument);
-  jobs::Command command;
+  Command command;
   *command.mutable_job_evaluate() = *std::move(request);
   ChangeJob(std::move(call), std::move(command));
 }
 
 // ---- Planning, parsing and validating unregistered jobs.
 
-void PlanJob(RouteCall call) {
-  server::Jobs* const jobs = JobsOf(call);
+void PlanJob(net::RouteCall call) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
   std::optional<JobRequest> request = ValidJobOf(call);
   if (!request) return;
-  jobs::Job job = request->registration.job();
+  Job job = request->registration.job();
   const Credentials credentials = CredentialPolicy(call).For(job.id());
   const auto readable = NamespaceFilter::All(call, server::kReadJobs);
   const auto plannable = NamespaceFilter::All(call, server::kPlanJobs);
@@ -143,18 +143,16 @@ void PlanJob(RouteCall call) {
       std::move(job),
       [jobs, credentials, readable, plannable, request = *std::move(request),
        answer = std::move(call.answer)](
-          absl::StatusOr<jobs::DryRunResult> dry_run) mutable {
+          absl::StatusOr<DryRunResult> dry_run) mutable {
         if (!dry_run.ok()) return answer.Fail(dry_run.status());
-        const jobs::Job& planned = request.registration.job();
+        const Job& planned = request.registration.job();
         std::erase_if(dry_run->victims, [&](const std::string& id) {
-          const jobs::Allocation* const victim =
-              jobs->tables().FindAllocation(id);
+          const Allocation* const victim = jobs->tables().FindAllocation(id);
           return victim != nullptr && !readable.HasJob(victim->job_id()) &&
                  (!plannable.HasJob(victim->job_id()) ||
-                  jobs::NamespaceOf(victim->job_id()) !=
-                      jobs::NamespaceOf(planned.id()));
+                  NamespaceOf(victim->job_id()) != NamespaceOf(planned.id()));
         });
-        const jobs::JobVersion* const current =
+        const JobVersion* const current =
             jobs->tables().FindCurrent(planned.id());
         const uint64_t index = current == nullptr ? 0 : current->index();
         answer.Send({.body = EncodePlan(*jobs, planned, *dry_run, request.diff,
@@ -169,14 +167,14 @@ absl::StatusOr<std::string> ParseJob(absl::string_view body) {
   return EncodeParsedJob(*job);
 }
 
-void ValidateJob(RouteCall call) {
-  server::Jobs* const jobs = JobsOf(call);
+void ValidateJob(net::RouteCall call) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
   const auto request = AuthorizedJobOf(call);
   if (!request.ok()) return call.answer.Fail(request.status());
   std::vector<std::string> problems =
       request->unreadable.ok()
-          ? jobs::ValidationErrorsOf(request->registration.job())
+          ? ValidationErrorsOf(request->registration.job())
           : std::vector{std::string(request->unreadable.message())};
   if (problems.empty()) {
     const absl::Status supported =
@@ -190,9 +188,9 @@ void ValidateJob(RouteCall call) {
 
 // Returns what ?filter sees of a job. A filter could spell out any field, so a
 // caller who may only list the job gets its list entry.
-ShowRow JobsForFilter(const RouteCall& call) {
+ShowRow JobsForFilter(const net::RouteCall& call) {
   return [readable = NamespaceFilter(call, server::kReadJobs)](
-             const jobs::JobTables& tables, const std::string& id) {
+             const JobTables& tables, const std::string& id) {
     if (readable.HasJob(id)) return EncodeJob(tables, *tables.FindCurrent(id));
     // Nomad's CLI tests these two fields with `is not nil`.
     return absl::StrReplaceAll(
@@ -203,23 +201,23 @@ ShowRow JobsForFilter(const RouteCall& call) {
 }
 
 // The path's argument selects a node pool.
-void ListJobs(RouteCall call) {
+void ListJobs(net::RouteCall call) {
   absl::Status status;
-  const bool meta = FlagOf(call, "meta", &status);
+  const bool meta = net::FlagOf(call, "meta", &status);
   if (!status.ok()) return call.answer.Fail(status);
   OpenList open = JobsIn({call, server::kListJobs});
   ShowRow filtered = JobsForFilter(call);
-  KeepRow keep = [pool = call.argument](const jobs::JobTables& tables,
+  KeepRow keep = [pool = call.argument](const JobTables& tables,
                                         const std::string& id) {
-    const jobs::JobVersion* const current = tables.FindCurrent(id);
+    const JobVersion* const current = tables.FindCurrent(id);
     return current != nullptr &&
-           (pool.empty() || jobs::PoolOf(current->job()) == pool);
+           (pool.empty() || PoolOf(current->job()) == pool);
   };
   AnswerList(
       std::move(call), {Topic::kJob}, std::move(open),
-      [meta](const jobs::JobTables& tables,
+      [meta](const JobTables& tables,
              const std::string& id) -> std::optional<std::string> {
-        const jobs::JobRecord* const job = tables.FindJob(id);
+        const JobRecord* const job = tables.FindJob(id);
         if (job == nullptr) return std::nullopt;
         return EncodeJobStub(tables, *job, meta);
       },
@@ -229,59 +227,62 @@ void ListJobs(RouteCall call) {
 // `encode` builds the response body from the tables and the job named in the
 // path.
 template <typename Encode>
-void ShowOfJob(RouteCall call, absl::string_view absent, const Encode& encode) {
+void ShowOfJob(net::RouteCall call, absl::string_view absent,
+               const Encode& encode) {
   const std::string id = call.argument;
   AnswerRead(
       std::move(call), {Topic::kJob, id},
-      [id, absent, encode](server::Jobs& jobs) -> absl::StatusOr<HttpResponse> {
-        const jobs::JobRecord* const job = jobs.tables().FindJob(id);
-        if (job == nullptr) return NotFound(absent);
+      [id, absent, encode](Jobs& jobs) -> absl::StatusOr<net::HttpResponse> {
+        const JobRecord* const job = jobs.tables().FindJob(id);
+        if (job == nullptr) return net::NotFound(absent);
         absl::StatusOr<std::string> body = encode(jobs.tables(), *job);
         if (!body.ok()) return body.status();
-        return HttpResponse{.body = *std::move(body)};
+        return net::HttpResponse{.body = *std::move(body)};
       });
 }
 
-void ShowJob(RouteCall call) {
+void ShowJob(net::RouteCall call) {
   const CredentialPolicy policy(call);
 
   const std::string id = call.argument;
   AnswerRead(std::move(call), {Topic::kJob, id},
-             [id, policy](server::Jobs& jobs) -> Shown {
-               const jobs::JobRecord* const job = jobs.tables().FindJob(id);
-               if (job == nullptr) return NotFound("job not found");
-               return HttpResponse{
+             [id, policy](Jobs& jobs) -> net::Shown {
+               const JobRecord* const job = jobs.tables().FindJob(id);
+               if (job == nullptr) return net::NotFound("job not found");
+               return net::HttpResponse{
                    .body = EncodeCurrentJob(jobs, *job, policy.For(id))};
              });
 }
 
-void ShowScale(RouteCall call) {
+void ShowScale(net::RouteCall call) {
   ShowOfJob(std::move(call), "job not found", EncodeScale);
 }
 
-void ShowSummary(RouteCall call) {
+void ShowSummary(net::RouteCall call) {
   // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
   ShowOfJob(std::move(call), "job not found", EncodeJobSummary);
 }
 
 // Returns the version that ?diff_tag or else ?diff_version names, or null if
 // the request has neither.
-absl::StatusOr<const jobs::JobVersion*> DiffBase(
-    const jobs::JobTables& tables, const jobs::JobRecord& job,
-    const std::string& name, std::optional<uint64_t> number) {
+absl::StatusOr<const JobVersion*> DiffBase(const JobTables& tables,
+                                           const JobRecord& job,
+                                           const std::string& name,
+                                           std::optional<uint64_t> number) {
   if (!name.empty()) {
-    const jobs::VersionTag* const tag = jobs::TagNamed(job, name);
+    const VersionTag* const tag = TagNamed(job, name);
     if (tag != nullptr) return tables.FindVersion(tag->version_index());
-    return NotFound(absl::StrCat("tag ", QuotedForMessage(name), " not found"));
+    return net::NotFound(
+        absl::StrCat("tag ", net::QuotedForMessage(name), " not found"));
   }
   if (!number.has_value()) return nullptr;
   if (const auto* version = tables.FindVersion(job, *number)) return version;
-  return NotFound(absl::StrCat("version ", *number, " not found"));
+  return net::NotFound(absl::StrCat("version ", *number, " not found"));
 }
 
-void ShowVersions(RouteCall call) {
+void ShowVersions(net::RouteCall call) {
   absl::Status status;
-  const bool diffs = FlagOf(call, "diffs", &status);
+  const bool diffs = net::FlagOf(call, "diffs", &status);
   if (!status.ok()) return call.answer.Fail(status);
   const std::string tag = call.query.First("diff_tag").value_or("");
   const auto number = call.query.Number("diff_version");
@@ -290,8 +291,8 @@ void ShowVersions(RouteCall call) {
   const CredentialPolicy policy(call);
   ShowOfJob(std::move(call), "job versions not found",
             [diffs, tag, number = number.value_or(std::nullopt), policy](
-                const jobs::JobTables& tables,
-                const jobs::JobRecord& job) -> absl::StatusOr<std::string> {
+                const JobTables& tables,
+                const JobRecord& job) -> absl::StatusOr<std::string> {
               const auto base = DiffBase(tables, job, tag, number);
               if (!base.ok()) return base.status();
               return EncodeJobVersions(tables, job, diffs, *base,
@@ -299,7 +300,7 @@ void ShowVersions(RouteCall call) {
             });
 }
 
-void ShowSubmission(RouteCall call) {
+void ShowSubmission(net::RouteCall call) {
   static constexpr absl::string_view kAbsent = "job source not found";
   const auto number = call.query.Number("version");
   if (!number.ok()) return call.answer.Fail(number.status());
@@ -307,18 +308,17 @@ void ShowSubmission(RouteCall call) {
   const CredentialPolicy policy(call);
   ShowOfJob(
       std::move(call), kAbsent,
-      [number = *number, policy](
-          const jobs::JobTables& tables,
-          const jobs::JobRecord& job) -> absl::StatusOr<std::string> {
+      [number = *number, policy](const JobTables& tables, const JobRecord& job)
+          -> absl::StatusOr<std::string> {
         const uint64_t wanted =
             number.value_or(tables.FindCurrent(job.id())->number());
-        const jobs::JobVersion* version = tables.FindVersion(job, wanted);
+        const JobVersion* version = tables.FindVersion(job, wanted);
         if (version == nullptr || version->submission().source().empty()) {
-          return NotFound(kAbsent);
+          return net::NotFound(kAbsent);
         }
         if (policy.For(job.id()) == Credentials::kHidden &&
             HasCredentials(version->job())) {
-          return NotFound(
+          return net::NotFound(
               "job source not found: it contains credentials, which this token "
               "may not read");
         }
@@ -326,19 +326,19 @@ void ShowSubmission(RouteCall call) {
       });
 }
 
-void ListAllocationsOfJob(RouteCall call) {
+void ListAllocationsOfJob(net::RouteCall call) {
   absl::Status status;
-  const bool all = FlagOf(call, "all", &status);
+  const bool all = net::FlagOf(call, "all", &status);
   ShowRow stubs = AllocationStubs(call, &status);
   if (!status.ok()) return call.answer.Fail(status);
   const std::string id = call.argument;
   AnswerList(
       std::move(call), {Topic::kJob, id},
-      [id, all](const jobs::JobTables& tables, const ListRange& range) {
-        const jobs::JobRecord* const job = tables.FindJob(id);
+      [id, all](const JobTables& tables, const net::ListRange& range) {
+        const JobRecord* const job = tables.FindJob(id);
         const uint64_t since = all || job == nullptr ? 0 : job->create_index();
         std::vector<std::string> ids;
-        for (const jobs::Allocation* allocation : tables.AllocationsOf(id)) {
+        for (const Allocation* allocation : tables.AllocationsOf(id)) {
           if (allocation->version_index() < since) continue;
           ids.push_back(allocation->id());
         }
@@ -347,56 +347,63 @@ void ListAllocationsOfJob(RouteCall call) {
       std::move(stubs));
 }
 
-constexpr Route kJobRoutes[] = {
-    ReadRoute("/v1/jobs", ListJobs, Access::kListJobs),
-    ReadRoute("/v1/node/pool/{name}/jobs", ListJobs, Access::kListJobs),
-    PutRoute("/v1/jobs", RegisterJob, Access::kRegisterJobs),
-    ReadOnlyPutRoute("/v1/jobs/parse", AnswerParsed<ParseJob>,
-                     Access::kParseJobs),
-    ReadOnlyPutRoute("/v1/validate/job", ValidateJob, Access::kReadJobs),
-    ReadRoute("/v1/job/{id...}", OfJob<ShowJob>),
-    PutRoute("/v1/job/{id...}", RegisterJob, Access::kRegisterJobs),
-    {"DELETE", "/v1/job/{id...}", Access::kStopJobs, ReadFrom::kNothing,
-     OfJob<StopJob>},
-    ReadOnlyPutRoute("/v1/job/{id...}/plan", PlanJob, Access::kPlanJobs),
-    PutRoute("/v1/job/{id...}/evaluate", OfJob<EvaluateJob>,
-             Access::kEvaluateJobs),
-    ReadRoute("/v1/job/{id...}/allocations", OfJob<ListAllocationsOfJob>),
-    ReadRoute("/v1/job/{id...}/summary", OfJob<ShowSummary>),
-    ReadRoute("/v1/job/{id...}/versions", OfJob<ShowVersions>),
-    ReadRoute("/v1/job/{id...}/submission", OfJob<ShowSubmission>),
-    ReadRoute("/v1/job/{id...}/scale", OfJob<ShowScale>, Access::kReadScaling),
+constexpr net::Route kJobRoutes[] = {
+    net::ReadRoute("/v1/jobs", ListJobs, net::Access::kListJobs),
+    net::ReadRoute("/v1/node/pool/{name}/jobs", ListJobs,
+                   net::Access::kListJobs),
+    net::PutRoute("/v1/jobs", RegisterJob, net::Access::kRegisterJobs),
+    net::ReadOnlyPutRoute("/v1/jobs/parse", AnswerParsed<ParseJob>,
+                          net::Access::kParseJobs),
+    net::ReadOnlyPutRoute("/v1/validate/job", ValidateJob,
+                          net::Access::kReadJobs),
+    net::ReadRoute("/v1/job/{id...}", OfJob<ShowJob>),
+    net::PutRoute("/v1/job/{id...}", RegisterJob, net::Access::kRegisterJobs),
+    {"DELETE", "/v1/job/{id...}", net::Access::kStopJobs,
+     net::ReadFrom::kNothing, OfJob<StopJob>},
+    net::ReadOnlyPutRoute("/v1/job/{id...}/plan", PlanJob,
+                          net::Access::kPlanJobs),
+    net::PutRoute("/v1/job/{id...}/evaluate", OfJob<EvaluateJob>,
+                  net::Access::kEvaluateJobs),
+    net::ReadRoute("/v1/job/{id...}/allocations", OfJob<ListAllocationsOfJob>),
+    net::ReadRoute("/v1/job/{id...}/summary", OfJob<ShowSummary>),
+    net::ReadRoute("/v1/job/{id...}/versions", OfJob<ShowVersions>),
+    net::ReadRoute("/v1/job/{id...}/submission", OfJob<ShowSubmission>),
+    net::ReadRoute("/v1/job/{id...}/scale", OfJob<ShowScale>,
+                   net::Access::kReadScaling),
 };
 
 // ---- Agents.
 
-void ServeAgent(RouteCall call) {
-  server::Jobs* const jobs = JobsOf(call);
+void ServeAgent(net::RouteCall call) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  jobs::AgentCall request;
-  const absl::Status status = ParseMessage(call.body, &request);
+  AgentCall request;
+  const absl::Status status = net::ParseMessage(call.body, &request);
   if (!status.ok()) return call.answer.Fail(status);
   jobs->Serve(call.caller, std::move(request),
-              AsMessage<jobs::Work>(std::move(call.answer)));
+              net::AsMessage<Work>(std::move(call.answer)));
 }
 
-constexpr Route kAgentCallRoutes[] = {
-    {"POST", "/v1/agent/call", Access::kAgent, ReadFrom::kNothing, ServeAgent},
+constexpr net::Route kAgentCallRoutes[] = {
+    {"POST", "/v1/agent/call", net::Access::kAgent, net::ReadFrom::kNothing,
+     ServeAgent},
 };
 
 }  // namespace
 
-RouteList JobRoutes() {
-  static const absl::Span<const Route> kAll =
-      WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfDeployments(),
-                 RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
-                 RoutesOfLogs(), RoutesOfInspection(), RoutesOfCatalog(),
-                 RoutesOfSystem(), RoutesOfNamespaces(), RoutesOfVolumes(),
-                 RoutesOfUploads(), RoutesOfIngress(), RoutesOfLabels(),
-                 RoutesOfScaling()});
-  return {&kJobPaths, kAll};
+net::RouteList JobRoutes() {
+  static const absl::Span<const net::Route> kAll = net::WithPosts(
+      {kJobRoutes, RoutesOfAllocations(), RoutesOfDeployments(),
+       RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
+       RoutesOfLogs(), RoutesOfInspection(), RoutesOfCatalog(),
+       RoutesOfSystem(), RoutesOfNamespaces(), RoutesOfVolumes(),
+       RoutesOfUploads(), RoutesOfIngress(), RoutesOfLabels(),
+       RoutesOfScaling()});
+  return {&net::kJobPaths, kAll};
 }
 
-RouteList AgentCallRoutes() { return {&kJacoPaths, kAgentCallRoutes}; }
+net::RouteList AgentCallRoutes() {
+  return {&net::kJacoPaths, kAgentCallRoutes};
+}
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -5,13 +5,13 @@
 
 #include "jaco/net/api/route.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Returns the routes of Nomad's API.
-RouteList JobRoutes();
+net::RouteList JobRoutes();
 // Returns POST /v1/agent/call, which agents use to call servers.
-RouteList AgentCallRoutes();
+net::RouteList AgentCallRoutes();
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_JOB_ROUTES_H_

@@ -7,7 +7,7 @@
 #include "jaco/base/error.h"
 #include "jaco/cluster/cluster_api.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 using ::testing::ElementsAre;
@@ -16,16 +16,17 @@ using ::testing::Not;
 using ::testing::Return;
 using ::testing::StartsWith;
 
-static_assert(kRouteWaitMax >= server::Jobs::kWaitMax);
+static_assert(net::kRouteWaitMax >= Jobs::kWaitMax);
 
-TEST_F(JobRoutesTest, AJobIsRegisteredByPutAndPost) {
-  Got got = Put("/v1/jobs", Body(R"(,"enforceindex":true,"JobModifyIndex":7,
+TEST_F(net::JobRoutesTest, AJobIsRegisteredByPutAndPost) {
+  net::Got got =
+      Put("/v1/jobs", Body(R"(,"enforceindex":true,"JobModifyIndex":7,
       "PreserveCounts":true,"Region":null,
       "Submission":{"Source":"s","VariableFlags":{"b":"2","a":"1"}})"));
   ASSERT_EQ(got.status, 200) << got.body;
   EXPECT_THAT(got.At("/EvalID"), HasSubstr(RouteJobs::kEvaluation));
   EXPECT_EQ(got.headers["X-Nomad-Index"], "77");
-  const jobs::JobRegister asked = jobs_.commands.at(0).job_register();
+  const JobRegister asked = jobs_.commands.at(0).job_register();
   EXPECT_EQ(asked.job().id(), "a/b");
   EXPECT_TRUE(asked.enforce_index() && asked.preserve_counts());
   EXPECT_EQ(asked.version_index(), 7u);
@@ -34,7 +35,7 @@ TEST_F(JobRoutesTest, AJobIsRegisteredByPutAndPost) {
   EXPECT_EQ(Put("/v1/job/a%2Fb", Body()).status, 200);
 }
 
-TEST_F(JobRoutesTest, RejectsBadJobsWithNomadErrors) {
+TEST_F(net::JobRoutesTest, RejectsBadJobsWithNomadErrors) {
   EXPECT_EQ(Put("/v1/jobs", "{}").Said(), "400 Job must be specified");
   EXPECT_EQ(Put("/v1/jobs", R"({"Job":{}})").Said(),
             "400 Job ID hasn't been provided");
@@ -51,15 +52,15 @@ TEST_F(JobRoutesTest, RejectsBadJobsWithNomadErrors) {
   EXPECT_TRUE(jobs_.commands.empty());
 }
 
-TEST_F(JobRoutesTest, ADenialOfAJobReportsWhy) {
+TEST_F(net::JobRoutesTest, ADenialOfAJobReportsWhy) {
   jobs_.failure = MakeError(ErrorCode::kPermissionDenied, "it names a user");
   EXPECT_EQ(Put("/v1/jobs", Body()).Said(),
             "403 it names a user: Permission denied");
 }
 
-TEST_F(JobRoutesTest, TokensForReadingMayAskAndNotChange) {
+TEST_F(net::JobRoutesTest, TokensForReadingMayAskAndNotChange) {
   caller_.read_only = true;
-  const Got plan = Put("/v1/job/a/b/plan", Body(R"(,"Diff":true)"));
+  const net::Got plan = Put("/v1/job/a/b/plan", Body(R"(,"Diff":true)"));
   EXPECT_EQ(plan.At("/Annotations/DesiredTGUpdates/g/Place"), "2");
   EXPECT_EQ(plan.At("/Diff/TaskGroups/0/Updates"), R"({"create":2})");
   EXPECT_EQ(Put("/v1/validate/job", Body()).At("/ValidationErrors"), "[]");
@@ -74,11 +75,11 @@ TEST_F(JobRoutesTest, TokensForReadingMayAskAndNotChange) {
   }
 }
 
-TEST_F(JobRoutesTest, AnAgentMayCallAndNothingElse) {
+TEST_F(net::JobRoutesTest, AnAgentMayCallAndNothingElse) {
   caller_.agent = server::Caller::Agent::kHost;
-  jobs::AgentCall call;
+  AgentCall call;
   call.set_host_id("h");
-  jobs::Work work;
+  Work work;
   ASSERT_TRUE(work.ParseFromString(
       Ask({"POST", "/v1/agent/call", call.SerializeAsString()}).body));
   EXPECT_EQ(work.listed(0).id(), "h");
@@ -87,8 +88,8 @@ TEST_F(JobRoutesTest, AnAgentMayCallAndNothingElse) {
   EXPECT_EQ(Get("/v1/jobs").status, 403);
 }
 
-TEST_F(JobRoutesTest, AReadWaitsAsAsked) {
-  Got got = Get("/v1/job/web?index=5&wait=1m30s&stale");
+TEST_F(net::JobRoutesTest, AReadWaitsAsAsked) {
+  net::Got got = Get("/v1/job/web?index=5&wait=1m30s&stale");
   EXPECT_EQ(got.At("/Status"), R"("running")");
   EXPECT_EQ(got.headers["X-Nomad-Index"], "77");
   EXPECT_EQ(got.headers["X-Nomad-KnownLeader"], "false");
@@ -96,14 +97,14 @@ TEST_F(JobRoutesTest, AReadWaitsAsAsked) {
   EXPECT_EQ(wait.topic.id, "web");
   EXPECT_TRUE(wait.after == 5 && wait.wait == Seconds(90) && wait.stale);
   Get("/v1/jobs?wait=999h");
-  EXPECT_TRUE(jobs_.waits.back().wait == server::Jobs::kWaitMax);
+  EXPECT_TRUE(jobs_.waits.back().wait == Jobs::kWaitMax);
   EXPECT_EQ(Get("/v1/jobs?wait=x").Said(), "400 Invalid wait time");
   EXPECT_EQ(Get("/v1/jobs?index=x").Said(), "400 Invalid index");
-  EXPECT_TRUE(ServerRoutes().MayWait("GET", "/v1/jobs"));
-  EXPECT_TRUE(ServerRoutes().MayWait("POST", "/v1/search"));
+  EXPECT_TRUE(net::ServerRoutes().MayWait("GET", "/v1/jobs"));
+  EXPECT_TRUE(net::ServerRoutes().MayWait("POST", "/v1/search"));
 }
 
-TEST_F(JobRoutesTest, AbsentThingsAre404) {
+TEST_F(net::JobRoutesTest, AbsentThingsAre404) {
   EXPECT_EQ(Get("/v1/job/x").Said(), "404 job not found");
   EXPECT_EQ(Get("/v1/job/x").headers["X-Nomad-Index"], "77");
   EXPECT_EQ(Get("/v1/evaluation/x").Said(), "404 eval not found");
@@ -114,9 +115,9 @@ TEST_F(JobRoutesTest, AbsentThingsAre404) {
   EXPECT_EQ(Get("/v1/job/web?region=eu").status, 200);
 }
 
-TEST_F(JobRoutesTest, NothingIsIgnoredInSilence) {
+TEST_F(net::JobRoutesTest, NothingIsIgnoredInSilence) {
   for (const char* target : {"/v1/job/web?filter=a", "/v1/services?filter=a"}) {
-    const Got got = Get(target);
+    const net::Got got = Get(target);
     EXPECT_GE(got.status, 400) << target;
     EXPECT_THAT(got.body, HasSubstr("not supported yet"));
   }
@@ -125,7 +126,7 @@ TEST_F(JobRoutesTest, NothingIsIgnoredInSilence) {
   EXPECT_EQ(Get("/v1/jobs?namespace=*&filter=").status, 200);
 }
 
-TEST_F(JobRoutesTest, AnEarlierJobOfTheSameIdDoesNotCount) {
+TEST_F(net::JobRoutesTest, AnEarlierJobOfTheSameIdDoesNotCount) {
   EXPECT_EQ(Get("/v1/job/web/summary").At("/Summary/g/Running"), "1");
   jobs_.AddJob("web", 20);
   EXPECT_EQ(Get("/v1/job/web/summary").At("/Summary/g/Running"), "0");
@@ -136,36 +137,36 @@ TEST_F(JobRoutesTest, AnEarlierJobOfTheSameIdDoesNotCount) {
             R"("dead")");
 }
 
-TEST_F(JobRoutesTest, OpenEvaluationsExplainWhatIsMissing) {
-  jobs::Evaluation blocked;
+TEST_F(net::JobRoutesTest, OpenEvaluationsExplainWhatIsMissing) {
+  Evaluation blocked;
   blocked.set_id("b");
   blocked.set_job_id("web");
   blocked.set_create_index(11);
-  blocked.set_status(jobs::EVALUATION_STATUS_BLOCKED);
+  blocked.set_status(EVALUATION_STATUS_BLOCKED);
   blocked.set_wait_until_unix_ms(1500);
   blocked.set_previous_id(RouteJobs::kEvaluation);
-  jobs::Unplaced& unplaced = *blocked.add_unplaced();
+  Unplaced& unplaced = *blocked.add_unplaced();
   unplaced.set_group("g");
   unplaced.set_count(3);
   unplaced.add_exhausted()->set_name("memory");
   unplaced.mutable_exhausted(0)->set_hosts(2);
   jobs_.rows.Put(blocked);
-  jobs::Allocation failed = *jobs_.rows.FindAllocation(allocation_);
-  failed.set_status(jobs::CLIENT_STATUS_FAILED);
+  Allocation failed = *jobs_.rows.FindAllocation(allocation_);
+  failed.set_status(CLIENT_STATUS_FAILED);
   jobs_.rows.Put(failed);
-  const Got got = Get("/v1/evaluation/b?related=true");
+  const net::Got got = Get("/v1/evaluation/b?related=true");
   EXPECT_EQ(got.At("/FailedTGAllocs/g/NodesExhausted"), "2");
   EXPECT_EQ(got.At("/FailedTGAllocs/g/CoalescedFailures"), "2");
   EXPECT_EQ(got.At("/WaitUntil"), R"("1970-01-01T00:00:01.5Z")");
   EXPECT_EQ(got.At("/RelatedEvals/0/Status"), R"("complete")");
   EXPECT_EQ(Get("/v1/jobs").At("/0/JobSummary/Summary/g/Queued"), "3");
   EXPECT_EQ(Get("/v1/allocations").At("/0/FollowupEvalID"), R"("b")");
-  Got page = Get("/v1/evaluations?status=blocked&per_page=1");
+  net::Got page = Get("/v1/evaluations?status=blocked&per_page=1");
   EXPECT_THAT(page.Ids(), ElementsAre("b"));
   EXPECT_EQ(page.headers.count("X-Nomad-NextToken"), 0u);
 }
 
-TEST_F(JobRoutesTest, PagesHaveEveryRowOnce) {
+TEST_F(net::JobRoutesTest, PagesHaveEveryRowOnce) {
   uint64_t index = 20;
   for (const char* id : {"a", "b\r\n1", "b%2", "b3", "c"}) {
     jobs_.AddJob(id, index++);
@@ -174,7 +175,7 @@ TEST_F(JobRoutesTest, PagesHaveEveryRowOnce) {
     std::vector<std::string> ids;
     std::string token;
     do {
-      Got got = Get(target + "&next_token=" + PercentEncode(token));
+      net::Got got = Get(target + "&next_token=" + net::PercentEncode(token));
       for (const std::string& id : got.Ids()) ids.push_back(id);
       ids.emplace_back("|");
       token = got.headers["X-Nomad-NextToken"];
@@ -191,35 +192,35 @@ TEST_F(JobRoutesTest, PagesHaveEveryRowOnce) {
               ElementsAre(allocation_, "|", "x", "|"));
 }
 
-TEST_F(JobRoutesTest, StreamsLongListDuringChanges) {
+TEST_F(net::JobRoutesTest, StreamsLongListDuringChanges) {
   for (int i = 1000; i < 2000; ++i) jobs_.AddAllocation(absl::StrCat("a", i));
-  const Got whole = Get("/v1/allocations");
+  const net::Got whole = Get("/v1/allocations");
   EXPECT_GT(whole.pieces, 3);
   EXPECT_EQ(whole.Ids().size(), 1001u);
   for (const char* target : {"/v1/allocations", "/v1/job/web/allocations"}) {
     for (int i = 1000; i < 2000; ++i) jobs_.AddAllocation(absl::StrCat("a", i));
-    const HttpResponse response = Begin({"GET", target, ""});
+    const net::HttpResponse response = Begin({"GET", target, ""});
     while (!jobs_.rows.allocations().empty()) {
       jobs_.rows.Remove(jobs_.rows.allocations().begin()->second);
     }
-    Got got;
+    net::Got got;
     while (const auto piece = response.stream->Next([] {})) got.body += *piece;
     EXPECT_LT(got.Ids().size(), 500u);
   }
 }
 
-TEST_F(JobRoutesTest, ANodeShowsNoSecretAndNoAddressToCall) {
-  const Got got = Get(host_);
+TEST_F(net::JobRoutesTest, ANodeShowsNoSecretAndNoAddressToCall) {
+  const net::Got got = Get(host_);
   EXPECT_EQ(got.At("/Status"), R"("ready")");
   EXPECT_EQ(got.At("/HTTPAddr"), R"("")");
   EXPECT_THAT(got.body, Not(HasSubstr("secret")));
   EXPECT_EQ(Get(host_ + "/allocations").At("/0/Job/ID"), R"("web")");
 }
 
-TEST_F(JobRoutesTest, DrainsInBothForms) {
+TEST_F(net::JobRoutesTest, DrainsInBothForms) {
   const auto drain = [this](const char* query, const char* body) {
     EXPECT_EQ(Put(host_ + "/drain" + query, body).status, 200);
-    const jobs::HostDrain& d = jobs_.commands.back().host_drain();
+    const HostDrain& d = jobs_.commands.back().host_drain();
     return absl::StrCat(d.enable(), " ", d.deadline_ns(), " ",
                         d.mark_eligible());
   };
@@ -231,28 +232,28 @@ TEST_F(JobRoutesTest, DrainsInBothForms) {
             R"(400 invalid scheduling eligibility "x")");
 }
 
-TEST_F(JobRoutesTest, TheListOfNodesServesBothKindsOfClient) {
+TEST_F(net::JobRoutesTest, TheListOfNodesServesBothKindsOfClient) {
   server::StatusResponse status;
   status.nodes.resize(2);
   status.nodes[0].hostname = "n1";
   status.nodes[0].status = "READY";
   status.nodes[1].hostname = "n2";
   ON_CALL(cluster_, Status).WillByDefault(Return(status));
-  const Got members = Get("/v1/nodes");
+  const net::Got members = Get("/v1/nodes");
   EXPECT_EQ(members.At("/0/status"), R"("active")");
   EXPECT_EQ(members.At("/0/Status"), R"("ready")");
   EXPECT_EQ(members.At("/1/hostname"), R"("n2")");
   EXPECT_EQ(members.At("/1/ID"), "absent");
-  for (const Got& hosts : {Get("/v1/nodes?prefix="), Ask({.method = "GET",
-                                                     .target = "/v1/nodes",
-                                                     .body = "",
-                                                     .of_nomad = true})}) {
+  for (const net::Got& hosts : {Get("/v1/nodes?prefix="), Ask({.method = "GET",
+                                                          .target = "/v1/nodes",
+                                                          .body = "",
+                                                          .of_nomad = true})}) {
     EXPECT_THAT(hosts.Ids(), ElementsAre(RouteJobs::kHost));
     EXPECT_EQ(hosts.At("/0/uid"), "absent");
   }
 }
 
-TEST_F(JobRoutesTest, SignalsAreChecked) {
+TEST_F(net::JobRoutesTest, SignalsAreChecked) {
   const std::string target = "/v1/client/allocation/" + allocation_ + "/signal";
   EXPECT_EQ(Put(target, R"({"Task":"t","Signal":"sighup"})").Said(), "200 {}");
   EXPECT_EQ(jobs_.agent_requests.at(0).signal(), "SIGHUP");
@@ -260,7 +261,7 @@ TEST_F(JobRoutesTest, SignalsAreChecked) {
   EXPECT_EQ(Put(target, R"({"Signal":"x"})").status, 400);
 }
 
-TEST_F(JobRoutesTest, ALogEndsWhereItEndedWhenItWasAskedFor) {
+TEST_F(net::JobRoutesTest, ALogEndsWhereItEndedWhenItWasAskedFor) {
   jobs_.results = {RouteJobs::Piece(4, "ab", 8), RouteJobs::Piece(6, "cd", 99)};
   EXPECT_EQ(Get(log_ + "&origin=end&offset=4").body,
             R"({"File":"alloc/logs/t.stdout.0","Offset":6,"Data":"YWI="})"
@@ -271,7 +272,7 @@ TEST_F(JobRoutesTest, ALogEndsWhereItEndedWhenItWasAskedFor) {
   EXPECT_EQ(jobs_.agent_requests[1].log().offset(), 6u);
 }
 
-TEST_F(JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
+TEST_F(net::JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
   jobs_.results = {
       RouteJobs::Piece(0, "a", 1), MakeError(ErrorCode::kNoLeader, "none"),
       RouteJobs::Piece(1, "", 1), RouteJobs::Piece(1, "b", 3, true),
@@ -282,14 +283,14 @@ TEST_F(JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
   EXPECT_EQ(jobs_.waits.size(), 3u);
 }
 
-TEST_F(JobRoutesTest, UsageIsEmptyOnAnOlderAgent) {
+TEST_F(net::JobRoutesTest, UsageIsEmptyOnAnOlderAgent) {
   jobs_.results = {
       MakeError(ErrorCode::kValidationFailed, "the agent does not know this")};
   EXPECT_EQ(Get("/v1/client/allocation/" + allocation_ + "/stats").At("/Tasks"),
             "{}");
 }
 
-TEST_F(JobRoutesTest, ALogThatCannotBeReadSaysSo) {
+TEST_F(net::JobRoutesTest, ALogThatCannotBeReadSaysSo) {
   const absl::Status gone = MakeError(ErrorCode::kPeerUnreachable, "gone");
   jobs_.results = {gone};
   EXPECT_EQ(Get(log_).Said(), "500 gone");
@@ -301,4 +302,4 @@ TEST_F(JobRoutesTest, ALogThatCannotBeReadSaysSo) {
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -3,13 +3,13 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/app/testing/route_fixture.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
-using LabelRoutesTest = JobRoutesTest;
+using LabelRoutesTest = net::JobRoutesTest;
 
 TEST_F(LabelRoutesTest, TagsNameVersions) {
   EXPECT_EQ(Asked("/v1/job/a/b/versions/v/tag", R"({"Version":0})"),
@@ -48,4 +48,4 @@ TEST_F(LabelRoutesTest, FiltersSpanChunksAndPages) {
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -15,16 +15,16 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 struct TaskLogRequest {
-  jobs::AgentRequest agent_request;
+  AgentRequest agent_request;
   bool follow = false;
   bool plain = false;
 };
 
-absl::StatusOr<TaskLogRequest> LogRequestOf(const RouteCall& call) {
+absl::StatusOr<TaskLogRequest> LogRequestOf(const net::RouteCall& call) {
   absl::Status status;
   const auto demand = [&status](bool holds, absl::string_view message) {
     if (!holds) status.Update(MakeError(ErrorCode::kValidationFailed, message));
@@ -38,23 +38,23 @@ absl::StatusOr<TaskLogRequest> LogRequestOf(const RouteCall& call) {
          "must provide log type (stdout/stderr)");
   demand(origin.empty() || origin == "start" || origin == "end",
          "origin must be start or end");
-  status.Update(CheckText(task));
+  status.Update(net::CheckText(task));
   status.Update(offset.status());
   TaskLogRequest request;
-  request.follow = FlagOf(call, "follow", &status);
-  request.plain = FlagOf(call, "plain", &status);
+  request.follow = net::FlagOf(call, "follow", &status);
+  request.plain = net::FlagOf(call, "plain", &status);
   if (!IsUuid(call.argument)) {
-    status.Update(NotFound(
-        absl::StrCat("Unknown allocation ", QuotedForMessage(call.argument))));
+    status.Update(net::NotFound(absl::StrCat(
+        "Unknown allocation ", net::QuotedForMessage(call.argument))));
   }
   if (!status.ok()) return status;
   request.agent_request.set_allocation_id(call.argument);
   request.agent_request.set_task(task);
-  jobs::LogRead& read = *request.agent_request.mutable_log();
+  LogRead& read = *request.agent_request.mutable_log();
   read.set_is_stderr(type == "stderr");
   read.set_offset(offset->value_or(0));
   read.set_from_end(origin == "end");
-  read.set_bytes_max(jobs::kLogReadBytesMax);
+  read.set_bytes_max(kLogReadBytesMax);
   return request;
 }
 
@@ -64,11 +64,9 @@ class TaskLogCursor final : public AgentCursor {
       : request_(std::move(request)) {}
 
   bool IsFramed() const override { return !request_.plain; }
-  jobs::AgentRequest NextRequest() const override {
-    return request_.agent_request;
-  }
+  AgentRequest NextRequest() const override { return request_.agent_request; }
 
-  Step Take(const jobs::AgentRequestResult& result) override {
+  Step Take(const AgentRequestResult& result) override {
     if (!end_) end_ = result.end();
     const uint64_t next = result.offset() + result.data().size();
     request_.agent_request.mutable_log()->set_from_end(false);
@@ -90,7 +88,7 @@ class TaskLogCursor final : public AgentCursor {
  private:
   std::string Frame(absl::string_view data, absl::string_view event) const {
     if (request_.plain) return std::string(data);
-    const jobs::LogRead& read = request_.agent_request.log();
+    const LogRead& read = request_.agent_request.log();
     return EncodeLogFrame(
         absl::StrCat("alloc/logs/", request_.agent_request.task(),
                      read.is_stderr() ? ".stderr.0" : ".stdout.0"),
@@ -101,20 +99,20 @@ class TaskLogCursor final : public AgentCursor {
   std::optional<uint64_t> end_;  // The end of the log at the first read.
 };
 
-void ReadTaskLog(RouteCall call) {
+void ReadTaskLog(net::RouteCall call) {
   auto request = LogRequestOf(call);
   if (!request.ok()) return call.answer.Fail(request.status());
   StreamFromAgent(std::move(call),
                   std::make_unique<TaskLogCursor>(*std::move(request)));
 }
 
-constexpr Route kLogRoutes[] = {
-    {"GET", "/v1/client/fs/logs/{id}", Access::kReadLogs, ReadFrom::kLeader,
-     OfRow<Topic::kAllocation, ReadTaskLog>},
+constexpr net::Route kLogRoutes[] = {
+    {"GET", "/v1/client/fs/logs/{id}", net::Access::kReadLogs,
+     net::ReadFrom::kLeader, OfRow<Topic::kAllocation, ReadTaskLog>},
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfLogs() { return kLogRoutes; }
+absl::Span<const net::Route> RoutesOfLogs() { return kLogRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

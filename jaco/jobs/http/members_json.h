@@ -20,7 +20,7 @@
 #include "jaco/net/api/json_fields.h"
 #include "jaco/net/api/nomad_calls.h"
 
-namespace jaco::net::job_body {
+namespace jaco::jobs::http::job_body {
 
 inline constexpr size_t kBodyDepthMax = 32;
 
@@ -43,7 +43,7 @@ class Members {
   const boost::json::value* Find(absl::string_view name) const {
     if (object_ == nullptr) return nullptr;
     for (const auto& entry : *object_) {
-      if (absl::EqualsIgnoreCase(View(entry.key()), name) &&
+      if (absl::EqualsIgnoreCase(net::View(entry.key()), name) &&
           !entry.value().is_null()) {
         return &entry.value();
       }
@@ -70,7 +70,7 @@ class Members {
   std::string String(absl::string_view name) const {
     const boost::json::value* value =
         Of(name, boost::json::kind::string, "a string");
-    return value == nullptr ? "" : std::string(View(value->get_string()));
+    return value == nullptr ? "" : std::string(net::View(value->get_string()));
   }
   bool Bool(absl::string_view name) const {
     const boost::json::value* value =
@@ -94,19 +94,19 @@ class Members {
     if (list == nullptr) return;
     for (const boost::json::value& one : list->get_array()) {
       if (!one.is_string()) return Wrong(name, "made of strings");
-      all->Add(std::string(View(one.get_string())));
+      all->Add(std::string(net::View(one.get_string())));
     }
   }
-  void ReadPairs(absl::string_view name, jobs::Pairs* pairs) const {
+  void ReadPairs(absl::string_view name, Pairs* pairs) const {
     const Members members = Object(name);
     if (!members.exists()) return;
     // Insert in key order, so that each pair is appended at the end.
     std::map<absl::string_view, absl::string_view> sorted;
     for (const auto& entry : *members.object_) {
       if (!entry.value().is_string()) return Wrong(name, "made of strings");
-      sorted[View(entry.key())] = View(entry.value().get_string());
+      sorted[net::View(entry.key())] = net::View(entry.value().get_string());
     }
-    for (const auto& [key, value] : sorted) jobs::SetValue(key, value, pairs);
+    for (const auto& [key, value] : sorted) SetValue(key, value, pairs);
   }
 
  private:
@@ -119,7 +119,7 @@ class Members {
   }
   void Wrong(absl::string_view name, absl::string_view what) const {
     status_->Update(
-        FieldError(name, absl::StrCat("\"", name, "\" must be ", what)));
+        net::FieldError(name, absl::StrCat("\"", name, "\" must be ", what)));
   }
 
   const boost::json::object* object_;
@@ -135,7 +135,7 @@ absl::StatusOr<Request> Decode(absl::string_view body, Read read) {
   boost::json::error_code error;
   const boost::json::value value =
       body.empty() ? boost::json::value()
-                   : boost::json::parse(Json(body), error, {}, options);
+                   : boost::json::parse(net::Json(body), error, {}, options);
   if (error) {
     return MakeError(ErrorCode::kParseFailed,
                      absl::StrCat("invalid JSON: ", error.message()));
@@ -145,12 +145,12 @@ absl::StatusOr<Request> Decode(absl::string_view body, Read read) {
   }
   absl::Status status;
   const Members members(value.if_object(), &status);
-  status.Update(CheckNamespace(members.String("Namespace")));
+  status.Update(net::CheckNamespace(members.String("Namespace")));
   absl::StatusOr<Request> request = read(members);
   if (!status.ok()) return status;
   return request;
 }
 
-}  // namespace jaco::net::job_body
+}  // namespace jaco::jobs::http::job_body
 
 #endif  // JACO_JOBS_HTTP_MEMBERS_JSON_H_

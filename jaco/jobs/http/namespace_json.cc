@@ -8,7 +8,7 @@
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/server/permissions.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
@@ -47,20 +47,20 @@ bool IsUnset(const json::value& value) {
 }
 
 template <typename Row>
-absl::StatusOr<jobs::Command> DecodeNamedRow(const std::string& name,
-                                             absl::string_view body,
-                                             Row* (jobs::Command::*field)()) {
-  return job_body::Decode<jobs::Command>(
-      body,
-      [&](const job_body::Members& members) -> absl::StatusOr<jobs::Command> {
+absl::StatusOr<Command> DecodeNamedRow(const std::string& name,
+                                       absl::string_view body,
+                                       Row* (Command::*field)()) {
+  return job_body::Decode<Command>(
+      body, [&](const job_body::Members& members) -> absl::StatusOr<Command> {
         for (const char* key :
              {"Quota", "Capabilities", "NodePoolConfiguration",
               "VaultConfiguration", "ConsulConfiguration",
               "SchedulerConfiguration"}) {
           const json::value* const value = members.Find(key);
-          if (value != nullptr && !IsUnset(*value)) return NotSupportedYet(key);
+          if (value != nullptr && !IsUnset(*value))
+            return net::NotSupportedYet(key);
         }
-        jobs::Command command;
+        Command command;
         Row& row = *(command.*field)();
         row.set_name(members.String("Name"));
         if (row.name().empty())
@@ -76,9 +76,9 @@ absl::StatusOr<jobs::Command> DecodeNamedRow(const std::string& name,
 
 }  // namespace
 
-std::map<std::string, jobs::Namespace> VisibleNamespaces(
-    const jobs::JobTables& tables, const server::Caller& caller) {
-  std::map<std::string, jobs::Namespace> rows;
+std::map<std::string, Namespace> VisibleNamespaces(
+    const JobTables& tables, const server::Caller& caller) {
+  std::map<std::string, Namespace> rows;
   for (const auto& [name, row] : tables.namespaces()) {
     if (MaySee(caller, name)) rows.emplace(name, row);
   }
@@ -86,29 +86,25 @@ std::map<std::string, jobs::Namespace> VisibleNamespaces(
   return rows;
 }
 
-std::map<std::string, jobs::NodePool> AllPools(const jobs::JobTables& tables) {
-  std::map<std::string, jobs::NodePool> rows = tables.pools();
+std::map<std::string, NodePool> AllPools(const JobTables& tables) {
+  std::map<std::string, NodePool> rows = tables.pools();
   AddBuiltIn("all", "All nodes", rows);
   AddBuiltIn("default", "The pool of nodes that name none", rows);
   return rows;
 }
 
-std::string EncodeNamed(const jobs::Namespace& row) {
-  return EncodeNamedRow(row);
+std::string EncodeNamed(const Namespace& row) { return EncodeNamedRow(row); }
+
+std::string EncodeNamed(const NodePool& row) { return EncodeNamedRow(row); }
+
+absl::StatusOr<Command> DecodeNamespacePut(const std::string& name,
+                                           absl::string_view body) {
+  return DecodeNamedRow(name, body, &Command::mutable_namespace_put);
 }
 
-std::string EncodeNamed(const jobs::NodePool& row) {
-  return EncodeNamedRow(row);
+absl::StatusOr<Command> DecodePoolPut(const std::string& name,
+                                      absl::string_view body) {
+  return DecodeNamedRow(name, body, &Command::mutable_pool_put);
 }
 
-absl::StatusOr<jobs::Command> DecodeNamespacePut(const std::string& name,
-                                                 absl::string_view body) {
-  return DecodeNamedRow(name, body, &jobs::Command::mutable_namespace_put);
-}
-
-absl::StatusOr<jobs::Command> DecodePoolPut(const std::string& name,
-                                            absl::string_view body) {
-  return DecodeNamedRow(name, body, &jobs::Command::mutable_pool_put);
-}
-
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

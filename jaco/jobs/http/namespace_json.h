@@ -12,24 +12,24 @@
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/server/api.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // These return the rows by name, including the built-in ones. Every caller sees
 // the default namespace, and the others if it has a permission there.
-std::map<std::string, jobs::Namespace> VisibleNamespaces(
-    const jobs::JobTables& tables, const server::Caller& caller);
-std::map<std::string, jobs::NodePool> AllPools(const jobs::JobTables& tables);
+std::map<std::string, Namespace> VisibleNamespaces(
+    const JobTables& tables, const server::Caller& caller);
+std::map<std::string, NodePool> AllPools(const JobTables& tables);
 
-std::string EncodeNamed(const jobs::Namespace& row);
-std::string EncodeNamed(const jobs::NodePool& row);
+std::string EncodeNamed(const Namespace& row);
+std::string EncodeNamed(const NodePool& row);
 
 // `name` comes from the URL path and may be empty. These fail with parse_failed
 // or validation_failed.
-absl::StatusOr<jobs::Command> DecodeNamespacePut(const std::string& name,
-                                                 absl::string_view body);
-absl::StatusOr<jobs::Command> DecodePoolPut(const std::string& name,
-                                            absl::string_view body);
+absl::StatusOr<Command> DecodeNamespacePut(const std::string& name,
+                                           absl::string_view body);
+absl::StatusOr<Command> DecodePoolPut(const std::string& name,
+                                      absl::string_view body);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_NAMESPACE_JSON_H_

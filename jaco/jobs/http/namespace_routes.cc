@@ -9,87 +9,90 @@
 #include "jaco/net/api/nomad_pages.h"
 #include "jaco/net/filter/filter.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // Namespaces and node pools have the same routes. These two types hold the
 // differences.
 struct NamespaceTable {
   static constexpr absl::string_view kAbsent = "Namespace not found";
-  static auto Rows(const jobs::JobTables& tables,
-                   const server::Caller& caller) {
+  static auto Rows(const JobTables& tables, const server::Caller& caller) {
     return VisibleNamespaces(tables, caller);
   }
 };
 
 struct PoolTable {
   static constexpr absl::string_view kAbsent = "node pool not found";
-  static auto Rows(const jobs::JobTables& tables,
-                   const server::Caller& /*caller*/) {
+  static auto Rows(const JobTables& tables, const server::Caller& /*caller*/) {
     return AllPools(tables);
   }
 };
 
 template <typename Table>
-void ListNamed(RouteCall call) {
-  const auto page = PageOf(call);
+void ListNamed(net::RouteCall call) {
+  const auto page = net::PageOf(call);
   if (!page.ok()) return call.answer.Fail(page.status());
-  Show show = [page = *page, filter = RowFilter::Take(call),
-               caller = call.caller](server::Jobs& jobs) {
-    return FilteredPage(Table::Rows(jobs.tables(), caller), page, filter,
-                        [](const auto& row) { return EncodeNamed(row); });
+  Show show = [page = *page, filter = net::RowFilter::Take(call),
+               caller = call.caller](Jobs& jobs) {
+    return net::FilteredPage(Table::Rows(jobs.tables(), caller), page, filter,
+                             [](const auto& row) { return EncodeNamed(row); });
   };
   AnswerRead(std::move(call), {Topic::kJob}, std::move(show));
 }
 
 template <typename Table>
-void ShowNamed(RouteCall call) {
+void ShowNamed(net::RouteCall call) {
   Show show = [name = call.argument,
-               caller = call.caller](server::Jobs& jobs) -> Shown {
+               caller = call.caller](Jobs& jobs) -> net::Shown {
     const auto rows = Table::Rows(jobs.tables(), caller);
     const auto row = rows.find(name);
-    if (row == rows.end()) return NotFound(Table::kAbsent);
-    return HttpResponse{.body = EncodeNamed(row->second)};
+    if (row == rows.end()) return net::NotFound(Table::kAbsent);
+    return net::HttpResponse{.body = EncodeNamed(row->second)};
   };
   AnswerRead(std::move(call), {Topic::kJob}, std::move(show));
 }
 
 template <DecodeChange kDecode>
-void PutNamed(RouteCall call) {
+void PutNamed(net::RouteCall call) {
   auto command = kDecode(call.argument, call.body);
   if (!command.ok()) return call.answer.Fail(command.status());
   AnswerPlainChange(std::move(call), *std::move(command));
 }
 
-template <std::string* (jobs::Command::*kField)()>
-void DeleteNamed(RouteCall call) {
-  const absl::Status status = CheckText(call.argument);
+template <std::string* (Command::*kField)()>
+void DeleteNamed(net::RouteCall call) {
+  const absl::Status status = net::CheckText(call.argument);
   if (!status.ok()) return call.answer.Fail(status);
-  jobs::Command command;
+  Command command;
   *(command.*kField)() = call.argument;
   AnswerPlainChange(std::move(call), std::move(command));
 }
 
-constexpr Route kNamespaceRoutes[] = {
-    ReadRoute("/v1/namespaces", ListNamed<NamespaceTable>, Access::kAnyToken),
-    ReadRoute("/v1/namespace/{name}", ShowNamed<NamespaceTable>,
-              Access::kAnyToken),
-    PutRoute("/v1/namespace", PutNamed<DecodeNamespacePut>, Access::kOperator),
-    PutRoute("/v1/namespace/{name}", PutNamed<DecodeNamespacePut>,
-             Access::kOperator),
-    {"DELETE", "/v1/namespace/{name}", Access::kOperator, ReadFrom::kNothing,
-     DeleteNamed<&jobs::Command::mutable_namespace_delete>},
-    ReadRoute("/v1/node/pools", ListNamed<PoolTable>, Access::kAnyToken),
-    ReadRoute("/v1/node/pool/{name}", ShowNamed<PoolTable>, Access::kAnyToken),
-    PutRoute("/v1/node/pools", PutNamed<DecodePoolPut>, Access::kOperator),
-    PutRoute("/v1/node/pool/{name}", PutNamed<DecodePoolPut>,
-             Access::kOperator),
-    {"DELETE", "/v1/node/pool/{name}", Access::kOperator, ReadFrom::kNothing,
-     DeleteNamed<&jobs::Command::mutable_pool_delete>},
+constexpr net::Route kNamespaceRoutes[] = {
+    net::ReadRoute("/v1/namespaces", ListNamed<NamespaceTable>,
+                   net::Access::kAnyToken),
+    net::ReadRoute("/v1/namespace/{name}", ShowNamed<NamespaceTable>,
+                   net::Access::kAnyToken),
+    net::PutRoute("/v1/namespace", PutNamed<DecodeNamespacePut>,
+                  net::Access::kOperator),
+    net::PutRoute("/v1/namespace/{name}", PutNamed<DecodeNamespacePut>,
+                  net::Access::kOperator),
+    {"DELETE", "/v1/namespace/{name}", net::Access::kOperator,
+     net::ReadFrom::kNothing, DeleteNamed<&Command::mutable_namespace_delete>},
+    net::ReadRoute("/v1/node/pools", ListNamed<PoolTable>,
+                   net::Access::kAnyToken),
+    net::ReadRoute("/v1/node/pool/{name}", ShowNamed<PoolTable>,
+                   net::Access::kAnyToken),
+    net::PutRoute("/v1/node/pools", PutNamed<DecodePoolPut>,
+                  net::Access::kOperator),
+    net::PutRoute("/v1/node/pool/{name}", PutNamed<DecodePoolPut>,
+                  net::Access::kOperator),
+    {"DELETE", "/v1/node/pool/{name}", net::Access::kOperator,
+     net::ReadFrom::kNothing, DeleteNamed<&Command::mutable_pool_delete>},
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfNamespaces() { return kNamespaceRoutes; }
+absl::Span<const net::Route> RoutesOfNamespaces() { return kNamespaceRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -9,7 +9,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/server/permissions.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 using testing::ElementsAre;
@@ -18,24 +18,23 @@ using testing::Not;
 
 // The namespace "dev" has the job "shop". Its allocation, evaluation,
 // deployment, volume and claim all have the ID kDevId.
-class NamespaceRoutesTest : public JobRoutesTest {
+class NamespaceRoutesTest : public net::JobRoutesTest {
  protected:
   static constexpr char kDevId[] = "dddddddd-dddd-4ddd-8ddd-dddddddddddd";
 
   NamespaceRoutesTest() {
-    jobs_.AddJob(jobs::JobKey("dev", "shop"), 20);
+    jobs_.AddJob(JobKey("dev", "shop"), 20);
     const std::string id = absl::StrCat("id: '", kDevId, "' ");
     const std::string of_job = id + R"(job_id: 'dev\037shop' )";
     const std::string on_host =
         absl::StrCat(" host_id: '", RouteJobs::kHost, "' ");
-    PutRow(jobs::Namespace(), "name: 'dev'");
-    PutRow(jobs::Evaluation(), of_job + "create_index: 20");
-    PutRow(jobs::Deployment(), of_job + "version_index: 20");
-    PutRow(jobs::Allocation(),
+    PutRow(Namespace(), "name: 'dev'");
+    PutRow(Evaluation(), of_job + "create_index: 20");
+    PutRow(Deployment(), of_job + "version_index: 20");
+    PutRow(Allocation(),
            of_job + on_host + "serial: 2 version_index: 20 group: 'g'");
-    PutRow(jobs::VolumeClaim(), of_job + on_host);
-    PutRow(jobs::Volume(),
-           id + on_host + "name: 'shop-data' name_space: 'dev'");
+    PutRow(VolumeClaim(), of_job + on_host);
+    PutRow(Volume(), id + on_host + "name: 'shop-data' name_space: 'dev'");
   }
 
   void LimitTo(const char* name_space,
@@ -47,7 +46,7 @@ class NamespaceRoutesTest : public JobRoutesTest {
   // Calls every route for the rows of "dev", and returns all response bodies.
   std::string CallEveryRoute(const std::string& name_space) {
     std::string bodies;
-    for (const Route& route : JobRoutes().routes) {
+    for (const net::Route& route : JobRoutes().routes) {
       const bool of_node = absl::StartsWith(route.path, "/v1/node/");
       const std::string path = absl::StrReplaceAll(
           route.path, {{"{id...}", "shop"},
@@ -82,7 +81,7 @@ TEST_F(NamespaceRoutesTest, NoRouteReachesAnotherNamespace) {
     EXPECT_THAT(bodies, Not(HasSubstr(kDevId))) << name_space;
   }
   EXPECT_TRUE(jobs_.agent_requests.empty());
-  for (const jobs::Command& command : jobs_.commands) {
+  for (const Command& command : jobs_.commands) {
     EXPECT_THAT(command.ShortDebugString(),
                 Not(testing::ContainsRegex("dev|dddd")));
   }
@@ -129,7 +128,7 @@ TEST_F(NamespaceRoutesTest, TheRequestOverridesTheNamespaceOfAJob) {
 }
 
 TEST_F(NamespaceRoutesTest, OnlySubmittersSeeCredentials) {
-  jobs::JobVersion version = *jobs_.rows.FindVersion(20);
+  JobVersion version = *jobs_.rows.FindVersion(20);
   version.mutable_job()->clear_groups();
   PutRow(
       version,
@@ -142,7 +141,7 @@ TEST_F(NamespaceRoutesTest, OnlySubmittersSeeCredentials) {
   EXPECT_THAT(Get("/v1/job/shop?namespace=dev").body, HasSubstr("hunter2"));
   caller_.read_only = true;
   EXPECT_THAT(CallEveryRoute("dev"), Not(HasSubstr("hunter2")));
-  const Got plan =
+  const net::Got plan =
       Put("/v1/job/shop/plan?namespace=dev",
           absl::StrReplaceAll(Body(R"(,"Diff":true)"), {{"a/b", "shop"}}));
   EXPECT_THAT(plan.body, HasSubstr("(hidden)"));
@@ -184,4 +183,4 @@ TEST_F(NamespaceRoutesTest, ValidationReportsTheFeatureLevel) {
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -9,20 +9,20 @@
 #include "jaco/jobs/service/parse_queue.h"
 #include "jaco/net/api/route.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Responds with the JSON that `Parser` makes of the request's body. Uses the
 // ParseQueue if the server has one.
-template <server::ParseQueue::Parser Parser>
-void AnswerParsed(RouteCall call) {
-  auto* const queue = call.services().Find<server::ParseQueue>();
+template <ParseQueue::Parser Parser>
+void AnswerParsed(net::RouteCall call) {
+  auto* const queue = call.services().Find<ParseQueue>();
   auto reply = std::move(call.answer).Then<std::string>([](std::string json) {
-    return HttpResponse{.body = std::move(json)};
+    return net::HttpResponse{.body = std::move(json)};
   });
   if (queue == nullptr) return reply(Parser(call.body));
   queue->Parse(Parser, std::string(call.body), std::move(reply));
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_PARSE_CALLS_H_

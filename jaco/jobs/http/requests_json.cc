@@ -14,7 +14,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/net/api/nomad_calls.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 using job_body::Decode;
@@ -25,15 +25,15 @@ using job_body::Members;
 // job.
 void ReadSubmission(const Members& members, JobRequest* request) {
   if (!members.exists()) return;
-  jobs::Submission submission;
+  Submission submission;
   submission.set_source(members.String("Source"));
   submission.set_format(members.String("Format"));
   submission.set_variables(members.String("Variables"));
   members.ReadPairs("VariableFlags", submission.mutable_variable_flags());
-  if (submission.ByteSizeLong() > jobs::kSubmissionBytesMax) {
+  if (submission.ByteSizeLong() > kSubmissionBytesMax) {
     request->warnings.push_back(
         absl::StrCat("the source of the job has more than ",
-                     jobs::kSubmissionBytesMax, " bytes, and is not kept"));
+                     kSubmissionBytesMax, " bytes, and is not kept"));
     return;
   }
   *request->registration.mutable_submission() = std::move(submission);
@@ -43,7 +43,7 @@ absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
   const Members job = members.Object("Job");
   if (!job.exists()) return Invalid("Job must be specified");
   JobRequest request;
-  auto read = jobs::JobFromJson(*members.Find("Job"));
+  auto read = JobFromJson(*members.Find("Job"));
   if (read.ok()) {
     *request.registration.mutable_job() = std::move(read->job);
     request.warnings = std::move(read->warnings);
@@ -52,12 +52,11 @@ absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
   if (job.Find("ID") == nullptr) {
     request.unreadable = Invalid("Job ID hasn't been provided");
   }
-  if (read.ok() &&
-      absl::StrContains(job.String("ID"), jobs::kJobKeySeparator)) {
+  if (read.ok() && absl::StrContains(job.String("ID"), kJobKeySeparator)) {
     request.unreadable = Invalid("a job ID cannot contain control characters");
   }
   request.diff = members.Bool("Diff");
-  jobs::JobRegister& registration = request.registration;
+  JobRegister& registration = request.registration;
   registration.set_enforce_index(members.Bool("EnforceIndex"));
   registration.set_version_index(
       static_cast<uint64_t>(members.Integer("JobModifyIndex")));
@@ -73,26 +72,26 @@ absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
   return request;
 }
 
-absl::StatusOr<jobs::Job> ReadParseRequest(const Members& members) {
+absl::StatusOr<Job> ReadParseRequest(const Members& members) {
   const std::string source = members.String("JobHCL");
   if (source.empty()) return Invalid("Job spec is empty");
-  jobs::JobVariables variables;
+  JobVariables variables;
   if (std::string text = members.String("Variables"); !text.empty()) {
     variables.files.push_back({"variables.hcl", std::move(text)});
   }
-  auto read = jobs::ReadJobFile("input.hcl", source, variables);
+  auto read = ReadJobFile("input.hcl", source, variables);
   if (read.ok()) return std::move(read->job);
   return MakeError(
       CodeOf(read.status()),
       absl::StrCat("Failed to parse job: ", read.status().message()));
 }
 
-absl::StatusOr<jobs::HostDrain> ReadDrainRequest(const Members& members) {
-  jobs::HostDrain drain;
+absl::StatusOr<HostDrain> ReadDrainRequest(const Members& members) {
+  HostDrain drain;
   const Members spec = members.Object("DrainSpec");
   drain.set_enable(spec.exists());
   drain.set_deadline_ns(spec.Integer("Deadline"));
-  if (drain.deadline_ns() > jobs::kDurationMax.nanoseconds()) {
+  if (drain.deadline_ns() > kDurationMax.nanoseconds()) {
     return Invalid("the Deadline of a drain must be at most ten years");
   }
   drain.set_ignore_system_jobs(spec.Bool("IgnoreSystemJobs"));
@@ -101,31 +100,30 @@ absl::StatusOr<jobs::HostDrain> ReadDrainRequest(const Members& members) {
   return drain;
 }
 
-absl::StatusOr<jobs::HostEligibility> ReadEligibilityRequest(
-    const Members& members) {
+absl::StatusOr<HostEligibility> ReadEligibilityRequest(const Members& members) {
   const std::string word = members.String("Eligibility");
   if (word != "eligible" && word != "ineligible") {
     return Invalid(absl::StrCat("invalid scheduling eligibility ",
-                                QuotedForMessage(word)));
+                                net::QuotedForMessage(word)));
   }
-  jobs::HostEligibility eligibility;
+  HostEligibility eligibility;
   eligibility.set_eligible(word == "eligible");
   return eligibility;
 }
 
-absl::StatusOr<jobs::AgentRequest> ReadSignalRequest(const Members& members) {
-  jobs::AgentRequest agent_request;
+absl::StatusOr<AgentRequest> ReadSignalRequest(const Members& members) {
+  AgentRequest agent_request;
   agent_request.set_task(members.String("Task"));
   const std::string name = absl::AsciiStrToUpper(members.String("Signal"));
   agent_request.set_signal(name.empty() ? "SIGKILL" : name);
-  if (jobs::IsSignal(agent_request.signal())) return agent_request;
-  return Invalid(absl::StrCat("the signal ", QuotedForMessage(name),
-                              " is not one of ", jobs::kSignals));
+  if (IsSignal(agent_request.signal())) return agent_request;
+  return Invalid(absl::StrCat("the signal ", net::QuotedForMessage(name),
+                              " is not one of ", kSignals));
 }
 
 }  // namespace
 
-std::string NamespaceOfRequest(const Query& query, absl::string_view body,
+std::string NamespaceOfRequest(const net::Query& query, absl::string_view body,
                                absl::string_view fallback) {
   const auto is_absent = [](const std::string& name) {
     return name.empty() || name == "*";
@@ -144,41 +142,39 @@ absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body) {
   return Decode<JobRequest>(body, ReadJobRequest);
 }
 
-absl::StatusOr<jobs::Job> DecodeParseRequest(absl::string_view body) {
-  return Decode<jobs::Job>(body, ReadParseRequest);
+absl::StatusOr<Job> DecodeParseRequest(absl::string_view body) {
+  return Decode<Job>(body, ReadParseRequest);
 }
 
-absl::StatusOr<jobs::JobEvaluate> DecodeEvaluateRequest(
-    absl::string_view body) {
-  return Decode<jobs::JobEvaluate>(body, [](const Members& members) {
-    jobs::JobEvaluate evaluate;
+absl::StatusOr<JobEvaluate> DecodeEvaluateRequest(absl::string_view body) {
+  return Decode<JobEvaluate>(body, [](const Members& members) {
+    JobEvaluate evaluate;
     evaluate.set_force_reschedule(
         members.Object("EvalOptions").Bool("ForceReschedule"));
     return evaluate;
   });
 }
 
-absl::StatusOr<jobs::HostDrain> DecodeDrainRequest(absl::string_view body) {
-  return Decode<jobs::HostDrain>(body, ReadDrainRequest);
+absl::StatusOr<HostDrain> DecodeDrainRequest(absl::string_view body) {
+  return Decode<HostDrain>(body, ReadDrainRequest);
 }
 
-absl::StatusOr<jobs::HostEligibility> DecodeEligibilityRequest(
+absl::StatusOr<HostEligibility> DecodeEligibilityRequest(
     absl::string_view body) {
-  return Decode<jobs::HostEligibility>(body, ReadEligibilityRequest);
+  return Decode<HostEligibility>(body, ReadEligibilityRequest);
 }
 
-absl::StatusOr<jobs::AgentRequest> DecodeRestartRequest(
-    absl::string_view body) {
-  return Decode<jobs::AgentRequest>(body, [](const Members& members) {
-    jobs::AgentRequest agent_request;
+absl::StatusOr<AgentRequest> DecodeRestartRequest(absl::string_view body) {
+  return Decode<AgentRequest>(body, [](const Members& members) {
+    AgentRequest agent_request;
     agent_request.set_task(members.String("TaskName"));
     agent_request.set_restart(true);
     return agent_request;
   });
 }
 
-absl::StatusOr<jobs::AgentRequest> DecodeSignalRequest(absl::string_view body) {
-  return Decode<jobs::AgentRequest>(body, ReadSignalRequest);
+absl::StatusOr<AgentRequest> DecodeSignalRequest(absl::string_view body) {
+  return Decode<AgentRequest>(body, ReadSignalRequest);
 }
 
 bool RestartsAllTasks(absl::string_view body) {
@@ -194,4 +190,4 @@ absl::StatusOr<SearchRequest> DecodeSearchRequest(absl::string_view body) {
   });
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

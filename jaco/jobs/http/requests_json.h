@@ -14,16 +14,16 @@
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Returns the namespace in the query, or else the one in the body, or else
 // `fallback`. "*" counts as absent. The name is not validated.
-std::string NamespaceOfRequest(const Query& query, absl::string_view body,
+std::string NamespaceOfRequest(const net::Query& query, absl::string_view body,
                                absl::string_view fallback);
 
 // The body of a register, plan or validate request.
 struct JobRequest {
-  jobs::JobRegister registration;
+  JobRegister registration;
   std::vector<std::string> warnings;
   bool diff = false;
   // The error if the job itself could not be parsed. `registration` then has no
@@ -33,15 +33,15 @@ struct JobRequest {
 absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body);
 
 // Parses the job file in the body of /v1/jobs/parse.
-absl::StatusOr<jobs::Job> DecodeParseRequest(absl::string_view body);
+absl::StatusOr<Job> DecodeParseRequest(absl::string_view body);
 
 // The caller must set the job, node or allocation ID in these results.
-absl::StatusOr<jobs::JobEvaluate> DecodeEvaluateRequest(absl::string_view body);
-absl::StatusOr<jobs::HostDrain> DecodeDrainRequest(absl::string_view body);
-absl::StatusOr<jobs::HostEligibility> DecodeEligibilityRequest(
+absl::StatusOr<JobEvaluate> DecodeEvaluateRequest(absl::string_view body);
+absl::StatusOr<HostDrain> DecodeDrainRequest(absl::string_view body);
+absl::StatusOr<HostEligibility> DecodeEligibilityRequest(
     absl::string_view body);
-absl::StatusOr<jobs::AgentRequest> DecodeRestartRequest(absl::string_view body);
-absl::StatusOr<jobs::AgentRequest> DecodeSignalRequest(absl::string_view body);
+absl::StatusOr<AgentRequest> DecodeRestartRequest(absl::string_view body);
+absl::StatusOr<AgentRequest> DecodeSignalRequest(absl::string_view body);
 
 // Returns true if a restart request also covers the tasks that have finished.
 bool RestartsAllTasks(absl::string_view body);
@@ -52,6 +52,6 @@ struct SearchRequest {
 };
 absl::StatusOr<SearchRequest> DecodeSearchRequest(absl::string_view body);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_REQUESTS_JSON_H_

@@ -13,12 +13,12 @@
 #include "jaco/net/api/nomad_paths.h"
 #include "jaco/net/api/route_streams.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // The caller is already authorized for the route, so a permission error is
 // about the job itself. Include the reason in the response.
-void FailChange(Answer& answer, const absl::Status& status, int refusals) {
+void FailChange(net::Answer& answer, const absl::Status& status, int refusals) {
   if (answer.asker().wants_json) return answer.Fail(status);
   if (CodeOf(status) == ErrorCode::kValidationFailed) {
     return answer.Fail(status, refusals);
@@ -26,13 +26,12 @@ void FailChange(Answer& answer, const absl::Status& status, int refusals) {
   if (CodeOf(status) != ErrorCode::kPermissionDenied) {
     return answer.Fail(status);
   }
-  answer.Send(
-      PlainText(403, absl::StrCat(status.message(), ": Permission denied")));
+  answer.Send(net::PlainText(
+      403, absl::StrCat(status.message(), ": Permission denied")));
 }
 
 // Returns the key of the job that the topic's row belongs to, or null.
-const std::string* JobOfTopic(const jobs::JobTables& tables,
-                              const server::JobTopic& topic) {
+const std::string* JobOfTopic(const JobTables& tables, const JobTopic& topic) {
   const auto job_of = [](const auto* row) {
     return row == nullptr ? nullptr : &row->job_id();
   };
@@ -50,8 +49,8 @@ const std::string* JobOfTopic(const jobs::JobTables& tables,
   }
 }
 
-absl::Status CheckTopicAccess(const jobs::JobTables& tables,
-                              const server::JobTopic& topic, Access access,
+absl::Status CheckTopicAccess(const JobTables& tables, const JobTopic& topic,
+                              net::Access access,
                               const server::Caller& caller) {
   if (caller.rights == nullptr) return absl::OkStatus();
   const std::string* const key = JobOfTopic(tables, topic);
@@ -61,27 +60,28 @@ absl::Status CheckTopicAccess(const jobs::JobTables& tables,
 
 }  // namespace
 
-absl::StatusOr<std::string> KeyOfJob(const RouteCall& call,
+absl::StatusOr<std::string> KeyOfJob(const net::RouteCall& call,
                                      const std::string& id) {
   const std::string name_space =
-      NamespaceOfRequest(call.query, call.body, jobs::kDefaultNamespace);
-  absl::Status status = CheckNamespace(name_space);
-  status.Update(CheckAccess(call.access, InJob(call.caller, name_space, id)));
+      NamespaceOfRequest(call.query, call.body, kDefaultNamespace);
+  absl::Status status = net::CheckNamespace(name_space);
+  status.Update(
+      net::CheckAccess(call.access, InJob(call.caller, name_space, id)));
   if (!status.ok()) return status;
-  if (absl::StrContains(id, jobs::kJobKeySeparator)) {
+  if (absl::StrContains(id, kJobKeySeparator)) {
     return MakeError(ErrorCode::kValidationFailed,
                      "a job ID cannot contain control characters");
   }
-  return jobs::JobKey(name_space, id);
+  return JobKey(name_space, id);
 }
 
-absl::Status CheckJobAccess(Access access, const server::Caller& caller,
+absl::Status CheckJobAccess(net::Access access, const server::Caller& caller,
                             absl::string_view job_key) {
-  return CheckAccess(access, InJob(caller, jobs::NamespaceOf(job_key),
-                                   jobs::JobIdOf(job_key)));
+  return net::CheckAccess(
+      access, InJob(caller, NamespaceOf(job_key), JobIdOf(job_key)));
 }
 
-void AuditRead(const RouteCall& call, absl::string_view what,
+void AuditRead(const net::RouteCall& call, absl::string_view what,
                absl::string_view job_key) {
   auto* const audit = call.services().Find<server::AccessAudit>();
   if (audit == nullptr) return;
@@ -89,13 +89,13 @@ void AuditRead(const RouteCall& call, absl::string_view what,
   server::AccessAudit::Details details;
   if (!job_key.empty()) {
     // Requests for made-up jobs must not fill the audit log.
-    const jobs::JobTables& tables = call.Get<server::Jobs>().tables();
+    const JobTables& tables = call.Get<Jobs>().tables();
     if (tables.FindJob(std::string(job_key)) == nullptr &&
         tables.FindAllocation(call.argument) == nullptr) {
       return;
     }
-    subject.emplace("namespace", jobs::NamespaceOf(job_key));
-    subject.emplace("job", jobs::JobIdOf(job_key));
+    subject.emplace("namespace", NamespaceOf(job_key));
+    subject.emplace("job", JobIdOf(job_key));
   }
   if (what == "logs" || what == "files") {
     details = {{"allocation", call.argument},
@@ -105,40 +105,40 @@ void AuditRead(const RouteCall& call, absl::string_view what,
   audit->RecordRead(call.caller, subject, std::move(details));
 }
 
-void ServeRow(RouteCall call, const server::JobTopic& topic, Handler handler) {
-  const auto* const jobs = call.services().Find<server::Jobs>();
-  if (jobs == nullptr) return call.answer.Fail(NoService());
+void ServeRow(net::RouteCall call, const JobTopic& topic,
+              net::Handler handler) {
+  const auto* const jobs = call.services().Find<Jobs>();
+  if (jobs == nullptr) return call.answer.Fail(net::NoService());
   const std::string* const key = JobOfTopic(jobs->tables(), topic);
   if (key == nullptr) return handler(std::move(call));
   const server::Caller caller =
-      InJob(call.caller, jobs::NamespaceOf(*key), jobs::JobIdOf(*key));
-  const absl::Status may = CheckAccess(call.access, caller);
+      InJob(call.caller, NamespaceOf(*key), JobIdOf(*key));
+  const absl::Status may = net::CheckAccess(call.access, caller);
   if (!may.ok()) return call.answer.Fail(may);
-  if (call.access == Access::kReadLogs) AuditRead(call, "logs", *key);
-  if (call.access == Access::kReadFiles) AuditRead(call, "files", *key);
-  if (call.access == Access::kReadUsage) AuditRead(call, "usage", *key);
-  call.answer.WrapReply([&](HttpReply reply) {
-    return ReauthorizeStreams(call.Get<server::RequestGate>(), caller,
-                              call.access, std::move(reply));
+  if (call.access == net::Access::kReadLogs) AuditRead(call, "logs", *key);
+  if (call.access == net::Access::kReadFiles) AuditRead(call, "files", *key);
+  if (call.access == net::Access::kReadUsage) AuditRead(call, "usage", *key);
+  call.answer.WrapReply([&](net::HttpReply reply) {
+    return net::ReauthorizeStreams(call.Get<server::RequestGate>(), caller,
+                                   call.access, std::move(reply));
   });
   handler(std::move(call));
 }
 
-absl::Status CheckRowAccess(const RouteCall& call,
-                            const server::JobTopic& topic) {
-  const auto* const jobs = call.services().Find<server::Jobs>();
-  if (jobs == nullptr) return NoService();
+absl::Status CheckRowAccess(const net::RouteCall& call, const JobTopic& topic) {
+  const auto* const jobs = call.services().Find<Jobs>();
+  if (jobs == nullptr) return net::NoService();
   return CheckTopicAccess(jobs->tables(), topic, call.access, call.caller);
 }
 
-NamespaceFilter::NamespaceFilter(const RouteCall& call,
+NamespaceFilter::NamespaceFilter(const net::RouteCall& call,
                                  server::TokenPermission right)
     : gate_(&call.Get<server::RequestGate>()),
       caller_(call.caller),
       right_(right),
-      requested_(RequestedNamespace(call.query)) {}
+      requested_(net::RequestedNamespace(call.query)) {}
 
-NamespaceFilter NamespaceFilter::All(const RouteCall& call,
+NamespaceFilter NamespaceFilter::All(const net::RouteCall& call,
                                      server::TokenPermission right) {
   NamespaceFilter filter(call, right);
   filter.requested_ = std::string(server::kAllNamespaces);
@@ -150,7 +150,7 @@ bool NamespaceFilter::Has(absl::string_view name_space) const {
 }
 
 bool NamespaceFilter::HasJob(absl::string_view key) const {
-  return Allows(jobs::NamespaceOf(key), jobs::JobIdOf(key));
+  return Allows(NamespaceOf(key), JobIdOf(key));
 }
 
 bool NamespaceFilter::Allows(absl::string_view name_space,
@@ -161,64 +161,64 @@ bool NamespaceFilter::Allows(absl::string_view name_space,
   return current_->ok() && MayForJob(**current_, name_space, job_id, right_);
 }
 
-server::Jobs* JobsOf(RouteCall& call) {
-  auto* const jobs = call.services().Find<server::Jobs>();
-  if (jobs == nullptr) call.answer.Fail(NotFound("this server has no jobs"));
+Jobs* JobsOf(net::RouteCall& call) {
+  auto* const jobs = call.services().Find<Jobs>();
+  if (jobs == nullptr)
+    call.answer.Fail(net::NotFound("this server has no jobs"));
   return jobs;
 }
 
-void AnswerRead(RouteCall call, server::JobTopic topic, Show show) {
-  server::Jobs* const jobs = JobsOf(call);
+void AnswerRead(net::RouteCall call, JobTopic topic, Show show) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  const auto wait = WaitOf(call);
+  const auto wait = net::WaitOf(call);
   if (!wait.ok()) return call.answer.Fail(wait.status());
   auto checked = [jobs, topic, access = call.access, show = std::move(show)](
-                     const server::Caller& caller) mutable -> Shown {
+                     const server::Caller& caller) mutable -> net::Shown {
     const absl::Status may =
         CheckTopicAccess(jobs->tables(), topic, access, caller);
     if (!may.ok()) return may;
     return show(*jobs);
   };
   jobs->Await(std::move(topic), wait->after, wait->limit, wait->stale,
-              AfterWait(std::move(call), std::move(checked)));
+              net::AfterWait(std::move(call), std::move(checked)));
 }
 
-void AnswerConstant(RouteCall call, server::JobTopic topic,
+void AnswerConstant(net::RouteCall call, JobTopic topic,
                     absl::string_view body) {
   AnswerRead(std::move(call), std::move(topic),
-             [body = std::string(body)](server::Jobs&) {
-               return HttpResponse{.body = body};
+             [body = std::string(body)](Jobs&) {
+               return net::HttpResponse{.body = body};
              });
 }
 
-void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode,
+void AnswerChange(net::RouteCall call, Command command, EncodeOutcome encode,
                   int refusals) {
-  server::Jobs* const jobs = JobsOf(call);
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  jobs->Change(
-      call.caller, std::move(command),
-      [answer = std::move(call.answer), encode = std::move(encode),
-       refusals](const absl::StatusOr<jobs::Outcome>& outcome) mutable {
-        if (!outcome.ok())
-          return FailChange(answer, outcome.status(), refusals);
-        answer.Send(Changed(outcome->index(), encode(*outcome)));
-      });
+  jobs->Change(call.caller, std::move(command),
+               [answer = std::move(call.answer), encode = std::move(encode),
+                refusals](const absl::StatusOr<Outcome>& outcome) mutable {
+                 if (!outcome.ok())
+                   return FailChange(answer, outcome.status(), refusals);
+                 answer.Send(net::Changed(outcome->index(), encode(*outcome)));
+               });
 }
 
-void AnswerPlainChange(RouteCall call, jobs::Command command) {
+void AnswerPlainChange(net::RouteCall call, Command command) {
   AnswerChange(
-      std::move(call), std::move(command),
-      [](const jobs::Outcome&) { return "{}"; }, /*refusals=*/0);
+      std::move(call), std::move(command), [](const Outcome&) { return "{}"; },
+      /*refusals=*/0);
 }
 
-void ChangeJob(RouteCall call, jobs::Command command,
+void ChangeJob(net::RouteCall call, Command command,
                std::vector<std::string> warnings, int refusals) {
   AnswerChange(
       std::move(call), std::move(command),
-      [warnings = std::move(warnings)](const jobs::Outcome& outcome) {
+      [warnings = std::move(warnings)](const Outcome& outcome) {
         return EncodeJobOutcome(outcome, warnings);
       },
       refusals);
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -18,50 +18,49 @@
 #include "jaco/server/permissions.h"
 #include "jaco/server/request_gate.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
-using Topic = server::JobTopic::Kind;
+using Topic = JobTopic::Kind;
 
 // Returns the `Jobs` service. If the server has none, responds with an error
 // and returns null.
-server::Jobs* JobsOf(RouteCall& call);
+Jobs* JobsOf(net::RouteCall& call);
 
 // Returns the key of the job with the ID `id` in the request's namespace. Fails
 // with validation_failed if no job can have that ID, and with permission_denied
 // if the caller lacks the route's access there.
-absl::StatusOr<std::string> KeyOfJob(const RouteCall& call,
+absl::StatusOr<std::string> KeyOfJob(const net::RouteCall& call,
                                      const std::string& id);
 // Returns permission_denied unless `caller` has `access` to the job.
-absl::Status CheckJobAccess(Access access, const server::Caller& caller,
+absl::Status CheckJobAccess(net::Access access, const server::Caller& caller,
                             absl::string_view job_key);
 // Records in the audit log that the caller reads `what`, such as "usage".
 // `job_key` is empty if the read is not about one job. Does not wait.
-void AuditRead(const RouteCall& call, absl::string_view what,
+void AuditRead(const net::RouteCall& call, absl::string_view what,
                absl::string_view job_key);
 // Runs `handler` if the caller has the route's access to the job of the row
 // that `topic` names. Audits reads of logs, files and usage, and ends a
 // streaming response when the caller loses that access.
-void ServeRow(RouteCall call, const server::JobTopic& topic, Handler handler);
+void ServeRow(net::RouteCall call, const JobTopic& topic, net::Handler handler);
 
 // Wraps the handler of a path with a job's ID, so that its argument is the
 // job's key.
-template <Handler kHandler>
-void OfJob(RouteCall call) {
+template <net::Handler kHandler>
+void OfJob(net::RouteCall call) {
   auto key = KeyOfJob(call, call.argument);
   if (!key.ok()) return call.answer.Fail(key.status());
   call.argument = *std::move(key);
-  const server::JobTopic topic{Topic::kJob, call.argument};
+  const JobTopic topic{Topic::kJob, call.argument};
   ServeRow(std::move(call), topic, kHandler);
 }
 
 // Returns permission_denied unless the caller has the route's access to the
 // job of the row that `topic` names. A missing row is not an error.
-absl::Status CheckRowAccess(const RouteCall& call,
-                            const server::JobTopic& topic);
+absl::Status CheckRowAccess(const net::RouteCall& call, const JobTopic& topic);
 // Wraps the handler of a path with the ID of an allocation or a deployment.
-template <Topic kKind, Handler kHandler>
-void OfRow(RouteCall call) {
-  const server::JobTopic topic{kKind, call.argument};
+template <Topic kKind, net::Handler kHandler>
+void OfRow(net::RouteCall call) {
+  const JobTopic topic{kKind, call.argument};
   ServeRow(std::move(call), topic, kHandler);
 }
 
@@ -70,9 +69,9 @@ class NamespaceFilter {
  public:
   // Selects the request's namespace, or for "*" those in which the caller has
   // the permission `right`.
-  NamespaceFilter(const RouteCall& call, server::TokenPermission right);
+  NamespaceFilter(const net::RouteCall& call, server::TokenPermission right);
   // Selects every namespace in which the caller has the permission.
-  static NamespaceFilter All(const RouteCall& call,
+  static NamespaceFilter All(const net::RouteCall& call,
                              server::TokenPermission right);
 
   // Uses the caller's current permissions, which may have changed during a
@@ -96,27 +95,26 @@ class NamespaceFilter {
 };
 
 // Builds the response to a read from the tables of `jobs`.
-using Show =
-    absl::AnyInvocable<absl::StatusOr<HttpResponse>(server::Jobs& jobs)>;
+using Show = absl::AnyInvocable<absl::StatusOr<net::HttpResponse>(Jobs& jobs)>;
 // Waits according to ?index, ?wait and ?stale, then responds with Nomad's
 // headers. Checks the access to the row that `topic` names.
-void AnswerRead(RouteCall call, server::JobTopic topic, Show show);
+void AnswerRead(net::RouteCall call, JobTopic topic, Show show);
 // Like AnswerRead, for a response that is always `body`.
-void AnswerConstant(RouteCall call, server::JobTopic topic,
+void AnswerConstant(net::RouteCall call, JobTopic topic,
                     absl::string_view body);
 
-using EncodeOutcome = absl::AnyInvocable<std::string(const jobs::Outcome&)>;
+using EncodeOutcome = absl::AnyInvocable<std::string(const Outcome&)>;
 // Executes `command` and responds with its index in X-Nomad-Index. `refusals`
 // is the HTTP status for validation errors. Nomad returns 500 for most of them;
 // pass 0 to keep the usual 400.
-void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode,
+void AnswerChange(net::RouteCall call, Command command, EncodeOutcome encode,
                   int refusals = 500);
 // Like AnswerChange, with an empty object as the response.
-void AnswerPlainChange(RouteCall call, jobs::Command command);
+void AnswerPlainChange(net::RouteCall call, Command command);
 // Like AnswerChange, with the response body that all job changes share.
-void ChangeJob(RouteCall call, jobs::Command command,
+void ChangeJob(net::RouteCall call, Command command,
                std::vector<std::string> warnings = {}, int refusals = 500);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_ROUTE_CALLS_H_

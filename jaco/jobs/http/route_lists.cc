@@ -11,7 +11,7 @@
 #include "jaco/net/api/body_stream.h"
 #include "jaco/net/filter/filter.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // The token of a page that begins with a job outside the default namespace is
@@ -25,7 +25,7 @@ constexpr size_t kFilterPageCost = 4 << 20;
 // Selects and encodes the rows of a list.
 struct ListedRows {
   // Returns an empty string if the row is not listed.
-  std::string Encode(const jobs::JobTables& tables, const std::string& id) {
+  std::string Encode(const JobTables& tables, const std::string& id) {
     if (keep && !keep(tables, id)) return "";
     if (!whole || filter.selects_all())
       return filter.Select(show(tables, id).value_or(""));
@@ -33,7 +33,7 @@ struct ListedRows {
     return show(tables, id).value_or("");
   }
 
-  bool Has(const jobs::JobTables& tables, const std::string& id) {
+  bool Has(const JobTables& tables, const std::string& id) {
     return filter.selects_all() ? !keep || keep(tables, id)
                                 : !Encode(tables, id).empty();
   }
@@ -41,13 +41,13 @@ struct ListedRows {
   ShowRow show;
   KeepRow keep;
   ShowRow whole;
-  RowFilter filter;
+  net::RowFilter filter;
 };
 
-class ListStream final : public BodyStream {
+class ListStream final : public net::BodyStream {
  public:
   // `jobs` must outlive this object.
-  ListStream(server::Jobs* jobs, IdCursor ids, ListedRows rows)
+  ListStream(Jobs* jobs, IdCursor ids, ListedRows rows)
       : jobs_(jobs), ids_(std::move(ids)), rows_(std::move(rows)) {
     Fill();
   }
@@ -64,7 +64,7 @@ class ListStream final : public BodyStream {
 
  private:
   void Fill() {
-    const jobs::JobTables& tables = jobs_->tables();
+    const JobTables& tables = jobs_->tables();
     rows_.filter.ResetCost();
     for (size_t rows = 0;
          rows < kListPieceRows && piece_.size() < kListPieceBytes &&
@@ -90,7 +90,7 @@ class ListStream final : public BodyStream {
     if (piece_.empty()) piece_ = " ";
   }
 
-  server::Jobs* const jobs_;
+  Jobs* const jobs_;
   IdCursor ids_;
   ListedRows rows_;
   std::string piece_ = "[";
@@ -99,7 +99,7 @@ class ListStream final : public BodyStream {
 };
 
 // Limits `ids` to one page. Returns the first ID of the next page, if any.
-std::optional<std::string> CutPage(const jobs::JobTables& tables, uint64_t rows,
+std::optional<std::string> CutPage(const JobTables& tables, uint64_t rows,
                                    ListedRows& listed, IdCursor& ids) {
   std::vector<std::string> page;
   std::optional<std::string> id = ids(tables);
@@ -114,14 +114,14 @@ std::optional<std::string> CutPage(const jobs::JobTables& tables, uint64_t rows,
   return id;
 }
 
-Shown ListResponse(server::Jobs& jobs, IdCursor ids, ListedRows rows,
-                   uint64_t per_page) {
-  HttpResponse response;
+net::Shown ListResponse(Jobs& jobs, IdCursor ids, ListedRows rows,
+                        uint64_t per_page) {
+  net::HttpResponse response;
   if (per_page > 0) {
     if (const auto next = CutPage(jobs.tables(), per_page, rows, ids)) {
       // An ID may contain bytes that are not allowed in a header.
       response.headers.emplace_back(
-          "X-Nomad-NextToken", absl::StrReplaceAll(PercentEncode(*next),
+          "X-Nomad-NextToken", absl::StrReplaceAll(net::PercentEncode(*next),
                                                    {{kEncodedSeparator, ":"}}));
     }
   }
@@ -138,23 +138,24 @@ Shown ListResponse(server::Jobs& jobs, IdCursor ids, ListedRows rows,
 
 }  // namespace
 
-void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
+void AnswerList(net::RouteCall call, JobTopic topic, OpenList open,
                 ShowRow show, KeepRow keep, ShowRow whole) {
   ListedRows rows{std::move(show), std::move(keep), std::move(whole),
-                  RowFilter::Take(call)};
+                  net::RowFilter::Take(call)};
   if (!rows.filter.status().ok()) return call.answer.Fail(rows.filter.status());
-  auto page = PageOf(call);
+  auto page = net::PageOf(call);
   if (!page.ok()) return call.answer.Fail(page.status());
-  if (RequestedNamespace(call.query) != jobs::kDefaultNamespace) {
+  if (net::RequestedNamespace(call.query) != kDefaultNamespace) {
     const std::string token = call.query.First("next_token").value_or("");
     page->range.from =
-        PercentDecode(absl::StrReplaceAll(token, {{":", kEncodedSeparator}}))
+        net::PercentDecode(
+            absl::StrReplaceAll(token, {{":", kEncodedSeparator}}))
             .value_or("");
   }
   AnswerRead(std::move(call), std::move(topic),
              [open = std::move(open), rows = std::move(rows),
               range = std::move(page->range), per_page = page->rows](
-                 server::Jobs& jobs) mutable -> absl::StatusOr<HttpResponse> {
+                 Jobs& jobs) mutable -> absl::StatusOr<net::HttpResponse> {
                auto ids = open(jobs.tables(), std::move(range));
                if (!ids.ok()) return ids.status();
                return ListResponse(jobs, *std::move(ids), std::move(rows),
@@ -162,7 +163,7 @@ void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
              });
 }
 
-IdCursor CursorOver(std::vector<std::string> ids, const ListRange& range) {
+IdCursor CursorOver(std::vector<std::string> ids, const net::ListRange& range) {
   std::erase_if(ids, [&range](const std::string& id) {
     return !id.starts_with(range.prefix);
   });
@@ -173,25 +174,25 @@ IdCursor CursorOver(std::vector<std::string> ids, const ListRange& range) {
   const auto first = static_cast<size_t>(
       from == ids.end() ? 0 : std::distance(ids.begin(), from));
   return [ids = std::move(ids), next = first](
-             const jobs::JobTables&) mutable -> std::optional<std::string> {
+             const JobTables&) mutable -> std::optional<std::string> {
     if (next == ids.size()) return std::nullopt;
     return std::move(ids[next++]);
   };
 }
 
 OpenList JobsIn(NamespaceFilter filter) {
-  return [filter = std::move(filter)](const jobs::JobTables&,
-                                      ListRange range) -> IdCursor {
+  return [filter = std::move(filter)](const JobTables&,
+                                      net::ListRange range) -> IdCursor {
     const std::string prefix = range.prefix;
     range.prefix = filter.requested() == server::kAllNamespaces
                        ? ""
-                       : jobs::JobKey(filter.requested(), prefix);
+                       : JobKey(filter.requested(), prefix);
     return [filter, prefix, range = std::move(range),
-            begun = false](const jobs::JobTables& tables) mutable {
+            begun = false](const JobTables& tables) mutable {
       while (true) {
-        auto key = NextId(tables.jobs(), range, begun);
-        if (!key || (absl::StartsWith(jobs::JobIdOf(*key), prefix) &&
-                     filter.HasJob(*key))) {
+        auto key = net::NextId(tables.jobs(), range, begun);
+        if (!key ||
+            (absl::StartsWith(JobIdOf(*key), prefix) && filter.HasJob(*key))) {
           return key;
         }
       }
@@ -199,16 +200,17 @@ OpenList JobsIn(NamespaceFilter filter) {
   };
 }
 
-ShowRow AllocationStubs(const RouteCall& call, absl::Status* status) {
-  const StubParts parts{.resources = FlagOf(call, "resources", status),
-                        .task_states = !call.query.First("task_states") ||
-                                       FlagOf(call, "task_states", status)};
-  return [parts](const jobs::JobTables& tables,
+ShowRow AllocationStubs(const net::RouteCall& call, absl::Status* status) {
+  const StubParts parts{
+      .resources = net::FlagOf(call, "resources", status),
+      .task_states = !call.query.First("task_states") ||
+                     net::FlagOf(call, "task_states", status)};
+  return [parts](const JobTables& tables,
                  const std::string& id) -> std::optional<std::string> {
-    const jobs::Allocation* const allocation = tables.FindAllocation(id);
+    const Allocation* const allocation = tables.FindAllocation(id);
     if (allocation == nullptr) return std::nullopt;
     return EncodeAllocationStub(tables, *allocation, parts);
   };
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -16,7 +16,7 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/net/api/nomad_pages.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // The maximum bytes and rows in one chunk. A longer list is streamed in several
 // chunks, each of which reflects the state at the time it is built.
@@ -28,36 +28,36 @@ inline constexpr size_t kListPageLooksMax = 20'000;
 // Returns the next ID on each call, and nullopt at the end. Rows may be added
 // and removed between calls.
 using IdCursor =
-    absl::AnyInvocable<std::optional<std::string>(const jobs::JobTables&)>;
+    absl::AnyInvocable<std::optional<std::string>(const JobTables&)>;
 // Creates a cursor over the current tables.
 using OpenList = absl::AnyInvocable<absl::StatusOr<IdCursor>(
-    const jobs::JobTables& tables, ListRange range)>;
+    const JobTables& tables, net::ListRange range)>;
 // Returns the JSON of a row, or nullopt if the row no longer exists.
 using ShowRow = absl::AnyInvocable<std::optional<std::string>(
-    const jobs::JobTables& tables, const std::string& id)>;
+    const JobTables& tables, const std::string& id)>;
 
 // Returns true if a row belongs in the list.
-using KeepRow = absl::AnyInvocable<bool(const jobs::JobTables& tables,
-                                        const std::string& id)>;
+using KeepRow =
+    absl::AnyInvocable<bool(const JobTables& tables, const std::string& id)>;
 
 // Like AnswerRead, but responds with an array. Supports ?prefix, ?reverse,
 // ?per_page and ?next_token. If `keep` is null, all rows are included.
 // ?filter is applied to what `whole` returns, or else to what `show` returns.
-void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
+void AnswerList(net::RouteCall call, JobTopic topic, OpenList open,
                 ShowRow show, KeepRow keep = nullptr, ShowRow whole = nullptr);
 
 // Returns a cursor over the `ids` that are in `range`, in the given order.
-IdCursor CursorOver(std::vector<std::string> ids, const ListRange& range);
+IdCursor CursorOver(std::vector<std::string> ids, const net::ListRange& range);
 
 // Lists a whole table in ID order, for example
 // WholeTable(&jobs::JobTables::hosts).
 template <typename Row>
-OpenList WholeTable(
-    const std::map<std::string, Row>& (jobs::JobTables::*table)() const) {
-  return [table](const jobs::JobTables&, ListRange range) -> IdCursor {
+OpenList WholeTable(const std::map<std::string, Row>& (JobTables::*table)()
+                        const) {
+  return [table](const JobTables&, net::ListRange range) -> IdCursor {
     return [table, range = std::move(range),
-            begun = false](const jobs::JobTables& tables) mutable {
-      return NextId((tables.*table)(), range, begun);
+            begun = false](const JobTables& tables) mutable {
+      return net::NextId((tables.*table)(), range, begun);
     };
   };
 }
@@ -66,8 +66,8 @@ OpenList WholeTable(
 // example, &jobs::JobTables::FindAllocation.
 template <typename Row>
 KeepRow RowsIn(NamespaceFilter filter,
-               const Row* (jobs::JobTables::*find)(const std::string&) const) {
-  return [filter = std::move(filter), find](const jobs::JobTables& tables,
+               const Row* (JobTables::*find)(const std::string&) const) {
+  return [filter = std::move(filter), find](const JobTables& tables,
                                             const std::string& id) {
     const Row* const row = (tables.*find)(id);
     return row != nullptr && filter.HasJob(row->job_id());
@@ -80,8 +80,8 @@ OpenList JobsIn(NamespaceFilter filter);
 
 // Returns an encoder for allocation list entries that follows ?resources and
 // ?task_states. Stores the first error in `status`.
-ShowRow AllocationStubs(const RouteCall& call, absl::Status* status);
+ShowRow AllocationStubs(const net::RouteCall& call, absl::Status* status);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_ROUTE_LISTS_H_

@@ -6,27 +6,27 @@
 #include "absl/types/span.h"
 #include "jaco/net/api/route.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
-absl::Span<const Route> RoutesOfAllocations();
-absl::Span<const Route> RoutesOfDeployments();
-absl::Span<const Route> RoutesOfEvaluations();
-absl::Span<const Route> RoutesOfHosts();
-absl::Span<const Route> RoutesOfIngress();
-absl::Span<const Route> RoutesOfInspection();
-absl::Span<const Route> RoutesOfJobChanges();
-absl::Span<const Route> RoutesOfLabels();
-absl::Span<const Route> RoutesOfLogs();
-absl::Span<const Route> RoutesOfCatalog();
-absl::Span<const Route> RoutesOfScaling();
-absl::Span<const Route> RoutesOfSystem();
-absl::Span<const Route> RoutesOfNamespaces();
-absl::Span<const Route> RoutesOfUploads();
-absl::Span<const Route> RoutesOfVolumes();
+absl::Span<const net::Route> RoutesOfAllocations();
+absl::Span<const net::Route> RoutesOfDeployments();
+absl::Span<const net::Route> RoutesOfEvaluations();
+absl::Span<const net::Route> RoutesOfHosts();
+absl::Span<const net::Route> RoutesOfIngress();
+absl::Span<const net::Route> RoutesOfInspection();
+absl::Span<const net::Route> RoutesOfJobChanges();
+absl::Span<const net::Route> RoutesOfLabels();
+absl::Span<const net::Route> RoutesOfLogs();
+absl::Span<const net::Route> RoutesOfCatalog();
+absl::Span<const net::Route> RoutesOfScaling();
+absl::Span<const net::Route> RoutesOfSystem();
+absl::Span<const net::Route> RoutesOfNamespaces();
+absl::Span<const net::Route> RoutesOfUploads();
+absl::Span<const net::Route> RoutesOfVolumes();
 
 // Responds with Nomad's list of nodes. The path's argument selects a node pool.
-void ListHosts(RouteCall call);
+void ListHosts(net::RouteCall call);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_ROUTE_PARTS_H_

@@ -14,7 +14,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/server/permissions.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // ---- Search.
@@ -33,7 +33,7 @@ SearchMatches MatchesIn(const char* context,
     if (!keep(it->second)) continue;
     matches.truncated = matches.ids.size() == kMatchesMax;
     if (matches.truncated) break;
-    matches.ids.emplace_back(jobs::JobIdOf(it->first));
+    matches.ids.emplace_back(JobIdOf(it->first));
   }
   return matches;
 }
@@ -45,21 +45,20 @@ struct SearchScope {
   NamespaceFilter volumes;
 };
 
-SearchMatches JobMatches(const jobs::JobTables& tables,
-                         const NamespaceFilter& filter,
+SearchMatches JobMatches(const JobTables& tables, const NamespaceFilter& filter,
                          const std::string& prefix) {
   const bool everywhere = filter.requested() == server::kAllNamespaces;
   return MatchesIn("jobs", tables.jobs(),
-                   everywhere ? "" : jobs::JobKey(filter.requested(), prefix),
-                   [&](const jobs::JobRecord& job) {
-                     return absl::StartsWith(jobs::JobIdOf(job.id()), prefix) &&
+                   everywhere ? "" : JobKey(filter.requested(), prefix),
+                   [&](const JobRecord& job) {
+                     return absl::StartsWith(JobIdOf(job.id()), prefix) &&
                             filter.HasJob(job.id());
                    });
 }
 
 // Returns the matches for each requested context. An unsupported context has
 // none.
-std::vector<SearchMatches> MatchesOf(const jobs::JobTables& tables,
+std::vector<SearchMatches> MatchesOf(const JobTables& tables,
                                      const SearchRequest& request,
                                      const SearchScope& scope) {
   const std::string& prefix = request.prefix;
@@ -67,7 +66,7 @@ std::vector<SearchMatches> MatchesOf(const jobs::JobTables& tables,
   const auto of_job = [&scope](const auto& row) {
     return scope.jobs.HasJob(row.job_id());
   };
-  const auto volume = [&scope](const jobs::Volume& row) {
+  const auto volume = [&scope](const Volume& row) {
     return scope.volumes.Has(row.name_space());
   };
   const auto host = [may = May(scope.caller, server::kReadHosts)](const auto&) {
@@ -91,24 +90,24 @@ std::vector<SearchMatches> MatchesOf(const jobs::JobTables& tables,
   return all;
 }
 
-void Search(RouteCall call) {
+void Search(net::RouteCall call) {
   auto request = DecodeSearchRequest(call.body);
   absl::Status status = request.status();
-  call.stale = FlagOf(call, "stale", &status);
+  call.stale = net::FlagOf(call, "stale", &status);
   if (!status.ok()) return call.answer.Fail(status);
   const SearchScope scope{
       call.caller, {call, server::kReadJobs}, {call, server::kReadVolumes}};
   AnswerRead(std::move(call), {Topic::kJob},
-             [scope, request = *std::move(request)](server::Jobs& jobs) {
-               return HttpResponse{.body = EncodeSearch(MatchesOf(
-                                       jobs.tables(), request, scope))};
+             [scope, request = *std::move(request)](Jobs& jobs) {
+               return net::HttpResponse{.body = EncodeSearch(MatchesOf(
+                                            jobs.tables(), request, scope))};
              });
 }
 
 // ---- Garbage collection.
 
-void CollectGarbage(RouteCall call) {
-  server::Jobs* const jobs = JobsOf(call);
+void CollectGarbage(net::RouteCall call) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
   jobs->CollectGarbage(
       [answer = std::move(call.answer)](const absl::Status& status) mutable {
@@ -118,23 +117,24 @@ void CollectGarbage(RouteCall call) {
 
 // Does nothing, because summaries are derived from the allocations and cannot
 // drift.
-void ReconcileSummaries(RouteCall call) { call.answer.Send({}); }
+void ReconcileSummaries(net::RouteCall call) { call.answer.Send({}); }
 
 // ---- The scheduler.
 
-void ShowScheduler(RouteCall call) {
-  AnswerRead(std::move(call), {Topic::kJob}, [](server::Jobs& jobs) {
-    return HttpResponse{.body = EncodeSchedulerConfig(jobs.tables().config())};
+void ShowScheduler(net::RouteCall call) {
+  AnswerRead(std::move(call), {Topic::kJob}, [](Jobs& jobs) {
+    return net::HttpResponse{.body =
+                                 EncodeSchedulerConfig(jobs.tables().config())};
   });
 }
 
-void ConfigureScheduler(RouteCall call) {
+void ConfigureScheduler(net::RouteCall call) {
   auto config = DecodeSchedulerConfig(call.body);
   const auto cas = call.query.Number("cas");
   if (!config.ok()) return call.answer.Fail(config.status());
   if (!cas.ok()) return call.answer.Fail(cas.status());
-  jobs::Command command;
-  jobs::SchedulerChange& change = *command.mutable_scheduler_change();
+  Command command;
+  SchedulerChange& change = *command.mutable_scheduler_change();
   *change.mutable_config() = *std::move(config);
   if (const auto& index = *cas) change.set_check_index(*index);
   AnswerChange(std::move(call), std::move(command), EncodeSchedulerOutcome);
@@ -153,23 +153,25 @@ constexpr char kRegisterVolume[] =
 constexpr char kCsi[] = "CSI";
 
 template <const char* kWhat>
-constexpr Route Later(absl::string_view method, absl::string_view path) {
-  return {method, path, Access::kAnyToken,
-          method == "GET" ? ReadFrom::kThisServer : ReadFrom::kNothing,
-          [](RouteCall call) {
-            call.answer.Fail(NotSupportedYet(kWhat), /*http_status=*/501);
-          }};
+constexpr net::Route Later(absl::string_view method, absl::string_view path) {
+  return {
+      method, path, net::Access::kAnyToken,
+      method == "GET" ? net::ReadFrom::kThisServer : net::ReadFrom::kNothing,
+      [](net::RouteCall call) {
+        call.answer.Fail(net::NotSupportedYet(kWhat), /*http_status=*/501);
+      }};
 }
 
-constexpr Route kSystemRoutes[] = {
-    ReadOnlyPutRoute("/v1/search", Search, Access::kReadJobs, /*waits=*/true),
-    PutRoute("/v1/system/gc", CollectGarbage, Access::kOperator),
-    PutRoute("/v1/system/reconcile/summaries", ReconcileSummaries,
-             Access::kOperator),
-    ReadRoute("/v1/operator/scheduler/configuration", ShowScheduler,
-              Access::kReadCluster),
-    PutRoute("/v1/operator/scheduler/configuration", ConfigureScheduler,
-             Access::kWriteCluster),
+constexpr net::Route kSystemRoutes[] = {
+    net::ReadOnlyPutRoute("/v1/search", Search, net::Access::kReadJobs,
+                          /*waits=*/true),
+    net::PutRoute("/v1/system/gc", CollectGarbage, net::Access::kOperator),
+    net::PutRoute("/v1/system/reconcile/summaries", ReconcileSummaries,
+                  net::Access::kOperator),
+    net::ReadRoute("/v1/operator/scheduler/configuration", ShowScheduler,
+                   net::Access::kReadCluster),
+    net::PutRoute("/v1/operator/scheduler/configuration", ConfigureScheduler,
+                  net::Access::kWriteCluster),
     Later<kUnblock>("PUT", "/v1/deployment/unblock/{id}"),
     Later<kDeregister>("DELETE", "/v1/service/{name...}"),
     Later<kServers>("GET", "/v1/agent/servers"),
@@ -183,6 +185,6 @@ constexpr Route kSystemRoutes[] = {
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfSystem() { return kSystemRoutes; }
+absl::Span<const net::Route> RoutesOfSystem() { return kSystemRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -17,7 +17,7 @@
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/net/api/json_fields.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Converts to nanoseconds with clamping, because times reported by nodes may
 // have any value.
@@ -31,24 +31,24 @@ inline int64_t UnixNanos(int64_t unix_ms) {
 // Returns the time in RFC 3339 format, or null if it is not set.
 inline boost::json::value TimeOrNull(int64_t unix_ms) {
   if (unix_ms == 0) return nullptr;
-  return TimeText(absl::FromUnixNanos(UnixNanos(unix_ms)));
+  return net::TimeText(absl::FromUnixNanos(UnixNanos(unix_ms)));
 }
 
 // These return the two parts of a job's key.
 inline boost::json::string NamespaceText(absl::string_view key) {
-  return Text(jobs::NamespaceOf(key));
+  return net::Text(NamespaceOf(key));
 }
 inline boost::json::string JobIdText(absl::string_view key) {
-  return Text(jobs::JobIdOf(key));
+  return net::Text(JobIdOf(key));
 }
 
-inline boost::json::object PairsValue(const jobs::Pairs& pairs) {
+inline boost::json::object PairsValue(const Pairs& pairs) {
   boost::json::object object;
-  for (const jobs::Pair& pair : pairs) object[pair.key()] = pair.value();
+  for (const Pair& pair : pairs) object[pair.key()] = pair.value();
   return object;
 }
 
-inline boost::json::object VersionTagValue(const jobs::VersionTag& tag) {
+inline boost::json::object VersionTagValue(const VersionTag& tag) {
   return {{"Name", tag.name()},
           {"Description", tag.description()},
           {"TaggedTime", UnixNanos(tag.unix_ms())}};
@@ -57,7 +57,7 @@ inline boost::json::object VersionTagValue(const jobs::VersionTag& tag) {
 template <typename Texts>
 boost::json::array TextsValue(const Texts& texts) {
   boost::json::array array;
-  for (const auto& text : texts) array.push_back(Text(text));
+  for (const auto& text : texts) array.push_back(net::Text(text));
   return array;
 }
 template <typename Texts>
@@ -68,28 +68,26 @@ boost::json::value TextsOrNull(const Texts& texts) {
 
 // Returns the allocation's health, or nullopt if it is not known yet. Outside a
 // deployment, such as during a migration, the agent's report decides.
-inline std::optional<bool> HealthOf(const jobs::Allocation& allocation) {
-  if (allocation.verdict() != jobs::VERDICT_NONE) {
-    return allocation.verdict() == jobs::VERDICT_HEALTHY;
+inline std::optional<bool> HealthOf(const Allocation& allocation) {
+  if (allocation.verdict() != VERDICT_NONE) {
+    return allocation.verdict() == VERDICT_HEALTHY;
   }
   if (allocation.deployment_id().empty() && allocation.healthy()) return true;
   return std::nullopt;
 }
 
 // Returns the object that EncodeJob serializes, for embedding in an allocation.
-boost::json::object JobValue(const jobs::JobTables& tables,
-                             const jobs::JobVersion& version,
+boost::json::object JobValue(const JobTables& tables, const JobVersion& version,
                              Credentials credentials = Credentials::kHidden);
 // Returns the object that EncodeAllocationStub serializes, for embedding in a
 // plan.
-boost::json::object StubValue(const jobs::JobTables& tables,
-                              const jobs::Allocation& allocation,
-                              StubParts parts);
+boost::json::object StubValue(const JobTables& tables,
+                              const Allocation& allocation, StubParts parts);
 // Returns Nomad's AllocMetric, for embedding in a plan or an allocation.
 // Defined in evaluation_json.cc.
-boost::json::object MetricValue(const jobs::Unplaced& unplaced,
+boost::json::object MetricValue(const Unplaced& unplaced,
                                 absl::string_view pool);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_VALUES_JSON_H_

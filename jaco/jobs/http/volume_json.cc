@@ -13,14 +13,14 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/net/api/nomad_calls.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 using job_body::Invalid;
 using job_body::Members;
 
-json::object ParametersValue(const jobs::VolumeOwner& owner) {
+json::object ParametersValue(const VolumeOwner& owner) {
   json::object parameters;
   if (owner.mode() != 0)
     parameters["mode"] = absl::StrFormat("%04o", owner.mode());
@@ -29,13 +29,13 @@ json::object ParametersValue(const jobs::VolumeOwner& owner) {
   return parameters;
 }
 
-absl::Status ReadVolumeParameter(const jobs::Pair& parameter,
-                                 jobs::VolumeOwner& owner) {
+absl::Status ReadVolumeParameter(const Pair& parameter, VolumeOwner& owner) {
   const std::string& key = parameter.key();
   const std::string& text = parameter.value();
   const bool is_mode = key == "mode";
   if (!is_mode && key != "uid" && key != "gid") {
-    return Invalid(absl::StrCat("unknown parameter ", QuotedForMessage(key),
+    return Invalid(absl::StrCat("unknown parameter ",
+                                net::QuotedForMessage(key),
                                 "; the plugin mkdir has mode, uid and gid"));
   }
   uint32_t number = 0;
@@ -43,9 +43,10 @@ absl::Status ReadVolumeParameter(const jobs::Pair& parameter,
   const auto read = std::from_chars(text.data(), end, number, is_mode ? 8 : 10);
   if (read.ec != std::errc() || read.ptr != end ||
       (is_mode && (number == 0 || number > 07777))) {
-    return Invalid(absl::StrCat(
-        "the parameter ", key, " is ", QuotedForMessage(text), ", but must be ",
-        is_mode ? "octal permissions such as 0750" : "a number"));
+    return Invalid(
+        absl::StrCat("the parameter ", key, " is ", net::QuotedForMessage(text),
+                     ", but must be ",
+                     is_mode ? "octal permissions such as 0750" : "a number"));
   }
   if (is_mode) owner.set_mode(number);
   if (key == "uid") owner.set_uid(number);
@@ -53,10 +54,11 @@ absl::Status ReadVolumeParameter(const jobs::Pair& parameter,
   return absl::OkStatus();
 }
 
-absl::Status ReadPluginSettings(const Members& members, jobs::Volume& volume) {
+absl::Status ReadPluginSettings(const Members& members, Volume& volume) {
   const std::string plugin = members.String("PluginID");
   if (!plugin.empty() && plugin != "mkdir") {
-    return Invalid(absl::StrCat("the volume plugin ", QuotedForMessage(plugin),
+    return Invalid(absl::StrCat("the volume plugin ",
+                                net::QuotedForMessage(plugin),
                                 " is not supported; use mkdir"));
   }
   if (volume.id().empty() && !members.String("HostPath").empty()) {
@@ -68,14 +70,14 @@ absl::Status ReadPluginSettings(const Members& members, jobs::Volume& volume) {
   for (const Members& capability : members.Objects("RequestedCapabilities")) {
     const std::string attachment = capability.String("AttachmentMode");
     if (!attachment.empty() && attachment != "file-system") {
-      status.Update(NotSupportedYet("the attachment mode " +
-                                    QuotedForMessage(attachment)));
+      status.Update(net::NotSupportedYet("the attachment mode " +
+                                         net::QuotedForMessage(attachment)));
     }
     volume.add_access_modes(capability.String("AccessMode"));
   }
-  jobs::Pairs parameters;
+  Pairs parameters;
   members.ReadPairs("Parameters", &parameters);
-  for (const jobs::Pair& parameter : parameters) {
+  for (const Pair& parameter : parameters) {
     status.Update(ReadVolumeParameter(parameter, *volume.mutable_owner()));
   }
   return status;
@@ -85,7 +87,7 @@ absl::StatusOr<VolumeSpec> ReadVolumeSpec(const Members& request) {
   const Members members = request.Object("Volume");
   if (!members.exists()) return Invalid("Volume must be specified");
   VolumeSpec spec;
-  jobs::Volume& volume = spec.volume;
+  Volume& volume = spec.volume;
   volume.set_id(members.String("ID"));
   volume.set_name(members.String("Name"));
   volume.set_name_space(members.String("Namespace"));
@@ -96,13 +98,13 @@ absl::StatusOr<VolumeSpec> ReadVolumeSpec(const Members& request) {
       members.Number("RequestedCapacityMaxBytes").value_or(0));
   spec.pool = members.String("NodePool");
   for (const Members& one : members.Objects("Constraints")) {
-    jobs::Constraint& constraint = *spec.constraints.Add();
+    Constraint& constraint = *spec.constraints.Add();
     constraint.set_left(one.String("LTarget"));
     constraint.set_right(one.String("RTarget"));
     constraint.set_operand(one.String("Operand"));
     if (constraint.operand().empty()) constraint.set_operand("=");
   }
-  absl::Status status = CheckNamespace(volume.name_space());
+  absl::Status status = net::CheckNamespace(volume.name_space());
   status.Update(ReadPluginSettings(members, volume));
   if (!status.ok()) return status;
   return spec;
@@ -110,23 +112,21 @@ absl::StatusOr<VolumeSpec> ReadVolumeSpec(const Members& request) {
 
 }  // namespace
 
-std::string PathOfVolume(const jobs::Host& host, const jobs::Volume& volume) {
+std::string PathOfVolume(const Host& host, const Volume& volume) {
   const std::string* const directory =
-      jobs::FindValue(host.facts().attributes(), "unique.storage.volume_dir");
+      FindValue(host.facts().attributes(), "unique.storage.volume_dir");
   return directory == nullptr ? "" : absl::StrCat(*directory, "/", volume.id());
 }
 
-absl::string_view PoolOfVolume(const jobs::JobTables& tables,
-                               const jobs::Volume& volume) {
-  const jobs::Host* const host = tables.FindHost(volume.host_id());
-  return host == nullptr ? "" : jobs::PoolOf(host->facts());
+absl::string_view PoolOfVolume(const JobTables& tables, const Volume& volume) {
+  const Host* const host = tables.FindHost(volume.host_id());
+  return host == nullptr ? "" : PoolOf(host->facts());
 }
 
-std::string EncodeVolume(const jobs::JobTables& tables,
-                         const jobs::Volume& volume, bool with_allocations) {
-  const jobs::Host* const host = tables.FindHost(volume.host_id());
-  const bool ready =
-      host != nullptr && jobs::IsReady(*host) && !volume.deleting();
+std::string EncodeVolume(const JobTables& tables, const Volume& volume,
+                         bool with_allocations) {
+  const Host* const host = tables.FindHost(volume.host_id());
+  const bool ready = host != nullptr && IsReady(*host) && !volume.deleting();
   json::array capabilities;
   for (const std::string& mode : volume.access_modes()) {
     capabilities.push_back(
@@ -139,7 +139,7 @@ std::string EncodeVolume(const jobs::JobTables& tables,
       {"PluginID", "mkdir"},
       {"NodeID", volume.host_id()},
       {"NodeName", host == nullptr ? "" : host->facts().name()},
-      {"NodePool", Text(PoolOfVolume(tables, volume))},
+      {"NodePool", net::Text(PoolOfVolume(tables, volume))},
       {"HostPath", host == nullptr ? "" : PathOfVolume(*host, volume)},
       {"State", ready ? "ready" : "unavailable"},
       {"Named", volume.implicit()},
@@ -155,14 +155,14 @@ std::string EncodeVolume(const jobs::JobTables& tables,
       {"ModifyTime", UnixNanos(volume.modify_unix_ms())}};
   if (with_allocations) {
     json::array& users = object["Allocations"].emplace_array();
-    for (const jobs::Allocation* user : tables.UsersOf(volume)) {
+    for (const Allocation* user : tables.UsersOf(volume)) {
       users.push_back(StubValue(tables, *user, {}));
     }
   }
   return json::serialize(object);
 }
 
-std::string EncodeClaim(const jobs::VolumeClaim& claim) {
+std::string EncodeClaim(const VolumeClaim& claim) {
   return json::serialize(
       json::object{{"ID", claim.id()},
                    {"Namespace", NamespaceText(claim.job_id())},
@@ -181,4 +181,4 @@ absl::StatusOr<VolumeSpec> DecodeVolumeSpec(absl::string_view body) {
   return job_body::Decode<VolumeSpec>(body, ReadVolumeSpec);
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

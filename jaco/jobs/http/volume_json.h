@@ -9,31 +9,30 @@
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/state/job_tables.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Returns the volume's directory, or an empty string if the node does not say
 // where it keeps volumes.
-std::string PathOfVolume(const jobs::Host& host, const jobs::Volume& volume);
+std::string PathOfVolume(const Host& host, const Volume& volume);
 
 // Returns an empty string if the volume's node was purged.
-absl::string_view PoolOfVolume(const jobs::JobTables& tables,
-                               const jobs::Volume& volume);
+absl::string_view PoolOfVolume(const JobTables& tables, const Volume& volume);
 
 // With `with_allocations`, includes the allocations that use the volume.
-std::string EncodeVolume(const jobs::JobTables& tables,
-                         const jobs::Volume& volume, bool with_allocations);
-std::string EncodeClaim(const jobs::VolumeClaim& claim);
+std::string EncodeVolume(const JobTables& tables, const Volume& volume,
+                         bool with_allocations);
+std::string EncodeClaim(const VolumeClaim& claim);
 
 // The body of a request that creates a volume, or updates one if the volume has
 // an ID.
 struct VolumeSpec {
-  jobs::Volume volume;
+  Volume volume;
   std::string pool;
-  google::protobuf::RepeatedPtrField<jobs::Constraint> constraints;
+  google::protobuf::RepeatedPtrField<Constraint> constraints;
 };
 // Fails with parse_failed or validation_failed.
 absl::StatusOr<VolumeSpec> DecodeVolumeSpec(absl::string_view body);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_VOLUME_JSON_H_

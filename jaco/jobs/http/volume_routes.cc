@@ -15,7 +15,7 @@
 #include "jaco/jobs/service/volume_changes.h"
 #include "jaco/server/permissions.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 constexpr absl::string_view kNoVolume = "volume not found";
@@ -27,17 +27,17 @@ absl::Status CheckVolumeAccess(const server::Caller& caller,
   const char* const verb = right == server::kReadVolumes     ? "read"
                            : right == server::kCreateVolumes ? "create"
                                                              : "delete";
-  return MakeError(
-      ErrorCode::kPermissionDenied,
-      absl::StrCat("the token of ", caller.identity, " may not ", verb,
-                   " volumes in the namespace ", QuotedForMessage(name_space)));
+  return MakeError(ErrorCode::kPermissionDenied,
+                   absl::StrCat("the token of ", caller.identity, " may not ",
+                                verb, " volumes in the namespace ",
+                                net::QuotedForMessage(name_space)));
 }
 
 // Checks the permission in the request's namespace before calling the handler.
-template <server::TokenPermission kRight, Handler kHandler>
-void Needing(RouteCall call) {
-  const absl::Status may =
-      CheckVolumeAccess(call.caller, RequestedNamespace(call.query), kRight);
+template <server::TokenPermission kRight, net::Handler kHandler>
+void Needing(net::RouteCall call) {
+  const absl::Status may = CheckVolumeAccess(
+      call.caller, net::RequestedNamespace(call.query), kRight);
   may.ok() ? kHandler(std::move(call)) : call.answer.Fail(may);
 }
 
@@ -47,7 +47,7 @@ bool IsEmptyOr(const std::string& wanted, absl::string_view value) {
 
 // ---- Reads.
 
-void ListVolumes(RouteCall call) {
+void ListVolumes(net::RouteCall call) {
   const auto parameter = [&call](const char* name) {
     return call.query.First(name).value_or("");
   };
@@ -56,60 +56,60 @@ void ListVolumes(RouteCall call) {
   }
   KeepRow keep = [filter = NamespaceFilter(call, server::kReadVolumes),
                   prefix = parameter("prefix"), host = parameter("node_id"),
-                  pool = parameter("node_pool")](const jobs::JobTables& tables,
+                  pool = parameter("node_pool")](const JobTables& tables,
                                                  const std::string& id) {
-    const jobs::Volume* const row = tables.FindVolume(id);
+    const Volume* const row = tables.FindVolume(id);
     return row != nullptr && filter.Has(row->name_space()) &&
            (id.starts_with(prefix) || row->name().starts_with(prefix)) &&
            IsEmptyOr(host, row->host_id()) &&
-           (pool == jobs::kAllPools ||
-            IsEmptyOr(pool, PoolOfVolume(tables, *row)));
+           (pool == kAllPools || IsEmptyOr(pool, PoolOfVolume(tables, *row)));
   };
   AnswerList(
       std::move(call), {Topic::kJob},
-      [](const jobs::JobTables& tables, ListRange range) {
+      [](const JobTables& tables, net::ListRange range) {
         range.prefix.clear();  // The prefix also matches names.
-        return WholeTable(&jobs::JobTables::volumes)(tables, std::move(range));
+        return WholeTable(&JobTables::volumes)(tables, std::move(range));
       },
-      [](const jobs::JobTables& tables, const std::string& id) {
+      [](const JobTables& tables, const std::string& id) {
         return EncodeVolume(tables, *tables.FindVolume(id),
                             /*with_allocations=*/false);
       },
       std::move(keep));
 }
 
-void ShowVolume(RouteCall call) {
+void ShowVolume(net::RouteCall call) {
   Show show = [id = call.argument,
                volumes = NamespaceFilter::All(call, server::kReadVolumes),
                users = NamespaceFilter::All(call, server::kReadJobs)](
-                  server::Jobs& jobs) -> Shown {
-    const jobs::Volume* const row = jobs.tables().FindVolume(id);
+                  Jobs& jobs) -> net::Shown {
+    const Volume* const row = jobs.tables().FindVolume(id);
     if (row == nullptr || !volumes.Has(row->name_space())) {
-      return NotFound(kNoVolume);
+      return net::NotFound(kNoVolume);
     }
-    return HttpResponse{.body = EncodeVolume(jobs.tables(), *row,
-                                             users.Has(row->name_space()))};
+    return net::HttpResponse{
+        .body =
+            EncodeVolume(jobs.tables(), *row, users.Has(row->name_space()))};
   };
   AnswerRead(std::move(call), {Topic::kJob}, std::move(show));
 }
 
-void ListClaims(RouteCall call) {
+void ListClaims(net::RouteCall call) {
   const auto parameter = [&call](const char* name) {
     return call.query.First(name).value_or("");
   };
   KeepRow keep = [filter = NamespaceFilter(call, server::kReadVolumes),
                   job = parameter("job_id"), group = parameter("task_group"),
-                  volume = parameter("volume_name")](
-                     const jobs::JobTables& tables, const std::string& id) {
-    const jobs::VolumeClaim* const row = tables.FindClaim(id);
+                  volume = parameter("volume_name")](const JobTables& tables,
+                                                     const std::string& id) {
+    const VolumeClaim* const row = tables.FindClaim(id);
     return row != nullptr && filter.HasJob(row->job_id()) &&
-           IsEmptyOr(job, jobs::JobIdOf(row->job_id())) &&
+           IsEmptyOr(job, JobIdOf(row->job_id())) &&
            IsEmptyOr(group, row->group()) &&
            IsEmptyOr(volume, row->volume_name());
   };
   AnswerList(
-      std::move(call), {Topic::kJob}, WholeTable(&jobs::JobTables::claims),
-      [](const jobs::JobTables& tables, const std::string& id) {
+      std::move(call), {Topic::kJob}, WholeTable(&JobTables::claims),
+      [](const JobTables& tables, const std::string& id) {
         return EncodeClaim(*tables.FindClaim(id));
       },
       std::move(keep));
@@ -119,8 +119,8 @@ void ListClaims(RouteCall call) {
 
 // Calls `then` once this server's tables include every acknowledged change.
 template <typename Then>
-void WithCurrentTables(RouteCall call, Then then) {
-  server::Jobs* const jobs = JobsOf(call);
+void WithCurrentTables(net::RouteCall call, Then then) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
   jobs->Await(
       {Topic::kJob}, 0, Duration(), /*stale=*/false,
@@ -131,23 +131,22 @@ void WithCurrentTables(RouteCall call, Then then) {
       });
 }
 
-absl::StatusOr<std::string> HostForVolume(const jobs::JobTables& tables,
+absl::StatusOr<std::string> HostForVolume(const JobTables& tables,
                                           const VolumeSpec& spec) {
-  const jobs::Volume& volume = spec.volume;
+  const Volume& volume = spec.volume;
   if (volume.id().empty()) {
-    return jobs::ChooseVolumeHost(tables, volume, spec.pool, spec.constraints);
+    return ChooseVolumeHost(tables, volume, spec.pool, spec.constraints);
   }
-  const jobs::Volume* const known = tables.FindVolume(volume.id());
+  const Volume* const known = tables.FindVolume(volume.id());
   if (known == nullptr || known->name_space() != volume.name_space()) {
-    return NotFound(kNoVolume);
+    return net::NotFound(kNoVolume);
   }
   return volume.host_id().empty() ? known->host_id() : volume.host_id();
 }
 
 // As in Nomad, submitting a specification twice creates two volumes. The result
 // needs no escapes in JSON.
-const char* SameNameWarning(const jobs::JobTables& tables,
-                            const jobs::Volume& volume) {
+const char* SameNameWarning(const JobTables& tables, const Volume& volume) {
   if (volume.create_index() != volume.modify_index() ||
       tables.VolumesNamed(volume.name_space(), volume.name()).size() < 2) {
     return "";
@@ -157,95 +156,97 @@ const char* SameNameWarning(const jobs::JobTables& tables,
          "instead, set its id in the specification";
 }
 
-void CreateVolume(RouteCall call) {
+void CreateVolume(net::RouteCall call) {
   auto spec = DecodeVolumeSpec(call.body);
   std::string name_space = spec.ok() ? spec->volume.name_space() : "";
   if (IsEmptyOr(name_space, server::kAllNamespaces)) {
-    name_space = SingleNamespace(call.query);
+    name_space = net::SingleNamespace(call.query);
   }
   absl::Status status =
       CheckVolumeAccess(call.caller, name_space, server::kCreateVolumes);
   status.Update(spec.status());
   if (!status.ok()) return call.answer.Fail(status);
   spec->volume.set_name_space(name_space);
-  WithCurrentTables(std::move(call), [spec = *std::move(spec)](
-                                         server::Jobs& jobs,
-                                         const server::Caller& caller,
-                                         Answer answer) mutable {
-    const auto host = HostForVolume(jobs.tables(), spec);
-    if (!host.ok()) return answer.Fail(host.status());
-    spec.volume.set_host_id(*host);
-    server::PutVolume(
-        jobs, caller, spec.volume,
-        std::move(answer).Then<jobs::Volume>([&jobs](const jobs::Volume& row) {
-          return Changed(row.modify_index(),
-                         absl::StrCat(R"({"Warnings":")",
-                                      SameNameWarning(jobs.tables(), row),
-                                      R"(","Volume":)",
-                                      EncodeVolume(jobs.tables(), row,
-                                                   /*with_allocations=*/false),
-                                      "}"));
-        }));
+  WithCurrentTables(
+      std::move(call),
+      [spec = *std::move(spec)](Jobs& jobs, const server::Caller& caller,
+                                net::Answer answer) mutable {
+        const auto host = HostForVolume(jobs.tables(), spec);
+        if (!host.ok()) return answer.Fail(host.status());
+        spec.volume.set_host_id(*host);
+        PutVolume(jobs, caller, spec.volume,
+                  std::move(answer).Then<Volume>([&jobs](const Volume& row) {
+                    return net::Changed(
+                        row.modify_index(),
+                        absl::StrCat(R"({"Warnings":")",
+                                     SameNameWarning(jobs.tables(), row),
+                                     R"(","Volume":)",
+                                     EncodeVolume(jobs.tables(), row,
+                                                  /*with_allocations=*/false),
+                                     "}"));
+                  }));
+      });
+}
+
+server::Reply<Outcome> EmptyResponse(net::Answer answer) {
+  return std::move(answer).Then<Outcome>([](const Outcome& outcome) {
+    return net::Changed(outcome.index(), "{}");
   });
 }
 
-server::Reply<jobs::Outcome> EmptyResponse(Answer answer) {
-  return std::move(answer).Then<jobs::Outcome>(
-      [](const jobs::Outcome& outcome) {
-        return Changed(outcome.index(), "{}");
-      });
-}
-
-void DeleteVolume(RouteCall call) {
+void DeleteVolume(net::RouteCall call) {
   const auto force = call.query.Flag("force");
   if (!force.ok()) return call.answer.Fail(force.status());
   const std::string id = call.argument;
-  WithCurrentTables(
-      std::move(call),
-      [id, force = *force](server::Jobs& jobs, const server::Caller& caller,
-                           Answer answer) {
-        const jobs::Volume* const row = jobs.tables().FindVolume(id);
-        if (row == nullptr) return answer.Fail(NotFound(kNoVolume));
-        const absl::Status may = CheckVolumeAccess(caller, row->name_space(),
-                                                   server::kDeleteVolumes);
-        if (!may.ok()) return answer.Fail(may);
-        server::RemoveVolume(jobs, caller, *row, force,
-                             EmptyResponse(std::move(answer)));
-      });
+  WithCurrentTables(std::move(call), [id, force = *force](
+                                         Jobs& jobs,
+                                         const server::Caller& caller,
+                                         net::Answer answer) {
+    const Volume* const row = jobs.tables().FindVolume(id);
+    if (row == nullptr) return answer.Fail(net::NotFound(kNoVolume));
+    const absl::Status may =
+        CheckVolumeAccess(caller, row->name_space(), server::kDeleteVolumes);
+    if (!may.ok()) return answer.Fail(may);
+    RemoveVolume(jobs, caller, *row, force, EmptyResponse(std::move(answer)));
+  });
 }
 
-void DeleteClaim(RouteCall call) {
+void DeleteClaim(net::RouteCall call) {
   const std::string id = call.argument;
-  WithCurrentTables(std::move(call), [id](server::Jobs& jobs,
+  WithCurrentTables(std::move(call), [id](Jobs& jobs,
                                           const server::Caller& caller,
-                                          Answer answer) {
-    const jobs::VolumeClaim* const row = jobs.tables().FindClaim(id);
-    if (row == nullptr) return answer.Fail(NotFound("volume claim not found"));
+                                          net::Answer answer) {
+    const VolumeClaim* const row = jobs.tables().FindClaim(id);
+    if (row == nullptr)
+      return answer.Fail(net::NotFound("volume claim not found"));
     const absl::Status may = CheckVolumeAccess(
-        caller, jobs::NamespaceOf(row->job_id()), server::kDeleteVolumes);
+        caller, NamespaceOf(row->job_id()), server::kDeleteVolumes);
     if (!may.ok()) return answer.Fail(may);
-    jobs::Command command;
+    Command command;
     command.set_claim_delete(id);
     jobs.Change(caller, std::move(command), EmptyResponse(std::move(answer)));
   });
 }
 
-constexpr Route kVolumeRoutes[] = {
-    ReadRoute("/v1/volumes", Needing<server::kReadVolumes, ListVolumes>,
-              Access::kByPermissions),
-    ReadRoute("/v1/volume/host/{id}", Needing<server::kReadVolumes, ShowVolume>,
-              Access::kByPermissions),
-    PutRoute("/v1/volume/host/create", CreateVolume, Access::kByPermissions),
-    {"DELETE", "/v1/volume/host/{id}", Access::kByPermissions,
-     ReadFrom::kNothing, Needing<server::kDeleteVolumes, DeleteVolume>},
-    ReadRoute("/v1/volumes/claims", Needing<server::kReadVolumes, ListClaims>,
-              Access::kByPermissions),
-    {"DELETE", "/v1/volumes/claim/{id}", Access::kByPermissions,
-     ReadFrom::kNothing, Needing<server::kDeleteVolumes, DeleteClaim>},
+constexpr net::Route kVolumeRoutes[] = {
+    net::ReadRoute("/v1/volumes", Needing<server::kReadVolumes, ListVolumes>,
+                   net::Access::kByPermissions),
+    net::ReadRoute("/v1/volume/host/{id}",
+                   Needing<server::kReadVolumes, ShowVolume>,
+                   net::Access::kByPermissions),
+    net::PutRoute("/v1/volume/host/create", CreateVolume,
+                  net::Access::kByPermissions),
+    {"DELETE", "/v1/volume/host/{id}", net::Access::kByPermissions,
+     net::ReadFrom::kNothing, Needing<server::kDeleteVolumes, DeleteVolume>},
+    net::ReadRoute("/v1/volumes/claims",
+                   Needing<server::kReadVolumes, ListClaims>,
+                   net::Access::kByPermissions),
+    {"DELETE", "/v1/volumes/claim/{id}", net::Access::kByPermissions,
+     net::ReadFrom::kNothing, Needing<server::kDeleteVolumes, DeleteClaim>},
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfVolumes() { return kVolumeRoutes; }
+absl::Span<const net::Route> RoutesOfVolumes() { return kVolumeRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -14,7 +14,7 @@
 #include "jaco/jobs/state/machine.h"
 #include "jaco/jobs/state/mesh/view.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 constexpr Duration kPollWaitMax = Seconds(5);
@@ -32,7 +32,7 @@ constexpr Duration kViewRoundIntervalMax = Seconds(1);
 
 // Views are sent whole, and one change can affect those of all nodes. A larger
 // mesh therefore gets them less often.
-Duration ViewRoundInterval(const jobs::MeshIndex& mesh) {
+Duration ViewRoundInterval(const MeshIndex& mesh) {
   constexpr int64_t kPeerBytes = 100;
   constexpr int64_t kBytesPerMillisecond = 16 << 10;
   const auto hosts = static_cast<int64_t>(mesh.by_subnet.size());
@@ -41,8 +41,8 @@ Duration ViewRoundInterval(const jobs::MeshIndex& mesh) {
                   kViewRoundIntervalMax);
 }
 
-Applied Answer(std::string bytes) {
-  Applied applied;
+server::Applied Answer(std::string bytes) {
+  server::Applied applied;
   applied.result.reply = std::move(bytes);
   return applied;
 }
@@ -59,10 +59,9 @@ absl::Status UnknownHost(const std::string& id) {
 }
 
 // Moves the facts out of the call's poll.
-jobs::HostRegister MakeRequest(jobs::LeaderCall& call,
-                               const jobs::Host* known) {
-  jobs::Poll& poll = *call.mutable_agent()->mutable_poll();
-  jobs::HostRegister request;
+HostRegister MakeRequest(LeaderCall& call, const Host* known) {
+  Poll& poll = *call.mutable_agent()->mutable_poll();
+  HostRegister request;
   request.set_host_id(call.agent().host_id());
   request.set_secret_hash(call.agent().secret());
   *request.mutable_facts() = std::move(*poll.mutable_facts());
@@ -91,9 +90,9 @@ bool WasRemoved(const fsm::ClusterState& state, const std::string& name) {
 }
 
 // Returns true if an allocation of the node takes over the disk of `source`.
-bool MigratesFrom(const jobs::HostIndex& host, const std::string& source) {
+bool MigratesFrom(const HostIndex& host, const std::string& source) {
   for (const auto& [serial, allocation] : host.unfinished) {
-    for (const jobs::DiskSource& one : allocation->disk_sources()) {
+    for (const DiskSource& one : allocation->disk_sources()) {
       if (one.allocation_id() == source) return true;
     }
   }
@@ -114,15 +113,15 @@ AgentEndpoint::~AgentEndpoint() {
 // Returns the longest time to hold a poll. The leader must respond before the
 // follower that forwarded the poll times out.
 Duration AgentEndpoint::LongestWait() const {
-  const NodeOptions& options = node_->options();
+  const server::NodeOptions& options = node_->options();
   return std::min({kPollWaitMax, options.jobs.heartbeat_ttl / 2,
                    options.limits.propose_timeout / 2});
 }
 
 // The linearizable read prevents a deposed leader, or one that has not applied
 // its log yet, from telling an agent that its allocations are gone.
-void AgentEndpoint::Serve(const std::string& bytes, ProposeDone done) {
-  jobs::LeaderCall call;
+void AgentEndpoint::Serve(const std::string& bytes, server::ProposeDone done) {
+  LeaderCall call;
   if (!call.ParseFromString(bytes)) {
     return done(MakeError(ErrorCode::kValidationFailed,
                           "the leader does not support this request"));
@@ -168,14 +167,14 @@ void AgentEndpoint::Look() {
 }
 
 size_t AgentEndpoint::EffortFor(const std::string& host_id) const {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
-  const jobs::HostIndex& host = tables.IndexOfHost(host_id);
+  const JobTables& tables = JobTablesOf(*node_);
+  const HostIndex& host = tables.IndexOfHost(host_id);
   const bool is_ingress = host.host != nullptr && host.host->mesh().ingress();
   return kEffortOfHost + host.unfinished.size() +
          (is_ingress ? tables.index().publishing.size() : 0);
 }
 
-void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
+void AgentEndpoint::ServeNow(LeaderCall call, server::ProposeDone done) {
   if (!leader_->IsLeader()) return done(NotLeading());
   if (call.agent().has_poll())
     return TakePoll(std::move(call), std::move(done));
@@ -198,43 +197,41 @@ void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
 
 // ---- Polls.
 
-void AgentEndpoint::TakePoll(jobs::LeaderCall call, ProposeDone done) {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
+void AgentEndpoint::TakePoll(LeaderCall call, server::ProposeDone done) {
+  const JobTables& tables = JobTablesOf(*node_);
   std::string host_id = call.agent().host_id();
-  const jobs::Host* known = tables.IndexOfHost(host_id).host;
+  const Host* known = tables.IndexOfHost(host_id).host;
   if (known == nullptr && !call.may_join()) return done(UnknownHost(host_id));
-  jobs::Command command;
+  Command command;
   *command.mutable_host_register() = MakeRequest(call, known);
-  jobs::HostFacts* facts = command.mutable_host_register()->mutable_facts();
+  HostFacts* facts = command.mutable_host_register()->mutable_facts();
   if (call.agent().poll().of_server() &&
       WasRemoved(node_->state(), facts->name())) {
-    jobs::WithdrawDrivers(facts);
+    WithdrawDrivers(facts);
   }
-  if (!node_->state().Has(fsm::Feature::kContainers))
-    jobs::DropLevel8Facts(facts);
-  const absl::Status good =
-      jobs::CheckRegister(tables, command.host_register());
+  if (!node_->state().Has(fsm::Feature::kContainers)) DropLevel8Facts(facts);
+  const absl::Status good = CheckRegister(tables, command.host_register());
   if (!good.ok()) return done(good);
   leader_->OnHeartbeat(host_id);
-  jobs::Poll poll = std::move(*call.mutable_agent()->mutable_poll());
+  Poll poll = std::move(*call.mutable_agent()->mutable_poll());
   poll.clear_facts();
   if (!poll.usage().empty())
     usage_.Put(host_id, poll.usage(), node_->env().clock->Now());
   std::sort(poll.mutable_marks()->begin(), poll.mutable_marks()->end());
-  if (!jobs::WouldChangeHost(tables, command.host_register())) {
+  if (!WouldChangeHost(tables, command.host_register())) {
     return Hold(host_id, std::move(poll), std::move(done));
   }
-  ProposeJobs(*node_, {.identity = "system"}, std::move(command),
-              [this, host_id = std::move(host_id), poll = std::move(poll),
-               done = std::move(done)](
-                  const absl::StatusOr<jobs::Outcome>& outcome) mutable {
-                if (!outcome.ok()) return done(outcome.status());
-                Hold(host_id, std::move(poll), std::move(done));
-              });
+  ProposeJobs(
+      *node_, {.identity = "system"}, std::move(command),
+      [this, host_id = std::move(host_id), poll = std::move(poll),
+       done = std::move(done)](const absl::StatusOr<Outcome>& outcome) mutable {
+        if (!outcome.ok()) return done(outcome.status());
+        Hold(host_id, std::move(poll), std::move(done));
+      });
 }
 
-void AgentEndpoint::Hold(const std::string& host_id, jobs::Poll poll,
-                         ProposeDone done) {
+void AgentEndpoint::Hold(const std::string& host_id, Poll poll,
+                         server::ProposeDone done) {
   // An agent only waits for its latest poll. Fail the earlier one, so that no
   // client request is delivered through it and lost.
   if (auto earlier = polls_.extract(host_id)) {
@@ -255,25 +252,24 @@ void AgentEndpoint::Hold(const std::string& host_id, jobs::Poll poll,
 }
 
 bool AgentEndpoint::HasUpdates(const std::string& host_id,
-                               const jobs::Poll& poll) const {
-  const jobs::HostIndex& host = JobTablesOf(*node_).IndexOfHost(host_id);
+                               const Poll& poll) const {
+  const HostIndex& host = JobTablesOf(*node_).IndexOfHost(host_id);
   return !leader_->IsLeader() || host.host == nullptr ||
          host.host->down_index() != poll.down_index() ||
          unsent_.contains(host_id) || !HasCurrentAssignments(host, poll);
 }
 
 bool AgentEndpoint::HasNewView(const std::string& host_id,
-                               const jobs::Poll& poll) const {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
-  const jobs::Host* host = tables.IndexOfHost(host_id).host;
-  return host != nullptr &&
-         jobs::MeshViewMark(tables, *host) != poll.view_mark();
+                               const Poll& poll) const {
+  const JobTables& tables = JobTablesOf(*node_);
+  const Host* host = tables.IndexOfHost(host_id).host;
+  return host != nullptr && MeshViewMark(tables, *host) != poll.view_mark();
 }
 
 // Returns true if OnViewsChanged is going to look at the node's poll.
 bool AgentEndpoint::AwaitsViewRound(const std::string& host_id) const {
   if (view_timer_ == 0) return false;
-  const jobs::Host* host = JobTablesOf(*node_).FindHost(host_id);
+  const Host* host = JobTablesOf(*node_).FindHost(host_id);
   return host != nullptr && host->has_mesh();
 }
 
@@ -281,10 +277,10 @@ void AgentEndpoint::AnswerPoll(const std::string& host_id) {
   WaitingPoll waiting = std::move(polls_.extract(host_id).mapped());
   node_->env().loop->Cancel(waiting.timer);
   if (!leader_->IsLeader()) return waiting.done(NotLeading());
-  const jobs::JobTables& tables = JobTablesOf(*node_);
-  const jobs::HostIndex& host = tables.IndexOfHost(host_id);
+  const JobTables& tables = JobTablesOf(*node_);
+  const HostIndex& host = tables.IndexOfHost(host_id);
   if (host.host == nullptr) return waiting.done(UnknownHost(host_id));
-  jobs::Work work;
+  Work work;
   FillWork(tables, host, waiting.poll, &work);
   if (work.has_view())
     effort_ += work.view().ByteSizeLong() / kViewBytesPerEffort;
@@ -299,9 +295,9 @@ void AgentEndpoint::AnswerPoll(const std::string& host_id) {
   waiting.done(Answer(work.SerializeAsString()));
 }
 
-void AgentEndpoint::TellServers(jobs::Work* work) const {
+void AgentEndpoint::TellServers(Work* work) const {
   constexpr size_t kServersMax = 16;
-  const jobs::Index& index = JobTablesOf(*node_).index();
+  const Index& index = JobTablesOf(*node_).index();
   std::set<std::string> servers = {node_->api_address()};
   for (const std::string& server : index.servers) {
     if (servers.size() == kServersMax) break;
@@ -336,7 +332,7 @@ void AgentEndpoint::OnStateMoved() {
 
 void AgentEndpoint::OnViewsChanged() {
   view_timer_ = 0;
-  const jobs::MeshIndex& mesh = JobTablesOf(*node_).index().mesh;
+  const MeshIndex& mesh = JobTablesOf(*node_).index().mesh;
   next_view_round_ = node_->env().clock->Now() + ViewRoundInterval(mesh);
   for (const auto& [subnet, host] : mesh.by_subnet) OnHostChanged(host->id());
   LookSoon();
@@ -344,10 +340,10 @@ void AgentEndpoint::OnViewsChanged() {
 
 // ---- Client requests.
 
-void AgentEndpoint::AcceptAgentRequest(jobs::AgentRequest agent_request,
-                                       ProposeDone done) {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
-  const jobs::Allocation* allocation =
+void AgentEndpoint::AcceptAgentRequest(AgentRequest agent_request,
+                                       server::ProposeDone done) {
+  const JobTables& tables = JobTablesOf(*node_);
+  const Allocation* allocation =
       tables.FindAllocation(agent_request.allocation_id());
   if (allocation == nullptr && agent_request.host_id().empty()) {
     return done(MakeError(ErrorCode::kNotFound,
@@ -361,13 +357,13 @@ void AgentEndpoint::AcceptAgentRequest(jobs::AgentRequest agent_request,
   }
   const std::string host_id =
       allocation == nullptr ? agent_request.host_id() : allocation->host_id();
-  const jobs::Host* host = tables.FindHost(host_id);
+  const Host* host = tables.FindHost(host_id);
   absl::Status silent =
       MakeError(ErrorCode::kPeerUnreachable,
                 absl::StrCat("No path to node: the agent of ",
                              host == nullptr ? host_id : host->facts().name(),
                              " is not responding"));
-  if (host == nullptr || (!jobs::IsReady(*host) && !polls_.contains(host_id))) {
+  if (host == nullptr || (!IsReady(*host) && !polls_.contains(host_id))) {
     return done(std::move(silent));
   }
   const uint64_t id = env::DrawSeed(*node_->env().entropy);
@@ -383,39 +379,39 @@ void AgentEndpoint::AcceptAgentRequest(jobs::AgentRequest agent_request,
   if (polls_.contains(host_id)) AnswerPoll(host_id);
 }
 
-void AgentEndpoint::RelayDiskRequest(const jobs::AgentCall& call,
-                                     ProposeDone done) {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
-  const jobs::AgentRequest& request = call.disk_request();
-  const jobs::Host* reader = tables.FindHostBySecret(call.secret());
+void AgentEndpoint::RelayDiskRequest(const AgentCall& call,
+                                     server::ProposeDone done) {
+  const JobTables& tables = JobTablesOf(*node_);
+  const AgentRequest& request = call.disk_request();
+  const Host* reader = tables.FindHostBySecret(call.secret());
   if (reader == nullptr || !request.has_disk() ||
       !MigratesFrom(tables.IndexOfHost(reader->id()),
                     request.allocation_id())) {
     return done(MakeError(ErrorCode::kPermissionDenied,
                           "no allocation of this node migrates that disk"));
   }
-  const jobs::Allocation* source =
-      tables.FindAllocation(request.allocation_id());
-  const jobs::Host* holder =
+  const Allocation* source = tables.FindAllocation(request.allocation_id());
+  const Host* holder =
       source == nullptr ? nullptr : tables.FindHost(source->host_id());
   if (holder == nullptr ||
-      (!jobs::IsReady(*holder) && !polls_.contains(holder->id()))) {
+      (!IsReady(*holder) && !polls_.contains(holder->id()))) {
     return done(
         MakeError(ErrorCode::kNotFound,
                   "the previous allocation is purged or its node is down"));
   }
   AcceptAgentRequest(
-      request,
-      [done = std::move(done)](const absl::StatusOr<Applied>& result) mutable {
+      request, [done = std::move(done)](
+                   const absl::StatusOr<server::Applied>& result) mutable {
         if (!result.ok()) return done(result.status());
-        jobs::Work work;
+        Work work;
         work.mutable_result()->ParseFromString(result->result.reply);
         done(Answer(work.SerializeAsString()));
       });
 }
 
-void AgentEndpoint::TakeResult(const jobs::AgentCall& call, ProposeDone done) {
-  const jobs::Host* host = JobTablesOf(*node_).FindHostBySecret(call.secret());
+void AgentEndpoint::TakeResult(const AgentCall& call,
+                               server::ProposeDone done) {
+  const Host* host = JobTablesOf(*node_).FindHostBySecret(call.secret());
   const auto agent_request = agent_requests_.find(call.result().id());
   if (host != nullptr && agent_request != agent_requests_.end() &&
       agent_request->second.host_id == host->id()) {
@@ -426,7 +422,7 @@ void AgentEndpoint::TakeResult(const jobs::AgentCall& call, ProposeDone done) {
 }
 
 void AgentEndpoint::FinishAgentRequest(uint64_t id,
-                                       absl::StatusOr<Applied> result) {
+                                       absl::StatusOr<server::Applied> result) {
   PendingAgentRequest agent_request =
       std::move(agent_requests_.extract(id).mapped());
   node_->env().loop->Cancel(agent_request.timer);
@@ -438,4 +434,4 @@ void AgentEndpoint::FinishAgentRequest(uint64_t id,
   agent_request.done(std::move(result));
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

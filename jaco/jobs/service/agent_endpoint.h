@@ -17,7 +17,7 @@
 #include "jaco/jobs/service/usage_table.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Must be used on the event loop thread.
 class AgentEndpoint {
@@ -25,14 +25,14 @@ class AgentEndpoint {
   static constexpr size_t kAgentRequestsMax = 1'024;
 
   // Both arguments must outlive this object.
-  AgentEndpoint(NodeHandle* node, JobLeader* leader)
+  AgentEndpoint(server::NodeHandle* node, JobLeader* leader)
       : node_(node), leader_(leader) {}
   ~AgentEndpoint();
   AgentEndpoint(const AgentEndpoint&) = delete;
   AgentEndpoint& operator=(const AgentEndpoint&) = delete;
 
   // Handles a serialized jobs::LeaderCall.
-  void Serve(const std::string& bytes, ProposeDone done);
+  void Serve(const std::string& bytes, server::ProposeDone done);
 
   const UsageTable& usage() const { return usage_; }
   bool has_polls() const { return !polls_.empty(); }
@@ -43,17 +43,17 @@ class AgentEndpoint {
 
  private:
   struct ConfirmedCall {
-    jobs::LeaderCall call;
-    ProposeDone done;
+    LeaderCall call;
+    server::ProposeDone done;
   };
   struct WaitingPoll {
-    jobs::Poll poll;
-    ProposeDone done;
+    Poll poll;
+    server::ProposeDone done;
     env::TimerId timer = 0;
   };
   struct PendingAgentRequest {
     std::string host_id;
-    ProposeDone done;
+    server::ProposeDone done;
     env::TimerId timer = 0;
   };
 
@@ -63,21 +63,21 @@ class AgentEndpoint {
   size_t EffortFor(const std::string& host_id) const;
   // Handles a call. The state must include everything committed before the call
   // arrived.
-  void ServeNow(jobs::LeaderCall call, ProposeDone done);
-  void TakePoll(jobs::LeaderCall call, ProposeDone done);
-  void Hold(const std::string& host_id, jobs::Poll poll, ProposeDone done);
-  bool HasUpdates(const std::string& host_id, const jobs::Poll& poll) const;
-  bool HasNewView(const std::string& host_id, const jobs::Poll& poll) const;
+  void ServeNow(LeaderCall call, server::ProposeDone done);
+  void TakePoll(LeaderCall call, server::ProposeDone done);
+  void Hold(const std::string& host_id, Poll poll, server::ProposeDone done);
+  bool HasUpdates(const std::string& host_id, const Poll& poll) const;
+  bool HasNewView(const std::string& host_id, const Poll& poll) const;
   bool AwaitsViewRound(const std::string& host_id) const;
   void AnswerPoll(const std::string& host_id);
-  void TellServers(jobs::Work* work) const;
-  void AcceptAgentRequest(jobs::AgentRequest agent_request, ProposeDone done);
-  void RelayDiskRequest(const jobs::AgentCall& call, ProposeDone done);
-  void TakeResult(const jobs::AgentCall& call, ProposeDone done);
-  void FinishAgentRequest(uint64_t id, absl::StatusOr<Applied> result);
+  void TellServers(Work* work) const;
+  void AcceptAgentRequest(AgentRequest agent_request, server::ProposeDone done);
+  void RelayDiskRequest(const AgentCall& call, server::ProposeDone done);
+  void TakeResult(const AgentCall& call, server::ProposeDone done);
+  void FinishAgentRequest(uint64_t id, absl::StatusOr<server::Applied> result);
   Duration LongestWait() const;
 
-  NodeHandle* const node_;
+  server::NodeHandle* const node_;
   JobLeader* const leader_;
   UsageTable usage_;
   std::map<std::string, WaitingPoll> polls_;  // Keyed by node ID.
@@ -92,9 +92,9 @@ class AgentEndpoint {
   std::map<uint64_t, PendingAgentRequest> agent_requests_;
   // The requests not yet delivered to an agent, keyed by node ID and request
   // ID.
-  std::map<std::string, std::map<uint64_t, jobs::AgentRequest>> unsent_;
+  std::map<std::string, std::map<uint64_t, AgentRequest>> unsent_;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_AGENT_ENDPOINT_H_

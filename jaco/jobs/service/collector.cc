@@ -7,40 +7,40 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/garbage.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 constexpr int kRowsPerPiece = 2'048;
 
 // These return when a row last changed.
-int64_t ChangedAt(const jobs::JobTables& /*tables*/, const jobs::Host& host) {
+int64_t ChangedAt(const JobTables& /*tables*/, const Host& host) {
   return host.status_unix_ms();
 }
 
 template <typename Row>
-int64_t ChangedAt(const jobs::JobTables& /*tables*/, const Row& row) {
+int64_t ChangedAt(const JobTables& /*tables*/, const Row& row) {
   return row.modify_unix_ms();
 }
 
-int64_t ChangedAt(const jobs::JobTables& tables, const jobs::JobRecord& job) {
+int64_t ChangedAt(const JobTables& tables, const JobRecord& job) {
   // Such a run does not age, so only a forced collection removes it.
-  if (jobs::IsLatestFailedRun(tables, job))
+  if (IsLatestFailedRun(tables, job))
     return std::numeric_limits<int64_t>::max() - 1;
-  const jobs::JobVersion* current = tables.FindCurrent(job.id());
+  const JobVersion* current = tables.FindCurrent(job.id());
   int64_t last = current == nullptr ? 0 : current->submit_unix_ms();
-  for (const jobs::Allocation* allocation : tables.AllocationsOf(job.id())) {
+  for (const Allocation* allocation : tables.AllocationsOf(job.id())) {
     last = std::max(last, allocation->modify_unix_ms());
   }
   return last;
 }
 
-void KeepForFallbacks(const jobs::JobTables& tables, int64_t wall_ms,
-                      jobs::Garbage& garbage) {
+void KeepForFallbacks(const JobTables& tables, int64_t wall_ms,
+                      Garbage& garbage) {
   auto& ids = *garbage.mutable_allocations();
   const auto is_kept = [&](const std::string& id) {
-    const jobs::Allocation& allocation = *tables.FindAllocation(id);
-    return jobs::HoldsRescheduleAttempts(tables, allocation, wall_ms) ||
-           jobs::HoldsFallbackSlot(tables, allocation);
+    const Allocation& allocation = *tables.FindAllocation(id);
+    return HoldsRescheduleAttempts(tables, allocation, wall_ms) ||
+           HoldsFallbackSlot(tables, allocation);
   };
   ids.erase(std::remove_if(ids.begin(), ids.end(), is_kept), ids.end());
 }
@@ -53,8 +53,7 @@ void Collector::Force() {
   forced_ = true;
 }
 
-jobs::Garbage Collector::Next(const jobs::JobTables& tables, Instant now,
-                              int64_t wall_ms) {
+Garbage Collector::Next(const JobTables& tables, Instant now, int64_t wall_ms) {
   if (stage_ == Stage::kIdle && now >= next_search_) {
     next_search_ = now + options_.collect_every;
     stage_ = Stage::kJobs;
@@ -64,7 +63,7 @@ jobs::Garbage Collector::Next(const jobs::JobTables& tables, Instant now,
     return forced_ ? std::numeric_limits<int64_t>::max()
                    : wall_ms - age.milliseconds();
   };
-  jobs::Garbage garbage;
+  Garbage garbage;
   switch (stage_) {
     case Stage::kJobs:
       Search(tables, tables.jobs(), before(options_.keep_jobs),
@@ -94,16 +93,16 @@ jobs::Garbage Collector::Next(const jobs::JobTables& tables, Instant now,
 }
 
 template <typename Row>
-void Collector::Search(const jobs::JobTables& tables,
+void Collector::Search(const JobTables& tables,
                        const std::map<std::string, Row>& rows,
                        int64_t before_ms, Ids* found) {
   auto row = rows.upper_bound(cursor_);
   for (int seen = 0; row != rows.end(); ++row, ++seen) {
-    if (seen == kRowsPerPiece || found->size() == jobs::kChangesPerCommand) {
+    if (seen == kRowsPerPiece || found->size() == kChangesPerCommand) {
       cursor_ = std::prev(row)->first;
       return;
     }
-    if (jobs::IsGarbage(tables, row->second) &&
+    if (IsGarbage(tables, row->second) &&
         ChangedAt(tables, row->second) < before_ms) {
       *found->Add() = row->first;
     }
@@ -112,4 +111,4 @@ void Collector::Search(const jobs::JobTables& tables,
   stage_ = static_cast<Stage>(static_cast<int>(stage_) + 1);
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

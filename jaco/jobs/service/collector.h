@@ -12,13 +12,13 @@
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/server/options.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Scans the tables in small batches. Tables whose rows keep other rows alive
 // are scanned first.
 class Collector {
  public:
-  Collector(const JobOptions& options, Instant now)
+  Collector(const server::JobOptions& options, Instant now)
       : options_(options), next_search_(now + options.collect_every) {}
 
   // Starts a scan that collects garbage regardless of its age.
@@ -26,8 +26,7 @@ class Collector {
 
   // Scans the next batch if a scan is due, and returns the garbage found. Any
   // command with earlier results must have been applied or dropped.
-  jobs::Garbage Next(const jobs::JobTables& tables, Instant now,
-                     int64_t wall_ms);
+  Garbage Next(const JobTables& tables, Instant now, int64_t wall_ms);
   bool IsBusy() const { return stage_ != Stage::kIdle; }
 
  private:
@@ -42,17 +41,16 @@ class Collector {
   using Ids = google::protobuf::RepeatedPtrField<std::string>;
 
   template <typename Row>
-  void Search(const jobs::JobTables& tables,
-              const std::map<std::string, Row>& rows, int64_t before_ms,
-              Ids* found);
+  void Search(const JobTables& tables, const std::map<std::string, Row>& rows,
+              int64_t before_ms, Ids* found);
 
-  const JobOptions options_;
+  const server::JobOptions options_;
   Instant next_search_;
   Stage stage_ = Stage::kIdle;
   std::string cursor_;  // The last key scanned.
   bool forced_ = false;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_COLLECTOR_H_

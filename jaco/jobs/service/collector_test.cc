@@ -7,14 +7,14 @@
 
 #include "jaco/jobs/testing/job_rig.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 TEST(CollectorTest, KeepsTheLatestFailedRunOfAPeriodicJob) {
-  jobs::testing::JobRig rig;
+  testing::JobRig rig;
   rig.AddHosts(1);
-  jobs::Job job = jobs::testing::JobOf("nightly", 1);
-  job.set_type(jobs::JOB_TYPE_BATCH);
+  Job job = testing::JobOf("nightly", 1);
+  job.set_type(JOB_TYPE_BATCH);
   job.mutable_periodic()->add_crons("@daily");
   rig.Launch(job);
   std::string runs[2];
@@ -24,7 +24,7 @@ TEST(CollectorTest, KeepsTheLatestFailedRunOfAPeriodicJob) {
     rig.Report(rig.Newest(run), "status: CLIENT_STATUS_FAILED");
     rig.Settle();
   }
-  const JobOptions options;
+  const server::JobOptions options;
   Collector collector(options, Instant());
   const auto collect = [&] {
     const Duration age = options.keep_jobs + Seconds(1);
@@ -37,4 +37,4 @@ TEST(CollectorTest, KeepsTheLatestFailedRunOfAPeriodicJob) {
 }
 
 }  // namespace
-}  // namespace jaco::server
+}  // namespace jaco::jobs

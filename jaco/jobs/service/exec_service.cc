@@ -9,7 +9,7 @@
 #include "jaco/fsm/feature.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 ExecService::~ExecService() {
   for (const auto& session : sessions_) session->Abandon();
@@ -58,4 +58,4 @@ void ExecService::EndWaits() {
   for (const auto& session : sessions_) session->End("the server is stopping");
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

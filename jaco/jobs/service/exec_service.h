@@ -15,18 +15,20 @@
 #include "jaco/server/service.h"
 
 namespace jaco::server {
-
 class NodeHandle;
+}  // namespace jaco::server
+
+namespace jaco::jobs {
 
 // Must be used on the event loop thread.
-class ExecService final : public Service {
+class ExecService final : public server::Service {
  public:
   static constexpr absl::string_view kName = "exec";
   static constexpr size_t kSessionsMax = 64;
   static constexpr size_t kSessionsOfIdentityMax = 16;
 
   // All arguments must outlive this object.
-  ExecService(NodeHandle* node, Jobs* jobs, AccessAudit* audit)
+  ExecService(server::NodeHandle* node, Jobs* jobs, server::AccessAudit* audit)
       : node_(node), jobs_(jobs), audit_(audit) {}
   ~ExecService() override;
 
@@ -40,13 +42,13 @@ class ExecService final : public Service {
  private:
   absl::Status Admit(const std::string& identity) const;
 
-  NodeHandle* const node_;
+  server::NodeHandle* const node_;
   Jobs* const jobs_;
-  AccessAudit* const audit_;
+  server::AccessAudit* const audit_;
   std::vector<std::shared_ptr<ExecSession>> sessions_;
   bool stopping_ = false;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_EXEC_SERVICE_H_

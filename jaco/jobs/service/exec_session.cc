@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/exec/exec_messages.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 constexpr Duration kExecTokenInterval = Seconds(1);
@@ -14,19 +14,19 @@ constexpr Duration kTerminalSizeWait = Milliseconds(500);
 }  // namespace
 
 void ExecSession::Start() {
-  const auto send = [this](jobs::ExecStep step, jobs::ExecRelay::Done done) {
-    jobs::AgentRequest request;
+  const auto send = [this](ExecStep step, ExecRelay::Done done) {
+    AgentRequest request;
     request.set_allocation_id(request_.allocation_id);
     request.set_task(request_.task);
     *request.mutable_exec() = std::move(step);
     dependencies_.jobs->Send(std::move(request), std::move(done));
   };
-  tunnel_ = std::make_shared<jobs::ExecTunnel>(
-      jobs::ExecTunnel::Options{dependencies_.loop, dependencies_.clock,
-                                dependencies_.wait, send, [this] { Wake(); }});
+  tunnel_ = std::make_shared<ExecTunnel>(
+      ExecTunnel::Options{dependencies_.loop, dependencies_.clock,
+                          dependencies_.wait, send, [this] { Wake(); }});
   for (const std::string& word : request_.command)
-    tunnel_->Write({jobs::ExecFrame::kArgument, word});
-  if (request_.terminal) tunnel_->Write({jobs::ExecFrame::kTerminal});
+    tunnel_->Write({ExecFrame::kArgument, word});
+  if (request_.terminal) tunnel_->Write({ExecFrame::kTerminal});
   After(request_.terminal ? kTerminalSizeWait : Duration(),
         &ExecSession::RunCommand);
   After(kExecTokenInterval, &ExecSession::WatchToken);
@@ -70,16 +70,16 @@ std::optional<std::string> ExecSession::Next(env::Task ready) {
       has_output_ = std::move(ready);
       return "";
     }
-    if (!frame || frame->kind == jobs::ExecFrame::kFailure) {
+    if (!frame || frame->kind == ExecFrame::kFailure) {
       End(frame ? frame->data : TunnelFailure());
       break;
     }
     started_ = true;
-    if (frame->kind == jobs::ExecFrame::kExit) {
+    if (frame->kind == ExecFrame::kExit) {
       request_.details["exit_code"] = frame->data;
       End("");
     }
-    std::string message = jobs::EncodeExecOutput(*frame);
+    std::string message = EncodeExecOutput(*frame);
     if (!message.empty()) return message;
   }
   return std::nullopt;
@@ -94,13 +94,13 @@ absl::string_view ExecSession::TunnelFailure() const {
 }
 
 bool ExecSession::Receive(absl::string_view message, env::Task ready) {
-  const auto frames = jobs::DecodeExecInput(message);
+  const auto frames = DecodeExecInput(message);
   if (!frames.ok())
     End(absl::StrCat("invalid message: ", frames.status().message()));
   if (!Authorize()) return true;
-  for (const jobs::ExecFrame& frame : *frames) {
+  for (const ExecFrame& frame : *frames) {
     // The first size goes before the start of the command, and input after it.
-    if (frame.kind != jobs::ExecFrame::kResize) RunCommand();
+    if (frame.kind != ExecFrame::kResize) RunCommand();
     tunnel_->Write(frame);
     RunCommand();
   }
@@ -117,8 +117,7 @@ void ExecSession::After(Duration delay, void (ExecSession::*step)()) {
 }
 
 void ExecSession::RunCommand() {
-  if (!std::exchange(told_to_run_, true))
-    tunnel_->Write({jobs::ExecFrame::kRun});
+  if (!std::exchange(told_to_run_, true)) tunnel_->Write({ExecFrame::kRun});
 }
 
 void ExecSession::WatchToken() {
@@ -139,4 +138,4 @@ void ExecSession::Wake() {
     loop.Post(std::exchange(has_space_, nullptr));
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -16,15 +16,15 @@
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/server/api.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 struct ExecRequest {
-  Caller caller;
+  server::Caller caller;
   std::string allocation_id;
   std::string task;
   std::vector<std::string> command;
   bool terminal = false;
-  AccessAudit::Details details;
+  server::AccessAudit::Details details;
   // Returns OK while the caller may have this session.
   absl::AnyInvocable<absl::Status()> authorize;
 };
@@ -37,7 +37,7 @@ class ExecSession : public std::enable_shared_from_this<ExecSession> {
     env::EventLoop* loop = nullptr;
     const env::Clock* clock = nullptr;
     Jobs* jobs = nullptr;
-    AccessAudit* audit = nullptr;
+    server::AccessAudit* audit = nullptr;
     Duration wait;  // See ExecStep.
   };
 
@@ -72,7 +72,7 @@ class ExecSession : public std::enable_shared_from_this<ExecSession> {
 
   const Dependencies dependencies_;
   ExecRequest request_;
-  std::shared_ptr<jobs::ExecTunnel> tunnel_;
+  std::shared_ptr<ExecTunnel> tunnel_;
   env::Task has_output_, has_space_;
   std::string failure_;
   bool audited_ = false;
@@ -80,6 +80,6 @@ class ExecSession : public std::enable_shared_from_this<ExecSession> {
   bool started_ = false;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_EXEC_SESSION_H_

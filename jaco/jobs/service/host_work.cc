@@ -9,36 +9,35 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/mesh/view.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // The size at which the server stops adding assignments to one response.
 constexpr size_t kAssignmentBytesMax = 256 << 10;
 
-uint64_t MarkOf(const jobs::Allocation& allocation) {
+uint64_t MarkOf(const Allocation& allocation) {
   return Murmur3(allocation.id(), {allocation.order_index(), 0}).low;
 }
 
-bool Knows(const jobs::Poll& poll, const jobs::Allocation& allocation) {
+bool Knows(const Poll& poll, const Allocation& allocation) {
   return std::binary_search(poll.marks().begin(), poll.marks().end(),
                             MarkOf(allocation));
 }
 
 // Changing the group instead of sending a flag works with agents of any
 // version.
-void ClearShutdownDelays(jobs::Group& group) {
+void ClearShutdownDelays(Group& group) {
   group.clear_shutdown_delay_ns();
-  for (jobs::Task& task : *group.mutable_tasks())
-    task.clear_shutdown_delay_ns();
+  for (Task& task : *group.mutable_tasks()) task.clear_shutdown_delay_ns();
 }
 
-void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
-            jobs::Assignment* assignment) {
-  const jobs::Job& job = tables.VersionOf(allocation).job();
-  const jobs::Group& group = tables.GroupOf(allocation);
+void Assign(const JobTables& tables, const Allocation& allocation,
+            Assignment* assignment) {
+  const Job& job = tables.VersionOf(allocation).job();
+  const Group& group = tables.GroupOf(allocation);
   assignment->set_id(allocation.id());
   assignment->set_mark(MarkOf(allocation));
-  jobs::Job& part = *assignment->mutable_job();
+  Job& part = *assignment->mutable_job();
   part.set_id(job.id());
   part.set_name(job.name());
   part.set_type(job.type());
@@ -57,18 +56,18 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   *assignment->mutable_devices() = allocation.devices();
   *assignment->mutable_disk_sources() = allocation.disk_sources();
   assignment->set_mesh_address(allocation.mesh_address());
-  assignment->set_stop(allocation.stop() != jobs::STOP_REASON_NONE);
+  assignment->set_stop(allocation.stop() != STOP_REASON_NONE);
   const bool on_trial = !allocation.deployment_id().empty() &&
-                        allocation.verdict() == jobs::VERDICT_NONE;
-  const bool moved = allocation.cause() == jobs::CAUSE_MIGRATION ||
-                     allocation.cause() == jobs::CAUSE_REBALANCE;
-  const jobs::Rolling& rolling =
+                        allocation.verdict() == VERDICT_NONE;
+  const bool moved = allocation.cause() == CAUSE_MIGRATION ||
+                     allocation.cause() == CAUSE_REBALANCE;
+  const Rolling& rolling =
       moved && !on_trial ? group.migrate() : group.update();
   assignment->set_min_healthy_time_ns(rolling.min_healthy_time_ns());
   assignment->set_ignores_checks(rolling.health_check() ==
-                                 jobs::HEALTH_CHECK_TASK_STATES);
+                                 HEALTH_CHECK_TASK_STATES);
   assignment->set_version_index(allocation.version_index());
-  const bool rebalanced = allocation.cause() == jobs::CAUSE_REBALANCE &&
+  const bool rebalanced = allocation.cause() == CAUSE_REBALANCE &&
                           allocation.deployment_id().empty();
   const int64_t deadline_ns = group.update().healthy_deadline_ns();
   if (on_trial) {
@@ -79,19 +78,18 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   }
   assignment->set_has_run(std::any_of(
       allocation.tasks().begin(), allocation.tasks().end(),
-      [](const jobs::TaskState& task) { return task.start_unix_ms() != 0; }));
+      [](const TaskState& task) { return task.start_unix_ms() != 0; }));
 }
 
 }  // namespace
 
 // Checks the newest allocations first, because they change most often.
-bool HasCurrentAssignments(const jobs::HostIndex& host,
-                           const jobs::Poll& poll) {
+bool HasCurrentAssignments(const HostIndex& host, const Poll& poll) {
   int known = 0;
   // Clang before 16 cannot compile std::views::reverse from libstdc++.
   // NOLINTNEXTLINE(modernize-loop-convert)
   for (auto it = host.unfinished.rbegin(); it != host.unfinished.rend(); ++it) {
-    const jobs::Allocation* allocation = it->second;
+    const Allocation* allocation = it->second;
     if (allocation->held()) continue;
     if (!Knows(poll, *allocation)) return false;
     ++known;
@@ -99,13 +97,13 @@ bool HasCurrentAssignments(const jobs::HostIndex& host,
   return known == poll.marks_size();
 }
 
-void FillWork(const jobs::JobTables& tables, const jobs::HostIndex& host,
-              const jobs::Poll& poll, jobs::Work* work) {
+void FillWork(const JobTables& tables, const HostIndex& host, const Poll& poll,
+              Work* work) {
   for (const std::string& id : poll.ended()) {
     if (tables.FindAllocation(id) == nullptr) work->add_purged(id);
   }
-  if (jobs::MeshViewMark(tables, *host.host) != poll.view_mark()) {
-    *work->mutable_view() = jobs::MeshViewOf(tables, *host.host);
+  if (MeshViewMark(tables, *host.host) != poll.view_mark()) {
+    *work->mutable_view() = MeshViewOf(tables, *host.host);
   }
   work->set_unchanged(HasCurrentAssignments(host, poll));
   if (work->unchanged()) return;
@@ -117,15 +115,15 @@ void FillWork(const jobs::JobTables& tables, const jobs::HostIndex& host,
   size_t bytes = 0;
   for (const auto& [serial, allocation] : host.unfinished) {
     if (allocation->held()) continue;
-    jobs::Listed& listed = *work->add_listed();
+    Listed& listed = *work->add_listed();
     listed.set_id(allocation->id());
     listed.set_report_revision(allocation->report_revision());
     if (bytes >= kAssignmentBytesMax || Knows(poll, *allocation)) continue;
-    jobs::Assignment* assignment = work->add_assignments();
+    Assignment* assignment = work->add_assignments();
     Assign(tables, *allocation, assignment);
     *assignment->mutable_dynamic_meta() = host.host->dynamic_meta();
     bytes += assignment->ByteSizeLong();
   }
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

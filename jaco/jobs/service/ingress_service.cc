@@ -16,41 +16,41 @@
 #include "jaco/server/crypto/keyring.h"
 #include "jaco/variables/variable_cipher.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // The size at which the server stops adding certificates to one response.
 constexpr size_t kSyncBytesMax = 512 << 10;
 
 struct IngressKeys {
-  Keyring certificates;
+  server::Keyring certificates;
   std::string account_seed;
 };
 
 // Both keys are derived from the cluster's keyring. No task's key can have the
 // same name, because those names contain a slash.
-absl::StatusOr<IngressKeys> IngressKeysOf(NodeHandle* node) {
-  const auto keys = VariableCipher(node).OpenIdentityKeys();
+absl::StatusOr<IngressKeys> IngressKeysOf(server::NodeHandle* node) {
+  const auto keys = server::VariableCipher(node).OpenIdentityKeys();
   if (!keys.ok()) return keys.status();
-  const auto keyring = Keyring::FromText(keys->StateKey("ingress keys"));
+  const auto keyring =
+      server::Keyring::FromText(keys->StateKey("ingress keys"));
   if (!keyring.ok()) return keyring.status();
   return IngressKeys{*keyring, keys->StateKey("ingress accounts")};
 }
 
 bool IsWithinLimits(const ingress::SyncRequest& request) {
   const auto is_short = [](const std::string& text) {
-    return text.size() <= ingress::kProblemBytesMax;
+    return text.size() <= kProblemBytesMax;
   };
   const ingress::OrderResult& result = request.result();
-  return request.problems_size() <= ingress::kProblemsMax &&
+  return request.problems_size() <= kProblemsMax &&
          std::all_of(request.problems().begin(), request.problems().end(),
                      is_short) &&
-         request.order_timeout_ns() <=
-             ingress::kOrderTimeoutMax.nanoseconds() &&
-         (!request.has_result() || jobs::IsRouteDomain(result.domain())) &&
+         request.order_timeout_ns() <= kOrderTimeoutMax.nanoseconds() &&
+         (!request.has_result() || IsRouteDomain(result.domain())) &&
          is_short(result.error()) &&
-         result.certificate().chain().size() <= ingress::kPemBytesMax &&
-         result.certificate().key().size() <= ingress::kPemBytesMax;
+         result.certificate().chain().size() <= kPemBytesMax &&
+         result.certificate().key().size() <= kPemBytesMax;
 }
 
 bool UsesAcme(const HttpsDomains& domains, const std::string& domain) {
@@ -58,16 +58,16 @@ bool UsesAcme(const HttpsDomains& domains, const std::string& domain) {
   return found != domains.end() && found->second.uses_acme;
 }
 
-jobs::Work WorkWithSync(const ingress::SyncResponse& response) {
-  jobs::Work work;
+Work WorkWithSync(const ingress::SyncResponse& response) {
+  Work work;
   work.set_ingress(response.SerializeAsString());
   return work;
 }
 
 }  // namespace
 
-const fsm::IngressState& IngressService::state() const {
-  return node_->state().Get<fsm::IngressState>();
+const IngressState& IngressService::state() const {
+  return node_->state().Get<IngressState>();
 }
 
 int64_t IngressService::NowUnixMs() const { return WallMs(*node_); }
@@ -80,14 +80,13 @@ absl::Status IngressService::SealKey(ingress::Certificate& certificate) const {
   return absl::OkStatus();
 }
 
-void IngressService::Propose(const Caller& caller,
+void IngressService::Propose(const server::Caller& caller,
                              const ingress::Command& command,
-                             Reply<uint64_t> reply) {
+                             server::Reply<uint64_t> reply) {
   fsm::Command wrapped;
   wrapped.set_needs_level(static_cast<uint32_t>(fsm::Feature::kContainers));
   node_->Propose(
-      caller,
-      CommandWith(std::move(wrapped), fsm::IngressState::kCommand, command),
+      caller, CommandWith(std::move(wrapped), IngressState::kCommand, command),
       [reply = std::move(reply)](const absl::StatusOr<std::string>& result,
                                  raft::LogIndex index) mutable {
         result.ok() ? reply(index.value()) : reply(result.status());
@@ -96,19 +95,21 @@ void IngressService::Propose(const Caller& caller,
 
 // ---- Operators.
 
-void IngressService::Change(const Caller& caller, ingress::Command command,
-                            Reply<uint64_t> reply) {
+void IngressService::Change(const server::Caller& caller,
+                            ingress::Command command,
+                            server::Reply<uint64_t> reply) {
   hold_.Run<uint64_t>(
-      [this, caller, command = std::move(command)](Reply<uint64_t> done) {
+      [this, caller,
+       command = std::move(command)](server::Reply<uint64_t> done) {
         Propose(caller, command, std::move(done));
       },
       std::move(reply));
 }
 
-void IngressService::Put(const Caller& caller, const std::string& domain,
-                         absl::string_view chain, absl::string_view key,
-                         Reply<uint64_t> reply) {
-  auto certificate = ingress::ReadKeyPair(domain, chain, key);
+void IngressService::Put(const server::Caller& caller,
+                         const std::string& domain, absl::string_view chain,
+                         absl::string_view key, server::Reply<uint64_t> reply) {
+  auto certificate = ReadKeyPair(domain, chain, key);
   absl::Status status = certificate.status();
   if (status.ok() && certificate->not_after_unix_ms() < NowUnixMs()) {
     const absl::Time end =
@@ -125,15 +126,17 @@ void IngressService::Put(const Caller& caller, const std::string& domain,
   Change(caller, std::move(command), std::move(reply));
 }
 
-void IngressService::Remove(const Caller& caller, const std::string& domain,
-                            Reply<uint64_t> reply) {
+void IngressService::Remove(const server::Caller& caller,
+                            const std::string& domain,
+                            server::Reply<uint64_t> reply) {
   ingress::Command command;
   command.set_remove(domain);
   Change(caller, std::move(command), std::move(reply));
 }
 
-void IngressService::Renew(const Caller& caller, const std::string& domain,
-                           Reply<uint64_t> reply) {
+void IngressService::Renew(const server::Caller& caller,
+                           const std::string& domain,
+                           server::Reply<uint64_t> reply) {
   hold_.Read([this, caller, domain,
               reply = std::move(reply)](const absl::Status& read) mutable {
     if (!read.ok()) return reply(read);
@@ -156,8 +159,7 @@ void IngressService::Renew(const Caller& caller, const std::string& domain,
 
 // ---- Agents.
 
-void IngressService::Serve(const jobs::AgentCall& call,
-                           Reply<jobs::Work> reply) {
+void IngressService::Serve(const AgentCall& call, server::Reply<Work> reply) {
   ingress::SyncRequest request;
   if (!request.ParseFromString(call.ingress()) || !IsWithinLimits(request)) {
     return node_->Refuse(
@@ -169,7 +171,7 @@ void IngressService::Serve(const jobs::AgentCall& call,
   node_->Read([this, secret = call.secret(), request = std::move(request),
                reply = std::move(reply)](const absl::Status& read) mutable {
     if (!read.ok()) return reply(read);
-    const jobs::Host* const host = JobTablesOf(*node_).FindHostBySecret(secret);
+    const Host* const host = JobTablesOf(*node_).FindHostBySecret(secret);
     if (host == nullptr) {
       return reply(MakeError(
           ErrorCode::kPermissionDenied,
@@ -180,9 +182,8 @@ void IngressService::Serve(const jobs::AgentCall& call,
   });
 }
 
-void IngressService::TakeResult(const jobs::Host& host,
-                                ingress::OrderResult result,
-                                Reply<jobs::Work> reply) {
+void IngressService::TakeResult(const Host& host, ingress::OrderResult result,
+                                server::Reply<Work> reply) {
   result.set_host_id(host.id());
   if (result.has_certificate()) {
     ingress::Certificate& certificate = *result.mutable_certificate();
@@ -199,13 +200,12 @@ void IngressService::TakeResult(const jobs::Host& host,
             // A result that is late or repeated must not be sent again.
             const bool is_final =
                 index.ok() || CodeOf(index.status()) == ErrorCode::kConflict;
-            is_final ? reply(jobs::Work()) : reply(index.status());
+            is_final ? reply(Work()) : reply(index.status());
           });
 }
 
-void IngressService::Sync(const jobs::Host& host,
-                          const ingress::SyncRequest& request,
-                          Reply<jobs::Work> reply) {
+void IngressService::Sync(const Host& host, const ingress::SyncRequest& request,
+                          server::Reply<Work> reply) {
   const HttpsDomains domains = HttpsDomainsOf(JobTablesOf(*node_));
   ingress::SyncResponse response;
   const absl::Status status = AddSecrets(request, domains, response);
@@ -260,7 +260,7 @@ absl::Status IngressService::AddSecrets(const ingress::SyncRequest& request,
 
 void IngressService::Lease(const ingress::Claim& claim,
                            ingress::SyncResponse response,
-                           Reply<jobs::Work> reply) {
+                           server::Reply<Work> reply) {
   ingress::Command command;
   *command.mutable_claim() = claim;
   is_leasing_ = true;
@@ -278,7 +278,7 @@ void IngressService::Lease(const ingress::Claim& claim,
 }
 
 // If this proposal or the next one fails, a later call repeats it.
-void IngressService::NoteProblems(const jobs::Host& host,
+void IngressService::NoteProblems(const Host& host,
                                   const ingress::SyncRequest& request) {
   ingress::Command command;
   ingress::NodeProblems& problems = *command.mutable_problems();
@@ -314,4 +314,4 @@ void IngressService::Collect(Metrics* metrics) const {
   }
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

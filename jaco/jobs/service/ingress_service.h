@@ -16,66 +16,65 @@
 #include "jaco/server/no_leader_retry.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Any member serves these calls. They can fail like proposals and reads.
 // Callers must check permissions. Must be used on the event loop thread.
 class IngressService {
  public:
   // `node` must outlive this object.
-  explicit IngressService(NodeHandle* node)
+  explicit IngressService(server::NodeHandle* node)
       : node_(node), schedule_(node), hold_(node) {}
 
-  const fsm::IngressState& state() const;
+  const IngressState& state() const;
   int64_t NowUnixMs() const;
 
   // The next three reply with the index of the change. ingress.proto lists
   // further errors.
 
   // Fails with validation_failed if the certificate is unusable or expired.
-  void Put(const Caller& caller, const std::string& domain,
+  void Put(const server::Caller& caller, const std::string& domain,
            absl::string_view chain, absl::string_view key,
-           Reply<uint64_t> reply);
-  void Remove(const Caller& caller, const std::string& domain,
-              Reply<uint64_t> reply);
+           server::Reply<uint64_t> reply);
+  void Remove(const server::Caller& caller, const std::string& domain,
+              server::Reply<uint64_t> reply);
   // Requests an order regardless of backoff and of the certificate's age. Fails
   // with validation_failed unless the domain gets its certificate by ACME.
-  void Renew(const Caller& caller, const std::string& domain,
-             Reply<uint64_t> reply);
+  void Renew(const server::Caller& caller, const std::string& domain,
+             server::Reply<uint64_t> reply);
 
   // Handles an agent's call, whose secret must already be hashed.
-  void Serve(const jobs::AgentCall& call, Reply<jobs::Work> reply);
+  void Serve(const AgentCall& call, server::Reply<Work> reply);
 
   void EndWaits() { hold_.End(); }
   void Collect(Metrics* metrics) const;
 
  private:
   absl::Status SealKey(ingress::Certificate& certificate) const;
-  void Propose(const Caller& caller, const ingress::Command& command,
-               Reply<uint64_t> reply);
-  void Change(const Caller& caller, ingress::Command command,
-              Reply<uint64_t> reply);
-  void TakeResult(const jobs::Host& host, ingress::OrderResult result,
-                  Reply<jobs::Work> reply);
-  void Sync(const jobs::Host& host, const ingress::SyncRequest& request,
-            Reply<jobs::Work> reply);
+  void Propose(const server::Caller& caller, const ingress::Command& command,
+               server::Reply<uint64_t> reply);
+  void Change(const server::Caller& caller, ingress::Command command,
+              server::Reply<uint64_t> reply);
+  void TakeResult(const Host& host, ingress::OrderResult result,
+                  server::Reply<Work> reply);
+  void Sync(const Host& host, const ingress::SyncRequest& request,
+            server::Reply<Work> reply);
   absl::Status AddSecrets(const ingress::SyncRequest& request,
                           const HttpsDomains& domains,
                           ingress::SyncResponse& response) const;
   void Lease(const ingress::Claim& claim, ingress::SyncResponse response,
-             Reply<jobs::Work> reply);
-  void NoteProblems(const jobs::Host& host,
-                    const ingress::SyncRequest& request);
+             server::Reply<Work> reply);
+  void NoteProblems(const Host& host, const ingress::SyncRequest& request);
   void CollectGarbage(const HttpsDomains& domains);
 
-  NodeHandle* const node_;
+  server::NodeHandle* const node_;
   OrderSchedule schedule_;
-  NoLeaderRetry hold_;
+  server::NoLeaderRetry hold_;
   // Many nodes call at once. These keep them from proposing the same command.
   bool is_leasing_ = false;
   bool is_collecting_ = false;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_INGRESS_SERVICE_H_

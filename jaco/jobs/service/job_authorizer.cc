@@ -13,34 +13,33 @@
 #include "jaco/jobs/state/machine.h"
 #include "jaco/server/permissions.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // A raw_exec task can read the secrets of other raw_exec tasks, which operators
 // may read anyway.
-jobs::Capabilities CapabilitiesOf(const Caller& caller,
-                                  const AccessOptions& options,
-                                  absl::string_view job_key) {
-  jobs::Capabilities powers;
+Capabilities CapabilitiesOf(const server::Caller& caller,
+                            const server::AccessOptions& options,
+                            absl::string_view job_key) {
+  Capabilities powers;
   powers.set_names_users(caller.privileged);
   powers.set_host_access(caller.privileged);
   powers.set_reads_keys(caller.rights == nullptr ||
                         std::ranges::count(caller.rights->key_roles, "root") >
                             0);
-  powers.set_reads_nodes(May(caller, kReadHosts));
+  powers.set_reads_nodes(server::May(caller, server::kReadHosts));
   powers.set_raw_exec(options.allow_jobs_raw_exec ||
-                      MayForJob(caller, jobs::NamespaceOf(job_key),
-                                jobs::JobIdOf(job_key), kRunRawExec));
+                      server::MayForJob(caller, NamespaceOf(job_key),
+                                        JobIdOf(job_key), server::kRunRawExec));
   return powers;
 }
 
 // Returns the job that the command would run, or null. Marking a version stable
 // counts, because a failed deployment reverts to that version.
-const jobs::Job* SubmittedJob(const jobs::JobTables& tables,
-                              const jobs::Command& command) {
-  const auto find = [&tables](const auto& request) -> const jobs::Job* {
-    const jobs::JobRecord* const job = tables.FindJob(request.job_id());
-    const jobs::JobVersion* const version =
+const Job* SubmittedJob(const JobTables& tables, const Command& command) {
+  const auto find = [&tables](const auto& request) -> const Job* {
+    const JobRecord* const job = tables.FindJob(request.job_id());
+    const JobVersion* const version =
         job == nullptr ? nullptr : tables.FindVersion(*job, request.number());
     return version == nullptr ? nullptr : &version->job();
   };
@@ -49,15 +48,15 @@ const jobs::Job* SubmittedJob(const jobs::JobTables& tables,
   return command.job_stable().stable() ? find(command.job_stable()) : nullptr;
 }
 
-absl::Status CheckMount(const Caller& caller, const std::string& name,
+absl::Status CheckMount(const server::Caller& caller, const std::string& name,
                         bool read_only) {
   // A variable could turn the name into one that a rule excludes.
   const bool is_uncertain =
       absl::StrContains(name, "${") && caller.rights != nullptr &&
-      std::ranges::any_of(caller.rights->volumes, [](const VariableRule& rule) {
-        return rule.glob != "*";
-      });
-  if (!is_uncertain && MayMount(caller, name, read_only)) {
+      std::ranges::any_of(
+          caller.rights->volumes,
+          [](const server::VariableRule& rule) { return rule.glob != "*"; });
+  if (!is_uncertain && server::MayMount(caller, name, read_only)) {
     return absl::OkStatus();
   }
   return MakeError(
@@ -68,14 +67,14 @@ absl::Status CheckMount(const Caller& caller, const std::string& name,
                    "; a host_volume block in a policy allows that"));
 }
 
-absl::Status CheckMounts(const Caller& caller, const jobs::Group& group) {
+absl::Status CheckMounts(const server::Caller& caller, const Group& group) {
   absl::Status status;
-  for (const jobs::VolumeRequest& volume : group.volumes()) {
+  for (const VolumeRequest& volume : group.volumes()) {
     status.Update(CheckMount(caller, volume.source(), volume.read_only()));
   }
-  for (const jobs::Task& task : group.tasks()) {
-    for (const jobs::Mount& mount : task.container().mounts()) {
-      if (mount.kind() != jobs::Mount::KIND_VOLUME) continue;
+  for (const Task& task : group.tasks()) {
+    for (const Mount& mount : task.container().mounts()) {
+      if (mount.kind() != Mount::KIND_VOLUME) continue;
       // These change the volume even through a read-only mount.
       const bool prepares = !mount.seed().empty() || !mount.subpath().empty() ||
                             mount.owned_by_user();
@@ -88,7 +87,8 @@ absl::Status CheckMounts(const Caller& caller, const jobs::Group& group) {
 
 // Returns true if a task could use an etcd port without credentials. Only the
 // advertised URLs of other servers are known.
-bool IsEtcdOpen(const fsm::ClusterState& state, const AccessOptions& options) {
+bool IsEtcdOpen(const fsm::ClusterState& state,
+                const server::AccessOptions& options) {
   if (state.Get<fsm::RoleState>().enabled()) return false;
   for (const auto& [id, node] : state.nodes()) {
     for (const std::string& url : node.client_urls()) {
@@ -100,22 +100,24 @@ bool IsEtcdOpen(const fsm::ClusterState& state, const AccessOptions& options) {
 
 }  // namespace
 
-absl::Status AuthorizeExec(const Caller& caller, const jobs::Job& job,
+absl::Status AuthorizeExec(const server::Caller& caller, const Job& job,
                            bool isolated) {
-  if (!isolated && !MayForJob(caller, jobs::NamespaceOf(job.id()),
-                              jobs::JobIdOf(job.id()), kExecOnNodes)) {
+  if (!isolated &&
+      !server::MayForJob(caller, NamespaceOf(job.id()), JobIdOf(job.id()),
+                         server::kExecOnNodes)) {
     return MakeError(ErrorCode::kPermissionDenied,
                      "the task is not isolated from its node, so this requires "
                      "the role node-exec or the capability alloc-node-exec");
   }
   // Only the privileges of the job matter, not what its templates read.
-  return jobs::CheckCapabilities(
+  return CheckCapabilities(
       job, CapabilitiesOf({.privileged = caller.privileged}, {}, job.id()));
 }
 
 absl::Status AuthorizeJobCommand(const fsm::ClusterState& state,
-                                 const AccessOptions& options,
-                                 const Caller& caller, jobs::Command& command) {
+                                 const server::AccessOptions& options,
+                                 const server::Caller& caller,
+                                 Command& command) {
   // An operator may stop any job, as draining its nodes would.
   const bool operator_stops = caller.rights == nullptr &&
                               command.has_job_stop() &&
@@ -123,18 +125,17 @@ absl::Status AuthorizeJobCommand(const fsm::ClusterState& state,
   if (!caller.privileged && !operator_stops &&
       !options.allow_privileged_overwrite) {
     // Only privileges protect a job from being replaced.
-    *command.mutable_powers() = CapabilitiesOf(Caller(), options, "");
+    *command.mutable_powers() = CapabilitiesOf(server::Caller(), options, "");
   }
   if (command.has_job_revert()) {
-    jobs::JobRevert& revert = *command.mutable_job_revert();
+    JobRevert& revert = *command.mutable_job_revert();
     *revert.mutable_powers() = CapabilitiesOf(caller, options, revert.job_id());
   }
-  const jobs::Job* const job =
-      SubmittedJob(state.Get<fsm::JobState>().tables(), command);
+  const Job* const job = SubmittedJob(state.Get<JobState>().tables(), command);
   if (job == nullptr) return absl::OkStatus();
   absl::Status status =
-      jobs::CheckCapabilities(*job, CapabilitiesOf(caller, options, job->id()));
-  for (const jobs::Group& group : job->groups()) {
+      CheckCapabilities(*job, CapabilitiesOf(caller, options, job->id()));
+  for (const Group& group : job->groups()) {
     status.Update(CheckMounts(caller, group));
   }
   if (caller.rights != nullptr && !options.allow_jobs_open_etcd &&
@@ -148,4 +149,4 @@ absl::Status AuthorizeJobCommand(const fsm::ClusterState& state,
   return status;
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

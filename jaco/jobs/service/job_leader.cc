@@ -7,9 +7,9 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/service/job_log.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
-JobLeader::JobLeader(NodeHandle* node)
+JobLeader::JobLeader(server::NodeHandle* node)
     : node_(node), task_(node, JobTimers::TickOf(node->options().jobs), [this] {
         return Look();
       }) {}
@@ -23,7 +23,7 @@ JobLeader::LeaderState& JobLeader::CurrentLeaderState() {
 }
 
 bool JobLeader::HasRows() const {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const JobTables& tables = JobTablesOf(*node_);
   return !tables.hosts().empty() || !tables.jobs().empty() ||
          !tables.index().jobs.empty();
 }
@@ -51,7 +51,7 @@ bool JobLeader::Look() {
     has_updates_ = true;
     return true;
   }
-  if (std::optional<jobs::Command> command = NextCommand(leader_state)) {
+  if (std::optional<Command> command = NextCommand(leader_state)) {
     has_updates_ = true;
     task_.Propose(ForLog(*node_, *std::move(command)));
     return true;
@@ -62,11 +62,11 @@ bool JobLeader::Look() {
   return false;
 }
 
-std::optional<jobs::Command> JobLeader::NextCommand(LeaderState& leader_state) {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
+std::optional<Command> JobLeader::NextCommand(LeaderState& leader_state) {
+  const JobTables& tables = JobTablesOf(*node_);
   const Instant now = node_->env().clock->Now();
   const int64_t wall_ms = WallMs(*node_);
-  jobs::Command command;
+  Command command;
   JobTimers::Due due = leader_state.timers.TakeDue(tables, now, wall_ms);
   for (const std::string& id : due.evaluations)
     leader_state.planner.OnEvaluationDue(id);
@@ -79,21 +79,21 @@ std::optional<jobs::Command> JobLeader::NextCommand(LeaderState& leader_state) {
   if (!std::exchange(leader_state.has_launched, false)) {
     if (auto launch = NextLaunch(leader_state)) return launch;
   }
-  jobs::Plans plans = leader_state.planner.Next(
+  Plans plans = leader_state.planner.Next(
       tables, {now, wall_ms, env::DrawSeed(*node_->env().entropy)});
   if (!plans.plans().empty()) {
     *command.mutable_plans() = std::move(plans);
     return command;
   }
   if (auto launch = NextLaunch(leader_state)) return launch;
-  jobs::Garbage garbage = leader_state.collector.Next(tables, now, wall_ms);
+  Garbage garbage = leader_state.collector.Next(tables, now, wall_ms);
   if (garbage.ByteSizeLong() == 0) return std::nullopt;
   *command.mutable_garbage() = std::move(garbage);
   return command;
 }
 
-std::optional<jobs::Command> JobLeader::NextLaunch(LeaderState& leader_state) {
-  std::optional<jobs::Launch> launch =
+std::optional<Command> JobLeader::NextLaunch(LeaderState& leader_state) {
+  std::optional<Launch> launch =
       leader_state.launcher.Next(JobTablesOf(*node_), WallMs(*node_));
   if (!launch.has_value()) return std::nullopt;
   if (node_->state().Has(fsm::Feature::kContainers)) {
@@ -101,12 +101,12 @@ std::optional<jobs::Command> JobLeader::NextLaunch(LeaderState& leader_state) {
                    *node_->env().clock, *launch);
   }
   leader_state.has_launched = true;
-  jobs::Command command;
+  Command command;
   *command.mutable_launch() = *std::move(launch);
   return command;
 }
 
-void JobLeader::Log(const jobs::Expiries& expiries) const {
+void JobLeader::Log(const Expiries& expiries) const {
   for (const std::string& id : expiries.silent_hosts()) {
     node_->env().logger->Write(
         LogLevel::kWarning, "jobs",
@@ -115,16 +115,16 @@ void JobLeader::Log(const jobs::Expiries& expiries) const {
                      " missed its heartbeats: marking the node as down and "
                      "replacing its allocations"));
   }
-  for (const jobs::Stall& stall : expiries.stalls()) {
+  for (const Stall& stall : expiries.stalls()) {
     node_->env().logger->Write(
         LogLevel::kWarning, "jobs",
         absl::StrCat("the deployment of ",
-                     jobs::JobLabel(JobTablesOf(*node_)
-                                        .FindDeployment(stall.deployment_id())
-                                        ->job_id()),
+                     JobLabel(JobTablesOf(*node_)
+                                  .FindDeployment(stall.deployment_id())
+                                  ->job_id()),
                      " is failing: group ", stall.group(),
                      " has not become healthy"));
   }
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -14,7 +14,7 @@
 #include "jaco/server/leader_task.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Only one command is in flight at a time, and each is computed from a state
 // that includes all earlier commands. A cluster without jobs and nodes causes
@@ -22,7 +22,7 @@ namespace jaco::server {
 class JobLeader {
  public:
   // `node` must outlive this object.
-  explicit JobLeader(NodeHandle* node);
+  explicit JobLeader(server::NodeHandle* node);
 
   bool IsLeader() const { return task_.IsLeader(); }
 
@@ -37,7 +37,7 @@ class JobLeader {
  private:
   // State that is discarded when leadership is lost.
   struct LeaderState {
-    LeaderState(const JobOptions& options, const env::Environment& env)
+    LeaderState(const server::JobOptions& options, const env::Environment& env)
         : timers(options, env.clock->Now()),
           planner(options, env.clock->Now()),
           collector(options, env.clock->Now()),
@@ -54,16 +54,16 @@ class JobLeader {
   LeaderState& CurrentLeaderState();
   bool HasRows() const;
   bool Look();
-  std::optional<jobs::Command> NextCommand(LeaderState& leader_state);
-  std::optional<jobs::Command> NextLaunch(LeaderState& leader_state);
-  void Log(const jobs::Expiries& expiries) const;
+  std::optional<Command> NextCommand(LeaderState& leader_state);
+  std::optional<Command> NextLaunch(LeaderState& leader_state);
+  void Log(const Expiries& expiries) const;
 
-  NodeHandle* const node_;
-  LeaderTask task_;
+  server::NodeHandle* const node_;
+  server::LeaderTask task_;
   std::optional<LeaderState> leader_state_;
   bool has_updates_ = false;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_JOB_LEADER_H_

@@ -12,87 +12,84 @@
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/jobs/state/machine.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // Clears the fields that servers below Feature::kContainers cannot read. Jobs
 // with such fields are refused instead.
-void DropLevel8Fields(jobs::Command& command) {
+void DropLevel8Fields(Command& command) {
   command.clear_powers();
   if (command.has_job_revert()) {
-    jobs::Capabilities& powers =
-        *command.mutable_job_revert()->mutable_powers();
+    Capabilities& powers = *command.mutable_job_revert()->mutable_powers();
     powers.clear_host_access();
     powers.clear_raw_exec();
     powers.clear_reads_nodes();
   } else if (command.has_host_register()) {
-    jobs::DropLevel8Facts(command.mutable_host_register()->mutable_facts());
+    DropLevel8Facts(command.mutable_host_register()->mutable_facts());
   } else if (command.scheduler_change().has_config()) {
     command.mutable_scheduler_change()->mutable_config()->clear_mesh_pool();
   } else if (command.has_reports()) {
-    for (jobs::Report& report : *command.mutable_reports()->mutable_reports()) {
-      for (jobs::TaskState& task : *report.mutable_tasks())
-        task.clear_address();
+    for (Report& report : *command.mutable_reports()->mutable_reports()) {
+      for (TaskState& task : *report.mutable_tasks()) task.clear_address();
     }
   } else if (command.has_plans()) {
-    for (jobs::Plan& plan : *command.mutable_plans()->mutable_plans()) {
-      for (jobs::Placement& one : *plan.mutable_placements()) {
+    for (Plan& plan : *command.mutable_plans()->mutable_plans()) {
+      for (Placement& one : *plan.mutable_placements()) {
         one.clear_matched_index();
       }
     }
   }
 }
 
-void DropPlacementScores(jobs::Plans& plans) {
-  for (jobs::Plan& plan : *plans.mutable_plans()) {
-    for (jobs::Placement& one : *plan.mutable_placements()) one.clear_scores();
+void DropPlacementScores(Plans& plans) {
+  for (Plan& plan : *plans.mutable_plans()) {
+    for (Placement& one : *plan.mutable_placements()) one.clear_scores();
   }
 }
 
 // Makes the checks that the state machine omits at the cluster's feature level.
-absl::Status CheckProposal(const NodeHandle& node,
-                           const jobs::Command& command) {
+absl::Status CheckProposal(const server::NodeHandle& node,
+                           const Command& command) {
   const bool is_mixed = !node.state().Has(fsm::Feature::kContainers);
-  const jobs::Job& job = command.job_register().job();
+  const Job& job = command.job_register().job();
   absl::Status status;
-  if (is_mixed) status = jobs::CheckOverwrite(JobTablesOf(node), command);
-  if (command.has_job_register() && (is_mixed || jobs::HasPatterns(job))) {
-    status.Update(jobs::CheckJob(job, node.state().feature_level()));
+  if (is_mixed) status = CheckOverwrite(JobTablesOf(node), command);
+  if (command.has_job_register() && (is_mixed || HasPatterns(job))) {
+    status.Update(CheckJob(job, node.state().feature_level()));
   }
   return status;
 }
 
 }  // namespace
 
-const jobs::JobTables& JobTablesOf(const NodeHandle& node) {
-  return node.state().Get<fsm::JobState>().tables();
+const JobTables& JobTablesOf(const server::NodeHandle& node) {
+  return node.state().Get<JobState>().tables();
 }
 
-int64_t WallMs(const NodeHandle& node) {
+int64_t WallMs(const server::NodeHandle& node) {
   return absl::ToUnixMillis(node.env().clock->WallNow());
 }
 
 // Registering a job needs kDeployments, because an older server would not
 // create the job's deployment. So do the commands and options that an older
 // server does not know. All other newer state results from these commands.
-fsm::Feature FeatureOf(const jobs::Command& command) {
+fsm::Feature FeatureOf(const Command& command) {
   if (command.has_job_tag() || command.has_host_meta() ||
       command.job_stop().no_shutdown_delay() ||
       command.allocation_stop().no_shutdown_delay()) {
     return fsm::Feature::kOperations;
   }
-  if (command.change_case() >= jobs::Command::kVolumePut ||
-      jobs::MeshPoolOf(command.scheduler_change().config()) !=
-          jobs::kDefaultMeshPool) {
+  if (command.change_case() >= Command::kVolumePut ||
+      MeshPoolOf(command.scheduler_change().config()) != kDefaultMeshPool) {
     return fsm::Feature::kContainers;
   }
   const bool is_new = command.has_job_register() ||
-                      command.change_case() > jobs::Command::kGarbage ||
+                      command.change_case() > Command::kGarbage ||
                       command.host_drain().ignore_system_jobs();
   return is_new ? fsm::Feature::kDeployments : fsm::Feature::kJobs;
 }
 
-fsm::Command ForLog(const NodeHandle& node, jobs::Command command) {
+fsm::Command ForLog(const server::NodeHandle& node, Command command) {
   if (!node.state().Has(fsm::Feature::kContainers)) DropLevel8Fields(command);
   if (command.has_plans() && !node.state().Has(fsm::Feature::kOperations))
     DropPlacementScores(*command.mutable_plans());
@@ -101,14 +98,14 @@ fsm::Command ForLog(const NodeHandle& node, jobs::Command command) {
                      command.mutable_seed());
   fsm::Command entry;
   entry.set_needs_level(static_cast<uint32_t>(FeatureOf(command)));
-  return CommandWith(std::move(entry), fsm::JobState::kCommand, command);
+  return CommandWith(std::move(entry), JobState::kCommand, command);
 }
 
-void ProposeJobs(NodeHandle& node, const Caller& caller, jobs::Command command,
-                 Reply<jobs::Outcome> reply) {
+void ProposeJobs(server::NodeHandle& node, const server::Caller& caller,
+                 Command command, server::Reply<Outcome> reply) {
   if (command.has_job_register() &&
       !node.state().Has(fsm::Feature::kContainers)) {
-    jobs::DropWhatLevel7Ignores(*command.mutable_job_register()->mutable_job());
+    DropWhatLevel7Ignores(*command.mutable_job_register()->mutable_job());
   }
   if (absl::Status status = CheckProposal(node, command); !status.ok()) {
     return node.Refuse(std::move(status), std::move(reply));
@@ -118,7 +115,7 @@ void ProposeJobs(NodeHandle& node, const Caller& caller, jobs::Command command,
       [reply = std::move(reply)](const absl::StatusOr<std::string>& result,
                                  raft::LogIndex /*index*/) mutable {
         if (!result.ok()) return reply(result.status());
-        jobs::Outcome outcome;
+        Outcome outcome;
         if (!outcome.ParseFromString(*result)) {
           return reply(absl::InternalError(
               "cannot parse the state machine's reply to a job command"));
@@ -127,4 +124,4 @@ void ProposeJobs(NodeHandle& node, const Caller& caller, jobs::Command command,
       });
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -10,23 +10,23 @@
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
-const jobs::JobTables& JobTablesOf(const NodeHandle& node);
+const JobTables& JobTablesOf(const server::NodeHandle& node);
 
-int64_t WallMs(const NodeHandle& node);
+int64_t WallMs(const server::NodeHandle& node);
 
 // Returns the feature that all servers must support before `command` may be
 // proposed.
-fsm::Feature FeatureOf(const jobs::Command& command);
+fsm::Feature FeatureOf(const Command& command);
 
 // Wraps `command` for the Raft log and gives it a new random seed.
-fsm::Command ForLog(const NodeHandle& node, jobs::Command command);
+fsm::Command ForLog(const server::NodeHandle& node, Command command);
 
 // Proposes `command`. The errors are those of NodeHandle::Propose.
-void ProposeJobs(NodeHandle& node, const Caller& caller, jobs::Command command,
-                 Reply<jobs::Outcome> reply);
+void ProposeJobs(server::NodeHandle& node, const server::Caller& caller,
+                 Command command, server::Reply<Outcome> reply);
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_JOB_LOG_H_

@@ -11,39 +11,39 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/job_key.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 constexpr size_t kSummariesMax = 2'000;
 
 struct Summary {
   Metric::Labels labels;
-  const jobs::GroupIndex* group;
+  const GroupIndex* group;
   uint32_t queued;
 };
 
-uint32_t QueuedIn(const jobs::JobIndex& job, const std::string& group) {
+uint32_t QueuedIn(const JobIndex& job, const std::string& group) {
   uint32_t queued = 0;
   for (const auto& [key, evaluation] : job.open) {
-    for (const jobs::Unplaced& unplaced : evaluation->unplaced()) {
+    for (const Unplaced& unplaced : evaluation->unplaced()) {
       if (unplaced.group() == group) queued = unplaced.count();
     }
   }
   return queued;
 }
 
-void CollectSummaries(const jobs::JobTables& tables, Metrics* metrics) {
+void CollectSummaries(const JobTables& tables, Metrics* metrics) {
   std::vector<Summary> summaries;
   size_t omitted = 0;
   for (const auto& [id, record] : tables.jobs()) {
-    const jobs::Job& job = tables.FindCurrent(id)->job();
+    const Job& job = tables.FindCurrent(id)->job();
     if (summaries.size() >= kSummariesMax) {
       omitted += job.groups_size();
       continue;
     }
-    for (const jobs::Group& group : job.groups()) {
-      summaries.push_back({{{"job", std::string(jobs::JobIdOf(id))},
-                            {"namespace", std::string(jobs::NamespaceOf(id))},
+    for (const Group& group : job.groups()) {
+      summaries.push_back({{{"job", std::string(JobIdOf(id))},
+                            {"namespace", std::string(NamespaceOf(id))},
                             {"task_group", group.name()}},
                            &tables.IndexOfGroup(id, group.name()),
                            QueuedIn(tables.IndexOfJob(id), group.name())});
@@ -57,12 +57,12 @@ void CollectSummaries(const jobs::JobTables& tables, Metrics* metrics) {
              "Allocations that are waiting to be placed.", summary.queued,
              metrics, summary.labels);
   }
-  const std::pair<const char*, jobs::ClientStatus> statuses[] = {
-      {"starting", jobs::CLIENT_STATUS_PENDING},
-      {"running", jobs::CLIENT_STATUS_RUNNING},
-      {"complete", jobs::CLIENT_STATUS_COMPLETE},
-      {"failed", jobs::CLIENT_STATUS_FAILED},
-      {"lost", jobs::CLIENT_STATUS_LOST}};
+  const std::pair<const char*, ClientStatus> statuses[] = {
+      {"starting", CLIENT_STATUS_PENDING},
+      {"running", CLIENT_STATUS_RUNNING},
+      {"complete", CLIENT_STATUS_COMPLETE},
+      {"failed", CLIENT_STATUS_FAILED},
+      {"lost", CLIENT_STATUS_LOST}};
   for (const auto& [word, status] : statuses) {
     for (const Summary& summary : summaries) {
       AddGauge(absl::StrCat("nomad_nomad_job_summary_", word),
@@ -75,7 +75,7 @@ void CollectSummaries(const jobs::JobTables& tables, Metrics* metrics) {
 
 }  // namespace
 
-void CollectJobMetrics(const jobs::JobTables& tables, Metrics* metrics) {
+void CollectJobMetrics(const JobTables& tables, Metrics* metrics) {
   std::array<size_t, 3> by_status = {};
   for (const auto& [id, record] : tables.jobs())
     ++by_status.at(static_cast<size_t>(tables.StatusOf(id)));
@@ -85,7 +85,7 @@ void CollectJobMetrics(const jobs::JobTables& tables, Metrics* metrics) {
            by_status[1], metrics);
   AddGauge("nomad_nomad_job_status_dead",
            "Jobs that have finished or were stopped.", by_status[2], metrics);
-  const jobs::Index& index = tables.index();
+  const Index& index = tables.index();
   AddGauge("nomad_nomad_broker_total_ready",
            "Evaluations that are ready to be processed.", index.due.size(),
            metrics);
@@ -110,4 +110,4 @@ void CollectJobMetrics(const jobs::JobTables& tables, Metrics* metrics) {
   CollectSummaries(tables, metrics);
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -7,12 +7,12 @@
 #include "jaco/base/metrics.h"
 #include "jaco/jobs/state/job_tables.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Adds the metrics. Job summaries cover only the first 2,000 groups, to keep a
 // scrape small.
-void CollectJobMetrics(const jobs::JobTables& tables, Metrics* metrics);
+void CollectJobMetrics(const JobTables& tables, Metrics* metrics);
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_JOB_METRICS_H_

@@ -23,13 +23,13 @@
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/variables/variable_state.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // The maximum number of marks (assignment fingerprints) in a poll. It exceeds
 // the per-node allocation limit, because an agent may also have marks of
 // allocations that have finished without its knowledge.
-constexpr int kMarksMax = 4 * jobs::kHostAllocationsMax;
+constexpr int kMarksMax = 4 * kHostAllocationsMax;
 constexpr size_t kSecretBytesMin = 32;
 
 absl::Status Invalid(absl::string_view why) {
@@ -40,25 +40,23 @@ absl::Status Stopping() {
   return MakeError(ErrorCode::kNoLeader, "this server is stopping");
 }
 
-bool IsForOperators(jobs::Command::ChangeCase change) {
-  return (change >= jobs::Command::kJobRegister &&
-          change <= jobs::Command::kHostPurge) ||
-         (change >= jobs::Command::kJobRevert &&
-          change <= jobs::Command::kSchedulerChange) ||
-         (change >= jobs::Command::kVolumePut &&
-          change <= jobs::Command::kHostMeta);
+bool IsForOperators(Command::ChangeCase change) {
+  return (change >= Command::kJobRegister && change <= Command::kHostPurge) ||
+         (change >= Command::kJobRevert &&
+          change <= Command::kSchedulerChange) ||
+         (change >= Command::kVolumePut && change <= Command::kHostMeta);
 }
 
 absl::Status CheckChange(const fsm::ClusterState& state,
-                         const jobs::Command& command) {
+                         const Command& command) {
   if (!IsForOperators(command.change_case())) {
     return Invalid("operators cannot request this change");
   }
-  if (command.ByteSizeLong() > jobs::kJobBytesMax + jobs::kSubmissionBytesMax) {
-    return MakeError(ErrorCode::kTooLarge,
-                     absl::StrCat("a job can be at most ", jobs::kJobBytesMax,
-                                  " bytes, and its source at most ",
-                                  jobs::kSubmissionBytesMax));
+  if (command.ByteSizeLong() > kJobBytesMax + kSubmissionBytesMax) {
+    return MakeError(
+        ErrorCode::kTooLarge,
+        absl::StrCat("a job can be at most ", kJobBytesMax,
+                     " bytes, and its source at most ", kSubmissionBytesMax));
   }
   const std::string& deleted = command.namespace_delete();
   if (!deleted.empty() &&
@@ -69,14 +67,14 @@ absl::Status CheckChange(const fsm::ClusterState& state,
   return absl::OkStatus();
 }
 
-absl::Status ValidateAgentRequest(const jobs::AgentRequest& agent_request) {
+absl::Status ValidateAgentRequest(const AgentRequest& agent_request) {
   if (agent_request.agent_request_case() ==
-      jobs::AgentRequest::AGENT_REQUEST_NOT_SET) {
+      AgentRequest::AGENT_REQUEST_NOT_SET) {
     return Invalid("the request for the agent is empty");
   }
   if (agent_request.has_disk()) return Invalid("only agents may read disks");
-  if (agent_request.has_signal() && !jobs::IsSignal(agent_request.signal())) {
-    return Invalid(absl::StrCat("the signal is not one of ", jobs::kSignals));
+  if (agent_request.has_signal() && !IsSignal(agent_request.signal())) {
+    return Invalid(absl::StrCat("the signal is not one of ", kSignals));
   }
   if (agent_request.has_log() && agent_request.task().empty()) {
     return Invalid("must provide task name");
@@ -84,8 +82,8 @@ absl::Status ValidateAgentRequest(const jobs::AgentRequest& agent_request) {
   return absl::OkStatus();
 }
 
-absl::Status CheckCall(const jobs::AgentCall& call) {
-  if (call.call_case() == jobs::AgentCall::CALL_NOT_SET) {
+absl::Status CheckCall(const AgentCall& call) {
+  if (call.call_case() == AgentCall::CALL_NOT_SET) {
     return Invalid("this server does not support the agent's request");
   }
   if (!IsUuid(call.host_id()) || call.secret().size() < kSecretBytesMin) {
@@ -95,19 +93,20 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
   const bool within_limits =
       call.poll().marks_size() <= kMarksMax &&
       call.poll().ended_size() <= kMarksMax &&
-      call.lookup().known_size() <= jobs::kLookupInputsMax &&
-      reports.size() <= jobs::kChangesPerCommand / 2 &&
-      std::all_of(reports.begin(), reports.end(), jobs::IsWellFormed) &&
+      call.lookup().known_size() <= kLookupInputsMax &&
+      reports.size() <= kChangesPerCommand / 2 &&
+      std::all_of(reports.begin(), reports.end(), IsWellFormed) &&
       call.result().data().size() <=
-          std::max(jobs::kLogReadBytesMax, jobs::kDiskChunkBytesMax) &&
-      call.result().error().size() <= jobs::kEventBytesMax;
+          std::max(kLogReadBytesMax, kDiskChunkBytesMax) &&
+      call.result().error().size() <= kEventBytesMax;
   return within_limits ? absl::OkStatus()
                        : Invalid("the agent's request exceeds the size limits");
 }
 
 }  // namespace
 
-JobService::JobService(NodeHandle* node, KvService* keys, AccessOptions access)
+JobService::JobService(server::NodeHandle* node, server::KvService* keys,
+                       server::AccessOptions access)
     : node_(node),
       keys_(keys),
       access_(access),
@@ -119,11 +118,12 @@ JobService::JobService(NodeHandle* node, KvService* keys, AccessOptions access)
       hold_(node),
       waiters_(node) {
   node->leader_calls().Handle(
-      LeaderCall::kJobs, [this](const LeaderCall& call, ProposeDone done) {
+      server::LeaderCall::kJobs,
+      [this](const server::LeaderCall& call, server::ProposeDone done) {
         agent_endpoint_.Serve(call.jobs(), std::move(done));
       });
   node->WatchRows(
-      std::string(jobs::kRowPrefix),
+      std::string(kRowPrefix),
       [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {
         OnRows(index, changes);
       });
@@ -133,9 +133,7 @@ JobService::JobService(NodeHandle* node, KvService* keys, AccessOptions access)
   });
 }
 
-const jobs::JobTables& JobService::tables() const {
-  return JobTablesOf(*node_);
-}
+const JobTables& JobService::tables() const { return JobTablesOf(*node_); }
 
 void JobService::OnRows(raft::LogIndex index,
                         absl::Span<const fsm::RowChange> changes) {
@@ -167,7 +165,7 @@ absl::Status JobService::CheckKnows(fsm::Feature feature) const {
                    ": upgrade all servers"));
 }
 
-absl::Status JobService::CheckZone(const jobs::Job& job) const {
+absl::Status JobService::CheckZone(const Job& job) const {
   const std::string& zone = job.periodic().time_zone();
   const env::Clock& clock = *node_->env().clock;
   if (zone.empty() || clock.ZoneOffset(zone, clock.WallNow()).has_value()) {
@@ -179,30 +177,31 @@ absl::Status JobService::CheckZone(const jobs::Job& job) const {
       "package tzdata is installed before the servers start"));
 }
 
-bool JobService::DropUnsupported(jobs::Job& job) const {
+bool JobService::DropUnsupported(Job& job) const {
   const fsm::ClusterState& state = node_->KnownState();
   return state.cluster().has_value() && !state.Has(fsm::Feature::kContainers) &&
-         jobs::DropWhatLevel7Ignores(job);
+         DropWhatLevel7Ignores(job);
 }
 
-absl::Status JobService::CheckSupports(jobs::Job job) const {
+absl::Status JobService::CheckSupports(Job job) const {
   const fsm::ClusterState& state = node_->KnownState();
   if (!state.cluster().has_value() || state.Has(fsm::Feature::kContainers)) {
     return absl::OkStatus();
   }
-  jobs::DropWhatLevel7Ignores(job);
-  return jobs::CheckJob(job, state.feature_level());
+  DropWhatLevel7Ignores(job);
+  return CheckJob(job, state.feature_level());
 }
 
-int64_t JobService::NextLaunch(const jobs::Job& job) const {
+int64_t JobService::NextLaunch(const Job& job) const {
   return LaunchAfter(job, WallMs(*node_), *node_->env().clock);
 }
 
-void JobService::Change(const Caller& caller, jobs::Command command,
-                        Reply<jobs::Outcome> reply) {
-  hold_.Run<jobs::Outcome>(
-      [this, caller, request = std::move(command)](Reply<jobs::Outcome> done) {
-        jobs::Command change = request;
+void JobService::Change(const server::Caller& caller, Command command,
+                        server::Reply<Outcome> reply) {
+  hold_.Run<Outcome>(
+      [this, caller,
+       request = std::move(command)](server::Reply<Outcome> done) {
+        Command change = request;
         absl::Status status = CheckKnows(FeatureOf(change));
         status.Update(CheckChange(node_->state(), change));
         status.Update(
@@ -215,19 +214,18 @@ void JobService::Change(const Caller& caller, jobs::Command command,
 }
 
 void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
-                       bool stale, Reply<uint64_t> reply) {
+                       bool stale, server::Reply<uint64_t> reply) {
   waiters_.Await(std::move(topic), {after, std::min(wait, kWaitMax), stale},
                  std::move(reply));
 }
 
-void JobService::DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) {
-  jobs::JobRegister request;
+void JobService::DryRun(Job job, server::Reply<DryRunResult> reply) {
+  JobRegister request;
   *request.mutable_job() = std::move(job);
   hold_.Read([this, request = std::move(request),
               reply = std::move(reply)](absl::Status status) mutable {
     if (status.ok())
-      status = jobs::CheckRegister(tables(), request,
-                                   node_->state().feature_level());
+      status = CheckRegister(tables(), request, node_->state().feature_level());
     if (status.ok()) status = CheckZone(request.job());
     if (!status.ok()) return reply(std::move(status));
     reply(jobs::DryRun(tables(), request.job(), WallMs(*node_),
@@ -236,11 +234,12 @@ void JobService::DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) {
 }
 
 template <typename Answer>
-void JobService::AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply) {
+void JobService::AskLeader(const LeaderCall& call,
+                           server::Reply<Answer> reply) {
   if (absl::Status status = CheckKnows(fsm::Feature::kJobs); !status.ok()) {
     return node_->Refuse(std::move(status), std::move(reply));
   }
-  LeaderCall wrapped;
+  server::LeaderCall wrapped;
   wrapped.set_jobs(call.SerializeAsString());
   node_->AskLeader(
       wrapped.SerializeAsString(),
@@ -254,9 +253,9 @@ void JobService::AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply) {
 }
 
 template <typename Answer>
-void JobService::AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply) {
+void JobService::AskAnyLeader(LeaderCall call, server::Reply<Answer> reply) {
   hold_.Run<Answer>(
-      [this, call = std::move(call)](Reply<Answer> done) {
+      [this, call = std::move(call)](server::Reply<Answer> done) {
         const bool may_repeat = call.collect() ||
                                 call.agent_request().has_log() ||
                                 call.agent_request().has_inspect();
@@ -273,8 +272,8 @@ void JobService::AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply) {
       std::move(reply));
 }
 
-void JobService::Send(jobs::AgentRequest agent_request,
-                      Reply<jobs::AgentRequestResult> reply) {
+void JobService::Send(AgentRequest agent_request,
+                      server::Reply<AgentRequestResult> reply) {
   if (absl::Status status = ValidateAgentRequest(agent_request); !status.ok()) {
     return node_->Refuse(std::move(status), std::move(reply));
   }
@@ -286,12 +285,11 @@ void JobService::Send(jobs::AgentRequest agent_request,
                   "files and usage need feature level 9: upgrade all servers"),
         std::move(reply));
   }
-  jobs::LeaderCall call;
+  LeaderCall call;
   *call.mutable_agent_request() = std::move(agent_request);
-  AskAnyLeader<jobs::AgentRequestResult>(
-      std::move(call),
-      [reply = std::move(reply)](
-          absl::StatusOr<jobs::AgentRequestResult> result) mutable {
+  AskAnyLeader<AgentRequestResult>(
+      std::move(call), [reply = std::move(reply)](
+                           absl::StatusOr<AgentRequestResult> result) mutable {
         if (!result.ok() || result->error_code().empty()) {
           return reply(std::move(result));
         }
@@ -300,31 +298,31 @@ void JobService::Send(jobs::AgentRequest agent_request,
       });
 }
 
-std::vector<jobs::FullDisk> JobService::KnownFullDisks() const {
+std::vector<FullDisk> JobService::KnownFullDisks() const {
   if (!leader_.IsLeader()) return {};
   return agent_endpoint_.usage().FullDisks(tables(), node_->env().clock->Now());
 }
 
 void JobService::CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) {
   CollectBlobs(*node_);
-  jobs::LeaderCall call;
+  LeaderCall call;
   call.set_collect(true);
-  AskAnyLeader<jobs::Work>(
-      std::move(call), [done = std::move(done)](
-                           const absl::StatusOr<jobs::Work>& begun) mutable {
+  AskAnyLeader<Work>(
+      std::move(call),
+      [done = std::move(done)](const absl::StatusOr<Work>& begun) mutable {
         done(begun.status());
       });
 }
 
-void JobService::Serve(const Caller& caller, jobs::AgentCall call,
-                       Reply<jobs::Work> reply) {
+void JobService::Serve(const server::Caller& caller, AgentCall call,
+                       server::Reply<Work> reply) {
   // Unknown fields from a newer agent must not reach the Raft log.
   call.DiscardUnknownFields();
   if (call.has_poll() && !node_->state().Has(fsm::Feature::kOperations))
     call.mutable_poll()->clear_usage();
   absl::Status status = ending_ ? Stopping() : CheckCall(call);
   if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
-  call.set_secret(HashToken(call.secret()));
+  call.set_secret(server::HashToken(call.secret()));
   if (call.has_reports()) return Report(std::move(call), std::move(reply));
   if (call.has_lookup())
     return lookups_.Serve(std::move(call), std::move(reply));
@@ -332,9 +330,9 @@ void JobService::Serve(const Caller& caller, jobs::AgentCall call,
   if (call.has_blob_read()) {
     return ServeBlobRead(node_, keys_, std::move(call), std::move(reply));
   }
-  jobs::LeaderCall asked;
-  asked.set_may_join(caller.agent != Caller::Agent::kHost);
-  if (call.poll().of_server() && caller.identity == Caller().identity) {
+  LeaderCall asked;
+  asked.set_may_join(caller.agent != server::Caller::Agent::kHost);
+  if (call.poll().of_server() && caller.identity == server::Caller().identity) {
     asked.set_server_address(node_->api_address());
   }
   *asked.mutable_agent() = std::move(call);
@@ -343,21 +341,20 @@ void JobService::Serve(const Caller& caller, jobs::AgentCall call,
     return Poll(asked, std::move(reply));
   // The leader's build may refuse newer facts. Drop them only if it does,
   // because this server may just lag behind a cluster whose jobs rely on them.
-  Poll(asked, [this, asked, reply = std::move(reply)](
-                  absl::StatusOr<jobs::Work> work) mutable {
+  Poll(asked, [this, asked,
+               reply = std::move(reply)](absl::StatusOr<Work> work) mutable {
     if (work.ok() || CodeOf(work.status()) != ErrorCode::kConfigMismatch)
       return reply(std::move(work));
-    jobs::DropLevel8Facts(
-        asked.mutable_agent()->mutable_poll()->mutable_facts());
+    DropLevel8Facts(asked.mutable_agent()->mutable_poll()->mutable_facts());
     Poll(asked, std::move(reply));
   });
 }
 
 // On a follower, polls may use only part of the forwarding capacity, so that
 // writes can still reach the leader.
-void JobService::Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply) {
+void JobService::Poll(const LeaderCall& call, server::Reply<Work> reply) {
   const size_t polls_max = leader_.IsLeader()
-                               ? 2 * jobs::kHostsMax
+                               ? 2 * kHostsMax
                                : node_->options().limits.forwards * 3 / 4;
   if (polls_.size() >= polls_max) {
     return node_->Refuse(
@@ -367,15 +364,15 @@ void JobService::Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply) {
   }
   const uint64_t number = ++poll_numbers_;
   polls_[number] = std::move(reply);
-  AskLeader<jobs::Work>(call, [this, number](absl::StatusOr<jobs::Work> work) {
+  AskLeader<Work>(call, [this, number](absl::StatusOr<Work> work) {
     if (auto poll = polls_.extract(number)) poll.mapped()(std::move(work));
   });
 }
 
 // A lagging server may not know a new node yet. It rejects the report, and the
 // agent retries.
-void JobService::Report(jobs::AgentCall call, Reply<jobs::Work> reply) {
-  const jobs::Host* host = tables().FindHostBySecret(call.secret());
+void JobService::Report(AgentCall call, server::Reply<Work> reply) {
+  const Host* host = tables().FindHostBySecret(call.secret());
   if (host == nullptr || host->id() != call.host_id()) {
     return node_->Refuse(
         MakeError(ErrorCode::kPermissionDenied,
@@ -387,7 +384,7 @@ void JobService::Report(jobs::AgentCall call, Reply<jobs::Work> reply) {
   }
   reports_.Add(std::move(*call.mutable_reports()),
                [reply = std::move(reply)](absl::Status status) mutable {
-                 status.ok() ? reply(jobs::Work()) : reply(std::move(status));
+                 status.ok() ? reply(Work()) : reply(std::move(status));
                });
 }
 
@@ -408,4 +405,4 @@ void JobService::EndWaits() {
   for (auto& [number, reply] : std::exchange(polls_, {})) reply(Stopping());
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

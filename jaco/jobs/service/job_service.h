@@ -19,61 +19,62 @@
 #include "jaco/server/no_leader_retry.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 class JobService final : public Jobs {
  public:
   // Templates read from `keys`. Both pointers must outlive this object.
-  JobService(NodeHandle* node, KvService* keys, AccessOptions access = {});
+  JobService(server::NodeHandle* node, server::KvService* keys,
+             server::AccessOptions access = {});
 
-  const jobs::JobTables& tables() const override;
+  const JobTables& tables() const override;
   IngressService* ingress() override { return &ingress_; }
-  void Change(const Caller& caller, jobs::Command command,
-              Reply<jobs::Outcome> reply) override;
+  void Change(const server::Caller& caller, Command command,
+              server::Reply<Outcome> reply) override;
   void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
-             Reply<uint64_t> reply) override;
-  void DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) override;
-  bool DropUnsupported(jobs::Job& job) const override;
-  absl::Status CheckSupports(jobs::Job job) const override;
-  int64_t NextLaunch(const jobs::Job& job) const override;
-  void Send(jobs::AgentRequest agent_request,
-            Reply<jobs::AgentRequestResult> reply) override;
-  std::vector<jobs::FullDisk> KnownFullDisks() const override;
+             server::Reply<uint64_t> reply) override;
+  void DryRun(Job job, server::Reply<DryRunResult> reply) override;
+  bool DropUnsupported(Job& job) const override;
+  absl::Status CheckSupports(Job job) const override;
+  int64_t NextLaunch(const Job& job) const override;
+  void Send(AgentRequest agent_request,
+            server::Reply<AgentRequestResult> reply) override;
+  std::vector<FullDisk> KnownFullDisks() const override;
   void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override;
-  void Serve(const Caller& caller, jobs::AgentCall call,
-             Reply<jobs::Work> reply) override;
+  void Serve(const server::Caller& caller, AgentCall call,
+             server::Reply<Work> reply) override;
   void EndWaits() override;
   void Collect(Metrics* metrics) override;
 
  private:
   void OnRows(raft::LogIndex index, absl::Span<const fsm::RowChange> changes);
   absl::Status CheckKnows(fsm::Feature feature) const;
-  absl::Status CheckZone(const jobs::Job& job) const;
+  absl::Status CheckZone(const Job& job) const;
   // Sends `call` to the leader and parses the response as an `Answer`.
   template <typename Answer>
-  void AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply);
+  void AskLeader(const LeaderCall& call, server::Reply<Answer> reply);
   // Like AskLeader, but waits a few seconds for a leader to be elected.
   template <typename Answer>
-  void AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply);
-  void Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply);
-  void Report(jobs::AgentCall call, Reply<jobs::Work> reply);
+  void AskAnyLeader(LeaderCall call, server::Reply<Answer> reply);
+  void Poll(const LeaderCall& call, server::Reply<Work> reply);
+  void Report(AgentCall call, server::Reply<Work> reply);
 
-  NodeHandle* const node_;
-  KvService* const keys_;
-  const AccessOptions access_;
+  server::NodeHandle* const node_;
+  server::KvService* const keys_;
+  const server::AccessOptions access_;
   JobLeader leader_;
   AgentEndpoint agent_endpoint_;
   ReportQueue reports_;
   Lookups lookups_;
   IngressService ingress_;
-  NoLeaderRetry hold_;
+  server::NoLeaderRetry hold_;
   JobWaiters waiters_;
   // Polls waiting for the leader's response.
-  std::map<uint64_t, Reply<jobs::Work>> polls_;
+  std::map<uint64_t, server::Reply<Work>> polls_;
   uint64_t poll_numbers_ = 0;
   bool ending_ = false;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_JOB_SERVICE_H_

@@ -8,7 +8,7 @@
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/rollout.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // Returns how long ago `key` was first seen, and records it if it is new.
@@ -17,20 +17,20 @@ Duration AgeOf(std::map<Key, Instant>& seen, const Key& key, Instant now) {
   return now - seen.try_emplace(key, now).first->second;
 }
 
-int64_t ChangesOn(const jobs::HostIndex& host) {
+int64_t ChangesOn(const HostIndex& host) {
   return 1 + 2 * static_cast<int64_t>(host.unfinished.size());
 }
 
 }  // namespace
 
-JobTimers::JobTimers(const JobOptions& options, Instant now)
+JobTimers::JobTimers(const server::JobOptions& options, Instant now)
     : options_(options), last_look_(now), listening_since_(now) {}
 
-Duration JobTimers::TickOf(const JobOptions& options) {
+Duration JobTimers::TickOf(const server::JobOptions& options) {
   return std::min(options.heartbeat_ttl / 8, Milliseconds(500));
 }
 
-JobTimers::Due JobTimers::TakeDue(const jobs::JobTables& tables, Instant now,
+JobTimers::Due JobTimers::TakeDue(const JobTables& tables, Instant now,
                                   int64_t wall_ms) {
   Due due;
   if (now < next_look_) return due;
@@ -38,7 +38,7 @@ JobTimers::Due JobTimers::TakeDue(const jobs::JobTables& tables, Instant now,
   // are not the nodes' fault.
   if (now - last_look_ > options_.heartbeat_ttl) listening_since_ = now;
   last_look_ = now;
-  changes_left_ = jobs::kChangesPerCommand;
+  changes_left_ = kChangesPerCommand;
   FindMissedHeartbeats(tables, now, due);
   FindFences(tables, now, due);
   FindDrains(tables, now, wall_ms, due);
@@ -50,7 +50,7 @@ JobTimers::Due JobTimers::TakeDue(const jobs::JobTables& tables, Instant now,
 
 // Finds nodes that missed their heartbeats. After an election, agents get extra
 // time to find a server that knows the new leader.
-void JobTimers::FindMissedHeartbeats(const jobs::JobTables& tables, Instant now,
+void JobTimers::FindMissedHeartbeats(const JobTables& tables, Instant now,
                                      Due& due) {
   const Duration timeout = options_.heartbeat_ttl + options_.heartbeat_grace;
   const bool patient =
@@ -62,7 +62,7 @@ void JobTimers::FindMissedHeartbeats(const jobs::JobTables& tables, Instant now,
     }
     heard = heard_.try_emplace(heard, id, now);
     const Duration silence = now - (heard++)->second;
-    if (patient || silence < timeout || !jobs::IsReady(host)) continue;
+    if (patient || silence < timeout || !IsReady(host)) continue;
     if (changes_left_ <= 0) return;
     due.expiries.add_silent_hosts(id);
     changes_left_ -= ChangesOn(tables.IndexOfHost(id));
@@ -70,9 +70,8 @@ void JobTimers::FindMissedHeartbeats(const jobs::JobTables& tables, Instant now,
   heard_.erase(heard, heard_.end());
 }
 
-void JobTimers::FindFences(const jobs::JobTables& tables, Instant now,
-                           Due& due) {
-  const jobs::AllocationList& fenced = tables.index().fenced;
+void JobTimers::FindFences(const JobTables& tables, Instant now, Due& due) {
+  const AllocationList& fenced = tables.index().fenced;
   std::erase_if(fences_,
                 [&](const auto& seen) { return !fenced.contains(seen.first); });
   for (const auto& [serial, allocation] : fenced) {
@@ -85,18 +84,18 @@ void JobTimers::FindFences(const jobs::JobTables& tables, Instant now,
   }
 }
 
-void JobTimers::FindDrains(const jobs::JobTables& tables, Instant now,
+void JobTimers::FindDrains(const JobTables& tables, Instant now,
                            int64_t wall_ms, Due& due) {
   const auto& draining = tables.index().draining;
   std::erase_if(drains_, [&](const auto& seen) {
     return !draining.contains(seen.first);
   });
   for (const auto& [index, host] : draining) {
-    const jobs::Drain& drain = host->drain();
-    const jobs::HostIndex& rows = tables.IndexOfHost(host->id());
+    const Drain& drain = host->drain();
+    const HostIndex& rows = tables.IndexOfHost(host->id());
     const bool waits = drain.forced() || drain.deadline_ns() == 0;
     const bool is_over =
-        jobs::RemainderOfDrain(tables, rows) == jobs::DrainRemainder::kNothing;
+        RemainderOfDrain(tables, rows) == DrainRemainder::kNothing;
     if (waits && !is_over) continue;
     const Duration deadline = Nanoseconds(drain.deadline_ns());
     const bool passed =
@@ -110,17 +109,16 @@ void JobTimers::FindDrains(const jobs::JobTables& tables, Instant now,
 
 // Does not use the wall clock, because a wrong clock would fail and revert all
 // deployments.
-void JobTimers::FindStalls(const jobs::JobTables& tables, Instant now,
-                           Due& due) {
+void JobTimers::FindStalls(const JobTables& tables, Instant now, Due& due) {
   constexpr int64_t kChangesOfStall = 16;
   decltype(stages_) owing;
   for (const auto& [version, deployment] : tables.index().running) {
     for (int i = 0; i < deployment->groups_size(); ++i) {
-      const jobs::GroupDeployment& stage = deployment->groups(i);
-      if (!jobs::NeedsProgress(stage) || stage.waits()) continue;
+      const GroupDeployment& stage = deployment->groups(i);
+      if (!NeedsProgress(stage) || stage.waits()) continue;
       const bool has_deadline = stage.update().progress_deadline_ns() != 0;
       bool stalls = !has_deadline && stage.unhealthy() > 0;
-      if (has_deadline || jobs::HasRegressed(tables, *deployment, stage)) {
+      if (has_deadline || HasRegressed(tables, *deployment, stage)) {
         const std::tuple key(version, i, stage.progress_index());
         stalls |=
             AgeOf(stages_, key, now) >=
@@ -129,7 +127,7 @@ void JobTimers::FindStalls(const jobs::JobTables& tables, Instant now,
         owing.insert(owing.end(), stages_.extract(key));
       }
       if (!stalls || changes_left_ <= 0) continue;
-      jobs::Stall& stall = *due.expiries.add_stalls();
+      Stall& stall = *due.expiries.add_stalls();
       stall.set_deployment_id(deployment->id());
       stall.set_group(stage.name());
       stall.set_progress_index(stage.progress_index());
@@ -139,13 +137,13 @@ void JobTimers::FindStalls(const jobs::JobTables& tables, Instant now,
   stages_ = std::move(owing);
 }
 
-void JobTimers::FindRipe(const jobs::JobTables& tables, Instant now,
-                         int64_t wall_ms, Due& due) {
+void JobTimers::FindRipe(const JobTables& tables, Instant now, int64_t wall_ms,
+                         Due& due) {
   std::erase_if(delayed_, [&tables](const auto& seen) {
-    const jobs::Evaluation* evaluation = tables.FindEvaluation(seen.first);
-    return evaluation == nullptr || !jobs::IsOpen(*evaluation);
+    const Evaluation* evaluation = tables.FindEvaluation(seen.first);
+    return evaluation == nullptr || !IsOpen(*evaluation);
   });
-  for (const jobs::Evaluation* evaluation : tables.index().delayed) {
+  for (const Evaluation* evaluation : tables.index().delayed) {
     const int64_t until_ms = evaluation->wait_until_unix_ms();
     if (wall_ms >= until_ms ||
         AgeOf(delayed_, evaluation->id(), now).milliseconds() >=
@@ -155,4 +153,4 @@ void JobTimers::FindRipe(const jobs::JobTables& tables, Instant now,
   }
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

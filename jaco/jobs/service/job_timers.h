@@ -15,7 +15,7 @@
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/server/options.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Timers last for one leadership term and use the leader's monotonic clock.
 // Each starts when this leader first sees its row. Drain and evaluation timers
@@ -24,14 +24,14 @@ namespace jaco::server {
 class JobTimers {
  public:
   struct Due {
-    jobs::Expiries expiries;
+    Expiries expiries;
     std::vector<std::string> evaluations;
   };
 
-  JobTimers(const JobOptions& options, Instant now);
+  JobTimers(const server::JobOptions& options, Instant now);
 
   // Returns the interval at which the timers are checked.
-  static Duration TickOf(const JobOptions& options);
+  static Duration TickOf(const server::JobOptions& options);
 
   void OnHeartbeat(const std::string& host_id, Instant now) {
     heard_[host_id] = now;
@@ -39,19 +39,18 @@ class JobTimers {
 
   // Returns as many expired timers as fit in one command. The caller must
   // propose them immediately, before handling another heartbeat.
-  Due TakeDue(const jobs::JobTables& tables, Instant now, int64_t wall_ms);
+  Due TakeDue(const JobTables& tables, Instant now, int64_t wall_ms);
 
  private:
-  void FindMissedHeartbeats(const jobs::JobTables& tables, Instant now,
-                            Due& due);
-  void FindFences(const jobs::JobTables& tables, Instant now, Due& due);
-  void FindDrains(const jobs::JobTables& tables, Instant now, int64_t wall_ms,
+  void FindMissedHeartbeats(const JobTables& tables, Instant now, Due& due);
+  void FindFences(const JobTables& tables, Instant now, Due& due);
+  void FindDrains(const JobTables& tables, Instant now, int64_t wall_ms,
                   Due& due);
-  void FindStalls(const jobs::JobTables& tables, Instant now, Due& due);
-  void FindRipe(const jobs::JobTables& tables, Instant now, int64_t wall_ms,
+  void FindStalls(const JobTables& tables, Instant now, Due& due);
+  void FindRipe(const JobTables& tables, Instant now, int64_t wall_ms,
                 Due& due);
 
-  const JobOptions options_;
+  const server::JobOptions options_;
   Instant last_look_;
   Instant next_look_;
   // Since when this server has been receiving heartbeats without interruption.
@@ -66,6 +65,6 @@ class JobTimers {
   std::map<std::tuple<uint64_t, int, uint64_t>, Instant> stages_;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_JOB_TIMERS_H_

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "jaco/jobs/service/job_log.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 using Kind = JobTopic::Kind;
@@ -19,10 +19,10 @@ bool IsRowOf(absl::string_view key) {
 
 // Versions and the scheduler configuration count as changes to jobs.
 Kind KindOf(absl::string_view key) {
-  if (IsRowOf<jobs::Allocation>(key)) return Kind::kAllocation;
-  if (IsRowOf<jobs::Evaluation>(key)) return Kind::kEvaluation;
-  if (IsRowOf<jobs::Deployment>(key)) return Kind::kDeployment;
-  return IsRowOf<jobs::Host>(key) ? Kind::kHost : Kind::kJob;
+  if (IsRowOf<Allocation>(key)) return Kind::kAllocation;
+  if (IsRowOf<Evaluation>(key)) return Kind::kEvaluation;
+  if (IsRowOf<Deployment>(key)) return Kind::kDeployment;
+  return IsRowOf<Host>(key) ? Kind::kHost : Kind::kJob;
 }
 
 // Returns `found`. If the row has been deleted, parses its last value into
@@ -38,23 +38,21 @@ const Row& RowOf(const Row* found, const fsm::RowChange& change,
 
 }  // namespace
 
-ChangedRow Describe(const jobs::JobTables& tables,
-                    const fsm::RowChange& change) {
+ChangedRow Describe(const JobTables& tables, const fsm::RowChange& change) {
   const std::string& key = change.key();
   ChangedRow row{
-      .topic = {KindOf(key),
-                key.substr(fsm::RowTraits<jobs::Host>::kPrefix.size())}};
+      .topic = {KindOf(key), key.substr(fsm::RowTraits<Host>::kPrefix.size())}};
   const std::string& id = row.topic.id;
   if (row.topic.kind == Kind::kHost) {
     row.host_id = id;
   } else if (row.topic.kind == Kind::kEvaluation) {
-    std::optional<jobs::Evaluation> gone;
+    std::optional<Evaluation> gone;
     row.job_id = RowOf(tables.FindEvaluation(id), change, gone).job_id();
   } else if (row.topic.kind == Kind::kDeployment) {
-    std::optional<jobs::Deployment> gone;
+    std::optional<Deployment> gone;
     row.job_id = RowOf(tables.FindDeployment(id), change, gone).job_id();
   } else if (row.topic.kind == Kind::kAllocation) {
-    std::optional<jobs::Allocation> gone;
+    std::optional<Allocation> gone;
     const auto& allocation = RowOf(tables.FindAllocation(id), change, gone);
     row.job_id = allocation.job_id();
     row.host_id = allocation.host_id();
@@ -75,14 +73,14 @@ uint64_t JobWaiters::FindOfAll(Kind kind) {
 }
 
 uint64_t JobWaiters::Find(const JobTopic& topic) {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const JobTables& tables = JobTablesOf(*node_);
   const std::string& id = topic.id;
   // Indexes start over when the server joins another cluster.
   if (deleted_ > node_->state().applied().value()) deleted_ = 0;
   // A state that was loaded at startup does not say when rows were deleted.
   deleted_ = std::max(deleted_, node_->state().taken_at().value());
   if (topic.kind == Kind::kJob) {
-    if (const jobs::JobRecord* job = tables.FindJob(id)) {
+    if (const JobRecord* job = tables.FindJob(id)) {
       uint64_t index = std::max(
           {job->modify_index(), tables.IndexOfJob(id).changed, deleted_});
       for (const std::string& child : tables.ChildrenOf(id)) {
@@ -92,12 +90,12 @@ uint64_t JobWaiters::Find(const JobTopic& topic) {
       return index;
     }
   } else if (topic.kind == Kind::kEvaluation) {
-    if (const jobs::Evaluation* evaluation = tables.FindEvaluation(id)) {
+    if (const Evaluation* evaluation = tables.FindEvaluation(id)) {
       return std::max(tables.IndexOfJob(evaluation->job_id()).changed,
                       deleted_);
     }
   } else if (topic.kind == Kind::kDeployment) {
-    if (const jobs::Deployment* deployment = tables.FindDeployment(id)) {
+    if (const Deployment* deployment = tables.FindDeployment(id)) {
       return std::max(tables.IndexOfJob(deployment->job_id()).changed,
                       deleted_);
     }
@@ -108,12 +106,12 @@ uint64_t JobWaiters::Find(const JobTopic& topic) {
       return std::max(service->second.second,
                       node_->state().taken_at().value());
   } else if (topic.kind == Kind::kAllocation) {
-    if (const jobs::Allocation* allocation = tables.FindAllocation(id)) {
+    if (const Allocation* allocation = tables.FindAllocation(id)) {
       return allocation->modify_index();
     }
   } else if (!id.empty()) {
     // The allocations of a purged node can still be listed.
-    const jobs::Host* const host = tables.FindHost(id);
+    const Host* const host = tables.FindHost(id);
     uint64_t index =
         std::max(host != nullptr ? host->modify_index() : FindOfAll(topic.kind),
                  deleted_);
@@ -139,24 +137,23 @@ void JobWaiters::OnChange(raft::LogIndex index, const fsm::RowChange& change) {
   }
   if (change.after == nullptr) deleted_ = index.value();
   // A job's summary counts its children.
-  if (size() > 0 && IsRowOf<jobs::JobRecord>(change.key())) {
-    std::optional<jobs::JobRecord> job;
-    Wake(
-        {Kind::kJob, RowOf<jobs::JobRecord>(nullptr, change, job).parent_id()});
+  if (size() > 0 && IsRowOf<JobRecord>(change.key())) {
+    std::optional<JobRecord> job;
+    Wake({Kind::kJob, RowOf<JobRecord>(nullptr, change, job).parent_id()});
   }
 }
 
 void JobWaiters::WakeFormerOwners(raft::LogIndex index,
                                   const fsm::RowChange& change) {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
-  const jobs::Allocation* const now = tables.FindAllocation(
-      change.key().substr(fsm::RowTraits<jobs::Allocation>::kPrefix.size()));
+  const JobTables& tables = JobTablesOf(*node_);
+  const Allocation* const now = tables.FindAllocation(
+      change.key().substr(fsm::RowTraits<Allocation>::kPrefix.size()));
   // Most changes are reports from agents, which move nothing.
   if (now != nullptr && now->order_index() != index.value() &&
       index != node_->state().taken_at()) {
     return;
   }
-  jobs::Allocation before;
+  Allocation before;
   before.ParseFromString(change.before->second);
   Wake({Kind::kEvaluation, before.evaluation_id()});
   Wake({Kind::kDeployment, before.deployment_id()});
@@ -175,8 +172,8 @@ void JobWaiters::WakeAllOf(const ChangedRow& row) {
   if (row.job_id.empty()) return;
   Wake({Kind::kJob, row.job_id});
   Wake({Kind::kJob});
-  const jobs::JobTables& tables = JobTablesOf(*node_);
-  if (const jobs::JobRecord* job = tables.FindJob(row.job_id)) {
+  const JobTables& tables = JobTablesOf(*node_);
+  if (const JobRecord* job = tables.FindJob(row.job_id)) {
     Wake({Kind::kJob, job->parent_id()});
   }
   if (row.topic.kind != Kind::kAllocation) return;
@@ -187,4 +184,4 @@ void JobWaiters::WakeAllOf(const ChangedRow& row) {
   }
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

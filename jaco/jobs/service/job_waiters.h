@@ -13,7 +13,7 @@
 #include "jaco/server/node_handle.h"
 #include "jaco/server/waiters.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // A changed row, with the IDs of the rows that it affects.
 struct ChangedRow {
@@ -23,13 +23,12 @@ struct ChangedRow {
   std::vector<std::string> services = {};
 };
 // Describes `change`, which must already have been applied to `tables`.
-ChangedRow Describe(const jobs::JobTables& tables,
-                    const fsm::RowChange& change);
+ChangedRow Describe(const JobTables& tables, const fsm::RowChange& change);
 
-class JobWaiters : public Waiters<JobTopic> {
+class JobWaiters : public server::Waiters<JobTopic> {
  public:
   // `node` must outlive this object.
-  explicit JobWaiters(NodeHandle* node)
+  explicit JobWaiters(server::NodeHandle* node)
       : Waiters(node, [this](const JobTopic& topic) { return Find(topic); }),
         node_(node) {}
 
@@ -47,7 +46,7 @@ class JobWaiters : public Waiters<JobTopic> {
   // left. `change.before` must not be null.
   void WakeFormerOwners(raft::LogIndex index, const fsm::RowChange& change);
 
-  NodeHandle* const node_;
+  server::NodeHandle* const node_;
   // The log index of the last change of each kind that this server has seen, or
   // 0.
   std::array<uint64_t, 6> changed_ = {};
@@ -56,6 +55,6 @@ class JobWaiters : public Waiters<JobTopic> {
   uint64_t deleted_ = 0;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_JOB_WAITERS_H_

@@ -18,7 +18,7 @@
 #include "jaco/server/api.h"
 #include "jaco/server/service.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 class IngressService;
 
@@ -46,13 +46,13 @@ struct JobTopic {
 // proposal or read, and with config_mismatch while some server does not support
 // jobs. All calls except `Serve` wait up to five seconds for an election to
 // finish. Must be used on the event loop thread.
-class Jobs : public Service {
+class Jobs : public server::Service {
  public:
   static constexpr absl::string_view kName = "job";
   static constexpr Duration kWaitMax = Seconds(600);
 
   // Returns this server's job tables. Read them inside the callback of `Await`.
-  virtual const jobs::JobTables& tables() const = 0;
+  virtual const JobTables& tables() const = 0;
   // Returns the service for the certificates of routes, or null in a fake.
   virtual IngressService* ingress() = 0;
 
@@ -60,43 +60,43 @@ class Jobs : public Service {
   // errors. Also fails with the errors of AuthorizeJobCommand.
   // Fails with validation_failed if this server does not
   // know the job's time zone.
-  virtual void Change(const Caller& caller, jobs::Command command,
-                      Reply<jobs::Outcome> reply) = 0;
+  virtual void Change(const server::Caller& caller, Command command,
+                      server::Reply<Outcome> reply) = 0;
 
   // Waits until the topic's last change has an index above `after`, or until
   // `wait` has passed. Replies with that index, which is at least 1. Unless
   // `stale` is true, the tables then include every change acknowledged before
   // the call.
   virtual void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
-                     Reply<uint64_t> reply) = 0;
+                     server::Reply<uint64_t> reply) = 0;
 
   // Computes what registering the job would do, without changing anything.
   // Inside `reply`, tables() is the state that the result is based on. The
   // errors are those of JobRegister.
-  virtual void DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) = 0;
+  virtual void DryRun(Job job, server::Reply<DryRunResult> reply) = 0;
 
   // Removes the settings that older servers ignore, if the cluster has such
   // servers. Returns true if the job has changed.
-  virtual bool DropUnsupported(jobs::Job& job) const = 0;
+  virtual bool DropUnsupported(Job& job) const = 0;
   // Returns config_mismatch if a valid job needs a higher feature level than
   // the cluster has.
-  virtual absl::Status CheckSupports(jobs::Job job) const = 0;
+  virtual absl::Status CheckSupports(Job job) const = 0;
 
   // Returns the next launch time of a periodic job in Unix milliseconds, or 0
   // if there is none.
-  virtual int64_t NextLaunch(const jobs::Job& job) const = 0;
+  virtual int64_t NextLaunch(const Job& job) const = 0;
 
   // Fills in the request's ID and forwards it to the agent that runs the
   // allocation. Fails with not_found for an unknown allocation or task, with
   // peer_unreachable if the agent does not respond within a few seconds, and
   // with conflict if the task is not running. May also fail with
   // validation_failed or rate_limited.
-  virtual void Send(jobs::AgentRequest agent_request,
-                    Reply<jobs::AgentRequestResult> reply) = 0;
+  virtual void Send(AgentRequest agent_request,
+                    server::Reply<AgentRequestResult> reply) = 0;
 
   // Returns up to 1,000 nearly full disks of ready nodes, fullest first. Agents
   // report to the leader, so the result is empty on other servers.
-  virtual std::vector<jobs::FullDisk> KnownFullDisks() const { return {}; }
+  virtual std::vector<FullDisk> KnownFullDisks() const { return {}; }
 
   // Asks the leader to collect garbage regardless of its age. Calls `done` once
   // the collection has started.
@@ -104,10 +104,10 @@ class Jobs : public Service {
 
   // Handles a call from an agent. agent.proto lists the errors. A poll waits
   // for at most five seconds.
-  virtual void Serve(const Caller& caller, jobs::AgentCall call,
-                     Reply<jobs::Work> reply) = 0;
+  virtual void Serve(const server::Caller& caller, AgentCall call,
+                     server::Reply<Work> reply) = 0;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_JOBS_H_

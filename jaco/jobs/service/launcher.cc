@@ -7,21 +7,21 @@
 #include "jaco/jobs/model/cron.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
-int64_t LaunchAfter(const jobs::Job& job, int64_t after_unix_ms,
+int64_t LaunchAfter(const Job& job, int64_t after_unix_ms,
                     const env::Clock& clock) {
-  if (!jobs::IsLaunched(job)) return 0;
-  return jobs::NextMatch(job.periodic(), after_unix_ms,
-                         [&clock](absl::string_view zone, absl::Time time) {
-                           return clock.ZoneOffset(zone, time);
-                         });
+  if (!IsLaunched(job)) return 0;
+  return NextMatch(job.periodic(), after_unix_ms,
+                   [&clock](absl::string_view zone, absl::Time time) {
+                     return clock.ZoneOffset(zone, time);
+                   });
 }
 
-void SkipIfRestored(const jobs::JobTables& tables,
+void SkipIfRestored(const JobTables& tables,
                     const std::deque<fsm::AuditEvent>& audit,
-                    const env::Clock& clock, jobs::Launch& launch) {
-  const jobs::JobRecord& record = *tables.FindJob(launch.job_id());
+                    const env::Clock& clock, Launch& launch) {
+  const JobRecord& record = *tables.FindJob(launch.job_id());
   const int64_t due_ms = LaunchAfter(tables.FindCurrent(record.id())->job(),
                                      record.launched_unix_ms(), clock);
   for (auto event = audit.rbegin();
@@ -37,19 +37,19 @@ void SkipIfRestored(const jobs::JobTables& tables,
   }
 }
 
-bool Launcher::IsDue(const jobs::JobTables& tables, const std::string& id,
+bool Launcher::IsDue(const JobTables& tables, const std::string& id,
                      int64_t wall_ms) {
-  const jobs::JobRecord* record = tables.FindJob(id);
+  const JobRecord* record = tables.FindJob(id);
   if (record == nullptr || !record->launches()) return false;
   Timer& timer = timers_[id];
   const bool changed = timer.modify_index != record->modify_index();
   int64_t after_ms = record->launched_unix_ms();
   // The clock can be set back without a change to the record. The schedule then
   // continues from the earliest time that the clock has shown.
-  if (jobs::HasImplausibleLaunchTime(*record, wall_ms))
+  if (HasImplausibleLaunchTime(*record, wall_ms))
     after_ms = changed ? wall_ms : std::min(timer.after_ms, wall_ms);
   if (changed || timer.after_ms != after_ms) {
-    const jobs::Job& job = tables.FindCurrent(id)->job();
+    const Job& job = tables.FindCurrent(id)->job();
     timer = {record->modify_index(), after_ms,
              LaunchAfter(job, after_ms, clock_)};
     const std::string& zone = job.periodic().time_zone();
@@ -58,7 +58,7 @@ bool Launcher::IsDue(const jobs::JobTables& tables, const std::string& id,
       logger_.Write(
           LogLevel::kError, "jobs",
           absl::StrCat(
-              jobs::JobLabel(id),
+              JobLabel(id),
               " cannot be launched: this server does not know the time zone ",
               zone, "; install tzdata and restart the server"));
     }
@@ -66,8 +66,7 @@ bool Launcher::IsDue(const jobs::JobTables& tables, const std::string& id,
   return timer.due_ms != 0 && timer.due_ms <= wall_ms;
 }
 
-std::optional<jobs::Launch> Launcher::Next(const jobs::JobTables& tables,
-                                           int64_t wall_ms) {
+std::optional<Launch> Launcher::Next(const JobTables& tables, int64_t wall_ms) {
   if (due_.empty() && clock_.Now() >= next_look_) {
     next_look_ = clock_.Now() + tick_ / 2;
     const auto& launching = tables.index().launching;
@@ -81,10 +80,10 @@ std::optional<jobs::Launch> Launcher::Next(const jobs::JobTables& tables,
   while (!due_.empty() && !IsDue(tables, due_.front(), wall_ms))
     due_.pop_front();
   if (due_.empty()) return std::nullopt;
-  jobs::Launch launch;
+  Launch launch;
   launch.set_job_id(std::move(due_.front()));
   due_.pop_front();
-  const jobs::JobVersion& version = *tables.FindCurrent(launch.job_id());
+  const JobVersion& version = *tables.FindCurrent(launch.job_id());
   const int64_t due_ms = timers_[launch.job_id()].due_ms;
   const int64_t next_ms = LaunchAfter(version.job(), due_ms, clock_);
   const bool catches_up = next_ms != 0 && next_ms <= wall_ms;
@@ -93,4 +92,4 @@ std::optional<jobs::Launch> Launcher::Next(const jobs::JobTables& tables,
   return launch;
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

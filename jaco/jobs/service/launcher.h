@@ -16,18 +16,18 @@
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Returns the job's first launch time after `after_unix_ms`, or 0 if there is
 // none.
-int64_t LaunchAfter(const jobs::Job& job, int64_t after_unix_ms,
+int64_t LaunchAfter(const Job& job, int64_t after_unix_ms,
                     const env::Clock& clock);
 
 // Turns `launch` into a skip if the job has been restored since that launch was
 // due. The cluster may have made the launch after the snapshot was taken.
-void SkipIfRestored(const jobs::JobTables& tables,
+void SkipIfRestored(const JobTables& tables,
                     const std::deque<fsm::AuditEvent>& audit,
-                    const env::Clock& clock, jobs::Launch& launch);
+                    const env::Clock& clock, Launch& launch);
 
 // Launch times are computed from each job's last launch, which is replicated. A
 // new leader therefore never repeats a launch, and makes a single launch for
@@ -41,8 +41,7 @@ class Launcher {
 
   // Returns the next launch that is due. Earlier launches must have been
   // applied or dropped.
-  std::optional<jobs::Launch> Next(const jobs::JobTables& tables,
-                                   int64_t wall_ms);
+  std::optional<Launch> Next(const JobTables& tables, int64_t wall_ms);
 
  private:
   struct Timer {
@@ -53,8 +52,7 @@ class Launcher {
     int64_t due_ms = 0;  // 0 means never.
   };
 
-  bool IsDue(const jobs::JobTables& tables, const std::string& id,
-             int64_t wall_ms);
+  bool IsDue(const JobTables& tables, const std::string& id, int64_t wall_ms);
 
   const env::Clock& clock_;
   Logger& logger_;
@@ -64,6 +62,6 @@ class Launcher {
   std::deque<std::string> due_;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_LAUNCHER_H_

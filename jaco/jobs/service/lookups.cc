@@ -17,7 +17,7 @@
 #include "jaco/jobs/service/lookups/task_inputs.h"
 #include "jaco/jobs/state/catalog.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 using jobs::Input;
@@ -51,7 +51,7 @@ etcdserverpb::RangeRequest RangeOf(const Input& input, bool with_values,
   if (input.kind() == Input::KIND_PREFIX) {
     range.set_range_end(range.key());
     ++range.mutable_range_end()->back();
-    range.set_limit(jobs::kEntriesMax + 1);
+    range.set_limit(kEntriesMax + 1);
   }
   return range;
 }
@@ -75,9 +75,9 @@ void Fill(const etcdserverpb::RangeResponse& range, bool falls_back,
 
 struct Lookups::PendingLookup {
   void Add(Input input) {
-    if (input.ByteSizeLong() > jobs::kInputBytesMax ||
+    if (input.ByteSizeLong() > kInputBytesMax ||
         (input.kind() == Input::KIND_PREFIX &&
-         input.entries_size() > jobs::kEntriesMax)) {
+         input.entries_size() > kEntriesMax)) {
       input.clear_value();
       input.clear_entries();
       input.clear_instances();
@@ -86,13 +86,13 @@ struct Lookups::PendingLookup {
     bytes += input.ByteSizeLong();
     *answer.add_inputs() = std::move(input);
   }
-  void AddDnsNames(const jobs::JobTables& tables, const jobs::Lookup& lookup) {
+  void AddDnsNames(const JobTables& tables, const Lookup& lookup) {
     const int count = std::min(lookup.dns_names_size(), kDnsNamesMax);
     for (int i = 0; i < count && !IsFull(); ++i) {
       Input input;
       input.set_kind(Input::KIND_SERVICE);
       input.set_name(lookup.dns_names(i));
-      for (jobs::Instance& one : jobs::InstancesForDns(tables, input.name()))
+      for (Instance& one : InstancesForDns(tables, input.name()))
         *input.add_instances() = std::move(one);
       Add(std::move(input));
     }
@@ -106,8 +106,8 @@ struct Lookups::PendingLookup {
     return found || fallback == fallbacks.end() ? i : fallback->second;
   }
 
-  Reply<jobs::Work> reply;
-  jobs::Work answer = {};
+  server::Reply<Work> reply;
+  Work answer = {};
   size_t bytes = 0;
   std::vector<Input> keys = {};  // The requested keys, with the agent's marks.
   // The indexes in `keys` of the keys that have changed.
@@ -116,35 +116,35 @@ struct Lookups::PendingLookup {
   std::map<int, int> fallbacks = {};
 };
 
-void Lookups::Serve(jobs::AgentCall call, Reply<jobs::Work> reply) {
+void Lookups::Serve(AgentCall call, server::Reply<Work> reply) {
   node_->Read([this, call = std::move(call),
                reply = std::move(reply)](const absl::Status& read) mutable {
     read.ok() ? Answer(call, std::move(reply)) : reply(read);
   });
 }
 
-jobs::InputAccess Lookups::AccessOn(const jobs::Host& host) {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
+InputAccess Lookups::AccessOn(const Host& host) {
+  const JobTables& tables = JobTablesOf(*node_);
   if (access_.size() > kGroupsRemembered) access_.clear();
-  jobs::InputAccess all;
+  InputAccess all;
   for (const auto& [serial, allocation] :
        tables.IndexOfHost(host.id()).unfinished) {
-    const jobs::JobVersion& version = tables.VersionOf(*allocation);
+    const JobVersion& version = tables.VersionOf(*allocation);
     const auto [known, added] = access_.try_emplace(
         {version.index(), version.submit_unix_ms(), allocation->group()});
-    if (added) known->second = jobs::AccessOf(tables.GroupOf(*allocation));
+    if (added) known->second = AccessOf(tables.GroupOf(*allocation));
     all.Add(known->second);
     // A job lists only the services of its own namespace.
     if (std::exchange(all.lists_services, false))
       all.names.emplace(Input::KIND_SERVICES,
-                        jobs::NamespaceOf(allocation->job_id()));
+                        NamespaceOf(allocation->job_id()));
   }
   return all;
 }
 
-void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
-  const jobs::JobTables& tables = JobTablesOf(*node_);
-  const jobs::Host* host = tables.FindHostBySecret(call.secret());
+void Lookups::Answer(const AgentCall& call, server::Reply<Work> reply) {
+  const JobTables& tables = JobTablesOf(*node_);
+  const Host* host = tables.FindHostBySecret(call.secret());
   if (host == nullptr) {
     return reply(
         MakeError(ErrorCode::kPermissionDenied,
@@ -153,17 +153,16 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
   // This visits all of the node's allocations, so skip it where possible.
   const bool needs_access = std::ranges::any_of(
       call.lookup().known(),
-      [](const Input& known) { return !jobs::IsPerTask(known.kind()); });
-  const jobs::InputAccess access =
-      needs_access ? AccessOn(*host) : jobs::InputAccess();
-  jobs::InputNames seen;
+      [](const Input& known) { return !IsPerTask(known.kind()); });
+  const InputAccess access = needs_access ? AccessOn(*host) : InputAccess();
+  InputNames seen;
   auto lookup =
       std::make_unique<PendingLookup>(PendingLookup{.reply = std::move(reply)});
   lookup->AddDnsNames(tables, call.lookup());
   AddNodeCatalog(tables, call.lookup(), lookup->answer);
   for (const Input& known : call.lookup().known()) {
     const auto [name, is_new] = seen.emplace(known.kind(), known.name());
-    const bool per_task = jobs::IsPerTask(known.kind());
+    const bool per_task = IsPerTask(known.kind());
     if (!is_new || !(per_task || access.Allows(*name))) continue;
     Input input;
     input.set_kind(known.kind());
@@ -235,4 +234,4 @@ void Lookups::TakeKeys(std::unique_ptr<PendingLookup> lookup,
   lookup->reply(std::move(lookup->answer));
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

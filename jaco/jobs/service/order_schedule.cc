@@ -2,37 +2,36 @@
 
 #include "jaco/jobs/service/job_log.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 constexpr int kIngressGarbageMax = 256;  // Of each kind, per command.
 
 }  // namespace
 
-HttpsDomains HttpsDomainsOf(const jobs::JobTables& tables) {
+HttpsDomains HttpsDomainsOf(const JobTables& tables) {
   HttpsDomains domains;
   for (const std::string& id : tables.index().publishing) {
-    for (const jobs::Group& group : tables.FindCurrent(id)->job().groups()) {
-      for (const jobs::IngressRoute& route : group.routes()) {
-        if (route.tls() == jobs::IngressRoute::TLS_OFF) continue;
-        domains[route.domain()] = {id,
-                                   route.tls() == jobs::IngressRoute::TLS_ACME};
+    for (const Group& group : tables.FindCurrent(id)->job().groups()) {
+      for (const IngressRoute& route : group.routes()) {
+        if (route.tls() == IngressRoute::TLS_OFF) continue;
+        domains[route.domain()] = {id, route.tls() == IngressRoute::TLS_ACME};
       }
     }
   }
   return domains;
 }
 
-const jobs::Host* ReporterOf(const jobs::JobTables& tables,
-                             const ingress::NodeProblems& problems) {
-  const jobs::Host* const host = tables.FindHost(problems.host_id());
+const Host* ReporterOf(const JobTables& tables,
+                       const ingress::NodeProblems& problems) {
+  const Host* const host = tables.FindHost(problems.host_id());
   const bool is_current =
       host != nullptr && host->start_count() == problems.start_count();
   return is_current ? host : nullptr;
 }
 
-const fsm::IngressState& OrderSchedule::state() const {
-  return node_.state().Get<fsm::IngressState>();
+const IngressState& OrderSchedule::state() const {
+  return node_.state().Get<IngressState>();
 }
 
 void OrderSchedule::Update() {
@@ -102,4 +101,4 @@ ingress::Garbage OrderSchedule::FindGarbage(const HttpsDomains& domains) const {
   return garbage;
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

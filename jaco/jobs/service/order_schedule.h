@@ -12,7 +12,7 @@
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 struct HttpsDomain {
   std::string job_id;
@@ -21,18 +21,18 @@ struct HttpsDomain {
 using HttpsDomains = std::map<std::string, HttpsDomain>;
 
 // Returns the domains of the routes that have HTTPS.
-HttpsDomains HttpsDomainsOf(const jobs::JobTables& tables);
+HttpsDomains HttpsDomainsOf(const JobTables& tables);
 
 // Returns null if the node is purged or its agent has restarted since.
-const jobs::Host* ReporterOf(const jobs::JobTables& tables,
-                             const ingress::NodeProblems& problems);
+const Host* ReporterOf(const JobTables& tables,
+                       const ingress::NodeProblems& problems);
 
 // Each server times an order's pause on its own monotonic clock, from when it
 // first saw the order. A wrong wall clock therefore cannot end a lease early.
 class OrderSchedule {
  public:
   // `node` must outlive this object.
-  explicit OrderSchedule(const NodeHandle* node) : node_(*node) {}
+  explicit OrderSchedule(const server::NodeHandle* node) : node_(*node) {}
 
   // Must be called before the other methods whenever the state may differ.
   void Update();
@@ -46,14 +46,14 @@ class OrderSchedule {
     Instant end;
   };
 
-  const fsm::IngressState& state() const;
+  const IngressState& state() const;
   bool NeedsOrder(const std::string& domain) const;
   bool IsPaused(const std::string& domain, Duration longer = {}) const;
 
-  const NodeHandle& node_;
+  const server::NodeHandle& node_;
   std::map<std::string, Pause> pauses_;  // By domain.
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_ORDER_SCHEDULE_H_

@@ -5,10 +5,10 @@
 
 #include "jaco/base/error.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 void ParseQueue::Parse(Parser parser, std::string text,
-                       Reply<std::string> reply) {
+                       server::Reply<std::string> reply) {
   if (waiting_.size() >= kWaitingMax) {
     return reply(MakeError(ErrorCode::kRateLimited,
                            "too many files are being parsed; try again"));
@@ -29,11 +29,11 @@ void ParseQueue::RunFirst() {
         return absl::OkStatus();
       },
       [this, result](const absl::Status&) {
-        Reply<std::string> reply = std::move(waiting_.front().reply);
+        server::Reply<std::string> reply = std::move(waiting_.front().reply);
         waiting_.pop_front();
         if (!waiting_.empty()) RunFirst();
         reply(std::move(*result));
       });
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

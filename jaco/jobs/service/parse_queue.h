@@ -14,10 +14,10 @@
 #include "jaco/server/api.h"
 #include "jaco/server/service.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Must be used on the event loop thread.
-class ParseQueue final : public Service {
+class ParseQueue final : public server::Service {
  public:
   static constexpr absl::string_view kName = "parse-queue";
   static constexpr size_t kWaitingMax = 64;
@@ -27,13 +27,13 @@ class ParseQueue final : public Service {
   explicit ParseQueue(env::Disk* disk) : disk_(disk) {}
 
   // Replies with the parser's result, or at once with rate_limited.
-  void Parse(Parser parser, std::string text, Reply<std::string> reply);
+  void Parse(Parser parser, std::string text, server::Reply<std::string> reply);
 
  private:
   struct Request {
     Parser parser;
     std::string text;
-    Reply<std::string> reply;
+    server::Reply<std::string> reply;
   };
 
   void RunFirst();
@@ -42,6 +42,6 @@ class ParseQueue final : public Service {
   std::deque<Request> waiting_;  // The first one is running.
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_PARSE_QUEUE_H_

@@ -10,7 +10,7 @@
 #include "jaco/kv/service/testing/inline_disk.h"
 #include "jaco/kv/service/testing/manual_loop.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 absl::StatusOr<std::string> AcceptUnlessZero(absl::string_view text) {
@@ -19,8 +19,8 @@ absl::StatusOr<std::string> AcceptUnlessZero(absl::string_view text) {
 }
 
 TEST(ParseQueueTest, RepliesInOrderAndRefusesWhenFull) {
-  testing::ManualLoop loop;
-  testing::InlineDisk disk(&loop);
+  server::testing::ManualLoop loop;
+  server::testing::InlineDisk disk(&loop);
   ParseQueue queue(&disk);
   std::vector<absl::StatusOr<std::string>> results;
   const auto keep = [&results](const absl::StatusOr<std::string>& result) {
@@ -44,4 +44,4 @@ TEST(ParseQueueTest, RepliesInOrderAndRefusesWhenFull) {
 }
 
 }  // namespace
-}  // namespace jaco::server
+}  // namespace jaco::jobs

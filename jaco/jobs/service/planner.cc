@@ -7,7 +7,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/scheduler/scheduler.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // A batch takes no more jobs once it has examined this many nodes and
@@ -24,24 +24,24 @@ constexpr size_t kBytesOfChange = 1 << 10;
 // capacity is freed.
 constexpr Duration kPassPause = Milliseconds(100);
 
-bool SaysTheSame(const jobs::Plan& plan, const jobs::Evaluation& blocked) {
+bool SaysTheSame(const Plan& plan, const Evaluation& blocked) {
   return std::equal(plan.unplaced().begin(), plan.unplaced().end(),
                     blocked.unplaced().begin(), blocked.unplaced().end(),
-                    [](const jobs::Unplaced& a, const jobs::Unplaced& b) {
+                    [](const Unplaced& a, const Unplaced& b) {
                       return a.SerializeAsString() == b.SerializeAsString();
                     });
 }
 
 // Returns true if the plan has work that none of the job's open evaluations
 // covers.
-bool IsOverlooked(const jobs::Plan& plan, const jobs::JobIndex& job) {
+bool IsOverlooked(const Plan& plan, const JobIndex& job) {
   bool blocked = false;
   bool delayed = false;
   for (const auto& [key, open] : job.open) {
-    blocked |= open->status() == jobs::EVALUATION_STATUS_BLOCKED;
+    blocked |= open->status() == EVALUATION_STATUS_BLOCKED;
     delayed |= open->wait_until_unix_ms() != 0;
   }
-  return jobs::HasChanges(plan) || (!plan.unplaced().empty() && !blocked) ||
+  return HasChanges(plan) || (!plan.unplaced().empty() && !blocked) ||
          (plan.wait_until_unix_ms() != 0 && !delayed);
 }
 
@@ -49,11 +49,11 @@ bool IsOverlooked(const jobs::Plan& plan, const jobs::JobIndex& job) {
 
 class Planner::Batch {
  public:
-  Batch(const jobs::JobTables& tables, const Moment& moment, int changes)
+  Batch(const JobTables& tables, const Moment& moment, int changes)
       : wall_ms_(moment.wall_ms), round_(tables, moment.seed, changes) {}
 
-  const jobs::JobTables& tables() const { return round_.tables(); }
-  jobs::Plans& plans() { return plans_; }
+  const JobTables& tables() const { return round_.tables(); }
+  Plans& plans() { return plans_; }
   bool IsFull() const {
     return round_.IsFull() || round_.effort() >= kEffortMax;
   }
@@ -63,10 +63,10 @@ class Planner::Batch {
 
   // Plans an evaluation. Returns nullopt if the batch already has a plan for
   // its job.
-  std::optional<jobs::Plan> PlanFor(const jobs::Evaluation& evaluation) {
+  std::optional<Plan> PlanFor(const Evaluation& evaluation) {
     round_.CountEffort(1);
     if (planned_.contains(evaluation.job_id())) return std::nullopt;
-    jobs::Plan plan =
+    Plan plan =
         Schedule(evaluation.job_id(),
                  {.now_unix_ms = wall_ms_,
                   .force_reschedule = evaluation.force_reschedule(),
@@ -75,11 +75,11 @@ class Planner::Batch {
     plan.set_evaluation_modify_index(evaluation.modify_index());
     return plan;
   }
-  jobs::Plan PlanFor(const std::string& job_id) {
+  Plan PlanFor(const std::string& job_id) {
     return Schedule(job_id, {.now_unix_ms = wall_ms_});
   }
 
-  void Add(jobs::Plan plan) {
+  void Add(Plan plan) {
     round_.CountChanges(
         kChangesOfPlan +
         static_cast<int64_t>(plan.ByteSizeLong() / kBytesOfChange));
@@ -88,33 +88,32 @@ class Planner::Batch {
   }
 
  private:
-  jobs::Plan Schedule(const std::string& job_id,
-                      const jobs::ScheduleOptions& occasion) {
+  Plan Schedule(const std::string& job_id, const ScheduleOptions& occasion) {
     round_.CountEffort(kEffortOfJob);
-    jobs::Plan plan = jobs::Schedule(job_id, occasion, &round_);
+    Plan plan = jobs::Schedule(job_id, occasion, &round_);
     has_placed_ |= !plan.placements().empty();
     has_unplaced_ |= !plan.unplaced().empty();
     return plan;
   }
 
   const int64_t wall_ms_;
-  jobs::Round round_;
-  jobs::Plans plans_;
+  Round round_;
+  Plans plans_;
   std::set<std::string> planned_;  // The IDs of the jobs that have a plan.
   bool has_placed_ = false;
   bool has_unplaced_ = false;
 };
 
-Planner::Planner(const JobOptions& options, Instant now)
+Planner::Planner(const server::JobOptions& options, Instant now)
     : options_(options), next_sweep_(now + options.sweep_every) {}
 
-jobs::Plans Planner::Next(const jobs::JobTables& tables, const Moment& moment) {
-  const int changes = options_.plan_changes > 0 ? options_.plan_changes
-                                                : jobs::kChangesPerCommand;
+Plans Planner::Next(const JobTables& tables, const Moment& moment) {
+  const int changes =
+      options_.plan_changes > 0 ? options_.plan_changes : kChangesPerCommand;
   Batch batch(tables, moment, changes);
   PlanRipe(batch);
   PlanBlocked(batch, moment.now);
-  for (const jobs::Evaluation* evaluation : tables.index().due) {
+  for (const Evaluation* evaluation : tables.index().due) {
     if (batch.IsFull()) break;
     if (auto plan = batch.PlanFor(*evaluation)) batch.Add(*std::move(plan));
   }
@@ -129,8 +128,8 @@ jobs::Plans Planner::Next(const jobs::JobTables& tables, const Moment& moment) {
 // closed.
 void Planner::PlanRipe(Batch& batch) {
   for (auto id = ripe_.begin(); id != ripe_.end() && !batch.IsFull();) {
-    const jobs::Evaluation* evaluation = batch.tables().FindEvaluation(*id);
-    if (evaluation == nullptr || !jobs::IsOpen(*evaluation)) {
+    const Evaluation* evaluation = batch.tables().FindEvaluation(*id);
+    if (evaluation == nullptr || !IsOpen(*evaluation)) {
       id = ripe_.erase(id);
       continue;
     }
@@ -142,23 +141,23 @@ void Planner::PlanRipe(Batch& batch) {
 // Retries blocked evaluations. Each stays in blocked_ until a retry changes no
 // allocation.
 void Planner::PlanBlocked(Batch& batch, Instant now) {
-  const jobs::Index& index = batch.tables().index();
+  const Index& index = batch.tables().index();
   if (blocked_.empty() && tried_with_ != index.capacity_epoch &&
       now >= next_pass_) {
     tried_with_ = index.capacity_epoch;
-    for (const jobs::Evaluation* one : index.blocked) {
+    for (const Evaluation* one : index.blocked) {
       blocked_.push_back(one->id());
     }
   }
   for (auto id = blocked_.begin(); id != blocked_.end() && !batch.IsFull();) {
     next_pass_ = now + kPassPause;
-    const jobs::Evaluation* evaluation = batch.tables().FindEvaluation(*id);
-    if (evaluation == nullptr || !jobs::IsOpen(*evaluation)) {
+    const Evaluation* evaluation = batch.tables().FindEvaluation(*id);
+    if (evaluation == nullptr || !IsOpen(*evaluation)) {
       id = blocked_.erase(id);
       continue;
     }
-    std::optional<jobs::Plan> plan = batch.PlanFor(*evaluation);
-    const bool stays = !plan.has_value() || jobs::HasChanges(*plan);
+    std::optional<Plan> plan = batch.PlanFor(*evaluation);
+    const bool stays = !plan.has_value() || HasChanges(*plan);
     if (plan.has_value() && (stays || !SaysTheSame(*plan, *evaluation))) {
       batch.Add(*std::move(plan));
     }
@@ -168,8 +167,8 @@ void Planner::PlanBlocked(Batch& batch, Instant now) {
 
 // Lists all jobs when a sweep is due. Otherwise lists the rebalancing jobs if
 // capacity has been freed, because it may offer them a better node.
-void Planner::ListForSweep(const jobs::JobTables& tables, Instant now) {
-  const jobs::Index& index = tables.index();
+void Planner::ListForSweep(const JobTables& tables, Instant now) {
+  const Index& index = tables.index();
   if (options_.sweep_every != Duration() && now >= next_sweep_) {
     next_sweep_ = now + options_.sweep_every;
     for (const auto& [id, job] : tables.jobs()) sweep_.push_back(id);
@@ -186,15 +185,15 @@ void Planner::ListForSweep(const jobs::JobTables& tables, Instant now) {
 }
 
 void Planner::Sweep(Batch& batch, Instant now) {
-  const jobs::JobTables& tables = batch.tables();
+  const JobTables& tables = batch.tables();
   if (sweep_.empty()) ListForSweep(tables, now);
   for (; !sweep_.empty() && !batch.IsFull(); sweep_.pop_front()) {
     const std::string& id = sweep_.front();
     if (!IsOverlooked(batch.PlanFor(id), tables.IndexOfJob(id))) continue;
-    jobs::Plan wake;
+    Plan wake;
     wake.set_job_id(id);
     batch.Add(std::move(wake));
   }
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -15,7 +15,7 @@
 #include "jaco/jobs/scheduler/round.h"
 #include "jaco/server/options.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // The queues are the open evaluations in the replicated state, so nothing is
 // lost when a new leader creates a new planner.
@@ -27,14 +27,14 @@ class Planner {
     uint64_t seed = 0;
   };
 
-  Planner(const JobOptions& options, Instant now);
+  Planner(const server::JobOptions& options, Instant now);
 
   // Records that the delayed evaluation with this ID is due.
   void OnEvaluationDue(const std::string& id) { ripe_.insert(id); }
 
   // Returns the plans for one command, doing a bounded amount of work. Earlier
   // plans must have been applied or dropped.
-  jobs::Plans Next(const jobs::JobTables& tables, const Moment& moment);
+  Plans Next(const JobTables& tables, const Moment& moment);
   // Returns true if `Next` has more work to do even if the tables do not
   // change.
   bool IsBusy() const { return !blocked_.empty() || !sweep_.empty(); }
@@ -44,10 +44,10 @@ class Planner {
 
   void PlanRipe(Batch& batch);
   void PlanBlocked(Batch& batch, Instant now);
-  void ListForSweep(const jobs::JobTables& tables, Instant now);
+  void ListForSweep(const JobTables& tables, Instant now);
   void Sweep(Batch& batch, Instant now);
 
-  const JobOptions options_;
+  const server::JobOptions options_;
   std::set<std::string> ripe_;
   // The blocked evaluations that the current pass has not tried yet, most
   // urgent first, and the capacity_epoch at which the pass started.
@@ -61,6 +61,6 @@ class Planner {
   Instant next_balance_;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_PLANNER_H_

@@ -8,7 +8,7 @@
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/server/post_error.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // The size at which the queue stops adding the reports of further calls to one
@@ -17,10 +17,10 @@ constexpr size_t kReportBytesPerCommand = 256 << 10;
 
 }  // namespace
 
-void ReportQueue::Add(jobs::Reports reports, Done done) {
+void ReportQueue::Add(Reports reports, Done done) {
   const size_t bytes = reports.ByteSizeLong();
   if (waiting_bytes_ + bytes > kWaitingBytesMax) {
-    return PostError(
+    return server::PostError(
         *node_->env().loop,
         MakeError(ErrorCode::kRateLimited,
                   "too many agent reports are waiting to be committed"),
@@ -34,14 +34,14 @@ void ReportQueue::Add(jobs::Reports reports, Done done) {
 void ReportQueue::ProposeNext() {
   if (proposing_ || waiting_.empty()) return;
   proposing_ = true;
-  jobs::Command command;
+  Command command;
   auto& reports = *command.mutable_reports()->mutable_reports();
   std::vector<Done> callers;
   size_t bytes = 0;
   while (!waiting_.empty() && bytes < kReportBytesPerCommand &&
-         reports.size() < jobs::kChangesPerCommand / 2) {
+         reports.size() < kChangesPerCommand / 2) {
     Waiting& next = waiting_.front();
-    for (jobs::Report& report : *next.reports.mutable_reports()) {
+    for (Report& report : *next.reports.mutable_reports()) {
       reports.Add(std::move(report));
     }
     bytes += next.bytes;
@@ -51,11 +51,11 @@ void ReportQueue::ProposeNext() {
   waiting_bytes_ -= bytes;
   ProposeJobs(*node_, {.identity = "system"}, std::move(command),
               [this, callers = std::move(callers)](
-                  const absl::StatusOr<jobs::Outcome>& outcome) mutable {
+                  const absl::StatusOr<Outcome>& outcome) mutable {
                 proposing_ = false;
                 ProposeNext();
                 for (Done& done : callers) done(outcome.status());
               });
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

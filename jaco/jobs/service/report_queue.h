@@ -11,7 +11,7 @@
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Only one command is in flight at a time. Reports that arrive meanwhile are
 // batched into the next command. Must be used on the event loop thread.
@@ -22,27 +22,27 @@ class ReportQueue {
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
   // `node` must outlive the queue.
-  explicit ReportQueue(NodeHandle* node) : node_(node) {}
+  explicit ReportQueue(server::NodeHandle* node) : node_(node) {}
 
   // Queues the reports. `done` is called asynchronously with the result of the
   // proposal, or with rate_limited if the queue is full.
-  void Add(jobs::Reports reports, Done done);
+  void Add(Reports reports, Done done);
 
  private:
   struct Waiting {
-    jobs::Reports reports;
+    Reports reports;
     size_t bytes = 0;
     Done done;
   };
 
   void ProposeNext();
 
-  NodeHandle* const node_;
+  server::NodeHandle* const node_;
   std::deque<Waiting> waiting_;
   size_t waiting_bytes_ = 0;
   bool proposing_ = false;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_REPORT_QUEUE_H_

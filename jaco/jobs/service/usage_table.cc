@@ -8,7 +8,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 constexpr Duration kUsageLifetime = Seconds(60);
@@ -23,9 +23,8 @@ uint32_t UsedPercentOf(uint64_t used, uint64_t total) {
 }
 
 // As in df, the blocks that are reserved for root do not count as space.
-jobs::FullDisk FullnessOf(const jobs::Host& host,
-                          const inspect::FileSystemUsage& usage) {
-  jobs::FullDisk disk;
+FullDisk FullnessOf(const Host& host, const inspect::FileSystemUsage& usage) {
+  FullDisk disk;
   disk.host_id = host.id();
   disk.percent =
       std::max(UsedPercentOf(usage.used_bytes(),
@@ -36,17 +35,16 @@ jobs::FullDisk FullnessOf(const jobs::Host& host,
 }
 
 // Returns nullopt unless tasks on `host` can write to the volume.
-std::optional<jobs::FullDisk> FullnessOf(const jobs::JobTables& tables,
-                                         const jobs::Host& host,
-                                         const inspect::VolumeUsage& usage) {
-  jobs::FullDisk disk = FullnessOf(host, usage.file_system());
+std::optional<FullDisk> FullnessOf(const JobTables& tables, const Host& host,
+                                   const inspect::VolumeUsage& usage) {
+  FullDisk disk = FullnessOf(host, usage.file_system());
   if (usage.id().empty()) {
-    const auto* fixed = jobs::FindStaticVolume(host.facts(), usage.name());
+    const auto* fixed = FindStaticVolume(host.facts(), usage.name());
     if (fixed == nullptr || fixed->read_only()) return std::nullopt;
     disk.volume_name = fixed->name();
     return disk;
   }
-  const jobs::Volume* volume = tables.FindVolume(usage.id());
+  const Volume* volume = tables.FindVolume(usage.id());
   if (volume == nullptr || volume->host_id() != host.id()) return std::nullopt;
   disk.volume_id = volume->id();
   disk.volume_name = volume->name();
@@ -61,9 +59,9 @@ std::optional<jobs::FullDisk> FullnessOf(const jobs::JobTables& tables,
 // Groups gauges by name, and limits the number of series.
 class UsageGauges {
  public:
-  explicit UsageGauges(const jobs::JobTables& tables) : tables_(tables) {}
+  explicit UsageGauges(const JobTables& tables) : tables_(tables) {}
 
-  void AddNode(const jobs::Host& host, const inspect::NodeUsage& usage) {
+  void AddNode(const Host& host, const inspect::NodeUsage& usage) {
     const Metric::Labels labels = {{"node", host.facts().name()},
                                    {"node_id", host.id()}};
     Add("nomad_client_host_cpu_total_ticks", "CPU usage of a node in MHz.",
@@ -103,11 +101,11 @@ class UsageGauges {
     return fits;
   }
 
-  void AddVolume(const jobs::Host& host, const inspect::VolumeUsage& usage,
+  void AddVolume(const Host& host, const inspect::VolumeUsage& usage,
                  Metric::Labels labels) {
     const auto disk = FullnessOf(tables_, host, usage);
     if (!disk) return;
-    const jobs::Volume* row = tables_.FindVolume(usage.id());
+    const Volume* row = tables_.FindVolume(usage.id());
     labels.emplace_back("namespace", row == nullptr ? "" : row->name_space());
     labels.emplace_back("volume", disk->volume_name);
     Add("jaco_volume_used_ratio", "How full a volume is, from 0 to 1.",
@@ -117,16 +115,15 @@ class UsageGauges {
         usage.used_bytes(), labels);
   }
 
-  void AddAllocation(const jobs::Host& host,
-                     const inspect::AllocationUsage& usage) {
+  void AddAllocation(const Host& host, const inspect::AllocationUsage& usage) {
     if (!tasks_fit_) return;
-    const jobs::Allocation* row = tables_.FindAllocation(usage.id());
-    if (row == nullptr || row->host_id() != host.id() || jobs::IsFinished(*row))
+    const Allocation* row = tables_.FindAllocation(usage.id());
+    if (row == nullptr || row->host_id() != host.id() || IsFinished(*row))
       return;
     Metric::Labels labels = {
         {"alloc_id", row->id()},
-        {"job", std::string(jobs::JobIdOf(row->job_id()))},
-        {"namespace", std::string(jobs::NamespaceOf(row->job_id()))},
+        {"job", std::string(JobIdOf(row->job_id()))},
+        {"namespace", std::string(NamespaceOf(row->job_id()))},
         {"node", host.facts().name()},
         {"task_group", row->group()}};
     if (usage.has_disk_bytes()) {
@@ -135,8 +132,7 @@ class UsageGauges {
     }
     labels.emplace_back("task", "");
     for (const inspect::TaskUsage& task : usage.tasks()) {
-      const jobs::Task* spec =
-          jobs::FindTask(tables_.GroupOf(*row), task.name());
+      const Task* spec = FindTask(tables_.GroupOf(*row), task.name());
       if (spec == nullptr) continue;
       labels.back().second = task.name();
       Add("nomad_client_allocs_cpu_total_ticks", "CPU usage of a task in MHz.",
@@ -150,7 +146,7 @@ class UsageGauges {
     }
   }
 
-  const jobs::JobTables& tables_;
+  const JobTables& tables_;
   std::map<absl::string_view, Metrics> by_name_;
   bool truncated_ = false;
   bool tasks_fit_ = true;
@@ -173,43 +169,43 @@ void UsageTable::Put(const std::string& host_id, const std::string& report,
 }
 
 template <typename Visit>
-void UsageTable::ForEachNode(const jobs::JobTables& tables, Instant now,
+void UsageTable::ForEachNode(const JobTables& tables, Instant now,
                              Visit visit) const {
   for (const auto& [id, report] : reports_) {
-    const jobs::Host* host = tables.FindHost(id);
-    if (host != nullptr && jobs::IsReady(*host) && now < report.expires)
+    const Host* host = tables.FindHost(id);
+    if (host != nullptr && IsReady(*host) && now < report.expires)
       visit(*host, report.usage);
   }
 }
 
-std::vector<jobs::FullDisk> UsageTable::FullDisks(const jobs::JobTables& tables,
-                                                  Instant now) const {
-  std::vector<jobs::FullDisk> disks;
-  const auto add = [&disks](const std::optional<jobs::FullDisk>& disk) {
+std::vector<FullDisk> UsageTable::FullDisks(const JobTables& tables,
+                                            Instant now) const {
+  std::vector<FullDisk> disks;
+  const auto add = [&disks](const std::optional<FullDisk>& disk) {
     if (disk && disk->percent >= kFullPercentMin) disks.push_back(*disk);
   };
   ForEachNode(tables, now,
-              [&](const jobs::Host& host, const inspect::NodeUsage& usage) {
+              [&](const Host& host, const inspect::NodeUsage& usage) {
                 add(FullnessOf(host, usage.disk()));
                 for (const inspect::VolumeUsage& volume : usage.volumes())
                   add(FullnessOf(tables, host, volume));
               });
   std::stable_sort(disks.begin(), disks.end(),
-                   [](const jobs::FullDisk& a, const jobs::FullDisk& b) {
+                   [](const FullDisk& a, const FullDisk& b) {
                      return a.percent > b.percent;
                    });
   disks.resize(std::min(disks.size(), kFullDisksMax));
   return disks;
 }
 
-void UsageTable::Collect(const jobs::JobTables& tables, Instant now,
+void UsageTable::Collect(const JobTables& tables, Instant now,
                          Metrics* metrics) const {
   UsageGauges gauges(tables);
   ForEachNode(tables, now,
-              [&](const jobs::Host& host, const inspect::NodeUsage& usage) {
+              [&](const Host& host, const inspect::NodeUsage& usage) {
                 gauges.AddNode(host, usage);
               });
   gauges.MoveTo(metrics);
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

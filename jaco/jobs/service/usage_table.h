@@ -13,7 +13,7 @@
 #include "jaco/jobs/inspect/inspect.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // A report counts for one minute, and only while its node is ready. Whatever it
 // says about the allocations and volumes of other nodes is ignored.
@@ -23,10 +23,8 @@ class UsageTable {
   void Put(const std::string& host_id, const std::string& report, Instant now);
 
   // See Jobs::KnownFullDisks.
-  std::vector<jobs::FullDisk> FullDisks(const jobs::JobTables& tables,
-                                        Instant now) const;
-  void Collect(const jobs::JobTables& tables, Instant now,
-               Metrics* metrics) const;
+  std::vector<FullDisk> FullDisks(const JobTables& tables, Instant now) const;
+  void Collect(const JobTables& tables, Instant now, Metrics* metrics) const;
 
  private:
   struct Report {
@@ -35,13 +33,12 @@ class UsageTable {
   };
 
   template <typename Visit>
-  void ForEachNode(const jobs::JobTables& tables, Instant now,
-                   Visit visit) const;
+  void ForEachNode(const JobTables& tables, Instant now, Visit visit) const;
 
   std::map<std::string, Report> reports_;  // By node ID.
   Instant next_sweep_;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_USAGE_TABLE_H_

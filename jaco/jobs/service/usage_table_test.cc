@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 template <typename Message>
@@ -17,13 +17,13 @@ Message MessageOf(const std::string& text) {
 
 TEST(UsageTableTest, ListsTheFullWritableDisksOfTheReportingNode) {
   fsm::Tables all;
-  jobs::JobTables tables(&all);
-  tables.Put(MessageOf<jobs::Host>(
+  JobTables tables(&all);
+  tables.Put(MessageOf<Host>(
       "id: 'h' facts { volumes { name: 'inodes' } "
       "volumes { name: 'empty' } volumes { name: 'cd' read_only: true } }"));
-  tables.Put(MessageOf<jobs::Volume>(
+  tables.Put(MessageOf<Volume>(
       "id: 'v' name: 'own' host_id: 'h' capacity_max_bytes: 10"));
-  tables.Put(MessageOf<jobs::Volume>(
+  tables.Put(MessageOf<Volume>(
       "id: 'w' name: 'foreign' host_id: 'i' capacity_max_bytes: 10"));
   const auto report = MessageOf<inspect::NodeUsage>(
       "disk { size_bytes: 200 used_bytes: 85 available_bytes: 15 } "
@@ -43,4 +43,4 @@ TEST(UsageTableTest, ListsTheFullWritableDisksOfTheReportingNode) {
 }
 
 }  // namespace
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -8,19 +8,19 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 void CreateVolumeDirectory(Jobs& jobs, const std::string& id,
-                           Reply<jobs::Volume> reply) {
-  const jobs::Volume* const row = jobs.tables().FindVolume(id);
+                           server::Reply<Volume> reply) {
+  const Volume* const row = jobs.tables().FindVolume(id);
   if (row == nullptr) {
     return reply(MakeError(ErrorCode::kNotFound,
                            "another client has deleted the volume"));
   }
-  jobs::AgentRequest request;
+  AgentRequest request;
   request.set_host_id(row->host_id());
-  jobs::VolumeBinding& binding = *request.mutable_create_volume();
+  VolumeBinding& binding = *request.mutable_create_volume();
   binding.set_id(id);
   binding.set_name(row->name());
   *binding.mutable_owner() = row->owner();
@@ -29,23 +29,23 @@ void CreateVolumeDirectory(Jobs& jobs, const std::string& id,
                 const auto& /*created*/) mutable { reply(std::move(row)); });
 }
 
-jobs::Command VolumeDeletion(const std::string& id, bool forget) {
-  jobs::Command command;
+Command VolumeDeletion(const std::string& id, bool forget) {
+  Command command;
   command.mutable_volume_delete()->set_id(id);
   command.mutable_volume_delete()->set_forget(forget);
   return command;
 }
 
-void DeleteVolumeData(Jobs& jobs, const Caller& caller,
-                      const jobs::Volume& volume, bool force,
-                      Reply<jobs::Outcome> reply) {
-  jobs::AgentRequest request;
+void DeleteVolumeData(Jobs& jobs, const server::Caller& caller,
+                      const Volume& volume, bool force,
+                      server::Reply<Outcome> reply) {
+  AgentRequest request;
   request.set_host_id(volume.host_id());
   request.set_delete_volume(volume.id());
   jobs.Send(
       std::move(request),
       [&jobs, caller, id = volume.id(), force, reply = std::move(reply)](
-          const absl::StatusOr<jobs::AgentRequestResult>& deleted) mutable {
+          const absl::StatusOr<AgentRequestResult>& deleted) mutable {
         if (deleted.ok() || force) {
           return jobs.Change(caller, VolumeDeletion(id, /*forget=*/true),
                              std::move(reply));
@@ -59,14 +59,14 @@ void DeleteVolumeData(Jobs& jobs, const Caller& caller,
 
 }  // namespace
 
-void PutVolume(Jobs& jobs, const Caller& caller, const jobs::Volume& volume,
-               Reply<jobs::Volume> reply) {
-  jobs::Command command;
+void PutVolume(Jobs& jobs, const server::Caller& caller, const Volume& volume,
+               server::Reply<Volume> reply) {
+  Command command;
   *command.mutable_volume_put()->mutable_volume() = volume;
   jobs.Change(
       caller, std::move(command),
       [&jobs, reply = std::move(reply)](
-          const absl::StatusOr<jobs::Outcome>& outcome) mutable {
+          const absl::StatusOr<Outcome>& outcome) mutable {
         if (!outcome.ok()) return reply(outcome.status());
         // A follower may not have applied the command yet.
         jobs.Await(
@@ -84,19 +84,20 @@ void PutVolume(Jobs& jobs, const Caller& caller, const jobs::Volume& volume,
       });
 }
 
-void RemoveVolume(Jobs& jobs, const Caller& caller, const jobs::Volume& volume,
-                  bool force, Reply<jobs::Outcome> reply) {
-  const jobs::Host* const host = jobs.tables().FindHost(volume.host_id());
-  if (force && (host == nullptr || !jobs::IsReady(*host))) {
+void RemoveVolume(Jobs& jobs, const server::Caller& caller,
+                  const Volume& volume, bool force,
+                  server::Reply<Outcome> reply) {
+  const Host* const host = jobs.tables().FindHost(volume.host_id());
+  if (force && (host == nullptr || !IsReady(*host))) {
     return jobs.Change(caller, VolumeDeletion(volume.id(), /*forget=*/true),
                        std::move(reply));
   }
   jobs.Change(caller, VolumeDeletion(volume.id(), /*forget=*/false),
               [&jobs, caller, volume, force, reply = std::move(reply)](
-                  const absl::StatusOr<jobs::Outcome>& marked) mutable {
+                  const absl::StatusOr<Outcome>& marked) mutable {
                 if (!marked.ok()) return reply(marked.status());
                 DeleteVolumeData(jobs, caller, volume, force, std::move(reply));
               });
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

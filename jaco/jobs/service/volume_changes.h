@@ -7,20 +7,21 @@
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/server/api.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Stores the volume, asks its agent to create the directory, and replies with
 // the stored row. An agent that fails to do so tries again when a task first
 // uses the volume. The errors are those of VolumePut.
-void PutVolume(Jobs& jobs, const Caller& caller, const jobs::Volume& volume,
-               Reply<jobs::Volume> reply);
+void PutVolume(Jobs& jobs, const server::Caller& caller, const Volume& volume,
+               server::Reply<Volume> reply);
 
 // Deletes the volume's data and then its row. With `force`, removes the row
 // even if the data cannot be deleted. The errors are those of VolumeDelete and
 // Jobs::Send, and the call can be repeated after any of them.
-void RemoveVolume(Jobs& jobs, const Caller& caller, const jobs::Volume& volume,
-                  bool force, Reply<jobs::Outcome> reply);
+void RemoveVolume(Jobs& jobs, const server::Caller& caller,
+                  const Volume& volume, bool force,
+                  server::Reply<Outcome> reply);
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_VOLUME_CHANGES_H_

@@ -5,18 +5,18 @@
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/machine.h"
 
-namespace jaco::fsm {
+namespace jaco::jobs {
 
-void JobState::AddCommands(Commands* commands) {
-  commands->Handle<jobs::Command>(
+void JobState::AddCommands(fsm::Commands* commands) {
+  commands->Handle<Command>(
       kCommand,
-      [this](const CommandContext& context,
-             const jobs::Command& command) -> absl::StatusOr<std::string> {
-        const auto outcome = jobs::Apply(context, command, &tables_);
+      [this](const fsm::CommandContext& context,
+             const Command& command) -> absl::StatusOr<std::string> {
+        const auto outcome = Apply(context, command, &tables_);
         if (!outcome.ok()) return outcome.status();
         return outcome->SerializeAsString();
       });
   tables_.mutable_blobs().AddCommands(&tables_.versions(), commands);
 }
 
-}  // namespace jaco::fsm
+}  // namespace jaco::jobs

@@ -7,24 +7,25 @@
 #include "jaco/fsm/resource.h"
 #include "jaco/jobs/state/job_tables.h"
 
-namespace jaco::fsm {
+namespace jaco::jobs {
 
-class JobState final : public Resource {
+class JobState final : public fsm::Resource {
  public:
   static constexpr absl::string_view kName = "job";
   // The number of the `Command` field that holds a jobs::Command.
   static constexpr int kCommand = 1003;
 
-  JobState(Tables* tables, const StateLimits& /*limits*/) : tables_(tables) {}
+  JobState(fsm::Tables* tables, const fsm::StateLimits& /*limits*/)
+      : tables_(tables) {}
 
-  const jobs::JobTables& tables() const { return tables_; }
+  const JobTables& tables() const { return tables_; }
 
-  void AddCommands(Commands* commands) override;
+  void AddCommands(fsm::Commands* commands) override;
 
  private:
-  jobs::JobTables tables_;
+  JobTables tables_;
 };
 
-}  // namespace jaco::fsm
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_STATE_JOB_STATE_H_

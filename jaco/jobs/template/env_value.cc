@@ -28,8 +28,8 @@ std::optional<std::string> TakeQuotedPart(absl::string_view& text) {
   text.remove_prefix(quoted.size());
   if (quote != '"') return std::string(inner);
   if (std::string plain; absl::CUnescape(inner, &plain)) return plain;
-  file::Source source("", quoted);
-  const file::Value json = file::ReadJson(source);
+  hcl::Source source("", quoted);
+  const hcl::Value json = hcl::ReadJson(source);
   return source.ok() ? json.text : std::string(inner);
 }
 

@@ -41,7 +41,7 @@ std::string Padded(const Directive& how, absl::string_view text,
   size_t length = sign.size();
   for (absl::string_view rest = text; !rest.empty() && length < how.width;
        ++length)
-    file::TakeCodePoint(&rest);
+    hcl::TakeCodePoint(&rest);
   const size_t missing = how.width - std::min(length, how.width);
   if (how.Has('-')) return absl::StrCat(sign, text, std::string(missing, ' '));
   if (how.Has('0')) return absl::StrCat(sign, std::string(missing, '0'), text);
@@ -112,7 +112,7 @@ std::string FormatText(const Directive& how, absl::string_view text) {
   if (how.precision >= 0) {
     absl::string_view rest = text;
     for (int i = 0; i < how.precision && !rest.empty(); ++i)
-      file::TakeCodePoint(&rest);
+      hcl::TakeCodePoint(&rest);
     text.remove_suffix(rest.size());
   }
   if (how.verb == 'q' && how.Has('#') &&

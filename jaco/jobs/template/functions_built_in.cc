@@ -168,7 +168,7 @@ constexpr Function kBuiltInFunctions[] = {
     {"printf", "sv*", Printf},
     {"html", "v*", PrintEscaped<ForHtml>},
     {"js", "v*", PrintEscaped<ForJavaScript>},
-    {"urlquery", "v*", PrintEscaped<file::QueryByte>},
+    {"urlquery", "v*", PrintEscaped<hcl::QueryByte>},
     {"sprig_slice", "li*", Slice},
     {"sprig_toString", "v", Print<false>},
     {"sprig_empty", "v", Not},

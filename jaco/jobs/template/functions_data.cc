@@ -32,21 +32,21 @@ Value NumberOfTree(const std::string& text, DataFormat format) {
   return Value::Float(ParseFloat(text).value_or(0));
 }
 
-Value ValueOfTree(Heap& heap, const file::Value& tree, DataFormat format) {
-  if (tree.kind == file::Value::kNull || !heap.ok()) return {};
-  if (tree.kind == file::Value::kText) return heap.NewText(tree.text);
-  if (tree.kind == file::Value::kNumber) return NumberOfTree(tree.text, format);
-  if (tree.kind == file::Value::kBool)
-    return Value::Bool(file::YamlTruth(tree.text).value_or(false));
-  if (tree.kind == file::Value::kList) {
+Value ValueOfTree(Heap& heap, const hcl::Value& tree, DataFormat format) {
+  if (tree.kind == hcl::Value::kNull || !heap.ok()) return {};
+  if (tree.kind == hcl::Value::kText) return heap.NewText(tree.text);
+  if (tree.kind == hcl::Value::kNumber) return NumberOfTree(tree.text, format);
+  if (tree.kind == hcl::Value::kBool)
+    return Value::Bool(hcl::YamlTruth(tree.text).value_or(false));
+  if (tree.kind == hcl::Value::kList) {
     List items;
     items.reserve(tree.items.size());
-    for (const file::Value& item : tree.items)
+    for (const hcl::Value& item : tree.items)
       items.push_back(ValueOfTree(heap, item, format));
     return heap.NewList(std::move(items));
   }
   const Value map = heap.NewMap();
-  for (const file::Value& item : tree.items) {
+  for (const hcl::Value& item : tree.items) {
     const Value name = heap.NewText(item.name);
     heap.Put(map, name.text, ValueOfTree(heap, item, format));
   }
@@ -54,12 +54,12 @@ Value ValueOfTree(Heap& heap, const file::Value& tree, DataFormat format) {
 }
 
 // Keeps the text, because the scalar may be a key.
-void SetYamlKind(file::Value& scalar) {
-  if (file::YamlTruth(scalar.text).has_value()) {
-    scalar.kind = file::Value::kBool;
+void SetYamlKind(hcl::Value& scalar) {
+  if (hcl::YamlTruth(scalar.text).has_value()) {
+    scalar.kind = hcl::Value::kBool;
   } else if (ParseInteger(scalar.text).has_value() ||
-             file::PlainNumber(scalar.text).has_value()) {
-    scalar.kind = file::Value::kNumber;
+             hcl::PlainNumber(scalar.text).has_value()) {
+    scalar.kind = hcl::Value::kNumber;
   }
 }
 
@@ -68,10 +68,10 @@ std::optional<Value> ParseData(Heap& heap, absl::string_view text,
                                DataFormat format) {
   constexpr size_t kCostPerByte = 32;
   if (!heap.Step(text.size() * kCostPerByte)) return std::nullopt;
-  file::Source source("", text);
-  const file::Value tree = format != DataFormat::kYaml
-                               ? file::ReadJson(source)
-                               : file::ReadYamlWith(source, SetYamlKind);
+  hcl::Source source("", text);
+  const hcl::Value tree = format != DataFormat::kYaml
+                              ? hcl::ReadJson(source)
+                              : hcl::ReadYamlWith(source, SetYamlKind);
   if (!source.ok()) return std::nullopt;
   return ValueOfTree(heap, tree, format);
 }

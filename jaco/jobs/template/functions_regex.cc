@@ -21,8 +21,8 @@ namespace {
 // Returns `pattern`, or an empty one if parsing it would exceed a limit.
 std::string ChargedPattern(Heap& heap, absl::string_view pattern) {
   constexpr size_t kCostPerStep = 4;
-  const size_t steps = file::PatternSteps(pattern);
-  if (steps > file::kPatternStepsMax)
+  const size_t steps = hcl::PatternSteps(pattern);
+  if (steps > hcl::kPatternStepsMax)
     heap.Fail("the regular expression is too large");
   return std::string(heap.Spend(steps * kCostPerStep) ? pattern : "");
 }
@@ -51,9 +51,9 @@ class MatchCursor {
       const auto begin = static_cast<size_t>(groups_[0].data() - text_.data());
       const size_t end = begin + groups_[0].size();
       absl::string_view rest = text_.substr(end);
-      from_ = end > begin ? end
-                          : end + std::max<size_t>(
-                                      file::TakeCodePoint(&rest).size(), 1);
+      from_ = end > begin
+                  ? end
+                  : end + std::max<size_t>(hcl::TakeCodePoint(&rest).size(), 1);
       if (std::exchange(matched_, true) && end == end_) continue;
       before_ = text_.substr(end_, begin - end_);
       end_ = end;
@@ -113,7 +113,7 @@ Value ReplaceMatches(Heap& heap, Args args) {
     absl::StrAppend(&text, match.Before());
     for (absl::string_view rest = args[2].text;
          !rest.empty() && heap.AllowsText(text.size());) {
-      absl::StrAppend(&text, kExpands ? file::TakeReplacement(&rest, group)
+      absl::StrAppend(&text, kExpands ? hcl::TakeReplacement(&rest, group)
                                       : std::exchange(rest, {}));
     }
   }

@@ -26,7 +26,7 @@ List PartsOf(Heap& heap, absl::string_view text, absl::string_view separator) {
   List parts;
   if (separator.empty()) {
     while (!text.empty() && heap.Step())
-      parts.push_back(Value::View(file::TakeCodePoint(&text)));
+      parts.push_back(Value::View(hcl::TakeCodePoint(&text)));
   } else if (heap.SpendOnSearch(text, separator)) {
     for (const absl::string_view part : absl::StrSplit(text, separator)) {
       if (!heap.Step()) break;
@@ -134,7 +134,7 @@ Value TrimCharacters(Heap& heap, Args args) {
   absl::string_view kept;
   if (!heap.SpendOnSearch(rest, args[0].text)) return {};
   while (!rest.empty()) {
-    const absl::string_view character = file::TakeCodePoint(&rest);
+    const absl::string_view character = hcl::TakeCodePoint(&rest);
     if (absl::StrContains(args[0].text, character)) continue;
     if (kept.empty()) kept = character;
     kept = absl::string_view(kept.begin(), character.end() - kept.begin());

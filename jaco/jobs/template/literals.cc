@@ -109,7 +109,7 @@ std::string FloatText(double number, double low, double high) {
 std::string Quote(absl::string_view text, char quote, bool only_ascii) {
   std::string quoted(1, quote);
   while (!text.empty())
-    quoted += QuotedCharacter(file::TakeCodePoint(&text), quote, only_ascii);
+    quoted += QuotedCharacter(hcl::TakeCodePoint(&text), quote, only_ascii);
   return quoted + quote;
 }
 

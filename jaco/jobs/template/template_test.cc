@@ -76,8 +76,8 @@ void ExpectAsInNomad(const std::string& text, const std::string& expected) {
   ASSERT_EQ(result.ok(), expected != "error") << result.status();
   if (!result.ok()) return;
   if (absl::StartsWith(text, "V=")) result = ReadEnvironment(*result)->at("V");
-  file::Source json("expected", expected);
-  EXPECT_EQ(*result, file::ReadJson(json).text);
+  hcl::Source json("expected", expected);
+  EXPECT_EQ(*result, hcl::ReadJson(json).text);
   EXPECT_TRUE(json.ok());
 }
 

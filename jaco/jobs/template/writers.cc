@@ -31,7 +31,7 @@ struct JsonEmitter {
     if (value.list != nullptr) return WriteList(*value.list, depth);
     if (value.map != nullptr) return WriteMap(*value.map, depth);
     if (value.kind == Value::kText) {
-      out += file::GoJsonString(value.text, style.escapes_html);
+      out += hcl::GoJsonString(value.text, style.escapes_html);
     } else if (value.kind == Value::kFloat) {
       if (!std::isfinite(value.real)) heap.Fail("a number is not finite");
       out += absl::StrReplaceAll(FloatText(value.real, 1e-6, 1e21),
@@ -59,7 +59,7 @@ struct JsonEmitter {
       if (!heap.ok()) return;
       if (out.back() != '{') out += ',';
       if (style.pretty) out += LineBreak(depth + 1);
-      absl::StrAppend(&out, file::GoJsonString(name, style.escapes_html),
+      absl::StrAppend(&out, hcl::GoJsonString(name, style.escapes_html),
                       style.pretty ? ": " : ":");
       Write(field, depth + 1);
     }
@@ -166,7 +166,7 @@ std::string TomlKey(absl::string_view name) {
                     std::all_of(name.begin(), name.end(), [](unsigned char c) {
                       return absl::ascii_isalnum(c) || c == '_' || c == '-';
                     });
-  return bare ? std::string(name) : file::GoJsonString(name);
+  return bare ? std::string(name) : hcl::GoJsonString(name);
 }
 
 // Returns the tables that `value` consists of, or nothing if it is not a map or
@@ -204,7 +204,7 @@ struct TomlEmitter {
   void WriteInline(const Value& value, int depth) {
     if (!heap.Enter(depth, out.size())) return;
     if (value.kind == Value::kText) {
-      out += file::GoJsonString(value.text);
+      out += hcl::GoJsonString(value.text);
     } else if (value.IsScalar()) {
       const absl::string_view text = WriteJson(heap, value, {}).text;
       const bool lacks_point =

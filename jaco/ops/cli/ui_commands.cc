@@ -18,7 +18,7 @@ struct UiOptions {
 };
 
 // Returns the address of the server that the client is connected to.
-std::optional<std::string> UiAddress(JobClient& client) {
+std::optional<std::string> UiAddress(jobs::cli::JobClient& client) {
   std::string address = client.session().client().remote_address();
   if (!address.empty()) return address;
   const auto overview = client.Get("/v1/cluster/overview");
@@ -49,14 +49,14 @@ std::string UiSignInQuery(CliSession& session) {
   return "?ott=" + response["OneTimeToken"]["OneTimeSecretID"].Text();
 }
 
-int PrintUiLink(JobClient& client, const UiOptions& options) {
+int PrintUiLink(jobs::cli::JobClient& client, const UiOptions& options) {
   const auto address = UiAddress(client);
   if (!address) return 1;
   std::string link = absl::StrCat("https://", *address, "/ui/");
   if (!options.job.empty()) {
     const auto job = client.FindJob(options.job);
     if (!job) return 1;
-    const std::string path = PathOf("jobs", (*job)["ID"].Text());
+    const std::string path = jobs::cli::PathOf("jobs", (*job)["ID"].Text());
     absl::StrAppend(&link, absl::StripPrefix(path, "/v1/"), "@",
                     (*job)["Namespace"].Text());
   }
@@ -72,8 +72,9 @@ int PrintUiLink(JobClient& client, const UiOptions& options) {
 
 void AddUiCommands(CommandLine& line) {
   const auto options = std::make_shared<UiOptions>();
-  AddNamespaced(line, "ui", "Print a link that opens the web UI in a browser",
-                "ui web", WithOptions(options, PrintUiLink))
+  jobs::cli::AddNamespaced(
+      line, "ui", "Print a link that opens the web UI in a browser", "ui web",
+      jobs::cli::WithOptions(options, PrintUiLink))
       .Option("job", &options->job, "Job or Compose stack to open")
       .Flag("--no-sign-in", &options->no_sign_in,
             "Print a link without a one-time token, which is safe to share");

@@ -111,8 +111,9 @@ std::vector<std::string> JobAndDeploymentOf(const Row& row) {
 MaybeEvent Of(const Tables& tables, const Changed<jobs::JobVersion>& change) {
   if (!change.is_new) return std::nullopt;
   return Event{change.row.stop() ? "JobDeregistered" : "JobRegistered",
-               PlainId(change.row.job().id()),
-               [&tables, row = change.row] { return EncodeJob(tables, row); }};
+               PlainId(change.row.job().id()), [&tables, row = change.row] {
+                 return jobs::http::EncodeJob(tables, row);
+               }};
 }
 
 MaybeEvent Of(const Tables& /*tables*/,
@@ -134,7 +135,8 @@ MaybeEvent Of(const Tables& tables, const Changed<jobs::Allocation>& change) {
                                 : "AllocationUpdated",
                change.row.id(),
                [&tables, row = change.row] {
-                 return EncodeAllocationStub(tables, row, {.resources = true});
+                 return jobs::http::EncodeAllocationStub(tables, row,
+                                                         {.resources = true});
                },
                JobAndDeploymentOf(change.row)};
 }
@@ -143,7 +145,8 @@ MaybeEvent Of(const Tables& tables, const Changed<jobs::Evaluation>& change) {
   return Event{change.is_gone ? "EvaluationDeleted" : "EvaluationUpdated",
                change.row.id(),
                [&tables, row = change.row] {
-                 return EncodeEvaluation(tables, row, /*with_related=*/false);
+                 return jobs::http::EncodeEvaluation(tables, row,
+                                                     /*with_related=*/false);
                },
                JobAndDeploymentOf(change.row)};
 }
@@ -166,11 +169,12 @@ const char* TypeOf(const Changed<jobs::Deployment>& change) {
 }
 
 MaybeEvent Of(const Tables& tables, const Changed<jobs::Deployment>& change) {
-  return Event{
-      TypeOf(change),
-      change.row.id(),
-      [&tables, row = change.row] { return EncodeDeployment(tables, row); },
-      {PlainId(change.row.job_id())}};
+  return Event{TypeOf(change),
+               change.row.id(),
+               [&tables, row = change.row] {
+                 return jobs::http::EncodeDeployment(tables, row);
+               },
+               {PlainId(change.row.job_id())}};
 }
 
 // Returns the service instances of `row`. If its job version or node no longer
@@ -203,13 +207,14 @@ Events OfServices(const Tables& tables, const fsm::RowChange& bytes) {
   Events events;
   const auto add = [&](const char* type, const jobs::Allocation& row,
                        const jobs::Instance& one) {
-    events.push_back(
-        {type,
-         one.id(),
-         [&tables, row, one] { return EncodeInstance(tables, row, one); },
-         {PlainId(row.job_id()), one.name()},
-         std::string(NamespaceOfRow(row)),
-         JobOfRow(row)});
+    events.push_back({type,
+                      one.id(),
+                      [&tables, row, one] {
+                        return jobs::http::EncodeInstance(tables, row, one);
+                      },
+                      {PlainId(row.job_id()), one.name()},
+                      std::string(NamespaceOfRow(row)),
+                      JobOfRow(row)});
   };
   if (!change.is_gone) {
     for (const jobs::Instance& now : FormerInstancesOf(tables, change.row)) {
@@ -233,14 +238,15 @@ MaybeEvent Of(const Tables& /*tables*/, const Changed<jobs::Host>& change) {
   if (!change.is_new && change.before.has_drain() != change.row.has_drain())
     type = "NodeDrain";
   return Event{type, change.row.id(),
-               [row = change.row] { return EncodeHost(row); }};
+               [row = change.row] { return jobs::http::EncodeHost(row); }};
 }
 
 MaybeEvent Of(const Tables& tables, const Changed<jobs::Volume>& change) {
   return Event{change.is_gone ? "HostVolumeDeleted" : "HostVolumeRegistered",
                change.row.id(),
                [&tables, row = change.row] {
-                 return EncodeVolume(tables, row, /*with_allocations=*/false);
+                 return jobs::http::EncodeVolume(tables, row,
+                                                 /*with_allocations=*/false);
                },
                {change.row.name()}};
 }
@@ -248,7 +254,7 @@ MaybeEvent Of(const Tables& tables, const Changed<jobs::Volume>& change) {
 MaybeEvent Of(const Tables& /*tables*/, const Changed<jobs::NodePool>& change) {
   return Event{change.is_gone ? "NodePoolDeleted" : "NodePoolUpserted",
                change.row.name(),
-               [row = change.row] { return EncodeNamed(row); }};
+               [row = change.row] { return jobs::http::EncodeNamed(row); }};
 }
 
 // Re-encryption with another key is invisible to clients and produces no event.
@@ -440,7 +446,7 @@ std::string EncodeEvents(const fsm::ClusterState& state,
                          const server::Caller& caller,
                          absl::string_view name_space) {
   const server::Caller reader = InAnyJob(caller, name_space);
-  const Tables& tables = state.Get<fsm::JobState>().tables();
+  const Tables& tables = state.Get<jobs::JobState>().tables();
   std::string events;
   for (const fsm::RowChange& change : batch.changes) {
     for (const Source& source : kSources) {

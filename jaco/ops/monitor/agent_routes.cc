@@ -33,9 +33,9 @@ void Members(RouteCall call) {
 // Returns the node of this server's own agent, or null if it has none.
 const jobs::Host* OwnHost(const server::Services& services,
                           const server::AgentInfo& info) {
-  const auto* const jobs = services.Find<server::Jobs>();
+  const auto* const jobs = services.Find<jobs::Jobs>();
   if (jobs == nullptr || !info.member) return nullptr;
-  return HostOfServer(jobs->tables(), info.self.name);
+  return jobs::http::HostOfServer(jobs->tables(), info.self.name);
 }
 
 // `nomad node status -self` finds the node in stats.client.
@@ -51,7 +51,7 @@ void Regions(RouteCall call) { call.answer.Send({.body = EncodeRegions()}); }
 // Returns the health message. With ?type=client it describes this server's own
 // agent.
 absl::string_view HealthOf(const server::Services& services, bool client) {
-  if (client && services.Find<server::Jobs>() == nullptr)
+  if (client && services.Find<jobs::Jobs>() == nullptr)
     return "client not enabled";
   const server::AgentInfo info = services.Get<server::OperatorApi>().Agent();
   if (!client) return info.leader_address.empty() ? "No cluster leader" : "ok";

@@ -31,16 +31,18 @@ void Look(RouteCall call) {
 
 struct JobHealthRequest {
   // Returns the keys of the jobs that may belong in the response.
-  absl::StatusOr<IdCursor> Candidates(const jobs::JobTables& tables) const {
+  absl::StatusOr<jobs::http::IdCursor> Candidates(
+      const jobs::JobTables& tables) const {
     if (node_id) {
       std::set<std::string> keys;
       for (const auto& [serial, one] : tables.IndexOfHost(*node_id).all)
         keys.insert(one->job_id());
-      return CursorOver({keys.begin(), keys.end()}, {});
+      return jobs::http::CursorOver({keys.begin(), keys.end()}, {});
     }
     if (job_id && readable.requested() != server::kAllNamespaces)
-      return CursorOver({jobs::JobKey(readable.requested(), *job_id)}, {});
-    return WholeTable(&jobs::JobTables::jobs)(tables, {});
+      return jobs::http::CursorOver(
+          {jobs::JobKey(readable.requested(), *job_id)}, {});
+    return jobs::http::WholeTable(&jobs::JobTables::jobs)(tables, {});
   }
 
   // Returns an empty string if the job does not belong in the response.
@@ -67,8 +69,8 @@ struct JobHealthRequest {
   }
 
   server::Overview* overview;
-  NamespaceFilter listable;
-  NamespaceFilter readable;
+  jobs::http::NamespaceFilter listable;
+  jobs::http::NamespaceFilter readable;
   std::optional<std::string> job_id;
   std::optional<std::string> node_id;
   bool with_replicas;
@@ -77,8 +79,8 @@ struct JobHealthRequest {
 // Sends the response in chunks, between which the event loop does other work.
 class JobHealthStream final : public BodyStream {
  public:
-  JobHealthStream(const server::Jobs* service, JobHealthRequest request,
-                  IdCursor keys)
+  JobHealthStream(const jobs::Jobs* service, JobHealthRequest request,
+                  jobs::http::IdCursor keys)
       : service_(service),
         request_(std::move(request)),
         keys_(std::move(keys)) {
@@ -97,8 +99,8 @@ class JobHealthStream final : public BodyStream {
  private:
   void Fill() {
     const jobs::JobTables& tables = service_->tables();
-    for (size_t cost = 0;
-         cost < jobs::kHealthStepCost && piece_.size() < kListPieceBytes;
+    for (size_t cost = 0; cost < jobs::kHealthStepCost &&
+                          piece_.size() < jobs::http::kListPieceBytes;
          cost += kCostOfLook) {
       const std::optional<std::string> key = keys_(tables);
       if (!key) {
@@ -116,15 +118,15 @@ class JobHealthStream final : public BodyStream {
 
   static constexpr size_t kCostOfLook = 5;
 
-  const server::Jobs* const service_;
+  const jobs::Jobs* const service_;
   const JobHealthRequest request_;
-  IdCursor keys_;
+  jobs::http::IdCursor keys_;
   std::string piece_ = R"({"jobs":[)";
   absl::string_view separator_;
   bool ended_ = false;
 };
 
-Shown JobHealthResponse(const server::Jobs& service,
+Shown JobHealthResponse(const jobs::Jobs& service,
                         const JobHealthRequest& request) {
   auto keys = request.Candidates(service.tables());
   if (!keys.ok()) return keys.status();
@@ -146,15 +148,15 @@ void ListJobHealth(RouteCall call) {
   if (!replicas.ok()) return call.answer.Fail(replicas.status());
   const std::optional<std::string> job = call.query.First("job");
   JobHealthRequest request{overview,
-                           NamespaceFilter(call, server::kListJobs),
-                           NamespaceFilter(call, server::kReadJobs),
+                           jobs::http::NamespaceFilter(call, server::kListJobs),
+                           jobs::http::NamespaceFilter(call, server::kReadJobs),
                            job,
                            call.query.First("node_id"),
                            *replicas || job.has_value()};
-  AnswerRead(std::move(call), {Topic::kJob},
-             [request = std::move(request)](server::Jobs& service) {
-               return JobHealthResponse(service, request);
-             });
+  jobs::http::AnswerRead(std::move(call), {jobs::http::Topic::kJob},
+                         [request = std::move(request)](jobs::Jobs& service) {
+                           return JobHealthResponse(service, request);
+                         });
 }
 
 constexpr Route kOverviewRoutes[] = {{"GET",

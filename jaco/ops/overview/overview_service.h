@@ -31,7 +31,7 @@ struct OverviewSources {
   const Certificates* certificates;
   Autopilot* autopilot;
   const IntegrityMonitor* integrity;
-  const Jobs* job_service;
+  const jobs::Jobs* job_service;
   const DaemonStatus* daemon;
 };
 

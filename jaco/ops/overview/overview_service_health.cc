@@ -101,8 +101,8 @@ void OverviewService::AddNodeAndIngressProblems(
   const jobs::JobTables& tables = parts_.job_service->tables();
   for (const auto& [id, host] : tables.hosts())
     AddIfAny(NodeProblem(host), problems);
-  const auto& state = parts_.node->state().Get<fsm::IngressState>();
-  for (const auto& [domain, use] : HttpsDomainsOf(tables)) {
+  const auto& state = parts_.node->state().Get<jobs::IngressState>();
+  for (const auto& [domain, use] : jobs::HttpsDomainsOf(tables)) {
     AddIfAny(IngressProblem(domain, use, state.CertificateFor(domain),
                             state.orders().Find(domain),
                             parts_.node->env().clock->WallNow()),

@@ -63,7 +63,7 @@ std::optional<Problem> VolumeProblem(const jobs::JobTables& tables,
 }
 
 std::optional<Problem> IngressProblem(const std::string& domain,
-                                      const HttpsDomain& use,
+                                      const jobs::HttpsDomain& use,
                                       const ingress::Certificate* certificate,
                                       const ingress::Order* order,
                                       absl::Time now) {

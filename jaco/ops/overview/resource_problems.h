@@ -22,7 +22,7 @@ std::optional<Problem> VolumeProblem(const jobs::JobTables& tables,
                                      const jobs::FullDisk& disk);
 // `certificate` and `order` are null if the domain has none.
 std::optional<Problem> IngressProblem(const std::string& domain,
-                                      const HttpsDomain& use,
+                                      const jobs::HttpsDomain& use,
                                       const ingress::Certificate* certificate,
                                       const ingress::Order* order,
                                       absl::Time now);

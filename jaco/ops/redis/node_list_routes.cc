@@ -24,7 +24,7 @@ namespace json = boost::json;
 // has an agent, the entry starts with the fields of Nomad's node list entry.
 std::string EncodeMembersWithHosts(const server::StatusResponse& status,
                                    const jobs::JobTables& tables) {
-  const ServerHosts hosts = HostsOfServers(tables);
+  const jobs::http::ServerHosts hosts = jobs::http::HostsOfServers(tables);
   json::array members = json::parse(EncodeNodes(status)).as_array();
   for (json::value& value : members) {
     json::object& member = value.as_object();
@@ -34,7 +34,7 @@ std::string EncodeMembersWithHosts(const server::StatusResponse& status,
     // last match. Put the fields that earlier releases returned last, so that
     // existing clients still read the same values.
     json::object both =
-        json::parse(EncodeHostStub(*host->second, {})).as_object();
+        json::parse(jobs::http::EncodeHostStub(*host->second, {})).as_object();
     for (const auto& entry : member) both.insert(entry);
     member = std::move(both);
   }
@@ -54,7 +54,7 @@ bool IsNomads(const RouteCall& call) {
 
 void ListMembers(RouteCall call) {
   const server::StatusResponse status = call.Get<server::ClusterApi>().Status();
-  const auto* const jobs = call.services().Find<server::Jobs>();
+  const auto* const jobs = call.services().Find<jobs::Jobs>();
   call.answer.Send(
       {.body = jobs == nullptr || status.nodes.empty()
                    ? EncodeNodes(status)
@@ -67,7 +67,7 @@ void ListMembersOrHosts(RouteCall call) {
   absl::Status status = kJobPaths.check(call.query);
   call.stale = FlagOf(call, "stale", &status);
   if (!status.ok()) return call.answer.Fail(status);
-  ListHosts(std::move(call));
+  jobs::http::ListHosts(std::move(call));
 }
 
 // An invalid token always gets the error format of Redis Enterprise's route,

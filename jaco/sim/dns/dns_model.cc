@@ -30,7 +30,7 @@ std::string AddressRecordText(int type, const void* bytes) {
 }
 
 // Adds the records of `instance`, and returns the target of its SRV record.
-std::string PredictRecords(const net::DnsInstance& instance,
+std::string PredictRecords(const jobs::DnsInstance& instance,
                            DnsLookup& lookup) {
   const bool is_v6 = absl::StrContains(instance.address, ':');
   const int type = is_v6 ? ns_t_aaaa : ns_t_a;
@@ -60,7 +60,7 @@ void PredictService(const DnsServices& services, const std::string& service,
                                    : !absl::EqualsIgnoreCase(name, service)) {
       continue;
     }
-    for (const net::DnsInstance& instance : instances) {
+    for (const jobs::DnsInstance& instance : instances) {
       bool matches = tag.empty();
       for (const std::string& own : instance.tags) {
         matches |= absl::EqualsIgnoreCase(own, tag);
@@ -84,7 +84,7 @@ void DrawServiceName(const DnsServices& services, bool is_ready,
     const auto& [name, instances] = *std::next(
         services.begin(), static_cast<int>(prng.Below(services.size())));
     service = absl::AsciiStrToLower(name);
-    for (const net::DnsInstance& instance : instances) {
+    for (const jobs::DnsInstance& instance : instances) {
       tags.insert(tags.end(), instance.tags.begin(), instance.tags.end());
     }
   }

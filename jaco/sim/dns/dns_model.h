@@ -17,7 +17,7 @@
 namespace jaco::sim {
 
 // The healthy instances of each service, by its name as registered.
-using DnsServices = std::map<std::string, std::vector<net::DnsInstance>>;
+using DnsServices = std::map<std::string, std::vector<jobs::DnsInstance>>;
 
 inline constexpr char kSimDnsDomain[] = "sim.jaco";
 

@@ -12,11 +12,11 @@ namespace {
 
 // Returns how many lookups get a wrong response from a zone that has `served`
 // for the service "web".
-int CountWrongDnsResponses(const std::vector<net::DnsInstance>& served) {
+int CountWrongDnsResponses(const std::vector<jobs::DnsInstance>& served) {
   const DnsServices services = {{"web", {{"10.0.0.1", 80, {"v1.2"}}}}};
-  const std::vector<net::DnsInstance> none;
+  const std::vector<jobs::DnsInstance> none;
   Prng prng(1);
-  net::DnsZone zone(
+  jobs::DnsZone zone(
       kSimDnsDomain,
       [&](const std::string& name) { return name == "web" ? &served : &none; },
       prng);

@@ -41,10 +41,10 @@ DnsServices RegisteredServices(const jobs::JobTables& tables) {
 }
 
 // Returns more instances, and more kinds of them, than a world can run.
-std::vector<net::DnsInstance> RandomDnsInstances(Prng& prng) {
-  std::vector<net::DnsInstance> instances(
+std::vector<jobs::DnsInstance> RandomDnsInstances(Prng& prng) {
+  std::vector<jobs::DnsInstance> instances(
       prng.Below(prng.Chance(1, 4) ? 160 : 6));
-  for (net::DnsInstance& instance : instances) {
+  for (jobs::DnsInstance& instance : instances) {
     const uint64_t host =
         prng.Between(1, instances.size() + instances.size() / 2);
     const char* other = prng.Chance(1, 2) ? "fd00::" : "db.example";
@@ -104,7 +104,7 @@ class DnsWorkload final : public ExtraWorkload {
     if (std::exchange(resolver.starts, starts) != starts) {
       resolver.zone.emplace(kSimDnsDomain, server, &clock_, Prng(prng.Next()));
     }
-    const jobs::JobTables& tables = server->Get<server::Jobs>().tables();
+    const jobs::JobTables& tables = server->Get<jobs::Jobs>().tables();
     std::string hosts;
     for (const auto& [id, host] : tables.hosts()) {
       absl::StrAppend(&hosts, id, host.facts().SerializeAsString());
@@ -124,8 +124,8 @@ class DnsWorkload final : public ExtraWorkload {
 
   void AskRandomZone(Prng& prng) {
     const DnsServices services = {{"web", RandomDnsInstances(prng)}};
-    const std::vector<net::DnsInstance> none;
-    net::DnsZone zone(
+    const std::vector<jobs::DnsInstance> none;
+    jobs::DnsZone zone(
         kSimDnsDomain,
         [&](const std::string& name) {
           return services.contains(name) ? &services.at(name) : &none;
@@ -134,7 +134,7 @@ class DnsWorkload final : public ExtraWorkload {
     Ask(zone, kWorld, services, true, prng);
   }
 
-  void Ask(net::DnsZone& zone, NodeNumber node, const DnsServices& services,
+  void Ask(jobs::DnsZone& zone, NodeNumber node, const DnsServices& services,
            bool is_ready, Prng& prng) {
     constexpr char kTrack[] = "dns";
     for (int i = 0; i < 3; ++i) {

@@ -50,7 +50,7 @@ struct AgentHost::Incarnation {
                .entropy = &entropy,
                .logger = &logger,
                .processes = host.monitor_ != nullptr
-                                ? static_cast<env::Processes*>(host.monitor_)
+                                ? static_cast<agent::Processes*>(host.monitor_)
                                 : &processes,
                .servers = host.monitor_ != nullptr
                               ? static_cast<agent::Servers*>(host.monitor_)
@@ -92,7 +92,7 @@ AgentHost::AgentHost(World& world, ProcessObserver& processes,
              StreamOfHost(world, number, 0)) {
   supervisors_.set_hooks(
       {.started =
-           [this](const env::ProcessId& id, const env::ProcessSpec& spec) {
+           [this](const agent::ProcessId& id, const agent::ProcessSpec& spec) {
              networks_.OnProcessStart(id, spec);
              storage_.OnProcessStart(id, spec);
            },

@@ -96,7 +96,7 @@ void AgentRoute::Arrive(uint64_t number, NodeNumber server,
   auto serve = [this, number, asked, call = std::move(call)](
                    const absl::StatusOr<server::Caller>& caller) mutable {
     if (!caller.ok()) return Answer(number, caller.status());
-    asked->Get<server::Jobs>().Serve(
+    asked->Get<jobs::Jobs>().Serve(
         *caller, std::move(call),
         [this, number](absl::StatusOr<jobs::Work> work) {
           Answer(number, std::move(work));

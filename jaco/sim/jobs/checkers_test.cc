@@ -63,8 +63,8 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
       next = fresh;
     });
   }
-  env::ProcessId Start(const Allocation& allocation, bool leased = false) {
-    env::ProcessId id{allocation.id(), "t", 1};
+  agent::ProcessId Start(const Allocation& allocation, bool leased = false) {
+    agent::ProcessId id{allocation.id(), "t", 1};
     processes_.OnStart(id, {.env = {"NOMAD_ALLOC_NAME=" + NameOf(allocation)},
                             .lease = leased ? Instant() : Instant::Never()});
     return id;
@@ -207,7 +207,7 @@ TEST_F(JobCheckersTest, Health) {
 
 TEST_F(JobCheckersTest, Delay) {
   Launch(JobOf("b", 1, "shutdown_delay_ns: 1000000000"));
-  const env::ProcessId id{Newest("b").id(), "t", 1};
+  const agent::ProcessId id{Newest("b").id(), "t", 1};
   services_.OnStart(id, {.args = {"sound"}}, Instant());
   Do("allocation_stop { id: '" + id.allocation + "' }");
   services_.OnAllocation(Newest("b"), Instant());
@@ -220,8 +220,8 @@ TEST_F(JobCheckersTest, Config) {
   job.mutable_groups(0)->mutable_tasks(0)->add_templates()->set_destination(
       "conf");
   Launch(job);
-  const env::ProcessId id{Newest("b").id(), "t", 1};
-  const env::ProcessSpec spec{.args = {"sound"}, .files = {{"conf", "c1"}}};
+  const agent::ProcessId id{Newest("b").id(), "t", 1};
+  const agent::ProcessSpec spec{.args = {"sound"}, .files = {{"conf", "c1"}}};
   services_.OnStart(id, spec, Instant());
   EXPECT_THAT(services_.Mismatch("c2"), HasSubstr("has an old conf"));
   EXPECT_TRUE(services_.OnStop(id, Instant()));

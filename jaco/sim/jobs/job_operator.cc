@@ -126,7 +126,7 @@ void JobOperator::At(NodeNumber server, Call call) {
   world_.queue().Schedule(world_.now(), owner_, {EventKind::kClient, server},
                           [this, server, call = std::move(call)]() mutable {
                             server::Server* up = world_.node(server).server();
-                            if (up != nullptr) call(up->Get<server::Jobs>());
+                            if (up != nullptr) call(up->Get<jobs::Jobs>());
                           });
 }
 
@@ -240,7 +240,7 @@ void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
   deletions_.erase("");
   const NodeNumber server = tries == 0 ? world_.Leader() : DrawServer(prng);
   At(server, [this, server, command = std::move(command), prng,
-              tries](server::Jobs& jobs) {
+              tries](jobs::Jobs& jobs) {
     world_.trace().NoteAs(
         {EventKind::kCall, server}, "jobs",
         world_.trace().watched() ? command.ShortDebugString() : "");
@@ -283,7 +283,7 @@ void JobOperator::AgentRequest(const std::string& what, Prng& prng) {
   }
   const bool has_run =
       !allocation->tasks().empty() && allocation->tasks(0).start_unix_ms() != 0;
-  At(DrawServer(prng), [this, agent_request, has_run](server::Jobs& jobs) {
+  At(DrawServer(prng), [this, agent_request, has_run](jobs::Jobs& jobs) {
     jobs.Send(agent_request,
               [this, agent_request, has_run](
                   const absl::StatusOr<jobs::AgentRequestResult>& result) {
@@ -308,11 +308,11 @@ void JobOperator::Watch(Prng& prng) {
   if (allocation == nullptr) return;
   const uint64_t after = allocation->modify_index();
   const NodeNumber server = DrawServer(prng);
-  At(server, [this, server, after, id = allocation->id()](server::Jobs& jobs) {
+  At(server, [this, server, after, id = allocation->id()](jobs::Jobs& jobs) {
     constexpr Duration kWait = Seconds(2);
     const Instant until = world_.node(server).Now() + kWait;
     jobs.Await(
-        {server::JobTopic::Kind::kAllocation, id}, after, kWait, false,
+        {jobs::JobTopic::Kind::kAllocation, id}, after, kWait, false,
         [this, &jobs, server, after, id,
          until](const absl::StatusOr<uint64_t>& index) {
           const jobs::Allocation* now = jobs.tables().FindAllocation(id);
@@ -329,7 +329,7 @@ void JobOperator::Watch(Prng& prng) {
 
 void JobOperator::WriteConfig(NodeNumber server) {
   if (!WithKeys()) return;
-  At(server, [this, server](server::Jobs& /*jobs*/) {
+  At(server, [this, server](jobs::Jobs& /*jobs*/) {
     kv::Command command;
     command.mutable_put()->set_key(kConfigKey);
     command.mutable_put()->set_value(absl::StrCat("c", ++configs_));
@@ -341,7 +341,7 @@ void JobOperator::WriteConfig(NodeNumber server) {
 // Disarms all alarms. A full disk raises an alarm that blocks writes of keys
 // until it is disarmed.
 void JobOperator::DisarmAlarms(NodeNumber server) {
-  At(server, [this, server](server::Jobs& /*jobs*/) {
+  At(server, [this, server](jobs::Jobs& /*jobs*/) {
     server::Server& up = *world_.node(server).server();
     for (const auto& [key, alarm] :
          up.state().Get<fsm::AlarmState>().alarms()) {
@@ -353,7 +353,7 @@ void JobOperator::DisarmAlarms(NodeNumber server) {
 
 void JobOperator::ReadConfig() {
   const NodeNumber server = world_.Leader();
-  At(server, [this, server](server::Jobs& /*jobs*/) {
+  At(server, [this, server](jobs::Jobs& /*jobs*/) {
     etcdserverpb::RangeRequest range;
     range.set_key(kConfigKey);
     world_.node(server).server()->keys().Range(
@@ -378,7 +378,7 @@ void JobOperator::WriteKey(NodeNumber server, std::string key,
   } else {
     command.mutable_delete_range()->set_key(std::move(key));
   }
-  At(server, [this, server, command](server::Jobs& /*jobs*/) {
+  At(server, [this, server, command](jobs::Jobs& /*jobs*/) {
     world_.node(server).server()->keys().Write(command, [](const auto&) {});
   });
 }
@@ -395,7 +395,7 @@ void JobOperator::ChangeAppKey(Prng& prng) {
 void JobOperator::RepairKeys() {
   if (!WithKeys()) return;
   const NodeNumber server = world_.Leader();
-  At(server, [this, server](server::Jobs& /*jobs*/) {
+  At(server, [this, server](jobs::Jobs& /*jobs*/) {
     etcdserverpb::RangeRequest range;
     range.set_key(kAppKeyPrefix);
     range.set_range_end(absl::StrCat(kConfigKey, "0"));
@@ -474,9 +474,8 @@ void JobOperator::PurgeHosts() {
 }
 
 void JobOperator::Collect() {
-  At(world_.Leader(), [](server::Jobs& jobs) {
-    jobs.CollectGarbage([](const absl::Status&) {});
-  });
+  At(world_.Leader(),
+     [](jobs::Jobs& jobs) { jobs.CollectGarbage([](const absl::Status&) {}); });
 }
 
 }  // namespace jaco::sim

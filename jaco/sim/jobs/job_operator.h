@@ -73,7 +73,7 @@ class JobOperator {
   const std::set<std::string>& deletions() const { return deletions_; }
 
  private:
-  using Call = absl::AnyInvocable<void(server::Jobs&)>;
+  using Call = absl::AnyInvocable<void(jobs::Jobs&)>;
 
   jobs::Command RunCommandFor(const std::string& id, Prng& prng);
   void Change(jobs::Command command, Prng prng, int tries);

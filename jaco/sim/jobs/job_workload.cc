@@ -66,7 +66,7 @@ bool ClocksAreRight(SwarmOptions options) {
 // Moments after which an agent has state that it must not lose in a crash.
 enum class AgentMoment { kStart, kExit, kStopOrder, kKillSignal, kWrite };
 
-void AddRareEndings(const env::ProcessSpec& spec, ProgramBehavior& conduct,
+void AddRareEndings(const agent::ProcessSpec& spec, ProgramBehavior& conduct,
                     Prng& prng) {
   constexpr int kInterrupt = 2;
   if (prng.Chance(1, 3)) conduct.stop_signal = kInterrupt;
@@ -272,7 +272,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
 
  private:
   const jobs::JobTables& tables() const {
-    return state_.Get<fsm::JobState>().tables();
+    return state_.Get<jobs::JobState>().tables();
   }
 
   void Do(const Operation& operation, bool is_fault) {
@@ -386,8 +386,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
                             });
   }
 
-  ProgramBehavior OnStart(const env::ProcessId& id,
-                          const env::ProcessSpec& spec) override {
+  ProgramBehavior OnStart(const agent::ProcessId& id,
+                          const agent::ProcessSpec& spec) override {
     ProgramBehavior conduct = DrawProgramBehavior(spec, healed_, programs_);
     if (models_.has_value() && !healed_)
       AddRareEndings(spec, conduct, programs_);
@@ -418,7 +418,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
 
   // If the disk is too full for a task's record, that task fails and its
   // sibling is stopped, so such stops are not checked.
-  void OnStop(const env::ProcessId& id) override {
+  void OnStop(const agent::ProcessId& id) override {
     tracks_.Note(id.allocation,
                  absl::StrCat("task ", id.task, " gets its kill signal"));
     MaybeCrashAgent(AgentMoment::kKillSignal, id.allocation);
@@ -430,7 +430,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     if (!services_.OnStop(id, world_.now())) processes_.OnStop(id);
   }
 
-  bool OnProbe(const env::ProcessId& id) override {
+  bool OnProbe(const agent::ProcessId& id) override {
     const ServiceRules::Process& process = services_.At(id);
     const bool passes = DrawAnswer(
         process.program, world_.now() - process.since, healed_, programs_);
@@ -449,7 +449,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     return true;
   }
 
-  void OnFiles(const env::ProcessId& id,
+  void OnFiles(const agent::ProcessId& id,
                const AllocationFiles& files) override {
     processes_.OnFiles(id, files);
     CheckUploadsAreInstalled(tables(), id, files, world_.findings());
@@ -459,17 +459,19 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     return models_.has_value() && !healed_ && programs_.Chance(1, 12);
   }
 
-  void OnWrite(const env::ProcessId& id, const env::TaskFile& file) override {
+  void OnWrite(const agent::ProcessId& id,
+               const agent::TaskFile& file) override {
     services_.OnWrite(id, file);
     secrets_.rules().OnWrite(id, file);
     MaybeCrashAgent(AgentMoment::kWrite, id.allocation);
   }
 
-  void OnSignal(const env::ProcessId& id) override {
+  void OnSignal(const agent::ProcessId& id) override {
     services_.At(id).has_read_it = true;
   }
 
-  void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) override {
+  void OnEnd(const agent::ProcessId& id,
+             const agent::ProcessEnd& end) override {
     world_.trace().NoteAs({EventKind::kReply}, "end",
                           absl::StrCat("end ", id.allocation, " ", id.task,
                                        " with ", end.exit_code));
@@ -478,7 +480,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     processes_.OnEnd(id, end);
     services_.OnEnd(id);
     secrets_.rules().OnEnd(id);
-    if (end.kind == env::ProcessEnd::Kind::kExited)
+    if (end.kind == agent::ProcessEnd::Kind::kExited)
       MaybeCrashAgent(AgentMoment::kExit, id.allocation);
   }
 

@@ -35,7 +35,7 @@ class LauncherTest : public ::testing::Test {
     std::optional<jobs::Launch> launch =
         launcher_.Next(rig_.tables, rig_.now_ms);
     if (!launch.has_value()) return false;
-    server::SkipIfRestored(rig_.tables, audit_, clock_, *launch);
+    jobs::SkipIfRestored(rig_.tables, audit_, clock_, *launch);
     jobs::Command command;
     *command.mutable_launch() = *launch;
     EXPECT_EQ(rig_.Do(command).child_id().empty(), launch->skip());
@@ -55,7 +55,7 @@ class LauncherTest : public ::testing::Test {
   EventQueue queue_;
   SimClock clock_{queue_, {}};
   NullLogger logger_;
-  server::Launcher launcher_{&clock_, &logger_, Duration()};
+  jobs::Launcher launcher_{&clock_, &logger_, Duration()};
 };
 
 TEST_F(LauncherTest, ContinuesAfterTheClockIsSetBackByDays) {

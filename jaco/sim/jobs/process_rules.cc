@@ -10,7 +10,7 @@
 namespace jaco::sim {
 namespace {
 
-std::string NameIn(const env::ProcessSpec& spec) {
+std::string NameIn(const agent::ProcessSpec& spec) {
   for (absl::string_view variable : spec.env) {
     if (absl::ConsumePrefix(&variable, "NOMAD_ALLOC_NAME=")) {
       return std::string(variable);
@@ -29,7 +29,7 @@ bool IsWorkTask(const jobs::Job& job, const jobs::Group& group,
 
 }  // namespace
 
-void ProcessRules::Fail(absl::string_view invariant, const env::ProcessId& id,
+void ProcessRules::Fail(absl::string_view invariant, const agent::ProcessId& id,
                         absl::string_view what) {
   findings_.Report(invariant, absl::StrCat("task ", id.task, " of ",
                                            id.allocation, " ", what));
@@ -37,8 +37,8 @@ void ProcessRules::Fail(absl::string_view invariant, const env::ProcessId& id,
 
 // Checks a process start. Two allocations with the same name may run at once
 // only if the servers marked a host as down and the job does not forbid it.
-void ProcessRules::OnStart(const env::ProcessId& id,
-                           const env::ProcessSpec& spec) {
+void ProcessRules::OnStart(const agent::ProcessId& id,
+                           const agent::ProcessSpec& spec) {
   ++starts_;
   const Task task(id.allocation, id.task);
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
@@ -118,7 +118,7 @@ std::string ProcessRules::PredecessorOf(
   return "";
 }
 
-void ProcessRules::OnFiles(const env::ProcessId& id,
+void ProcessRules::OnFiles(const agent::ProcessId& id,
                            const AllocationFiles& files) {
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
   if (allocation == nullptr || rules_.WasLost(id.allocation)) return;
@@ -137,7 +137,7 @@ void ProcessRules::OnAllocation(const jobs::Allocation& allocation) const {
   allocations_.OnComplete(group, allocation.id());
 }
 
-void ProcessRules::OnStop(const env::ProcessId& id) {
+void ProcessRules::OnStop(const agent::ProcessId& id) {
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
   if (!IsStopUnexpected(id)) return;
   if (!jobs::IsLive(*allocation)) {
@@ -146,17 +146,18 @@ void ProcessRules::OnStop(const env::ProcessId& id) {
   Fail("task_killed", id, "was stopped but should be running");
 }
 
-bool ProcessRules::IsStopUnexpected(const env::ProcessId& id) const {
+bool ProcessRules::IsStopUnexpected(const agent::ProcessId& id) const {
   return tables_.FindAllocation(id.allocation) != nullptr &&
          !excused_.contains(id.allocation);
 }
 
-void ProcessRules::OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) {
+void ProcessRules::OnEnd(const agent::ProcessId& id,
+                         const agent::ProcessEnd& end) {
   const auto process = running_.extract({id.allocation, id.task});
   if (process.empty()) return;
   allocations_.OnEnd(id, end);
   if (process.mapped().is_work && end.exit_code == 0 &&
-      end.kind == env::ProcessEnd::Kind::kExited) {
+      end.kind == agent::ProcessEnd::Kind::kExited) {
     done_.insert(process.key());
   }
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);

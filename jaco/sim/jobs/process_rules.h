@@ -32,19 +32,19 @@ class ProcessRules {
         findings_(findings),
         allocations_(findings) {}
 
-  void OnStart(const env::ProcessId& id, const env::ProcessSpec& spec);
-  void OnFiles(const env::ProcessId& id, const AllocationFiles& files);
+  void OnStart(const agent::ProcessId& id, const agent::ProcessSpec& spec);
+  void OnFiles(const agent::ProcessId& id, const AllocationFiles& files);
   // Checks an allocation whose row has changed.
   void OnAllocation(const jobs::Allocation& allocation) const;
-  void OnStop(const env::ProcessId& id);
-  void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end);
+  void OnStop(const agent::ProcessId& id);
+  void OnEnd(const agent::ProcessId& id, const agent::ProcessEnd& end);
   // Allows the agent to stop the allocation's processes on its own. Called when
   // an operator requests a restart, or when a task exits or fails to start.
   void AllowStops(const std::string& allocation) {
     excused_.insert(allocation);
   }
   // Returns true if the allocation exists and was not passed to `AllowStops`.
-  bool IsStopUnexpected(const env::ProcessId& id) const;
+  bool IsStopUnexpected(const agent::ProcessId& id) const;
 
   // Records that the host's agent got the response to a poll sent at `sent`.
   void OnAnswered(const std::string& host_id, Instant sent, Instant now);
@@ -85,7 +85,7 @@ class ProcessRules {
 
   // Returns the allocation whose data `allocation` must have, if any.
   std::string PredecessorOf(const jobs::Allocation& allocation) const;
-  void Fail(absl::string_view invariant, const env::ProcessId& id,
+  void Fail(absl::string_view invariant, const agent::ProcessId& id,
             absl::string_view what);
 
   const jobs::JobTables& tables_;

@@ -267,7 +267,7 @@ void Vary(jobs::Job& job, Prng& prng) {
   }
 }
 
-ProgramBehavior DrawProgramBehavior(const env::ProcessSpec& spec, bool healed,
+ProgramBehavior DrawProgramBehavior(const agent::ProcessSpec& spec, bool healed,
                                     Prng& prng) {
   ProgramBehavior conduct;
   conduct.obeys_after =

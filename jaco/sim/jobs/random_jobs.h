@@ -32,7 +32,7 @@ void Vary(jobs::Job& job, Prng& prng);
 
 // Returns random behavior for the program of a generated job. No program fails
 // if `healed` is true.
-ProgramBehavior DrawProgramBehavior(const env::ProcessSpec& spec, bool healed,
+ProgramBehavior DrawProgramBehavior(const agent::ProcessSpec& spec, bool healed,
                                     Prng& prng);
 // Returns true if a health check passes for a program that has run for `age`.
 bool DrawAnswer(const std::string& program, Duration age, bool healed,

@@ -179,7 +179,7 @@ TEST(JobScenariosTest, CallsDuringAnElectionWaitForItsEnd) {
   *command.mutable_job_register()->mutable_job() = JobOf("web", 1);
   std::vector<absl::Status> answers;
   const auto note = [&](const auto& got) { answers.push_back(got.status()); };
-  server::Jobs& jobs = other.Get<server::Jobs>();
+  jobs::Jobs& jobs = other.Get<jobs::Jobs>();
   jobs.Change(server::Caller::Local(), command, note);
   jobs.Await({}, 0, Duration(), /*stale=*/false, note);
   jobs.DryRun(JobOf("web", 2), note);
@@ -194,7 +194,7 @@ TEST(JobScenariosTest, RequestsSurviveUnresponsiveLeader) {
   Site site;
   site.Run(Seconds(10));
   const NodeNumber leader = site.world.Leader();
-  auto& jobs = site.world.node(leader % 3 + 1).server()->Get<server::Jobs>();
+  auto& jobs = site.world.node(leader % 3 + 1).server()->Get<jobs::Jobs>();
   site.world.Crash(leader, StopKind::kPowerLoss, Seconds(100));
   std::vector<absl::Status> answers;
   jobs.Await({}, 0, Duration(), /*stale=*/false,
@@ -208,7 +208,7 @@ TEST(JobScenariosTest, RequestsSurviveUnresponsiveLeader) {
 TEST(JobScenariosTest, ALeaderThatMayBeDeposedTellsNoAgentItsWork) {
   Site site;
   const NodeNumber leader = site.world.Leader();
-  server::Jobs& jobs = site.Leader().Get<server::Jobs>();
+  jobs::Jobs& jobs = site.Leader().Get<jobs::Jobs>();
   jobs::AgentCall call;
   call.set_host_id(UuidOf(1, 1));
   call.set_secret(call.host_id());
@@ -284,7 +284,7 @@ TEST(JobScenariosTest, AServerThatIsCutOffDoesNotSayThatNothingHasChanged) {
   Site site;
   const NodeNumber leader = site.world.Leader();
   std::vector<bool> answered;
-  site.Leader().Get<server::Jobs>().Await(
+  site.Leader().Get<jobs::Jobs>().Await(
       {}, UINT64_MAX, Seconds(3), /*stale=*/false,
       [&](const auto& got) { answered.push_back(got.ok()); });
   site.Run(Seconds(1));

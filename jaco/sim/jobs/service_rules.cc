@@ -61,8 +61,8 @@ void ServiceRules::OnAllocation(const jobs::Allocation& allocation,
   }
 }
 
-void ServiceRules::OnStart(const env::ProcessId& id,
-                           const env::ProcessSpec& spec, Instant now) {
+void ServiceRules::OnStart(const agent::ProcessId& id,
+                           const agent::ProcessSpec& spec, Instant now) {
   const ProcessRules::Task task(id.allocation, id.task);
   Process& process =
       running_[task] = {.program = spec.args.front(), .since = now};
@@ -75,7 +75,7 @@ void ServiceRules::OnStart(const env::ProcessId& id,
   }
 }
 
-bool ServiceRules::OnStop(const env::ProcessId& id, Instant now) {
+bool ServiceRules::OnStop(const agent::ProcessId& id, Instant now) {
   const auto process = running_.find({id.allocation, id.task});
   if (process == running_.end() || !processes_.IsStopUnexpected(id))
     return false;
@@ -96,14 +96,14 @@ bool ServiceRules::OnStop(const env::ProcessId& id, Instant now) {
   return false;
 }
 
-void ServiceRules::OnWrite(const env::ProcessId& id,
-                           const env::TaskFile& file) {
+void ServiceRules::OnWrite(const agent::ProcessId& id,
+                           const agent::TaskFile& file) {
   if (!IsFollowedTemplate(file.path)) return;
   At(id).file = file;
   At(id).has_read_it = false;
 }
 
-void ServiceRules::OnAnswer(const env::ProcessId& id, bool passed) {
+void ServiceRules::OnAnswer(const agent::ProcessId& id, bool passed) {
   if (passed) has_passed_.insert(id.allocation);
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
   if (!passed && allocation != nullptr &&

@@ -24,7 +24,7 @@ class ServiceRules {
   struct Process {
     std::string program;
     Instant since;
-    std::optional<env::TaskFile> file;  // The rendered template.
+    std::optional<agent::TaskFile> file;  // The rendered template.
     // True if the process was started or signaled since the file was written.
     bool has_read_it = true;
   };
@@ -37,17 +37,17 @@ class ServiceRules {
   // Checks a committed allocation row.
   void OnAllocation(const jobs::Allocation& allocation, Instant now);
 
-  void OnStart(const env::ProcessId& id, const env::ProcessSpec& spec,
+  void OnStart(const agent::ProcessId& id, const agent::ProcessSpec& spec,
                Instant now);
   // Returns true if a template caused the stop. This class then checks the
   // stop, and the caller need not.
-  bool OnStop(const env::ProcessId& id, Instant now);
-  void OnEnd(const env::ProcessId& id) {
+  bool OnStop(const agent::ProcessId& id, Instant now);
+  void OnEnd(const agent::ProcessId& id) {
     running_.erase({id.allocation, id.task});
   }
-  void OnWrite(const env::ProcessId& id, const env::TaskFile& file);
-  void OnAnswer(const env::ProcessId& id, bool passed);
-  Process& At(const env::ProcessId& id) {
+  void OnWrite(const agent::ProcessId& id, const agent::TaskFile& file);
+  void OnAnswer(const agent::ProcessId& id, bool passed);
+  Process& At(const agent::ProcessId& id) {
     return running_.at({id.allocation, id.task});
   }
 

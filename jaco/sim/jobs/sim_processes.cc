@@ -10,18 +10,18 @@
 namespace jaco::sim {
 namespace {
 
-using Kind = env::ProcessEnd::Kind;
+using Kind = agent::ProcessEnd::Kind;
 
 constexpr int kKillSignal = 9;
 constexpr int kKilledCode = 128 + kKillSignal;
 
 }  // namespace
 
-std::string Supervisors::LineOf(const env::ProcessId& id) {
+std::string Supervisors::LineOf(const agent::ProcessId& id) {
   return absl::StrCat(id.allocation, "/", id.task, "\n");
 }
 
-Supervisors::Process* Supervisors::FindRunning(const env::ProcessId& id) {
+Supervisors::Process* Supervisors::FindRunning(const agent::ProcessId& id) {
   const auto it = processes_.find(id);
   return it == processes_.end() || it->second.end ? nullptr : &it->second;
 }
@@ -36,8 +36,8 @@ bool Supervisors::IsRunning(const std::string& allocation,
   return false;
 }
 
-void Supervisors::Start(const env::ProcessId& id,
-                        const env::ProcessSpec& spec) {
+void Supervisors::Start(const agent::ProcessId& id,
+                        const agent::ProcessSpec& spec) {
   const auto [it, added] = processes_.try_emplace(id);
   if (!added) return;
   const ProgramBehavior conduct = witness_.OnStart(id, spec);
@@ -54,16 +54,16 @@ void Supervisors::Start(const env::ProcessId& id,
   if (conduct.exits_after.has_value()) {
     ExitAt(queue_.now() + *conduct.exits_after, id,
            conduct.oom_killed
-               ? env::ProcessEnd{.exit_code = kKilledCode,
-                                 .signal = kKillSignal,
-                                 .oom_killed = true}
-               : env::ProcessEnd{.exit_code = conduct.exit_code});
+               ? agent::ProcessEnd{.exit_code = kKilledCode,
+                                   .signal = kKillSignal,
+                                   .oom_killed = true}
+               : agent::ProcessEnd{.exit_code = conduct.exit_code});
   }
   Renew(id, spec.lease);
 }
 
-void Supervisors::ExitAt(Instant when, const env::ProcessId& id,
-                         env::ProcessEnd end) {
+void Supervisors::ExitAt(Instant when, const agent::ProcessId& id,
+                         agent::ProcessEnd end) {
   Process& process = processes_.at(id);
   queue_.Cancel(process.exit);
   process.exit =
@@ -71,7 +71,7 @@ void Supervisors::ExitAt(Instant when, const env::ProcessId& id,
                       [this, id, end = std::move(end)] { End(id, end); });
 }
 
-void Supervisors::Renew(const env::ProcessId& id, Instant lease) {
+void Supervisors::Renew(const agent::ProcessId& id, Instant lease) {
   Process* process = FindRunning(id);
   if (process == nullptr || lease == Instant::Never()) return;
   queue_.Cancel(process->lease);
@@ -80,8 +80,8 @@ void Supervisors::Renew(const env::ProcessId& id, Instant lease) {
       [this, id] { Stop(id, processes_.at(id).policy, Kind::kLeaseOver); });
 }
 
-void Supervisors::Stop(const env::ProcessId& id, const env::StopPolicy& policy,
-                       Kind why) {
+void Supervisors::Stop(const agent::ProcessId& id,
+                       const agent::StopPolicy& policy, Kind why) {
   Process* process = FindRunning(id);
   if (process == nullptr || process->stopping.has_value()) return;
   process->stopping = why;
@@ -96,7 +96,7 @@ void Supervisors::Stop(const env::ProcessId& id, const env::StopPolicy& policy,
          {.exit_code = kKilledCode, .signal = kKillSignal});
 }
 
-void Supervisors::End(const env::ProcessId& id, env::ProcessEnd end) {
+void Supervisors::End(const agent::ProcessId& id, agent::ProcessEnd end) {
   Process& process = processes_.at(id);
   queue_.Cancel(process.exit);
   queue_.Cancel(process.lease);
@@ -118,7 +118,7 @@ void Supervisors::Wipe() {
 }
 
 void Supervisors::KillOne(Prng& prng, bool with_supervisor) {
-  std::vector<env::ProcessId> running;
+  std::vector<agent::ProcessId> running;
   for (const auto& [id, process] : processes_) {
     if (!process.end.has_value()) running.push_back(id);
   }
@@ -132,7 +132,7 @@ void Supervisors::KillOne(Prng& prng, bool with_supervisor) {
 SimProcesses::SimProcesses(Supervisors& supervisors, env::EventLoop& loop,
                            Prng prng)
     : supervisors_(supervisors), loop_(loop), prng_(prng) {
-  supervisors_.on_end_ = [this](const env::ProcessId& id) {
+  supervisors_.on_end_ = [this](const agent::ProcessId& id) {
     Order([this, id] { Tell(id); });
   };
 }
@@ -147,19 +147,19 @@ std::string SimProcesses::DirectoryOf(absl::string_view allocation) const {
   return absl::StrCat("/alloc/", allocation);
 }
 
-void SimProcesses::Start(const env::ProcessId& id, env::ProcessSpec spec,
+void SimProcesses::Start(const agent::ProcessId& id, agent::ProcessSpec spec,
                          Observer observer) {
   Order([this, id, spec = std::move(spec)] { supervisors_.Start(id, spec); });
   Attach(id, std::move(observer));
 }
 
-void SimProcesses::Attach(const env::ProcessId& id, Observer observer) {
+void SimProcesses::Attach(const agent::ProcessId& id, Observer observer) {
   const bool added = observers_.emplace(id, std::move(observer)).second;
   JACO_CHECK_MSG(added, "followed twice: ", id.allocation, "/", id.task);
   Order([this, id] { Tell(id); });
 }
 
-void SimProcesses::Tell(const env::ProcessId& id) {
+void SimProcesses::Tell(const agent::ProcessId& id) {
   const auto observer = observers_.find(id);
   if (observer == observers_.end()) return;
   if (supervisors_.FindRunning(id) != nullptr) {
@@ -171,30 +171,30 @@ void SimProcesses::Tell(const env::ProcessId& id) {
   const auto process = supervisors_.processes_.find(id);
   observers_.extract(observer).mapped().ended(
       process == supervisors_.processes_.end()
-          ? env::ProcessEnd{.kind = Kind::kUnknown}
+          ? agent::ProcessEnd{.kind = Kind::kUnknown}
           : *process->second.end);
 }
 
-void SimProcesses::Stop(const env::ProcessId& id,
-                        const env::StopPolicy& policy) {
+void SimProcesses::Stop(const agent::ProcessId& id,
+                        const agent::StopPolicy& policy) {
   Order([this, id, policy] { supervisors_.Stop(id, policy, Kind::kStopped); });
 }
 
 // A real agent writes the signal to the supervisor's socket at once, so a later
 // crash does not lose it.
-void SimProcesses::Signal(const env::ProcessId& id,
+void SimProcesses::Signal(const agent::ProcessId& id,
                           absl::string_view /*signal*/) {
   if (supervisors_.FindRunning(id) != nullptr)
     supervisors_.witness_.OnSignal(id);
 }
 
-void SimProcesses::Write(const env::ProcessId& id,
-                         std::vector<env::TaskFile> files,
+void SimProcesses::Write(const agent::ProcessId& id,
+                         std::vector<agent::TaskFile> files,
                          absl::AnyInvocable<void(absl::Status)> done) {
   Order([this, id, files = std::move(files), done = std::move(done)]() mutable {
     if (supervisors_.witness_.FailsWrite())
       return done(absl::ResourceExhaustedError("no space left on device"));
-    for (const env::TaskFile& file : files) {
+    for (const agent::TaskFile& file : files) {
       if (supervisors_.FindRunning(id) != nullptr)
         supervisors_.witness_.OnWrite(id, file);
     }
@@ -203,8 +203,8 @@ void SimProcesses::Write(const env::ProcessId& id,
 }
 
 // The result is delivered after a delay, during which the process may exit.
-void SimProcesses::Ask(const env::ProcessId& id, env::Probe probe,
-                       absl::AnyInvocable<void(env::ProbeResult)> done) {
+void SimProcesses::Ask(const agent::ProcessId& id, agent::Probe probe,
+                       absl::AnyInvocable<void(agent::ProbeResult)> done) {
   const bool passes = supervisors_.FindRunning(id) != nullptr &&
                       supervisors_.witness_.OnProbe(id);
   loop_.After(std::min(probe.timeout, prng_.Tail(Milliseconds(10))),
@@ -213,13 +213,13 @@ void SimProcesses::Ask(const env::ProcessId& id, env::Probe probe,
               });
 }
 
-void SimProcesses::Renew(const env::ProcessId& id, Instant lease) {
+void SimProcesses::Renew(const agent::ProcessId& id, Instant lease) {
   Order([this, id, lease] { supervisors_.Renew(id, lease); });
 }
 
 void SimProcesses::ReadLog(
-    absl::string_view allocation, absl::string_view task, env::LogRange range,
-    absl::AnyInvocable<void(absl::StatusOr<env::LogPiece>)> done) {
+    absl::string_view allocation, absl::string_view task, agent::LogRange range,
+    absl::AnyInvocable<void(absl::StatusOr<agent::LogPiece>)> done) {
   std::string all;
   for (const auto& [id, process] : supervisors_.processes_) {
     const bool ran = !process.end || (process.end->kind != Kind::kNoStart &&
@@ -237,7 +237,8 @@ void SimProcesses::ReadLog(
   if (range.bytes_max == jobs::kLogReadBytesMax && offset <= all.find('\n'))
     range.bytes_max =
         static_cast<uint32_t>(all.find_first_of("/\n", offset) + 1 - offset);
-  env::LogPiece piece{all.substr(offset, range.bytes_max), offset, all.size()};
+  agent::LogPiece piece{all.substr(offset, range.bytes_max), offset,
+                        all.size()};
   Order([piece = std::move(piece), done = std::move(done)]() mutable {
     done(std::move(piece));
   });

@@ -40,25 +40,26 @@ class ProcessObserver {
  public:
   virtual ~ProcessObserver() = default;
 
-  virtual ProgramBehavior OnStart(const env::ProcessId& id,
-                                  const env::ProcessSpec& spec) = 0;
-  virtual void OnStop(const env::ProcessId& id) = 0;
+  virtual ProgramBehavior OnStart(const agent::ProcessId& id,
+                                  const agent::ProcessSpec& spec) = 0;
+  virtual void OnStop(const agent::ProcessId& id) = 0;
   // Called when a process exits. Not called for a process that failed to start.
-  virtual void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) = 0;
+  virtual void OnEnd(const agent::ProcessId& id,
+                     const agent::ProcessEnd& end) = 0;
 
   // The next three functions are called for running processes only. OnProbe
   // returns true if a health check of the process passes.
-  virtual bool OnProbe(const env::ProcessId& /*id*/) { return true; }
-  virtual void OnWrite(const env::ProcessId& /*id*/,
-                       const env::TaskFile& /*file*/) {}
-  virtual void OnSignal(const env::ProcessId& /*id*/) {}
+  virtual bool OnProbe(const agent::ProcessId& /*id*/) { return true; }
+  virtual void OnWrite(const agent::ProcessId& /*id*/,
+                       const agent::TaskFile& /*file*/) {}
+  virtual void OnSignal(const agent::ProcessId& /*id*/) {}
   virtual std::string ProbeOutput(bool /*passed*/) { return ""; }
   virtual bool FailsWrite() { return false; }
   // Returns true if an operation on a network or on task storage fails.
   // `allocation` is the one that the failure may stop, or empty.
   virtual bool FailsSetup(const std::string& /*allocation*/) { return false; }
   // Called after OnStart if the process starts.
-  virtual void OnFiles(const env::ProcessId& /*id*/,
+  virtual void OnFiles(const agent::ProcessId& /*id*/,
                        const AllocationFiles& /*files*/) {}
 };
 
@@ -75,7 +76,7 @@ class Supervisors {
 
   // Connects the processes to the host's other resources.
   struct Hooks {
-    absl::AnyInvocable<void(const env::ProcessId&, const env::ProcessSpec&)>
+    absl::AnyInvocable<void(const agent::ProcessId&, const agent::ProcessSpec&)>
         started;
     absl::AnyInvocable<void(const std::string& allocation)> removed;
   };
@@ -92,74 +93,76 @@ class Supervisors {
   void KillOne(Prng& prng, bool with_supervisor);
 
   // Returns the line that the process writes to its standard output.
-  static std::string LineOf(const env::ProcessId& id);
+  static std::string LineOf(const agent::ProcessId& id);
 
  private:
   friend class SimProcesses;
 
   struct Process {
-    std::optional<env::ProcessEnd> end;
+    std::optional<agent::ProcessEnd> end;
     Duration obeys_after;
     int stop_signal = 0;
     // How the process is stopped when its lease expires.
-    env::StopPolicy policy;
-    std::optional<env::ProcessEnd::Kind> stopping;
+    agent::StopPolicy policy;
+    std::optional<agent::ProcessEnd::Kind> stopping;
     EventId exit = 0;
     EventId lease = 0;
   };
 
-  void Start(const env::ProcessId& id, const env::ProcessSpec& spec);
-  void Stop(const env::ProcessId& id, const env::StopPolicy& policy,
-            env::ProcessEnd::Kind why);
-  void Renew(const env::ProcessId& id, Instant lease);
-  void ExitAt(Instant when, const env::ProcessId& id, env::ProcessEnd end);
-  void End(const env::ProcessId& id, env::ProcessEnd end);
-  Process* FindRunning(const env::ProcessId& id);
+  void Start(const agent::ProcessId& id, const agent::ProcessSpec& spec);
+  void Stop(const agent::ProcessId& id, const agent::StopPolicy& policy,
+            agent::ProcessEnd::Kind why);
+  void Renew(const agent::ProcessId& id, Instant lease);
+  void ExitAt(Instant when, const agent::ProcessId& id, agent::ProcessEnd end);
+  void End(const agent::ProcessId& id, agent::ProcessEnd end);
+  Process* FindRunning(const agent::ProcessId& id);
 
   EventQueue& queue_;
   ProcessObserver& witness_;
   const EventOwner owner_;
-  std::map<env::ProcessId, Process> processes_;
+  std::map<agent::ProcessId, Process> processes_;
   Hooks hooks_;
   // Notifies the agent that a process has exited. Null while no agent runs.
-  absl::AnyInvocable<void(const env::ProcessId&)> on_end_;
+  absl::AnyInvocable<void(const agent::ProcessId&)> on_end_;
 };
 
 // The env::Processes implementation for one run of an agent. Requests take some
 // time, and pending requests are lost when the agent dies.
-class SimProcesses final : public env::Processes {
+class SimProcesses final : public agent::Processes {
  public:
   // `supervisors` and `loop` must outlive this object.
   SimProcesses(Supervisors& supervisors, env::EventLoop& loop, Prng prng);
   ~SimProcesses() override { supervisors_.on_end_ = nullptr; }
 
   std::string DirectoryOf(absl::string_view allocation) const override;
-  void Start(const env::ProcessId& id, env::ProcessSpec spec,
+  void Start(const agent::ProcessId& id, agent::ProcessSpec spec,
              Observer observer) override;
-  void Attach(const env::ProcessId& id, Observer observer) override;
-  void Stop(const env::ProcessId& id, const env::StopPolicy& policy) override;
-  void Signal(const env::ProcessId& id, absl::string_view signal) override;
-  void Write(const env::ProcessId& id, std::vector<env::TaskFile> files,
+  void Attach(const agent::ProcessId& id, Observer observer) override;
+  void Stop(const agent::ProcessId& id,
+            const agent::StopPolicy& policy) override;
+  void Signal(const agent::ProcessId& id, absl::string_view signal) override;
+  void Write(const agent::ProcessId& id, std::vector<agent::TaskFile> files,
              absl::AnyInvocable<void(absl::Status)> done) override;
-  void Ask(const env::ProcessId& id, env::Probe probe,
-           absl::AnyInvocable<void(env::ProbeResult)> done) override;
-  void Renew(const env::ProcessId& id, Instant lease) override;
+  void Ask(const agent::ProcessId& id, agent::Probe probe,
+           absl::AnyInvocable<void(agent::ProbeResult)> done) override;
+  void Renew(const agent::ProcessId& id, Instant lease) override;
   void ReadLog(
-      absl::string_view allocation, absl::string_view task, env::LogRange range,
-      absl::AnyInvocable<void(absl::StatusOr<env::LogPiece>)> done) override;
+      absl::string_view allocation, absl::string_view task,
+      agent::LogRange range,
+      absl::AnyInvocable<void(absl::StatusOr<agent::LogPiece>)> done) override;
   void Remove(absl::string_view allocation,
               absl::AnyInvocable<void()> done) override;
 
  private:
   // Runs `task` after a short delay, and after all earlier requests.
   void Order(env::Task task);
-  void Tell(const env::ProcessId& id);
+  void Tell(const agent::ProcessId& id);
 
   Supervisors& supervisors_;
   env::EventLoop& loop_;
   Prng prng_;
   Instant last_order_;
-  std::map<env::ProcessId, Observer> observers_;
+  std::map<agent::ProcessId, Observer> observers_;
 };
 
 }  // namespace jaco::sim

@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr Duration kDownListInterval = Seconds(2);
@@ -47,4 +47,4 @@ void DownServers::Examine(Instant now, std::vector<std::string>& problems) {
       "(51820 by default) between the nodes"));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -10,7 +10,7 @@
 #include "jaco/agent/ingress/haproxy/master_socket.h"
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Finds out why servers fail HAProxy's check. A replica with a full listen
 // queue fails it just as a dead node does, but will still finish its requests.
@@ -32,6 +32,6 @@ class DownServers {
   std::map<std::string, Instant> unreachable_since_;  // By the same key.
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_HAPROXY_DOWN_SERVERS_H_

@@ -19,7 +19,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr Duration kLoadRetryInterval = Seconds(10);
@@ -48,7 +48,7 @@ std::string Haproxy::Path(absl::string_view name) const {
 std::set<std::string> Haproxy::HeldBinds() const {
   if (!program_.IsRunning()) return {};
   return absl::StrSplit(
-      ReadAt(AT_FDCWD, Path("binds"), kBindsBytesMax).value_or(""), '\n');
+      env::ReadAt(AT_FDCWD, Path("binds"), kBindsBytesMax).value_or(""), '\n');
 }
 
 absl::Status Haproxy::Apply(const ProxyConfig& config, Instant now) {
@@ -89,7 +89,8 @@ absl::Status Haproxy::Load(const ProxyConfig& config) const {
 absl::Status Haproxy::Start() const {
   const std::string root = Path("empty");
   mkdir(root.c_str(), 0700);
-  if (chmod(root.c_str(), 0711) != 0) return ErrnoStatus("create", root, errno);
+  if (chmod(root.c_str(), 0711) != 0)
+    return env::ErrnoStatus("create", root, errno);
   return program_.Start({"haproxy", "-W", "-S", master_.path() + ",mode,600",
                          "-f", Path("haproxy.cfg")},
                         [this] { return master_.State().has_value(); });
@@ -165,7 +166,7 @@ void Haproxy::LimitLog(int64_t bytes_max) const {
   const std::string path = Path("haproxy.log");
   struct stat facts = {};
   if (stat(path.c_str(), &facts) == 0 && facts.st_size > bytes_max)
-    OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_TRUNC);
+    env::OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_TRUNC);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -12,7 +12,7 @@
 #include "jaco/agent/network/detached_program.h"
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The HAProxy whose files are in one directory. It outlives this object. All
 // methods block.
@@ -52,6 +52,6 @@ class Haproxy {
   std::optional<ProxyServers> settled_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_HAPROXY_HAPROXY_H_

@@ -12,14 +12,14 @@
 #include "jaco/base/host_port.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kAnyIpv6[] = "::";
 
 template <typename Place>
 int ErrorOfBinding(int family, const Place& place) {
-  const Descriptor probe(socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const env::Descriptor probe(socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!probe.ok()) return errno;
   const int on = 1;
   setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
@@ -41,7 +41,7 @@ int ErrorOfListening(const std::string& address, uint16_t port) {
 std::string WhyNotListening(int error, const std::string& address) {
   if (error == EADDRINUSE) return "the port is in use on this node";
   if (error == EADDRNOTAVAIL) return "this node has no address " + address;
-  return ErrnoText(error);
+  return env::ErrnoText(error);
 }
 
 }  // namespace
@@ -120,4 +120,4 @@ int ListenerFinder::TakeOne(const std::string& address, uint16_t port,
   return error;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

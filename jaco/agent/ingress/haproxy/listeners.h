@@ -14,7 +14,7 @@
 #include "jaco/agent/ingress/ingress_options.h"
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The arguments of HAProxy's `bind` lines.
 using Binds = std::vector<std::string>;
@@ -50,6 +50,6 @@ class ListenerFinder {
   std::map<uint16_t, std::set<std::string>> taken_;  // Addresses by port.
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_HAPROXY_LISTENERS_H_

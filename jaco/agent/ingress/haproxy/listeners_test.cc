@@ -6,7 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 TEST(ListenerFinderTest, LeavesThePortsOfAStoppedServerFree) {
@@ -26,4 +26,4 @@ TEST(ListenerFinderTest, LeavesThePortsOfAStoppedServerFree) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -14,7 +14,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr timeval kMasterTimeout = {.tv_sec = 5};
@@ -28,7 +28,7 @@ std::vector<std::string> ColumnsOfLine(absl::string_view line) {
 
 absl::StatusOr<std::string> MasterSocket::Ask(
     const std::string& command) const {
-  const Descriptor link(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const env::Descriptor link(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO}) {
     setsockopt(link.get(), SOL_SOCKET, option, &kMasterTimeout,
                sizeof(kMasterTimeout));
@@ -39,10 +39,10 @@ absl::StatusOr<std::string> MasterSocket::Ask(
   if (connect(link.get(), reinterpret_cast<const sockaddr*>(&place),
               sizeof(place)) != 0 ||
       send(link.get(), line.data(), line.size(), MSG_NOSIGNAL) < 0) {
-    return ErrnoStatus("connect to haproxy at", path_, errno);
+    return env::ErrnoStatus("connect to haproxy at", path_, errno);
   }
   shutdown(link.get(), SHUT_WR);
-  return ReadRest(link.get(), kMasterResponseBytesMax);
+  return env::ReadRest(link.get(), kMasterResponseBytesMax);
 }
 
 std::optional<ProxyMasterState> MasterSocket::State() const {
@@ -80,4 +80,4 @@ absl::StatusOr<std::map<std::string, ProxyServerState>> MasterSocket::Servers()
   return servers;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

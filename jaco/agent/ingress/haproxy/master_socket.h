@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct ProxyMasterState {
   int reloads = 0;
@@ -41,6 +41,6 @@ class MasterSocket {
   std::string path_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_HAPROXY_MASTER_SOCKET_H_

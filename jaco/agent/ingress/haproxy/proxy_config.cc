@@ -9,7 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/substitute.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The master of HAProxy 2.6.12 fails if it has too many old workers.
@@ -228,4 +228,4 @@ ProxyConfig RenderProxyConfig(const IngressSpec& spec,
   return ProxyConfigWriter(inputs).Write(spec);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

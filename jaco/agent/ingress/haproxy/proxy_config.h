@@ -12,7 +12,7 @@
 #include "jaco/agent/env/task_ingress.h"
 #include "jaco/agent/ingress/haproxy/listeners.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Maps "BACKEND/SERVER" to the server's address and options.
 using ProxyServers = std::map<std::string, std::string>;
@@ -43,6 +43,6 @@ struct ProxyInputs {
 ProxyConfig RenderProxyConfig(const IngressSpec& spec,
                               const ProxyInputs& inputs);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_HAPROXY_PROXY_CONFIG_H_

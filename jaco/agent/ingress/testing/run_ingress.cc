@@ -22,7 +22,7 @@
 #include "jaco/agent/ingress/posix_task_ingress.h"
 #include "jaco/env/posix/posix_event_loop.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 std::vector<IngressBackend> ReadBackends(std::istream& words) {
@@ -47,7 +47,7 @@ ProxyRoute ReadRoute(std::istream& words) {
 
 class Script {
  public:
-  explicit Script(EventLoop* loop)
+  explicit Script(env::EventLoop* loop)
       : ingress_(OpenPosixTaskIngress(
             {.root = "/agent",
              .trusted_proxies = {"127.0.8.0/24", "fd00::1"},
@@ -95,12 +95,12 @@ class Script {
 };
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 int main() {
   std::cout << std::unitbuf;
   jaco::env::PosixEventLoop loop;
-  jaco::env::Script script(&loop);
+  jaco::agent::Script script(&loop);
   const std::jthread reader([&] {
     for (std::string line; std::getline(std::cin, line);)
       loop.Post([&script, line] { script.Run(line); });

@@ -15,7 +15,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/jobs/certificates/openssl_objects.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kCoordinateBytes = 32;
@@ -34,12 +34,12 @@ std::string Sha256Bytes(const std::string& text) {
 
 // Wraps the scalar in an ECPrivateKey of RFC 5915 that names the curve P-256.
 // OpenSSL computes the public key when it parses that.
-ingress::OwnedKey KeyOfScalar(const std::string& scalar) {
+jobs::OwnedKey KeyOfScalar(const std::string& scalar) {
   const std::string der =
       absl::StrCat(absl::HexStringToBytes("30310201010420"), scalar,
                    absl::HexStringToBytes("a00a06082a8648ce3d030107"));
   const unsigned char* next = OctetsOf(der);
-  ingress::OwnedKey key(
+  jobs::OwnedKey key(
       d2i_PrivateKey(EVP_PKEY_EC, nullptr, &next, std::ssize(der)));
   JACO_CHECK(key != nullptr);
   return key;
@@ -63,14 +63,13 @@ std::string ThumbprintOf(const EVP_PKEY& key) {
 AcmeAccount DeriveAcmeAccount(absl::string_view seed, absl::string_view email) {
   std::string scalar = Sha256Bytes(absl::StrCat(email, "\n", seed));
   scalar[0] &= 0x7f;  // Keeps it below the order of the curve.
-  const ingress::OwnedKey key = KeyOfScalar(scalar);
-  return {ingress::PemOf(*key), ThumbprintOf(*key)};
+  const jobs::OwnedKey key = KeyOfScalar(scalar);
+  return {jobs::PemOf(*key), ThumbprintOf(*key)};
 }
 
 TlsKeyPair SelfSignedPair(const std::string& name) {
-  const ingress::OwnedKey key(
-      EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
-  const ingress::OwnedX509 owned(X509_new());
+  const jobs::OwnedKey key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
+  const jobs::OwnedX509 owned(X509_new());
   JACO_CHECK(key != nullptr && owned != nullptr);
   X509* const certificate = owned.get();
   X509_set_version(certificate, X509_VERSION_3);
@@ -85,13 +84,12 @@ TlsKeyPair SelfSignedPair(const std::string& name) {
   X509_set_issuer_name(certificate, subject);
   X509_set_pubkey(certificate, key.get());
   X509_sign(certificate, key.get(), EVP_sha256());
-  return {ingress::PemOf(*certificate), ingress::PemOf(*key)};
+  return {jobs::PemOf(*certificate), jobs::PemOf(*key)};
 }
 
 SigningRequest NewSigningRequest(const std::string& domain) {
-  const ingress::OwnedKey key(
-      EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
-  const ingress::OwnedRequest request(X509_REQ_new());
+  const jobs::OwnedKey key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
+  const jobs::OwnedRequest request(X509_REQ_new());
   X509_EXTENSION* const names = X509V3_EXT_conf_nid(
       nullptr, nullptr, NID_subject_alt_name, ("DNS:" + domain).c_str());
   JACO_CHECK(key != nullptr && request != nullptr && names != nullptr);
@@ -105,7 +103,7 @@ SigningRequest NewSigningRequest(const std::string& domain) {
   sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
   X509_REQ_set_pubkey(request.get(), key.get());
   X509_REQ_sign(request.get(), key.get(), EVP_sha256());
-  return {ingress::PemOf(*request), ingress::PemOf(*key)};
+  return {jobs::PemOf(*request), jobs::PemOf(*key)};
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

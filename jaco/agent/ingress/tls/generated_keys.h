@@ -6,7 +6,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/env/task_ingress.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct AcmeAccount {
   std::string key;         // PEM. A secret.
@@ -29,6 +29,6 @@ struct SigningRequest {
 // before 4.15, it leaves out a common name that exceeds the 64 bytes of X.509.
 SigningRequest NewSigningRequest(const std::string& domain);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_TLS_GENERATED_KEYS_H_

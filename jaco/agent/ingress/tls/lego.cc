@@ -24,7 +24,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/certificates/key_pair.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Debian and systemd do not assign this ID, and no task or other tool uses it.
@@ -37,7 +37,7 @@ constexpr absl::string_view kPrivateSuffixes[] = {
 
 absl::Status GiveToLego(const std::string& path) {
   if (lchown(path.c_str(), kAcmeUser, kAcmeUser) == 0) return absl::OkStatus();
-  return ErrnoStatus("change the owner of", path, errno);
+  return env::ErrnoStatus("change the owner of", path, errno);
 }
 
 // Creates the directory `path`, and the file `relative` below it.
@@ -63,11 +63,11 @@ std::string AccountKeyPath(absl::string_view url, const std::string& email) {
 
 absl::Status AddTrustedRoots(const std::string& path, ToolCall& call) {
   if (path.empty()) return absl::OkStatus();
-  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.ok()) return ErrnoStatus("read acme_ca_file", path, errno);
+  const env::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.ok()) return env::ErrnoStatus("read acme_ca_file", path, errno);
   call.variables.emplace_back("LEGO_CA_CERTIFICATES=roots.pem");
   return WriteForLego(call.directory, "roots.pem",
-                      ReadRest(file.get(), kLegoFileBytesMax));
+                      env::ReadRest(file.get(), kLegoFileBytesMax));
 }
 
 // lego needs a contact. The last choice is the mailbox that RFC 2142 defines.
@@ -78,9 +78,9 @@ std::string ContactOf(const IngressOptions& options, const AcmeOrder& order) {
 }
 
 // lego prints its progress first, and then the cause of its failure.
-absl::Status ErrorInLegoLog(const Descriptor& log) {
+absl::Status ErrorInLegoLog(const env::Descriptor& log) {
   lseek(log.get(), 0, SEEK_SET);
-  std::string text = ReadRest(log.get(), kLegoFileBytesMax);
+  std::string text = env::ReadRest(log.get(), kLegoFileBytesMax);
   for (const char* start : {"Could not ", "acme: error: "}) {
     const size_t at = text.rfind(start);
     if (at != std::string::npos) text.erase(0, at);
@@ -93,10 +93,11 @@ absl::Status ErrorInLegoLog(const Descriptor& log) {
 absl::StatusOr<IssuedCertificate> ReadIssued(const std::string& directory,
                                              const std::string& domain,
                                              const std::string& key) {
-  const Descriptor folder =
-      OpenDirectoryAt(AT_FDCWD, directory + "/certificates");
-  const auto chain = ReadAt(folder.get(), domain + ".crt", kLegoFileBytesMax);
-  const auto pair = ingress::ReadKeyPair(domain, chain.value_or(""), key);
+  const env::Descriptor folder =
+      env::OpenDirectoryAt(AT_FDCWD, directory + "/certificates");
+  const auto chain =
+      env::ReadAt(folder.get(), domain + ".crt", kLegoFileBytesMax);
+  const auto pair = jobs::ReadKeyPair(domain, chain.value_or(""), key);
   if (!pair.ok()) return pair.status();
   return IssuedCertificate{{pair->chain(), pair->key()},
                            pair->not_before_unix_ms(),
@@ -124,7 +125,7 @@ absl::StatusOr<IssuedCertificate> OrderWithLego(
   RemoveTree(directory);
   const absl::Cleanup remove = [&directory] { RemoveTree(directory); };
   const std::string contact = ContactOf(options, order);
-  const Descriptor log(memfd_create("lego", MFD_CLOEXEC));
+  const env::Descriptor log(memfd_create("lego", MFD_CLOEXEC));
   // Nothing serves the web root: the proxies compute the responses themselves.
   ToolCall call = {
       .arguments = {"sh", "-c", R"(exec "$@" 2>&1)", "sh", "lego",
@@ -148,4 +149,4 @@ absl::StatusOr<IssuedCertificate> OrderWithLego(
   return absl::IsUnknown(status) && has_log ? ErrorInLegoLog(log) : status;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

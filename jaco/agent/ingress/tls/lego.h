@@ -11,7 +11,7 @@
 #include "jaco/agent/env/task_ingress.h"
 #include "jaco/agent/ingress/ingress_options.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns false for addresses and for names that are private or reserved.
 bool IsPublicDomain(absl::string_view domain);
@@ -22,6 +22,6 @@ absl::StatusOr<IssuedCertificate> OrderWithLego(
     const IngressOptions& options, const std::string& directory,
     const AcmeOrder& order, absl::FunctionRef<absl::Status()> watch);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_TLS_LEGO_H_

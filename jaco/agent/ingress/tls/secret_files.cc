@@ -10,7 +10,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/jobs/certificates/key_pair.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 std::string SecretFiles::PathOf(const std::string& domain) const {
   return absl::StrCat(Folder(), "/", domain, ".pem");
@@ -38,7 +38,7 @@ absl::Status SecretFiles::WritePair(const std::string& domain,
                                     const TlsKeyPair& pair) {
   if (written_.contains(domain) && written_[domain].first == pair)
     return absl::OkStatus();
-  const auto checked = ingress::ReadKeyPair(domain, pair.chain, pair.key);
+  const auto checked = jobs::ReadKeyPair(domain, pair.chain, pair.key);
   if (!checked.ok()) return checked.status();
   const absl::Status status =
       ReplaceContents(PathOf(domain), checked->chain() + "\n" + checked->key());
@@ -93,4 +93,4 @@ std::map<std::string, std::string> SecretFiles::Thumbprints(
   return by_domain;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

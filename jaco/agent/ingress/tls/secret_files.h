@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "jaco/agent/env/task_ingress.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The proxy's certificates and the seed of its ACME accounts, as files in a
 // directory that must be in memory. All methods block.
@@ -47,6 +47,6 @@ class SecretFiles {
   std::map<std::string, std::pair<TlsKeyPair, uint64_t>> written_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_INGRESS_TLS_SECRET_FILES_H_

@@ -16,7 +16,7 @@
 #include "jaco/agent/network/bridge/node_links.h"
 #include "jaco/base/hash.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kCniConfiguration[] = R"({
@@ -129,4 +129,4 @@ absl::StatusOr<std::string> Bridge::Connect(const std::string& namespace_path,
   return LinkInCniResult(*result);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -10,7 +10,7 @@
 #include "jaco/agent/network/bridge/subnet.h"
 #include "jaco/agent/network/network_options.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // An agent's Linux bridge and its firewall rules. All methods block.
 class Bridge {
@@ -48,6 +48,6 @@ class Bridge {
   std::optional<Subnet> subnet_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_BRIDGE_H_

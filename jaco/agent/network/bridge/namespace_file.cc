@@ -21,17 +21,17 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 bool MountNamespaceAt(const std::string& source, const std::string& path) {
   RemoveNamespaceFile(path);
-  return OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_CREAT).ok() &&
+  return env::OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_CREAT).ok() &&
          mount(source.c_str(), path.c_str(), nullptr, MS_BIND, nullptr) == 0;
 }
 
 bool RaiseLoopback() {
-  const Descriptor control(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const env::Descriptor control(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   ifreq request = {};
   absl::string_view("lo").copy(request.ifr_name, IFNAMSIZ - 1);
   request.ifr_flags = IFF_UP | IFF_LOOPBACK;
@@ -44,7 +44,7 @@ absl::StatusOr<uint64_t> EnterNewNamespace(const std::string& path) {
   if (unshare(CLONE_NEWNET) != 0 || !RaiseLoopback() ||
       !MountNamespaceAt("/proc/thread-self/ns/net", path) ||
       stat(path.c_str(), &facts) != 0) {
-    return ErrnoStatus("create the network namespace", path, errno);
+    return env::ErrnoStatus("create the network namespace", path, errno);
   }
   // As under Docker, any user may bind low ports and send pings. The bridge
   // carries no IPv6. A kernel may lack any of these parameters.
@@ -62,30 +62,31 @@ absl::StatusOr<uint64_t> CreateNamespaceFile(const std::string& path) {
   return inode;
 }
 
-absl::StatusOr<Descriptor> CreateTemporaryNamespace() {
-  absl::StatusOr<Descriptor> file;
+absl::StatusOr<env::Descriptor> CreateTemporaryNamespace() {
+  absl::StatusOr<env::Descriptor> file;
   std::thread([&] {
     if (unshare(CLONE_NEWNET) == 0 && RaiseLoopback()) {
       file = OpenOwnNamespace();
     } else {
-      file = ErrnoStatus("create", "a network namespace", errno);
+      file = env::ErrnoStatus("create", "a network namespace", errno);
     }
   }).join();
   return file;
 }
 
-Descriptor OpenOwnNamespace() {
-  return Descriptor(open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+env::Descriptor OpenOwnNamespace() {
+  return env::Descriptor(
+      open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
 }
 
 absl::Status RunInNamespace(const std::string& path,
                             absl::FunctionRef<absl::Status()> work) {
   absl::Status status;
   std::thread([&] {
-    const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const env::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
     status = file.ok() && setns(file.get(), CLONE_NEWNET) == 0
                  ? work()
-                 : ErrnoStatus("enter the network namespace", path, errno);
+                 : env::ErrnoStatus("enter the network namespace", path, errno);
   }).join();
   return status;
 }
@@ -114,4 +115,4 @@ void RemoveNamespaceFile(const std::string& path) {
   unlink(path.c_str());
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -10,17 +10,17 @@
 #include "absl/status/statusor.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Creates a namespace whose loopback interface is up, and mounts it at `path`.
 // Returns its inode number.
 absl::StatusOr<uint64_t> CreateNamespaceFile(const std::string& path);
 
 // Creates a namespace that lasts only as long as the result.
-absl::StatusOr<Descriptor> CreateTemporaryNamespace();
+absl::StatusOr<env::Descriptor> CreateTemporaryNamespace();
 
 // Returns the calling thread's namespace.
-Descriptor OpenOwnNamespace();
+env::Descriptor OpenOwnNamespace();
 
 // Runs `work` on a thread in the namespace at `path`, and returns its result.
 absl::Status RunInNamespace(const std::string& path,
@@ -37,6 +37,6 @@ bool RestoreNamespaceFile(const std::string& path, uint64_t inode);
 // Unmounts and deletes `path`, if it exists.
 void RemoveNamespaceFile(const std::string& path);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_NAMESPACE_FILE_H_

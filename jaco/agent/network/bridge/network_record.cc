@@ -8,7 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/agent/network/bridge/subnet.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // A record has a line for the network, three more if it is in the mesh, and one
@@ -130,4 +130,4 @@ std::optional<NetworkRecord> DecodeNetworkRecord(absl::string_view text) {
   return record;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/env/task_networks.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // What the next agent needs to know to take over a network.
 struct NetworkRecord {
@@ -33,6 +33,6 @@ std::string EncodeNetworkRecord(const NetworkRecord& record);
 // so that a later version can add some.
 std::optional<NetworkRecord> DecodeNetworkRecord(absl::string_view text);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_NETWORK_RECORD_H_

@@ -12,7 +12,7 @@
 #include "jaco/agent/network/bridge/published_ports.h"
 #include "jaco/base/hash.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using Mode = NetworkSpec::Mode;
@@ -82,8 +82,8 @@ absl::Status NetworkTable::Sweep(const std::set<std::string>& kept) {
   for (const std::string& name : NamesInPath(directory_)) {
     if (!name.ends_with(kNetworkRecordSuffix)) continue;
     const auto record = DecodeNetworkRecord(
-        ReadAt(AT_FDCWD, absl::StrCat(directory_, "/", name),
-               kNetworkRecordBytesMax)
+        env::ReadAt(AT_FDCWD, absl::StrCat(directory_, "/", name),
+                    kNetworkRecordBytesMax)
             .value_or(""));
     if (!record) continue;
     records_[record->id] = *record;
@@ -205,12 +205,12 @@ absl::StatusOr<uint32_t> NetworkTable::NextAddress() {
 absl::Status NetworkTable::Publish(NetworkRecord& record,
                                    const std::vector<PortMapping>& ports) {
   if (record.spec.ports == ports) return absl::OkStatus();
-  std::vector<Descriptor>& reserved = reserved_ports_[record.id];
+  std::vector<env::Descriptor>& reserved = reserved_ports_[record.id];
   reserved.clear();
   auto holders = ReservePorts(ports);
   if (!holders.ok()) {
-    reserved =
-        ReservePorts(record.spec.ports).value_or(std::vector<Descriptor>());
+    reserved = ReservePorts(record.spec.ports)
+                   .value_or(std::vector<env::Descriptor>());
     return holders.status();
   }
   reserved = *std::move(holders);
@@ -266,4 +266,4 @@ absl::Status NetworkTable::CommitBridge() {
   return status;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -15,7 +15,7 @@
 #include "jaco/agent/network/network_options.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The blocking part of TaskNetworks, for use by one thread at a time.
 //
@@ -73,12 +73,12 @@ class NetworkTable {
   const std::string directory_;
   NodeMesh mesh_;
   NetworkRecords records_;
-  std::map<NetworkId, std::vector<Descriptor>> reserved_ports_;
+  std::map<NetworkId, std::vector<env::Descriptor>> reserved_ports_;
   std::vector<PortMapping> changed_ports_;
   bool rules_are_stale_ = false;
   uint64_t addresses_tried_ = 0;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_NETWORK_TABLE_H_

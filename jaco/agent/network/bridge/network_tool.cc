@@ -16,7 +16,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr int kNetworkToolTimeoutMs = 30'000;
@@ -25,7 +25,8 @@ constexpr size_t kNetworkErrorBytesMax = 300;
 
 // Returns true if the child exits in time and with status 0.
 bool AwaitNetworkTool(int pid) {
-  const Descriptor process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  const env::Descriptor process(
+      static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
   pollfd exited = {.fd = process.get(), .events = POLLIN};
   if (process.ok() && poll(&exited, 1, kNetworkToolTimeoutMs) == 0) {
     kill(pid, SIGKILL);
@@ -34,9 +35,9 @@ bool AwaitNetworkTool(int pid) {
   return TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) == pid && status == 0;
 }
 
-std::string ReadFromStart(const Descriptor& file) {
+std::string ReadFromStart(const env::Descriptor& file) {
   lseek(file.get(), 0, SEEK_SET);
-  return ReadRest(file.get(), kNetworkOutputBytesMax);
+  return env::ReadRest(file.get(), kNetworkOutputBytesMax);
 }
 
 std::string OnOneLine(absl::string_view text) {
@@ -60,14 +61,15 @@ absl::StatusOr<std::string> RunNetworkTool(const NetworkCommand& command) {
   const std::string& name = command.arguments[0];
   const std::string program = FindNetworkTool(name, command.path);
   if (program.empty()) return absl::NotFoundError(name + " is not installed");
-  const Descriptor in(memfd_create("in", MFD_CLOEXEC));
-  const Descriptor out(memfd_create("out", MFD_CLOEXEC));
-  const Descriptor err(memfd_create("err", MFD_CLOEXEC));
-  if (!WriteAll(in.get(), command.input) || lseek(in.get(), 0, SEEK_SET) != 0) {
-    return ErrnoStatus("write the input of", name, errno);
+  const env::Descriptor in(memfd_create("in", MFD_CLOEXEC));
+  const env::Descriptor out(memfd_create("out", MFD_CLOEXEC));
+  const env::Descriptor err(memfd_create("err", MFD_CLOEXEC));
+  if (!env::WriteAll(in.get(), command.input) ||
+      lseek(in.get(), 0, SEEK_SET) != 0) {
+    return env::ErrnoStatus("write the input of", name, errno);
   }
-  const auto pid = Spawn(program, command.arguments, command.variables,
-                         {in.get(), out.get(), err.get()});
+  const auto pid = env::Spawn(program, command.arguments, command.variables,
+                              {in.get(), out.get(), err.get()});
   if (!pid.ok()) return pid.status();
   if (AwaitNetworkTool(*pid)) return ReadFromStart(out);
   const std::string said = OnOneLine(ReadFromStart(err) + ReadFromStart(out));
@@ -78,9 +80,9 @@ absl::StatusOr<std::string> RunNetworkTool(const NetworkCommand& command) {
 absl::Status SetNetworkParameter(absl::string_view name,
                                  absl::string_view value) {
   const std::string path = absl::StrCat("/proc/sys/net/", name);
-  const Descriptor file = OpenRegularAt(AT_FDCWD, path, O_WRONLY);
-  if (file.ok() && WriteAll(file.get(), value)) return absl::OkStatus();
-  return ErrnoStatus("write", path, errno);
+  const env::Descriptor file = env::OpenRegularAt(AT_FDCWD, path, O_WRONLY);
+  if (file.ok() && env::WriteAll(file.get(), value)) return absl::OkStatus();
+  return env::ErrnoStatus("write", path, errno);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/host/host_tool.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns the path of a program, or an empty string if none of the directories
 // in `path` has it.
@@ -33,6 +33,6 @@ absl::StatusOr<std::string> RunNetworkTool(const NetworkCommand& command);
 absl::Status SetNetworkParameter(absl::string_view name,
                                  absl::string_view value);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_NETWORK_TOOL_H_

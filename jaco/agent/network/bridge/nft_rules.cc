@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr absl::string_view kNftScript = R"(table ip $BRIDGE
@@ -133,4 +133,4 @@ std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,
   return ip_rules + SenderRulesOf(bridge, records);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -7,7 +7,7 @@
 #include "jaco/agent/network/bridge/network_record.h"
 #include "jaco/agent/network/bridge/subnet.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The resolver listens on this port of the bridge, and a rule redirects port 53
 // to it. A DNS server on the node can therefore bind port 53 on all addresses.
@@ -23,6 +23,6 @@ std::string NftPortMapOf(const Subnet& subnet, const NetworkRecords& records);
 std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,
                        const NetworkRecords& records);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_NFT_RULES_H_

@@ -13,7 +13,7 @@
 #include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kRoutesBytesMax = 16 << 20;
@@ -49,12 +49,12 @@ std::string IptablesForwardChain() {
 
 std::vector<NodeRoute> ReadNodeRoutes() {
   return ParseRoutes(
-      ReadAt(AT_FDCWD, "/proc/thread-self/net/route", kRoutesBytesMax)
+      env::ReadAt(AT_FDCWD, "/proc/thread-self/net/route", kRoutesBytesMax)
           .value_or(""));
 }
 
 int UplinkMtu() {
-  const Descriptor control(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const env::Descriptor control(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   int mtu = kEthernetMtu;
   for (const NodeRoute& route : ReadNodeRoutes()) {
     ifreq request = {};
@@ -94,4 +94,4 @@ void RemoveIptablesRules(const std::string& links) {
   }
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

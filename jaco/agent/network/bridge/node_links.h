@@ -9,7 +9,7 @@
 
 #include "jaco/agent/network/bridge/subnet.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 std::vector<NodeRoute> ReadNodeRoutes();
 // Returns the largest packet size that every default route carries.
@@ -25,6 +25,6 @@ void DeleteLink(const std::string& name);
 void PassIptables(const std::string& links);
 void RemoveIptablesRules(const std::string& links);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_NODE_LINKS_H_

@@ -13,7 +13,7 @@
 #include "jaco/agent/network/bridge/subnet.h"
 #include "jaco/base/host_port.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr int kBindAttemptsMax = 25;
@@ -21,7 +21,7 @@ constexpr int kBindPauseMs = 10;
 
 // Retries, because a child that another thread is starting briefly has a copy
 // of the socket that last reserved the port. Sets errno on failure.
-bool BindPort(const Descriptor& holder, const sockaddr_in& place) {
+bool BindPort(const env::Descriptor& holder, const sockaddr_in& place) {
   const auto* const plain = reinterpret_cast<const sockaddr*>(&place);
   for (int attempt = 1; bind(holder.get(), plain, sizeof(place)) != 0;
        ++attempt) {
@@ -37,11 +37,11 @@ absl::Status CannotPublish(const PortMapping& port, absl::string_view reason) {
                    JoinHostPort(port.address, port.port), ": ", reason));
 }
 
-absl::StatusOr<Descriptor> ReservePort(const PortMapping& port, int type) {
+absl::StatusOr<env::Descriptor> ReservePort(const PortMapping& port, int type) {
   const auto address = ParseIpv4(port.address);
   if (!address)
     return CannotPublish(port, "port mapping needs an IPv4 address");
-  Descriptor holder(socket(AF_INET, type | SOCK_CLOEXEC, 0));
+  env::Descriptor holder(socket(AF_INET, type | SOCK_CLOEXEC, 0));
   // Closed TCP connections do not count as users of the port.
   int reuse = type == SOCK_STREAM ? 1 : 0;
   setsockopt(holder.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse));
@@ -49,7 +49,7 @@ absl::StatusOr<Descriptor> ReservePort(const PortMapping& port, int type) {
   if (!BindPort(holder, place)) {
     return CannotPublish(port, errno == EADDRINUSE
                                    ? "the port is already in use on this node"
-                                   : ErrnoText(errno));
+                                   : env::ErrnoText(errno));
   }
   reuse = 0;
   setsockopt(holder.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse));
@@ -58,9 +58,9 @@ absl::StatusOr<Descriptor> ReservePort(const PortMapping& port, int type) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Descriptor>> ReservePorts(
+absl::StatusOr<std::vector<env::Descriptor>> ReservePorts(
     const std::vector<PortMapping>& ports) {
-  std::vector<Descriptor> holders;
+  std::vector<env::Descriptor> holders;
   for (const PortMapping& port : ports) {
     for (const int type : {SOCK_STREAM, SOCK_DGRAM}) {
       auto holder = ReservePort(port, type);
@@ -78,4 +78,4 @@ void ResetUdpFlows(const PortMapping& port) {
       .IgnoreError();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

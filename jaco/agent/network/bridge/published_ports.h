@@ -7,18 +7,18 @@
 #include "jaco/agent/env/task_networks.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Binds each port for TCP and UDP, and returns the sockets. A NAT rule alone
 // would silently take the traffic of a program that has the port, or binds it
 // later. An error names the port.
-absl::StatusOr<std::vector<Descriptor>> ReservePorts(
+absl::StatusOr<std::vector<env::Descriptor>> ReservePorts(
     const std::vector<PortMapping>& ports);
 
 // Makes the kernel apply the current rules to UDP clients that already send to
 // a port. Blocks. Does nothing if conntrack is not installed.
 void ResetUdpFlows(const PortMapping& port);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_PUBLISHED_PORTS_H_

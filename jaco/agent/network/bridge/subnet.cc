@@ -11,7 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The first candidate is Nomad's default, and the last one ends 172.16.0.0/12.
@@ -98,4 +98,4 @@ absl::StatusOr<Subnet> ChooseSubnet(absl::string_view setting,
       "agent_bridge_subnet to an unused one");
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

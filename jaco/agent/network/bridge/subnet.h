@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // IPv4 addresses are numbers in host byte order.
 std::optional<uint32_t> ParseIpv4(absl::string_view text);
@@ -49,6 +49,6 @@ std::vector<NodeRoute> ParseRoutes(absl::string_view text);
 absl::StatusOr<Subnet> ChooseSubnet(absl::string_view setting,
                                     const std::vector<NodeRoute>& routes);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_BRIDGE_SUBNET_H_

@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 TEST(SubnetTest, TheDefaultAvoidsTheNodesRoutes) {
@@ -26,4 +26,4 @@ TEST(SubnetTest, RefusesInvalidSettings) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

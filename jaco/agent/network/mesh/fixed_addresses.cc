@@ -16,7 +16,7 @@
 #include "jaco/agent/network/bridge/namespace_file.h"
 #include "jaco/agent/network/bridge/network_tool.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The chain `forwarded` is for tasks that route, such as VPN servers.
@@ -248,4 +248,4 @@ absl::Status FixedAddresses::Apply(const std::string& namespace_path,
   });
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

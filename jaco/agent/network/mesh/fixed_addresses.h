@@ -11,7 +11,7 @@
 #include "jaco/agent/env/task_networks.h"
 #include "jaco/agent/network/mesh/mesh_layout.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The fixed addresses that one member sees. They are translated inside its
 // namespace, so that nodes route and filter only addresses of the pool, and
@@ -49,6 +49,6 @@ class FixedAddresses {
   std::map<absl::string_view, uint32_t> sources_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_FIXED_ADDRESSES_H_

@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "jaco/agent/network/mesh/mesh_hosts.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 TEST(FixedAddressesTest, ANameGetsTheAddressOnlyIfThatLeadsToItsMembers) {
@@ -28,4 +28,4 @@ TEST(FixedAddressesTest, ANameGetsTheAddressOnlyIfThatLeadsToItsMembers) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -13,7 +13,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kAddressHistoryBytesMax = 16 << 20;
@@ -138,7 +138,7 @@ std::string ClientsOfGroup(const AliasGroup& group,
 std::string FormerAddresses::Update(const std::vector<MeshMember>& members,
                                     const NetworkRecords& clients) {
   const std::string earlier =
-      ReadAt(AT_FDCWD, path_, kAddressHistoryBytesMax).value_or("");
+      env::ReadAt(AT_FDCWD, path_, kAddressHistoryBytesMax).value_or("");
   const AddressHistory history(members, earlier);
   // Isolation does not depend on the file, so a failure must not stop the mesh.
   if (history.text() != earlier)
@@ -171,4 +171,4 @@ void FormerAddresses::ResetFlows(const Subnet& subnet) {
   }
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

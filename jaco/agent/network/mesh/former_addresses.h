@@ -12,7 +12,7 @@
 #include "jaco/agent/network/bridge/network_record.h"
 #include "jaco/agent/network/bridge/subnet.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 inline constexpr size_t kFormerAddressesPerGroupMax = 256;
 
@@ -37,6 +37,6 @@ class FormerAddresses {
   std::set<uint32_t> may_have_flows_, outdated_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_FORMER_ADDRESSES_H_

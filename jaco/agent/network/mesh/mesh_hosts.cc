@@ -12,7 +12,7 @@
 #include "jaco/agent/network/bridge/subnet.h"
 #include "jaco/base/hash.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kHostsNameBytesMax = 253;
@@ -108,4 +108,4 @@ std::set<std::string> ChangedNetworks(const std::vector<MeshMember>& before,
   return changed;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

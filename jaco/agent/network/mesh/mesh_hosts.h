@@ -7,7 +7,7 @@
 
 #include "jaco/agent/env/task_networks.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns the hosts file with the names that `client` can resolve.
 //
@@ -21,6 +21,6 @@ std::string MeshHostsOf(const MeshSpec& client,
 std::set<std::string> ChangedNetworks(const std::vector<MeshMember>& before,
                                       const std::vector<MeshMember>& after);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_MESH_HOSTS_H_

@@ -10,7 +10,7 @@
 #include "absl/strings/strip.h"
 #include "gtest/gtest.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 std::string AddressesInHosts(const std::string& hosts,
@@ -68,4 +68,4 @@ TEST(MeshHostsTest, AChangeAffectsOnlyTheNetworksOfItsMember) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -12,7 +12,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr size_t kMeshKeyBytes = 32;
@@ -27,13 +27,13 @@ unsigned char* KeyBytesOf(std::string& key) {
 absl::StatusOr<MeshKey> LoadOrCreateMeshKey(const std::string& root) {
   if (auto key = LoadMeshKey(root); key.ok()) return key;
   const std::string path = root + kMeshKeyFile;
-  const Descriptor file =
-      OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+  const env::Descriptor file =
+      env::OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
   std::string secret(kMeshKeyBytes, '\0');
   if (!file.ok() || getentropy(secret.data(), secret.size()) != 0 ||
-      !WriteAll(file.get(), absl::Base64Escape(secret)) ||
+      !env::WriteAll(file.get(), absl::Base64Escape(secret)) ||
       fsync(file.get()) != 0) {
-    return ErrnoStatus("write", path, errno);
+    return env::ErrnoStatus("write", path, errno);
   }
   return LoadMeshKey(root);
 }
@@ -68,4 +68,4 @@ bool IsWireGuardKey(const std::string& text) {
          absl::Base64Escape(bytes) == text;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

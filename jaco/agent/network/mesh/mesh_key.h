@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // A node's WireGuard keys, in base64.
 struct MeshKey {
@@ -21,6 +21,6 @@ absl::StatusOr<MeshKey> LoadMeshKey(const std::string& root);
 
 bool IsWireGuardKey(const std::string& text);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_MESH_KEY_H_

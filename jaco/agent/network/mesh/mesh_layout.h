@@ -8,7 +8,7 @@
 #include "jaco/agent/network/bridge/subnet.h"
 #include "jaco/base/hash.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The names of the mesh's interfaces begin with this, for all agents.
 inline constexpr char kMeshLinkPrefix[] = "jacom";
@@ -37,6 +37,6 @@ struct MeshLayout {
   Subnet pool, subnet;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_MESH_LAYOUT_H_

@@ -21,7 +21,7 @@
 #include "jaco/agent/network/mesh/fixed_addresses.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kResolverFilePrefix[] = "dns-";
@@ -67,7 +67,7 @@ struct Dnsmasq {
 
   // The copy in `stem`.loaded shows that no crash came before the signal.
   absl::Status SetHosts(const std::string& hosts) const {
-    OpenRegularAt(AT_FDCWD, stem + ".log", O_WRONLY | O_TRUNC);
+    env::OpenRegularAt(AT_FDCWD, stem + ".log", O_WRONLY | O_TRUNC);
     const std::string text = "127.0.0.1 localhost\n" + hosts;
     if (ReadOrEmpty(stem + ".loaded") == text) return absl::OkStatus();
     unlink((stem + ".loaded").c_str());
@@ -178,4 +178,4 @@ std::string MeshResolvers::StandbyStem() const {
   return absl::StrCat(directory_, "/", kResolverFilePrefix, "standby");
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -8,7 +8,7 @@
 #include "jaco/agent/network/mesh/mesh_layout.h"
 #include "jaco/agent/network/network_options.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Docker's address, which configuration files of nginx and others contain.
 inline constexpr char kMemberResolverAddress[] = "127.0.0.11";
@@ -42,6 +42,6 @@ class MeshResolvers {
   const std::string directory_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_MESH_RESOLVERS_H_

@@ -14,7 +14,7 @@
 #include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/agent/network/bridge/node_links.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 absl::Status RunIpScript(const std::string& script) {
@@ -126,7 +126,7 @@ absl::Status ConnectMember(const MeshLayout& layout,
                            uint32_t address) {
   const std::string link = MemberLinkOf(layout.name, address);
   DeleteLink(link);
-  const Descriptor node = OpenOwnNamespace();
+  const env::Descriptor node = OpenOwnNamespace();
   const std::string script = absl::Substitute(
       "link add eth0 address $0 mtu $1 type veth peer name $2 address $3 mtu "
       "$1 netns $4\n"
@@ -147,4 +147,4 @@ absl::Status ConnectMember(const MeshLayout& layout,
                        link, layout.Gateway(), Ipv4Text(address)));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

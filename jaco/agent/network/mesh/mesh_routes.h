@@ -13,7 +13,7 @@
 #include "jaco/agent/env/task_networks.h"
 #include "jaco/agent/network/mesh/mesh_layout.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The bytes that WireGuard adds to a packet over IPv6, the worse case.
 inline constexpr int kTunnelOverheadBytes = 80;
@@ -44,6 +44,6 @@ absl::Status PrepareMeshLink(const std::string& link);
 absl::Status ConnectMember(const MeshLayout& layout,
                            const std::string& namespace_path, uint32_t address);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_MESH_ROUTES_H_

@@ -14,7 +14,7 @@
 #include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/agent/network/bridge/nft_rules.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // $OWN matches this agent's interfaces, and $MESH also those of the machine's
@@ -219,4 +219,4 @@ std::string MeshFirewall::List() const {
   return RunNetworkTool({{"nft", "list", "table", "inet", name_}}).value_or("");
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

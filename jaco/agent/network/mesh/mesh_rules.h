@@ -8,7 +8,7 @@
 #include "jaco/agent/network/bridge/network_record.h"
 #include "jaco/agent/network/mesh/mesh_layout.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Returns the nftables table that isolates `members`, which are the node's own.
 // No text of a job enters it. `translations` are the rules of FormerAddresses.
@@ -36,6 +36,6 @@ class MeshFirewall {
   std::string listing_;  // How nft printed `rules_`.
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_MESH_RULES_H_

@@ -19,7 +19,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr Subnet kTrialSubnet = {0xc0000200, 24};  // 192.0.2.0/24
@@ -64,11 +64,12 @@ class MeshTrial {
   }
 
   // Returns a socket in the namespace of `member`, with any address.
-  absl::StatusOr<Descriptor> Bind(uint32_t member, uint32_t address) const {
-    Descriptor file;
+  absl::StatusOr<env::Descriptor> Bind(uint32_t member,
+                                       uint32_t address) const {
+    env::Descriptor file;
     const absl::Status status =
         RunInNamespace(SharedPathOf(namespaces_.at(member)), [&] {
-          file = Descriptor(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+          file = env::Descriptor(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
           return absl::OkStatus();
         });
     if (!status.ok()) return status;
@@ -78,7 +79,7 @@ class MeshTrial {
     const sockaddr_in at = {AF_INET, htons(kTrialPort), {htonl(address)}};
     if (bind(file.get(), reinterpret_cast<const sockaddr*>(&at), sizeof(at)) !=
         0) {
-      return ErrnoStatus("bind", "a socket", errno);
+      return env::ErrnoStatus("bind", "a socket", errno);
     }
     return file;
   }
@@ -91,12 +92,12 @@ class MeshTrial {
         AF_INET, htons(kTrialPort), {htonl(kTrialReceiver)}};
     if (sendto(file->get(), text.data(), text.size(), 0,
                reinterpret_cast<const sockaddr*>(&to), sizeof(to)) < 0) {
-      return ErrnoStatus("send", "a packet", errno);
+      return env::ErrnoStatus("send", "a packet", errno);
     }
     return absl::OkStatus();
   }
 
-  static absl::Status Expect(const Descriptor& receiver,
+  static absl::Status Expect(const env::Descriptor& receiver,
                              absl::string_view expected) {
     pollfd readable = {.fd = receiver.get(), .events = POLLIN};
     if (TEMP_FAILURE_RETRY(poll(&readable, 1, kTrialTimeoutMs)) != 1) {
@@ -113,7 +114,7 @@ class MeshTrial {
   }
 
   const MeshLayout layout_ = {MeshNameOf(""), kTrialSubnet, kTrialSubnet};
-  std::map<uint32_t, Descriptor> namespaces_;
+  std::map<uint32_t, env::Descriptor> namespaces_;
   NetworkRecords members_;
 };
 
@@ -130,4 +131,4 @@ absl::Status TryMeshIsolation() {
       absl::StrCat("the self-test of the mesh failed: ", status.message()));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

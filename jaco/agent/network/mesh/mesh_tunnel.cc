@@ -25,7 +25,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr int kUnderlayMtuMax = 1500;
@@ -46,7 +46,7 @@ std::optional<int> MtuTowards(const std::string& host) {
   addrinfo* found = nullptr;
   if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0)
     return std::nullopt;
-  const Descriptor probe(
+  const env::Descriptor probe(
       socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   const bool is_ipv4 = found->ai_family == AF_INET;
   int mtu = kUnderlayMtuMax;
@@ -239,4 +239,4 @@ std::string MeshTunnel::SocketPath() const {
   return absl::StrCat("/var/run/wireguard/", link_, ".sock");
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

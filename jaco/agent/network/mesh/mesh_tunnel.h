@@ -11,7 +11,7 @@
 #include "jaco/agent/network/mesh/mesh_layout.h"
 #include "jaco/agent/network/network_options.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The WireGuard interface, which exists while a peer is on another machine. It
 // is the kernel's if possible, and otherwise wireguard-go's. All methods block.
@@ -55,6 +55,6 @@ class MeshTunnel {
   absl::Status sessions_status_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_MESH_TUNNEL_H_

@@ -14,7 +14,7 @@
 #include "jaco/agent/network/mesh/mesh_hosts.h"
 #include "jaco/agent/network/mesh/mesh_routes.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Names the pool that may have routing rules.
@@ -251,4 +251,4 @@ void NodeMesh::Remove() {
   RemoveTree(directory_);
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -17,7 +17,7 @@
 #include "jaco/agent/network/mesh/mesh_tunnel.h"
 #include "jaco/agent/network/network_options.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // A node's part of the mesh. Everything in the kernel and every process follows
 // from the view and the members' records, so the same code serves a start, a
@@ -88,6 +88,6 @@ class NodeMesh {
   std::map<NetworkId, absl::Status> member_statuses_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_NODE_MESH_H_

@@ -26,7 +26,7 @@
 #include "jaco/agent/network/testing/namespace_client.h"
 #include "jaco/env/posix/process_table.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using ::testing::HasSubstr;
@@ -77,7 +77,7 @@ class NodeMeshTest : public testing::Test {
           sed -n '/jacom\|10.248/p')"),
           "");
     }
-    EXPECT_THAT(Children(), testing::IsEmpty());
+    EXPECT_THAT(env::Children(), testing::IsEmpty());
   }
 
   static void Boot() {
@@ -152,14 +152,15 @@ class NodeMeshTest : public testing::Test {
   // Sends datagrams, so that a leak in only one direction shows too.
   bool Delivers(const std::string& from, const std::string& address,
                 const std::string& to, int attempts) const {
-    const Descriptor server =
+    const env::Descriptor server =
         SocketIn(PathOf(to), SOCK_DGRAM, bind, {address, 53});
-    const Descriptor client =
+    const env::Descriptor client =
         SocketIn(PathOf(from), SOCK_DGRAM, connect, {address, 53});
     EXPECT_TRUE(server.ok() && client.ok());
     pollfd readable = {.fd = server.get(), .events = POLLIN};
     for (int i = 0; i < attempts; ++i) {
-      WriteAll(client.get(), std::string(3000, 'x'));  // More than the MTU.
+      env::WriteAll(client.get(),
+                    std::string(3000, 'x'));  // More than the MTU.
       if (poll(&readable, 1, 150) == 1) return true;
     }
     return false;
@@ -172,9 +173,9 @@ class NodeMeshTest : public testing::Test {
   }
 
   std::string Lookup(const std::string& member, const std::string& name) const {
-    const Descriptor file = SocketIn(PathOf(member), SOCK_DGRAM, connect,
-                                     {kMemberResolverAddress, 53});
-    WriteAll(file.get(), DnsQueryFor(name));
+    const env::Descriptor file = SocketIn(PathOf(member), SOCK_DGRAM, connect,
+                                          {kMemberResolverAddress, 53});
+    env::WriteAll(file.get(), DnsQueryFor(name));
     return DnsSummary(ReceiveOnce(file));
   }
 
@@ -290,7 +291,7 @@ TEST_F(NodeMeshTest, DriftFailsClosedAndIsRepaired) {
 
 TEST_F(NodeMeshTest, TheNextAgentAdoptsOrRebuildsTheMesh) {
   AddShopAndBlog();
-  const auto programs = Children();
+  const auto programs = env::Children();
   RemoveNamespaceFile(PathOf(kWeb));  // As in a new mount namespace.
   Restart(0, {kWeb, kCache, kBlog});
   EXPECT_TRUE(Reaches(kWeb, kDb));
@@ -298,7 +299,7 @@ TEST_F(NodeMeshTest, TheNextAgentAdoptsOrRebuildsTheMesh) {
   SendViews();
   EXPECT_EQ(AwaitName(kWeb, "pg"), kDb);
   EXPECT_TRUE(Reaches(kWeb, kDb) && IsBlocked(kBlog, kWeb));
-  EXPECT_EQ(Children(), programs);
+  EXPECT_EQ(env::Children(), programs);
 
   for (const size_t node : {0U, 1U}) StopPrograms(node);
   for (const auto& [address, path] : paths_) RemoveNamespaceFile(path);
@@ -315,12 +316,12 @@ TEST_F(NodeMeshTest, TheNextAgentAdoptsOrRebuildsTheMesh) {
 TEST_F(NodeMeshTest, AFormerAddressLeadsToItsSuccessor) {
   constexpr char kSecond[] = "10.248.0.5", kThird[] = "10.248.1.6";
   AddShopAndBlog();
-  const Descriptor flow =
+  const env::Descriptor flow =
       SocketIn(PathOf(kWeb), SOCK_DGRAM, connect, {kDb, 81});
   const auto flow_reaches = [&](const char* member) {
-    const Descriptor server =
+    const env::Descriptor server =
         SocketIn(PathOf(member), SOCK_DGRAM, bind, {member, 81});
-    WriteAll(flow.get(), "x");
+    env::WriteAll(flow.get(), "x");
     return ReceiveOnce(server) == "x";
   };
   EXPECT_TRUE(flow_reaches(kDb));
@@ -388,10 +389,10 @@ TEST_F(NodeMeshTest, ErrorsNameTheirCause) {
   On(0).SetMesh(ViewOf(0));
   EXPECT_THAT(error_for(kWeb), HasSubstr("route to 10.248.9.0/24 on eth0"));
   ShellIn(kNode, "ip route delete 10.248.9.0/24");
-  Descriptor taken = SocketIn(kNode, SOCK_DGRAM, bind, {"0.0.0.0", 51820});
+  env::Descriptor taken = SocketIn(kNode, SOCK_DGRAM, bind, {"0.0.0.0", 51820});
   EXPECT_THAT(error_for(kWeb), HasSubstr("UDP port 51820"));
   EXPECT_FALSE(On(0).mesh().status().ok());
-  taken = Descriptor();
+  taken = env::Descriptor();
   AddShopAndBlog();
   EXPECT_THAT(error_for(kWeb), HasSubstr("still in use"));
   EXPECT_THAT(error_for(kDb), HasSubstr("not in this node's subnet"));
@@ -420,18 +421,18 @@ TEST_F(NodeMeshTest, FixedAddressesLeadToTheirSocketsWithinANetwork) {
 
 TEST_F(NodeMeshTest, AUdpFlowFollowsAFixedAddress) {
   Add(kWeb, {"shop"});
-  const Descriptor client =
+  const env::Descriptor client =
       SocketIn(PathOf(kWeb), SOCK_DGRAM, connect, {"172.20.0.5", 99});
   for (const char* holder : {kCache, kBlog}) {
     members_.resize(1);
     Add(holder, {"shop", {"172.20.0.5"}});
-    WriteAll(client.get(), holder);  // Nothing listens yet.
-    const Descriptor server =
+    env::WriteAll(client.get(), holder);  // Nothing listens yet.
+    const env::Descriptor server =
         SocketIn(PathOf(holder), SOCK_DGRAM, bind, {"172.20.0.5", 99});
-    WriteAll(client.get(), holder);
+    env::WriteAll(client.get(), holder);
     EXPECT_EQ(ReceiveOnce(server), holder);
   }
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

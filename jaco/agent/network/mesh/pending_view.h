@@ -8,7 +8,7 @@
 #include "jaco/agent/env/task_networks.h"
 #include "jaco/base/time.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Hands the newest view to the thread that applies it. Views can arrive faster
 // than they are applied, so a queue would fall ever further behind.
@@ -36,6 +36,6 @@ class PendingView {
   Instant since_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_MESH_PENDING_VIEW_H_

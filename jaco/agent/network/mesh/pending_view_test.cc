@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 TEST(PendingViewTest, KeepsTheNewestViewAndTheOldestTime) {
@@ -17,4 +17,4 @@ TEST(PendingViewTest, KeepsTheNewestViewAndTheOldestTime) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

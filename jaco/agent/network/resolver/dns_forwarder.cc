@@ -12,13 +12,13 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/posix_event_loop.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Asks one server after another. Each gets a new socket, so that the source
 // port cannot be guessed.
 class DnsForwarder::Exchange : public std::enable_shared_from_this<Exchange> {
  public:
-  Exchange(DnsForwarder* owner, net::DnsRequest request, net::DnsReply reply)
+  Exchange(DnsForwarder* owner, jobs::DnsRequest request, jobs::DnsReply reply)
       : owner_(*owner),
         servers_(owner->servers_),
         request_(std::move(request)),
@@ -63,8 +63,8 @@ class DnsForwarder::Exchange : public std::enable_shared_from_this<Exchange> {
         boost::asio::ip::make_address(server, error), NS_DEFAULTPORT);
     if (error) return false;
     const int type = request_.over_tcp ? SOCK_STREAM : SOCK_DGRAM;
-    Descriptor file(socket(place.protocol().family(),
-                           type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    env::Descriptor file(socket(place.protocol().family(),
+                                type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (!file.ok() || (connect(file.get(), place.data(),
                                static_cast<socklen_t>(place.size())) != 0 &&
                        errno != EINPROGRESS)) {
@@ -87,7 +87,7 @@ class DnsForwarder::Exchange : public std::enable_shared_from_this<Exchange> {
   void Send() {
     std::string bytes = request_.message;
     if (request_.over_tcp) {
-      bytes.insert(0, net::DnsNumber(static_cast<uint16_t>(bytes.size())));
+      bytes.insert(0, jobs::DnsNumber(static_cast<uint16_t>(bytes.size())));
     }
     if (send(socket_.native_handle(), bytes.data(), bytes.size(),
              MSG_NOSIGNAL) != std::ssize(bytes)) {
@@ -131,12 +131,12 @@ class DnsForwarder::Exchange : public std::enable_shared_from_this<Exchange> {
 
   DnsForwarder& owner_;
   const std::vector<std::string> servers_;
-  const net::DnsRequest request_;
-  net::DnsReply reply_;
+  const jobs::DnsRequest request_;
+  jobs::DnsReply reply_;
   Exchanges::iterator position_;
   size_t asked_ = 0;  // The number of servers tried so far.
   Socket socket_;
-  TimerId timer_ = 0;
+  env::TimerId timer_ = 0;
   std::string received_;
 };
 
@@ -144,7 +144,7 @@ void DnsForwarder::SetServers(std::vector<std::string> servers) {
   servers_ = std::move(servers);
 }
 
-void DnsForwarder::Forward(net::DnsRequest request, net::DnsReply reply) {
+void DnsForwarder::Forward(jobs::DnsRequest request, jobs::DnsReply reply) {
   if (exchanges_.size() >= kQueriesMax ||
       exchanges_.count(request.client) >= kQueriesPerClientMax) {
     return reply("");
@@ -153,4 +153,4 @@ void DnsForwarder::Forward(net::DnsRequest request, net::DnsReply reply) {
       ->Start();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

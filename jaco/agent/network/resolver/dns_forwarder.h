@@ -11,8 +11,10 @@
 #include "jaco/jobs/dns/dns_message.h"
 
 namespace jaco::env {
-
 class PosixEventLoop;
+}  // namespace jaco::env
+
+namespace jaco::agent {
 
 // Passes queries to the node's DNS servers, over the protocol that the client
 // used. Must be used on the loop thread.
@@ -26,25 +28,25 @@ class DnsForwarder {
 
   // `loop` must outlive the forwarder. Destroying the forwarder drops its
   // queries.
-  explicit DnsForwarder(PosixEventLoop* loop) : loop_(*loop) {}
+  explicit DnsForwarder(env::PosixEventLoop* loop) : loop_(*loop) {}
 
   // Takes numeric addresses, in order of preference.
   void SetServers(std::vector<std::string> servers);
 
   // Replies with an empty string if no server responds or a limit is reached.
   // The request must be a valid query.
-  void Forward(net::DnsRequest request, net::DnsReply reply);
+  void Forward(jobs::DnsRequest request, jobs::DnsReply reply);
 
  private:
   class Exchange;
   // The exchanges in progress, by the address of their client.
   using Exchanges = std::multimap<std::string, std::shared_ptr<Exchange>>;
 
-  PosixEventLoop& loop_;
+  env::PosixEventLoop& loop_;
   std::vector<std::string> servers_;
   Exchanges exchanges_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_RESOLVER_DNS_FORWARDER_H_

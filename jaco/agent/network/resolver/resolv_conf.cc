@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_split.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 DnsSettings ParseResolvConf(absl::string_view text) {
   DnsSettings dns;
@@ -26,4 +26,4 @@ DnsSettings ParseResolvConf(absl::string_view text) {
   return dns;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

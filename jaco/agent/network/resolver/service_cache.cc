@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace jaco::env {
+namespace jaco::agent {
 
 void ServiceCache::SetSource(TaskNetworks::ServiceSource source) {
   source_ = std::move(source);
@@ -80,4 +80,4 @@ void ServiceCache::OnFetched(const std::vector<std::string>& names,
   Fetch();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -14,7 +14,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Fetches services from the servers in batches, and keeps serving the last
 // known instances while no server responds. Must be used on the loop thread.
@@ -30,7 +30,7 @@ class ServiceCache {
   using Done = absl::AnyInvocable<void(const Instances*)>;
 
   // `clock` must outlive the cache.
-  explicit ServiceCache(const Clock* clock) : clock_(*clock) {}
+  explicit ServiceCache(const env::Clock* clock) : clock_(*clock) {}
 
   void SetSource(TaskNetworks::ServiceSource source);
   // Calls `done` once, possibly before returning.
@@ -54,7 +54,7 @@ class ServiceCache {
   void OnFetched(const std::vector<std::string>& names,
                  TaskNetworks::Services services);
 
-  const Clock& clock_;
+  const env::Clock& clock_;
   TaskNetworks::ServiceSource source_;
   std::map<std::string, Entry> entries_;
   std::deque<std::string> queue_;
@@ -63,6 +63,6 @@ class ServiceCache {
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_RESOLVER_SERVICE_CACHE_H_

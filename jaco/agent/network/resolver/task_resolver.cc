@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/agent/network/bridge/subnet.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 bool IsZoneLabel(absl::string_view label) {
@@ -30,9 +30,9 @@ std::string WithRecursionAvailable(std::string answer) {
   return answer;
 }
 
-std::string DnsFailure(const net::DnsQuery& query, int code) {
+std::string DnsFailure(const jobs::DnsQuery& query, int code) {
   return WithRecursionAvailable(
-      net::WriteDnsAnswer(query, {code}, /*over_tcp=*/false));
+      jobs::WriteDnsAnswer(query, {code}, /*over_tcp=*/false));
 }
 
 // Returns the namespace whose instances a client sees, or an empty string for
@@ -50,42 +50,42 @@ absl::string_view NearestNamespace(const ServiceCache::Instances& all,
 // Returns the response if the query names a container in the client's named
 // network, and otherwise an empty string.
 std::string AnswerAlias(const ResolverClients& clients,
-                        const net::DnsRequest& request,
-                        const net::DnsQuery& query) {
+                        const jobs::DnsRequest& request,
+                        const jobs::DnsQuery& query) {
   const auto network = clients.networks.find(request.client);
   if (network == clients.networks.end()) return "";
   const auto found = clients.aliases.find(
-      {network->second, absl::StrJoin(net::DnsLabels(query.name), ".")});
+      {network->second, absl::StrJoin(jobs::DnsLabels(query.name), ".")});
   if (found == clients.aliases.end()) return "";
-  net::DnsAnswer answer;
+  jobs::DnsAnswer answer;
   for (const uint32_t address : found->second) {
     if (query.type != ns_t_a && query.type != ns_t_any) break;
     answer.answers.push_back(
         {"", ns_t_a,
-         net::DnsNumber(static_cast<uint16_t>(address >> 16)) +
-             net::DnsNumber(static_cast<uint16_t>(address))});
+         jobs::DnsNumber(static_cast<uint16_t>(address >> 16)) +
+             jobs::DnsNumber(static_cast<uint16_t>(address))});
   }
   return WithRecursionAvailable(
-      net::WriteDnsAnswer(query, answer, request.over_tcp));
+      jobs::WriteDnsAnswer(query, answer, request.over_tcp));
 }
 
 }  // namespace
 
 TaskResolver::TaskResolver(std::string domain, ServiceCache* cache,
-                           net::DnsHandler forward, Prng prng)
+                           jobs::DnsHandler forward, Prng prng)
     : domains_{std::move(domain), "consul"},
       cache_(*cache),
       forward_(std::move(forward)),
       prng_(prng) {}
 
-void TaskResolver::Answer(net::DnsRequest request, net::DnsReply reply) {
-  const auto query = net::ReadDnsQuery(request.message);
+void TaskResolver::Answer(jobs::DnsRequest request, jobs::DnsReply reply) {
+  const auto query = jobs::ReadDnsQuery(request.message);
   if (!query) return reply("");
   if (query->error != ns_r_noerror)
     return reply(DnsFailure(*query, query->error));
   std::string of_alias = AnswerAlias(clients_, request, *query);
   if (!of_alias.empty()) return reply(std::move(of_alias));
-  const Zone zone = ZoneOf(net::DnsLabels(query->name));
+  const Zone zone = ZoneOf(jobs::DnsLabels(query->name));
   if (!zone.domain.empty()) {
     return AnswerService(zone, std::move(request), std::move(reply));
   }
@@ -102,7 +102,7 @@ std::string TaskResolver::CachedHosts() const {
     std::set<absl::string_view> namespaces;
     for (const ServiceAddress& one : *all) namespaces.insert(one.job_namespace);
     if (namespaces.size() > 1) continue;
-    for (const net::DnsInstance& one : Select(*all, {}, "")) {
+    for (const jobs::DnsInstance& one : Select(*all, {}, "")) {
       if (!ParseIpv4(one.address)) continue;
       for (const std::string& domain : domains_) {
         absl::StrAppend(&hosts, one.address, " ", name, ".service.", domain,
@@ -132,17 +132,17 @@ TaskResolver::Zone TaskResolver::ZoneOf(
 }
 
 std::string TaskResolver::AnswerFrom(const Zone& zone,
-                                     const net::DnsRequest& request,
-                                     net::DnsZone::Catalog catalog) {
+                                     const jobs::DnsRequest& request,
+                                     jobs::DnsZone::Catalog catalog) {
   return WithRecursionAvailable(
-      net::DnsZone(zone.domain, std::move(catalog), Prng(prng_.Next()))
+      jobs::DnsZone(zone.domain, std::move(catalog), Prng(prng_.Next()))
           .Answer(request.message, request.over_tcp));
 }
 
 // A first pass over an empty catalog shows which service, if any, is needed.
-void TaskResolver::AnswerService(const Zone& zone, net::DnsRequest request,
-                                 net::DnsReply reply) {
-  const std::vector<net::DnsInstance> none;
+void TaskResolver::AnswerService(const Zone& zone, jobs::DnsRequest request,
+                                 jobs::DnsReply reply) {
+  const std::vector<jobs::DnsInstance> none;
   std::string service;
   std::string answer = AnswerFrom(zone, request, [&](const std::string& name) {
     service = name;
@@ -152,7 +152,7 @@ void TaskResolver::AnswerService(const Zone& zone, net::DnsRequest request,
   cache_.Find(service, [this, zone, request = std::move(request),
                         reply = std::move(reply)](
                            const ServiceCache::Instances* all) mutable {
-    std::vector<net::DnsInstance> selected;
+    std::vector<jobs::DnsInstance> selected;
     if (all != nullptr) selected = Select(*all, zone, request.client);
     reply(AnswerFrom(zone, request, [&](const std::string&) {
       return all == nullptr ? nullptr : &selected;
@@ -160,14 +160,14 @@ void TaskResolver::AnswerService(const Zone& zone, net::DnsRequest request,
   });
 }
 
-std::vector<net::DnsInstance> TaskResolver::Select(
+std::vector<jobs::DnsInstance> TaskResolver::Select(
     const ServiceCache::Instances& all, const Zone& zone,
     const std::string& client) const {
   const auto known = clients_.namespaces.find(client);
   const std::string own =
       known == clients_.namespaces.end() ? "default" : known->second;
   const absl::string_view name_space = NearestNamespace(all, own);
-  std::vector<net::DnsInstance> selected;
+  std::vector<jobs::DnsInstance> selected;
   for (const ServiceAddress& one : all) {
     if (!one.healthy ||
         (!name_space.empty() && one.job_namespace != name_space) ||
@@ -183,4 +183,4 @@ std::vector<net::DnsInstance> TaskResolver::Select(
   return selected;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -13,7 +13,7 @@
 #include "jaco/jobs/dns/dns_message.h"
 #include "jaco/jobs/dns/dns_zone.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // What the resolver knows about the networks of its node.
 struct ResolverClients {
@@ -35,13 +35,13 @@ class TaskResolver {
  public:
   // `cache` must not call back after the resolver is destroyed. `forward`
   // replies with an empty string if it fails.
-  TaskResolver(std::string domain, ServiceCache* cache, net::DnsHandler forward,
-               Prng prng);
+  TaskResolver(std::string domain, ServiceCache* cache,
+               jobs::DnsHandler forward, Prng prng);
 
   void set_clients(ResolverClients clients) { clients_ = std::move(clients); }
 
   // Has the contract of a net::DnsHandler.
-  void Answer(net::DnsRequest request, net::DnsReply reply);
+  void Answer(jobs::DnsRequest request, jobs::DnsReply reply);
 
   // Returns a hosts file with the cached services that are in only one job
   // namespace, and therefore the same for all clients.
@@ -54,21 +54,21 @@ class TaskResolver {
   };
 
   Zone ZoneOf(const std::vector<std::string>& labels) const;
-  std::string AnswerFrom(const Zone& zone, const net::DnsRequest& request,
-                         net::DnsZone::Catalog catalog);
-  void AnswerService(const Zone& zone, net::DnsRequest request,
-                     net::DnsReply reply);
-  std::vector<net::DnsInstance> Select(const ServiceCache::Instances& all,
-                                       const Zone& zone,
-                                       const std::string& client) const;
+  std::string AnswerFrom(const Zone& zone, const jobs::DnsRequest& request,
+                         jobs::DnsZone::Catalog catalog);
+  void AnswerService(const Zone& zone, jobs::DnsRequest request,
+                     jobs::DnsReply reply);
+  std::vector<jobs::DnsInstance> Select(const ServiceCache::Instances& all,
+                                        const Zone& zone,
+                                        const std::string& client) const;
 
   const std::vector<std::string> domains_;
   ServiceCache& cache_;
-  net::DnsHandler forward_;
+  jobs::DnsHandler forward_;
   Prng prng_;
   ResolverClients clients_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_RESOLVER_TASK_RESOLVER_H_

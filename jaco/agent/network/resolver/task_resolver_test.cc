@@ -12,12 +12,12 @@
 #include "jaco/agent/network/resolver/resolv_conf.h"
 #include "jaco/agent/network/testing/dns_client.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using ::testing::ElementsAre;
 
-class TaskResolverTest : public testing::Test, public Clock {
+class TaskResolverTest : public testing::Test, public env::Clock {
  public:
   Instant Now() const override { return now_; }
   absl::Time WallNow() const override { return {}; }
@@ -67,7 +67,7 @@ class TaskResolverTest : public testing::Test, public Clock {
   int forwarded_ = 0;
   ServiceCache cache_{this};
   TaskResolver resolver_{"jaco.test", &cache_,
-                         [this](const net::DnsRequest&, net::DnsReply reply) {
+                         [this](const jobs::DnsRequest&, jobs::DnsReply reply) {
                            ++forwarded_;
                            reply("");
                          },
@@ -145,4 +145,4 @@ TEST(ResolvConfTest, ParsesLikeTheCLibrary) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -12,12 +12,12 @@
 #include "absl/strings/str_join.h"
 #include "jaco/jobs/dns/dns_message.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 inline std::string DnsQueryFor(const std::string& name, int type = ns_t_a) {
-  using net::DnsNumber;
+  using jobs::DnsNumber;
   return absl::StrCat("id", DnsNumber(0x100), DnsNumber(1),
-                      std::string(6, '\0'), net::DnsName(name),
+                      std::string(6, '\0'), jobs::DnsName(name),
                       DnsNumber(static_cast<uint16_t>(type)),
                       DnsNumber(ns_c_in));
 }
@@ -47,6 +47,6 @@ inline std::string DnsSummary(const std::string& bytes) {
   return absl::StrJoin(records, " ");
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_TESTING_DNS_CLIENT_H_

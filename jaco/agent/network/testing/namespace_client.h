@@ -20,7 +20,7 @@
 #include "jaco/base/check.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The namespace to which these functions return the calling thread.
 inline constexpr char kNode[] = "/run/node";
@@ -31,7 +31,7 @@ struct Endpoint {
 };
 
 inline void Enter(const std::string& path) {
-  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const env::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   JACO_CHECK(setns(file.get(), CLONE_NEWNET) == 0);
 }
 
@@ -45,10 +45,10 @@ inline std::string ShellIn(const std::string& path, const std::string& script) {
 }
 
 // `attach` is bind or connect. Returns no socket if it fails.
-inline Descriptor SocketIn(const std::string& path, int type,
-                           decltype(&connect) attach, const Endpoint& at) {
+inline env::Descriptor SocketIn(const std::string& path, int type,
+                                decltype(&connect) attach, const Endpoint& at) {
   Enter(path);
-  Descriptor file(socket(AF_INET, type | SOCK_CLOEXEC, 0));
+  env::Descriptor file(socket(AF_INET, type | SOCK_CLOEXEC, 0));
   Enter(kNode);
   const timeval timeout = {.tv_sec = 2};
   const int on = 1;
@@ -66,7 +66,7 @@ inline Descriptor SocketIn(const std::string& path, int type,
 // Returns the client's address as a server on port 80 in `server` sees it.
 inline std::string SeenAs(const std::string& client, const Endpoint& to,
                           const std::string& server) {
-  const Descriptor listener =
+  const env::Descriptor listener =
       SocketIn(server, SOCK_STREAM, bind, {"0.0.0.0", 80});
   EXPECT_EQ(listen(listener.get(), 1), 0);
   // Closing would not free the port while another thread is starting a child.
@@ -74,17 +74,17 @@ inline std::string SeenAs(const std::string& client, const Endpoint& to,
   if (!SocketIn(client, SOCK_STREAM, connect, to).ok()) return "unreachable";
   sockaddr_in from = {};
   socklen_t size = sizeof(from);
-  const Descriptor accepted(
+  const env::Descriptor accepted(
       accept(listener.get(), reinterpret_cast<sockaddr*>(&from), &size));
   return Ipv4Text(ntohl(from.sin_addr.s_addr));
 }
 
-inline std::string ReceiveOnce(const Descriptor& file) {
+inline std::string ReceiveOnce(const env::Descriptor& file) {
   char bytes[512];
   const ssize_t size = read(file.get(), bytes, sizeof(bytes));
   return size > 0 ? std::string(bytes, static_cast<size_t>(size)) : "nothing";
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_NETWORK_TESTING_NAMESPACE_CLIENT_H_

@@ -20,25 +20,25 @@ constexpr char kLoginPath[] = "auth/jwt/login";
 constexpr char kRenewSelfPath[] = "auth/token/renew-self";
 constexpr char kLeasedTemplate[] = "{{ (secret `db/creds`).Data.user }}";
 
-env::VaultResponse TokenResponse(const char* token, int seconds) {
+VaultResponse TokenResponse(const char* token, int seconds) {
   return {200, absl::StrCat(R"({"auth":{"renewable":true,"client_token":")",
                             token, R"(","lease_duration":)", seconds, "}}")};
 }
 
-env::VaultResponse LeaseResponse(const char* user) {
+VaultResponse LeaseResponse(const char* user) {
   return {200,
           absl::StrCat(R"({"lease_id":"l","lease_duration":40,)",
                        R"("renewable":true,"data":{"user":")", user, "\"}}")};
 }
 
 // Acts as a Vault with one fixed response per path.
-class TaskSecretsTest : public ::testing::Test, public env::TaskVault {
+class TaskSecretsTest : public ::testing::Test, public TaskVault {
  public:
   std::string AuthPath() const override { return "jwt"; }
-  void Call(env::VaultRequest request, Done done) override {
+  void Call(VaultRequest request, Done done) override {
     ++calls_[request.path];
     last_body_ = request.body;
-    responses_.try_emplace(request.path, env::VaultResponse{404, "{}"});
+    responses_.try_emplace(request.path, VaultResponse{404, "{}"});
     loop_.Post([response = responses_[request.path],
                 done = std::move(done)]() mutable { done(response); });
   }
@@ -87,7 +87,7 @@ class TaskSecretsTest : public ::testing::Test, public env::TaskVault {
   env::SeededEntropy entropy_;
   AgentDeps outside_;
   jobs::Inputs inputs_;
-  std::map<std::string, env::VaultResponse> responses_;
+  std::map<std::string, VaultResponse> responses_;
   std::map<std::string, int> calls_;
   std::string last_body_;
   std::optional<TaskSecrets> secrets_;

@@ -22,8 +22,8 @@
 namespace jaco::agent {
 namespace {
 
-using jobs::file::GoJsonString;
-using JsonTree = jobs::file::Value;
+using hcl::GoJsonString;
+using JsonTree = hcl::Value;
 using TextPair = std::pair<absl::string_view, absl::string_view>;
 
 constexpr size_t kVaultErrorBytesMax = 256;
@@ -32,8 +32,8 @@ constexpr int64_t kTtlSecondsMax = jobs::kDurationMax.milliseconds() / 1000;
 // Returns null if the text is not valid JSON.
 JsonTree ParseResponse(absl::string_view text) {
   if (text.size() > jobs::kInputBytesMax) return {};
-  jobs::file::Source source("", text);
-  JsonTree tree = jobs::file::ReadJson(source);
+  hcl::Source source("", text);
+  JsonTree tree = hcl::ReadJson(source);
   return source.ok() ? std::move(tree) : JsonTree();
 }
 
@@ -85,7 +85,7 @@ std::string EncodeExcept(absl::string_view kept, absl::string_view text) {
     if (absl::StrContains(kept, c)) {
       encoded += c;
     } else {
-      encoded += c == ' ' ? "%20" : jobs::file::QueryByte(c);
+      encoded += c == ' ' ? "%20" : hcl::QueryByte(c);
     }
   }
   return encoded;
@@ -129,7 +129,7 @@ absl::Status RefusalOf(int status, const JsonTree& json,
   absl::RemoveExtraAsciiWhitespace(&errors);
   if (errors.empty() && status == 404) errors = "not found";
   const std::string message =
-      absl::StrCat(jobs::file::Escaped(errors, kVaultErrorBytesMax),
+      absl::StrCat(hcl::Escaped(errors, kVaultErrorBytesMax),
                    errors.empty() ? "" : " ", "(HTTP ", status, ")");
   if (status == 404) return absl::NotFoundError(message);
   return status >= 400 && status <= 405 ? absl::PermissionDeniedError(message)
@@ -164,15 +164,15 @@ std::string EncodeVaultPath(absl::string_view path) {
   return EncodeExcept("/", path);
 }
 
-env::VaultRequest LoginRequest(absl::string_view auth_path,
-                               absl::string_view role, absl::string_view jwt) {
+VaultRequest LoginRequest(absl::string_view auth_path, absl::string_view role,
+                          absl::string_view jwt) {
   return {.method = "PUT",
           .path = absl::StrCat("auth/", EncodeVaultPath(auth_path), "/login"),
           .body = absl::StrCat(R"({"role":)", GoJsonString(role), R"(,"jwt":)",
                                GoJsonString(jwt), "}")};
 }
 
-env::VaultRequest RenewalRequest(const VaultGrant& grant) {
+VaultRequest RenewalRequest(const VaultGrant& grant) {
   const std::string body =
       absl::StrCat(R"({"increment":)", grant.ttl_seconds());
   if (!grant.token().empty())
@@ -183,13 +183,13 @@ env::VaultRequest RenewalRequest(const VaultGrant& grant) {
                                GoJsonString(grant.lease_id()), "}")};
 }
 
-env::VaultRequest MountRequest(const jobs::InputName& secret) {
+VaultRequest MountRequest(const jobs::InputName& secret) {
   return {"GET", "sys/internal/ui/mounts/" +
                      EncodeSecretPath(secret, SecretName(secret.second).path)};
 }
 
-env::VaultRequest SecretRequest(const jobs::InputName& secret,
-                                absl::string_view mount) {
+VaultRequest SecretRequest(const jobs::InputName& secret,
+                           absl::string_view mount) {
   const SecretName name(secret.second);
   const bool lists = secret.first == jobs::Input::KIND_SECRETS;
   const JsonTree json = ParseResponse(mount);
@@ -216,7 +216,7 @@ env::VaultRequest SecretRequest(const jobs::InputName& secret,
 }
 
 absl::StatusOr<VaultGrant> GrantOf(
-    const absl::StatusOr<env::VaultResponse>& response,
+    const absl::StatusOr<VaultResponse>& response,
     absl::string_view secret_name, int64_t now_unix_seconds) {
   if (!response.ok())
     return absl::UnavailableError(response.status().message());

@@ -17,22 +17,22 @@ namespace jaco::agent {
 // Percent-encodes everything in a path but its slashes.
 std::string EncodeVaultPath(absl::string_view path);
 
-env::VaultRequest LoginRequest(absl::string_view auth_path,
-                               absl::string_view role, absl::string_view jwt);
-env::VaultRequest RenewalRequest(const VaultGrant& grant);
+VaultRequest LoginRequest(absl::string_view auth_path, absl::string_view role,
+                          absl::string_view jwt);
+VaultRequest RenewalRequest(const VaultGrant& grant);
 
 // Asks which secrets engine serves a secret.
-env::VaultRequest MountRequest(const jobs::InputName& secret);
+VaultRequest MountRequest(const jobs::InputName& secret);
 // Reads, writes or lists a secret. `mount` is the response to MountRequest. If
 // it describes version 2 of the KV engine, the path may omit "data/".
-env::VaultRequest SecretRequest(const jobs::InputName& secret,
-                                absl::string_view mount);
+VaultRequest SecretRequest(const jobs::InputName& secret,
+                           absl::string_view mount);
 
 // Returns what a response grants. Fails with kNotFound, with kPermissionDenied
 // if Vault has rejected the request, or with kUnavailable if Vault itself has
 // failed. The message has none of the argument values in `secret_name`.
 absl::StatusOr<VaultGrant> GrantOf(
-    const absl::StatusOr<env::VaultResponse>& response,
+    const absl::StatusOr<VaultResponse>& response,
     absl::string_view secret_name, int64_t now_unix_seconds);
 
 }  // namespace jaco::agent

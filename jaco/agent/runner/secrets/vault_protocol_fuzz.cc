@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(reinterpret_cast<const char*>(data), size);
   const std::string name = text.substr(0, text.find('\n'));
   const std::string body = text.substr(name.size());
-  const auto check = [](const jaco::env::VaultRequest& request) {
+  const auto check = [](const jaco::agent::VaultRequest& request) {
     JACO_CHECK((request.path + request.token).find_first_of(" \r\n") ==
                std::string::npos);
   };
@@ -20,7 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       jaco::agent::SecretRequest({jaco::jobs::Input::KIND_SECRET, name}, body));
   for (const int status : {200, 400}) {
     const auto grant =
-        jaco::agent::GrantOf(jaco::env::VaultResponse{status, body}, name, 1);
+        jaco::agent::GrantOf(jaco::agent::VaultResponse{status, body}, name, 1);
     if (grant.ok()) check(jaco::agent::RenewalRequest(*grant));
   }
   return 0;

@@ -118,7 +118,7 @@ void VaultSession::Step() {
   if (next != Instant::Never()) StepAfter(next - now);
 }
 
-void VaultSession::Send(env::VaultRequest request, env::TaskVault::Done done) {
+void VaultSession::Send(VaultRequest request, TaskVault::Done done) {
   asking_ = true;
   const absl::string_view name_space =
       absl::StripSuffix(settings_.vault_namespace(), "/");
@@ -142,7 +142,7 @@ void VaultSession::RefreshLogin() {
 }
 
 void VaultSession::RefreshSecret(const jobs::InputName& name) {
-  const auto as_task = [this](env::VaultRequest request) {
+  const auto as_task = [this](VaultRequest request) {
     if (request.token.empty()) request.token = login_.grant.token();
     return request;
   };

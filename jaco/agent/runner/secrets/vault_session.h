@@ -52,13 +52,13 @@ class VaultSession {
     Instant due;
     int failures = 0;  // Consecutive ones.
   };
-  using Response = absl::StatusOr<env::VaultResponse>;
+  using Response = absl::StatusOr<VaultResponse>;
 
   int64_t WallMs() const;
   void Restore(const VaultGrant& grant, Entry& entry);
   void StepAfter(Duration delay);
   void Step();
-  void Send(env::VaultRequest request, env::TaskVault::Done done);
+  void Send(VaultRequest request, TaskVault::Done done);
   void RefreshLogin();
   void RefreshSecret(const jobs::InputName& name);
   void OnLogin(const Response& response);

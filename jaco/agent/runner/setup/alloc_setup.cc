@@ -54,12 +54,11 @@ TaskContext AllocSetup::ContextOf(int task) const {
 }
 
 TaskResources AllocSetup::ResourcesOf(int task) const {
-  return {tasks_[task].network.value_or(
-              group_.network.value_or(env::TaskNetwork())),
+  return {tasks_[task].network.value_or(group_.network.value_or(TaskNetwork())),
           volumes_};
 }
 
-env::NetworkId AllocSetup::NetworkIdOf(int task) const {
+NetworkId AllocSetup::NetworkIdOf(int task) const {
   return {assignment().id(),
           task == kGroup ? "" : record_.tasks(task).state().name()};
 }
@@ -105,7 +104,7 @@ bool AllocSetup::PrepareVolumes() {
         assignment().volumes(static_cast<int>(volumes_.size()));
     if (!binding.id().empty()) {
       group_.busy = true;
-      env::TaskStorage& storage = *context_.outside.storage;
+      TaskStorage& storage = *context_.outside.storage;
       storage.MakeVolume(
           VolumeSpecOf(binding),
           [this,
@@ -157,13 +156,12 @@ bool AllocSetup::PrepareMesh() {
   return !awaits_view_;
 }
 
-bool AllocSetup::PrepareNetwork(int task,
-                                std::optional<env::NetworkSpec> spec) {
+bool AllocSetup::PrepareNetwork(int task, std::optional<NetworkSpec> spec) {
   if (!spec.has_value() || ProgressOf(task).network.has_value()) return true;
   ProgressOf(task).busy = may_have_networks_ = true;
   context_.outside.networks->Acquire(
       NetworkIdOf(task), *std::move(spec),
-      [this, task](const absl::StatusOr<env::TaskNetwork>& network) {
+      [this, task](const absl::StatusOr<TaskNetwork>& network) {
         if (network.ok()) ProgressOf(task).network = *network;
         Finish(task, kSetupFailure, "network: ", network.status());
       });
@@ -248,7 +246,7 @@ void AllocSetup::Release(int task) {
   if (std::exchange(progress.released, true)) return;
   progress.sources.clear();
   if (progress.uploads != nullptr) progress.uploads->Cancel();
-  const env::NetworkId id = NetworkIdOf(task);
+  const NetworkId id = NetworkIdOf(task);
   if (progress.busy)
     context_.outside.storage->CancelFetch(id.allocation, id.task);
   if (may_have_networks_ && OwnNetworkOf(ContextOf(task)).has_value()) {

@@ -78,7 +78,7 @@ class AllocSetup {
   struct Progress {
     bool busy = false;
     bool released = false;
-    std::optional<env::TaskNetwork> network;
+    std::optional<TaskNetwork> network;
     TemplateTexts sources;
     std::unique_ptr<UploadTransfer> uploads;
   };
@@ -87,7 +87,7 @@ class AllocSetup {
   Progress& ProgressOf(int task) {
     return task == kGroup ? group_ : tasks_[task];
   }
-  env::NetworkId NetworkIdOf(int task) const;
+  NetworkId NetworkIdOf(int task) const;
   bool IsBusy() const;
   void Finish(int task, absl::string_view type, absl::string_view step,
               const absl::Status& status);
@@ -96,7 +96,7 @@ class AllocSetup {
   bool PrepareVolumes();
   bool PrepareDisk();
   bool PrepareMesh();
-  bool PrepareNetwork(int task, std::optional<env::NetworkSpec> spec);
+  bool PrepareNetwork(int task, std::optional<NetworkSpec> spec);
   bool PrepareUploads(int task);
   bool PrepareArtifacts(int task);
 

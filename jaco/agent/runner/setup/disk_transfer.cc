@@ -120,8 +120,8 @@ void DiskTransfer::OnChunk(absl::StatusOr<jobs::Work> response) {
     return SkipSource(result.error());
   }
   if (!result.error_code().empty()) return Retry(result.error());
-  env::DiskChunk chunk{offset_, std::move(*result.mutable_data()),
-                       result.finished()};
+  DiskChunk chunk{offset_, std::move(*result.mutable_data()),
+                  result.finished()};
   offset_ += chunk.bytes.size();
   context_.outside.storage->Import(
       id_, std::move(chunk),

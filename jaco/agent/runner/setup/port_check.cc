@@ -21,14 +21,14 @@ bool BelongsToSibling(const TaskContext& context, const jobs::Port& port) {
 
 }  // namespace
 
-void PortCheck::Start(env::Processes& processes, const env::ProcessId& id,
+void PortCheck::Start(Processes& processes, const ProcessId& id,
                       const TaskContext& context,
                       const std::function<void()>& done) {
   state_ = std::make_shared<State>();
   for (const jobs::Port& port : context.assignment.ports()) {
     if (state_->pending == kCheckedPortsMax) break;
     if (BelongsToSibling(context, port)) continue;
-    env::Probe probe;
+    Probe probe;
     probe.timeout = kTimeout;
     probe.address = jobs::AddressOf(port, context.options.facts);
     probe.port = static_cast<uint16_t>(port.number());
@@ -37,14 +37,14 @@ void PortCheck::Start(env::Processes& processes, const env::ProcessId& id,
                      JoinHostPort(probe.address, probe.port),
                      ") was already in use on this node");
     ++state_->pending;
-    processes.Ask(id, probe,
-                  [weak = std::weak_ptr(state_), text,
-                   done](const env::ProbeResult& result) {
-                    const std::shared_ptr<State> state = weak.lock();
-                    if (state == nullptr) return;
-                    if (result.passed) state->conflict = text;
-                    if (--state->pending == 0) done();
-                  });
+    processes.Ask(
+        id, probe,
+        [weak = std::weak_ptr(state_), text, done](const ProbeResult& result) {
+          const std::shared_ptr<State> state = weak.lock();
+          if (state == nullptr) return;
+          if (result.passed) state->conflict = text;
+          if (--state->pending == 0) done();
+        });
   }
 }
 

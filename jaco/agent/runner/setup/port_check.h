@@ -23,7 +23,7 @@ class PortCheck {
   // Connects to the ports before the process `id` starts. No process of the
   // allocation may run until is_running returns false. `done` is called from
   // the event loop when that changes, unless this object is destroyed first.
-  void Start(env::Processes& processes, const env::ProcessId& id,
+  void Start(Processes& processes, const ProcessId& id,
              const TaskContext& context, const std::function<void()>& done);
 
   bool is_running() const { return state_->pending > 0; }

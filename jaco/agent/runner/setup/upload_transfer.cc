@@ -17,8 +17,8 @@ constexpr Duration kBlobStallMax = Seconds(300);
 // The restore of a snapshot brings back jobs first, and then their chunks.
 constexpr Duration kBlobMissingMax = Seconds(10);
 
-std::vector<env::UploadSpec> UploadSpecsOf(const jobs::Job& job, int task) {
-  std::vector<env::UploadSpec> specs;
+std::vector<UploadSpec> UploadSpecsOf(const jobs::Job& job, int task) {
+  std::vector<UploadSpec> specs;
   for (const jobs::Upload& upload : job.groups(0).tasks(task).uploads()) {
     specs.push_back({upload.kind() == jobs::Upload::KIND_IMAGE,
                      {upload.digests().begin(), upload.digests().end()},
@@ -115,8 +115,8 @@ void UploadTransfer::OnChunk(absl::StatusOr<jobs::Work> response) {
                                    : ContinueAfter(kBlobRetryPause);
   }
   jobs::AgentRequestResult& result = *response->mutable_result();
-  env::DiskChunk chunk{offset_, std::move(*result.mutable_data()),
-                       result.finished()};
+  DiskChunk chunk{offset_, std::move(*result.mutable_data()),
+                  result.finished()};
   offset_ += chunk.bytes.size();
   context_.outside.storage->WriteBlob(
       id_, digest(), std::move(chunk),

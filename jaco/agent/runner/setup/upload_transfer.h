@@ -52,7 +52,7 @@ class UploadTransfer {
   const RunnerContext& context_;
   const std::string id_;
   const std::string task_;
-  const std::vector<env::UploadSpec> uploads_;
+  const std::vector<UploadSpec> uploads_;
   Done done_;
   size_t upload_ = 0;
   size_t blob_ = 0;

@@ -20,7 +20,7 @@
 namespace jaco::agent {
 namespace {
 
-using NetworkMode = env::NetworkSpec::Mode;
+using NetworkMode = NetworkSpec::Mode;
 
 // The length of the host name that Docker gives a container.
 constexpr size_t kDefaultHostnameBytes = 12;
@@ -45,11 +45,12 @@ std::optional<NetworkMode> OwnModeOf(const jobs::Group& group,
 }
 
 // Publishes the ports of `container`, or all ports if it is null.
-std::optional<env::NetworkSpec> NetworkSpecOf(
-    std::optional<NetworkMode> mode, const jobs::Assignment& assignment,
-    const jobs::HostFacts& facts, const jobs::Container* container) {
+std::optional<NetworkSpec> NetworkSpecOf(std::optional<NetworkMode> mode,
+                                         const jobs::Assignment& assignment,
+                                         const jobs::HostFacts& facts,
+                                         const jobs::Container* container) {
   if (!mode.has_value()) return std::nullopt;
-  env::NetworkSpec spec{
+  NetworkSpec spec{
       .mode = *mode,
       .job_namespace = std::string(jobs::NamespaceOf(assignment.job().id()))};
   if (mode != NetworkMode::kBridge && mode != NetworkMode::kMesh) return spec;
@@ -66,7 +67,7 @@ std::optional<env::NetworkSpec> NetworkSpecOf(
 }
 
 void OverrideDns(const jobs::Dns& wanted, jobs::Variables& variables,
-                 env::DnsSettings& dns) {
+                 DnsSettings& dns) {
   if (!wanted.servers().empty()) {
     dns.servers = ReplaceEach(wanted.servers(), variables);
   }
@@ -78,7 +79,7 @@ void OverrideDns(const jobs::Dns& wanted, jobs::Variables& variables,
   }
 }
 
-std::string ResolvConfOf(const env::DnsSettings& dns) {
+std::string ResolvConfOf(const DnsSettings& dns) {
   std::string text;
   for (const std::string& server : dns.servers) {
     absl::StrAppend(&text, "nameserver ", server, "\n");
@@ -113,11 +114,11 @@ std::vector<std::string> MeshDnsServersOf(const TaskContext& context) {
   return ReplaceEach(*servers, variables);
 }
 
-env::MeshSpec MeshSpecOf(const TaskContext& context) {
-  env::MeshSpec spec{.address = context.assignment.mesh_address(),
-                     .job = context.assignment.job().id(),
-                     .internal = true,
-                     .dns_servers = MeshDnsServersOf(context)};
+MeshSpec MeshSpecOf(const TaskContext& context) {
+  MeshSpec spec{.address = context.assignment.mesh_address(),
+                .job = context.assignment.job().id(),
+                .internal = true,
+                .dns_servers = MeshDnsServersOf(context)};
   for (const jobs::MeshNetwork& one : context.group().network().meshes()) {
     spec.networks.push_back(
         MeshNetworkKey(jobs::NamespaceOf(spec.job), one.name()));
@@ -128,7 +129,7 @@ env::MeshSpec MeshSpecOf(const TaskContext& context) {
 }
 
 // Nomad names a container TASK-ALLOCATION, and Docker resolves that name too.
-void JoinNamedNetwork(const TaskContext& context, env::NetworkSpec& spec) {
+void JoinNamedNetwork(const TaskContext& context, NetworkSpec& spec) {
   const jobs::Container& container = context.task.container();
   if (container.network_name().empty()) return;
   jobs::Variables variables = context.VariablesWithEnv();
@@ -144,7 +145,7 @@ void JoinNamedNetwork(const TaskContext& context, env::NetworkSpec& spec) {
   for (std::string& alias : spec.aliases) absl::AsciiStrToLower(&alias);
 }
 
-void SetHosts(const env::TaskNetwork& network, env::Isolation& sandbox) {
+void SetHosts(const TaskNetwork& network, Isolation& sandbox) {
   for (std::string& entry : sandbox.extra_hosts) {
     absl::string_view name = entry;
     if (!absl::ConsumeSuffix(&name, ":host-gateway")) continue;
@@ -189,7 +190,7 @@ bool UsesNetworks(const jobs::Group& group) {
          });
 }
 
-std::optional<env::NetworkSpec> GroupNetworkOf(const TaskContext& context) {
+std::optional<NetworkSpec> GroupNetworkOf(const TaskContext& context) {
   auto spec = NetworkSpecOf(NetworkModeNamed(context.group().network().mode()),
                             context.assignment, context.options.facts,
                             /*container=*/nullptr);
@@ -197,7 +198,7 @@ std::optional<env::NetworkSpec> GroupNetworkOf(const TaskContext& context) {
   return spec;
 }
 
-std::optional<env::NetworkSpec> OwnNetworkOf(const TaskContext& context) {
+std::optional<NetworkSpec> OwnNetworkOf(const TaskContext& context) {
   auto spec = NetworkSpecOf(OwnModeOf(context.group(), context.task),
                             context.assignment, context.options.facts,
                             &context.task.container());
@@ -222,11 +223,10 @@ std::string DefaultHostnameOf(absl::string_view allocation) {
 }
 
 absl::Status SetNameResolution(const TaskContext& context,
-                               const env::TaskNetwork& network,
-                               jobs::Variables& variables,
-                               env::Isolation& sandbox) {
+                               const TaskNetwork& network,
+                               jobs::Variables& variables, Isolation& sandbox) {
   const jobs::Container& container = context.task.container();
-  env::DnsSettings dns = network.dns;
+  DnsSettings dns = network.dns;
   OverrideDns(context.group().network().dns(), variables, dns);
   OverrideDns(container.dns(), variables, dns);
   // Only the mesh's resolver knows the aliases. It forwards to the job's

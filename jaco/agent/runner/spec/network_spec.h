@@ -17,9 +17,9 @@ namespace jaco::agent {
 // Returns true if the group or any of its tasks needs env::TaskNetworks.
 bool UsesNetworks(const jobs::Group& group);
 // Returns the network that the group's tasks share, if there is one.
-std::optional<env::NetworkSpec> GroupNetworkOf(const TaskContext& context);
+std::optional<NetworkSpec> GroupNetworkOf(const TaskContext& context);
 // Returns the network that a task uses instead of the group's, if any.
-std::optional<env::NetworkSpec> OwnNetworkOf(const TaskContext& context);
+std::optional<NetworkSpec> OwnNetworkOf(const TaskContext& context);
 
 // Returns the name of a mesh network for env::TaskNetworks.
 std::string MeshNetworkKey(absl::string_view job_namespace,
@@ -30,9 +30,8 @@ std::string DefaultHostnameOf(absl::string_view allocation);
 // Sets the host name, hosts file and resolver of a sandbox in `network`. Fails
 // if a setting is not a single word once its variables are replaced.
 absl::Status SetNameResolution(const TaskContext& context,
-                               const env::TaskNetwork& network,
-                               jobs::Variables& variables,
-                               env::Isolation& sandbox);
+                               const TaskNetwork& network,
+                               jobs::Variables& variables, Isolation& sandbox);
 
 }  // namespace jaco::agent
 

@@ -16,13 +16,12 @@
 namespace jaco::agent {
 namespace {
 
-using MountKind = env::TaskMount::Kind;
+using MountKind = TaskMount::Kind;
 
 // Exactly one of `request` and `mount_source` is not empty.
 absl::Status SetVolumeSource(const TaskResources& resources,
                              absl::string_view request,
-                             absl::string_view mount_source,
-                             env::TaskMount& mount) {
+                             absl::string_view mount_source, TaskMount& mount) {
   for (const auto& [binding, path] : resources.volumes) {
     if (binding.request() != request ||
         binding.mount_source() != mount_source) {
@@ -49,7 +48,7 @@ ptrdiff_t ParentStepsIn(absl::string_view path) {
 // out of the directory that the job names.
 absl::Status SetBindSource(const TaskContext& context,
                            const std::string& written,
-                           jobs::Variables& variables, env::TaskMount& mount) {
+                           jobs::Variables& variables, TaskMount& mount) {
   mount.source = variables.Replace(written);
   const bool on_host = jobs::IsHostPath(mount.source);
   if ((on_host && !jobs::IsHostPath(written)) ||
@@ -69,7 +68,7 @@ absl::Status SetBindSource(const TaskContext& context,
 
 // The options are split first, so that a variable's value cannot add any.
 absl::Status SetShare(const jobs::Mount& written, jobs::Variables& variables,
-                      env::TaskMount& mount) {
+                      TaskMount& mount) {
   mount.kind = MountKind::kFileSystem;
   mount.file_system = written.file_system();
   mount.source = variables.Replace(written.source());
@@ -86,7 +85,7 @@ absl::Status SetShare(const jobs::Mount& written, jobs::Variables& variables,
 absl::Status AddMounts(const TaskContext& context,
                        const TaskResources& resources,
                        jobs::Variables& variables,
-                       std::vector<env::TaskMount>& mounts) {
+                       std::vector<TaskMount>& mounts) {
   absl::Status status;
   for (const jobs::VolumeMount& one : context.task.volume_mounts()) {
     mounts.push_back({.target = variables.Replace(one.destination()),
@@ -96,13 +95,13 @@ absl::Status AddMounts(const TaskContext& context,
     status.Update(SetVolumeSource(resources, one.volume(), "", mounts.back()));
   }
   for (const jobs::Mount& one : context.task.container().mounts()) {
-    env::TaskMount mount{.kind = MountKind::kTmpfs,
-                         .target = variables.Replace(one.target()),
-                         .read_only = one.read_only(),
-                         .propagation = one.propagation(),
-                         .creates_source = one.creates_source(),
-                         .tmpfs_bytes = one.tmpfs_bytes(),
-                         .tmpfs_mode = one.tmpfs_mode()};
+    TaskMount mount{.kind = MountKind::kTmpfs,
+                    .target = variables.Replace(one.target()),
+                    .read_only = one.read_only(),
+                    .propagation = one.propagation(),
+                    .creates_source = one.creates_source(),
+                    .tmpfs_bytes = one.tmpfs_bytes(),
+                    .tmpfs_mode = one.tmpfs_mode()};
     if (one.kind() == jobs::Mount::KIND_BIND) {
       status.Update(SetBindSource(context, one.source(), variables, mount));
     } else if (one.kind() == jobs::Mount::KIND_FILE_SYSTEM) {
@@ -122,10 +121,10 @@ absl::Status AddMounts(const TaskContext& context,
   return status;
 }
 
-std::vector<env::TaskHook> TaskHooksOf(
+std::vector<TaskHook> TaskHooksOf(
     const google::protobuf::RepeatedPtrField<jobs::ContainerHook>& given,
     jobs::Variables& variables) {
-  std::vector<env::TaskHook> hooks;
+  std::vector<TaskHook> hooks;
   hooks.reserve(given.size());
   for (const jobs::ContainerHook& one : given) {
     hooks.push_back({ReplaceEach(one.command(), variables),
@@ -136,9 +135,9 @@ std::vector<env::TaskHook> TaskHooksOf(
   return hooks;
 }
 
-env::DockerOptions DockerOptionsOf(const jobs::Container& container,
-                                   jobs::Variables& variables) {
-  env::DockerOptions options{
+DockerOptions DockerOptionsOf(const jobs::Container& container,
+                              jobs::Variables& variables) {
+  DockerOptions options{
       .entrypoint = ReplaceEach(container.entrypoint(), variables),
       .privileged = container.privileged(),
       .sysctls = ReplaceEach(container.sysctls(), variables),
@@ -195,12 +194,12 @@ std::string UserKeyOf(const TaskContext& context) {
 
 }  // namespace
 
-absl::StatusOr<env::Isolation> SandboxOf(const TaskContext& context,
-                                         const TaskResources& resources,
-                                         jobs::Variables& variables) {
+absl::StatusOr<Isolation> SandboxOf(const TaskContext& context,
+                                    const TaskResources& resources,
+                                    jobs::Variables& variables) {
   const jobs::Task& task = context.task;
   const jobs::Container& container = task.container();
-  env::Isolation sandbox{
+  Isolation sandbox{
       .cpu_mhz = jobs::CpuLimitOf(task, context.options.facts),
       .memory_mb = task.memory_mb(),
       .image = variables.Replace(task.image()),

@@ -21,16 +21,16 @@ struct PreparedVolume {
 
 // What the node has set up for a task.
 struct TaskResources {
-  env::TaskNetwork network = {};
+  TaskNetwork network = {};
   std::vector<PreparedVolume> volumes = {};
 };
 
 // Variables are not replaced in settings that grant privileges, because the
 // servers authorize a job before that. Errors do not contain the values of
 // variables, which may be secrets.
-absl::StatusOr<env::Isolation> SandboxOf(const TaskContext& context,
-                                         const TaskResources& resources,
-                                         jobs::Variables& variables);
+absl::StatusOr<Isolation> SandboxOf(const TaskContext& context,
+                                    const TaskResources& resources,
+                                    jobs::Variables& variables);
 
 }  // namespace jaco::agent
 

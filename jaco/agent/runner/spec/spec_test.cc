@@ -37,7 +37,7 @@ class ContainerSpecTest : public ::testing::Test {
     own.mutable_tasks(1)->MergeFrom(Parsed<jobs::Task>(task));
     return {assignment_, own.tasks(1), options_, "id", "/a", "172.26.0.2"};
   }
-  absl::StatusOr<env::ProcessSpec> Spec(const TaskContext& context) const {
+  absl::StatusOr<ProcessSpec> Spec(const TaskContext& context) const {
     return SpecOf(context, resources_, {context.VariablesWithEnv()});
   }
 
@@ -107,8 +107,8 @@ TEST_F(ContainerSpecTest, Mounts) {
   EXPECT_TRUE(mounts[0].read_only);
   EXPECT_EQ(mounts[1].source, "/volumes/1");
   EXPECT_TRUE(mounts[1].fills_from_image);
-  EXPECT_EQ(mounts[2].kind, env::TaskMount::Kind::kOwnFile);
-  EXPECT_EQ(mounts[3].kind, env::TaskMount::Kind::kHostPath);
+  EXPECT_EQ(mounts[2].kind, TaskMount::Kind::kOwnFile);
+  EXPECT_EQ(mounts[3].kind, TaskMount::Kind::kHostPath);
   EXPECT_EQ(mounts[3].source, "/srv/web");
 }
 
@@ -151,14 +151,14 @@ TEST_F(ContainerSpecTest, NameResolution) {
 }
 
 TEST_F(ContainerSpecTest, AContainerPublishesOnlyItsOwnPorts) {
-  const env::PortMapping http{"http", "10.0.0.1", 20000, 80};
+  const PortMapping http{"http", "10.0.0.1", 20000, 80};
   EXPECT_THAT(OwnNetworkOf(With("container { ports: 'http' }"))->ports,
               ElementsAre(http));
   EXPECT_FALSE(OwnNetworkOf(With("driver: 'exec'")).has_value());
   EXPECT_FALSE(
       OwnNetworkOf(With("", "network { mode: 'bridge' }")).has_value());
   EXPECT_THAT(GroupNetworkOf(With("", "network { mode: 'bridge' }"))->ports,
-              ElementsAre(http, env::PortMapping{"admin", "10.8.0.1", 81, 81}));
+              ElementsAre(http, PortMapping{"admin", "10.8.0.1", 81, 81}));
 }
 
 TEST_F(ContainerSpecTest, AMeshGroupKeepsItsResolver) {
@@ -170,7 +170,7 @@ TEST_F(ContainerSpecTest, AMeshGroupKeepsItsResolver) {
   EXPECT_EQ(GroupNetworkOf(context)->ports.size(), 2);
   EXPECT_EQ(
       GroupNetworkOf(context)->mesh,
-      (env::MeshSpec{
+      (MeshSpec{
           "10.248.0.2", "shop\037web", {"shop/back"}, true, {"10.0.0.1"}}));
   EXPECT_EQ(Spec(context)->isolation->resolv_conf,
             "nameserver 172.26.0.1\nsearch lan\n");
@@ -185,7 +185,7 @@ TEST_F(ContainerSpecTest, CheckAddresses) {
         {"port: 'http' address_mode: 'alloc'", "172.26.0.2:80"},
         {"port: 'http' address_mode: 'auto'", "db-0.test:20000"},
         {"port: '90' address_mode: 'driver'", "172.26.0.2:90"}}) {
-    const env::Probe probe = ProbeOf(
+    const Probe probe = ProbeOf(
         With(""),
         Parsed<jobs::Service>("address: 'db-${NOMAD_ALLOC_INDEX}.test'"),
         Parsed<jobs::Check>(check));

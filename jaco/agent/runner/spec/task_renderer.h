@@ -22,7 +22,7 @@ namespace jaco::agent {
 struct TaskOutput {
   uint64_t Hash() const;
 
-  env::TaskFile file;  // The path is empty for a token without a file.
+  TaskFile file;  // The path is empty for a token without a file.
   // How the task follows changes. For a token, only the change mode and the
   // signal are set.
   jobs::Template options;

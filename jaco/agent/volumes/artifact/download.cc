@@ -15,7 +15,7 @@
 #include "jaco/base/ip_address.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr int kRedirectsMax = 10;
@@ -42,10 +42,11 @@ absl::StatusOr<std::vector<std::string>> AddressesOf(const std::string& host) {
 }
 
 bool HasProxyFor(const HttpUrl& url) {
-  return absl::c_any_of(WithFetchVariables({}), [&](const std::string& text) {
-    return absl::StartsWithIgnoreCase(text,
-                                      url.tls ? "https_proxy=" : "http_proxy=");
-  });
+  return absl::c_any_of(env::WithFetchVariables({}),
+                        [&](const std::string& text) {
+                          return absl::StartsWithIgnoreCase(
+                              text, url.tls ? "https_proxy=" : "http_proxy=");
+                        });
 }
 
 // Returns a line for curl's configuration. `value` has no control characters.
@@ -163,4 +164,4 @@ absl::StatusOr<HttpUrl> Download(const ArtifactSource& source, HttpUrl url,
       absl::StrCat("more than ", kRedirectsMax, " redirects"));
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -13,7 +13,7 @@
 #include "jaco/agent/volumes/artifact/source.h"
 #include "jaco/agent/volumes/artifact/staging.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Resolves and checks the host of `url`. Returns a value for curl's --resolve,
 // or an empty string if the host is a numeric address.
@@ -29,6 +29,6 @@ std::vector<std::string> HeadersFor(const ArtifactSource& source,
 absl::StatusOr<HttpUrl> Download(const ArtifactSource& source, HttpUrl url,
                                  const std::string& name, Staging& staging);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_ARTIFACT_DOWNLOAD_H_

@@ -19,7 +19,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr char kDownloadName[] = "download";
@@ -80,9 +80,9 @@ absl::Status CheckFormat(ArtifactSource::Kind kind, const Staging& staging) {
   constexpr absl::string_view kMagics[] = {"\x1f\x8b", "BZh", "\3757zX",
                                            "\x28\xb5\x2f\xfd", "P*M\x18"};
   if (kind == ArtifactSource::Kind::kFile) return absl::OkStatus();
-  const Descriptor file =
-      OpenRegularAt(AT_FDCWD, staging.path() + "/" + kDownloadName, O_RDONLY);
-  const std::string head = ReadRest(file.get(), 4);
+  const env::Descriptor file = env::OpenRegularAt(
+      AT_FDCWD, staging.path() + "/" + kDownloadName, O_RDONLY);
+  const std::string head = env::ReadRest(file.get(), 4);
   if (head.empty()) return absl::DataLossError("the download is empty");
   if (kind == ArtifactSource::Kind::kArchive) return absl::OkStatus();
   for (const absl::string_view magic : kMagics) {
@@ -110,12 +110,12 @@ absl::Status UnpackDownload(const ArtifactSource& source, Staging& staging) {
     const std::string download = staging.path() + "/" + kDownloadName;
     return renameat(AT_FDCWD, download.c_str(), tree->get(), name.c_str()) == 0
                ? absl::OkStatus()
-               : ErrnoStatus("store", name, errno);
+               : env::ErrnoStatus("store", name, errno);
   }
-  const Descriptor file =
-      OpenRegularAt(tree->get(), name, O_WRONLY | O_CREAT | O_EXCL);
+  const env::Descriptor file =
+      env::OpenRegularAt(tree->get(), name, O_WRONLY | O_CREAT | O_EXCL);
   if (!file.ok() || fchmod(file.get(), 0644) != 0)
-    return ErrnoStatus("store", name, errno);
+    return env::ErrnoStatus("store", name, errno);
   return staging
       .Run({.arguments = {"bsdcat", kDownloadName}, .output = file.get()})
       .status();
@@ -135,9 +135,9 @@ absl::Status StageArtifact(const ArtifactSource& source, Staging& staging) {
 // The agent records an artifact as fetched, and does not fetch it again after a
 // power failure.
 absl::Status SyncArtifact(const std::string& allocation_dir) {
-  const Descriptor top = OpenDirectoryAt(AT_FDCWD, allocation_dir);
+  const env::Descriptor top = env::OpenDirectoryAt(AT_FDCWD, allocation_dir);
   if (top.ok() && syncfs(top.get()) == 0) return absl::OkStatus();
-  return ErrnoStatus("sync", allocation_dir, errno);
+  return env::ErrnoStatus("sync", allocation_dir, errno);
 }
 
 }  // namespace
@@ -165,4 +165,4 @@ absl::Status FetchArtifact(const std::string& allocation_dir,
                        ": ", status.message())};
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -7,13 +7,13 @@
 #include "jaco/agent/env/task_storage.h"
 #include "jaco/agent/volumes/artifact/staging.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // Implements TaskStorage::Fetch. This call blocks.
 absl::Status FetchArtifact(const std::string& allocation_dir,
                            const std::string& task, const ArtifactSpec& spec,
                            Staging& staging);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_ARTIFACT_FETCH_H_

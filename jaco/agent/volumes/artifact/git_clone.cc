@@ -14,7 +14,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/agent/volumes/artifact/download.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 constexpr int kSubmoduleDepthMax = 8;
@@ -156,4 +156,4 @@ absl::Status CloneRepository(const ArtifactSource& source, Staging& staging) {
   return GitClone(&source, &staging).Run();
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

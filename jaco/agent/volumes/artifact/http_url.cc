@@ -13,7 +13,7 @@
 #include "jaco/base/ip_address.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 absl::string_view DefaultPortSuffix(bool tls) { return tls ? ":443" : ":80"; }
@@ -96,4 +96,4 @@ bool IsMetadataAddress(absl::string_view address) {
       });
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

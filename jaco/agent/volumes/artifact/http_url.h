@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct HttpUrl {
   bool tls = false;
@@ -32,6 +32,6 @@ absl::StatusOr<HttpUrl> ParseHttpUrl(absl::string_view text);
 // a cloud's metadata service, which hands out the node's credentials.
 bool IsMetadataAddress(absl::string_view address);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_ARTIFACT_HTTP_URL_H_

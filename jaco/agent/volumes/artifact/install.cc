@@ -15,7 +15,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // The length of the paths of local/, alloc/data and their siblings, which must
@@ -41,16 +41,16 @@ bool LinkStaysWithin(const TreeEntry& entry, size_t levels) {
 
 // HTTP and many zip files carry no modes, but a job may run such a file.
 bool LooksLikeProgram(int file) {
-  const std::string head = ReadRest(file, 4);
+  const std::string head = env::ReadRest(file, 4);
   return head == "\177ELF" || absl::StartsWith(head, "#!");
 }
 
 absl::Status AdoptFile(const TreeEntry& entry, bool is_only_file) {
   const bool is_directory = S_ISDIR(entry.info.st_mode);
-  const Descriptor file =
-      is_directory ? OpenDirectoryAt(entry.parent, entry.name)
-                   : OpenRegularAt(entry.parent, entry.name, O_RDONLY);
-  if (!file.ok()) return ErrnoStatus("open", entry.name, errno);
+  const env::Descriptor file =
+      is_directory ? env::OpenDirectoryAt(entry.parent, entry.name)
+                   : env::OpenRegularAt(entry.parent, entry.name, O_RDONLY);
+  if (!file.ok()) return env::ErrnoStatus("open", entry.name, errno);
   mode_t mode = entry.info.st_mode & 0755;
   if (is_directory) {
     mode |= 0700;
@@ -59,7 +59,7 @@ absl::Status AdoptFile(const TreeEntry& entry, bool is_only_file) {
   }
   if (fchown(file.get(), geteuid(), getegid()) != 0 ||
       fchmod(file.get(), mode) != 0) {
-    return ErrnoStatus("change the owner of", entry.name, errno);
+    return env::ErrnoStatus("change the owner of", entry.name, errno);
   }
   return absl::OkStatus();
 }
@@ -71,7 +71,7 @@ absl::Status AdoptLink(const TreeEntry& entry, size_t levels) {
   }
   if (fchownat(entry.parent, entry.name.c_str(), geteuid(), getegid(),
                AT_SYMLINK_NOFOLLOW) != 0) {
-    return ErrnoStatus("change the owner of", entry.name, errno);
+    return env::ErrnoStatus("change the owner of", entry.name, errno);
   }
   return absl::OkStatus();
 }
@@ -83,7 +83,7 @@ absl::Status SpecialFileError(const TreeEntry& entry) {
 
 // `levels` is the depth of the destination in the task's directory.
 absl::Status AdoptTree(int top, size_t levels) {
-  const bool has_one_entry = NamesIn(top).size() == 1;
+  const bool has_one_entry = env::NamesIn(top).size() == 1;
   return WalkTree(top, [&](const TreeEntry& entry) {
     const mode_t mode = entry.info.st_mode;
     if (S_ISLNK(mode)) return AdoptLink(entry, levels + entry.depth);
@@ -104,14 +104,14 @@ absl::Status AdoptUploadedEntry(const TreeEntry& entry) {
        fchmodat(entry.parent, name, mode & 0777, AT_SYMLINK_NOFOLLOW) != 0) ||
       fchownat(entry.parent, name, geteuid(), getegid(), AT_SYMLINK_NOFOLLOW) !=
           0) {
-    return ErrnoStatus("change the owner of", entry.name, errno);
+    return env::ErrnoStatus("change the owner of", entry.name, errno);
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> OnlyMatch(int directory,
                                       const std::string& pattern) {
-  std::vector<std::string> names = NamesIn(directory);
+  std::vector<std::string> names = env::NamesIn(directory);
   std::erase_if(names, [&](const std::string& name) {
     return fnmatch(pattern.c_str(), name.c_str(), 0) != 0;
   });
@@ -121,15 +121,15 @@ absl::StatusOr<std::string> OnlyMatch(int directory,
                    names.size()));
 }
 
-absl::StatusOr<Descriptor> OpenMatching(
+absl::StatusOr<env::Descriptor> OpenMatching(
     const std::string& top, const std::vector<std::string>& patterns) {
-  Descriptor at = OpenDirectoryAt(AT_FDCWD, top);
-  if (!at.ok()) return ErrnoStatus("open", top, errno);
+  env::Descriptor at = env::OpenDirectoryAt(AT_FDCWD, top);
+  if (!at.ok()) return env::ErrnoStatus("open", top, errno);
   for (const std::string& pattern : patterns) {
     const auto name = OnlyMatch(at.get(), pattern);
     if (!name.ok()) return name.status();
-    at = OpenDirectoryAt(at.get(), *name);
-    if (!at.ok()) return ErrnoStatus("open", *name, errno);
+    at = env::OpenDirectoryAt(at.get(), *name);
+    if (!at.ok()) return env::ErrnoStatus("open", *name, errno);
   }
   return at;
 }
@@ -158,15 +158,15 @@ absl::Status StoreEntry(int from, const std::string& name, int to,
       store()) {
     return absl::OkStatus();
   }
-  return ErrnoStatus("store", new_name, errno);
+  return env::ErrnoStatus("store", new_name, errno);
 }
 
 // Moves the entries of `from` into `to`. Directories are merged, and other
 // files of the same name are replaced.
 absl::Status MergeTree(int from, int to, size_t length) {
-  for (const std::string& name : NamesIn(from)) {
-    const Descriptor source = OpenDirectoryAt(from, name);
-    const Descriptor target = OpenDirectoryAt(to, name);
+  for (const std::string& name : env::NamesIn(from)) {
+    const env::Descriptor source = env::OpenDirectoryAt(from, name);
+    const env::Descriptor target = env::OpenDirectoryAt(to, name);
     if (source.ok() && !target.ok()) unlinkat(to, name.c_str(), 0);
     const absl::Status status =
         source.ok() && target.ok()
@@ -178,7 +178,7 @@ absl::Status MergeTree(int from, int to, size_t length) {
 }
 
 // Creates the directory `target.path`, even if a regular file has that name.
-absl::StatusOr<Descriptor> MakeDestination(const ArtifactTarget& target) {
+absl::StatusOr<env::Descriptor> MakeDestination(const ArtifactTarget& target) {
   const AllocPath& path = target.path;
   const auto parent = OpenAllocPath(target.allocation_dir,
                                     AllocPath(path.begin(), path.end() - 1));
@@ -187,7 +187,7 @@ absl::StatusOr<Descriptor> MakeDestination(const ArtifactTarget& target) {
       fstatat(parent->get(), path.back().c_str(), &info, AT_SYMLINK_NOFOLLOW) ==
           0 &&
       S_ISREG(info.st_mode) && !SetAside(parent->get(), path.back())) {
-    return ErrnoStatus("rename", path.back(), errno);
+    return env::ErrnoStatus("rename", path.back(), errno);
   }
   return MakeAllocPath(target.allocation_dir, path);
 }
@@ -242,4 +242,4 @@ absl::Status InstallUploadedTree(const std::string& tree,
   return MergeTree(from->get(), to->get(), target.path.size());
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "jaco/agent/volumes/file_tree.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct ArtifactTarget {
   std::string allocation_dir;
@@ -28,6 +28,6 @@ absl::Status InstallArtifact(const std::string& tree,
 absl::Status InstallUploadedTree(const std::string& tree,
                                  const ArtifactTarget& target);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_ARTIFACT_INSTALL_H_

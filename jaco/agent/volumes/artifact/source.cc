@@ -15,7 +15,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 using SourceKind = ArtifactSource::Kind;
@@ -252,4 +252,4 @@ std::optional<ArtifactChecksum> FindChecksum(absl::string_view list,
   return best;
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

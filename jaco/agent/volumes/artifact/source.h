@@ -13,7 +13,7 @@
 #include "jaco/agent/env/task_storage.h"
 #include "jaco/agent/volumes/artifact/http_url.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 struct ArtifactChecksum {
   std::string algorithm;  // md5, sha1, sha256 or sha512.
@@ -45,6 +45,6 @@ absl::StatusOr<ArtifactSource> ParseArtifactSource(const ArtifactSpec& spec);
 std::optional<ArtifactChecksum> FindChecksum(absl::string_view list,
                                              absl::string_view url_path);
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_ARTIFACT_SOURCE_H_

@@ -9,7 +9,7 @@
 #include "gtest/gtest.h"
 #include "jaco/agent/volumes/artifact/download.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 std::string DescribeSource(const ArtifactSpec& spec) {
@@ -101,4 +101,4 @@ TEST(ArtifactSourceTest, RecognizesMetadataAddresses) {
 }
 
 }  // namespace
-}  // namespace jaco::env
+}  // namespace jaco::agent

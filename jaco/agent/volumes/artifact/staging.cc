@@ -15,7 +15,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 namespace {
 
 // Measuring a large tree takes at most one part in this many of the time.
@@ -45,7 +45,7 @@ absl::Status Staging::Create() const {
     const absl::Status made = MakePrivateDirectory(path);
     if (!made.ok()) return made;
     if (geteuid() == 0 && lchown(path.c_str(), kFetchUser, kFetchUser) != 0) {
-      return ErrnoStatus("change the owner of", path, errno);
+      return env::ErrnoStatus("change the owner of", path, errno);
     }
   }
   return absl::OkStatus();
@@ -60,7 +60,7 @@ absl::StatusOr<std::string> Staging::Run(ToolCall call) {
   if (const absl::Status size = CheckSize(); !size.ok()) return size;
   // curl does not say why a write failed.
   if (absl::IsUnknown(output.status()) && IsDiskFull(path_)) {
-    return ErrnoStatus("write to", "the node's disk", ENOSPC);
+    return env::ErrnoStatus("write to", "the node's disk", ENOSPC);
   }
   return output;
 }
@@ -83,7 +83,7 @@ absl::Status Staging::Watch() {
 absl::Status Staging::CheckSize() const {
   uint64_t bytes = 0;
   uint64_t files = 0;
-  const Descriptor top = OpenDirectoryAt(AT_FDCWD, path_);
+  const env::Descriptor top = env::OpenDirectoryAt(AT_FDCWD, path_);
   return WalkTree(top.get(), [&](const TreeEntry& entry) {
     bytes += static_cast<uint64_t>(entry.info.st_size);
     if (bytes > limits_.bytes_max) {
@@ -96,4 +96,4 @@ absl::Status Staging::CheckSize() const {
   });
 }
 
-}  // namespace jaco::env
+}  // namespace jaco::agent

@@ -13,7 +13,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/posix_clock.h"
 
-namespace jaco::env {
+namespace jaco::agent {
 
 // The user and group of the tools if the agent is root. Debian and systemd do
 // not assign this ID. Tasks run as `nobody`, and could read the credentials of
@@ -49,11 +49,11 @@ class Staging {
   const std::string path_;
   const ArtifactLimits limits_;
   const std::atomic<bool>* const cancelled_;
-  PosixClock clock_;
+  env::PosixClock clock_;
   const Instant deadline_;
   Instant next_size_check_;
 };
 
-}  // namespace jaco::env
+}  // namespace jaco::agent
 
 #endif  // JACO_AGENT_VOLUMES_ARTIFACT_STAGING_H_

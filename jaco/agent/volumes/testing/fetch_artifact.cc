@@ -14,19 +14,19 @@ int main(int argc, char** argv) {
   const std::vector<std::string> words(argv + 1, argv + argc);
   if (words.size() < 5) return 2;
   const std::atomic<bool> cancelled = false;
-  jaco::env::Staging staging(words[0] + "/staging",
-                             {.bytes_max = 2 << 20,
-                              .files_max = 300,
-                              .timeout = jaco::Seconds(std::stoi(words[4]))},
-                             &cancelled);
+  jaco::agent::Staging staging(words[0] + "/staging",
+                               {.bytes_max = 2 << 20,
+                                .files_max = 300,
+                                .timeout = jaco::Seconds(std::stoi(words[4]))},
+                               &cancelled);
   const absl::Status status =
-      jaco::env::FetchArtifact(words[0] + "/a", "t",
-                               {.source = words[1],
-                                .destination = words[2],
-                                .mode = words[3],
-                                .headers = {{"X-Token", R"(a "b" \c)"}},
-                                .insecure = words.size() > 5},
-                               staging);
+      jaco::agent::FetchArtifact(words[0] + "/a", "t",
+                                 {.source = words[1],
+                                  .destination = words[2],
+                                  .mode = words[3],
+                                  .headers = {{"X-Token", R"(a "b" \c)"}},
+                                  .insecure = words.size() > 5},
+                                 staging);
   if (!status.ok()) std::puts(status.ToString().c_str());
   return 0;
 }

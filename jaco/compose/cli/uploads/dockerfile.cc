@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 // Returns the instructions in lower case, with continued lines joined.
@@ -51,4 +51,4 @@ DockerfileHazards FindDockerfileHazards(absl::string_view text) {
   return hazards;
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

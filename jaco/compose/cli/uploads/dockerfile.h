@@ -6,7 +6,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 struct DockerfileHazards {
   // buildah takes such a RUN from its cache although the files have changed.
@@ -17,6 +17,6 @@ struct DockerfileHazards {
 
 DockerfileHazards FindDockerfileHazards(absl::string_view text);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_UPLOADS_DOCKERFILE_H_

@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 TEST(DockerfileTest, FindsWhatBuildahBuildsDifferently) {
@@ -25,4 +25,4 @@ TEST(DockerfileTest, FindsWhatBuildahBuildsDifferently) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

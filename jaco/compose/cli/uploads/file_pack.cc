@@ -17,7 +17,7 @@
 #include "jaco/base/error.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 constexpr size_t kTarBlockBytes = 512;
@@ -163,7 +163,7 @@ class FilePacker {
 
 }  // namespace
 
-absl::StatusOr<LocalBlob> PackFiles(const CliWorld& world,
+absl::StatusOr<LocalBlob> PackFiles(const cmd::CliWorld& world,
                                     const std::string& path,
                                     const std::string& name) {
   std::string scratch = ScratchPattern(world);
@@ -183,4 +183,4 @@ absl::StatusOr<LocalBlob> PackFiles(const CliWorld& world,
       absl::StrCat("cannot upload ", path, ": ", status.message()));
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -8,7 +8,7 @@
 #include "jaco/cli/cli_world.h"
 #include "jaco/compose/cli/uploads/local_blob.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 inline constexpr uint64_t kPackBytesMax = uint64_t{256} << 20;
 inline constexpr uint64_t kPackEntriesMax = 100'000;
@@ -19,10 +19,10 @@ inline constexpr uint64_t kPackEntriesMax = 100'000;
 //
 // The archive depends only on names, contents and permission bits. Its bytes
 // must never change, or the next `jaco apply` would restart every service.
-absl::StatusOr<LocalBlob> PackFiles(const CliWorld& world,
+absl::StatusOr<LocalBlob> PackFiles(const cmd::CliWorld& world,
                                     const std::string& path,
                                     const std::string& name);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_UPLOADS_FILE_PACK_H_

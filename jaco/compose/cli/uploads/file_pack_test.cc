@@ -12,7 +12,7 @@
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 class FilePackTest : public ::testing::Test {
@@ -24,11 +24,11 @@ class FilePackTest : public ::testing::Test {
         printf %0512d 0 >a/$long/block; : >"a/$(printf 'new\nline\377')"
         echo run >a/run; chmod 700 a/run; ln -s /$long a/link; ln -s a top)sh");
   }
-  void TearDown() override { env::RemoveTree(root_); }
+  void TearDown() override { agent::RemoveTree(root_); }
 
   std::string Shell(const std::string& script) {
     const auto output =
-        env::RunTool({"sh", "-ec", "umask 022; cd \"$0\"; " + script, root_});
+        agent::RunTool({"sh", "-ec", "umask 022; cd \"$0\"; " + script, root_});
     EXPECT_TRUE(output.ok()) << output.status();
     return output.value_or("");
   }
@@ -39,13 +39,13 @@ class FilePackTest : public ::testing::Test {
   }
 
   std::string root_ = ::testing::TempDir() + "/pack-XXXXXX";
-  CliWorld world_;
+  cmd::CliWorld world_;
 };
 
 TEST_F(FilePackTest, TarRestoresTheFiles) {
   const auto blob = PackFiles(world_, root_ + "/top", "c");
   ASSERT_TRUE(blob.ok()) << blob.status();
-  EXPECT_EQ(Shell(absl::StrCat("cat ", env::SharedPathOf(blob->file),
+  EXPECT_EQ(Shell(absl::StrCat("cat ", agent::SharedPathOf(blob->file),
                                " >t; tar -xomf t; diff -r --no-dereference a c;"
                                "stat -c %a c/run; sha256sum <t")),
             absl::StrCat("700\n", blob->digest.substr(7), "  -\n"));
@@ -76,4 +76,4 @@ TEST_F(FilePackTest, ExplainsWhatCannotBePacked) {
 }
 
 }  // namespace
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -22,7 +22,7 @@
 #include "jaco/compose/cli/uploads/dockerfile.h"
 #include "jaco/env/posix/errno_status.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 constexpr size_t kBuildFileBytesMax = 1 << 20;
@@ -37,7 +37,7 @@ std::optional<std::string> ReadBuildFile(const std::string& path) {
 // Dockerfiles expect a name without a registry to be on Docker Hub, but Debian
 // configures no such default. Returns the user's registries.conf with that
 // default added, or nullopt if the user has made a choice.
-std::optional<std::string> RegistriesWithDockerHub(const CliWorld& world) {
+std::optional<std::string> RegistriesWithDockerHub(const cmd::CliWorld& world) {
   if (world.environment(kRegistriesVariable)) return std::nullopt;
   const std::string text =
       ReadBuildFile(world.environment("HOME").value_or("") +
@@ -93,14 +93,14 @@ void RemoveFlatDirectory(const std::string& path) {
 class ImageBuilder {
  public:
   // Takes over the empty directory `scratch`.
-  ImageBuilder(const jobs::ComposeBuild& build, std::string scratch)
+  ImageBuilder(const ComposeBuild& build, std::string scratch)
       : build_(build), recipe_(build.recipe), scratch_(std::move(scratch)) {}
   ~ImageBuilder() {
     RemoveFlatDirectory(ImagePath(""));
     RemoveFlatDirectory(scratch_);
   }
 
-  absl::StatusOr<std::vector<LocalBlob>> Run(const CliWorld& world) {
+  absl::StatusOr<std::vector<LocalBlob>> Run(const cmd::CliWorld& world) {
     if (const auto text = RegistriesWithDockerHub(world)) {
       variables_.push_back(absl::StrCat(kRegistriesVariable, "=",
                                         WriteFile("registries.conf", *text)));
@@ -214,13 +214,13 @@ class ImageBuilder {
   }
 
   absl::StatusOr<std::vector<LocalBlob>> OpenBlobs() const {
-    const Json manifest =
-        Json::Parse(ReadBuildFile(ImagePath("manifest.json")).value_or(""))
-            .value_or(Json());
+    const cmd::Json manifest =
+        cmd::Json::Parse(ReadBuildFile(ImagePath("manifest.json")).value_or(""))
+            .value_or(cmd::Json());
     std::vector<std::pair<std::string, std::string>> files = {
         {"manifest.json", "the manifest"},
         {manifest["config"]["digest"].Text(), "the configuration"}};
-    for (const Json& layer : manifest["layers"].Items()) {
+    for (const cmd::Json& layer : manifest["layers"].Items()) {
       files.emplace_back(layer["digest"].Text(),
                          absl::StrCat("layer ", files.size() - 1));
     }
@@ -237,8 +237,8 @@ class ImageBuilder {
     return blobs;
   }
 
-  const jobs::ComposeBuild& build_;
-  const jobs::ComposeRecipe& recipe_;
+  const ComposeBuild& build_;
+  const ComposeRecipe& recipe_;
   const std::string scratch_;
   // Only Docker's format keeps HEALTHCHECK and SHELL.
   std::vector<std::string> arguments_ = {"build", "--layers", "--force-rm",
@@ -249,8 +249,8 @@ class ImageBuilder {
 
 }  // namespace
 
-absl::StatusOr<std::vector<LocalBlob>> BuildImage(
-    const CliWorld& world, const jobs::ComposeBuild& build) {
+absl::StatusOr<std::vector<LocalBlob>> BuildImage(const cmd::CliWorld& world,
+                                                  const ComposeBuild& build) {
   std::string scratch = ScratchPattern(world);
   if (mkdtemp(scratch.data()) == nullptr) {
     return env::ErrnoStatus("create", scratch, errno);
@@ -264,4 +264,4 @@ absl::StatusOr<std::vector<LocalBlob>> BuildImage(
                                 "\": ", blobs.status().message()));
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -8,14 +8,14 @@
 #include "jaco/compose/cli/uploads/local_blob.h"
 #include "jaco/compose/inputs.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 // Builds an image with buildah, whose output goes to the standard error of this
 // process. Returns the image's manifest, configuration and compressed layers.
 // An unchanged build gives the same blobs as long as buildah has its cache.
-absl::StatusOr<std::vector<LocalBlob>> BuildImage(
-    const CliWorld& world, const jobs::ComposeBuild& build);
+absl::StatusOr<std::vector<LocalBlob>> BuildImage(const cmd::CliWorld& world,
+                                                  const ComposeBuild& build);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_UPLOADS_IMAGE_BUILD_H_

@@ -11,9 +11,11 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(reinterpret_cast<const char*>(data), size);
-  JACO_CHECK(!absl::StrContains(jaco::cmd::RegistryOfImage(text), '/'));
+  JACO_CHECK(
+      !absl::StrContains(jaco::compose::cli::RegistryOfImage(text), '/'));
   // No text hides a later instruction.
-  JACO_CHECK(jaco::cmd::FindDockerfileHazards(text + "\nx\nRUN --mount=dst=. a")
+  JACO_CHECK(jaco::compose::cli::FindDockerfileHazards(
+                 text + "\nx\nRUN --mount=dst=. a")
                  .has_bind_mount);
   return 0;
 }

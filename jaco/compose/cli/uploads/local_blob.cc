@@ -11,7 +11,7 @@
 #include "jaco/jobs/model/blob_digest.h"
 #include "jaco/server/crypto/sha256.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 absl::StatusOr<LocalBlob> MakeLocalBlob(env::Descriptor file,
                                         std::string label) {
@@ -38,8 +38,8 @@ absl::StatusOr<LocalBlob> MakeLocalBlob(env::Descriptor file,
                    jobs::FormatBlobDigest(hash.Finish()), std::move(label)};
 }
 
-std::string ScratchPattern(const CliWorld& world) {
+std::string ScratchPattern(const cmd::CliWorld& world) {
   return world.environment("TMPDIR").value_or("/var/tmp") + "/jaco-XXXXXX";
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

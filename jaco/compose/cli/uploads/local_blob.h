@@ -10,7 +10,7 @@
 #include "jaco/cli/cli_world.h"
 #include "jaco/env/posix/descriptor.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 struct LocalBlob {
   // A deleted file, so that an interrupted upload leaves nothing behind.
@@ -26,8 +26,8 @@ absl::StatusOr<LocalBlob> MakeLocalBlob(env::Descriptor file,
                                         std::string label);
 
 // Returns a template for mkstemp or mkdtemp, in $TMPDIR or else in /var/tmp.
-std::string ScratchPattern(const CliWorld& world);
+std::string ScratchPattern(const cmd::CliWorld& world);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_UPLOADS_LOCAL_BLOB_H_

@@ -15,7 +15,7 @@
 #include "jaco/compose/cli/uploads/image_build.h"
 #include "jaco/jobs/model/blob_digest.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 namespace {
 
 // How often one blob may be garbage-collected or lose a chunk during an upload.
@@ -25,9 +25,9 @@ constexpr absl::Duration kReopenUploadsAfter = absl::Minutes(10);
 
 // Writes the digests of `made` to `slots`, and moves new blobs to `all`.
 void AssignBlobs(std::vector<LocalBlob> made,
-                 const std::vector<jobs::ComposeSlot>& slots, jobs::Job& job,
+                 const std::vector<ComposeSlot>& slots, jobs::Job& job,
                  std::vector<LocalBlob>& all) {
-  for (const jobs::ComposeSlot& slot : slots) {
+  for (const ComposeSlot& slot : slots) {
     jobs::Upload& upload = *job.mutable_groups(slot.group)
                                 ->mutable_tasks(slot.task)
                                 ->mutable_uploads(slot.index);
@@ -46,22 +46,26 @@ std::string UploadSizeText(uint64_t bytes) {
                             : absl::StrCat(bytes >> 20, " MiB");
 }
 
-CliSession::Outcome OpenBlob(JobClient& client, const LocalBlob& blob) {
-  return client.Repeat({"PUT", PathOf("upload", blob.digest,
-                                      absl::StrCat("?size=", blob.bytes))});
+cmd::CliSession::Outcome OpenBlob(jobs::cli::JobClient& client,
+                                  const LocalBlob& blob) {
+  return client.Repeat(
+      {"PUT", jobs::cli::PathOf("upload", blob.digest,
+                                absl::StrCat("?size=", blob.bytes))});
 }
 
 // The server rejects a chunk that a read error has cut short.
-CliSession::Outcome SendMissingChunks(JobClient& client, const LocalBlob& blob,
-                                      const Json& progress) {
+cmd::CliSession::Outcome SendMissingChunks(jobs::cli::JobClient& client,
+                                           const LocalBlob& blob,
+                                           const cmd::Json& progress) {
   const auto chunk_bytes =
       static_cast<uint64_t>(progress["ChunkSize"].Number());
-  for (const Json& missing : progress["Missing"].Items()) {
+  for (const cmd::Json& missing : progress["Missing"].Items()) {
     const auto number = static_cast<uint64_t>(missing.Number());
     lseek(blob.file.get(), static_cast<off_t>(number * chunk_bytes), SEEK_SET);
-    CliSession::Outcome outcome = client.Repeat(
+    cmd::CliSession::Outcome outcome = client.Repeat(
         {"PUT",
-         PathOf("upload", blob.digest, absl::StrCat("/chunk?number=", number)),
+         jobs::cli::PathOf("upload", blob.digest,
+                           absl::StrCat("/chunk?number=", number)),
          env::ReadRest(blob.file.get(), chunk_bytes), absl::Minutes(1)});
     if (outcome.error) return outcome;
   }
@@ -70,15 +74,16 @@ CliSession::Outcome SendMissingChunks(JobClient& client, const LocalBlob& blob,
 
 class BlobSender {
  public:
-  explicit BlobSender(JobClient& client) : client_(client) {}
+  explicit BlobSender(jobs::cli::JobClient& client) : client_(client) {}
 
   // `blob` must outlive this object. Returns false after printing an error.
   bool Send(const LocalBlob& blob) {
     int restarts = 0;
     for (uint64_t round = 0; round < jobs::kBlobChunksMax; ++round) {
       KeepSentBlobs();
-      CliSession::Outcome outcome = OpenBlob(client_, blob);
-      const Json progress = Json::Parse(outcome.body).value_or(Json());
+      cmd::CliSession::Outcome outcome = OpenBlob(client_, blob);
+      const cmd::Json progress =
+          cmd::Json::Parse(outcome.body).value_or(cmd::Json());
       if (progress["Complete"].IsTrue()) {
         sent_.push_back(&blob);
         return true;
@@ -87,8 +92,9 @@ class BlobSender {
         Report(blob, progress);
         outcome = SendMissingChunks(client_, blob, progress);
       }
-      if (outcome.error && (!HasCode(outcome, ErrorCode::kNotFound) ||
-                            ++restarts > kUploadRestartsMax)) {
+      if (outcome.error &&
+          (!jobs::cli::HasCode(outcome, ErrorCode::kNotFound) ||
+           ++restarts > kUploadRestartsMax)) {
         return client_.Read(outcome).has_value();
       }
     }
@@ -98,14 +104,15 @@ class BlobSender {
   }
 
  private:
-  void Report(const LocalBlob& blob, const Json& progress) {
-    const std::vector<Json> missing = progress["Missing"].Items();
+  void Report(const LocalBlob& blob, const cmd::Json& progress) {
+    const std::vector<cmd::Json> missing = progress["Missing"].Items();
     if (missing.empty()) return;
     const uint64_t done = static_cast<uint64_t>(missing[0].Number()) *
                           static_cast<uint64_t>(progress["ChunkSize"].Number());
-    client_.session().Tell(Line("Uploading ", blob.label, " (",
-                                done == 0 ? "" : UploadSizeText(done) + " of ",
-                                UploadSizeText(blob.bytes), ")"));
+    client_.session().Tell(
+        cmd::Line("Uploading ", blob.label, " (",
+                  done == 0 ? "" : UploadSizeText(done) + " of ",
+                  UploadSizeText(blob.bytes), ")"));
   }
 
   // If this fails, the job is refused with an error that names the blob.
@@ -115,25 +122,25 @@ class BlobSender {
     for (const LocalBlob* blob : sent_) OpenBlob(client_, *blob);
   }
 
-  JobClient& client_;
+  jobs::cli::JobClient& client_;
   std::vector<const LocalBlob*> sent_;
   absl::Time reopened_ = absl::Now();
 };
 
 }  // namespace
 
-absl::StatusOr<std::vector<LocalBlob>> PrepareUploads(
-    CliSession& session, jobs::ComposedJob& composed) {
+absl::StatusOr<std::vector<LocalBlob>> PrepareUploads(cmd::CliSession& session,
+                                                      ComposedJob& composed) {
   std::vector<LocalBlob> all;
-  for (const jobs::ComposePack& pack : composed.packs) {
-    auto blob = PackFiles(session.world(), pack.path, jobs::kComposePackEntry);
+  for (const ComposePack& pack : composed.packs) {
+    auto blob = PackFiles(session.world(), pack.path, kComposePackEntry);
     if (!blob.ok()) return blob.status();
     std::vector<LocalBlob> made;
     made.push_back(*std::move(blob));
     AssignBlobs(std::move(made), pack.uploads, composed.job, all);
   }
-  for (const jobs::ComposeBuild& build : composed.builds) {
-    session.Tell(Line("Building ", build.service));
+  for (const ComposeBuild& build : composed.builds) {
+    session.Tell(cmd::Line("Building ", build.service));
     auto made = BuildImage(session.world(), build);
     if (!made.ok()) return made.status();
     AssignBlobs(*std::move(made), build.uploads, composed.job, all);
@@ -141,10 +148,11 @@ absl::StatusOr<std::vector<LocalBlob>> PrepareUploads(
   return all;
 }
 
-bool SendUploads(JobClient& client, const std::vector<LocalBlob>& blobs) {
+bool SendUploads(jobs::cli::JobClient& client,
+                 const std::vector<LocalBlob>& blobs) {
   BlobSender sender(client);
   return std::ranges::all_of(
       blobs, [&sender](const LocalBlob& blob) { return sender.Send(blob); });
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli

@@ -11,18 +11,19 @@
 #include "jaco/compose/compose.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::compose::cli {
 
 // Makes the blobs of the job's packs and builds, and writes their digests into
 // the job. Does not contact the cluster. Progress goes to standard error.
-absl::StatusOr<std::vector<LocalBlob>> PrepareUploads(
-    CliSession& session, jobs::ComposedJob& composed);
+absl::StatusOr<std::vector<LocalBlob>> PrepareUploads(cmd::CliSession& session,
+                                                      ComposedJob& composed);
 
 // Sends the chunks that the client's namespace lacks. Call it for an unchanged
 // job too, because it repairs lost chunks. Returns false after printing an
 // error.
-bool SendUploads(JobClient& client, const std::vector<LocalBlob>& blobs);
+bool SendUploads(jobs::cli::JobClient& client,
+                 const std::vector<LocalBlob>& blobs);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_UPLOADS_PROJECT_UPLOADS_H_

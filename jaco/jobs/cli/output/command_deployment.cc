@@ -7,48 +7,48 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
-bool AwaitsPromotion(const Json& group) {
+bool AwaitsPromotion(const cmd::Json& group) {
   return group["DesiredCanaries"].Number() > 0 && !group["Promoted"].IsTrue();
 }
 
 // Returns the number of healthy allocations that the group needs for its next
 // step.
-int64_t GoalOf(const Json& group) {
+int64_t GoalOf(const cmd::Json& group) {
   return group[AwaitsPromotion(group) ? "DesiredCanaries" : "DesiredTotal"]
       .Number();
 }
 
-bool NeedsProgress(const Json& group) {
+bool NeedsProgress(const cmd::Json& group) {
   return group["HealthyAllocs"].Number() < GoalOf(group);
 }
 
-std::string CanariesOf(const Json& group) {
+std::string CanariesOf(const cmd::Json& group) {
   const int64_t wanted = group["DesiredCanaries"].Number();
   if (wanted == 0) return "";
   return absl::StrCat(wanted, group["Promoted"].IsTrue() ? ", promoted" : "");
 }
 
-std::string StatusOfCheck(const Json& check) {
+std::string StatusOfCheck(const cmd::Json& check) {
   const std::string status = check["Status"].Text();
   if (status == "success") return "passing";
   return status == "failure" ? "failing" : status;
 }
 
-std::string OutputOf(const Json& check) {
+std::string OutputOf(const cmd::Json& check) {
   return std::string(absl::StripAsciiWhitespace(check["Output"].Text()));
 }
 
 }  // namespace
 
-bool IsActive(const Json& deployment) {
+bool IsActive(const cmd::Json& deployment) {
   const std::string status = deployment["Status"].Text();
   return status == "running" || status == "paused";
 }
 
-bool AwaitsOperator(const Json& deployment) {
+bool AwaitsOperator(const cmd::Json& deployment) {
   bool by_hand = false;
   for (const auto& [name, group] : deployment["TaskGroups"].Members()) {
     if (NeedsProgress(group)) return false;
@@ -57,11 +57,11 @@ bool AwaitsOperator(const Json& deployment) {
   return by_hand && deployment["Status"].Text() == "running";
 }
 
-absl::Time DeadlineOfProgress(const Json& deployment) {
+absl::Time DeadlineOfProgress(const cmd::Json& deployment) {
   absl::Time first = absl::InfiniteFuture();
   if (deployment["Status"].Text() != "running") return first;
   for (const auto& [name, group] : deployment["TaskGroups"].Members()) {
-    const absl::Time due = TimeOf(group["RequireProgressBy"]);
+    const absl::Time due = cmd::TimeOf(group["RequireProgressBy"]);
     if (NeedsProgress(group) && due != absl::InfinitePast()) {
       first = std::min(first, due);
     }
@@ -69,45 +69,47 @@ absl::Time DeadlineOfProgress(const Json& deployment) {
   return first;
 }
 
-std::string TitleOf(const Json& deployment, bool of_stack) {
+std::string TitleOf(const cmd::Json& deployment, bool of_stack) {
   const int64_t version = deployment["JobVersion"].Number();
-  return absl::StrCat("Deployment ", ShortId(deployment["ID"]), " of ",
+  return absl::StrCat("Deployment ", cmd::ShortId(deployment["ID"]), " of ",
                       of_stack ? absl::StrCat("revision ", version + 1,
                                               " (job version ", version, ")")
                                : absl::StrCat("version ", version));
 }
 
-std::string ProgressOf(const std::string& name, const Json& group) {
+std::string ProgressOf(const std::string& name, const cmd::Json& group) {
   const int64_t unhealthy = group["UnhealthyAllocs"].Number();
-  return Line(
+  return cmd::Line(
       "Group \"", name, "\": ", group["HealthyAllocs"].Number(), " of ",
       GoalOf(group), AwaitsPromotion(group) ? " canaries" : "", " healthy",
       unhealthy == 0 ? "" : absl::StrCat(", ", unhealthy, " unhealthy"));
 }
 
-std::string DescribeDeploymentStatus(const Json& deployment, bool of_stack) {
+std::string DescribeDeploymentStatus(const cmd::Json& deployment,
+                                     bool of_stack) {
   const std::string title = TitleOf(deployment, of_stack),
-                    id = ShortId(deployment["ID"]);
+                    id = cmd::ShortId(deployment["ID"]);
   const std::string status = deployment["Status"].Text();
   const std::string why = deployment["StatusDescription"].Text();
   if (AwaitsOperator(deployment)) {
-    return Line(title, " has healthy canaries and is waiting for promotion.") +
-           Line("Next: `jaco job promote ", deployment["JobID"].Text(),
-                "` updates the rest; `jaco deployment fail ", id,
-                "` aborts it");
+    return cmd::Line(title,
+                     " has healthy canaries and is waiting for promotion.") +
+           cmd::Line("Next: `jaco job promote ", deployment["JobID"].Text(),
+                     "` updates the rest; `jaco deployment fail ", id,
+                     "` aborts it");
   }
   if (status == "paused") {
-    return Line(title, " is paused; `jaco deployment resume ", id,
-                "` resumes it.");
+    return cmd::Line(title, " is paused; `jaco deployment resume ", id,
+                     "` resumes it.");
   }
-  if (status == "failed") return Line(title, " has failed: ", why);
-  if (status == "cancelled") return Line(title, " has ended: ", why);
-  return Line(title, " is ", status, ".");
+  if (status == "failed") return cmd::Line(title, " has failed: ", why);
+  if (status == "cancelled") return cmd::Line(title, " has ended: ", why);
+  return cmd::Line(title, " is ", status, ".");
 }
 
-std::string FormatProgress(const Json& deployment) {
-  Rows rows = {{"GROUP", "DESIRED", "CANARIES", "PLACED", "HEALTHY",
-                "UNHEALTHY", "AUTO REVERT", "PROGRESS DEADLINE"}};
+std::string FormatProgress(const cmd::Json& deployment) {
+  cmd::Rows rows = {{"GROUP", "DESIRED", "CANARIES", "PLACED", "HEALTHY",
+                     "UNHEALTHY", "AUTO REVERT", "PROGRESS DEADLINE"}};
   const bool runs = deployment["Status"].Text() == "running";
   for (const auto& [name, group] : deployment["TaskGroups"].Members()) {
     rows.push_back(
@@ -116,20 +118,20 @@ std::string FormatProgress(const Json& deployment) {
          absl::StrCat(group["HealthyAllocs"].Number()),
          absl::StrCat(group["UnhealthyAllocs"].Number()),
          group["AutoRevert"].IsTrue() ? "yes" : "no",
-         runs && NeedsProgress(group) ? Moment(group["RequireProgressBy"])
+         runs && NeedsProgress(group) ? cmd::Moment(group["RequireProgressBy"])
                                       : ""});
   }
-  return Columns(rows);
+  return cmd::Columns(rows);
 }
 
-std::vector<Json> EachCheck(const Json& checks) {
-  std::vector<Json> each = checks.Items();
+std::vector<cmd::Json> EachCheck(const cmd::Json& checks) {
+  std::vector<cmd::Json> each = checks.Items();
   for (const auto& [id, check] : checks.Members()) each.push_back(check);
   return each;
 }
 
-std::string WhyChecksFail(const Json& checks) {
-  for (const Json& check : EachCheck(checks)) {
+std::string WhyChecksFail(const cmd::Json& checks) {
+  for (const cmd::Json& check : EachCheck(checks)) {
     if (StatusOfCheck(check) != "failing") continue;
     const std::string output = OutputOf(check);
     return absl::StrCat("check \"", check["Check"].Text(), "\" fails: ",
@@ -138,13 +140,13 @@ std::string WhyChecksFail(const Json& checks) {
   return "";
 }
 
-std::string FormatChecks(const Json& checks) {
-  Rows rows = {{"SERVICE", "CHECK", "STATUS", "OUTPUT"}};
-  for (const Json& check : EachCheck(checks)) {
+std::string FormatChecks(const cmd::Json& checks) {
+  cmd::Rows rows = {{"SERVICE", "CHECK", "STATUS", "OUTPUT"}};
+  for (const cmd::Json& check : EachCheck(checks)) {
     rows.push_back({check["Service"].Text(), check["Check"].Text(),
                     StatusOfCheck(check), OutputOf(check)});
   }
-  return rows.size() == 1 ? "" : Columns(rows);
+  return rows.size() == 1 ? "" : cmd::Columns(rows);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -9,36 +9,36 @@
 #include "absl/time/time.h"
 #include "jaco/cli/command_answer.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Returns true if the deployment is running or paused.
-bool IsActive(const Json& deployment);
+bool IsActive(const cmd::Json& deployment);
 // Returns true if the canaries are healthy and wait for manual promotion.
-bool AwaitsOperator(const Json& deployment);
+bool AwaitsOperator(const cmd::Json& deployment);
 // Returns when the deployment will fail unless it makes progress, or
 // InfiniteFuture if it has no deadline.
-absl::Time DeadlineOfProgress(const Json& deployment);
+absl::Time DeadlineOfProgress(const cmd::Json& deployment);
 
 // Returns a title such as "Deployment ab12cd34 of version 3". That of a
 // Compose stack also has the revision, which is another number.
-std::string TitleOf(const Json& deployment, bool of_stack = false);
+std::string TitleOf(const cmd::Json& deployment, bool of_stack = false);
 // Returns a line with the counts of one entry of a deployment's "TaskGroups".
-std::string ProgressOf(const std::string& name, const Json& group);
+std::string ProgressOf(const std::string& name, const cmd::Json& group);
 // Returns lines that describe the deployment's status and what to do next.
-std::string DescribeDeploymentStatus(const Json& deployment,
+std::string DescribeDeploymentStatus(const cmd::Json& deployment,
                                      bool of_stack = false);
 // Returns a table of the deployment's groups.
-std::string FormatProgress(const Json& deployment);
+std::string FormatProgress(const cmd::Json& deployment);
 
 // Returns the individual checks from an allocation's response, which is an
 // object, or from a service entry, which is an array.
-std::vector<Json> EachCheck(const Json& checks);
+std::vector<cmd::Json> EachCheck(const cmd::Json& checks);
 // Describes the first failing check with the first line of its output. Returns
 // an empty string if no check fails.
-std::string WhyChecksFail(const Json& checks);
+std::string WhyChecksFail(const cmd::Json& checks);
 // Returns a table of the checks, or an empty string if there are none.
-std::string FormatChecks(const Json& checks);
+std::string FormatChecks(const cmd::Json& checks);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_DEPLOYMENT_H_

@@ -7,12 +7,13 @@
 
 #include "jaco/cli/command_answer.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Lists a node's devices, and which of its `allocations` have reserved them.
-std::string FormatHostDevices(const Json& host, const Json& allocations);
-std::string FormatAllocatedDevices(const Json& allocation);
+std::string FormatHostDevices(const cmd::Json& host,
+                              const cmd::Json& allocations);
+std::string FormatAllocatedDevices(const cmd::Json& allocation);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_DEVICES_H_

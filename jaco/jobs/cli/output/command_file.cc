@@ -19,7 +19,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/validate.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // The maximum number of bytes read from a job file. ReadJobFile enforces a
@@ -27,10 +27,11 @@ namespace {
 constexpr size_t kJobFileBytesMax = 8 << 20;
 // The limit for the JSON-encoded source. It leaves space for the job in the
 // same request.
-constexpr size_t kSentSourceBytesMax = jobs::kSubmissionBytesMax / 2;
+constexpr size_t kSentSourceBytesMax = kSubmissionBytesMax / 2;
 constexpr absl::string_view kVariablePrefix = "NOMAD_VAR_";
 
-std::map<std::string, std::string> EnvironmentVariables(const CliWorld& world) {
+std::map<std::string, std::string> EnvironmentVariables(
+    const cmd::CliWorld& world) {
   std::map<std::string, std::string> variables;
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const absl::string_view text = *entry;
@@ -42,12 +43,12 @@ std::map<std::string, std::string> EnvironmentVariables(const CliWorld& world) {
   return variables;
 }
 
-absl::StatusOr<jobs::JobVariables> VariablesOf(const JobFileOptions& options,
-                                               const CliWorld& world) {
-  jobs::JobVariables variables;
+absl::StatusOr<JobVariables> VariablesOf(const JobFileOptions& options,
+                                         const cmd::CliWorld& world) {
+  JobVariables variables;
   variables.from_environment = EnvironmentVariables(world);
   for (const std::string& path : options.variable_files) {
-    auto bytes = ReadInput(path, kJobFileBytesMax, world.in);
+    auto bytes = cmd::ReadInput(path, kJobFileBytesMax, world.in);
     if (!bytes.ok()) return bytes.status();
     variables.files.push_back({path, *std::move(bytes)});
   }
@@ -65,7 +66,7 @@ absl::StatusOr<jobs::JobVariables> VariablesOf(const JobFileOptions& options,
 }
 
 std::string SubmissionOf(const std::string& bytes, const std::string& format,
-                         const jobs::JobVariables& variables) {
+                         const JobVariables& variables) {
   std::string files;
   for (const auto& file : variables.files) {
     absl::StrAppend(&files, DecodeText(file.bytes).value_or(""), "\n");
@@ -73,46 +74,47 @@ std::string SubmissionOf(const std::string& bytes, const std::string& format,
   std::vector<std::string> flags;
   flags.reserve(variables.flags.size());
   for (const auto& [name, value] : variables.flags) {
-    flags.push_back(absl::StrCat(JsonString(name), ":", JsonString(value)));
+    flags.push_back(
+        absl::StrCat(cmd::JsonString(name), ":", cmd::JsonString(value)));
   }
-  std::string json =
-      absl::StrCat(R"({"Source":)", JsonString(DecodeText(bytes).value_or("")),
-                   R"(,"Format":)", JsonString(format), R"(,"Variables":)",
-                   JsonString(files), R"(,"VariableFlags":{)",
-                   absl::StrJoin(flags, ","), "}}");
+  std::string json = absl::StrCat(
+      R"({"Source":)", cmd::JsonString(DecodeText(bytes).value_or("")),
+      R"(,"Format":)", cmd::JsonString(format), R"(,"Variables":)",
+      cmd::JsonString(files), R"(,"VariableFlags":{)",
+      absl::StrJoin(flags, ","), "}}");
   if (json.size() > kSentSourceBytesMax) return "null";
   return json;
 }
 
 absl::StatusOr<LoadedJob> ReadAndCheck(JobClient& client,
                                        const JobFileOptions& options) {
-  CliSession& session = client.session();
+  cmd::CliSession& session = client.session();
   const auto bytes =
-      ReadInput(options.path, kJobFileBytesMax, session.world().in);
+      cmd::ReadInput(options.path, kJobFileBytesMax, session.world().in);
   if (!bytes.ok()) return bytes.status();
   auto variables = VariablesOf(options, session.world());
   if (!variables.ok()) return variables.status();
   const JobInputFiles files(session.world().environment("HOME").value_or(""));
   variables->local_files = &files;
   const std::string name = options.path == "-" ? "<stdin>" : options.path;
-  auto read = jobs::ReadJobFile(name, *bytes, *variables);
+  auto read = ReadJobFile(name, *bytes, *variables);
   if (!read.ok()) return read.status();
   for (const std::string& warning : read->warnings) {
-    session.Tell(Line("Warning: ", warning));
+    session.Tell(cmd::Line("Warning: ", warning));
   }
-  const std::string id(jobs::JobIdOf(read->job.id()));
+  const std::string id(JobIdOf(read->job.id()));
   if (read->names_namespace || client.spans_namespaces()) {
-    client.UseNamespace(std::string(jobs::NamespaceOf(read->job.id())));
+    client.UseNamespace(std::string(NamespaceOf(read->job.id())));
   }
-  read->job.set_id(jobs::JobKey(client.name_space(), id));
-  const std::vector<std::string> problems = jobs::ValidationErrorsOf(read->job);
+  read->job.set_id(JobKey(client.name_space(), id));
+  const std::vector<std::string> problems = ValidationErrorsOf(read->job);
   if (!problems.empty()) {
     const char* const gap = problems.size() == 1 ? " " : "\n  ";
     return MakeError(
         ErrorCode::kValidationFailed,
         absl::StrCat(name, ":", gap, absl::StrJoin(problems, gap)));
   }
-  return LoadedJob{id, boost::json::serialize(jobs::JobToJson(read->job)),
+  return LoadedJob{id, boost::json::serialize(JobToJson(read->job)),
                    SubmissionOf(*bytes, read->format, *variables)};
 }
 
@@ -126,4 +128,4 @@ std::optional<LoadedJob> LoadJob(JobClient& client,
   return std::nullopt;
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

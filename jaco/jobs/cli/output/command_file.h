@@ -9,7 +9,7 @@
 
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 struct JobFileOptions {
   std::string path;                         // "-" means standard input.
@@ -30,6 +30,6 @@ struct LoadedJob {
 std::optional<LoadedJob> LoadJob(JobClient& client,
                                  const JobFileOptions& options);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_FILE_H_

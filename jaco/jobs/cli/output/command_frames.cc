@@ -5,7 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "jaco/cli/command_answer.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 bool LogFrames::Closes(char c) {
   if (std::exchange(escaped_, false)) return false;
@@ -22,7 +22,7 @@ std::optional<std::vector<LogFrame>> LogFrames::Take(absl::string_view piece) {
     if (begun_.size() == kFrameBytesMax) return std::nullopt;
     begun_.push_back(c);
     if (!Closes(c)) continue;
-    const auto json = Json::Parse(std::exchange(begun_, ""));
+    const auto json = cmd::Json::Parse(std::exchange(begun_, ""));
     LogFrame frame;
     if (!json || (*json)["Offset"].Number() < 0 ||
         !absl::Base64Unescape((*json)["Data"].Text(), &frame.data)) {
@@ -44,4 +44,4 @@ absl::string_view LastLines(absl::string_view text, uint64_t count) {
   return text.substr(start);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

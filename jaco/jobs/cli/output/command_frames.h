@@ -12,7 +12,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 struct LogFrame {
   std::string data;
@@ -43,6 +43,6 @@ class LogFrames {
 // newline.
 absl::string_view LastLines(absl::string_view text, uint64_t count);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_FRAMES_H_

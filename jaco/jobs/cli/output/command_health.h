@@ -11,14 +11,14 @@
 #include "jaco/cli/command_answer.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // A response to GET /v1/jobs/health. A report is empty if the server is too old
 // or does not respond.
 class HealthReport {
  public:
   HealthReport() = default;
-  explicit HealthReport(const Json& response);
+  explicit HealthReport(const cmd::Json& response);
 
   // Fetches the jobs of the client's namespace. `query` is empty or starts
   // with "?".
@@ -26,26 +26,27 @@ class HealthReport {
   // Fetches one job with its replicas.
   static HealthReport FetchJob(JobClient& client, const std::string& id);
 
-  const std::vector<Json>& jobs() const { return jobs_; }
+  const std::vector<cmd::Json>& jobs() const { return jobs_; }
   // These take a job or an allocation in Nomad's format. They return its entry
   // in the report, or a null value.
-  Json OfJob(const Json& job) const;
-  Json OfAllocation(const Json& allocation) const;
+  cmd::Json OfJob(const cmd::Json& job) const;
+  cmd::Json OfAllocation(const cmd::Json& allocation) const;
 
  private:
-  std::vector<Json> jobs_;
+  std::vector<cmd::Json> jobs_;
   // Keyed by namespace and ID.
-  std::map<std::pair<std::string, std::string>, Json> by_name_;
-  std::map<std::string, Json> replicas_;
+  std::map<std::pair<std::string, std::string>, cmd::Json> by_name_;
+  std::map<std::string, cmd::Json> replicas_;
 };
 
 // Returns a text such as "degraded (1/2)" for a job's entry in a report.
-std::string FormatJobHealth(const Json& entry);
+std::string FormatJobHealth(const cmd::Json& entry);
 
 // Returns a line for each problem in a job's entry, followed by `details`. The
 // failing replicas are listed unless `details` mentions them.
-std::string FormatJobProblems(const Json& entry, const std::string& details);
+std::string FormatJobProblems(const cmd::Json& entry,
+                              const std::string& details);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_HEALTH_H_

@@ -7,7 +7,7 @@
 #include "jaco/jobs/cli/output/command_frames.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // The maximum length of a labelled line. Longer lines are split.
@@ -28,7 +28,7 @@ TaskLog::TaskLog(const std::string& allocation_id, const std::string& task,
       label_(std::move(label)),
       tail_(options.tail) {}
 
-CliSession::Outcome TaskLog::Read(
+cmd::CliSession::Outcome TaskLog::Read(
     JobClient& client, std::optional<uint64_t> window,
     absl::FunctionRef<bool(absl::string_view)> take) {
   LogFrames splitter;
@@ -60,7 +60,7 @@ CliSession::Outcome TaskLog::Read(
   return outcome;
 }
 
-CliSession::Outcome TaskLog::PrintTail(JobClient& client) {
+cmd::CliSession::Outcome TaskLog::PrintTail(JobClient& client) {
   for (uint64_t window = kTailBytesFirst;; window *= kTailGrowth) {
     std::string data;
     auto outcome = Read(client, window, [&](absl::string_view piece) {
@@ -79,7 +79,7 @@ CliSession::Outcome TaskLog::PrintTail(JobClient& client) {
   }
 }
 
-CliSession::Outcome TaskLog::Print(JobClient& client) {
+cmd::CliSession::Outcome TaskLog::Print(JobClient& client) {
   return client.RepeatCall([&] {
     if (tail_) return PrintTail(client);
     return Read(client, std::nullopt,
@@ -103,4 +103,4 @@ void TaskLog::Finish(JobClient& client) {
   if (!line_.empty()) Write(client, "\n");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

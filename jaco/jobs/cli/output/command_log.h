@@ -14,7 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 class TaskLog {
  public:
@@ -37,16 +37,17 @@ class TaskLog {
 
   // Prints the output that is new since the last call. Errors are returned but
   // not printed, and the call may be retried.
-  CliSession::Outcome Print(JobClient& client);
+  cmd::CliSession::Outcome Print(JobClient& client);
   // Prints the buffered last line if it did not end with a newline.
   void Finish(JobClient& client);
 
  private:
   // Passes `take` the data from `offset_` onward, or the last `window` bytes if
   // `window` is set.
-  CliSession::Outcome Read(JobClient& client, std::optional<uint64_t> window,
-                           absl::FunctionRef<bool(absl::string_view)> take);
-  CliSession::Outcome PrintTail(JobClient& client);
+  cmd::CliSession::Outcome Read(
+      JobClient& client, std::optional<uint64_t> window,
+      absl::FunctionRef<bool(absl::string_view)> take);
+  cmd::CliSession::Outcome PrintTail(JobClient& client);
   bool Write(JobClient& client, absl::string_view data);
 
   std::string target_;
@@ -56,6 +57,6 @@ class TaskLog {
   std::string line_;  // The incomplete current line.
 };
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_LOG_H_

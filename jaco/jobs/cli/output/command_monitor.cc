@@ -14,20 +14,23 @@
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_rollout.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // These timeouts are multiples of the time that a command waits for a leader,
 // which is normally 10 seconds.
-absl::Duration EvaluationWait(const CliWorld& w) { return 6 * w.retry_for; }
-absl::Duration FirstHostWait(const CliWorld& w) { return w.retry_for / 2; }
-absl::Duration StartWait(const CliWorld& w) { return w.retry_for; }
+absl::Duration EvaluationWait(const cmd::CliWorld& w) {
+  return 6 * w.retry_for;
+}
+absl::Duration FirstHostWait(const cmd::CliWorld& w) { return w.retry_for / 2; }
+absl::Duration StartWait(const cmd::CliWorld& w) { return w.retry_for; }
 // Returns a pause long enough for the agent to report a task that fails
 // immediately.
-absl::Duration SecondLook(const CliWorld& w) { return w.follow_every / 2; }
+absl::Duration SecondLook(const cmd::CliWorld& w) { return w.follow_every / 2; }
 
 // Waits until the evaluation is no longer pending and returns it.
-std::optional<Json> AwaitEvaluation(JobClient& client, const std::string& id) {
+std::optional<cmd::Json> AwaitEvaluation(JobClient& client,
+                                         const std::string& id) {
   for (PollBackoff pace(client.world());; pace.Pause()) {
     const auto evaluation = client.Get(PathOf("evaluation", id));
     if (!evaluation) return std::nullopt;
@@ -42,17 +45,19 @@ std::optional<Json> AwaitEvaluation(JobClient& client, const std::string& id) {
   }
 }
 
-bool AnyIsDue(const Json& evaluations) {
-  return std::ranges::any_of(evaluations.Items(), [](const Json& evaluation) {
-    return evaluation["Status"].Text() == "pending" &&
-           TimeOf(evaluation["WaitUntil"]) == absl::InfinitePast();
-  });
+bool AnyIsDue(const cmd::Json& evaluations) {
+  return std::ranges::any_of(
+      evaluations.Items(), [](const cmd::Json& evaluation) {
+        return evaluation["Status"].Text() == "pending" &&
+               cmd::TimeOf(evaluation["WaitUntil"]) == absl::InfinitePast();
+      });
 }
 
 // Waits briefly for a node, because the first agent of a new cluster takes a
 // moment to register. Returns what is still unplaced.
-std::optional<Json> AwaitFirstHost(JobClient& client, const std::string& job_id,
-                                   Json unplaced) {
+std::optional<cmd::Json> AwaitFirstHost(JobClient& client,
+                                        const std::string& job_id,
+                                        cmd::Json unplaced) {
   const auto hosts = HostsIfAllowed(client);
   if (!hosts) return std::nullopt;
   const bool awaited = hosts->Items().empty();
@@ -72,10 +77,10 @@ std::optional<Json> AwaitFirstHost(JobClient& client, const std::string& job_id,
 
 // Returns true if a failing task has run at least once. A task that never
 // started has no log.
-bool HasLogOfFailure(const Json& allocation) {
+bool HasLogOfFailure(const cmd::Json& allocation) {
   for (const auto& [name, task] : allocation["TaskStates"].Members()) {
     if (!task["Failed"].IsTrue() && task["State"].Text() != "pending") continue;
-    for (const Json& event : task["Events"].Items()) {
+    for (const cmd::Json& event : task["Events"].Items()) {
       if (event["Type"].Text() == "Terminated") return true;
     }
   }
@@ -83,27 +88,29 @@ bool HasLogOfFailure(const Json& allocation) {
 }
 
 std::string NextAfterFailure(const std::string& job_id, bool has_log) {
-  return has_log ? Line("Next: `jaco job logs ", job_id,
-                        " --stderr` and `jaco job status ", job_id,
-                        "` show details")
-                 : Line("Next: `jaco job status ", job_id, "` shows details");
+  return has_log
+             ? cmd::Line("Next: `jaco job logs ", job_id,
+                         " --stderr` and `jaco job status ", job_id,
+                         "` show details")
+             : cmd::Line("Next: `jaco job status ", job_id, "` shows details");
 }
 
-std::string PreemptionOf(const Json& allocation) {
+std::string PreemptionOf(const cmd::Json& allocation) {
   const auto victims =
       static_cast<int64_t>(allocation["PreemptedAllocations"].Items().size());
   if (victims == 0 || !IsWanted(allocation)) return "";
-  return ", which preempts " + Counted(victims, "allocation");
+  return ", which preempts " + cmd::Counted(victims, "allocation");
 }
 
 // Prints what has happened to a job's allocations since a change.
 class Starts {
  public:
-  Starts(JobClient* client, Json job, const Json& before, WaitScope concern)
+  Starts(JobClient* client, cmd::Json job, const cmd::Json& before,
+         WaitScope concern)
       : client_(client),
         job_(std::move(job)),
         outcome_follows_(concern == WaitScope::kOutcome && IsBatch(job_)) {
-    for (const Json& one : before.Items()) before_[one["ID"].Text()] = one;
+    for (const cmd::Json& one : before.Items()) before_[one["ID"].Text()] = one;
   }
 
   // Fetches the job's allocations. Returns false after printing an error.
@@ -115,33 +122,35 @@ class Starts {
 
   void TellPlaces() {
     std::vector<std::string> old_ones, new_ones;
-    for (const Json& one : InOrder(all_)) {
+    for (const cmd::Json& one : InOrder(all_)) {
       const absl::string_view change = ChangeOf(one);
       if (change.empty()) continue;
       const bool placed = change == "Placed";
       (placed ? new_ones : old_ones)
-          .push_back(Line(change, placed && IsCanary(one) ? " canary " : " ",
-                          AllocationLabel(one), PreemptionOf(one)));
+          .push_back(cmd::Line(change,
+                               placed && IsCanary(one) ? " canary " : " ",
+                               AllocationLabel(one), PreemptionOf(one)));
       if (placed) told_[one["ID"].Text()] = "";
       changed_ = true;
     }
-    client_->Say(FirstLines(old_ones) + FirstLines(new_ones));
+    client_->Say(cmd::FirstLines(old_ones) + cmd::FirstLines(new_ones));
   }
 
   // Prints status changes of new allocations. Returns true once all of them are
   // running or have finished.
   bool TellStarts() {
     bool all_known = true;
-    for (const Json& one : InOrder(all_)) {
+    for (const cmd::Json& one : InOrder(all_)) {
       const auto told = told_.find(one["ID"].Text());
       if (told == told_.end() || failing_.contains(told->first)) continue;
       const std::string news = StatusTextOf(one);
       all_known = all_known && !news.empty();
       if (news.empty() || std::exchange(told->second, news) == news) continue;
       if (IsLeftToOutcome(one)) continue;
-      if (told_.size() <= kLinesShown ||
-          (failing_.contains(told->first) && failing_.size() <= kLinesShown)) {
-        client_->Say(Line(AllocationLabel(one), news));
+      if (told_.size() <= cmd::kLinesShown ||
+          (failing_.contains(told->first) &&
+           failing_.size() <= cmd::kLinesShown)) {
+        client_->Say(cmd::Line(AllocationLabel(one), news));
       }
     }
     return all_known;
@@ -151,11 +160,11 @@ class Starts {
   // `silently` is true.
   void TellOtherFailures(bool silently) {
     std::vector<std::string> lines;
-    for (const Json& one : FailingOf(job_, all_)) {
+    for (const cmd::Json& one : FailingOf(job_, all_)) {
       if (failing_.contains(one["ID"].Text()) || IsLeftToOutcome(one)) continue;
-      lines.push_back(Line(AllocationLabel(one), StatusTextOf(one)));
+      lines.push_back(cmd::Line(AllocationLabel(one), StatusTextOf(one)));
     }
-    if (!silently) client_->Say(FirstLines(lines));
+    if (!silently) client_->Say(cmd::FirstLines(lines));
   }
 
   bool AnyRuns() const {
@@ -169,16 +178,19 @@ class Starts {
   void TellRest() {
     int64_t running = 0;
     std::vector<std::string> waiting;
-    for (const Json& one : InOrder(all_)) {
+    for (const cmd::Json& one : InOrder(all_)) {
       if (!IsWanted(one) || HasEnded(one)) continue;
       running += one["ClientStatus"].Text() == "running";
       const auto told = told_.find(one["ID"].Text());
       if (told == told_.end() || !told->second.empty()) continue;
-      const Json all = waiting.size() < kLinesShown ? all_ : Json();
-      waiting.push_back(Line(AllocationLabel(one), " ", WhyItWaits(one, all)));
+      const cmd::Json all =
+          waiting.size() < cmd::kLinesShown ? all_ : cmd::Json();
+      waiting.push_back(
+          cmd::Line(AllocationLabel(one), " ", WhyItWaits(one, all)));
     }
-    std::string text = FirstLines(waiting);
-    if (told_.size() > kLinesShown) text += Line("Running: ", running);
+    std::string text = cmd::FirstLines(waiting);
+    if (told_.size() > cmd::kLinesShown)
+      text += cmd::Line("Running: ", running);
     if (changed_) text += UpdateOf(job_, all_);
     if (failed() && !outcome_follows_) text += NextAfterFailure(id(), has_log_);
     client_->Say(text);
@@ -192,16 +204,16 @@ class Starts {
         !all_.Items().empty() && std::ranges::all_of(all_.Items(), HasEnded);
     const bool told_later = std::ranges::any_of(
         FailingOf(job_, all_),
-        [this](const Json& one) { return IsLeftToOutcome(one); });
-    client_->Say(Line("No allocation changes.") +
+        [this](const cmd::Json& one) { return IsLeftToOutcome(one); });
+    client_->Say(cmd::Line("No allocation changes.") +
                  (told_later ? "" : DescribeProblemsOf(view, absl::Now())));
     if (all_.Items().empty() && IsOnEveryHost(job_)) {
-      client_->Say(Line(
+      client_->Say(cmd::Line(
           "No eligible node meets the job's datacenters and constraints."));
     }
     if (ended && IsBatch(job_)) {
-      client_->Say(Line("The job has run already. After `jaco job stop ", id(),
-                        "` it can run again."));
+      client_->Say(cmd::Line("The job has run already. After `jaco job stop ",
+                             id(), "` it can run again."));
     }
   }
 
@@ -210,14 +222,14 @@ class Starts {
 
   std::string id() const { return job_["ID"].Text(); }
 
-  bool IsLeftToOutcome(const Json& one) const {
+  bool IsLeftToOutcome(const cmd::Json& one) const {
     return outcome_follows_ && one["ClientStatus"].Text() == "failed";
   }
 
-  absl::string_view ChangeOf(const Json& now) const {
+  absl::string_view ChangeOf(const cmd::Json& now) const {
     const auto before = before_.find(now["ID"].Text());
     if (before == before_.end()) return "Placed";
-    const Json& then = before->second;
+    const cmd::Json& then = before->second;
     if (!IsWanted(then) || HasEnded(then)) return "";
     if (!IsWanted(now)) return "Stopping";
     const bool updated =
@@ -227,7 +239,7 @@ class Starts {
 
   // Returns the rest of a status line for the allocation, or an empty string if
   // it has not started.
-  std::string StatusTextOf(const Json& one) {
+  std::string StatusTextOf(const cmd::Json& one) {
     const std::string status = one["ClientStatus"].Text();
     const std::string why = WhyItFails(one);
     if (!why.empty() || status == "failed" || status == "lost") {
@@ -241,12 +253,12 @@ class Starts {
   }
 
   JobClient* const client_;
-  const Json job_;
+  const cmd::Json job_;
   // True if AwaitOutcome will run afterwards even if a task fails, and will
   // report that failure.
   const bool outcome_follows_;
-  std::map<std::string, Json> before_;
-  Json all_;
+  std::map<std::string, cmd::Json> before_;
+  cmd::Json all_;
   bool changed_ = false;
   // The last status printed for each new allocation, keyed by ID.
   std::map<std::string, std::string> told_;
@@ -272,7 +284,7 @@ bool AwaitStarts(JobClient& client, Starts& starts) {
 // Returns the number of one-shot allocations of a service job that are done.
 int64_t CountCompleted(const JobStatusView& view) {
   return std::ranges::count_if(
-      NewestOfEachName(view.allocations), [&view](const Json& one) {
+      NewestOfEachName(view.allocations), [&view](const cmd::Json& one) {
         return IsWanted(one) && one["ClientStatus"].Text() == "complete" &&
                GroupOf(view.job, one["TaskGroup"].Text())["MayComplete"]
                    .IsTrue();
@@ -286,12 +298,12 @@ bool IsThrough(const JobStatusView& view) {
   if (AnyIsDue(view.evaluations)) return false;
   if (!view.job["WaitingGroups"].IsNull()) return false;
   int64_t missing = -CountCompleted(view);
-  for (const Json& group : view.job["TaskGroups"].Items()) {
+  for (const cmd::Json& group : view.job["TaskGroups"].Items()) {
     missing += IsOnEveryHost(view.job) || group["EveryNode"].IsTrue()
                    ? 0
                    : group["Count"].Number();
   }
-  for (const Json& one : view.allocations.Items()) {
+  for (const cmd::Json& one : view.allocations.Items()) {
     if (HasEnded(one)) continue;
     if (!IsWanted(one) || !IsHealthy(one) ||
         one["JobVersion"].Number() != view.job["Version"].Number()) {
@@ -308,7 +320,7 @@ bool IsThrough(const JobStatusView& view) {
 std::optional<int> TellOutcome(JobClient& client, const JobStatusView& view) {
   const std::string id = view.job["ID"].Text();
   const bool batch = IsBatch(view.job);
-  std::vector<Json> failing = FailingOf(view.job, view.allocations);
+  std::vector<cmd::Json> failing = FailingOf(view.job, view.allocations);
   if (batch) std::erase_if(failing, std::not_fn(HasEnded));
   if (!failing.empty()) {
     client.Say(
@@ -322,19 +334,19 @@ std::optional<int> TellOutcome(JobClient& client, const JobStatusView& view) {
   }
   if (!IsThrough(view)) return std::nullopt;
   return client.Say(
-      Line("Job \"", id, batch ? "\" is complete." : "\" is healthy."));
+      cmd::Line("Job \"", id, batch ? "\" is complete." : "\" is healthy."));
 }
 
 // Explains why allocations cannot be placed. Returns false after printing an
 // error.
-bool ReportNoCapacity(JobClient& client, const Json& job, const Json& unplaced,
-                      const Json& before) {
+bool ReportNoCapacity(JobClient& client, const cmd::Json& job,
+                      const cmd::Json& unplaced, const cmd::Json& before) {
   const auto hosts = HostsIfAllowed(client);
   if (!hosts) return false;
   const std::string id = job["ID"].Text();
   const bool is_update =
       job["Version"].Number() > 0 &&
-      std::ranges::any_of(before.Items(), [](const Json& one) {
+      std::ranges::any_of(before.Items(), [](const cmd::Json& one) {
         return IsWanted(one) && !HasEnded(one);
       });
   const std::string undo =
@@ -342,16 +354,17 @@ bool ReportNoCapacity(JobClient& client, const Json& job, const Json& unplaced,
                       : absl::StrCat("jaco job revert ", id, " VERSION");
   client.Say(
       WhyUnplaced(unplaced, job, *hosts) +
-      Line("The job stays registered and will be placed when there is "
-           "capacity; ",
-           is_update ? absl::StrCat("`", undo, "` undoes the change.")
-                     : absl::StrCat("`jaco job stop ", id, "` withdraws it.")));
+      cmd::Line("The job stays registered and will be placed when there is "
+                "capacity; ",
+                is_update
+                    ? absl::StrCat("`", undo, "` undoes the change.")
+                    : absl::StrCat("`jaco job stop ", id, "` withdraws it.")));
   return true;
 }
 
 }  // namespace
 
-int AwaitOutcome(JobClient& client, const Json& submitted) {
+int AwaitOutcome(JobClient& client, const cmd::Json& submitted) {
   const std::string id = submitted["ID"].Text();
   for (PollBackoff pace(client.world());; pace.Pause()) {
     const auto job = client.Get(PathOf("job", id));
@@ -372,11 +385,11 @@ int AwaitOutcome(JobClient& client, const Json& submitted) {
 }
 
 int FollowEvaluation(JobClient& client, const std::string& job_id,
-                     const std::string& evaluation_id, const Json& before,
+                     const std::string& evaluation_id, const cmd::Json& before,
                      WaitScope concern) {
   const auto evaluation = AwaitEvaluation(client, evaluation_id);
   if (!evaluation) return 1;
-  std::optional<Json> unplaced = (*evaluation)["FailedTGAllocs"];
+  std::optional<cmd::Json> unplaced = (*evaluation)["FailedTGAllocs"];
   if (LacksHosts(*unplaced)) {
     unplaced = AwaitFirstHost(client, job_id, *unplaced);
   }
@@ -419,20 +432,20 @@ int FollowStop(JobClient& client, const std::string& job_id) {
     // job.
     std::set<std::string> left;
     std::vector<std::string> lines;
-    for (const Json& one : InOrder(*all)) {
+    for (const cmd::Json& one : InOrder(*all)) {
       const std::string id = one["ID"].Text();
       if (HasEnded(one) || (awaited && !awaited->contains(id))) continue;
       left.insert(id);
       lines.push_back(
-          Line("Waiting for the tasks to exit in ", AllocationLabel(one)));
+          cmd::Line("Waiting for the tasks to exit in ", AllocationLabel(one)));
     }
     if (left.empty()) return 0;
     awaited = std::move(left);
     if (pace.waited() > client.world().follow_every &&
         !std::exchange(told, true)) {
-      client.Say(FirstLines(lines));
+      client.Say(cmd::FirstLines(lines));
     }
   }
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

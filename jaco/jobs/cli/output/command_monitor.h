@@ -8,7 +8,7 @@
 #include "jaco/cli/command_answer.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 inline constexpr int kExitUnplaced = 2;
 
@@ -25,17 +25,17 @@ enum class WaitScope {
 // fails or on an error, and otherwise 0. Unless `concern` is kNewAllocations,
 // an active deployment is followed and determines the result.
 int FollowEvaluation(JobClient& client, const std::string& job_id,
-                     const std::string& evaluation_id, const Json& before,
+                     const std::string& evaluation_id, const cmd::Json& before,
                      WaitScope concern);
 
 // Waits until a batch job completes or any other job is healthy. Fails if the
 // job changes from `submitted`. Returns the exit code.
-int AwaitOutcome(JobClient& client, const Json& submitted);
+int AwaitOutcome(JobClient& client, const cmd::Json& submitted);
 
 // Waits until the allocations of a stopped job have finished. Returns the exit
 // code.
 int FollowStop(JobClient& client, const std::string& job_id);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_MONITOR_H_

@@ -12,7 +12,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 constexpr std::pair<absl::string_view, absl::string_view> kFates[] = {
@@ -24,16 +24,16 @@ constexpr std::pair<absl::string_view, absl::string_view> kFates[] = {
     {"Ignore", "unchanged"}};
 
 // Returns the +, - or ~ prefix, or an empty string for an unchanged part.
-absl::string_view MarkOf(const Json& part) {
+absl::string_view MarkOf(const cmd::Json& part) {
   const std::string type = part["Type"].Text();
   if (type == "Added") return "+ ";
   if (type == "Deleted") return "- ";
   return type == "Edited" ? "~ " : "";
 }
 
-std::string NotesOf(const Json& part) {
+std::string NotesOf(const cmd::Json& part) {
   std::string notes;
-  for (const Json& note : part["Annotations"].Items()) {
+  for (const cmd::Json& note : part["Annotations"].Items()) {
     absl::StrAppend(&notes, " (", note.Text(), ")");
   }
   return notes;
@@ -46,7 +46,7 @@ constexpr absl::string_view kDurationFields[] = {
     "ShutdownDelay", "Splay",       "Stagger",         "StopOnClientAfter",
     "StartInterval", "StartPeriod", "Timeout"};
 
-std::string QuotedSide(const Json& field, absl::string_view side) {
+std::string QuotedSide(const cmd::Json& field, absl::string_view side) {
   std::string text = field[side].Text();
   int64_t nanoseconds = 0;
   if (std::ranges::count(kDurationFields, field["Name"].Text()) > 0 &&
@@ -56,39 +56,40 @@ std::string QuotedSide(const Json& field, absl::string_view side) {
   return absl::StrCat("\"", text, "\"");
 }
 
-std::string FormatField(const Json& field, const std::string& indent) {
+std::string FormatField(const cmd::Json& field, const std::string& indent) {
   const absl::string_view mark = MarkOf(field);
   if (mark.empty()) return "";
   std::vector<std::string> values;
   if (mark != "+ ") values.push_back(QuotedSide(field, "Old"));
   if (mark != "- ") values.push_back(QuotedSide(field, "New"));
-  return Line(indent, mark, field["Name"].Text(), ": ",
-              absl::StrJoin(values, " => "), NotesOf(field));
+  return cmd::Line(indent, mark, field["Name"].Text(), ": ",
+                   absl::StrJoin(values, " => "), NotesOf(field));
 }
 
 // Formats one block of a diff. `kind` is empty for blocks that do not have a
 // user-chosen name.
-std::string FormatBlock(const Json& block, absl::string_view kind,
+std::string FormatBlock(const cmd::Json& block, absl::string_view kind,
                         const std::string& indent) {
   const absl::string_view mark = MarkOf(block);
   if (mark.empty()) return "";
   const std::string name = block[kind == "Job" ? "ID" : "Name"].Text();
-  std::string text = kind.empty() ? Line(indent, mark, name, NotesOf(block))
-                                  : Line(indent, mark, kind, " \"", name, "\"",
-                                         NotesOf(block));
+  std::string text =
+      kind.empty()
+          ? cmd::Line(indent, mark, name, NotesOf(block))
+          : cmd::Line(indent, mark, kind, " \"", name, "\"", NotesOf(block));
   const std::string deeper = indent + "  ";
   if (kind.empty() || mark == "~ ") {
-    for (const Json& field : block["Fields"].Items()) {
+    for (const cmd::Json& field : block["Fields"].Items()) {
       text += FormatField(field, deeper);
     }
-    for (const Json& object : block["Objects"].Items()) {
+    for (const cmd::Json& object : block["Objects"].Items()) {
       text += FormatBlock(object, "", deeper);
     }
   }
-  for (const Json& group : block["TaskGroups"].Items()) {
+  for (const cmd::Json& group : block["TaskGroups"].Items()) {
     text += FormatBlock(group, "Group", deeper);
   }
-  for (const Json& task : block["Tasks"].Items()) {
+  for (const cmd::Json& task : block["Tasks"].Items()) {
     text += FormatBlock(task, "Task", deeper);
   }
   return text;
@@ -96,12 +97,12 @@ std::string FormatBlock(const Json& block, absl::string_view kind,
 
 }  // namespace
 
-std::string FormatDiff(const Json& diff) {
+std::string FormatDiff(const cmd::Json& diff) {
   if (!MarkOf(diff).empty()) return FormatBlock(diff, "Job", "");
-  return Line("Job \"", diff["ID"].Text(), "\" is unchanged.");
+  return cmd::Line("Job \"", diff["ID"].Text(), "\" is unchanged.");
 }
 
-std::string FormatDryRunResult(const Json& plan) {
+std::string FormatDryRunResult(const cmd::Json& plan) {
   std::string text;
   for (const auto& [group, counts] :
        plan["Annotations"]["DesiredTGUpdates"].Members()) {
@@ -117,24 +118,25 @@ std::string FormatDryRunResult(const Json& plan) {
           "; ", canaries, canaries == 1 ? " canary comes" : " canaries come",
           " first");
     }
-    text += Line("Group \"", group, "\": ", absl::StrJoin(parts, ", "), ".");
+    text +=
+        cmd::Line("Group \"", group, "\": ", absl::StrJoin(parts, ", "), ".");
   }
   std::vector<std::string> victims;
-  for (const Json& one : InOrder(plan["Annotations"]["PreemptedAllocs"])) {
-    victims.push_back(Line("It preempts ", AllocationLabel(one), "."));
+  for (const cmd::Json& one : InOrder(plan["Annotations"]["PreemptedAllocs"])) {
+    victims.push_back(cmd::Line("It preempts ", AllocationLabel(one), "."));
   }
-  return text + FirstLines(victims) + FormatDataWarnings(plan);
+  return text + cmd::FirstLines(victims) + FormatDataWarnings(plan);
 }
 
-std::string FormatDataWarnings(const Json& plan) {
+std::string FormatDataWarnings(const cmd::Json& plan) {
   std::string text;
-  for (const Json& warning : plan["DataWarnings"].Items()) {
-    text += Line("Warning: ", warning.Text());
+  for (const cmd::Json& warning : plan["DataWarnings"].Items()) {
+    text += cmd::Line("Warning: ", warning.Text());
   }
   return text;
 }
 
-bool ChangesAnything(const Json& plan) {
+bool ChangesAnything(const cmd::Json& plan) {
   for (const auto& [group, counts] :
        plan["Annotations"]["DesiredTGUpdates"].Members()) {
     for (const auto& [member, words] : kFates) {
@@ -145,4 +147,4 @@ bool ChangesAnything(const Json& plan) {
          !plan["FailedTGAllocs"].Members().empty();
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -13,10 +13,10 @@
 #include "jaco/jobs/cli/output/command_deployment.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
-bool IsFailure(const Json& event) {
+bool IsFailure(const cmd::Json& event) {
   const std::string type = event["Type"].Text();
   if (type == "Template" || type == "Task hook failed") {
     return event["FailsTask"].IsTrue();
@@ -28,9 +28,9 @@ bool IsFailure(const Json& event) {
 
 // Describes the latest event that explains why the task is not running,
 // followed by what happens next.
-std::string StoryOf(const Json& task) {
+std::string StoryOf(const cmd::Json& task) {
   std::string cause, sequel;
-  for (const Json& event : task["Events"].Items()) {
+  for (const cmd::Json& event : task["Events"].Items()) {
     const std::string type = event["Type"].Text();
     const std::string message = event["DisplayMessage"].Text();
     if (IsFailure(event)) {
@@ -52,9 +52,9 @@ std::string StoryOf(const Json& task) {
 // replaced.
 std::string SequelOf(const JobStatusView& view, absl::Time now) {
   absl::Time next = absl::InfiniteFuture();
-  for (const Json& evaluation : view.evaluations.Items()) {
+  for (const cmd::Json& evaluation : view.evaluations.Items()) {
     const std::string status = evaluation["Status"].Text();
-    const absl::Time due = TimeOf(evaluation["WaitUntil"]);
+    const absl::Time due = cmd::TimeOf(evaluation["WaitUntil"]);
     if (status == "pending") next = std::min(next, due);
   }
   if (!UnplacedOf(view.evaluations).IsNull()) {
@@ -63,15 +63,15 @@ std::string SequelOf(const JobStatusView& view, absl::Time now) {
   if (next == absl::InfiniteFuture()) {
     return "The job's reschedule policy does not replace it.";
   }
-  return absl::StrCat("The next reschedule is due in ", Roughly(next - now),
-                      ".");
+  return absl::StrCat("The next reschedule is due in ",
+                      cmd::Roughly(next - now), ".");
 }
 
 // Returns the allocation's current template error, or an empty string.
-std::string WhyTemplatesLag(const Json& allocation) {
+std::string WhyTemplatesLag(const cmd::Json& allocation) {
   for (const auto& [name, task] : allocation["TaskStates"].Members()) {
     std::string message;
-    for (const Json& event : task["Events"].Items()) {
+    for (const cmd::Json& event : task["Events"].Items()) {
       if (event["Type"].Text() != "Template") continue;
       message = event["DisplayMessage"].Text();
     }
@@ -83,41 +83,45 @@ std::string WhyTemplatesLag(const Json& allocation) {
   return "";
 }
 
-std::string ProblemOf(const Json& allocation, const Json& all,
+std::string ProblemOf(const cmd::Json& allocation, const cmd::Json& all,
                       const std::string& sequel) {
   const std::string status = allocation["ClientStatus"].Text();
   const std::string which = AllocationLabel(allocation);
   const std::string why = WhyItFails(allocation);
-  if (status == "lost") return Line(which, " was lost with its node.");
-  if (const Json by = allocation["PreemptedByAllocation"]; !by.Text().empty()) {
-    return Line(which, " was preempted by allocation ", ShortId(by), ".");
+  if (status == "lost") return cmd::Line(which, " was lost with its node.");
+  if (const cmd::Json by = allocation["PreemptedByAllocation"];
+      !by.Text().empty()) {
+    return cmd::Line(which, " was preempted by allocation ", cmd::ShortId(by),
+                     ".");
   }
   if (!IsWanted(allocation)) return "";
   if (status == "failed") {
-    return Line(which, " has failed", why.empty() ? "" : ": ", why) +
-           Line("  ", sequel);
+    return cmd::Line(which, " has failed", why.empty() ? "" : ": ", why) +
+           cmd::Line("  ", sequel);
   }
-  if (!why.empty()) return Line(which, ": ", why);
-  if (status == "pending") return Line(which, " ", WhyItWaits(allocation, all));
+  if (!why.empty()) return cmd::Line(which, ": ", why);
+  if (status == "pending")
+    return cmd::Line(which, " ", WhyItWaits(allocation, all));
   const std::string lag =
       HasEnded(allocation) ? "" : WhyTemplatesLag(allocation);
-  return lag.empty() ? "" : Line(which, ": ", lag);
+  return lag.empty() ? "" : cmd::Line(which, ": ", lag);
 }
 
-bool Fails(const Json& allocation) {
+bool Fails(const cmd::Json& allocation) {
   return allocation["ClientStatus"].Text() == "failed" ||
          (!HasEnded(allocation) && !WhyItFails(allocation).empty());
 }
 
-bool IsCurrent(const Json& job, const Json& allocation) {
+bool IsCurrent(const cmd::Json& job, const cmd::Json& allocation) {
   return allocation["JobVersion"].Number() >= job["Version"].Number();
 }
 
-bool HasDeployments(const Json& job) {
+bool HasDeployments(const cmd::Json& job) {
   return !IsBatch(job) &&
-         std::ranges::any_of(job["TaskGroups"].Items(), [](const Json& group) {
-           return group["Update"]["HealthyDeadline"].Nanoseconds() > 0;
-         });
+         std::ranges::any_of(
+             job["TaskGroups"].Items(), [](const cmd::Json& group) {
+               return group["Update"]["HealthyDeadline"].Nanoseconds() > 0;
+             });
 }
 
 std::string RolloutOf(const JobStatusView& view) {
@@ -129,21 +133,21 @@ std::string RolloutOf(const JobStatusView& view) {
            NextAfterComposeFailure(view.job);
   }
   return DescribeDeploymentStatus(view.deployment) +
-         Line(
+         cmd::Line(
              "Next: `jaco job run` with a corrected file, or `jaco job revert ",
              view.job["ID"].Text(), " VERSION`");
 }
 
 // Counts, for each group, the slots that have failed on the current version and
 // have not been healthy since.
-std::map<std::string, int64_t> SetbacksOf(const Json& job,
-                                          const Json& allocations) {
+std::map<std::string, int64_t> SetbacksOf(const cmd::Json& job,
+                                          const cmd::Json& allocations) {
   std::set<std::string> failed;
-  for (const Json& one : allocations.Items()) {
+  for (const cmd::Json& one : allocations.Items()) {
     if (IsCurrent(job, one) && Fails(one)) failed.insert(PlacementKeyOf(one));
   }
   std::map<std::string, int64_t> setbacks;
-  for (const Json& one : NewestOfEachName(allocations)) {
+  for (const cmd::Json& one : NewestOfEachName(allocations)) {
     setbacks[one["TaskGroup"].Text()] +=
         failed.contains(PlacementKeyOf(one)) && (Fails(one) || !IsHealthy(one));
   }
@@ -152,72 +156,72 @@ std::map<std::string, int64_t> SetbacksOf(const Json& job,
 
 }  // namespace
 
-bool IsBatch(const Json& job) {
+bool IsBatch(const cmd::Json& job) {
   return absl::EndsWith(job["Type"].Text(), "batch");
 }
 
-bool IsOnEveryHost(const Json& job) {
+bool IsOnEveryHost(const cmd::Json& job) {
   return absl::StartsWith(job["Type"].Text(), "sys");
 }
 
-bool IsComposed(const Json& job) {
-  return !job["Meta"][jobs::kComposeMeta].IsNull();
+bool IsComposed(const cmd::Json& job) {
+  return !job["Meta"][kComposeMeta].IsNull();
 }
 
-Json GroupOf(const Json& job, const std::string& name) {
-  for (const Json& group : job["TaskGroups"].Items()) {
+cmd::Json GroupOf(const cmd::Json& job, const std::string& name) {
+  for (const cmd::Json& group : job["TaskGroups"].Items()) {
     if (group["Name"].Text() == name) return group;
   }
   return {};
 }
 
-bool HasEnded(const Json& allocation) {
+bool HasEnded(const cmd::Json& allocation) {
   const std::string status = allocation["ClientStatus"].Text();
   return status != "pending" && status != "running";
 }
 
-bool IsWanted(const Json& allocation) {
+bool IsWanted(const cmd::Json& allocation) {
   return allocation["DesiredStatus"].Text() == "run";
 }
 
-bool IsHealthy(const Json& allocation) {
+bool IsHealthy(const cmd::Json& allocation) {
   return !HasEnded(allocation) &&
          allocation["DeploymentStatus"]["Healthy"].IsTrue();
 }
 
-bool IsUnhealthy(const Json& allocation) {
-  const Json verdict = allocation["DeploymentStatus"]["Healthy"];
+bool IsUnhealthy(const cmd::Json& allocation) {
+  const cmd::Json verdict = allocation["DeploymentStatus"]["Healthy"];
   return !verdict.IsNull() && !verdict.IsTrue();
 }
 
-bool IsCanary(const Json& allocation) {
+bool IsCanary(const cmd::Json& allocation) {
   return allocation["DeploymentStatus"]["Canary"].IsTrue();
 }
 
-std::string AllocationLabel(const Json& allocation) {
+std::string AllocationLabel(const cmd::Json& allocation) {
   const std::string host = allocation["NodeName"].Text();
   return absl::StrCat(allocation["Name"].Text(), " (",
-                      ShortId(allocation["ID"]), ") on ",
-                      host.empty() ? ShortId(allocation["NodeID"]) : host);
+                      cmd::ShortId(allocation["ID"]), ") on ",
+                      host.empty() ? cmd::ShortId(allocation["NodeID"]) : host);
 }
 
-std::vector<Json> InOrder(const Json& allocations) {
+std::vector<cmd::Json> InOrder(const cmd::Json& allocations) {
   using Key =
       std::tuple<std::string, std::string, size_t, std::string, uint64_t>;
-  std::multimap<Key, Json> sorted;
-  for (const Json& one : allocations.Items()) {
+  std::multimap<Key, cmd::Json> sorted;
+  for (const cmd::Json& one : allocations.Items()) {
     const std::string name = one["Name"].Text();
     sorted.emplace(
         Key(one["JobID"].Text(), one["TaskGroup"].Text(), name.size(), name,
             ~static_cast<uint64_t>(one["CreateIndex"].Number())),
         one);
   }
-  std::vector<Json> result;
+  std::vector<cmd::Json> result;
   for (auto& [key, one] : sorted) result.push_back(std::move(one));
   return result;
 }
 
-std::string PlacementKeyOf(const Json& allocation) {
+std::string PlacementKeyOf(const cmd::Json& allocation) {
   const std::string name = allocation["Name"].Text();
   if (absl::StartsWith(allocation["JobType"].Text(), "sys") ||
       allocation["EveryNode"].IsTrue() ||
@@ -229,16 +233,16 @@ std::string PlacementKeyOf(const Json& allocation) {
   return name + (IsCanary(allocation) ? "+" : "");
 }
 
-std::vector<Json> NewestOfEachName(const Json& allocations) {
-  std::vector<Json> newest;
+std::vector<cmd::Json> NewestOfEachName(const cmd::Json& allocations) {
+  std::vector<cmd::Json> newest;
   std::set<std::string> placements;
-  for (const Json& one : InOrder(allocations)) {
+  for (const cmd::Json& one : InOrder(allocations)) {
     if (placements.insert(PlacementKeyOf(one)).second) newest.push_back(one);
   }
   return newest;
 }
 
-std::string WhyItFails(const Json& allocation) {
+std::string WhyItFails(const cmd::Json& allocation) {
   for (const auto& [name, task] : allocation["TaskStates"].Members()) {
     if (!task["Failed"].IsTrue() && task["State"].Text() != "pending") continue;
     const std::string story = StoryOf(task);
@@ -247,19 +251,20 @@ std::string WhyItFails(const Json& allocation) {
   return "";
 }
 
-std::vector<Json> FailingOf(const Json& job, const Json& allocations) {
-  std::vector<Json> failing = NewestOfEachName(allocations);
-  std::erase_if(failing, [&](const Json& one) {
+std::vector<cmd::Json> FailingOf(const cmd::Json& job,
+                                 const cmd::Json& allocations) {
+  std::vector<cmd::Json> failing = NewestOfEachName(allocations);
+  std::erase_if(failing, [&](const cmd::Json& one) {
     return !IsWanted(one) || !IsCurrent(job, one) || !Fails(one);
   });
   return failing;
 }
 
-std::string WhyItIsDelayed(const Json& allocation) {
+std::string WhyItIsDelayed(const cmd::Json& allocation) {
   if (std::string lag = WhyTemplatesLag(allocation); !lag.empty()) return lag;
   for (const auto& [name, task] : allocation["TaskStates"].Members()) {
-    const std::vector<Json> events = task["Events"].Items();
-    const Json last = events.empty() ? Json() : events.back();
+    const std::vector<cmd::Json> events = task["Events"].Items();
+    const cmd::Json last = events.empty() ? cmd::Json() : events.back();
     const std::string type = last["Type"].Text();
     if (type != "Alloc Unhealthy" && type != "Driver" &&
         type != "Downloading Artifacts") {
@@ -270,15 +275,15 @@ std::string WhyItIsDelayed(const Json& allocation) {
   return "";
 }
 
-std::string WhyItWaits(const Json& allocation, const Json& all) {
+std::string WhyItWaits(const cmd::Json& allocation, const cmd::Json& all) {
   if (const std::string why = WhyItIsDelayed(allocation); !why.empty()) {
     return "waits for " + why;
   }
-  for (const Json& other : all.Items()) {
+  for (const cmd::Json& other : all.Items()) {
     if (PlacementKeyOf(other) == PlacementKeyOf(allocation) &&
         other["ID"].Text() != allocation["ID"].Text() && !HasEnded(other)) {
       return absl::StrCat("waits until the previous allocation, ",
-                          ShortId(other["ID"]), " on ",
+                          cmd::ShortId(other["ID"]), " on ",
                           other["NodeName"].Text(), ", has finished.");
     }
   }
@@ -289,10 +294,10 @@ std::string WhyItWaits(const Json& allocation, const Json& all) {
              : "has not started yet.";
 }
 
-std::string UpdateOf(const Json& job, const Json& allocations) {
+std::string UpdateOf(const cmd::Json& job, const cmd::Json& allocations) {
   int64_t older = 0;
   std::set<std::string> groups;
-  for (const Json& one : allocations.Items()) {
+  for (const cmd::Json& one : allocations.Items()) {
     if (!IsWanted(one) || HasEnded(one) || IsCurrent(job, one)) continue;
     ++older;
     groups.insert(one["TaskGroup"].Text());
@@ -304,44 +309,44 @@ std::string UpdateOf(const Json& job, const Json& allocations) {
         GroupOf(job, name)["Update"]["MaxParallel"].Number();
     return setbacks[name] >= std::max<int64_t>(at_once, 1);
   });
-  return Line(
-      "Still running an earlier version: ", Counted(older, "allocation"),
+  return cmd::Line(
+      "Still running an earlier version: ", cmd::Counted(older, "allocation"),
       stuck ? ". The update is stuck because the new version fails. To roll "
               "back, submit the previous job file."
             : ". The update continues as the new allocations become healthy.");
 }
 
-std::optional<Json> HostsIfAllowed(JobClient& client) {
+std::optional<cmd::Json> HostsIfAllowed(JobClient& client) {
   const auto outcome =
       client.Repeat({"GET", "/v1/nodes?prefix=&resources=true"});
-  return HasCode(outcome, ErrorCode::kPermissionDenied) ? Json()
+  return HasCode(outcome, ErrorCode::kPermissionDenied) ? cmd::Json()
                                                         : client.Read(outcome);
 }
 
 std::optional<JobStatusView> FetchJobStatusView(JobClient& client,
-                                                const Json& job) {
+                                                const cmd::Json& job) {
   const std::string id = job["ID"].Text();
   const auto allocations = client.Get(PathOf("job", id, "/allocations"));
   if (!allocations) return std::nullopt;
   const auto evaluations = client.Get(PathOf("job", id, "/evaluations"));
   if (!evaluations) return std::nullopt;
   const auto hosts =
-      UnplacedOf(*evaluations).IsNull() ? Json() : HostsIfAllowed(client);
+      UnplacedOf(*evaluations).IsNull() ? cmd::Json() : HostsIfAllowed(client);
   if (!hosts) return std::nullopt;
   const auto deployment = HasDeployments(job)
                               ? client.Get(PathOf("job", id, "/deployment"))
-                              : Json();
+                              : cmd::Json();
   if (!deployment) return std::nullopt;
   return JobStatusView{job, *allocations, *evaluations, *hosts, *deployment};
 }
 
-std::set<std::string> CheckedServicesOf(const Json& job) {
+std::set<std::string> CheckedServicesOf(const cmd::Json& job) {
   std::set<std::string> names;
-  for (const Json& group : job["TaskGroups"].Items()) {
-    std::vector<Json> owners = group["Tasks"].Items();
+  for (const cmd::Json& group : job["TaskGroups"].Items()) {
+    std::vector<cmd::Json> owners = group["Tasks"].Items();
     owners.push_back(group);
-    for (const Json& owner : owners) {
-      for (const Json& service : owner["Services"].Items()) {
+    for (const cmd::Json& owner : owners) {
+      for (const cmd::Json& service : owner["Services"].Items()) {
         if (!service["Checks"].Items().empty())
           names.insert(service["Name"].Text());
       }
@@ -356,18 +361,18 @@ std::optional<std::string> FailingChecksOf(JobClient& client,
   for (const std::string& name : CheckedServicesOf(view.job)) {
     const auto entries = client.Get(PathOf("service", name));
     if (!entries) return std::nullopt;
-    for (const Json& entry : entries->Items()) {
+    for (const cmd::Json& entry : entries->Items()) {
       const std::string why = WhyChecksFail(entry["Checks"]);
       if (!why.empty()) reasons.emplace(entry["AllocID"].Text(), why);
     }
   }
   std::vector<std::string> lines;
-  for (const Json& one : InOrder(view.allocations)) {
+  for (const cmd::Json& one : InOrder(view.allocations)) {
     const auto why = reasons.find(one["ID"].Text());
     if (why != reasons.end())
-      lines.push_back(Line(AllocationLabel(one), ": ", why->second));
+      lines.push_back(cmd::Line(AllocationLabel(one), ": ", why->second));
   }
-  return FirstLines(lines);
+  return cmd::FirstLines(lines);
 }
 
 bool HasFailedDeployment(const JobStatusView& view) {
@@ -375,23 +380,24 @@ bool HasFailedDeployment(const JobStatusView& view) {
          view.deployment["Status"].Text() == "failed";
 }
 
-std::string NextAfterComposeFailure(const Json& job) {
+std::string NextAfterComposeFailure(const cmd::Json& job) {
   const std::string id = job["ID"].Text();
-  return Line("Next: find the cause with `jaco logs ", id,
-              "`, then run `jaco apply` again",
-              job["Version"].Number() == 0
-                  ? ""
-                  : absl::StrCat(" or `jaco rollback ", id, "`"));
+  return cmd::Line("Next: find the cause with `jaco logs ", id,
+                   "`, then run `jaco apply` again",
+                   job["Version"].Number() == 0
+                       ? ""
+                       : absl::StrCat(" or `jaco rollback ", id, "`"));
 }
 
 std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now) {
   if (view.job["Stop"].IsTrue()) return "";
   const std::string sequel = SequelOf(view, now);
   std::vector<std::string> lines;
-  for (const Json& allocation : NewestOfEachName(view.allocations)) {
+  for (const cmd::Json& allocation : NewestOfEachName(view.allocations)) {
     // Finding out why an allocation is pending scans all allocations, so only
     // do that for lines that are shown.
-    const Json all = lines.size() < kLinesShown ? view.allocations : Json();
+    const cmd::Json all =
+        lines.size() < cmd::kLinesShown ? view.allocations : cmd::Json();
     const bool given_up =
         HasFailedDeployment(view) && IsCurrent(view.job, allocation);
     std::string problem = ProblemOf(
@@ -401,7 +407,8 @@ std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now) {
     if (!problem.empty()) lines.push_back(std::move(problem));
   }
   return WhyUnplaced(UnplacedOf(view.evaluations), view.job, view.hosts) +
-         FirstLines(lines) + DescribeWaitingGroups(view.job) + RolloutOf(view);
+         cmd::FirstLines(lines) + DescribeWaitingGroups(view.job) +
+         RolloutOf(view);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -13,7 +13,7 @@
 #include "jaco/jobs/cli/output/command_deployment.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // Limits the allocations examined, because each needs a request for its checks.
@@ -21,13 +21,13 @@ constexpr size_t kExaminedMax = 5;
 
 // How long to wait before reporting failing checks. It is normal for checks to
 // fail briefly while a task starts.
-absl::Duration CheckGracePeriod(const CliWorld& w) {
+absl::Duration CheckGracePeriod(const cmd::CliWorld& w) {
   return 5 * w.follow_every;
 }
 
 // Returns the version that the job reverted to. Nomad's API only has this
 // number in the description.
-std::optional<int64_t> RevertedTo(const Json& deployment) {
+std::optional<int64_t> RevertedTo(const cmd::Json& deployment) {
   const std::string description = deployment["StatusDescription"].Text();
   const std::pair<std::string, std::string> parts =
       absl::StrSplit(description, " - rolling back to job version ");
@@ -44,7 +44,7 @@ class Rollout {
 
   // Returns the deployment once it has finished or needs an operator, or
   // nullopt after an error.
-  std::optional<Json> Follow() {
+  std::optional<cmd::Json> Follow() {
     absl::Time next_look = absl::Now();
     for (PollBackoff pace(client_->world());; pace.Pause()) {
       const auto deployment = client_->Get(PathOf("deployment", id_));
@@ -82,7 +82,7 @@ class Rollout {
 
   // Returns what is wrong with an allocation, or an empty string if it only
   // needs more time.
-  std::optional<std::string> Diagnose(const Json& one) {
+  std::optional<std::string> Diagnose(const cmd::Json& one) {
     const std::string why = WhyItFails(one);
     if (!why.empty()) return why;
     const auto checks = client_->GetIfAny(
@@ -99,7 +99,7 @@ class Rollout {
     if (!all) return false;
     std::map<std::string, AllocationProblem> found;
     size_t examined = 0;
-    for (const Json& one : NewestOfEachName(*all)) {
+    for (const cmd::Json& one : NewestOfEachName(*all)) {
       // A dependency that has become healthy may still fail to complete.
       if (one["DeploymentStatus"]["Healthy"].IsTrue() &&
           WhyItFails(one).empty())
@@ -110,13 +110,15 @@ class Rollout {
       const std::string placement = PlacementKeyOf(one);
       const bool certain = IsUnhealthy(one) || !WhyItFails(one).empty();
       if (!why->empty()) {
-        found[placement] = {Line(AllocationLabel(one), ": ", *why), certain};
+        found[placement] = {cmd::Line(AllocationLabel(one), ": ", *why),
+                            certain};
       } else if (ailments_.contains(placement) &&
                  (certain || one["ClientStatus"].Text() != "running" ||
                   !IsActive(deployment_))) {
         found[placement] = ailments_[placement];
       } else if (certain) {
-        found[placement] = {Line(AllocationLabel(one), " is unhealthy"), true};
+        found[placement] = {cmd::Line(AllocationLabel(one), " is unhealthy"),
+                            true};
       }
     }
     ailments_ = std::move(found);
@@ -141,9 +143,9 @@ class Rollout {
     const bool is_far = left > CheckGracePeriod(client_->world()) &&
                         left != absl::InfiniteDuration();
     if (any && is_far && !std::exchange(warned_, true)) {
-      client_->Say(Line("Without progress the deployment fails in ",
-                        Roughly(left), "; `jaco deployment fail ",
-                        id_.substr(0, 8), "` fails it now."));
+      client_->Say(cmd::Line("Without progress the deployment fails in ",
+                             cmd::Roughly(left), "; `jaco deployment fail ",
+                             id_.substr(0, 8), "` fails it now."));
     }
     return true;
   }
@@ -156,17 +158,19 @@ class Rollout {
     if (!job) return std::nullopt;
     const auto all = client_->Get(PathOf("job", job_id, "/evaluations"));
     if (!all) return std::nullopt;
-    const Json unplaced = UnplacedOf(*all);
-    const auto hosts = unplaced.IsNull() ? Json() : HostsIfAllowed(*client_);
+    const cmd::Json unplaced = UnplacedOf(*all);
+    const auto hosts =
+        unplaced.IsNull() ? cmd::Json() : HostsIfAllowed(*client_);
     if (!hosts) return std::nullopt;
     // Waiting for a dependency is normal, so it causes no deadline warning.
     TellOnce("dependencies", DescribeWaitingGroups(*job));
     std::string text = WhyUnplaced(unplaced, *job, *hosts);
-    for (const Json& group : (*job)["TaskGroups"].Items()) {
+    for (const cmd::Json& group : (*job)["TaskGroups"].Items()) {
       if (group["Update"]["HealthCheck"].Text() != "manual") continue;
-      text += Line("Group \"", group["Name"].Text(),
-                   "\" uses manual health checks: `jaco deployment health ",
-                   id_.substr(0, 8), " --healthy ALLOCATION`.");
+      text +=
+          cmd::Line("Group \"", group["Name"].Text(),
+                    "\" uses manual health checks: `jaco deployment health ",
+                    id_.substr(0, 8), " --healthy ALLOCATION`.");
     }
     return text;
   }
@@ -185,7 +189,7 @@ class Rollout {
 
   JobClient* const client_;
   const std::string id_;
-  Json deployment_;
+  cmd::Json deployment_;
   std::map<std::string, std::string> told_;
   std::map<std::string, AllocationProblem>
       ailments_;  // Keyed by the result of PlacementKeyOf.
@@ -193,23 +197,24 @@ class Rollout {
   bool warned_ = false;  // True once the deadline warning has been printed.
 };
 
-bool IsWell(const Json& deployment) {
+bool IsWell(const cmd::Json& deployment) {
   return IsActive(deployment) || deployment["Status"].Text() == "successful";
 }
 
 }  // namespace
 
-int FollowRevert(JobClient& client, const Json& failed) {
+int FollowRevert(JobClient& client, const cmd::Json& failed) {
   const std::string job_id = failed["JobID"].Text();
   const auto version = RevertedTo(failed);
   if (!version) {
-    const Json job = client.GetIfAllowed(PathOf("job", job_id));
+    const cmd::Json job = client.GetIfAllowed(PathOf("job", job_id));
     if (IsComposed(job))
       return client.Say("Nothing was reverted.\n" +
                         NextAfterComposeFailure(job));
-    return client.Say(Line("Nothing was reverted. `jaco job history ", job_id,
-                           "` lists the versions, and `jaco job revert ",
-                           job_id, " VERSION` reverts to one."));
+    return client.Say(cmd::Line("Nothing was reverted. `jaco job history ",
+                                job_id,
+                                "` lists the versions, and `jaco job revert ",
+                                job_id, " VERSION` reverts to one."));
   }
   const auto latest = client.Get(PathOf("job", job_id, "/deployment"));
   if (!latest) return 1;
@@ -217,8 +222,8 @@ int FollowRevert(JobClient& client, const Json& failed) {
     const auto end = Rollout(&client, (*latest)["ID"].Text()).Follow();
     if (!end || !IsWell(*end)) return 1;
   }
-  return client.Say(
-      Line("Job \"", job_id, "\" was reverted to version ", *version, "."));
+  return client.Say(cmd::Line("Job \"", job_id, "\" was reverted to version ",
+                              *version, "."));
 }
 
 int FollowDeployment(JobClient& client, const std::string& id) {
@@ -226,10 +231,11 @@ int FollowDeployment(JobClient& client, const std::string& id) {
   if (!end) return 1;
   const std::string status = (*end)["Status"].Text();
   if (status == "successful") {
-    return client.Say(Line("Job \"", (*end)["JobID"].Text(), "\" is healthy."));
+    return client.Say(
+        cmd::Line("Job \"", (*end)["JobID"].Text(), "\" is healthy."));
   }
   if (status == "failed") FollowRevert(client, *end);
   return IsWell(*end) ? 0 : 1;
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

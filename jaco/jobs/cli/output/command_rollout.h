@@ -8,7 +8,7 @@
 #include "jaco/cli/command_answer.h"
 #include "jaco/jobs/client/command_client.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
 // Prints the deployment's progress and anything that delays it. Returns 0 if it
 // succeeds or its healthy canaries wait for promotion. Returns 1 if it fails or
@@ -18,8 +18,8 @@ int FollowDeployment(JobClient& client, const std::string& id);
 
 // Follows the deployment of the automatic revert that `failed` caused. Returns
 // 0 if there is no revert.
-int FollowRevert(JobClient& client, const Json& failed);
+int FollowRevert(JobClient& client, const cmd::Json& failed);
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_ROLLOUT_H_

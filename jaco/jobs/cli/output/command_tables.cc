@@ -6,10 +6,10 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 
-void Load::Add(const Json& allocation) {
-  const Json resources = allocation["AllocatedResources"];
+void Load::Add(const cmd::Json& allocation) {
+  const cmd::Json resources = allocation["AllocatedResources"];
   ++allocations;
   disk_mb += resources["Shared"]["DiskMB"].Number();
   for (const auto& [name, task] : resources["Tasks"].Members()) {
@@ -18,7 +18,7 @@ void Load::Add(const Json& allocation) {
   }
 }
 
-std::string HealthOf(const Json& allocation, const HealthReport& report) {
+std::string HealthOf(const cmd::Json& allocation, const HealthReport& report) {
   const std::string present = report.OfAllocation(allocation)["health"].Text();
   const std::string verdict = IsUnhealthy(allocation) ? "unhealthy"
                               : present == "failing" || present == "starting"
@@ -29,30 +29,30 @@ std::string HealthOf(const Json& allocation, const HealthReport& report) {
   return verdict.empty() ? "canary" : "canary, " + verdict;
 }
 
-std::string FormatAllocations(const Json& allocations, absl::Time now,
+std::string FormatAllocations(const cmd::Json& allocations, absl::Time now,
                               const HealthReport& report) {
-  Rows rows = {{"ID", "NAME", "NODE", "VERSION", "DESIRED", "STATUS", "HEALTH",
-                "RESTARTS", "CREATED"}};
-  const std::vector<Json> sorted = InOrder(allocations);
-  for (const Json& one : sorted) {
-    const Json version =
+  cmd::Rows rows = {{"ID", "NAME", "NODE", "VERSION", "DESIRED", "STATUS",
+                     "HEALTH", "RESTARTS", "CREATED"}};
+  const std::vector<cmd::Json> sorted = InOrder(allocations);
+  for (const cmd::Json& one : sorted) {
+    const cmd::Json version =
         one["JobVersion"].IsNull() ? one["Job"]["Version"] : one["JobVersion"];
     int64_t restarts = 0;
     for (const auto& [name, task] : one["TaskStates"].Members()) {
       restarts += task["Restarts"].Number();
     }
-    rows.push_back({ShortId(one["ID"]), one["Name"].Text(),
+    rows.push_back({cmd::ShortId(one["ID"]), one["Name"].Text(),
                     one["NodeName"].Text(), absl::StrCat(version.Number()),
                     one["DesiredStatus"].Text(), one["ClientStatus"].Text(),
                     HealthOf(one, report), absl::StrCat(restarts),
-                    Ago(one["CreateTime"], now)});
+                    cmd::Ago(one["CreateTime"], now)});
   }
   AddNamespaceColumn(sorted, rows);
-  return rows.size() == 1 ? "" : Columns(rows);
+  return rows.size() == 1 ? "" : cmd::Columns(rows);
 }
 
-void AddNamespaceColumn(const std::vector<Json>& items, Rows& rows) {
-  const auto is_default = [](const Json& item) {
+void AddNamespaceColumn(const std::vector<cmd::Json>& items, cmd::Rows& rows) {
+  const auto is_default = [](const cmd::Json& item) {
     return item["Namespace"].IsNull() || item["Namespace"].Text() == "default";
   };
   if (std::ranges::all_of(items, is_default)) return;
@@ -63,17 +63,17 @@ void AddNamespaceColumn(const std::vector<Json>& items, Rows& rows) {
 }
 
 std::string Section(absl::string_view title, const std::string& table) {
-  return table.empty() ? "" : absl::StrCat("\n", Line(title), table);
+  return table.empty() ? "" : absl::StrCat("\n", cmd::Line(title), table);
 }
 
 std::string JsonObject(
-    const std::vector<std::pair<absl::string_view, Json>>& members) {
+    const std::vector<std::pair<absl::string_view, cmd::Json>>& members) {
   std::string text;
   for (const auto& [name, value] : members) {
-    absl::StrAppend(&text, text.empty() ? "" : ",", JsonString(name), ":",
+    absl::StrAppend(&text, text.empty() ? "" : ",", cmd::JsonString(name), ":",
                     value.Serialize());
   }
   return absl::StrCat("{", text, "}");
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

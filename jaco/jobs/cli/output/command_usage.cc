@@ -6,23 +6,26 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::cmd {
+namespace jaco::jobs::cli {
 namespace {
 
 // Does not retry, because the status of a failing node is the most urgent.
-std::string FetchUsageRows(JobClient& client, const std::string& target,
-                           absl::FunctionRef<Rows(const Json&)> rows_of) {
+std::string FetchUsageRows(
+    JobClient& client, const std::string& target,
+    absl::FunctionRef<cmd::Rows(const cmd::Json&)> rows_of) {
   const auto outcome = client.Call({"GET", target});
   if (outcome.http_status == 403 || HasCode(outcome, ErrorCode::kNotFound) ||
       outcome.http_status == 501) {
     return "";
   }
-  if (outcome.error) return Line("Not available: ", outcome.error->message);
-  const Json stats = Json::Parse(outcome.body).value_or(Json());
-  return stats["Timestamp"].Nanoseconds() == 0 ? "" : Columns(rows_of(stats));
+  if (outcome.error)
+    return cmd::Line("Not available: ", outcome.error->message);
+  const cmd::Json stats = cmd::Json::Parse(outcome.body).value_or(cmd::Json());
+  return stats["Timestamp"].Nanoseconds() == 0 ? ""
+                                               : cmd::Columns(rows_of(stats));
 }
 
-std::string HostStatsTarget(const Json& id) {
+std::string HostStatsTarget(const cmd::Json& id) {
   return "/v1/client/stats?node_id=" + net::PercentEncode(id.Text());
 }
 
@@ -30,25 +33,25 @@ std::string PercentSuffix(int64_t used, int64_t total) {
   return total <= 0 ? "" : absl::StrCat(" (", used * 100 / total, "%)");
 }
 
-std::string MhzOutOf(const Json& used, const Json& total) {
+std::string MhzOutOf(const cmd::Json& used, const cmd::Json& total) {
   return absl::StrCat(used.Number(), " of ", total.Number(), " MHz",
                       PercentSuffix(used.Number(), total.Number()));
 }
 
-std::string BytesOutOf(const Json& used, int64_t total) {
+std::string BytesOutOf(const cmd::Json& used, int64_t total) {
   if (used.IsNull()) return "not measured yet";
   if (total <= 0) return BinarySize(used.Number());
   return absl::StrCat(BinarySize(used.Number()), " of ", BinarySize(total),
                       PercentSuffix(used.Number(), total));
 }
 
-std::string FileSystemFill(const Json& disk) {
+std::string FileSystemFill(const cmd::Json& disk) {
   if (disk["Size"].Number() == 0) return "unknown";
   return BytesOutOf(disk["Used"],
                     disk["Used"].Number() + disk["Available"].Number());
 }
 
-std::string VolumeFill(const Json& volume) {
+std::string VolumeFill(const cmd::Json& volume) {
   const std::string disk =
       "file system " + FileSystemFill(volume["FileSystem"]);
   if (volume["UsedBytes"].IsNull()) return disk;
@@ -68,14 +71,15 @@ std::string BinarySize(int64_t bytes) {
   return absl::StrFormat("%.*f %ciB", size < 10 ? 1 : 0, size, *unit);
 }
 
-std::string FetchAllocationUsage(JobClient& client, const Json& allocation) {
+std::string FetchAllocationUsage(JobClient& client,
+                                 const cmd::Json& allocation) {
   if (allocation["ClientStatus"].Text() != "running") return "";
-  const Json reserved = allocation["AllocatedResources"];
-  const auto rows_of = [&reserved](const Json& stats) {
-    Rows rows;
+  const cmd::Json reserved = allocation["AllocatedResources"];
+  const auto rows_of = [&reserved](const cmd::Json& stats) {
+    cmd::Rows rows;
     for (const auto& [name, task] : stats["Tasks"].Members()) {
-      const Json used = task["ResourceUsage"];
-      const Json own = reserved["Tasks"][name];
+      const cmd::Json used = task["ResourceUsage"];
+      const cmd::Json own = reserved["Tasks"][name];
       rows.push_back(
           {absl::StrCat("CPU of ", name, ":"),
            MhzOutOf(used["CpuStats"]["TotalTicks"], own["Cpu"]["CpuShares"])});
@@ -93,17 +97,18 @@ std::string FetchAllocationUsage(JobClient& client, const Json& allocation) {
       rows_of);
 }
 
-std::string FetchHostUsage(JobClient& client, const Json& host) {
+std::string FetchHostUsage(JobClient& client, const cmd::Json& host) {
   if (host["Status"].Text() != "ready") return "";
-  const auto rows_of = [&host](const Json& stats) {
-    Rows rows = {{"CPU:", MhzOutOf(stats["CPUTicksConsumed"],
-                                   host["NodeResources"]["Cpu"]["CpuShares"])},
-                 {"Memory:", BytesOutOf(stats["Memory"]["Used"],
-                                        stats["Memory"]["Total"].Number())},
-                 {"Disk:", FileSystemFill(stats["AllocDirStats"])}};
-    for (const Json& volume : stats["Volumes"].Items()) {
+  const auto rows_of = [&host](const cmd::Json& stats) {
+    cmd::Rows rows = {
+        {"CPU:", MhzOutOf(stats["CPUTicksConsumed"],
+                          host["NodeResources"]["Cpu"]["CpuShares"])},
+        {"Memory:", BytesOutOf(stats["Memory"]["Used"],
+                               stats["Memory"]["Total"].Number())},
+        {"Disk:", FileSystemFill(stats["AllocDirStats"])}};
+    for (const cmd::Json& volume : stats["Volumes"].Items()) {
       rows.push_back({absl::StrCat("Volume ", volume["Name"].Text(),
-                                   ShortId(volume["ID"]), ":"),
+                                   cmd::ShortId(volume["ID"]), ":"),
                       VolumeFill(volume)});
     }
     return rows;
@@ -111,10 +116,10 @@ std::string FetchHostUsage(JobClient& client, const Json& host) {
   return FetchUsageRows(client, HostStatsTarget(host["ID"]), rows_of);
 }
 
-std::string FetchVolumeUsage(JobClient& client, const Json& volume) {
-  const auto rows_of = [&volume](const Json& stats) {
-    Rows rows;
-    for (const Json& one : stats["Volumes"].Items()) {
+std::string FetchVolumeUsage(JobClient& client, const cmd::Json& volume) {
+  const auto rows_of = [&volume](const cmd::Json& stats) {
+    cmd::Rows rows;
+    for (const cmd::Json& one : stats["Volumes"].Items()) {
       if (one["ID"].Text() != volume["ID"].Text()) continue;
       rows.push_back(
           {"Files:", BytesOutOf(one["UsedBytes"],
@@ -126,4 +131,4 @@ std::string FetchVolumeUsage(JobClient& client, const Json& volume) {
   return FetchUsageRows(client, HostStatsTarget(volume["NodeID"]), rows_of);
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::jobs::cli

@@ -17,7 +17,7 @@
 #include "jaco/jobs/dns/dns_message.h"
 #include "jaco/net/tcp_listen.h"
 
-namespace jaco::net {
+namespace jaco::jobs {
 namespace {
 
 namespace asio = boost::asio;
@@ -67,8 +67,8 @@ class DnsListener::Sockets : public std::enable_shared_from_this<Sockets> {
   absl::StatusOr<uint16_t> Listen(absl::string_view host_port) {
     auto port = net::Listen(host_port, acceptor_);
     if (!port.ok()) return port;
-    const asio::ip::udp::endpoint place(ParseListener(host_port)->address(),
-                                        *port);
+    const asio::ip::udp::endpoint place(
+        net::ParseListener(host_port)->address(), *port);
     error_code error;
     udp_.open(place.protocol(), error);
     if (!error) udp_.bind(place, error);
@@ -223,7 +223,7 @@ class DnsListener::Sockets : public std::enable_shared_from_this<Sockets> {
   }
 
   DnsHandler handler_;
-  TcpAcceptor acceptor_;
+  net::TcpAcceptor acceptor_;
   asio::steady_timer pause_;
   asio::ip::udp::socket udp_;
   std::list<Link> connections_;  // ordered by the time of the last response
@@ -243,4 +243,4 @@ absl::StatusOr<uint16_t> DnsListener::Listen(absl::string_view host_port) {
   return sockets_->Listen(host_port);
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs

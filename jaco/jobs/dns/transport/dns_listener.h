@@ -14,7 +14,7 @@ namespace boost::asio {
 class io_context;  // NOLINT(readability-identifier-naming): Boost's name.
 }  // namespace boost::asio
 
-namespace jaco::net {
+namespace jaco::jobs {
 
 // Serves DNS over UDP and TCP at one address. Must be used on the event loop
 // thread.
@@ -42,6 +42,6 @@ class DnsListener {
   const std::shared_ptr<Sockets> sockets_;
 };
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_DNS_TRANSPORT_DNS_LISTENER_H_

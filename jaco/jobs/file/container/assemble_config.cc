@@ -125,7 +125,7 @@ void FillNetworkMode(const Assembly& assembly, const Setting& given,
     return container.set_network_mode(mode);
   }
   if (mode.find(':') != mode.npos || IsListed(mode, "slirp4netns, pasta")) {
-    assembly.Refuse(given, "network_mode " + Quoted(mode) +
+    assembly.Refuse(given, "network_mode " + hcl::Quoted(mode) +
                                " is not supported yet; it can be bridge, host, "
                                "none or a network's name");
   }
@@ -184,8 +184,9 @@ class PortPublisher {
       labels_.insert(label);
       return &port;
     }
-    const std::string problem = absl::StrCat(
-        setting.key, " names ", Quoted(written), ", which no network declares");
+    const std::string problem =
+        absl::StrCat(setting.key, " names ", hcl::Quoted(written),
+                     ", which no network declares");
     if (written.find("${") != written.npos) assembly_.Refuse(setting, problem);
     assembly_.Warn(setting, problem + ", so it is not published");
     return nullptr;
@@ -193,10 +194,11 @@ class PortPublisher {
 
   void Map(const Setting& map, const std::string& number, Port& port) const {
     int32_t to = 0;
-    if (!absl::SimpleAtoi(PlainNumber(number).value_or(""), &to) || to <= 0) {
-      assembly_.Refuse(map, "port_map takes ports, not " + Quoted(number));
+    if (!absl::SimpleAtoi(hcl::PlainNumber(number).value_or(""), &to) ||
+        to <= 0) {
+      assembly_.Refuse(map, "port_map takes ports, not " + hcl::Quoted(number));
     } else if (port.to() != 0 && std::cmp_not_equal(port.to(), to)) {
-      assembly_.Refuse(map, absl::StrCat("the port ", Quoted(port.label()),
+      assembly_.Refuse(map, absl::StrCat("the port ", hcl::Quoted(port.label()),
                                          " is already mapped to ", port.to()));
     }
     port.set_to(static_cast<uint32_t>(to));

@@ -49,8 +49,8 @@ void ApplyMountOptions(const Assembly& assembly, const Setting& list,
   for (const absl::string_view option :
        absl::StrSplit(options, ',', absl::SkipEmpty())) {
     if (ApplyMountOption(option, mount)) continue;
-    assembly.Refuse(
-        list, "the mount option " + Quoted(option) + " is not supported yet");
+    assembly.Refuse(list, "the mount option " + hcl::Quoted(option) +
+                              " is not supported yet");
   }
 }
 
@@ -62,8 +62,8 @@ Mount MountOfVolume(const Assembly& assembly, const Setting& list,
       absl::StrSplit(text, absl::MaxSplits(':', 2));
   parts.resize(3);
   if (parts[0].empty() || parts[1].empty()) {
-    assembly.Refuse(
-        list, "volumes takes SOURCE:TARGET[:OPTIONS], not " + Quoted(text));
+    assembly.Refuse(list, "volumes takes SOURCE:TARGET[:OPTIONS], not " +
+                              hcl::Quoted(text));
   }
   Mount mount;
   if (has_volume_driver && parts[0].find('/') == std::string::npos) {
@@ -83,7 +83,7 @@ void ApplyDriverOptions(const Assembly& assembly, const Setting& given,
                         Mount& mount) {
   for (const auto& [name, value] : given.pairs) {
     if (IsListed(name, "type, device, o")) continue;
-    assembly.Refuse(given, "the volume option " + Quoted(name) +
+    assembly.Refuse(given, "the volume option " + hcl::Quoted(name) +
                                " is not supported; it can be: type, device, o");
   }
   std::map<std::string, std::string> options = given.pairs;

@@ -53,7 +53,7 @@ void WarnOfNetworkSettings(const Assembly& assembly, const Setting& network) {
         member.IsEmpty() || member.text == "host") {
       continue;
     }
-    assembly.Warn(member, Quoted(member.key) +
+    assembly.Warn(member, hcl::Quoted(member.key) +
                               " only has an effect in the "
                               "first network of a group");
   }
@@ -62,7 +62,7 @@ void WarnOfNetworkSettings(const Assembly& assembly, const Setting& network) {
 // The plugins of bridge mode ignore the arguments that they do not know.
 void CheckCniArguments(const Assembly& assembly, const Setting& args) {
   for (const auto& [name, value] : args.pairs) {
-    const std::string what = "the CNI argument " + Quoted(name);
+    const std::string what = "the CNI argument " + hcl::Quoted(name);
     if (IsListed(name, "IP, MAC")) {
       assembly.Refuse(args, what + " is not supported yet");
     }
@@ -122,7 +122,7 @@ void AddTaskPorts(const Assembly& assembly, const Setting& resources,
     if (is_renamed) port.set_label(absl::StrCat(task.name(), "_", label));
     if (label.empty() || taken.contains(port.label()) || own.count(label) > 1 ||
         (is_renamed && own.contains(port.label()))) {
-      assembly.Refuse(resources, "the port label " + Quoted(label) +
+      assembly.Refuse(resources, "the port label " + hcl::Quoted(label) +
                                      " is empty or already in use");
     }
     SetValue(label, port.label(), task.mutable_own_ports());

@@ -17,7 +17,8 @@ void FillStorage(const Assembly& assembly, const Setting& given, Group& group) {
     const std::string name =
         block->text.empty() ? block->Text("Name") : block->text;
     if (!by_name.emplace(name, block).second) {
-      assembly.Refuse(*block, "the volume " + Quoted(name) + " is set twice");
+      assembly.Refuse(*block,
+                      "the volume " + hcl::Quoted(name) + " is set twice");
     }
   }
   for (const auto& [name, block] : by_name) {

@@ -79,7 +79,7 @@ void FillTemplateChange(const Assembly& assembly, const Setting& given,
     if (detail.IsEmpty() || given.Text("change_mode") == mode) continue;
     assembly.Warn(
         detail, absl::StrCat(detail.key, " has no effect without change_mode ",
-                             Quoted(mode)));
+                             hcl::Quoted(mode)));
   }
   if (file.change_mode() != CHANGE_MODE_SCRIPT) return;
   const Setting& block = given.Block("change_script");
@@ -96,9 +96,9 @@ uint32_t ModeOf(const Assembly& assembly, const Setting& given) {
   for (const char digit : perms) {
     mode = mode * 8 + (digit - '0');
     if (digit >= '0' && digit <= '7' && mode <= 07777) continue;
-    assembly.Refuse(
-        given.Block("perms"),
-        "perms takes an octal number such as \"644\", not " + Quoted(perms));
+    assembly.Refuse(given.Block("perms"),
+                    "perms takes an octal number such as \"644\", not " +
+                        hcl::Quoted(perms));
     break;
   }
   return mode;

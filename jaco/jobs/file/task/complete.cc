@@ -48,9 +48,10 @@ void RequireNamedNetwork(const Assembly& assembly, const Setting& mode,
   constraint.set_left(attribute);
   constraint.set_operand("=");
   constraint.set_right("bridge");
-  assembly.Warn(mode, absl::StrCat("a named network is part of the node's "
-                                   "bridge; the task runs only on nodes with ",
-                                   Quoted(key + "=bridge"), " in node_meta"));
+  assembly.Warn(mode,
+                absl::StrCat("a named network is part of the node's "
+                             "bridge; the task runs only on nodes with ",
+                             hcl::Quoted(key + "=bridge"), " in node_meta"));
 }
 
 // Returns true if connections to the node's port `label` can reach the task.
@@ -91,7 +92,7 @@ void CompleteTask(const Assembly& assembly, const Setting& given,
   for (const Mount& mount : task.container().mounts()) {
     if (!LooksLikeNamedVolume(task, mount)) continue;
     assembly.Warn(config.Block("volumes"),
-                  Quoted(mount.source()) +
+                  hcl::Quoted(mount.source()) +
                       " is a directory that is deleted with the allocation; "
                       "for a named volume, set volume_driver = \"local\"");
   }
@@ -106,10 +107,10 @@ void WarnOfUnpublishedPorts(const Assembly& assembly, const Setting& given,
   for (const Service& service : group.services()) {
     if (!HasUnpublishedPort(group, service)) continue;
     assembly.Warn(
-        given,
-        absl::StrCat("no container publishes the port of the service ",
-                     Quoted(service.name()), "; add ", Quoted(service.port()),
-                     " to ports in a task's config"));
+        given, absl::StrCat("no container publishes the port of the service ",
+                            hcl::Quoted(service.name()), "; add ",
+                            hcl::Quoted(service.port()),
+                            " to ports in a task's config"));
   }
 }
 
@@ -126,7 +127,7 @@ void EnsureMainTask(const Assembly& assembly, const Setting& given,
     }
     task.clear_lifecycle();
     assembly.Warn(given, "the group has no main task, so the poststart task " +
-                             Quoted(task.name()) + " becomes one");
+                             hcl::Quoted(task.name()) + " becomes one");
   }
 }
 

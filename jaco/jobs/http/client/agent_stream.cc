@@ -8,7 +8,7 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/net/api/body_stream.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // The polling interval for a log or file that has no new bytes.
@@ -23,7 +23,7 @@ constexpr int kChunkFailuresMax = 40;
 class ChunkFetcher final : public std::enable_shared_from_this<ChunkFetcher> {
  public:
   // `jobs` must outlive this object.
-  ChunkFetcher(server::Jobs* jobs, std::unique_ptr<AgentCursor> cursor)
+  ChunkFetcher(Jobs* jobs, std::unique_ptr<AgentCursor> cursor)
       : jobs_(jobs), cursor_(std::move(cursor)) {}
 
   const AgentCursor& cursor() const { return *cursor_; }
@@ -31,12 +31,12 @@ class ChunkFetcher final : public std::enable_shared_from_this<ChunkFetcher> {
   bool HasAll() const { return step_.ended && !step_.broken; }
   bool HasSentAll() const { return HasAll() && step_.bytes.empty(); }
 
-  void Take(const jobs::AgentRequestResult& result) {
+  void Take(const AgentRequestResult& result) {
     failures_ = 0;
     step_ = cursor_->Take(result);
   }
 
-  std::optional<std::string> Next(BodyStream::Ready ready) {
+  std::optional<std::string> Next(net::BodyStream::Ready ready) {
     // Clear the callback, so that a synchronous response does not invoke it.
     // The loop has two steps because such a response may be followed by a
     // pause.
@@ -71,7 +71,7 @@ class ChunkFetcher final : public std::enable_shared_from_this<ChunkFetcher> {
   void Ask() {
     jobs_->Send(cursor_->NextRequest(),
                 [weak = weak_from_this()](
-                    const absl::StatusOr<jobs::AgentRequestResult>& result) {
+                    const absl::StatusOr<AgentRequestResult>& result) {
                   const auto self = weak.lock();
                   if (self == nullptr) return;
                   result.ok() ? self->Take(*result)
@@ -93,15 +93,15 @@ class ChunkFetcher final : public std::enable_shared_from_this<ChunkFetcher> {
     step_ = {.bytes = cursor_->BreakOff(status), .ended = true, .broken = true};
   }
 
-  server::Jobs* const jobs_;
+  Jobs* const jobs_;
   const std::unique_ptr<AgentCursor> cursor_;
   AgentCursor::Step step_;
-  BodyStream::Ready ready_;
+  net::BodyStream::Ready ready_;
   int failures_ = 0;
   bool busy_ = false;  // True while waiting for a response.
 };
 
-class ChunkStream final : public BodyStream {
+class ChunkStream final : public net::BodyStream {
  public:
   explicit ChunkStream(std::shared_ptr<ChunkFetcher> fetcher)
       : fetcher_(std::move(fetcher)) {}
@@ -120,8 +120,8 @@ class ChunkStream final : public BodyStream {
   const std::shared_ptr<ChunkFetcher> fetcher_;
 };
 
-HttpResponse ChunkResponse(const std::shared_ptr<ChunkFetcher>& fetcher) {
-  HttpResponse response;
+net::HttpResponse ChunkResponse(const std::shared_ptr<ChunkFetcher>& fetcher) {
+  net::HttpResponse response;
   if (!fetcher->cursor().IsFramed())
     response.content_type = "text/plain; charset=utf-8";
   // Keep browsers from interpreting a task's output as HTML.
@@ -136,17 +136,17 @@ HttpResponse ChunkResponse(const std::shared_ptr<ChunkFetcher>& fetcher) {
 
 }  // namespace
 
-void StreamFromAgent(RouteCall call, std::unique_ptr<AgentCursor> cursor) {
-  server::Jobs* const jobs = JobsOf(call);
+void StreamFromAgent(net::RouteCall call, std::unique_ptr<AgentCursor> cursor) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
   const auto fetcher = std::make_shared<ChunkFetcher>(jobs, std::move(cursor));
-  jobs->Send(fetcher->cursor().NextRequest(),
-             std::move(call.answer)
-                 .Then<jobs::AgentRequestResult>(
-                     [fetcher](const jobs::AgentRequestResult& first) {
-                       fetcher->Take(first);
-                       return ChunkResponse(fetcher);
-                     }));
+  jobs->Send(
+      fetcher->cursor().NextRequest(),
+      std::move(call.answer)
+          .Then<AgentRequestResult>([fetcher](const AgentRequestResult& first) {
+            fetcher->Take(first);
+            return ChunkResponse(fetcher);
+          }));
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

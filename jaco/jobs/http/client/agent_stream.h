@@ -10,7 +10,7 @@
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/net/api/route.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // A position in a log or a file.
 class AgentCursor {
@@ -29,17 +29,17 @@ class AgentCursor {
   // Returns true if the body has a definite end that the client relies on.
   virtual bool IsDownload() const { return false; }
   // Returns the request for the next chunk.
-  virtual jobs::AgentRequest NextRequest() const = 0;
+  virtual AgentRequest NextRequest() const = 0;
   // Advances past the agent's response.
-  virtual Step Take(const jobs::AgentRequestResult& result) = 0;
+  virtual Step Take(const AgentRequestResult& result) = 0;
   // Returns the last bytes of a body that cannot be continued.
   virtual std::string BreakOff(const absl::Status& status) const = 0;
 };
 
 // Fetches the first chunk before starting the response, so that a failure can
 // still be returned as an HTTP error.
-void StreamFromAgent(RouteCall call, std::unique_ptr<AgentCursor> cursor);
+void StreamFromAgent(net::RouteCall call, std::unique_ptr<AgentCursor> cursor);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_CLIENT_AGENT_STREAM_H_

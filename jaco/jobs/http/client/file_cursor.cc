@@ -9,24 +9,23 @@
 #include "jaco/jobs/http/client/inspect_json.h"
 #include "jaco/jobs/model/limits.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
-jobs::AgentRequest AllocFileCursor::NextRequest() const {
+AgentRequest AllocFileCursor::NextRequest() const {
   inspect::Request request;
   inspect::FileRead& read = *request.mutable_read();
   read.set_path(next_.path);
   read.set_offset(next_.offset);
   read.set_from_end(next_.from_end);
-  read.set_bytes_max(static_cast<uint32_t>(
-      std::min<uint64_t>(next_.limit, jobs::kLogReadBytesMax)));
-  jobs::AgentRequest wrapped;
+  read.set_bytes_max(
+      static_cast<uint32_t>(std::min<uint64_t>(next_.limit, kLogReadBytesMax)));
+  AgentRequest wrapped;
   wrapped.set_allocation_id(next_.allocation_id);
   wrapped.set_inspect(request.SerializeAsString());
   return wrapped;
 }
 
-AgentCursor::Step AllocFileCursor::Take(
-    const jobs::AgentRequestResult& result) {
+AgentCursor::Step AllocFileCursor::Take(const AgentRequestResult& result) {
   inspect::FileChunk chunk;
   if (!chunk.ParseFromString(result.data()) ||
       chunk.data().size() > next_.limit)
@@ -64,4 +63,4 @@ std::string AllocFileCursor::Frame(absl::string_view data,
   return EncodeLogFrame(FileNameText(next_.path), next_.offset, data, event);
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

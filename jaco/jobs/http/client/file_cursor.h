@@ -10,7 +10,7 @@
 
 #include "jaco/jobs/http/client/agent_stream.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 class AllocFileCursor final : public AgentCursor {
  public:
@@ -30,8 +30,8 @@ class AllocFileCursor final : public AgentCursor {
 
   bool IsFramed() const override { return next_.framed; }
   bool IsDownload() const override { return !next_.follow; }
-  jobs::AgentRequest NextRequest() const override;
-  Step Take(const jobs::AgentRequestResult& result) override;
+  AgentRequest NextRequest() const override;
+  Step Take(const AgentRequestResult& result) override;
   std::string BreakOff(const absl::Status& status) const override;
 
  private:
@@ -41,6 +41,6 @@ class AllocFileCursor final : public AgentCursor {
   std::optional<uint64_t> inode_;
 };
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_CLIENT_FILE_CURSOR_H_

@@ -8,7 +8,7 @@
 #include "jaco/base/unicode.h"
 #include "jaco/jobs/http/values_json.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
@@ -22,7 +22,7 @@ json::object FileInfoValue(const inspect::FileInfo& file) {
       {"IsDir", file.mode().starts_with('d')},
       {"Size", file.size_bytes()},
       {"FileMode", file.mode()},
-      {"ModTime", TimeText(absl::FromUnixSeconds(std::clamp<int64_t>(
+      {"ModTime", net::TimeText(absl::FromUnixSeconds(std::clamp<int64_t>(
                       file.modify_unix_seconds(), 0, kFileTimeSecondsMax)))},
       {"ContentType", file.content_type()},
       {"Link", FileNameText(file.link())}};
@@ -173,4 +173,4 @@ std::string EncodeInspected(const inspect::History& history) {
   return json::serialize(object);
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -8,7 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/inspect/inspect.pb.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Returns a file name as it is, or with C escapes if it is not valid UTF-8.
 std::string FileNameText(absl::string_view name);
@@ -19,6 +19,6 @@ std::string EncodeInspected(const inspect::AllocationUsage& usage);
 std::string EncodeInspected(const inspect::NodeUsage& usage);
 std::string EncodeInspected(const inspect::History& history);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_CLIENT_INSPECT_JSON_H_

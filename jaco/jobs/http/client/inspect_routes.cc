@@ -14,25 +14,25 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_parts.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 constexpr size_t kAllocPathBytesMax = 4096;
 
-using AgentResult = absl::StatusOr<jobs::AgentRequestResult>;
-using InspectCall = void (*)(RouteCall, const inspect::Request&);
+using AgentResult = absl::StatusOr<AgentRequestResult>;
+using InspectCall = void (*)(net::RouteCall, const inspect::Request&);
 
 absl::Status BadInspectQuery(absl::string_view why) {
   return MakeError(ErrorCode::kValidationFailed, why);
 }
 
 template <typename Message>
-void AnswerInspected(Answer& answer, const AgentResult& result) {
+void AnswerInspected(net::Answer& answer, const AgentResult& result) {
   if (!result.ok()) return answer.Fail(result.status());
   Message message;
   if (!message.ParseFromString(result->data()))
     return answer.Fail(absl::InternalError("the agent's response is invalid"));
-  HttpResponse response{.body = EncodeInspected(message)};
+  net::HttpResponse response{.body = EncodeInspected(message)};
   if constexpr (std::is_same_v<Message, inspect::Listing>) {
     if (message.truncated())
       response.headers.emplace_back("X-Jaco-Truncated", "true");
@@ -41,10 +41,10 @@ void AnswerInspected(Answer& answer, const AgentResult& result) {
 }
 
 template <typename Message>
-void InspectAllocation(RouteCall call, const inspect::Request& request) {
-  server::Jobs* const jobs = JobsOf(call);
+void InspectAllocation(net::RouteCall call, const inspect::Request& request) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  jobs::AgentRequest wrapped;
+  AgentRequest wrapped;
   wrapped.set_allocation_id(call.argument);
   wrapped.set_inspect(request.SerializeAsString());
   jobs->Send(
@@ -62,22 +62,22 @@ void InspectAllocation(RouteCall call, const inspect::Request& request) {
              CodeOf(result.status()) == ErrorCode::kConfigMismatch);
         if (!is_empty) return AnswerInspected<Message>(answer, result);
         if (jobs->tables().FindAllocation(id) == nullptr)
-          return answer.Fail(NotFound("alloc not found"));
-        AnswerInspected<Message>(answer, jobs::AgentRequestResult());
+          return answer.Fail(net::NotFound("alloc not found"));
+        AnswerInspected<Message>(answer, AgentRequestResult());
       });
 }
 
 template <typename Message>
-void InspectNode(RouteCall call, const inspect::Request& request) {
-  server::Jobs* const jobs = JobsOf(call);
+void InspectNode(net::RouteCall call, const inspect::Request& request) {
+  Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
   const std::string id = call.query.First("node_id").value_or("");
   if (id.empty())
     return call.answer.Fail(BadInspectQuery("must provide node_id"));
   if (jobs->tables().FindHost(id) == nullptr)
-    return call.answer.Fail(NotFound("node not found"));
+    return call.answer.Fail(net::NotFound("node not found"));
   AuditRead(call, "usage", "");
-  jobs::AgentRequest wrapped;
+  AgentRequest wrapped;
   wrapped.set_host_id(id);
   wrapped.set_inspect(request.SerializeAsString());
   jobs->Send(std::move(wrapped), [answer = std::move(call.answer)](
@@ -92,14 +92,14 @@ void InspectNode(RouteCall call, const inspect::Request& request) {
 }
 
 template <InspectCall kInspect>
-void ShowCurrentUsage(RouteCall call) {
+void ShowCurrentUsage(net::RouteCall call) {
   inspect::Request request;
   request.set_usage(true);
   kInspect(std::move(call), request);
 }
 
 template <InspectCall kInspect>
-void ShowUsageHistory(RouteCall call) {
+void ShowUsageHistory(net::RouteCall call) {
   const std::string range = call.query.First("range").value_or("hour");
   if (range != "hour" && range != "day")
     return call.answer.Fail(BadInspectQuery("range must be hour or day"));
@@ -109,24 +109,24 @@ void ShowUsageHistory(RouteCall call) {
   kInspect(std::move(call), request);
 }
 
-std::string AllocPathOf(const RouteCall& call) {
+std::string AllocPathOf(const net::RouteCall& call) {
   return call.query.First("path").value_or("/");
 }
 
-void ListAllocDirectory(RouteCall call) {
+void ListAllocDirectory(net::RouteCall call) {
   inspect::Request request;
   request.set_list(AllocPathOf(call));
   InspectAllocation<inspect::Listing>(std::move(call), request);
 }
 
-void StatAllocPath(RouteCall call) {
+void StatAllocPath(net::RouteCall call) {
   inspect::Request request;
   request.set_stat(AllocPathOf(call));
   InspectAllocation<inspect::FileInfo>(std::move(call), request);
 }
 
 template <bool kFramed>
-void SendAllocFile(RouteCall call) {
+void SendAllocFile(net::RouteCall call) {
   const auto offset = call.query.Number("offset");
   absl::Status status = offset.status();
   const std::string origin = call.query.First("origin").value_or("");
@@ -136,7 +136,7 @@ void SendAllocFile(RouteCall call) {
   if (!absl::SimpleAtoi(call.query.First("limit").value_or("0"), &limit))
     status.Update(BadInspectQuery("limit must be a number"));
   const bool follow = kFramed && (!call.query.First("follow") ||
-                                  FlagOf(call, "follow", &status));
+                                  net::FlagOf(call, "follow", &status));
   if (!status.ok()) return call.answer.Fail(status);
   auto cursor = std::make_unique<AllocFileCursor>(AllocFileCursor::Options{
       .allocation_id = call.argument,
@@ -149,10 +149,10 @@ void SendAllocFile(RouteCall call) {
   StreamFromAgent(std::move(call), std::move(cursor));
 }
 
-template <Handler kHandler>
-void OfInspectedAllocation(RouteCall call) {
+template <net::Handler kHandler>
+void OfInspectedAllocation(net::RouteCall call) {
   if (!IsUuid(call.argument))
-    return call.answer.Fail(NotFound("alloc not found"));
+    return call.answer.Fail(net::NotFound("alloc not found"));
   if (AllocPathOf(call).size() > kAllocPathBytesMax) {
     return call.answer.Fail(BadInspectQuery(
         absl::StrCat("path can be at most ", kAllocPathBytesMax, " bytes")));
@@ -160,31 +160,31 @@ void OfInspectedAllocation(RouteCall call) {
   OfRow<Topic::kAllocation, kHandler>(std::move(call));
 }
 
-template <Handler kHandler>
-constexpr Route InspectRoute(absl::string_view path,
-                             Access access = Access::kReadFiles) {
-  return {"GET", path, access, ReadFrom::kLeader,
+template <net::Handler kHandler>
+constexpr net::Route InspectRoute(
+    absl::string_view path, net::Access access = net::Access::kReadFiles) {
+  return {"GET", path, access, net::ReadFrom::kLeader,
           OfInspectedAllocation<kHandler>};
 }
 
-constexpr Route kInspectRoutes[] = {
+constexpr net::Route kInspectRoutes[] = {
     InspectRoute<ListAllocDirectory>("/v1/client/fs/ls/{id}"),
     InspectRoute<StatAllocPath>("/v1/client/fs/stat/{id}"),
     InspectRoute<SendAllocFile<false>>("/v1/client/fs/cat/{id}"),
     InspectRoute<SendAllocFile<false>>("/v1/client/fs/readat/{id}"),
     InspectRoute<SendAllocFile<true>>("/v1/client/fs/stream/{id}"),
     InspectRoute<ShowCurrentUsage<InspectAllocation<inspect::AllocationUsage>>>(
-        "/v1/client/allocation/{id}/stats", Access::kReadUsage),
+        "/v1/client/allocation/{id}/stats", net::Access::kReadUsage),
     InspectRoute<ShowUsageHistory<InspectAllocation<inspect::History>>>(
-        "/v1/client/allocation/{id}/stats/history", Access::kReadUsage),
-    {"GET", "/v1/client/stats", Access::kReadHosts, ReadFrom::kLeader,
+        "/v1/client/allocation/{id}/stats/history", net::Access::kReadUsage),
+    {"GET", "/v1/client/stats", net::Access::kReadHosts, net::ReadFrom::kLeader,
      ShowCurrentUsage<InspectNode<inspect::NodeUsage>>},
-    {"GET", "/v1/client/stats/history", Access::kReadHosts, ReadFrom::kLeader,
-     ShowUsageHistory<InspectNode<inspect::History>>},
+    {"GET", "/v1/client/stats/history", net::Access::kReadHosts,
+     net::ReadFrom::kLeader, ShowUsageHistory<InspectNode<inspect::History>>},
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfInspection() { return kInspectRoutes; }
+absl::Span<const net::Route> RoutesOfInspection() { return kInspectRoutes; }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -9,9 +9,10 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/values_json.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
-std::vector<std::string> WantedTags(const Query& query, absl::Status* status) {
+std::vector<std::string> WantedTags(const net::Query& query,
+                                    absl::Status* status) {
   std::vector<std::string> tags = query.All("tag");
   const std::string filter = query.First("filter").value_or("");
   absl::string_view tag = filter;
@@ -20,21 +21,21 @@ std::vector<std::string> WantedTags(const Query& query, absl::Status* status) {
       tag.find_first_of("\"\\") == tag.npos) {
     tags.emplace_back(tag);
   } else if (!filter.empty()) {
-    status->Update(NotSupportedYet(
-        absl::StrCat("the `filter` ", QuotedForMessage(filter))));
+    status->Update(net::NotSupportedYet(
+        absl::StrCat("the `filter` ", net::QuotedForMessage(filter))));
   }
   return tags;
 }
 
-absl::Status CheckConsulQuery(const Query& query) {
+absl::Status CheckConsulQuery(const net::Query& query) {
   for (const char* name : {"near", "node-meta", "ns", "partition", "peer"}) {
     if (query.First(name).value_or("").empty()) continue;
-    return NotSupportedYet(absl::StrCat("`", name, "`"));
+    return net::NotSupportedYet(absl::StrCat("`", name, "`"));
   }
   return absl::OkStatus();
 }
 
-boost::json::object ConsulCheck(const jobs::Instance& instance,
+boost::json::object ConsulCheck(const Instance& instance,
                                 boost::json::string_view id,
                                 boost::json::string_view name, bool passes,
                                 boost::json::string_view output) {
@@ -48,12 +49,12 @@ boost::json::object ConsulCheck(const jobs::Instance& instance,
           {"ServiceTags", TextsValue(instance.tags())}};
 }
 
-boost::json::object ConsulOverallCheck(const jobs::Instance& instance) {
+boost::json::object ConsulOverallCheck(const Instance& instance) {
   return ConsulCheck(instance, "service:" + instance.id(),
                      "Tasks run and checks pass", instance.healthy(), "");
 }
 
-boost::json::object ConsulHealthEntry(const jobs::Instance& instance,
+boost::json::object ConsulHealthEntry(const Instance& instance,
                                       boost::json::array checks) {
   using boost::json::object;
   return {
@@ -72,7 +73,7 @@ boost::json::object ConsulHealthEntry(const jobs::Instance& instance,
       {"Checks", std::move(checks)}};
 }
 
-boost::json::object ConsulCatalogEntry(const jobs::Instance& instance) {
+boost::json::object ConsulCatalogEntry(const Instance& instance) {
   return {{"ID", instance.host_id()},
           {"Node", instance.host_name()},
           {"Address", instance.host_address()},
@@ -85,4 +86,4 @@ boost::json::object ConsulCatalogEntry(const jobs::Instance& instance) {
           {"ServiceMeta", PairsValue(instance.meta())}};
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -8,15 +8,15 @@
 #include "absl/strings/str_join.h"
 #include "jaco/jobs/model/facts.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 // Fabio and Traefik use port 8500 without naming it.
-bool SeemsToCallConsul(const jobs::Task& task) {
+bool SeemsToCallConsul(const Task& task) {
   std::string text = absl::StrJoin(task.args(), " ");
-  for (const jobs::Pair& pair : task.env())
+  for (const Pair& pair : task.env())
     absl::StrAppend(&text, " ", pair.key(), "=", pair.value());
-  for (const jobs::Template& one : task.templates())
+  for (const Template& one : task.templates())
     absl::StrAppend(&text, " ", one.text());
   absl::AsciiStrToLower(&text);
   const auto has = [&text](const char* part) {
@@ -27,19 +27,18 @@ bool SeemsToCallConsul(const jobs::Task& task) {
          absl::StrContains(task.image(), "fabiolb/");
 }
 
-bool SomeNodeServesCatalog(const jobs::JobTables& tables) {
+bool SomeNodeServesCatalog(const JobTables& tables) {
   for (const auto& [id, host] : tables.hosts()) {
-    if (jobs::FindValue(host.facts().attributes(), jobs::kHasConsulCatalog))
-      return true;
+    if (FindValue(host.facts().attributes(), kHasConsulCatalog)) return true;
   }
   return false;
 }
 
 }  // namespace
 
-std::optional<std::string> ConsulWarning(const jobs::JobTables& tables,
-                                         const jobs::Job& job) {
-  for (const jobs::Group& group : job.groups()) {
+std::optional<std::string> ConsulWarning(const JobTables& tables,
+                                         const Job& job) {
+  for (const Group& group : job.groups()) {
     const auto task = std::ranges::find_if(group.tasks(), SeemsToCallConsul);
     if (task == group.tasks().end()) continue;
     if (SomeNodeServesCatalog(tables)) break;
@@ -52,4 +51,4 @@ std::optional<std::string> ConsulWarning(const jobs::JobTables& tables,
   return std::nullopt;
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -7,13 +7,13 @@
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Returns a warning if a task seems to call a Consul agent and no node serves
 // the catalog.
-std::optional<std::string> ConsulWarning(const jobs::JobTables& tables,
-                                         const jobs::Job& job);
+std::optional<std::string> ConsulWarning(const JobTables& tables,
+                                         const Job& job);
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_CONSUL_CONSUL_WARNING_H_

@@ -13,26 +13,26 @@
 #include "jaco/jobs/http/consul/consul_format.h"
 #include "jaco/jobs/http/values_json.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 namespace json = boost::json;
 
-using SelectedInstances = std::vector<const jobs::Instance*>;
+using SelectedInstances = std::vector<const Instance*>;
 
-HttpResponse ConsulError(int status, absl::string_view message) {
+net::HttpResponse ConsulError(int status, absl::string_view message) {
   return {.status = status,
           .body = std::string(message),
           .content_type = "text/plain"};
 }
 
 // The status is not 404, which Consul's clients would take for a missing key.
-HttpResponse NotACatalogRead() {
+net::HttpResponse NotACatalogRead() {
   return ConsulError(501, "jaco serves only Consul's catalog and health reads");
 }
 
-absl::StatusOr<SelectedInstances> SelectInstances(const jobs::Input& catalog,
-                                                  const Query& query) {
+absl::StatusOr<SelectedInstances> SelectInstances(const Input& catalog,
+                                                  const net::Query& query) {
   absl::Status status = CheckConsulQuery(query);
   const std::vector<std::string> tags = WantedTags(query, &status);
   const absl::StatusOr<bool> passing = query.Flag("passing");
@@ -40,7 +40,7 @@ absl::StatusOr<SelectedInstances> SelectInstances(const jobs::Input& catalog,
   if (!status.ok()) return status;
   const std::string datacenter = query.First("dc").value_or("");
   SelectedInstances selected;
-  for (const jobs::Instance& one : catalog.instances()) {
+  for (const Instance& one : catalog.instances()) {
     const auto has_tag = [&one](const std::string& tag) {
       return std::ranges::count(one.tags(), tag) > 0;
     };
@@ -54,24 +54,24 @@ absl::StatusOr<SelectedInstances> SelectInstances(const jobs::Input& catalog,
 
 std::string EncodeServiceTags(const SelectedInstances& instances) {
   std::map<std::string, std::set<std::string>> tags;
-  for (const jobs::Instance* one : instances)
+  for (const Instance* one : instances)
     tags[one->name()].insert(one->tags().begin(), one->tags().end());
   json::object services;
   for (const auto& [name, all] : tags) services[name] = TextsValue(all);
   return json::serialize(services);
 }
 
-json::object HealthEntryWithOneCheck(const jobs::Instance& instance) {
+json::object HealthEntryWithOneCheck(const Instance& instance) {
   json::array checks;
   checks.push_back(ConsulOverallCheck(instance));
   return ConsulHealthEntry(instance, std::move(checks));
 }
 
-bool IsOfService(const jobs::Instance& instance, absl::string_view name) {
+bool IsOfService(const Instance& instance, absl::string_view name) {
   return absl::EqualsIgnoreCase(instance.name(), name);
 }
 
-bool IsInState(const jobs::Instance& instance, absl::string_view state) {
+bool IsInState(const Instance& instance, absl::string_view state) {
   return state == "any" ||
          state == (instance.healthy() ? "passing" : "critical");
 }
@@ -79,8 +79,8 @@ bool IsInState(const jobs::Instance& instance, absl::string_view state) {
 // A path that lists the instances that match its last segment.
 struct InstanceList {
   absl::string_view prefix;
-  bool (*matches)(const jobs::Instance&, absl::string_view);
-  json::object (*encode)(const jobs::Instance&);
+  bool (*matches)(const Instance&, absl::string_view);
+  json::object (*encode)(const Instance&);
 };
 constexpr InstanceList kInstanceLists[] = {
     {"/v1/catalog/service/", IsOfService, ConsulCatalogEntry},
@@ -95,7 +95,7 @@ std::optional<std::string> EncodeCatalogRead(
   for (const InstanceList& list : kInstanceLists) {
     if (!absl::ConsumePrefix(&path, list.prefix)) continue;
     json::array rows;
-    for (const jobs::Instance* one : instances) {
+    for (const Instance* one : instances) {
       if (list.matches(*one, path)) rows.push_back(list.encode(*one));
     }
     return json::serialize(rows);
@@ -103,7 +103,7 @@ std::optional<std::string> EncodeCatalogRead(
   return std::nullopt;
 }
 
-Duration CatalogWaitOf(const Query& query) {
+Duration CatalogWaitOf(const net::Query& query) {
   absl::Duration wait;
   if (!absl::ParseDuration(query.First("wait").value_or(""), &wait) ||
       wait <= absl::ZeroDuration()) {
@@ -115,17 +115,17 @@ Duration CatalogWaitOf(const Query& query) {
 
 }  // namespace
 
-void NodeCatalog::Update(jobs::Input catalog, absl::Time now) {
+void NodeCatalog::Update(Input catalog, absl::Time now) {
   catalog_ = std::move(catalog);
   // The time keeps the index growing across restarts of the agent.
   index_ = std::max(index_ + 1, absl::ToUnixMillis(now));
   for (size_t left = waiters_.size(); left > 0; --left) ReleaseFirst();
 }
 
-void NodeCatalog::Serve(const HttpRequest& request, Instant now,
-                        HttpReply reply) {
+void NodeCatalog::Serve(const net::HttpRequest& request, Instant now,
+                        net::HttpReply reply) {
   if (request.method != "GET") return reply(NotACatalogRead());
-  auto query = Query::Of(request.target);
+  auto query = net::Query::Of(request.target);
   if (!query.ok()) return reply(ConsulError(400, query.status().message()));
   std::string path(request.target.substr(0, request.target.find('?')));
   if (query->First("index") != absl::StrCat(index_))
@@ -145,8 +145,8 @@ void NodeCatalog::ReleaseFirst() {
   waiter.reply(Respond(waiter.path, waiter.query));
 }
 
-HttpResponse NodeCatalog::Respond(const std::string& path,
-                                  const Query& query) const {
+net::HttpResponse NodeCatalog::Respond(const std::string& path,
+                                       const net::Query& query) const {
   if (path == "/v1/agent/self") {
     json::object self;
     self["Config"] =
@@ -171,4 +171,4 @@ HttpResponse NodeCatalog::Respond(const std::string& path,
                       {"X-Consul-LastContact", "0"}}};
 }
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

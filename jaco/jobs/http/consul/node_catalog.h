@@ -13,7 +13,7 @@
 #include "jaco/net/api/http_types.h"
 #include "jaco/net/api/query.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 
 // Responds to Consul's catalog and health reads from an agent's copy of the
 // service instances. Must be used on one thread.
@@ -26,31 +26,33 @@ class NodeCatalog {
       : node_name_(std::move(node_name)), datacenter_(std::move(datacenter)) {}
 
   // Replaces the instances, and responds to all blocking queries.
-  void Update(jobs::Input catalog, absl::Time now);
+  void Update(Input catalog, absl::Time now);
   // Returns the mark of the last update, or 0 before the first.
   uint64_t mark() const { return catalog_.mark(); }
 
-  void Serve(const HttpRequest& request, Instant now, HttpReply reply);
+  void Serve(const net::HttpRequest& request, Instant now,
+             net::HttpReply reply);
   // Responds to the blocking queries whose wait is over.
   void Expire(Instant now);
 
  private:
   struct Waiter {
     std::string path;
-    Query query;
-    HttpReply reply;
+    net::Query query;
+    net::HttpReply reply;
   };
 
-  HttpResponse Respond(const std::string& path, const Query& query) const;
+  net::HttpResponse Respond(const std::string& path,
+                            const net::Query& query) const;
   void ReleaseFirst();
 
   const std::string node_name_;
   const std::string datacenter_;
-  jobs::Input catalog_;
+  Input catalog_;
   int64_t index_ = 0;
   std::multimap<Instant, Waiter> waiters_;  // The keys are the deadlines.
 };
 
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http
 
 #endif  // JACO_JOBS_HTTP_CONSUL_NODE_CATALOG_H_

@@ -9,13 +9,13 @@
 #include "google/protobuf/text_format.h"
 #include "gtest/gtest.h"
 
-namespace jaco::net {
+namespace jaco::jobs::http {
 namespace {
 
 class NodeCatalogTest : public ::testing::Test {
  protected:
   void Update(const std::string& text) {
-    jobs::Input input;
+    Input input;
     ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString("mark: 1 " + text,
                                                               &input));
     catalog_.Update(std::move(input), absl::FromUnixMillis(7));
@@ -24,7 +24,7 @@ class NodeCatalogTest : public ::testing::Test {
   const std::string& Call(const std::string& path, const char* method = "GET") {
     response_.clear();
     catalog_.Serve({.method = method, .target = "/v1/" + path}, Instant(),
-                   [this](const HttpResponse& response) {
+                   [this](const net::HttpResponse& response) {
                      response_ =
                          absl::StrCat(response.status, " ", response.body);
                    });
@@ -80,4 +80,4 @@ TEST_F(NodeCatalogTest, BlocksUntilAChangeTheDeadlineOrTheLimit) {
 }
 
 }  // namespace
-}  // namespace jaco::net
+}  // namespace jaco::jobs::http

@@ -13,12 +13,12 @@
 #include "jaco/jobs/service/lookups/input_mark.h"
 #include "jaco/jobs/state/catalog.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 constexpr size_t kNodeCatalogBytesMax = 8 << 20;
 
-uint64_t MarkOfServices(const jobs::JobTables& tables) {
+uint64_t MarkOfServices(const JobTables& tables) {
   uint64_t mark = 0;
   for (const auto& [name, service] : tables.index().services)
     mark = Murmur3(name, {service.mark, mark}).low;
@@ -27,33 +27,31 @@ uint64_t MarkOfServices(const jobs::JobTables& tables) {
 
 // An agent below level 8 runs only jobs of the default namespace, and would mix
 // the instances of all others into their templates.
-void UpdateInstances(const jobs::JobTables& tables, const jobs::Host& host,
-                     jobs::Input& input) {
+void UpdateInstances(const JobTables& tables, const Host& host, Input& input) {
   const bool knows_namespaces =
-      jobs::FindValue(host.facts().attributes(), jobs::kAgentLevel) != nullptr;
+      FindValue(host.facts().attributes(), kAgentLevel) != nullptr;
   const auto& services = tables.index().services;
   const auto service = services.find(input.name());
   const uint64_t mark = service == services.end() ? 0 : service->second.mark;
   // The marks differ, so that an upgraded agent gets the other instances.
   if (!ChangeMark(input, knows_namespaces ? mark : ~mark)) return;
-  for (jobs::Instance& instance : jobs::InstancesOf(tables, input.name())) {
-    if (knows_namespaces ||
-        jobs::NamespaceOf(instance.job_id()) == jobs::kDefaultNamespace)
+  for (Instance& instance : InstancesOf(tables, input.name())) {
+    if (knows_namespaces || NamespaceOf(instance.job_id()) == kDefaultNamespace)
       *input.add_instances() = std::move(instance);
   }
 }
 
-void UpdateNodeList(const jobs::JobTables& tables, jobs::Input& input) {
+void UpdateNodeList(const JobTables& tables, Input& input) {
   uint64_t mark = 0;
   for (const auto& [id, host] : tables.hosts())
     mark = Murmur3(id, {host.modify_index(), mark}).low;
   if (!ChangeMark(input, mark)) return;
-  std::multimap<std::string, const jobs::Host*> by_name;
+  std::multimap<std::string, const Host*> by_name;
   for (const auto& [id, host] : tables.hosts()) {
-    if (jobs::IsReady(host)) by_name.emplace(host.facts().name(), &host);
+    if (IsReady(host)) by_name.emplace(host.facts().name(), &host);
   }
   for (const auto& [name, host] : by_name) {
-    jobs::Instance& entry = *input.add_instances();
+    Instance& entry = *input.add_instances();
     entry.set_host_id(host->id());
     entry.set_host_name(name);
     entry.set_host_address(host->facts().address());
@@ -64,21 +62,21 @@ void UpdateNodeList(const jobs::JobTables& tables, jobs::Input& input) {
 
 }  // namespace
 
-const CatalogInputs::ServiceTags& CatalogInputs::TagsOf(
-    const jobs::JobTables& tables, const std::string& name, uint64_t mark) {
+const CatalogInputs::ServiceTags& CatalogInputs::TagsOf(const JobTables& tables,
+                                                        const std::string& name,
+                                                        uint64_t mark) {
   const auto [entry, is_new] = tags_.try_emplace(name);
   ServiceTags& tags = entry->second;
   if (!is_new && tags.mark == mark) return tags;
   tags = {mark, {}};
-  for (const jobs::Instance& one : jobs::InstancesOf(tables, name)) {
-    tags.by_namespace[std::string(jobs::NamespaceOf(one.job_id()))].insert(
+  for (const Instance& one : InstancesOf(tables, name)) {
+    tags.by_namespace[std::string(NamespaceOf(one.job_id()))].insert(
         one.tags().begin(), one.tags().end());
   }
   return tags;
 }
 
-void CatalogInputs::UpdateServiceList(const jobs::JobTables& tables,
-                                      jobs::Input& input) {
+void CatalogInputs::UpdateServiceList(const JobTables& tables, Input& input) {
   const auto& services = tables.index().services;
   if (!ChangeMark(input, MarkOfServices(tables))) return;
   std::erase_if(tags_,
@@ -87,32 +85,30 @@ void CatalogInputs::UpdateServiceList(const jobs::JobTables& tables,
     const auto& all = TagsOf(tables, name, service.mark).by_namespace;
     const auto tags = all.find(input.name());
     if (tags == all.end()) continue;
-    jobs::Instance& entry = *input.add_instances();
+    Instance& entry = *input.add_instances();
     entry.set_name(name);
     entry.mutable_tags()->Add(tags->second.begin(), tags->second.end());
   }
 }
 
-void CatalogInputs::Update(const jobs::JobTables& tables,
-                           const jobs::Host& host, jobs::Input& input) {
-  if (input.kind() == jobs::Input::KIND_SERVICE)
+void CatalogInputs::Update(const JobTables& tables, const Host& host,
+                           Input& input) {
+  if (input.kind() == Input::KIND_SERVICE)
     return UpdateInstances(tables, host, input);
-  if (input.kind() == jobs::Input::KIND_SERVICES)
+  if (input.kind() == Input::KIND_SERVICES)
     return UpdateServiceList(tables, input);
   UpdateNodeList(tables, input);
 }
 
-void AddNodeCatalog(const jobs::JobTables& tables, const jobs::Lookup& lookup,
-                    jobs::Work& work) {
+void AddNodeCatalog(const JobTables& tables, const Lookup& lookup, Work& work) {
   const std::set<absl::string_view> wanted(lookup.catalog_namespaces().begin(),
                                            lookup.catalog_namespaces().end());
-  jobs::Input input;
+  Input input;
   input.set_mark(lookup.catalog_mark());
   if (wanted.empty() || !ChangeMark(input, MarkOfServices(tables))) return;
   for (const auto& [name, service] : tables.index().services) {
-    for (jobs::Instance& one : jobs::InstancesOf(tables, name)) {
-      if (wanted.contains("*") ||
-          wanted.contains(jobs::NamespaceOf(one.job_id())))
+    for (Instance& one : InstancesOf(tables, name)) {
+      if (wanted.contains("*") || wanted.contains(NamespaceOf(one.job_id())))
         *input.add_instances() = std::move(one);
     }
   }
@@ -121,4 +117,4 @@ void AddNodeCatalog(const jobs::JobTables& tables, const jobs::Lookup& lookup,
   *work.add_inputs() = std::move(input);
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -7,16 +7,16 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/testing/job_rig.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 TEST(CatalogInputsTest, AnOlderAgentGetsOnlyTheDefaultNamespace) {
-  jobs::testing::JobRig rig;
+  testing::JobRig rig;
   rig.AddHostWith("attributes { key: 'jaco.agent_level' value: '8' }");
   rig.Do("namespace_put { name: 'team' }");
-  jobs::Job job = jobs::testing::JobOf("a", 1, "services { name: 'db' }");
+  Job job = testing::JobOf("a", 1, "services { name: 'db' }");
   rig.Register(job);
-  job.set_id(jobs::JobKey("team", "a"));
+  job.set_id(JobKey("team", "a"));
   rig.Register(job);
   rig.Settle();
   for (const auto& [id, one] : rig.tables.allocations()) {
@@ -24,32 +24,30 @@ TEST(CatalogInputsTest, AnOlderAgentGetsOnlyTheDefaultNamespace) {
                "status: CLIENT_STATUS_RUNNING "
                "tasks { name: 't' phase: TASK_PHASE_RUNNING }");
   }
-  jobs::Host host;
-  auto input =
-      jobs::testing::Parsed<jobs::Input>("kind: KIND_SERVICE name: 'db'");
+  Host host;
+  auto input = testing::Parsed<Input>("kind: KIND_SERVICE name: 'db'");
   CatalogInputs().Update(rig.tables, host, input);
   ASSERT_EQ(input.instances_size(), 1);
   EXPECT_EQ(input.instances(0).job_id(), "a");
   input.clear_instances();
-  jobs::SetValue(jobs::kAgentLevel, "8",
-                 host.mutable_facts()->mutable_attributes());
+  SetValue(kAgentLevel, "8", host.mutable_facts()->mutable_attributes());
   CatalogInputs().Update(rig.tables, host, input);
   EXPECT_EQ(input.instances_size(), 2);
 }
 
 TEST(CatalogInputsTest, TheListOfServicesFollowsChanges) {
-  jobs::testing::JobRig rig;
+  testing::JobRig rig;
   rig.AddHostWith("");
   CatalogInputs catalog;
   const auto list = [&](const std::string& name_space) {
-    auto input = jobs::testing::Parsed<jobs::Input>("kind: KIND_SERVICES");
+    auto input = testing::Parsed<Input>("kind: KIND_SERVICES");
     input.set_name(name_space);
     catalog.Update(rig.tables, {}, input);
     return input.instances().empty() ? "" : input.instances(0).tags(0);
   };
   for (const std::string tag : {"old", "new"}) {
-    rig.Register(jobs::testing::JobOf(
-        "a", 1, "services { name: 'db' tags: '" + tag + "' }"));
+    rig.Register(
+        testing::JobOf("a", 1, "services { name: 'db' tags: '" + tag + "' }"));
     rig.Settle();
     rig.Report(rig.Newest("a"),
                "status: CLIENT_STATUS_RUNNING "
@@ -63,4 +61,4 @@ TEST(CatalogInputsTest, TheListOfServicesFollowsChanges) {
 }
 
 }  // namespace
-}  // namespace jaco::server
+}  // namespace jaco::jobs

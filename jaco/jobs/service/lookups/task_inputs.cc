@@ -22,13 +22,13 @@
 #include "jaco/variables/variable_cipher.h"
 #include "jaco/variables/variable_state.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 class TaskInputUpdate {
  public:
-  TaskInputUpdate(NodeHandle* node, const Workload& workload,
-                  jobs::Input& input)
+  TaskInputUpdate(server::NodeHandle* node, const Workload& workload,
+                  Input& input)
       : node_(node),
         state_(node->state().Get<fsm::VariableState>()),
         cipher_(node),
@@ -36,14 +36,14 @@ class TaskInputUpdate {
         input_(input) {}
 
   void Run(absl::string_view name) {
-    if (input_.kind() == jobs::Input::KIND_IDENTITY) return SignIdentity(name);
-    if (input_.kind() == jobs::Input::KIND_STATE_KEY) return DeriveStateKey();
+    if (input_.kind() == Input::KIND_IDENTITY) return SignIdentity(name);
+    if (input_.kind() == Input::KIND_STATE_KEY) return DeriveStateKey();
     absl::ConsumeSuffix(&name, absl::StrCat("@", workload_.name_space()));
     if (absl::StrContains(name, '@'))
       return Refuse(
           "permission denied; a task may read only its own namespace");
-    input_.kind() == jobs::Input::KIND_VARIABLE ? ReadVariable(name)
-                                                : ListVariables(name);
+    input_.kind() == Input::KIND_VARIABLE ? ReadVariable(name)
+                                          : ListVariables(name);
   }
 
  private:
@@ -58,7 +58,7 @@ class TaskInputUpdate {
         fsm::QualifiedPath(workload_.name_space(), path));
     // A job's names must not reach into another namespace.
     if (row == nullptr || !fsm::CheckVariablePath(path).ok()) return nullptr;
-    jobs::Input::Variable& one = *input_.add_variables();
+    Input::Variable& one = *input_.add_variables();
     one.set_name_space(std::string(workload_.name_space()));
     one.set_path(std::string(path));
     one.set_create_index(row->create_index());
@@ -71,14 +71,14 @@ class TaskInputUpdate {
 
   // Returns a caller with the policies that are attached to the task. With
   // `unless_denied`, it may use every variable that they do not deny.
-  Caller AttachedPolicies(bool unless_denied) const {
+  server::Caller AttachedPolicies(bool unless_denied) const {
     fsm::PolicyWorkload task;
     task.set_name_space(std::string(workload_.name_space()));
     task.set_job(std::string(workload_.job_id()));
     task.set_group(workload_.allocation.group());
     task.set_task(workload_.task.name());
-    const auto rights = std::make_shared<Permissions>(
-        PermissionsOfTask(task, node_->state().Get<fsm::AclState>()));
+    const auto rights = std::make_shared<server::Permissions>(
+        server::PermissionsOfTask(task, node_->state().Get<fsm::AclState>()));
     rights->name_space = task.name_space();
     rights->all_variables = unless_denied;
     return {.rights = rights};
@@ -87,17 +87,17 @@ class TaskInputUpdate {
   void ReadVariable(absl::string_view path) {
     const std::vector<std::string> own = workload_.VariablePaths();
     const bool is_own = std::find(own.begin(), own.end(), path) != own.end();
-    if (!May(AttachedPolicies(is_own), kReadVariable, path)) {
+    if (!server::May(AttachedPolicies(is_own), server::kReadVariable, path)) {
       if (is_own) return Refuse("permission denied by a policy of the job");
       return Refuse(absl::StrCat("permission denied; the task may read only ",
                                  own.back(), " and the paths above it"));
     }
     const fsm::Variable* row = Describe(path);
     if (!ChangeMark(input_, described_) || row == nullptr) return;
-    const absl::StatusOr<Items> items = cipher_.Open(*row);
+    const absl::StatusOr<server::Items> items = cipher_.Open(*row);
     if (!items.ok()) return Refuse(items.status().message());
     for (const auto& [name, value] : *items) {
-      jobs::Input::Entry& entry = *input_.add_entries();
+      Input::Entry& entry = *input_.add_entries();
       entry.set_key(name);
       entry.set_value(value);
     }
@@ -106,7 +106,7 @@ class TaskInputUpdate {
   std::set<std::string> PathsListedByPolicies(absl::string_view prefix) const {
     constexpr size_t kListedMax = 1'000;
     std::set<std::string> paths;
-    const Caller task = AttachedPolicies(/*unless_denied=*/false);
+    const server::Caller task = AttachedPolicies(/*unless_denied=*/false);
     if (task.rights->namespaces.empty()) return paths;
     const std::string first =
         fsm::QualifiedPath(workload_.name_space(), prefix);
@@ -116,9 +116,9 @@ class TaskInputUpdate {
          paths.size() < kListedMax;
          ++it) {
       // A variable's stored path has the form of a job's key.
-      const absl::string_view path = jobs::JobIdOf(it->first);
-      if (jobs::NamespaceOf(it->first) == workload_.name_space() &&
-          May(task, kListVariable, path)) {
+      const absl::string_view path = JobIdOf(it->first);
+      if (NamespaceOf(it->first) == workload_.name_space() &&
+          server::May(task, server::kListVariable, path)) {
         paths.emplace(path);
       }
     }
@@ -127,9 +127,10 @@ class TaskInputUpdate {
 
   void ListVariables(absl::string_view prefix) {
     std::set<std::string> paths = PathsListedByPolicies(prefix);
-    const Caller owner = AttachedPolicies(/*unless_denied=*/true);
+    const server::Caller owner = AttachedPolicies(/*unless_denied=*/true);
     for (const std::string& path : workload_.VariablePaths()) {
-      if (absl::StartsWith(path, prefix) && May(owner, kListVariable, path)) {
+      if (absl::StartsWith(path, prefix) &&
+          server::May(owner, server::kListVariable, path)) {
         paths.insert(path);
       }
     }
@@ -138,9 +139,10 @@ class TaskInputUpdate {
   }
 
   void SignIdentity(absl::string_view name) {
-    const std::optional<jobs::Identity> identity = workload_.FindIdentity(name);
+    const std::optional<Identity> identity = workload_.FindIdentity(name);
     if (!identity.has_value()) return Refuse("the task has no such identity");
-    const absl::StatusOr<IdentityKeys> keys = cipher_.OpenIdentityKeys();
+    const absl::StatusOr<server::IdentityKeys> keys =
+        cipher_.OpenIdentityKeys();
     if (!keys.ok()) return Refuse(keys.status().message());
     const Hash128 seed = Murmur3(keys->KeyId());
     const std::string issuer = state_.mark().issuer();
@@ -156,37 +158,36 @@ class TaskInputUpdate {
 
   void DeriveStateKey() {
     if (!ChangeMark(input_, 0)) return;
-    const absl::StatusOr<IdentityKeys> keys = cipher_.OpenIdentityKeys();
+    const absl::StatusOr<server::IdentityKeys> keys =
+        cipher_.OpenIdentityKeys();
     if (!keys.ok()) return Refuse(keys.status().message());
     input_.set_value(keys->StateKey(input_.name()));
   }
 
-  NodeHandle* const node_;
+  server::NodeHandle* const node_;
   const fsm::VariableState& state_;
-  const VariableCipher cipher_;
+  const server::VariableCipher cipher_;
   const Workload workload_;
-  jobs::Input& input_;
+  Input& input_;
   uint64_t described_ = 0;  // A fingerprint of the input's variables.
 };
 
 }  // namespace
 
-void UpdateTaskInput(NodeHandle* node, const jobs::Host& host,
-                     jobs::Input& input) {
-  const jobs::JobTables& tables = JobTablesOf(*node);
+void UpdateTaskInput(server::NodeHandle* node, const Host& host, Input& input) {
+  const JobTables& tables = JobTablesOf(*node);
   const std::vector<std::string> parts =
       absl::StrSplit(input.name(), absl::MaxSplits('/', 2));
-  const jobs::Allocation* allocation =
+  const Allocation* allocation =
       parts.size() == 3 ? tables.FindAllocation(parts[0]) : nullptr;
   if (allocation == nullptr || allocation->host_id() != host.id() ||
-      jobs::IsFinished(*allocation))
+      IsFinished(*allocation))
     return;
-  const jobs::Task* task =
-      jobs::FindTask(tables.GroupOf(*allocation), parts[1]);
+  const Task* task = FindTask(tables.GroupOf(*allocation), parts[1]);
   if (task == nullptr) return;
   const Workload workload{tables.VersionOf(*allocation).job(), *allocation,
                           *task};
   TaskInputUpdate(node, workload, input).Run(parts[2]);
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -7,14 +7,13 @@
 #include "jaco/jobs/model/rows.pb.h"
 #include "jaco/server/node_handle.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // Sets the mark of `input`, and its data or the reason for a refusal. Does
 // nothing if its mark is current, or if its name does not begin with a task of
 // an unfinished allocation on `host`.
-void UpdateTaskInput(NodeHandle* node, const jobs::Host& host,
-                     jobs::Input& input);
+void UpdateTaskInput(server::NodeHandle* node, const Host& host, Input& input);
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_LOOKUPS_TASK_INPUTS_H_

@@ -12,7 +12,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/template/template.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 constexpr Duration kVaultIdentityTtl = Seconds(3600);
@@ -21,17 +21,17 @@ constexpr Duration kVaultIdentityTtl = Seconds(3600);
 void AppendClaim(absl::string_view name, absl::string_view value,
                  std::string& json) {
   if (value.empty()) return;
-  absl::StrAppend(&json, ",\"", name, "\":", jobs::file::GoJsonString(value));
+  absl::StrAppend(&json, ",\"", name, "\":", hcl::GoJsonString(value));
 }
 
-void AppendAudiences(const jobs::Identity& identity, std::string& json) {
+void AppendAudiences(const Identity& identity, std::string& json) {
   const auto& audiences = identity.audiences();
   if (audiences.size() == 1) return AppendClaim("aud", audiences[0], json);
   if (audiences.empty())
     return AppendClaim("aud", identity.name().empty() ? "nomadproject.io" : "",
                        json);
   const auto quote = [](std::string* out, const std::string& audience) {
-    *out += jobs::file::GoJsonString(audience);
+    *out += hcl::GoJsonString(audience);
   };
   absl::StrAppend(&json, R"(,"aud":[)", absl::StrJoin(audiences, ",", quote),
                   "]");
@@ -39,12 +39,10 @@ void AppendAudiences(const jobs::Identity& identity, std::string& json) {
 
 }  // namespace
 
-absl::string_view Workload::name_space() const {
-  return jobs::NamespaceOf(job.id());
-}
+absl::string_view Workload::name_space() const { return NamespaceOf(job.id()); }
 
 absl::string_view Workload::job_id() const {
-  return jobs::JobIdOf(job.parent_id().empty() ? job.id() : job.parent_id());
+  return JobIdOf(job.parent_id().empty() ? job.id() : job.parent_id());
 }
 
 // A name with a slash gets no path. Otherwise the job "a/b" could read the
@@ -59,21 +57,19 @@ std::vector<std::string> Workload::VariablePaths() const {
   return paths;
 }
 
-std::optional<jobs::Identity> Workload::FindIdentity(
-    absl::string_view name) const {
-  for (const jobs::Identity& one : task.identities()) {
+std::optional<Identity> Workload::FindIdentity(absl::string_view name) const {
+  for (const Identity& one : task.identities()) {
     if (one.name() == name) return one;
   }
-  if (name != jobs::kVaultIdentity || !task.has_vault()) return std::nullopt;
-  jobs::Identity identity;
+  if (name != kVaultIdentity || !task.has_vault()) return std::nullopt;
+  Identity identity;
   identity.set_name(std::string(name));
   identity.add_audiences("vault.io");
   identity.set_ttl_ns(kVaultIdentityTtl.nanoseconds());
   return identity;
 }
 
-std::string Workload::Claims(const jobs::Identity& identity,
-                             absl::string_view issuer,
+std::string Workload::Claims(const Identity& identity, absl::string_view issuer,
                              int64_t now_unix_ms) const {
   const int64_t period_ms = RenewalPeriodMs(identity);
   int64_t issued_ms = allocation.create_unix_ms();
@@ -96,7 +92,7 @@ std::string Workload::Claims(const jobs::Identity& identity,
   AppendClaim("nomad_job_id", job_id(), json);
   AppendClaim("nomad_allocation_id", allocation.id(), json);
   AppendClaim("nomad_task", task.name(), json);
-  if (identity.name() == jobs::kVaultIdentity) {
+  if (identity.name() == kVaultIdentity) {
     AppendClaim("vault_role", task.vault().role(), json);
     AppendClaim("vault_namespace", task.vault().vault_namespace(), json);
   }
@@ -105,10 +101,10 @@ std::string Workload::Claims(const jobs::Identity& identity,
   return json + "}";
 }
 
-int64_t RenewalPeriodMs(const jobs::Identity& identity) {
+int64_t RenewalPeriodMs(const Identity& identity) {
   if (identity.ttl_ns() == 0) return 0;
   return std::max(Nanoseconds(identity.ttl_ns()) / 2, Seconds(1))
       .milliseconds();
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -12,7 +12,7 @@
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
 // One task of one allocation. A child job acts as its parent.
 struct Workload {
@@ -23,21 +23,21 @@ struct Workload {
   std::vector<std::string> VariablePaths() const;
 
   // Returns nullopt if the task has no identity with this name.
-  std::optional<jobs::Identity> FindIdentity(absl::string_view name) const;
+  std::optional<Identity> FindIdentity(absl::string_view name) const;
   // Returns Nomad's claims as JSON. They depend on the time only through the
   // number of renewal periods since the allocation was created, so that all
   // servers issue the same token.
-  std::string Claims(const jobs::Identity& identity, absl::string_view issuer,
+  std::string Claims(const Identity& identity, absl::string_view issuer,
                      int64_t now_unix_ms) const;
 
-  const jobs::Job& job;
-  const jobs::Allocation& allocation;
-  const jobs::Task& task;
+  const Job& job;
+  const Allocation& allocation;
+  const Task& task;
 };
 
 // Returns how often an identity is renewed, or 0 if it never expires.
-int64_t RenewalPeriodMs(const jobs::Identity& identity);
+int64_t RenewalPeriodMs(const Identity& identity);
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_LOOKUPS_WORKLOAD_H_

@@ -9,29 +9,29 @@
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/state/blob_table.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 
-fsm::Command WrapBlobCommand(const jobs::BlobCommand& command) {
+fsm::Command WrapBlobCommand(const BlobCommand& command) {
   fsm::Command wrapped;
   wrapped.set_needs_level(static_cast<uint32_t>(fsm::Feature::kContainers));
-  return CommandWith(std::move(wrapped), jobs::BlobTable::kCommand, command);
+  return CommandWith(std::move(wrapped), BlobTable::kCommand, command);
 }
 
-void CollectBlobs(NodeHandle& node, Duration age) {
-  const jobs::JobTables& tables = JobTablesOf(node);
-  const jobs::BlobTable& blobs = tables.blobs();
+void CollectBlobs(server::NodeHandle& node, Duration age) {
+  const JobTables& tables = JobTablesOf(node);
+  const BlobTable& blobs = tables.blobs();
   if (blobs.rows().empty() ||
       blobs.FindGarbage(tables.versions(), WallMs(node), age.milliseconds())
           .empty()) {
     return;
   }
-  jobs::BlobCommand command;
+  BlobCommand command;
   command.set_collect_after_ms(age.milliseconds());
   node.Propose({.identity = "system"}, WrapBlobCommand(command),
                [](const auto& /*reply*/, raft::LogIndex /*index*/) {});
 }
 
-BlobCollector::BlobCollector(NodeHandle* node, ChunkStore chunks)
+BlobCollector::BlobCollector(server::NodeHandle* node, ChunkStore chunks)
     : node_(node),
       chunks_(chunks),
       task_(node, Seconds(1), [this] { return Look(); }) {
@@ -49,7 +49,7 @@ void BlobCollector::OnStateMoved() {
 
 bool BlobCollector::Look() {
   const Instant now = node_->env().clock->Now();
-  const JobOptions& options = node_->options().jobs;
+  const server::JobOptions& options = node_->options().jobs;
   if (task_.TakeNewLeadership()) next_collection_ = now;
   if (task_.IsSettled() && now >= next_collection_) {
     next_collection_ = now + options.collect_every;
@@ -105,4 +105,4 @@ void BlobCollector::DeleteNext() {
   });
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -11,28 +11,28 @@
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/service/uploads/chunk_store.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
-bool NamesBlob(const jobs::Group& group, const std::string& digest) {
-  for (const jobs::Task& task : group.tasks()) {
-    for (const jobs::Upload& upload : task.uploads()) {
+bool NamesBlob(const Group& group, const std::string& digest) {
+  for (const Task& task : group.tasks()) {
+    for (const Upload& upload : task.uploads()) {
       if (absl::c_linear_search(upload.digests(), digest)) return true;
     }
   }
   return false;
 }
 
-jobs::Work RefusedBlobRead(const absl::Status& error) {
-  jobs::Work work;
+Work RefusedBlobRead(const absl::Status& error) {
+  Work work;
   work.mutable_result()->set_error_code(
       std::string(ErrorCodeName(CodeOf(error))));
   work.mutable_result()->set_error(std::string(error.message()));
   return work;
 }
 
-void SendChunk(const ChunkStore& chunks, const jobs::Blob& blob,
-               uint64_t offset, Reply<jobs::Work> reply) {
+void SendChunk(const ChunkStore& chunks, const Blob& blob, uint64_t offset,
+               server::Reply<Work> reply) {
   chunks.Get(blob, offset / blob.chunk_bytes(),
              [blob, offset, reply = std::move(reply)](
                  absl::StatusOr<std::string> bytes) mutable {
@@ -42,8 +42,8 @@ void SendChunk(const ChunkStore& chunks, const jobs::Blob& blob,
                             : reply(bytes.status());
                }
                bytes->erase(0, offset % blob.chunk_bytes());
-               jobs::Work work;
-               jobs::AgentRequestResult& result = *work.mutable_result();
+               Work work;
+               AgentRequestResult& result = *work.mutable_result();
                result.set_finished(offset + bytes->size() >= blob.bytes());
                result.set_data(*std::move(bytes));
                reply(std::move(work));
@@ -52,19 +52,18 @@ void SendChunk(const ChunkStore& chunks, const jobs::Blob& blob,
 
 }  // namespace
 
-absl::StatusOr<jobs::Blob> FindReadableBlob(const jobs::JobTables& tables,
-                                            const jobs::AgentCall& call) {
-  const jobs::BlobRead& read = call.blob_read();
-  const jobs::Host* host = tables.FindHostBySecret(call.secret());
-  const jobs::Allocation* user = tables.FindAllocation(read.allocation_id());
+absl::StatusOr<Blob> FindReadableBlob(const JobTables& tables,
+                                      const AgentCall& call) {
+  const BlobRead& read = call.blob_read();
+  const Host* host = tables.FindHostBySecret(call.secret());
+  const Allocation* user = tables.FindAllocation(read.allocation_id());
   if (host == nullptr || user == nullptr || user->host_id() != host->id() ||
-      jobs::IsFinished(*user) ||
-      !NamesBlob(tables.GroupOf(*user), read.digest())) {
+      IsFinished(*user) || !NamesBlob(tables.GroupOf(*user), read.digest())) {
     return MakeError(ErrorCode::kPermissionDenied,
                      "the node has no unfinished allocation that uses it");
   }
-  const jobs::Blob* blob =
-      tables.blobs().FindBlob(jobs::NamespaceOf(user->job_id()), read.digest());
+  const Blob* blob =
+      tables.blobs().FindBlob(NamespaceOf(user->job_id()), read.digest());
   if (blob == nullptr || !blob->complete()) {
     return MakeError(ErrorCode::kNotFound, "it is missing or incomplete");
   }
@@ -73,8 +72,8 @@ absl::StatusOr<jobs::Blob> FindReadableBlob(const jobs::JobTables& tables,
                    "the offset is beyond its end");
 }
 
-void ServeBlobRead(NodeHandle* node, KvService* keys, jobs::AgentCall call,
-                   Reply<jobs::Work> reply) {
+void ServeBlobRead(server::NodeHandle* node, server::KvService* keys,
+                   AgentCall call, server::Reply<Work> reply) {
   node->Read([node, keys, call = std::move(call),
               reply = std::move(reply)](const absl::Status& read) mutable {
     if (!read.ok()) return reply(read);
@@ -85,4 +84,4 @@ void ServeBlobRead(NodeHandle* node, KvService* keys, jobs::AgentCall call,
   });
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

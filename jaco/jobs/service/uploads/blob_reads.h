@@ -7,18 +7,20 @@
 #include "jaco/server/node_handle.h"
 
 namespace jaco::server {
-
 class KvService;
+}  // namespace jaco::server
+
+namespace jaco::jobs {
 
 // Returns the blob of an agent's `blob_read`, or why the agent cannot read it.
 // The call's `secret` must already be hashed.
-absl::StatusOr<jobs::Blob> FindReadableBlob(const jobs::JobTables& tables,
-                                            const jobs::AgentCall& call);
+absl::StatusOr<Blob> FindReadableBlob(const JobTables& tables,
+                                      const AgentCall& call);
 
 // Responds to such a call from this server's own store.
-void ServeBlobRead(NodeHandle* node, KvService* keys, jobs::AgentCall call,
-                   Reply<jobs::Work> reply);
+void ServeBlobRead(server::NodeHandle* node, server::KvService* keys,
+                   AgentCall call, server::Reply<Work> reply);
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_UPLOADS_BLOB_READS_H_

@@ -11,7 +11,7 @@
 #include "jaco/kv/service/kv_service.h"
 #include "jaco/server/crypto/keyring.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 std::string ChunkPrefixOf(uint64_t blob) {
@@ -34,15 +34,16 @@ std::optional<ChunkId> ParseChunkKey(absl::string_view key) {
 }
 
 // A chunk cannot be decrypted as a part of another blob.
-std::string ChunkPurpose(const jobs::Blob& blob, uint64_t number) {
+std::string ChunkPurpose(const Blob& blob, uint64_t number) {
   return absl::StrCat("upload ", blob.name_space(), " ", blob.digest(), " ",
                       number);
 }
 
 // A simulation without certificates has no keyring, so it uses a fixed key.
-absl::StatusOr<Keyring> ChunkKeyring(const NodeHandle& node) {
-  if (node.env().pki == nullptr) return Keyring::FromText(std::string(64, '0'));
-  if (const Keyring* keyring = node.keyring()) return *keyring;
+absl::StatusOr<server::Keyring> ChunkKeyring(const server::NodeHandle& node) {
+  if (node.env().pki == nullptr)
+    return server::Keyring::FromText(std::string(64, '0'));
+  if (const server::Keyring* keyring = node.keyring()) return *keyring;
   return MakeError(ErrorCode::kDataLoss,
                    "this server has lost the cluster's keyring (node/secrets): "
                    "try another server");
@@ -59,7 +60,7 @@ absl::Status FromKeyStoreError(const absl::Status& status) {
                                 status.message()));
 }
 
-void WriteChunkCommand(KvService& keys, kv::Command command,
+void WriteChunkCommand(server::KvService& keys, kv::Command command,
                        ChunkStore::Done done) {
   keys.Write(std::move(command),
              [done = std::move(done)](
@@ -86,8 +87,8 @@ absl::Status MissingChunk() {
                                 "overwritten"));
 }
 
-absl::StatusOr<std::string> DecryptChunk(const NodeHandle& node,
-                                         KvService& keys,
+absl::StatusOr<std::string> DecryptChunk(const server::NodeHandle& node,
+                                         server::KvService& keys,
                                          const std::string& purpose,
                                          const mvccpb::KeyValue& row) {
   const auto keyring = ChunkKeyring(node);
@@ -104,8 +105,8 @@ absl::StatusOr<std::string> DecryptChunk(const NodeHandle& node,
 
 }  // namespace
 
-void ChunkStore::Add(const jobs::Blob& blob, uint64_t number,
-                     absl::string_view bytes, Done done) const {
+void ChunkStore::Add(const Blob& blob, uint64_t number, absl::string_view bytes,
+                     Done done) const {
   const auto keyring = ChunkKeyring(*node_);
   if (!keyring.ok()) return done(keyring.status());
   const std::string key = ChunkKey({blob.id(), number});
@@ -117,8 +118,8 @@ void ChunkStore::Add(const jobs::Blob& blob, uint64_t number,
   WriteChunkCommand(*keys_, std::move(command), std::move(done));
 }
 
-void ChunkStore::Get(const jobs::Blob& blob, uint64_t number,
-                     Reply<std::string> reply) const {
+void ChunkStore::Get(const Blob& blob, uint64_t number,
+                     server::Reply<std::string> reply) const {
   etcdserverpb::RangeRequest request;
   request.set_key(ChunkKey({blob.id(), number}));
   keys_->Range(
@@ -133,7 +134,7 @@ void ChunkStore::Get(const jobs::Blob& blob, uint64_t number,
 }
 
 void ChunkStore::List(std::optional<uint64_t> blob,
-                      Reply<std::vector<ChunkId>> reply) const {
+                      server::Reply<std::vector<ChunkId>> reply) const {
   etcdserverpb::RangeRequest request;
   request.set_key(blob ? ChunkPrefixOf(*blob) : std::string(kChunkKeyPrefix));
   request.set_range_end(request.key() + "g");  // After all hexadecimal digits.
@@ -157,4 +158,4 @@ void ChunkStore::Delete(ChunkId chunk, Done done) const {
   WriteChunkCommand(*keys_, std::move(command), std::move(done));
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -16,8 +16,10 @@
 #include "jaco/server/node_handle.h"
 
 namespace jaco::server {
-
 class KvService;
+}  // namespace jaco::server
+
+namespace jaco::jobs {
 
 // Sorts after the keys that applications normally use. The commands that read
 // all keys also know it (kv/cli/command_range.cc).
@@ -34,25 +36,26 @@ class ChunkStore {
  public:
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
-  ChunkStore(NodeHandle* node, KvService* keys) : node_(node), keys_(keys) {}
+  ChunkStore(server::NodeHandle* node, server::KvService* keys)
+      : node_(node), keys_(keys) {}
 
   // Stores a chunk unless it exists, so that verified data cannot change.
-  void Add(const jobs::Blob& blob, uint64_t number, absl::string_view bytes,
+  void Add(const Blob& blob, uint64_t number, absl::string_view bytes,
            Done done) const;
   // Fails with not_found if the chunk is missing. A chunk that an etcd client
   // has overwritten counts as missing, and is deleted.
-  void Get(const jobs::Blob& blob, uint64_t number,
-           Reply<std::string> reply) const;
+  void Get(const Blob& blob, uint64_t number,
+           server::Reply<std::string> reply) const;
   // Lists the chunks of one blob, or of all blobs, in ascending order.
   void List(std::optional<uint64_t> blob,
-            Reply<std::vector<ChunkId>> reply) const;
+            server::Reply<std::vector<ChunkId>> reply) const;
   void Delete(ChunkId chunk, Done done) const;
 
  private:
-  NodeHandle* node_;
-  KvService* keys_;
+  server::NodeHandle* node_;
+  server::KvService* keys_;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_UPLOADS_CHUNK_STORE_H_

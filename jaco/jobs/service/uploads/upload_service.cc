@@ -11,7 +11,7 @@
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/kv/service/space_guard.h"
 
-namespace jaco::server {
+namespace jaco::jobs {
 namespace {
 
 // A slow client must open the blob again before the blob counts as garbage.
@@ -20,7 +20,7 @@ constexpr size_t kMissingChunksMax = 64;
 constexpr int kVerifiedChunksPerRequest = 32;
 constexpr size_t kVerificationsMax = 1024;
 
-std::vector<uint64_t> MissingChunks(const jobs::Blob& blob,
+std::vector<uint64_t> MissingChunks(const Blob& blob,
                                     const std::vector<ChunkId>& stored) {
   std::vector<bool> is_stored(ChunkCountOf(blob));
   for (const ChunkId& chunk : stored) {
@@ -37,8 +37,8 @@ std::vector<uint64_t> MissingChunks(const jobs::Blob& blob,
 
 }  // namespace
 
-UploadService::UploadService(NodeHandle* node, KvService* keys,
-                             const SpaceGuard* space)
+UploadService::UploadService(server::NodeHandle* node, server::KvService* keys,
+                             const server::SpaceGuard* space)
     : node_(node),
       space_(space),
       chunks_(node, keys),
@@ -48,9 +48,9 @@ uint64_t UploadService::TotalBytesMax() const {
   return space_->quota_bytes() / 4;
 }
 
-void UploadService::Open(const Caller& caller, jobs::Blob blob,
-                         Reply<UploadProgress> reply) {
-  jobs::BlobCommand command;
+void UploadService::Open(const server::Caller& caller, Blob blob,
+                         server::Reply<UploadProgress> reply) {
+  BlobCommand command;
   *command.mutable_open() = std::move(blob);
   command.set_total_bytes_max(TotalBytesMax());
   Propose(caller, command,
@@ -61,9 +61,9 @@ void UploadService::Open(const Caller& caller, jobs::Blob blob,
           });
 }
 
-void UploadService::Propose(const Caller& caller,
-                            const jobs::BlobCommand& command,
-                            Reply<UploadProgress> reply) {
+void UploadService::Propose(const server::Caller& caller,
+                            const BlobCommand& command,
+                            server::Reply<UploadProgress> reply) {
   node_->Propose(
       caller, WrapBlobCommand(command),
       [reply = std::move(reply)](const absl::StatusOr<std::string>& bytes,
@@ -76,8 +76,8 @@ void UploadService::Propose(const Caller& caller,
 }
 
 // A complete blob is inspected too, because etcd clients can delete chunks.
-void UploadService::Inspect(const jobs::Blob& blob,
-                            Reply<UploadProgress> reply) {
+void UploadService::Inspect(const Blob& blob,
+                            server::Reply<UploadProgress> reply) {
   chunks_.List(blob.id(),
                [this, blob, reply = std::move(reply)](
                    const absl::StatusOr<std::vector<ChunkId>>& stored) mutable {
@@ -95,10 +95,10 @@ void UploadService::Inspect(const jobs::Blob& blob,
                });
 }
 
-void UploadService::SetComplete(jobs::Blob blob, bool complete,
-                                Reply<UploadProgress> reply) {
+void UploadService::SetComplete(Blob blob, bool complete,
+                                server::Reply<UploadProgress> reply) {
   blob.set_complete(complete);
-  jobs::BlobCommand command;
+  BlobCommand command;
   *command.mutable_set_complete() = std::move(blob);
   Propose({.identity = "system"}, command, std::move(reply));
 }
@@ -111,8 +111,8 @@ UploadService::Verification& UploadService::VerificationOf(uint64_t id) {
   return verifications_[id];
 }
 
-void UploadService::Verify(const jobs::Blob& blob, int chunks_left,
-                           Reply<UploadProgress> reply) {
+void UploadService::Verify(const Blob& blob, int chunks_left,
+                           server::Reply<UploadProgress> reply) {
   const uint64_t number = VerificationOf(blob.id()).next_chunk;
   if (number >= ChunkCountOf(blob)) return Conclude(blob, std::move(reply));
   if (chunks_left == 0) return reply(UploadProgress{blob, {}});
@@ -130,14 +130,14 @@ void UploadService::Verify(const jobs::Blob& blob, int chunks_left,
               });
 }
 
-void UploadService::Conclude(const jobs::Blob& blob,
-                             Reply<UploadProgress> reply) {
+void UploadService::Conclude(const Blob& blob,
+                             server::Reply<UploadProgress> reply) {
   const std::string actual =
-      jobs::FormatBlobDigest(VerificationOf(blob.id()).hash.Finish());
+      FormatBlobDigest(VerificationOf(blob.id()).hash.Finish());
   verifications_.erase(blob.id());
   if (actual == blob.digest()) return SetComplete(blob, true, std::move(reply));
   JACO_RARE("uploads: the chunks do not match the digest");
-  jobs::BlobCommand command;
+  BlobCommand command;
   *command.mutable_remove() = blob;
   Propose({.identity = "system"}, command,
           [digest = blob.digest(), reply = std::move(reply)](
@@ -149,7 +149,7 @@ void UploadService::Conclude(const jobs::Blob& blob,
           });
 }
 
-absl::Status UploadService::CheckChunk(const jobs::Blob& blob, uint64_t number,
+absl::Status UploadService::CheckChunk(const Blob& blob, uint64_t number,
                                        uint64_t bytes) const {
   if (number >= ChunkCountOf(blob) ||
       bytes != std::min<uint64_t>(blob.chunk_bytes(),
@@ -173,12 +173,12 @@ absl::Status UploadService::CheckChunk(const jobs::Blob& blob, uint64_t number,
                    quota, "; run `jaco kv compact` or raise keys_quota_bytes"));
 }
 
-void UploadService::AddChunk(jobs::Blob name, uint64_t number,
-                             std::string bytes, ChunkStore::Done done) {
+void UploadService::AddChunk(Blob name, uint64_t number, std::string bytes,
+                             ChunkStore::Done done) {
   node_->Read([this, name = std::move(name), number, bytes = std::move(bytes),
                done = std::move(done)](const absl::Status& read) mutable {
     if (!read.ok()) return done(read);
-    const jobs::Blob* blob =
+    const Blob* blob =
         JobTablesOf(*node_).blobs().FindBlob(name.name_space(), name.digest());
     if (blob == nullptr) {
       return done(MakeError(ErrorCode::kNotFound, "the upload is not open"));
@@ -198,4 +198,4 @@ void UploadService::Collect(Metrics* metrics) {
            TotalBytesMax(), metrics);
 }
 
-}  // namespace jaco::server
+}  // namespace jaco::jobs

@@ -16,7 +16,7 @@
 namespace jaco::sim {
 
 void AgentMonitor::OnAgentStart(const env::Clock& clock,
-                                env::Processes& processes,
+                                agent::Processes& processes,
                                 agent::Servers& servers, env::Disk& disk) {
   clock_ = &clock;
   processes_ = &processes;
@@ -164,7 +164,7 @@ void AgentMonitor::OnWork(const jobs::Work& work,
       listed.insert(id);
   }
   const bool has_strays =
-      absl::c_any_of(session_.processes, [&](const env::ProcessId& id) {
+      absl::c_any_of(session_.processes, [&](const agent::ProcessId& id) {
         return !listed.contains(id.allocation);
       });
   for (auto& [id, runner] : runners_) {
@@ -255,8 +255,8 @@ std::string AgentMonitor::StaleInput(
 
 // ---- Processes.
 
-env::Processes::Observer AgentMonitor::Follow(const env::ProcessId& id,
-                                              Observer observer) {
+agent::Processes::Observer AgentMonitor::Follow(const agent::ProcessId& id,
+                                                Observer observer) {
   session_.processes.insert(id);
   return {.running =
               [this, id, running = std::move(observer.running)]() mutable {
@@ -265,8 +265,8 @@ env::Processes::Observer AgentMonitor::Follow(const env::ProcessId& id,
                 running();
               },
           .ended =
-              [this, id,
-               ended = std::move(observer.ended)](env::ProcessEnd end) mutable {
+              [this, id, ended = std::move(observer.ended)](
+                  agent::ProcessEnd end) mutable {
                 session_.processes.erase(id);
                 if (RunnerModel* runner = ForInput(id.allocation))
                   runner->OnEnded(id.task, end);
@@ -274,39 +274,40 @@ env::Processes::Observer AgentMonitor::Follow(const env::ProcessId& id,
               }};
 }
 
-void AgentMonitor::Start(const env::ProcessId& id, env::ProcessSpec spec,
+void AgentMonitor::Start(const agent::ProcessId& id, agent::ProcessSpec spec,
                          Observer observer) {
   if (RunnerModel* runner = ForOutput(id.allocation))
     runner->OnStart(id.task, spec);
   processes_->Start(id, std::move(spec), Follow(id, std::move(observer)));
 }
 
-void AgentMonitor::Attach(const env::ProcessId& id, Observer observer) {
+void AgentMonitor::Attach(const agent::ProcessId& id, Observer observer) {
   if (RunnerModel* runner = ForOutput(id.allocation)) runner->OnAttach(id.task);
   processes_->Attach(id, Follow(id, std::move(observer)));
 }
 
-void AgentMonitor::Stop(const env::ProcessId& id,
-                        const env::StopPolicy& policy) {
+void AgentMonitor::Stop(const agent::ProcessId& id,
+                        const agent::StopPolicy& policy) {
   if (RunnerModel* runner = ForOutput(id.allocation))
     runner->OnStop(id.task, policy);
   processes_->Stop(id, policy);
 }
 
-void AgentMonitor::Signal(const env::ProcessId& id, absl::string_view signal) {
+void AgentMonitor::Signal(const agent::ProcessId& id,
+                          absl::string_view signal) {
   if (RunnerModel* runner = ForOutput(id.allocation))
     runner->OnSignal(id.task, signal);
   processes_->Signal(id, signal);
 }
 
-void AgentMonitor::Renew(const env::ProcessId& id, Instant lease) {
+void AgentMonitor::Renew(const agent::ProcessId& id, Instant lease) {
   if (RunnerModel* runner = ForOutput(id.allocation))
     runner->OnRenew(id.task, lease);
   processes_->Renew(id, lease);
 }
 
-void AgentMonitor::Write(const env::ProcessId& id,
-                         std::vector<env::TaskFile> files,
+void AgentMonitor::Write(const agent::ProcessId& id,
+                         std::vector<agent::TaskFile> files,
                          absl::AnyInvocable<void(absl::Status)> done) {
   if (RunnerModel* runner = ForOutput(id.allocation))
     runner->OnWrite(id.task, files);
@@ -319,8 +320,8 @@ void AgentMonitor::Write(const env::ProcessId& id,
       });
 }
 
-void AgentMonitor::Ask(const env::ProcessId& id, env::Probe probe,
-                       absl::AnyInvocable<void(env::ProbeResult)> done) {
+void AgentMonitor::Ask(const agent::ProcessId& id, agent::Probe probe,
+                       absl::AnyInvocable<void(agent::ProbeResult)> done) {
   // Before it starts a process, the agent looks for ports that are in use.
   if (probe.timeout == agent::PortCheck::kTimeout &&
       !session_.processes.contains(id))
@@ -330,7 +331,7 @@ void AgentMonitor::Ask(const env::ProcessId& id, env::Probe probe,
   const Duration timeout = probe.timeout;
   processes_->Ask(id, std::move(probe),
                   [this, id, timeout,
-                   done = std::move(done)](env::ProbeResult result) mutable {
+                   done = std::move(done)](agent::ProbeResult result) mutable {
                     if (RunnerModel* runner = ForInput(id.allocation))
                       runner->OnProbeResult(timeout, result);
                     done(std::move(result));

@@ -31,7 +31,7 @@
 namespace jaco::sim {
 
 // One monitor serves all runs of the agent of a node.
-class AgentMonitor final : public env::Processes,
+class AgentMonitor final : public agent::Processes,
                            public agent::Servers,
                            public env::Disk {
  public:
@@ -42,7 +42,7 @@ class AgentMonitor final : public env::Processes,
   }
 
   // The arguments must be valid until OnAgentExit.
-  void OnAgentStart(const env::Clock& clock, env::Processes& processes,
+  void OnAgentStart(const env::Clock& clock, agent::Processes& processes,
                     agent::Servers& servers, env::Disk& disk);
   void OnAgentExit();
   void OnDiskLost() { runners_.clear(); }
@@ -60,19 +60,21 @@ class AgentMonitor final : public env::Processes,
   std::string DirectoryOf(absl::string_view allocation) const override {
     return processes_->DirectoryOf(allocation);
   }
-  void Start(const env::ProcessId& id, env::ProcessSpec spec,
+  void Start(const agent::ProcessId& id, agent::ProcessSpec spec,
              Observer observer) override;
-  void Attach(const env::ProcessId& id, Observer observer) override;
-  void Stop(const env::ProcessId& id, const env::StopPolicy& policy) override;
-  void Signal(const env::ProcessId& id, absl::string_view signal) override;
-  void Renew(const env::ProcessId& id, Instant lease) override;
-  void Write(const env::ProcessId& id, std::vector<env::TaskFile> files,
+  void Attach(const agent::ProcessId& id, Observer observer) override;
+  void Stop(const agent::ProcessId& id,
+            const agent::StopPolicy& policy) override;
+  void Signal(const agent::ProcessId& id, absl::string_view signal) override;
+  void Renew(const agent::ProcessId& id, Instant lease) override;
+  void Write(const agent::ProcessId& id, std::vector<agent::TaskFile> files,
              absl::AnyInvocable<void(absl::Status)> done) override;
-  void Ask(const env::ProcessId& id, env::Probe probe,
-           absl::AnyInvocable<void(env::ProbeResult)> done) override;
+  void Ask(const agent::ProcessId& id, agent::Probe probe,
+           absl::AnyInvocable<void(agent::ProbeResult)> done) override;
   void ReadLog(
-      absl::string_view allocation, absl::string_view task, env::LogRange range,
-      absl::AnyInvocable<void(absl::StatusOr<env::LogPiece>)> done) override {
+      absl::string_view allocation, absl::string_view task,
+      agent::LogRange range,
+      absl::AnyInvocable<void(absl::StatusOr<agent::LogPiece>)> done) override {
     processes_->ReadLog(allocation, task, range, std::move(done));
   }
   void Remove(absl::string_view allocation,
@@ -84,7 +86,7 @@ class AgentMonitor final : public env::Processes,
     bool restored = false;
     bool disk_may_fail = false;
     bool registered = false;
-    std::set<env::ProcessId> processes;
+    std::set<agent::ProcessId> processes;
     std::set<std::string> confirmed;
     std::map<uint64_t, std::string> expected_errors;  // By request.
     std::map<uint64_t, jobs::AgentRequest> requests;
@@ -101,7 +103,7 @@ class AgentMonitor final : public env::Processes,
   // These return the allocation's model, or null if there is none.
   RunnerModel* ForOutput(const std::string& allocation);
   RunnerModel* ForInput(const std::string& allocation);
-  Observer Follow(const env::ProcessId& id, Observer observer);
+  Observer Follow(const agent::ProcessId& id, Observer observer);
   void OnCall(const jobs::AgentCall& call);
   void OnWork(const jobs::Work& work, const std::vector<uint64_t>& marks,
               Instant asked);
@@ -114,7 +116,7 @@ class AgentMonitor final : public env::Processes,
   JobModels& models_;
   AgentView view_;
   const env::Clock* clock_ = nullptr;
-  env::Processes* processes_ = nullptr;
+  agent::Processes* processes_ = nullptr;
   agent::Servers* servers_ = nullptr;
   env::Disk* disk_ = nullptr;
   Session session_;

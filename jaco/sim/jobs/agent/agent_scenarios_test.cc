@@ -74,7 +74,7 @@ class AgentScenariosTest : public ::testing::Test, public Site {
     EXPECT_TRUE(acknowledged);
   }
   void Command(const std::string& text) {
-    Leader().Get<server::Jobs>().Change(
+    Leader().Get<jobs::Jobs>().Change(
         server::Caller::Local(), Parsed<jobs::Command>(text),
         [](const auto& outcome) { EXPECT_TRUE(outcome.ok()); });
   }
@@ -85,7 +85,7 @@ class AgentScenariosTest : public ::testing::Test, public Site {
   void SendToAgent(const std::string& text) {
     auto request = Parsed<jobs::AgentRequest>(text);
     request.set_allocation_id(tables().AllocationsOf("web").at(0)->id());
-    Leader().Get<server::Jobs>().Send(
+    Leader().Get<jobs::Jobs>().Send(
         request, [](const auto& result) { EXPECT_TRUE(result.ok()); });
   }
   std::string Events() { return Newest().tasks(0).ShortDebugString(); }
@@ -93,8 +93,8 @@ class AgentScenariosTest : public ::testing::Test, public Site {
   // Returns the starts (+) and exits (-) of tasks since the last call.
   std::string Log() { return std::exchange(log_, ""); }
 
-  ProgramBehavior OnStart(const env::ProcessId& id,
-                          const env::ProcessSpec& spec) override {
+  ProgramBehavior OnStart(const agent::ProcessId& id,
+                          const agent::ProcessSpec& spec) override {
     log_ += "+" + id.task;
     spec_ = spec;
     ProgramBehavior behavior = Site::OnStart(id, spec);
@@ -102,20 +102,21 @@ class AgentScenariosTest : public ::testing::Test, public Site {
     if (spec.command == "slow") behavior.obeys_after = Seconds(3);
     return behavior;
   }
-  void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) override {
+  void OnEnd(const agent::ProcessId& id,
+             const agent::ProcessEnd& end) override {
     log_ += "-" + id.task;
     Site::OnEnd(id, end);
   }
-  void OnWrite(const env::ProcessId&, const env::TaskFile& file) override {
+  void OnWrite(const agent::ProcessId&, const agent::TaskFile& file) override {
     log_ += "=" + file.bytes;
   }
-  void OnFiles(const env::ProcessId&, const AllocationFiles& files) override {
+  void OnFiles(const agent::ProcessId&, const AllocationFiles& files) override {
     disk_ = files.disk;
   }
   bool FailsSetup(const std::string&) override { return setup_failures_-- > 0; }
 
   std::string log_;
-  env::ProcessSpec spec_;
+  agent::ProcessSpec spec_;
   std::string disk_;
   std::string failing_task_;
   int setup_failures_ = 0;
@@ -194,7 +195,7 @@ TEST_F(AgentScenariosTest, FailedNetworkIsNamedAndNothingRuns) {
 
 TEST_F(AgentScenariosTest, ResolverFindsServices) {
   Deploy(ScenarioJob("", "services { name: 'web' port: '80' }"));
-  env::TaskNetworks::Services found;
+  agent::TaskNetworks::Services found;
   Host().networks().service_source()(
       {"web", "none"}, [&](const auto& services) { found = services.value(); });
   Wait(1);
@@ -259,7 +260,7 @@ TEST_F(AgentScenariosTest, FilesAreDeletedWhenTheDiskIsFullOrTheyArePurged) {
   EXPECT_EQ(hosts[1]->storage().allocations(), 1);
   Command("job_stop { job_id: 'web' purge: true }");
   Wait(1);
-  Leader().Get<server::Jobs>().CollectGarbage([](const absl::Status&) {});
+  Leader().Get<jobs::Jobs>().CollectGarbage([](const absl::Status&) {});
   Wait(4);
   EXPECT_EQ(hosts[1]->storage().allocations(), 0);
 }
@@ -279,7 +280,7 @@ TEST_F(AgentScenariosTest, DeletedLogIsNotServedAsEmptyAfterACrash) {
   auto request = Parsed<jobs::AgentRequest>("task: 't' log { bytes_max: 99 }");
   request.set_allocation_id(Newest().id());
   std::string error;
-  Leader().Get<server::Jobs>().Send(
+  Leader().Get<jobs::Jobs>().Send(
       request, [&](const auto& result) { error = result.status().ToString(); });
   Wait(1);
   EXPECT_THAT(error, HasSubstr("its files were deleted"));
@@ -448,7 +449,7 @@ TEST_F(AgentScenariosTest, ANodeGetsOnlyItsOwnSecretsAndDisks) {
     if (call.host_id().empty()) call.set_host_id(UuidOf(0, name.size()));
     call.set_secret(name + std::string(64, 's'));
     const auto response = std::make_shared<absl::StatusOr<jobs::Work>>();
-    Leader().Get<server::Jobs>().Serve(
+    Leader().Get<jobs::Jobs>().Serve(
         server::Caller::Local(), std::move(call),
         [response](absl::StatusOr<jobs::Work> work) {
           *response = std::move(work);

@@ -45,7 +45,7 @@ bool RunsToCompletion(const jobs::Task& task) {
 }
 
 void AllocationRules::Fail(absl::string_view invariant,
-                           const env::ProcessId& id,
+                           const agent::ProcessId& id,
                            absl::string_view what) const {
   findings_.Report(invariant, absl::StrCat("task ", id.task, " of ",
                                            id.allocation, " ", what));
@@ -53,8 +53,8 @@ void AllocationRules::Fail(absl::string_view invariant,
 
 void AllocationRules::OnStart(const jobs::Allocation& allocation,
                               const jobs::Group& group,
-                              const env::ProcessId& id,
-                              const env::ProcessSpec& spec) {
+                              const agent::ProcessId& id,
+                              const agent::ProcessSpec& spec) {
   CheckOrder(group, id);
   histories_[id.allocation].started.insert(id.task);
   histories_[id.allocation].running.insert(id.task);
@@ -67,7 +67,7 @@ void AllocationRules::OnStart(const jobs::Allocation& allocation,
 }
 
 void AllocationRules::CheckOrder(const jobs::Group& group,
-                                 const env::ProcessId& id) {
+                                 const agent::ProcessId& id) {
   const History& history = histories_[id.allocation];
   const TaskStage own = StageOfTask(*jobs::FindTask(group, id.task));
   if (own == TaskStage::kPrestart) JACO_RARE("tasks: a prestart task starts");
@@ -93,10 +93,10 @@ void AllocationRules::CheckOrder(const jobs::Group& group,
 
 void AllocationRules::CheckVolumes(const jobs::Allocation& allocation,
                                    const jobs::Group& group,
-                                   const env::ProcessId& id,
-                                   const env::Isolation& sandbox) {
-  for (const env::TaskMount& mount : sandbox.mounts) {
-    if (mount.kind != env::TaskMount::Kind::kVolume || mount.read_only)
+                                   const agent::ProcessId& id,
+                                   const agent::Isolation& sandbox) {
+  for (const agent::TaskMount& mount : sandbox.mounts) {
+    if (mount.kind != agent::TaskMount::Kind::kVolume || mount.read_only)
       continue;
     const jobs::VolumeRequest request =
         RequestMountedAt(group, *jobs::FindTask(group, id.task), mount.target);
@@ -120,7 +120,7 @@ void AllocationRules::CheckVolumes(const jobs::Allocation& allocation,
 }
 
 void AllocationRules::OnFiles(const jobs::Group& group,
-                              const env::ProcessId& id,
+                              const agent::ProcessId& id,
                               const AllocationFiles& files,
                               const std::string& predecessor) {
   if (!jobs::FindTask(group, id.task)->artifacts().empty() &&
@@ -133,7 +133,7 @@ void AllocationRules::OnFiles(const jobs::Group& group,
 }
 
 void AllocationRules::OnStop(const jobs::Group& group,
-                             const env::ProcessId& id) {
+                             const agent::ProcessId& id) {
   if (!jobs::FindTask(group, id.task)->lifecycle().sidecar()) return;
   for (const std::string& name : histories_[id.allocation].running) {
     if (jobs::FindTask(group, name)->lifecycle().sidecar()) continue;
@@ -141,12 +141,12 @@ void AllocationRules::OnStop(const jobs::Group& group,
   }
 }
 
-void AllocationRules::OnEnd(const env::ProcessId& id,
-                            const env::ProcessEnd& end) {
+void AllocationRules::OnEnd(const agent::ProcessId& id,
+                            const agent::ProcessEnd& end) {
   writers_.erase(id);
   History& history = histories_[id.allocation];
   history.running.erase(id.task);
-  if (end.kind == env::ProcessEnd::Kind::kExited && end.exit_code == 0) {
+  if (end.kind == agent::ProcessEnd::Kind::kExited && end.exit_code == 0) {
     history.succeeded.insert(id.task);
   }
 }

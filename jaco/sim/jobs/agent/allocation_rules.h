@@ -26,14 +26,14 @@ class AllocationRules {
   explicit AllocationRules(Findings& findings) : findings_(findings) {}
 
   void OnStart(const jobs::Allocation& allocation, const jobs::Group& group,
-               const env::ProcessId& id, const env::ProcessSpec& spec);
+               const agent::ProcessId& id, const agent::ProcessSpec& spec);
   // Checks what a new process finds. `predecessor` is the allocation whose data
   // must be there, or empty.
-  void OnFiles(const jobs::Group& group, const env::ProcessId& id,
+  void OnFiles(const jobs::Group& group, const agent::ProcessId& id,
                const AllocationFiles& files, const std::string& predecessor);
   // Checks a task that is stopped because its allocation stops.
-  void OnStop(const jobs::Group& group, const env::ProcessId& id);
-  void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end);
+  void OnStop(const jobs::Group& group, const agent::ProcessId& id);
+  void OnEnd(const agent::ProcessId& id, const agent::ProcessEnd& end);
   // Checks an allocation that has finished without a failure.
   void OnComplete(const jobs::Group& group,
                   const std::string& allocation) const;
@@ -53,16 +53,16 @@ class AllocationRules {
     bool exclusive = false;
   };
 
-  void CheckOrder(const jobs::Group& group, const env::ProcessId& id);
+  void CheckOrder(const jobs::Group& group, const agent::ProcessId& id);
   void CheckVolumes(const jobs::Allocation& allocation,
-                    const jobs::Group& group, const env::ProcessId& id,
-                    const env::Isolation& sandbox);
-  void Fail(absl::string_view invariant, const env::ProcessId& id,
+                    const jobs::Group& group, const agent::ProcessId& id,
+                    const agent::Isolation& sandbox);
+  void Fail(absl::string_view invariant, const agent::ProcessId& id,
             absl::string_view what) const;
 
   Findings& findings_;
   std::map<std::string, History> histories_;
-  std::multimap<env::ProcessId, Writer> writers_;
+  std::multimap<agent::ProcessId, Writer> writers_;
 };
 
 }  // namespace jaco::sim

@@ -10,7 +10,7 @@ namespace {
 
 class AllocationRulesTest : public ::testing::Test {
  protected:
-  void Start(const std::string& task, const env::ProcessSpec& spec = {},
+  void Start(const std::string& task, const agent::ProcessSpec& spec = {},
              const std::string& allocation = "a") {
     rules_.OnStart({}, group_, {allocation, task}, spec);
   }
@@ -63,9 +63,9 @@ TEST_F(AllocationRulesTest, SidecarStopsFirst) {
 }
 
 TEST_F(AllocationRulesTest, SecondWriter) {
-  env::ProcessSpec spec;
+  agent::ProcessSpec spec;
   spec.isolation.emplace().mounts = {
-      {env::TaskMount::Kind::kVolume, "/v", "/d"}};
+      {agent::TaskMount::Kind::kVolume, "/v", "/d"}};
   Start("init", spec, "a");
   rules_.OnEnd({"a", "init"}, {});
   Start("init", spec, "b");
@@ -75,7 +75,7 @@ TEST_F(AllocationRulesTest, SecondWriter) {
 }
 
 TEST_F(AllocationRulesTest, WrongNetwork) {
-  env::ProcessSpec spec;
+  agent::ProcessSpec spec;
   spec.network_namespace = "/netns/1";
   Start("init", spec);
   EXPECT_EQ(Broken(), "task_network");

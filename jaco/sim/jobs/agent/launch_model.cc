@@ -27,14 +27,14 @@ std::string TextDifference(const std::string& expected,
 }
 
 std::string CheckTaskFiles(const jobs::Job& job, const jobs::Task& task,
-                           const env::ProcessSpec& spec) {
+                           const agent::ProcessSpec& spec) {
   std::string expected;
   for (const jobs::Template& one : task.templates())
     absl::StrAppend(&expected, one.destination(), ":", one.mode(), " ");
   if (!task.payload_file().empty())
     absl::StrAppend(&expected, "local/", task.payload_file(), ":", 0644, " ");
   std::string actual;
-  for (const env::TaskFile& file : spec.files)
+  for (const agent::TaskFile& file : spec.files)
     absl::StrAppend(&actual, file.path, ":", file.mode, " ");
   if (expected != actual || task.payload_file().empty())
     return TextDifference(expected, actual);
@@ -44,7 +44,7 @@ std::string CheckTaskFiles(const jobs::Job& job, const jobs::Task& task,
 
 }  // namespace
 
-std::string PeersOf(const env::ProcessSpec& spec) {
+std::string PeersOf(const agent::ProcessSpec& spec) {
   const std::string prefix = absl::StrCat(kPeersVariable, "=");
   for (const std::string& variable : spec.env) {
     if (variable.starts_with(prefix)) return variable.substr(prefix.size());
@@ -55,7 +55,7 @@ std::string PeersOf(const env::ProcessSpec& spec) {
 std::string CheckProcessSpec(const jobs::Host& node,
                              const jobs::Assignment& assignment,
                              const jobs::Task& task,
-                             const env::ProcessSpec& spec) {
+                             const agent::ProcessSpec& spec) {
   if (std::string error = CheckTaskFiles(assignment.job(), task, spec);
       !error.empty())
     return error;
@@ -95,7 +95,7 @@ std::string CheckProcessSpec(const jobs::Host& node,
 std::string CheckProbe(const jobs::Host& node,
                        const jobs::Assignment& assignment,
                        const jobs::Task& task, const jobs::Service& service,
-                       const jobs::Check& check, const env::Probe& probe) {
+                       const jobs::Check& check, const agent::Probe& probe) {
   const bool is_script = check.type() == jobs::CHECK_TYPE_SCRIPT;
   const uint32_t port =
       is_script
@@ -119,7 +119,7 @@ std::string CheckProbe(const jobs::Host& node,
 }
 
 std::string CheckStopPolicy(const jobs::Task& task,
-                            const env::StopPolicy& policy) {
+                            const agent::StopPolicy& policy) {
   return TextDifference(
       absl::StrCat(task.kill_signal().empty() ? "SIGINT" : task.kill_signal(),
                    " for ", task.kill_timeout_ns(), " ns"),

@@ -15,19 +15,19 @@
 namespace jaco::sim {
 
 // Returns the value of the variable kPeersVariable.
-std::string PeersOf(const env::ProcessSpec& spec);
+std::string PeersOf(const agent::ProcessSpec& spec);
 
 // Does not check the contents of rendered templates and of that variable.
 std::string CheckProcessSpec(const jobs::Host& node,
                              const jobs::Assignment& assignment,
                              const jobs::Task& task,
-                             const env::ProcessSpec& spec);
+                             const agent::ProcessSpec& spec);
 std::string CheckProbe(const jobs::Host& node,
                        const jobs::Assignment& assignment,
                        const jobs::Task& task, const jobs::Service& service,
-                       const jobs::Check& check, const env::Probe& probe);
+                       const jobs::Check& check, const agent::Probe& probe);
 std::string CheckStopPolicy(const jobs::Task& task,
-                            const env::StopPolicy& policy);
+                            const agent::StopPolicy& policy);
 
 // Checks what the servers tell an agent about an allocation. The assignment may
 // be older than the tables.

@@ -55,7 +55,7 @@ class MeshAgentTest : public ::testing::Test, public Site {
   const jobs::Allocation& Web() { return *tables().AllocationsOf("web").at(0); }
   AgentHost& Own() { return *hosts[HostOf("web")]; }
   AgentHost& Other() { return *hosts[1 - HostOf("web")]; }
-  const std::vector<env::IngressBackend>& Backends() {
+  const std::vector<agent::IngressBackend>& Backends() {
     return Other().ingress().spec().routes.at(0).backends;
   }
   void RestartWithoutServers(AgentHost& host, AgentHost::Outage outage) {
@@ -64,16 +64,16 @@ class MeshAgentTest : public ::testing::Test, public Site {
     Site::Run(Milliseconds(300));
   }
 
-  ProgramBehavior OnStart(const env::ProcessId& id,
-                          const env::ProcessSpec& spec) override {
+  ProgramBehavior OnStart(const agent::ProcessId& id,
+                          const agent::ProcessSpec& spec) override {
     spec_ = spec;
     return Site::OnStart(id, spec);
   }
-  void OnStop(const env::ProcessId&) override {
+  void OnStop(const agent::ProcessId&) override {
     routed_at_stop_.push_back(!Backends().empty());
   }
 
-  env::ProcessSpec spec_;
+  agent::ProcessSpec spec_;
   std::vector<bool> routed_at_stop_;
 };
 
@@ -84,18 +84,18 @@ TEST_F(MeshAgentTest, AnAllocationHasItsAddressEverywhere) {
   EXPECT_THAT(spec_.env, ::testing::Contains("NOMAD_ALLOC_IP_http=" + address));
   EXPECT_THAT(Own().networks().mesh().members,
               ::testing::Contains(
-                  env::MeshMember{address,
-                                  "web",
-                                  {{"default/a", {"web"}}, {"default/b"}},
-                                  spec_.isolation->hostname,
-                                  env::MeshMember::State::kHealthy,
-                                  Web().id()}));
-  EXPECT_THAT(Backends(), ElementsAre(env::IngressBackend{address, 80}));
+                  agent::MeshMember{address,
+                                    "web",
+                                    {{"default/a", {"web"}}, {"default/b"}},
+                                    spec_.isolation->hostname,
+                                    agent::MeshMember::State::kHealthy,
+                                    Web().id()}));
+  EXPECT_THAT(Backends(), ElementsAre(agent::IngressBackend{address, 80}));
 }
 
 TEST_F(MeshAgentTest, TheViewSurvivesARebootWithoutServers) {
   Deploy();
-  const env::MeshView before = Other().networks().mesh();
+  const agent::MeshView before = Other().networks().mesh();
   RestartWithoutServers(Other(), AgentHost::Outage::kPower);
   EXPECT_EQ(Other().networks().mesh(), before);
   EXPECT_EQ(Backends().size(), 1);

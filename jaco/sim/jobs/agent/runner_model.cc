@@ -206,7 +206,7 @@ std::optional<std::string> RunnerModel::OnRequest(
 }
 
 void RunnerModel::OnStart(const std::string& name,
-                          const env::ProcessSpec& spec) {
+                          const agent::ProcessSpec& spec) {
   Task& task = Find(name);
   FailAlways("task_launch", &task,
              CheckProcessSpec(view_.node, assignment_, SpecOf(task), spec));
@@ -225,7 +225,7 @@ void RunnerModel::OnStart(const std::string& name,
   }
   OnRenew(name, spec.lease);
   task.phase = Phase::kStarting;
-  for (const env::TaskFile& file : spec.files)
+  for (const agent::TaskFile& file : spec.files)
     task.attempt.files.push_back(file.bytes);
   task.attempt.files.resize(SpecOf(task).templates_size());
   // The files are rendered before the attempt is saved and has a lease.
@@ -273,7 +273,7 @@ void RunnerModel::OnRunning(const std::string& name) {
 }
 
 void RunnerModel::OnStop(const std::string& name,
-                         const env::StopPolicy& policy) {
+                         const agent::StopPolicy& policy) {
   Task& task = Find(name);
   Attempt& attempt = task.attempt;
   Fail("task_signal", &task, CheckStopPolicy(SpecOf(task), policy));
@@ -304,8 +304,9 @@ void RunnerModel::OnSignal(const std::string& name, absl::string_view signal) {
          absl::StrCat("got ", signal, " without a reason"));
 }
 
-void RunnerModel::OnEnded(const std::string& name, const env::ProcessEnd& end) {
-  using End = env::ProcessEnd::Kind;
+void RunnerModel::OnEnded(const std::string& name,
+                          const agent::ProcessEnd& end) {
+  using End = agent::ProcessEnd::Kind;
   Task& task = Find(name);
   const Attempt attempt = std::exchange(task.attempt, {});
   task.events.AddEnd(end, task.phase == Phase::kRunning, view_.wall_ms);

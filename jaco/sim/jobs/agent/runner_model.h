@@ -58,21 +58,21 @@ class RunnerModel {
   // or kLogIsComplete for success, or nullopt if that is not known.
   std::optional<std::string> OnRequest(const jobs::AgentRequest& request);
   void OnRunning(const std::string& name);
-  void OnEnded(const std::string& name, const env::ProcessEnd& end);
-  void OnProbeResult(Duration timeout, const env::ProbeResult& result);
+  void OnEnded(const std::string& name, const agent::ProcessEnd& end);
+  void OnProbeResult(Duration timeout, const agent::ProbeResult& result);
   void OnWritten(const std::string& name, bool succeeded);
   void OnAgentExit(bool was_saving);
   void OnAgentStart();
 
   // Outputs of the agent.
-  void OnStart(const std::string& name, const env::ProcessSpec& spec);
+  void OnStart(const std::string& name, const agent::ProcessSpec& spec);
   void OnAttach(const std::string& name);
-  void OnStop(const std::string& name, const env::StopPolicy& policy);
+  void OnStop(const std::string& name, const agent::StopPolicy& policy);
   void OnRenew(const std::string& name, Instant lease);
   void OnSignal(const std::string& name, absl::string_view signal);
-  void OnProbe(const std::string& name, const env::Probe& probe);
+  void OnProbe(const std::string& name, const agent::Probe& probe);
   void OnWrite(const std::string& name,
-               const std::vector<env::TaskFile>& files);
+               const std::vector<agent::TaskFile>& files);
   void OnReport(const jobs::Report& report);
 
   // Reports a change that the agent has not reported, although it has been free

@@ -53,7 +53,7 @@ bool RunnerModel::MayRestartForTemplate() const {
   });
 }
 
-void RunnerModel::OnProbe(const std::string& name, const env::Probe& probe) {
+void RunnerModel::OnProbe(const std::string& name, const agent::Probe& probe) {
   const Task& task = Find(name);
   Check* check = FindCheck(probe.timeout);
   if (check == nullptr || !Covers(*check, task) ||
@@ -86,7 +86,7 @@ void RunnerModel::CheckProbeDeadlines() {
 }
 
 void RunnerModel::OnProbeResult(Duration timeout,
-                                const env::ProbeResult& result) {
+                                const agent::ProbeResult& result) {
   Check* check = FindCheck(timeout);
   if (check == nullptr) return;
   check->in_flight = false;

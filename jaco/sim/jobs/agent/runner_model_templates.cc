@@ -166,7 +166,7 @@ void RunnerModel::CheckTemplateRestart(const Task& task) {
 }
 
 void RunnerModel::OnWrite(const std::string& name,
-                          const std::vector<env::TaskFile>& files) {
+                          const std::vector<agent::TaskFile>& files) {
   if (!exact_) return;
   Task& task = Find(name);
   Attempt& attempt = task.attempt;
@@ -190,7 +190,7 @@ void RunnerModel::OnWrite(const std::string& name,
   }
   CheckSplay(task, splay, view_.now - attempt.write_wanted_at);
   std::string actual;
-  for (const env::TaskFile& file : files)
+  for (const agent::TaskFile& file : files)
     absl::StrAppend(&actual, file.path, ":", file.mode, ":", file.bytes);
   if (actual != expected)
     Fail("task_config", &task,

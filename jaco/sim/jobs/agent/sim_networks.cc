@@ -32,8 +32,8 @@ void SimNetworks::Order(env::Task task) {
   loop_->After(last_order_ - clock_->Now(), std::move(task));
 }
 
-void SimNetworks::OnProcessStart(const env::ProcessId& id,
-                                 const env::ProcessSpec& spec) {
+void SimNetworks::OnProcessStart(const agent::ProcessId& id,
+                                 const agent::ProcessSpec& spec) {
   const bool exists = absl::c_any_of(networks_, [&](const auto& one) {
     return one.first.allocation == id.allocation &&
            one.second.result.namespace_path == spec.network_namespace;
@@ -43,10 +43,10 @@ void SimNetworks::OnProcessStart(const env::ProcessId& id,
   }
 }
 
-absl::StatusOr<env::TaskNetwork> SimNetworks::Create(
-    const env::NetworkId& id, const env::NetworkSpec& spec) {
+absl::StatusOr<agent::TaskNetwork> SimNetworks::Create(
+    const agent::NetworkId& id, const agent::NetworkSpec& spec) {
   if (networks_.contains(id)) return networks_[id].result;
-  const bool is_mesh = spec.mode == env::NetworkSpec::Mode::kMesh;
+  const bool is_mesh = spec.mode == agent::NetworkSpec::Mode::kMesh;
   if (is_mesh && !mesh_status_.ok()) return mesh_status_;
   if (observer_.FailsSetup(id.allocation)) {
     return absl::UnavailableError("a port is in use");
@@ -65,12 +65,12 @@ absl::StatusOr<env::TaskNetwork> SimNetworks::Create(
     Fail(id.allocation, absl::StrCat("publishes port ", taken->port, ", which ",
                                      other.allocation, " has not released"));
   }
-  env::TaskNetwork result{.dns = {.servers = {"172.26.0.1"}}};
+  agent::TaskNetwork result{.dns = {.servers = {"172.26.0.1"}}};
   ++created_;
-  if (spec.mode != env::NetworkSpec::Mode::kHost) {
+  if (spec.mode != agent::NetworkSpec::Mode::kHost) {
     result.namespace_path = absl::StrCat("/netns/", created_);
   }
-  if (spec.mode == env::NetworkSpec::Mode::kBridge) {
+  if (spec.mode == agent::NetworkSpec::Mode::kBridge) {
     result.address =
         absl::StrCat("172.26.", 1 + created_ / 256 % 255, ".", created_ % 256);
   }
@@ -80,14 +80,14 @@ absl::StatusOr<env::TaskNetwork> SimNetworks::Create(
 }
 
 void SimNetworks::CheckMembership(const std::string& allocation,
-                                  const env::MeshSpec& spec) {
+                                  const agent::MeshSpec& spec) {
   std::vector<std::string> networks;
-  for (const env::MeshMember& member : mesh_.members) {
+  for (const agent::MeshMember& member : mesh_.members) {
     if (member.allocation != allocation || member.address != spec.address ||
         member.job != spec.job) {
       continue;
     }
-    for (const env::MeshMembership& one : member.networks) {
+    for (const agent::MeshMembership& one : member.networks) {
       networks.push_back(one.network);
     }
   }
@@ -97,8 +97,8 @@ void SimNetworks::CheckMembership(const std::string& allocation,
 
 // The agent may die after the network was created and before it learns that.
 void SimNetworks::Acquire(
-    const env::NetworkId& id, env::NetworkSpec spec,
-    absl::AnyInvocable<void(absl::StatusOr<env::TaskNetwork>)> done) {
+    const agent::NetworkId& id, agent::NetworkSpec spec,
+    absl::AnyInvocable<void(absl::StatusOr<agent::TaskNetwork>)> done) {
   CheckMembership(id.allocation, spec.mesh);
   Order([this, id, spec = std::move(spec), done = std::move(done)]() mutable {
     Order([result = Create(id, spec), done = std::move(done)]() mutable {
@@ -108,9 +108,9 @@ void SimNetworks::Acquire(
 }
 
 void SimNetworks::RemoveIf(
-    absl::FunctionRef<bool(const env::NetworkId&)> condition) {
+    absl::FunctionRef<bool(const agent::NetworkId&)> condition) {
   std::erase_if(networks_, [&](const auto& one) {
-    const env::NetworkId& id = one.first;
+    const agent::NetworkId& id = one.first;
     if (!condition(id)) return false;
     if (supervisors_.IsRunning(id.allocation, id.task)) {
       Fail(id.allocation, "loses its network while a task runs");
@@ -119,10 +119,10 @@ void SimNetworks::RemoveIf(
   });
 }
 
-void SimNetworks::Release(const env::NetworkId& id,
+void SimNetworks::Release(const agent::NetworkId& id,
                           absl::AnyInvocable<void()> done) {
   Order([this, id, done = std::move(done)]() mutable {
-    RemoveIf([&](const env::NetworkId& one) {
+    RemoveIf([&](const agent::NetworkId& one) {
       return id.task.empty() ? one.allocation == id.allocation : one == id;
     });
     done();
@@ -130,8 +130,9 @@ void SimNetworks::Release(const env::NetworkId& id,
 }
 
 void SimNetworks::Sweep(std::set<std::string> kept) {
-  RemoveIf(
-      [&](const env::NetworkId& id) { return !kept.contains(id.allocation); });
+  RemoveIf([&](const agent::NetworkId& id) {
+    return !kept.contains(id.allocation);
+  });
 }
 
 void SimNetworks::SetServiceSource(ServiceSource source) {

@@ -21,12 +21,12 @@
 namespace jaco::sim {
 
 // Networks survive agent restarts. Misuse is reported as task_network.
-class SimNetworks final : public env::TaskNetworks {
+class SimNetworks final : public agent::TaskNetworks {
  public:
   struct Network {
-    std::vector<env::PortMapping> ports;
-    env::TaskNetwork result;
-    env::MeshSpec mesh = {};
+    std::vector<agent::PortMapping> ports;
+    agent::TaskNetwork result;
+    agent::MeshSpec mesh = {};
   };
 
   // All arguments must outlive this object.
@@ -37,12 +37,13 @@ class SimNetworks final : public env::TaskNetworks {
   // `loop` runs the calls of the current agent.
   void OnAgentStart(const env::Clock& clock, env::EventLoop& loop, Prng prng);
   void LosePower();
-  void OnProcessStart(const env::ProcessId& id, const env::ProcessSpec& spec);
-  const std::map<env::NetworkId, Network>& networks() const {
+  void OnProcessStart(const agent::ProcessId& id,
+                      const agent::ProcessSpec& spec);
+  const std::map<agent::NetworkId, Network>& networks() const {
     return networks_;
   }
   // Returns the last view that an agent has set since the host started.
-  const env::MeshView& mesh() const { return mesh_; }
+  const agent::MeshView& mesh() const { return mesh_; }
   // While `status` is an error, new mesh networks fail with it.
   void set_mesh_status(absl::Status status) {
     mesh_status_ = std::move(status);
@@ -50,23 +51,23 @@ class SimNetworks final : public env::TaskNetworks {
   // Returns what the node's resolver would call to find services.
   ServiceSource& service_source() { return source_; }
 
-  void Acquire(
-      const env::NetworkId& id, env::NetworkSpec spec,
-      absl::AnyInvocable<void(absl::StatusOr<env::TaskNetwork>)> done) override;
-  void Release(const env::NetworkId& id,
+  void Acquire(const agent::NetworkId& id, agent::NetworkSpec spec,
+               absl::AnyInvocable<void(absl::StatusOr<agent::TaskNetwork>)>
+                   done) override;
+  void Release(const agent::NetworkId& id,
                absl::AnyInvocable<void()> done) override;
   void Sweep(std::set<std::string> kept) override;
-  void SetMesh(env::MeshView view) override { mesh_ = std::move(view); }
+  void SetMesh(agent::MeshView view) override { mesh_ = std::move(view); }
   absl::Status MeshStatus() const override { return mesh_status_; }
   void SetServiceSource(ServiceSource source) override;
 
  private:
   void Order(env::Task task);
-  absl::StatusOr<env::TaskNetwork> Create(const env::NetworkId& id,
-                                          const env::NetworkSpec& spec);
+  absl::StatusOr<agent::TaskNetwork> Create(const agent::NetworkId& id,
+                                            const agent::NetworkSpec& spec);
   void CheckMembership(const std::string& allocation,
-                       const env::MeshSpec& spec);
-  void RemoveIf(absl::FunctionRef<bool(const env::NetworkId&)> condition);
+                       const agent::MeshSpec& spec);
+  void RemoveIf(absl::FunctionRef<bool(const agent::NetworkId&)> condition);
   void Fail(const std::string& allocation, absl::string_view what);
 
   Supervisors& supervisors_;
@@ -77,8 +78,8 @@ class SimNetworks final : public env::TaskNetworks {
   Prng prng_{0};
   Instant last_order_;
   ServiceSource source_;
-  std::map<env::NetworkId, Network> networks_;
-  env::MeshView mesh_;
+  std::map<agent::NetworkId, Network> networks_;
+  agent::MeshView mesh_;
   absl::Status mesh_status_;
   uint32_t created_ = 0;
 };

@@ -48,14 +48,14 @@ void SimTaskStorage::Respond(const std::string& allocation, Callback done,
                });
 }
 
-void SimTaskStorage::OnProcessStart(const env::ProcessId& id,
-                                    const env::ProcessSpec& spec) {
+void SimTaskStorage::OnProcessStart(const agent::ProcessId& id,
+                                    const agent::ProcessSpec& spec) {
   AllocationFiles& files = files_[id.allocation];
   observer_.OnFiles(id, files);
   if (!absl::StrContains(files.disk, id.allocation))
     files.disk += id.allocation;
   if (!spec.isolation.has_value()) return;
-  for (const env::TaskMount& mount : spec.isolation->mounts) {
+  for (const agent::TaskMount& mount : spec.isolation->mounts) {
     if (!absl::StartsWith(mount.source, VolumePath(""))) continue;
     if (!volumes_.contains(mount.source)) {
       Fail("task_volume", id.allocation, "mounts the missing " + mount.source);
@@ -74,8 +74,8 @@ void SimTaskStorage::OnRemove(const std::string& allocation) {
 }
 
 void SimTaskStorage::Fetch(const std::string& allocation,
-                           const std::string& task, env::ArtifactSpec artifact,
-                           Done done) {
+                           const std::string& task,
+                           agent::ArtifactSpec artifact, Done done) {
   absl::Status status = absl::UnavailableError("checksum mismatch");
   if (!observer_.FailsSetup(allocation)) {
     files_[allocation].artifacts[task][artifact.destination] = artifact.source;
@@ -92,8 +92,8 @@ void SimTaskStorage::PinBlob(const std::string& allocation,
 }
 
 void SimTaskStorage::WriteBlob(const std::string& allocation,
-                               const std::string& digest, env::DiskChunk chunk,
-                               Done done) {
+                               const std::string& digest,
+                               agent::DiskChunk chunk, Done done) {
   if (chunk.last && observer_.FailsSetup(allocation)) {
     return Respond(allocation, std::move(done), NoSpaceForTask());
   }
@@ -112,7 +112,7 @@ void SimTaskStorage::WriteBlob(const std::string& allocation,
 
 void SimTaskStorage::InstallUpload(const std::string& allocation,
                                    const std::string& task,
-                                   env::UploadSpec upload, Done done) {
+                                   agent::UploadSpec upload, Done done) {
   for (const std::string& digest : upload.digests) {
     if (pins_[digest].contains(allocation)) continue;
     Fail("task_upload", allocation, "has not pinned " + digest);
@@ -134,7 +134,7 @@ std::string SimTaskStorage::VolumePath(absl::string_view id) const {
   return absl::StrCat("/agent/volumes/", id);
 }
 
-void SimTaskStorage::MakeVolume(env::VolumeSpec volume, Done done) {
+void SimTaskStorage::MakeVolume(agent::VolumeSpec volume, Done done) {
   const std::string path = VolumePath(volume.id);
   if (!volumes_.contains(path) && observer_.FailsSetup("")) {
     return Respond("", std::move(done), NoSpaceForTask());
@@ -179,23 +179,24 @@ void SimTaskStorage::TakeOver(const std::string& from, const std::string& to,
 // Every disk takes several chunks.
 void SimTaskStorage::Export(const std::string& allocation,
                             std::vector<std::string> /*tasks*/, uint64_t offset,
-                            size_t bytes_max, Result<env::DiskChunk> done) {
+                            size_t bytes_max, Result<agent::DiskChunk> done) {
   ExpectStopped(allocation);
   const std::string disk =
       files_.contains(allocation) ? files_[allocation].disk : "";
-  absl::StatusOr<env::DiskChunk> chunk = absl::NotFoundError("it has no disk");
+  absl::StatusOr<agent::DiskChunk> chunk =
+      absl::NotFoundError("it has no disk");
   if (observer_.FailsSetup("")) {
     chunk = NoSpaceForTask();
   } else if (offset < disk.size()) {
     const size_t bytes = std::min(bytes_max, disk.size() / 3);
-    chunk = env::DiskChunk{offset, disk.substr(offset, bytes),
-                           offset + bytes >= disk.size()};
+    chunk = agent::DiskChunk{offset, disk.substr(offset, bytes),
+                             offset + bytes >= disk.size()};
   }
   Respond(allocation, std::move(done), std::move(chunk));
 }
 
-void SimTaskStorage::Import(const std::string& allocation, env::DiskChunk chunk,
-                            Done done) {
+void SimTaskStorage::Import(const std::string& allocation,
+                            agent::DiskChunk chunk, Done done) {
   if (observer_.FailsSetup(allocation)) {
     return Respond(allocation, std::move(done), NoSpaceForTask());
   }
@@ -209,10 +210,10 @@ void SimTaskStorage::Import(const std::string& allocation, env::DiskChunk chunk,
   Respond(allocation, std::move(done), absl::OkStatus());
 }
 
-void SimTaskStorage::Usage(Result<env::DiskUsage> done) {
+void SimTaskStorage::Usage(Result<agent::DiskUsage> done) {
   const auto percent = static_cast<uint32_t>(percent_each_ * files_.size());
   Respond("", std::move(done),
-          env::DiskUsage{.bytes_percent = std::min(percent, 100U)});
+          agent::DiskUsage{.bytes_percent = std::min(percent, 100U)});
 }
 
 }  // namespace jaco::sim

@@ -21,7 +21,7 @@ namespace jaco::sim {
 // The files survive power loss. An artifact is a file that contains its own
 // source, and an upload is one that contains its first digest. Misuse is
 // reported as task_disk, task_upload or task_volume.
-class SimTaskStorage final : public env::TaskStorage {
+class SimTaskStorage final : public agent::TaskStorage {
  public:
   // All arguments must outlive this object.
   SimTaskStorage(Supervisors& supervisors, ProcessObserver& observer,
@@ -31,37 +31,38 @@ class SimTaskStorage final : public env::TaskStorage {
   // `loop` runs the calls of the current agent.
   void OnAgentStart(env::EventLoop& loop, Prng prng);
   void Wipe();
-  void OnProcessStart(const env::ProcessId& id, const env::ProcessSpec& spec);
+  void OnProcessStart(const agent::ProcessId& id,
+                      const agent::ProcessSpec& spec);
   void OnRemove(const std::string& allocation);
   // Sets how much of the node's disk the files of one allocation fill.
   void set_percent_per_allocation(uint32_t percent) { percent_each_ = percent; }
   size_t allocations() const { return files_.size(); }
 
   void Fetch(const std::string& allocation, const std::string& task,
-             env::ArtifactSpec artifact, Done done) override;
+             agent::ArtifactSpec artifact, Done done) override;
   // Simulated downloads are short, so they finish instead.
   void CancelFetch(const std::string& /*allocation*/,
                    const std::string& /*task*/) override {}
   void PinBlob(const std::string& allocation, const std::string& digest,
                Result<bool> done) override;
   void WriteBlob(const std::string& allocation, const std::string& digest,
-                 env::DiskChunk chunk, Done done) override;
+                 agent::DiskChunk chunk, Done done) override;
   void InstallUpload(const std::string& allocation, const std::string& task,
-                     env::UploadSpec upload, Done done) override;
+                     agent::UploadSpec upload, Done done) override;
   void ReadFile(const std::string& allocation, const std::string& task,
                 const std::string& path, size_t bytes_max,
                 Result<std::string> done) override;
   std::string VolumePath(absl::string_view id) const override;
-  void MakeVolume(env::VolumeSpec volume, Done done) override;
+  void MakeVolume(agent::VolumeSpec volume, Done done) override;
   void DeleteVolume(const std::string& id, Done done) override;
   void TakeOver(const std::string& from, const std::string& to,
                 std::vector<std::string> tasks, Done done) override;
   void Export(const std::string& allocation, std::vector<std::string> tasks,
               uint64_t offset, size_t bytes_max,
-              Result<env::DiskChunk> done) override;
-  void Import(const std::string& allocation, env::DiskChunk chunk,
+              Result<agent::DiskChunk> done) override;
+  void Import(const std::string& allocation, agent::DiskChunk chunk,
               Done done) override;
-  void Usage(Result<env::DiskUsage> done) override;
+  void Usage(Result<agent::DiskUsage> done) override;
 
  private:
   // Delivers the result of an operation on the files of `allocation`. The

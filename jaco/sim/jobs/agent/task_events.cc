@@ -27,9 +27,9 @@ void TaskEvents::Add(absl::string_view type, int64_t unix_ms, bool fails_task) {
   if (type == "Restarting") restart_ms_ = unix_ms;
 }
 
-void TaskEvents::AddEnd(const env::ProcessEnd& end, bool was_running,
+void TaskEvents::AddEnd(const agent::ProcessEnd& end, bool was_running,
                         int64_t unix_ms) {
-  using End = env::ProcessEnd::Kind;
+  using End = agent::ProcessEnd::Kind;
   if (end.kind == End::kUnknown) return;
   if (end.kind == End::kVanished) return Add("Failed Restoring Task", unix_ms);
   if (end.kind == End::kNoStart || end.kind == End::kNoImage)

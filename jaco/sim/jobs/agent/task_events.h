@@ -20,7 +20,7 @@ class TaskEvents {
   // `type` is Nomad's name of the event, and must be a string literal.
   void Add(absl::string_view type, int64_t unix_ms, bool fails_task = false);
   // Adds the events that describe how a process ended.
-  void AddEnd(const env::ProcessEnd& end, bool was_running, int64_t unix_ms);
+  void AddEnd(const agent::ProcessEnd& end, bool was_running, int64_t unix_ms);
   // Records that the task is dead. Only the first call has an effect.
   void Finish(int64_t unix_ms);
 

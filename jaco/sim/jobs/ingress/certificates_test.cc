@@ -65,8 +65,8 @@ class IngressCertificatesTest : public ::testing::Test, public Site {
     job.mutable_groups(0)->mutable_tasks(0)->set_image("app");
     Submit(job);
   }
-  server::IngressService& Service() {
-    return *Leader().Get<server::Jobs>().ingress();
+  jobs::IngressService& Service() {
+    return *Leader().Get<jobs::Jobs>().ingress();
   }
   std::string ServedBy(int host) {
     auto all = hosts[host]->ingress().secrets().certificates;

@@ -26,18 +26,18 @@ void SimAuthority::OnOrderEnd(const std::string& domain, Instant now) {
   ends_[domain] = now;
 }
 
-absl::StatusOr<env::IssuedCertificate> SimAuthority::Issue(
+absl::StatusOr<agent::IssuedCertificate> SimAuthority::Issue(
     const std::string& domain, int64_t now_unix_ms) {
   if (fails_one_in != 0 && orders_ % fails_one_in == 0)
     return absl::UnavailableError("the challenge failed");
-  const env::TlsKeyPair pair = {absl::StrCat(domain, " ", keys_.size()),
-                                absl::StrCat("private key ", keys_.size())};
+  const agent::TlsKeyPair pair = {absl::StrCat(domain, " ", keys_.size()),
+                                  absl::StrCat("private key ", keys_.size())};
   keys_[pair.chain] = pair.key;
-  return env::IssuedCertificate{pair, now_unix_ms,
-                                now_unix_ms + lifetime.milliseconds()};
+  return agent::IssuedCertificate{pair, now_unix_ms,
+                                  now_unix_ms + lifetime.milliseconds()};
 }
 
-void SimAuthority::OnServed(const env::IngressSecrets& secrets) {
+void SimAuthority::OnServed(const agent::IngressSecrets& secrets) {
   for (const auto& [domain, pair] : secrets.certificates) {
     const auto key = keys_.find(pair.chain);
     if (key == keys_.end() || key->second != pair.key ||

@@ -30,9 +30,9 @@ class SimAuthority {
   void OnOrderStart(const std::string& domain, Instant now);
   // Is also called if the node dies.
   void OnOrderEnd(const std::string& domain, Instant now);
-  absl::StatusOr<env::IssuedCertificate> Issue(const std::string& domain,
-                                               int64_t now_unix_ms);
-  void OnServed(const env::IngressSecrets& secrets);
+  absl::StatusOr<agent::IssuedCertificate> Issue(const std::string& domain,
+                                                 int64_t now_unix_ms);
+  void OnServed(const agent::IngressSecrets& secrets);
 
   int orders() const { return orders_; }
 

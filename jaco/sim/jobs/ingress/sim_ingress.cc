@@ -11,8 +11,8 @@ void SimIngress::OnAgentStart(const env::Clock& clock, env::EventLoop& loop) {
 }
 
 std::string SimIngress::MissingCertificate() const {
-  for (const env::ProxyRoute& route : spec_.routes) {
-    if (route.tls == env::ProxyRoute::Tls::kAcme &&
+  for (const agent::ProxyRoute& route : spec_.routes) {
+    if (route.tls == agent::ProxyRoute::Tls::kAcme &&
         !secrets_.certificates.contains(route.domain)) {
       return "a node has no certificate for " + route.domain;
     }
@@ -20,12 +20,12 @@ std::string SimIngress::MissingCertificate() const {
   return "";
 }
 
-void SimIngress::SetSpec(env::IngressSpec spec) {
+void SimIngress::SetSpec(agent::IngressSpec spec) {
   spec_ = std::move(spec);
   if (spec_.routes.empty() && spec_.ports.empty()) secrets_ = {};
 }
 
-void SimIngress::SetSecrets(env::IngressSecrets secrets) {
+void SimIngress::SetSecrets(agent::IngressSecrets secrets) {
   secrets_ = std::move(secrets);
   if (authority_ != nullptr) authority_->OnServed(secrets_);
 }
@@ -35,8 +35,8 @@ Duration SimIngress::OrderTimeout() const {
 }
 
 void SimIngress::Order(
-    env::AcmeOrder order,
-    absl::AnyInvocable<void(absl::StatusOr<env::IssuedCertificate>)> done) {
+    agent::AcmeOrder order,
+    absl::AnyInvocable<void(absl::StatusOr<agent::IssuedCertificate>)> done) {
   JACO_CHECK(!is_ordering());
   ordered_ = std::move(order.domain);
   authority_->OnOrderStart(ordered_, world_.now());

@@ -16,7 +16,7 @@
 
 namespace jaco::sim {
 
-class SimIngress final : public env::TaskIngress {
+class SimIngress final : public agent::TaskIngress {
  public:
   // `world` must outlive this object.
   SimIngress(const World& world, Prng prng) : world_(world), prng_(prng) {}
@@ -30,18 +30,18 @@ class SimIngress final : public env::TaskIngress {
   void OnAgentExit() { EndOrder(); }
   void LosePower() { SetSpec({}); }
 
-  const env::IngressSpec& spec() const { return spec_; }
-  const env::IngressSecrets& secrets() const { return secrets_; }
+  const agent::IngressSpec& spec() const { return spec_; }
+  const agent::IngressSecrets& secrets() const { return secrets_; }
   bool is_ordering() const { return !ordered_.empty(); }
   // Describes an ACME route without a certificate, or returns an empty string.
   std::string MissingCertificate() const;
 
-  void SetSpec(env::IngressSpec spec) override;
-  void SetSecrets(env::IngressSecrets secrets) override;
+  void SetSpec(agent::IngressSpec spec) override;
+  void SetSecrets(agent::IngressSecrets secrets) override;
   std::vector<std::string> Problems() const override { return problems_; }
   Duration OrderTimeout() const override;
-  void Order(env::AcmeOrder order,
-             absl::AnyInvocable<void(absl::StatusOr<env::IssuedCertificate>)>
+  void Order(agent::AcmeOrder order,
+             absl::AnyInvocable<void(absl::StatusOr<agent::IssuedCertificate>)>
                  done) override;
 
  private:
@@ -52,8 +52,8 @@ class SimIngress final : public env::TaskIngress {
   SimAuthority* authority_ = nullptr;
   const env::Clock* clock_ = nullptr;
   env::EventLoop* loop_ = nullptr;
-  env::IngressSpec spec_;
-  env::IngressSecrets secrets_;
+  agent::IngressSpec spec_;
+  agent::IngressSecrets secrets_;
   std::vector<std::string> problems_;
   std::string ordered_;  // The domain of the order in progress.
 };

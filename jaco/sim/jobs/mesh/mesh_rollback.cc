@@ -66,7 +66,7 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
   static constexpr uint32_t kStreamOffset = 100;
 
   const jobs::JobTables& tables() const {
-    return state_.Get<fsm::JobState>().tables();
+    return state_.Get<jobs::JobState>().tables();
   }
 
   bool IsOver() const {
@@ -147,8 +147,8 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
     if (world_.trace().watched())
       world_.trace().Show({EventKind::kCall}, command.ShortDebugString());
     AtLeader([command](server::Server& leader) {
-      leader.Get<server::Jobs>().Change(server::Caller::Local(), command,
-                                        [](const auto&) {});
+      leader.Get<jobs::Jobs>().Change(server::Caller::Local(), command,
+                                      [](const auto&) {});
     });
     Follow(prng_.Between(Milliseconds(10), Seconds(1)));
   }
@@ -275,8 +275,8 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
   }
 
   // The groups of a stack have one task.
-  ProgramBehavior OnStart(const env::ProcessId& id,
-                          const env::ProcessSpec& spec) override {
+  ProgramBehavior OnStart(const agent::ProcessId& id,
+                          const agent::ProcessSpec& spec) override {
     tracks_.Note(id.allocation, "task starts");
     if (!running_.insert(id.allocation).second) {
       world_.findings().Report("task_twice",
@@ -287,10 +287,10 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
       conduct.exits_after = *conduct.exits_after / 4;
     return conduct;
   }
-  void OnStop(const env::ProcessId& id) override {
+  void OnStop(const agent::ProcessId& id) override {
     tracks_.Note(id.allocation, "task gets its kill signal");
   }
-  void OnEnd(const env::ProcessId& id, const env::ProcessEnd&) override {
+  void OnEnd(const agent::ProcessId& id, const agent::ProcessEnd&) override {
     tracks_.Note(id.allocation, "task exits");
     running_.erase(id.allocation);
   }

@@ -100,11 +100,11 @@ void PredictBackends(const jobs::JobTables& tables,
   }
 }
 
-void DescribeMeshMember(const env::MeshMember& member, ViewLines& lines) {
-  if (member.state == env::MeshMember::State::kHealthy) {
+void DescribeMeshMember(const agent::MeshMember& member, ViewLines& lines) {
+  if (member.state == agent::MeshMember::State::kHealthy) {
     AddViewLine(lines, member.address, " is healthy");
   }
-  for (const env::MeshMembership& one : member.networks) {
+  for (const agent::MeshMembership& one : member.networks) {
     AddViewLine(lines, member.allocation, " of ", member.job, " is ",
                 member.address, " in ", one.network);
     for (const std::string& alias : one.aliases) {
@@ -114,10 +114,10 @@ void DescribeMeshMember(const env::MeshMember& member, ViewLines& lines) {
 }
 
 void DescribeFrontend(const std::string& name,
-                      const std::vector<env::IngressBackend>& backends,
+                      const std::vector<agent::IngressBackend>& backends,
                       ViewLines& lines) {
   lines.insert(name);
-  for (const env::IngressBackend& one : backends) {
+  for (const agent::IngressBackend& one : backends) {
     AddViewLine(lines, name, " leads to ", one.address, ":", one.port);
   }
 }
@@ -161,23 +161,23 @@ ViewLines PredictView(const jobs::JobTables& tables, const jobs::Host& host) {
   return lines;
 }
 
-ViewLines DescribeView(const env::MeshView& mesh,
-                       const env::IngressSpec& ingress) {
+ViewLines DescribeView(const agent::MeshView& mesh,
+                       const agent::IngressSpec& ingress) {
   ViewLines lines;
   if (!mesh.subnet.empty()) {
     AddViewLine(lines, "subnet ", mesh.subnet, " of ", mesh.pool);
   }
-  for (const env::MeshPeer& peer : mesh.peers) {
+  for (const agent::MeshPeer& peer : mesh.peers) {
     AddViewLine(lines, peer.subnet, " is at ", peer.endpoint, " with ",
                 peer.public_key);
   }
-  for (const env::MeshMember& member : mesh.members) {
+  for (const agent::MeshMember& member : mesh.members) {
     if (!member.address.empty()) DescribeMeshMember(member, lines);
   }
-  for (const env::ProxyRoute& route : ingress.routes) {
+  for (const agent::ProxyRoute& route : ingress.routes) {
     DescribeFrontend(route.domain + route.path, route.backends, lines);
   }
-  for (const env::ProxyPort& port : ingress.ports) {
+  for (const agent::ProxyPort& port : ingress.ports) {
     DescribeFrontend(PublishedPortName(port.published, port.udp), port.backends,
                      lines);
   }

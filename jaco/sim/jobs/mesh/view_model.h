@@ -21,8 +21,8 @@ bool IsLiveAndPassing(const jobs::Allocation& one, const jobs::Group& group);
 
 ViewLines PredictView(const jobs::JobTables& tables, const jobs::Host& host);
 // Describes what an agent has told its network and its proxy.
-ViewLines DescribeView(const env::MeshView& mesh,
-                       const env::IngressSpec& ingress);
+ViewLines DescribeView(const agent::MeshView& mesh,
+                       const agent::IngressSpec& ingress);
 
 }  // namespace jaco::sim
 

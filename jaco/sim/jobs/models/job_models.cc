@@ -38,7 +38,7 @@ bool ReadJobCommand(absl::string_view bytes, JobEntry& entry) {
   entry.unix_ms = outer.time_unix_ms();
   const auto& fields = fsm::Command::GetReflection()->GetUnknownFields(outer);
   return fields.field_count() == 1 &&
-         fields.field(0).number() == fsm::JobState::kCommand &&
+         fields.field(0).number() == jobs::JobState::kCommand &&
          entry.command.ParseFromString(fields.field(0).length_delimited());
 }
 
@@ -59,7 +59,7 @@ JobModels::JobModels(World& world, const jobs::JobTables& tables,
 void JobModels::OnEntry(const raft::Entry& entry,
                         const fsm::ApplyResult* result, bool changed_rows) {
   if (result == nullptr) return before_.AdvanceTo(entry.id.index);
-  JobEntry job{.before = before_.Get<fsm::JobState>().tables(),
+  JobEntry job{.before = before_.Get<jobs::JobState>().tables(),
                .after = tables_,
                .command = {},
                .index = entry.id.index.value(),
@@ -107,7 +107,7 @@ void JobModels::CheckProposal() {
   const jobs::JobTables& tables =
       applied >= last_change_ && applied <= last_index()
           ? tables_
-          : server->state().Get<fsm::JobState>().tables();
+          : server->state().Get<jobs::JobState>().tables();
   JobEntry entry{.before = tables,
                  .after = tables,
                  .command = {},

@@ -47,16 +47,16 @@ std::vector<std::string> OwnSecrets(const jobs::Job& job,
           absl::StrCat(of_job, "/", group, "/", task)};
 }
 
-void SecretRules::Fail(const env::ProcessId& id, const std::string& what) {
+void SecretRules::Fail(const agent::ProcessId& id, const std::string& what) {
   findings_.Report("task_secret",
                    absl::StrCat("task ", id.task, " of allocation ",
                                 id.allocation, " has ", what));
 }
 
-void SecretRules::OnStart(const env::ProcessId& id,
-                          const env::ProcessSpec& spec) {
+void SecretRules::OnStart(const agent::ProcessId& id,
+                          const agent::ProcessSpec& spec) {
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
-  for (const env::TaskFile& file : spec.files) {
+  for (const agent::TaskFile& file : spec.files) {
     if (file.path == kVariablesFile && allocation != nullptr) {
       running_[id] = {OwnSecrets(tables_.VersionOf(*allocation).job(),
                                  allocation->group(), id.task)};
@@ -65,7 +65,8 @@ void SecretRules::OnStart(const env::ProcessId& id,
   }
 }
 
-void SecretRules::OnWrite(const env::ProcessId& id, const env::TaskFile& file) {
+void SecretRules::OnWrite(const agent::ProcessId& id,
+                          const agent::TaskFile& file) {
   if (file.path == kIdentityFile) return CheckIdentity(id, file.bytes);
   const auto reader = running_.find(id);
   if (file.path != kVariablesFile || reader == running_.end()) return;
@@ -73,7 +74,7 @@ void SecretRules::OnWrite(const env::ProcessId& id, const env::TaskFile& file) {
   CheckLines(id, reader->second);
 }
 
-void SecretRules::CheckLines(const env::ProcessId& id, Reader& reader) {
+void SecretRules::CheckLines(const agent::ProcessId& id, Reader& reader) {
   for (const absl::string_view line :
        absl::StrSplit(reader.text, '\n', absl::SkipEmpty())) {
     const std::vector<std::string> words = absl::StrSplit(line, ' ');
@@ -87,7 +88,7 @@ void SecretRules::CheckLines(const env::ProcessId& id, Reader& reader) {
   }
 }
 
-void SecretRules::CheckIdentity(const env::ProcessId& id,
+void SecretRules::CheckIdentity(const agent::ProcessId& id,
                                 const std::string& jwt) {
   const std::vector<absl::string_view> parts = absl::StrSplit(jwt, '.');
   JACO_RARE("tasks: a task gets a workload identity");

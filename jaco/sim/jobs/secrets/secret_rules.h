@@ -33,9 +33,9 @@ class SecretRules {
   SecretRules(const jobs::JobTables& tables, Findings& findings)
       : tables_(tables), findings_(findings) {}
 
-  void OnStart(const env::ProcessId& id, const env::ProcessSpec& spec);
-  void OnWrite(const env::ProcessId& id, const env::TaskFile& file);
-  void OnEnd(const env::ProcessId& id) { running_.erase(id); }
+  void OnStart(const agent::ProcessId& id, const agent::ProcessSpec& spec);
+  void OnWrite(const agent::ProcessId& id, const agent::TaskFile& file);
+  void OnEnd(const agent::ProcessId& id) { running_.erase(id); }
 
   // Describes a process that lacks its current variables, or returns an empty
   // string. `line_of` returns the current line for "NAMESPACE:PATH", if any.
@@ -49,13 +49,13 @@ class SecretRules {
     std::map<std::string, uint64_t> indexes = {};  // The highest ones seen.
   };
 
-  void CheckLines(const env::ProcessId& id, Reader& reader);
-  void CheckIdentity(const env::ProcessId& id, const std::string& jwt);
-  void Fail(const env::ProcessId& id, const std::string& what);
+  void CheckLines(const agent::ProcessId& id, Reader& reader);
+  void CheckIdentity(const agent::ProcessId& id, const std::string& jwt);
+  void Fail(const agent::ProcessId& id, const std::string& what);
 
   const jobs::JobTables& tables_;
   Findings& findings_;
-  std::map<env::ProcessId, Reader> running_;
+  std::map<agent::ProcessId, Reader> running_;
 };
 
 }  // namespace jaco::sim

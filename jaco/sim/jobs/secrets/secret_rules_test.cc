@@ -11,7 +11,7 @@ namespace {
 
 // Starts a task with its job's variable, gives it `file`, and returns the
 // violation or mismatch.
-std::string SecretFindingAfter(const env::TaskFile& file) {
+std::string SecretFindingAfter(const agent::TaskFile& file) {
   static constexpr char kLine[] = "default:nomad/jobs/a 1 5\n";
   jobs::testing::JobRig rig;
   rig.AddHosts(1, /*memory_mb=*/300);
@@ -19,8 +19,8 @@ std::string SecretFindingAfter(const env::TaskFile& file) {
   rig.Settle();
   Findings findings;
   SecretRules rules(rig.tables, findings);
-  const env::ProcessId id{rig.Newest("a", 0).id(), "t", 1};
-  env::ProcessSpec spec;
+  const agent::ProcessId id{rig.Newest("a", 0).id(), "t", 1};
+  agent::ProcessSpec spec;
   spec.files.push_back({"secrets/var", kLine});
   rules.OnStart(id, spec);
   rules.OnWrite(id, file);

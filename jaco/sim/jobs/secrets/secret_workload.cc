@@ -27,10 +27,10 @@ SecretWorkload::SecretWorkload(World& world, const fsm::ClusterState& state)
     : world_(world),
       state_(state),
       owner_(world.queue().NewOwner()),
-      rules_(state.Get<fsm::JobState>().tables(), world.findings()) {}
+      rules_(state.Get<jobs::JobState>().tables(), world.findings()) {}
 
 std::string SecretWorkload::DrawName(Prng& prng) const {
-  const jobs::JobTables& tables = state_.Get<fsm::JobState>().tables();
+  const jobs::JobTables& tables = state_.Get<jobs::JobState>().tables();
   if (tables.versions().empty()) return "default:nomad/jobs";
   const jobs::Job& job = AnyItemOf(tables.versions(), prng).second.job();
   const jobs::Group& group = AnyItemOf(job.groups(), prng);

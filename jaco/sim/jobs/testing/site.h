@@ -46,7 +46,7 @@ class Site : public ProcessObserver, public PollObserver {
   }
   server::Server& Leader() { return *world.node(world.Leader()).server(); }
   const jobs::JobTables& tables() {
-    return Leader().Get<server::Jobs>().tables();
+    return Leader().Get<jobs::Jobs>().tables();
   }
   // Submits `job`, and sets `acknowledged` once the server acknowledges it.
   void Submit(const jobs::Job& job,
@@ -54,7 +54,7 @@ class Site : public ProcessObserver, public PollObserver {
     jobs::Command command;
     *command.mutable_job_register()->mutable_job() = job;
     acknowledged = false;
-    Leader().Get<server::Jobs>().Change(
+    Leader().Get<jobs::Jobs>().Change(
         caller, command,
         [this](const auto& outcome) { acknowledged = outcome.ok(); });
   }
@@ -68,7 +68,7 @@ class Site : public ProcessObserver, public PollObserver {
     jobs::AgentRequest agent_request;
     agent_request.set_allocation_id(tables().AllocationsOf(job)[0]->id());
     agent_request.set_restart(true);
-    Leader().Get<server::Jobs>().Send(agent_request, [](const auto&) {});
+    Leader().Get<jobs::Jobs>().Send(agent_request, [](const auto&) {});
   }
   void RestartAgents() {
     for (auto& host : hosts)
@@ -89,17 +89,17 @@ class Site : public ProcessObserver, public PollObserver {
                                                                             : 1;
   }
 
-  ProgramBehavior OnStart(const env::ProcessId&,
-                          const env::ProcessSpec& spec) override {
+  ProgramBehavior OnStart(const agent::ProcessId&,
+                          const agent::ProcessSpec& spec) override {
     ++starts;
     most_running = std::max(most_running, ++running);
     if (spec.command != "work") return {.obeys_after = Seconds(1)};
     return {.exits_after = Seconds(1), .exit_code = 0};
   }
-  bool OnProbe(const env::ProcessId&) override { return checks_pass; }
-  void OnSignal(const env::ProcessId&) override { ++signals; }
-  void OnStop(const env::ProcessId&) override {}
-  void OnEnd(const env::ProcessId&, const env::ProcessEnd&) override {
+  bool OnProbe(const agent::ProcessId&) override { return checks_pass; }
+  void OnSignal(const agent::ProcessId&) override { ++signals; }
+  void OnStop(const agent::ProcessId&) override {}
+  void OnEnd(const agent::ProcessId&, const agent::ProcessEnd&) override {
     --running;
   }
   void OnAnswered(const std::string&, Instant) override {}

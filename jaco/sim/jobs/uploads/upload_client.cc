@@ -32,7 +32,7 @@ std::string DigestOfBlob(absl::string_view content) {
 void UploadClient::Start(Upload upload) {
   --upload.rounds;
   const auto on_progress =
-      [this, upload](const absl::StatusOr<server::UploadProgress>& progress) {
+      [this, upload](const absl::StatusOr<jobs::UploadProgress>& progress) {
         if (progress.ok()
                 ? progress->blob.complete()
                 : CodeOf(progress.status()) == ErrorCode::kValidationFailed) {
@@ -47,8 +47,8 @@ void UploadClient::Start(Upload upload) {
       };
   Call(kUploadRoundPause,
        [blob = BlobOfUpload(upload), on_progress](server::Server& up) {
-         up.Get<server::UploadService>().Open(server::Caller::Local(), blob,
-                                              on_progress);
+         up.Get<jobs::UploadService>().Open(server::Caller::Local(), blob,
+                                            on_progress);
        });
 }
 
@@ -58,8 +58,8 @@ void UploadClient::SendChunk(const Upload& upload, uint64_t number) {
        [blob = BlobOfUpload(upload), number,
         bytes = upload.content.substr(number * kChunkBytes, kChunkBytes)](
            server::Server& up) {
-         up.Get<server::UploadService>().AddChunk(blob, number, bytes,
-                                                  [](const absl::Status&) {});
+         up.Get<jobs::UploadService>().AddChunk(blob, number, bytes,
+                                                [](const absl::Status&) {});
        });
 }
 

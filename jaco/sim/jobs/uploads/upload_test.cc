@@ -74,7 +74,7 @@ class UploadScenariosTest : public ::testing::Test, public Site {
     read.set_allocation_id(tables().AllocationsOf("a").at(0)->id());
     read.set_digest(digest);
     read.set_offset(offset);
-    const auto blob = server::FindReadableBlob(tables(), call);
+    const auto blob = jobs::FindReadableBlob(tables(), call);
     return blob.ok() ? "" : std::string(ErrorCodeName(CodeOf(blob.status())));
   }
 
@@ -93,12 +93,11 @@ TEST_F(UploadScenariosTest, KeepsEncryptedChunksWhileAJobNamesThem) {
   EXPECT_EQ(running, 4);
   ASSERT_EQ(Keys().count(), kChunks);
   EXPECT_THAT(keys_.SerializeAsString(), ::testing::Not(HasSubstr("plain")));
-  SetKey("foreign", absl::StrCat(server::kChunkKeyPrefix, "1/1"));
-  Leader().Get<server::Jobs>().Change(
-      server::Caller::Local(),
-      jobs::testing::Parsed<jobs::Command>(
-          "job_stop { job_id: 'a' purge: true }"),
-      [](const auto&) {});
+  SetKey("foreign", absl::StrCat(jobs::kChunkKeyPrefix, "1/1"));
+  Leader().Get<jobs::Jobs>().Change(server::Caller::Local(),
+                                    jobs::testing::Parsed<jobs::Command>(
+                                        "job_stop { job_id: 'a' purge: true }"),
+                                    [](const auto&) {});
   Site::Run(Seconds(20));
   EXPECT_EQ(Keys().count(), 1);
   EXPECT_TRUE(tables().blobs().rows().empty());
@@ -151,7 +150,7 @@ TEST(UploadRulesTest, ReportsALostBlobAndAMissingUpload) {
   rig.tables.mutable_blobs().Put(blob);
   rig.AddHosts(1);
   rig.Launch(JobWithUpload(blob.digest(), 1));
-  const env::ProcessId id{rig.Newest("a", 0).id(), "t", 1};
+  const agent::ProcessId id{rig.Newest("a", 0).id(), "t", 1};
   AllocationFiles files;
   files.artifacts["t"]["u"] = blob.digest();
   const auto finding = [&] {

@@ -52,7 +52,7 @@ void CheckUploadsAreKept(const jobs::JobTables& tables, Findings& findings) {
 }
 
 void CheckUploadsAreInstalled(const jobs::JobTables& tables,
-                              const env::ProcessId& id,
+                              const agent::ProcessId& id,
                               const AllocationFiles& files,
                               Findings& findings) {
   const jobs::Allocation* allocation = tables.FindAllocation(id.allocation);
@@ -72,7 +72,7 @@ UploadWorkload::UploadWorkload(World& world, fsm::ClusterState& state)
   if (!world.options().containers) return;
   for (const char* prefix : {"blob/", "job/v/"}) {
     state.OnChange(prefix, [&world, &state](raft::LogIndex, const auto&) {
-      CheckUploadsAreKept(state.Get<fsm::JobState>().tables(),
+      CheckUploadsAreKept(state.Get<jobs::JobState>().tables(),
                           world.findings());
     });
   }
@@ -102,8 +102,8 @@ void UploadWorkload::Do(uint64_t draw) {
 
 void UploadWorkload::Submit(Duration delay, const jobs::Command& command) {
   client_.Call(delay, [command](server::Server& up) {
-    up.Get<server::Jobs>().Change(server::Caller::Local(), command,
-                                  [](const auto&) {});
+    up.Get<jobs::Jobs>().Change(server::Caller::Local(), command,
+                                [](const auto&) {});
   });
 }
 

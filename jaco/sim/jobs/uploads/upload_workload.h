@@ -21,7 +21,7 @@ void CheckUploadsAreKept(const jobs::JobTables& tables, Findings& findings);
 // Reports task_upload if a task starts without one of its uploads.
 // SimTaskStorage checks their contents.
 void CheckUploadsAreInstalled(const jobs::JobTables& tables,
-                              const env::ProcessId& id,
+                              const agent::ProcessId& id,
                               const AllocationFiles& files, Findings& findings);
 
 class UploadWorkload {
