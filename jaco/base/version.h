@@ -8,7 +8,7 @@
 namespace jaco {
 
 // What `jaco version`, `jacod --version` and GET /v1/version say.
-inline constexpr absl::string_view kVersion = "0.1.0-dev";
+inline constexpr absl::string_view kVersion = "0.4.0-dev";
 
 // What this build can do that older ones cannot; see fsm/feature.h. It rises
 // with every feature there.
