@@ -35,8 +35,8 @@ _NOT_LIBRARY = _TESTING + [
 ]
 
 # Units are small enough to be recompiled in about half a minute.
-_LIBRARY_SOURCES_MAX = 24
-_TEST_SOURCES_MAX = 12
+_LIBRARY_SOURCES_MAX = 40
+_TEST_SOURCES_MAX = 24
 
 def _library(name, files, deps, **kwargs):
     jaco_joined_library(
@@ -97,21 +97,45 @@ def jaco_folder_testing(name, deps = [], exclude = [], extra_srcs = []):
         visibility = INTERNAL,
     )
 
-def jaco_folder_test(name, deps = [], srcs = None, exclude = [], size = "medium", **kwargs):
-    """Declares the test binary with every *_test.cc of the folder.
+def _fuzz_cases(source):
+    """Turns a fuzz target into test cases. Returns the name of its corpus."""
+    corpus = source.split("/")[-1][:-len("_fuzz.cc")]
+    native.genrule(
+        name = corpus + "_fuzz_cases",
+        testonly = True,
+        srcs = [source],
+        outs = [corpus + "_fuzz_cases.cc"],
+        cmd = """exec >$@
+            echo '#include "jaco/base/testing/fuzz_cases.h"'
+            echo '#line 1 "$<"'
+            sed s/LLVMFuzzerTestOneInput/{0}_fuzz/ $<
+            echo 'JACO_FUZZ_CASES({0})'""".format(corpus),
+    )
+    return corpus
+
+def jaco_folder_test(name, deps = [], srcs = None, exclude = [], data = [], size = "medium", **kwargs):
+    """Declares the test binary with every *_test.cc and *_fuzz.cc of the folder.
 
     Args:
       name: the name of the folder, followed by `_test`.
       deps: the libraries whose headers the tests include.
       srcs: the sources of a slow suite that has its own binary.
       exclude: tests that belong to other targets.
+      data: as in cc_test.
       size: as in cc_test.
       **kwargs: passed on to cc_test.
     """
     if srcs == None:
         srcs = native.glob(["**/*_test.cc"], exclude = _TESTING + exclude)
+        corpora = [_fuzz_cases(source) for source in native.glob(["**/*_fuzz.cc"], exclude = exclude)]
+        if corpora:
+            srcs += [corpus + "_fuzz_cases.cc" for corpus in corpora]
+            srcs += native.glob(["**/*_fuzz.h"])
+            data = depset(data + ["//testdata/fuzz:" + corpus for corpus in corpora]).to_list()
+            deps = deps + ["//jaco/base:testing"]
     jaco_cc_test(
         name = name,
+        data = data,
         size = size,
         srcs = together(name, srcs, _TEST_SOURCES_MAX),
         deps = deps + _ABSEIL,

@@ -56,7 +56,6 @@ OLD_FILES = [
     "jaco/base/suggest.cc",
     "jaco/base/suggest.h",
     "jaco/base/suggest_test.cc",
-    "jaco/base/testing/fuzz_test.cc",
     "jaco/base/time.h",
     "jaco/base/version.h",
     "jaco/cli/api_client.cc",

@@ -1,7 +1,4 @@
-// A fuzz target over its corpus, over damaged inputs of that, and over random
-// bytes: what every build can afford. `tools/fuzz` does the real thing.
-//
-//     NAME_fuzz_test CORPUS
+#include "jaco/base/testing/fuzz_cases.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,25 +9,16 @@
 #include <vector>
 
 #include "absl/base/config.h"
-#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
-
-// One binary a target: each links exactly one of these.
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
 namespace jaco {
 namespace {
 
-std::string& CorpusPath() {
-  static auto& path = *new std::string;
-  return path;
-}
-
 // In the order of their names.
-std::vector<std::string> Corpus() {
+std::vector<std::string> Corpus(const std::string& directory) {
   std::vector<std::filesystem::path> paths;
-  for (const auto& file : std::filesystem::directory_iterator(CorpusPath())) {
+  for (const auto& file : std::filesystem::directory_iterator(directory)) {
     paths.push_back(file.path());
   }
   std::sort(paths.begin(), paths.end());
@@ -43,9 +31,8 @@ std::vector<std::string> Corpus() {
   return corpus;
 }
 
-void Feed(const std::string& input) {
-  LLVMFuzzerTestOneInput(reinterpret_cast<const uint8_t*>(input.data()),
-                         input.size());
+void Feed(FuzzTarget target, const std::string& input) {
+  target(reinterpret_cast<const uint8_t*>(input.data()), input.size());
 }
 
 void Damage(Prng& prng, std::string& text) {
@@ -67,19 +54,21 @@ void Damage(Prng& prng, std::string& text) {
   }
 }
 
-TEST(FuzzTest, Corpus) {
-  const std::vector<std::string> corpus = Corpus();
+}  // namespace
+
+void FeedCorpus(FuzzTarget target, const std::string& directory) {
+  const std::vector<std::string> corpus = Corpus(directory);
   ASSERT_FALSE(corpus.empty());
-  for (const std::string& input : corpus) Feed(input);
+  for (const std::string& input : corpus) Feed(target, input);
 }
 
-TEST(FuzzTest, DamagedAndRandomBytes) {
+void FeedMutations(FuzzTarget target, const std::string& directory) {
 #ifdef ABSL_HAVE_ADDRESS_SANITIZER
   constexpr int kRounds = 2'000;  // Each round takes ten times as long.
 #else
   constexpr int kRounds = 20'000;
 #endif
-  const std::vector<std::string> corpus = Corpus();
+  const std::vector<std::string> corpus = Corpus(directory);
   Prng prng(20'26);
   for (int i = 0; i < kRounds; ++i) {
     std::string text;
@@ -91,16 +80,8 @@ TEST(FuzzTest, DamagedAndRandomBytes) {
       text = corpus[prng.Below(corpus.size())];
       Damage(prng, text);
     }
-    Feed(text);
+    Feed(target, text);
   }
 }
 
-}  // namespace
 }  // namespace jaco
-
-int main(int argc, char** argv) {
-  testing::InitGoogleMock(&argc, argv);
-  if (argc != 2) return 2;
-  jaco::CorpusPath() = argv[1];
-  return RUN_ALL_TESTS();
-}
