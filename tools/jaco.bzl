@@ -23,9 +23,9 @@ layers that tools/layers.py lists.
 
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
 load("@rules_proto//proto:defs.bzl", "proto_library")
-load("//tools:precompiled.bzl", "precompiled_copts")
 load("//tools:proto.bzl", "proto_sources")
 load("//tools:together.bzl", "together")
+load("//tools/prelude:layers.bzl", "prelude_of")
 
 # System headers are exempt: the compiler finds them in /usr/include.
 JACO_COPTS = [
@@ -45,13 +45,6 @@ _PRIVATE = ["//visibility:private"]
 # The visibility of targets that the whole repository may use.
 INTERNAL = ["//:__subpackages__"]
 
-# System headers that the compiler parses once for all sources. Labels here are
-# Label()s: packages of other repositories call these macros, too.
-_PRELUDE = [Label("//tools/prelude")]
-_PRELUDE_COPTS = precompiled_copts("tools/prelude/prelude.h")
-_TEST_PRELUDE = [Label("//tools/prelude:test_prelude")]
-_TEST_PRELUDE_COPTS = precompiled_copts("tools/prelude/test_prelude.h")
-
 def _layers_test():
     package = native.package_name()
     if not package.startswith("jaco/") or native.existing_rule("layers_test"):
@@ -68,10 +61,11 @@ def _layers_test():
 def jaco_joined_library(name, copts = [], deps = [], uses_gtest = False, **kwargs):
     """Like jaco_cc_library, for `srcs` that the caller has passed to together()."""
     _layers_test()
+    prelude = prelude_of(native.package_name(), uses_gtest)
     cc_library(
         name = name,
-        copts = JACO_COPTS + (_TEST_PRELUDE_COPTS if uses_gtest else _PRELUDE_COPTS) + copts,
-        deps = deps + (_TEST_PRELUDE if uses_gtest else _PRELUDE),
+        copts = JACO_COPTS + prelude.copts + copts,
+        deps = deps + prelude.deps,
         **kwargs
     )
 
@@ -87,12 +81,13 @@ def jaco_cc_library(name, srcs = [], visibility = _PRIVATE, **kwargs):
 def jaco_cc_binary(name, srcs = [], copts = [], deps = [], visibility = _PRIVATE, **kwargs):
     """A cc_binary with the warnings of this repository."""
     _layers_test()
+    prelude = prelude_of(native.package_name())
     cc_binary(
         name = name,
         srcs = together(name, srcs, only_optimised = True),
-        copts = JACO_COPTS + _PRELUDE_COPTS + copts,
+        copts = JACO_COPTS + prelude.copts + copts,
         visibility = visibility,
-        deps = deps + _PRELUDE,
+        deps = deps + prelude.deps,
         **kwargs
     )
 
@@ -108,14 +103,15 @@ def jaco_cc_test(name, copts = [], deps = [], size = "small", main = True, **kwa
       **kwargs: handed on to cc_test.
     """
     _layers_test()
+    prelude = prelude_of(native.package_name(), uses_gtest = True)
     gtest = Label("//third_party:gtest_main") if main else Label("//third_party:gmock")
     cc_test(
         name = name,
-        copts = JACO_COPTS + _TEST_PRELUDE_COPTS + copts,
+        copts = JACO_COPTS + prelude.copts + copts,
         # As with --dynamic_mode=off.
         linkstatic = True,
         size = size,
-        deps = deps + [gtest] + _TEST_PRELUDE,
+        deps = deps + [gtest] + prelude.deps,
         **kwargs
     )
 
@@ -129,9 +125,11 @@ def jaco_fuzz_target(name, srcs, deps, hdrs = [], test = True):
       srcs: with LLVMFuzzerTestOneInput.
       deps: of srcs.
       hdrs: for tests that depend on `name`_target.
-      test: whether there is a `name`_test, which runs the target over those
+      test: whether the folder's test binary must run the target over those
         inputs, damaged ones and random bytes.
     """
+    if test and not native.existing_rule(name + "_cases"):
+        fail("%s needs a source of that name, and a jaco_folder_test before it" % name)
     jaco_cc_library(
         name = name + "_target",
         testonly = True,
@@ -148,19 +146,6 @@ def jaco_fuzz_target(name, srcs, deps, hdrs = [], test = True):
         tags = ["manual"],
         deps = [":" + name + "_target"],
     )
-    if test:
-        corpus = name[:-len("_fuzz")]
-        jaco_cc_test(
-            name = name + "_test",
-            args = ["testdata/fuzz/" + corpus],
-            data = ["//testdata/fuzz:" + corpus],
-            main = False,
-            size = "medium",
-            deps = [
-                ":" + name + "_target",
-                "//jaco/base:fuzz_main",
-            ],
-        )
 
 def _cc_label(proto):
     return (proto if ":" in proto else proto + ":" + proto.split("/")[-1]) + "_cc"
@@ -182,6 +167,7 @@ def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
         deps = deps,
         **kwargs
     )
+    prelude = prelude_of("")
     stems = [source[:-len(".proto")] for source in srcs]
     headers = [stem + ".pb.h" for stem in stems]
     sources = [stem + ".pb.cc" for stem in stems]
@@ -196,8 +182,8 @@ def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
         name = name + "_cc",
         srcs = sources,
         hdrs = headers,
-        copts = ["-std=c++20"] + _PRELUDE_COPTS,
+        copts = ["-std=c++20"] + prelude.copts,
         visibility = visibility,
-        deps = [_cc_label(dep) for dep in deps] + _PRELUDE + [Label("//third_party:protobuf")],
+        deps = [_cc_label(dep) for dep in deps] + prelude.deps + [Label("//third_party:protobuf")],
         **kwargs
     )

@@ -1,24 +1,25 @@
 """Headers that are parsed once for all sources, not once for each.
 
-Most of the time of a compilation goes into the headers of the standard library,
-Abseil and protocol buffers. g++ reads them several times faster in its own
-format, which `precompiled_header` produces. Where the format does not fit the
-flags of a source, g++ reads the plain header instead.
+Most of the time of a compilation goes into headers, which a compiler reads
+several times faster in its own format.
 
-clang has no such fallback, so it reads the plain header except with
-`--config=clang_pch`. With `--config=separate` the header is empty, so that a
-missing include is found.
+- g++ precompiles the system headers. Where the result does not fit the flags of
+  a source, g++ reads the plain header instead.
+- clang has no such fallback, so it reads the plain header except with
+  `--config=clang_pch`. That configuration also chains jaco's own headers to the
+  system headers; see tools/prelude/layers.bzl.
+- With `--config=separate` the header is empty, so that a missing include is found.
 """
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-def _compile(ctx, toolchain, header, output):
-    """Compiles `header` with the flags that every source gets."""
+_CLANG_PCH = str(Label("//tools:clang_pch"))
+_OBJECT_FLAGS = ["-iquote", ".", "-x", "c++", "-Xclang", "-building-pch-with-obj", "-ffunction-sections"]
 
-    # clang would record the path of the header, which is inside a sandbox that
-    # is gone when the result is used. So it reads the header from stdin.
-    source = "-" if toolchain.compiler == "clang" else header.path
+def _compile(ctx, source, output, flags, inputs):
+    """Compiles `source` with `flags` and with the flags that every source gets."""
+    toolchain = find_cpp_toolchain(ctx)
     features = cc_common.configure_features(
         ctx = ctx,
         cc_toolchain = toolchain,
@@ -28,56 +29,78 @@ def _compile(ctx, toolchain, header, output):
     variables = cc_common.create_compile_variables(
         feature_configuration = features,
         cc_toolchain = toolchain,
-        source_file = source,
+        source_file = source.path,
         output_file = output.path,
         # As Bazel compiles what goes into programs.
         use_pic = ctx.var["COMPILATION_MODE"] != "opt" and
                   toolchain.needs_pic_for_dynamic_libraries(feature_configuration = features),
         user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts +
-                             ctx.attr.copts + ["-x", "c++-header"],
+                             ctx.attr.copts + flags,
     )
-    compiler = cc_common.get_tool_for_action(
-        feature_configuration = features,
-        action_name = "c++-compile",
-    )
-    ctx.actions.run_shell(
+    action = {"action_name": "c++-compile", "feature_configuration": features}
+    ctx.actions.run(
         mnemonic = "CppPrecompile",
-        progress_message = "Precompiling %s" % header.short_path,
-        command = "exec \"${@:2}\" <\"$1\"",
-        arguments = [header.path, compiler] + cc_common.get_memory_inefficient_command_line(
-            feature_configuration = features,
-            action_name = "c++-compile",
-            variables = variables,
+        progress_message = "Precompiling %s" % output.short_path,
+        executable = cc_common.get_tool_for_action(**action),
+        arguments = cc_common.get_memory_inefficient_command_line(variables = variables, **action),
+        env = dict(
+            ctx.configuration.default_shell_env,
+            PWD = "/proc/self/cwd",
+            **cc_common.get_environment_variables(variables = variables, **action)
         ),
-        env = cc_common.get_environment_variables(
-            feature_configuration = features,
-            action_name = "c++-compile",
-            variables = variables,
-        ),
-        inputs = depset([header], transitive = [toolchain.all_files]),
+        inputs = depset([source], transitive = [inputs, toolchain.all_files]),
         outputs = [output],
     )
 
 def _precompiled_files_impl(ctx):
-    toolchain = find_cpp_toolchain(ctx)
     header = ctx.outputs.header
     if ctx.var.get("jaco_sources") == "separate":
         ctx.actions.write(header, "// Empty: see tools/precompiled.bzl.\n")
         return [DefaultInfo(files = depset([header]))]
     ctx.actions.write(header, "".join([
-        "#include <%s>\n" % include
+        ('#include "%s"\n' if include.startswith(("jaco/", "tools/")) else "#include <%s>\n") % include
         for include in ctx.attr.includes
     ]))
-    if toolchain.compiler == "clang" and ctx.var.get("jaco_pch") != "clang":
+    is_clang = find_cpp_toolchain(ctx).compiler == "clang"
+    if is_clang and ctx.var.get("jaco_pch") != "clang":
         return [DefaultInfo(files = depset([header]))]
+
     precompiled = ctx.actions.declare_file(header.basename + ".gch")
-    _compile(ctx, toolchain, header, precompiled)
-    return [DefaultInfo(files = depset([header, precompiled]))]
+    inputs = depset(
+        [header] + ctx.files.base,
+        transitive = [dep[CcInfo].compilation_context.headers for dep in ctx.attr.deps],
+    )
+    flags = ["-iquote", ".", "-iquote", ctx.bin_dir.path, "-x", "c++-header"]
+    objects = []
+    if ctx.attr.base:
+        flags += ["-include-pch", ctx.files.base[-1].path]
+    elif is_clang:
+        # Inline functions are compiled once, into this object, and not in each unit.
+        flags.append("-fpch-codegen")
+        objects.append(ctx.actions.declare_file(header.basename + ".o"))
+        _compile(
+            ctx,
+            header,
+            objects[0],
+            _OBJECT_FLAGS + ["-include-pch", precompiled.path],
+            depset([precompiled], transitive = [inputs]),
+        )
+    if is_clang:
+        # Other checkouts get the result from the cache, so it records no times, and
+        # paths relative to the workspace. Its users pass `-isysroot .`.
+        flags += ["-Xclang", "-fno-pch-timestamp", "--relocatable-pch", "-isysroot", "/proc/self/cwd"]
+    _compile(ctx, header, precompiled, flags, inputs)
+    return [
+        DefaultInfo(files = depset([precompiled], transitive = [inputs], order = "postorder")),
+        OutputGroupInfo(objects = depset(objects)),
+    ]
 
 _precompiled_files = rule(
     implementation = _precompiled_files_impl,
     attrs = {
+        "base": attr.label(),
         "copts": attr.string_list(),
+        "deps": attr.label_list(providers = [CcInfo]),
         "header": attr.output(mandatory = True),
         "includes": attr.string_list(mandatory = True),
         "_cc_toolchain": attr.label(
@@ -88,36 +111,41 @@ _precompiled_files = rule(
     toolchains = ["@bazel_tools//tools/cpp:toolchain_type"],
 )
 
-def precompiled_header(name, header, includes, copts = [], testonly = False):
-    """A cc_library with a header for sources that are compiled with `-include`.
+def with_clang_pch(value, otherwise = []):
+    """Selects `value` with --config=clang_pch."""
+    return select({_CLANG_PCH: value, "//conditions:default": otherwise})
+
+def precompiled_header(name, includes, copts, base = None, deps = [], testonly = False):
+    """Declares a cc_library with the header `name`.h and its precompiled form.
 
     Args:
       name: of the cc_library.
-      header: the file that is written.
-      includes: the system headers that it includes.
+      includes: the headers that the header includes.
       copts: flags that its users have in common.
+      base: the precompiled header that this one continues. Only clang can do so.
+      deps: the libraries that have the included headers. They are not linked.
       testonly: as in cc_library.
     """
+    common = {"tags": ["manual"], "testonly": testonly}
     _precompiled_files(
         name = name + "_files",
-        testonly = testonly,
+        base = base and base + "_files",
         copts = copts,
-        header = header,
+        header = name + ".h",
         includes = includes,
+        deps = deps,
+        **common
+    )
+    native.filegroup(
+        name = name + "_objects",
+        srcs = [name + "_files"],
+        output_group = "objects",
+        **common
     )
     cc_library(
         name = name,
-        testonly = testonly,
-        textual_hdrs = [":" + name + "_files", Label("//tools:coverage_list")],
+        srcs = [] if base else with_clang_pch([name + "_objects"]),
+        textual_hdrs = [name + "_files", Label("//tools:coverage_list")],
+        deps = [base] if base else [],
+        **common
     )
-
-def precompiled_copts(header):
-    """Returns the flags that make a source use the precompiled `header`.
-
-    Args:
-      header: its path from the root of the repository.
-    """
-    return select({
-        str(Label("//tools:clang_pch")): ["-include-pch", "$(BINDIR)/%s.gch" % header],
-        "//conditions:default": ["-include", header],
-    })

@@ -1,0 +1,106 @@
+"""Which precompiled header the sources of a package use.
+
+With --config=clang_pch, each layer below adds widely used headers of jaco to
+those of its base. A change to one of them recompiles all users of the layer, so
+list only headers that most of those users include anyway.
+"""
+
+load("//tools:precompiled.bzl", "with_clang_pch")
+
+LAYERS = {
+    "server": struct(
+        base = "prelude",
+        deps = ["//jaco/net/api", "//jaco/server"],
+        includes = [
+            "jaco/base/error.h",
+            "jaco/fsm/cluster_state.h",
+            "jaco/net/api/route.h",
+            "jaco/server/node/node.h",
+            "jaco/server/node_handle.h",
+        ],
+    ),
+    "messages": struct(
+        base = "server",
+        deps = ["//jaco/jobs/model:core", "//jaco/kv/proto:messages_cc"],
+        includes = [
+            "jaco/jobs/model/agent.pb.h",
+            "jaco/jobs/model/command.pb.h",
+            "jaco/jobs/model/facts.h",
+            "jaco/kv/proto/admin.pb.h",
+            "jaco/kv/proto/command.pb.h",
+        ],
+    ),
+    "features": struct(
+        base = "messages",
+        deps = ["//jaco/jobs/state", "//jaco/kv/service"],
+        includes = [
+            "jaco/auth/role/accounts.h",
+            "jaco/auth/role/role_state.h",
+            "jaco/auth/token/tokens.h",
+            "jaco/jobs/state/job_tables.h",
+            "jaco/kv/alarm/alarm_state.h",
+            "jaco/kv/service/replicated_kv.h",
+        ],
+    ),
+    "app": struct(
+        base = "features",
+        deps = ["//jaco/app"],
+        includes = [
+            "jaco/app/server.h",
+            "jaco/app/server_app.h",
+            "jaco/jobs/service/jobs.h",
+            "jaco/variables/variable_state.h",
+        ],
+    ),
+}
+
+# The layer of a package and of the packages below it. The longest path applies.
+_USERS = {
+    "jaco/agent": "messages",
+    "jaco/app": "features",
+    "jaco/app/config": "app",
+    "jaco/app/record": "app",
+    "jaco/auth": "server",
+    "jaco/cli": "server",
+    "jaco/cluster": "server",
+    "jaco/cmd": "app",
+    "jaco/compose": "messages",
+    "jaco/jobs": "messages",
+    "jaco/jobs/health": "features",
+    "jaco/jobs/http": "features",
+    "jaco/jobs/model": "prelude",
+    "jaco/jobs/scheduler": "features",
+    "jaco/jobs/service": "features",
+    "jaco/kv": "messages",
+    "jaco/kv/etcd": "features",
+    "jaco/kv/migration": "features",
+    "jaco/net": "server",
+    "jaco/net/api": "prelude",
+    "jaco/ops": "features",
+    "jaco/sim": "app",
+    "jaco/variables": "server",
+    "tools/bench": "app",
+}
+
+def prelude_of(package, uses_gtest = False):
+    """Returns the `copts` and `deps` that give a package its precompiled header.
+
+    Args:
+      package: the path of the package.
+      uses_gtest: whether the header also has GoogleTest and GoogleMock.
+    """
+    paths = [path for path in _USERS if (package + "/").startswith(path + "/")]
+    chained = (_USERS[max(paths)] if paths else "prelude") + ("_gtest" if uses_gtest else "")
+    plain = "test_prelude" if uses_gtest else "prelude"
+
+    # These are Label()s, because packages of other repositories use them too.
+    return struct(
+        copts = with_clang_pch(
+            ["-include-pch", "$(BINDIR)/tools/prelude/%s.h.gch" % chained],
+            ["-include", "tools/prelude/%s.h" % plain],
+        ),
+        deps = with_clang_pch(
+            [Label("//tools/prelude:" + chained)],
+            [Label("//tools/prelude:" + plain)],
+        ),
+    )
