@@ -114,7 +114,7 @@ in_root -- apt-get install --yes --no-install-recommends curl dbus etcd-client \
   exit 1
 }
 here="$(dirname "$0")"
-PYTHONPATH="$here/../jaco/cmd/e2e" unshare --mount --net "$here/manual_test.py" "$root"
+PYTHONPATH="$here/../jaco/cmd/e2e" "$here/manual_test.py" "$root"
 
 echo 'install_test: removing them'
 in_root -- apt-get -o Dpkg::Use-Pty=0 purge --yes jaco jaco-sim >/dev/null

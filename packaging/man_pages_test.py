@@ -10,6 +10,7 @@ sys.path.insert(0, 'packaging')
 sys.dont_write_bytecode = True
 
 import man_pages  # noqa: E402
+from harness.main import main  # noqa: E402
 
 
 class ManPagesTest(unittest.TestCase):
@@ -68,4 +69,4 @@ class ManPagesTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main()
+  main()

@@ -4,7 +4,7 @@
     manual_test.py SYSTEM [TEST...]
 
 SYSTEM is the root directory of a system with the packages. install_test.sh
-builds it, and runs this test in new mount and network namespaces.
+builds it, and runs this test.
 """
 
 import pathlib
@@ -13,8 +13,10 @@ import shutil
 import sys
 import unittest
 
+from harness.main import main
+from harness.network import Switch
+from harness.systemd import SystemdHost
 from manual_commands import commands_of
-from systemd_hosts import SystemdHost, create_network
 
 SYSTEM = sys.argv[1]
 MANUAL = pathlib.Path(SYSTEM, 'usr/share/doc/jaco/manual')
@@ -32,10 +34,17 @@ def commands(page: str, heading: str = '') -> list[str]:
 
 class ManualTest(unittest.TestCase):
 
+  def setUp(self) -> None:
+    self.switch = Switch('10.0.0')
+    self.switch.create()
+    self.addCleanup(self.switch.close)
+
   def host(self, number: int = 1) -> SystemdHost:
-    host = SystemdHost(SYSTEM, number)
+    host = SystemdHost(self.switch, number, SYSTEM)
     self.addCleanup(host.close)
+    shutil.rmtree(host.path('/var/lib/jaco'), ignore_errors=True)
     host.boot()
+    host.expect('systemctl is-active jacod', 'active')
     return host
 
   def cluster(self, size: int) -> list[SystemdHost]:
@@ -162,5 +171,4 @@ class ManualTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  create_network()
-  unittest.main(argv=sys.argv[:1] + sys.argv[2:], verbosity=2)
+  main('mount', 'net')

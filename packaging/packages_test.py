@@ -14,6 +14,8 @@ import time
 import unittest
 from typing import Dict, List
 
+from harness.main import main
+
 _PROGRAMS = pathlib.Path('jaco/cmd')
 
 
@@ -169,4 +171,4 @@ class PackagesTest(unittest.TestCase):
 
 if __name__ == '__main__':
   os.environ.setdefault('HOME', '/tmp')
-  unittest.main(verbosity=2)
+  main()

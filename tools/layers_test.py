@@ -6,6 +6,8 @@ import subprocess
 import sys
 import unittest
 
+from harness.main import main
+
 _TOOLS = os.path.dirname(os.path.abspath(__file__))
 _DATA = os.path.join(_TOOLS, 'testdata', 'layers')
 
@@ -47,4 +49,4 @@ class LayersTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main()
+  main()

@@ -24,11 +24,10 @@ from typing import Callable, List, Set
 
 import task_cpu
 
-sys.path.insert(
-    0, os.path.join(os.path.dirname(__file__), '../../jaco/cmd/e2e'))
-import e2e_host  # noqa: E402
-import e2e_images  # noqa: E402
-import e2e_jobs  # noqa: E402
+from harness import jobs
+from harness.images import Image
+from harness.server import agent_in
+from harness.wait import wait
 
 MIB = 1 << 20
 BALLAST_MIB = 32
@@ -66,7 +65,7 @@ def memory_mib(processes: Set[pathlib.Path]) -> float:
       for process in processes) / 1024
 
 
-class Bench(e2e_jobs.JobsTest):
+class Bench(jobs.JobsTest):
 
   def prepare(self) -> None:
     self.begin(agent_allow_host_paths=True, agent_cpu_mhz=100_000,
@@ -75,7 +74,7 @@ class Bench(e2e_jobs.JobsTest):
     self.marks.mkdir()
     self.storage = self.node.root + '/podman'
     layout = pathlib.Path(self.node.agent_dir, 'images/bench')
-    e2e_images.Image({'ballast': 'x' * BALLAST_MIB * MIB}).write_layout(layout)
+    Image({'ballast': 'x' * BALLAST_MIB * MIB}).write_layout(layout)
     archive = self.node.root + '/image.tar'
     output_of('skopeo', 'copy', f'oci:{layout}',
               f'docker-archive:{archive}:localhost/bench:1')
@@ -97,7 +96,7 @@ class Bench(e2e_jobs.JobsTest):
                   'localhost/bench:1', 'sh', '-c', script)
 
   def start_jaco(self, name: str, count: int, script: str) -> None:
-    self.run_job(e2e_jobs.job(name, f'''
+    self.run_job(jobs.job(name, f'''
       count = {count}
       ephemeral_disk {{ size = 10 }}
       task "t" {{
@@ -124,7 +123,7 @@ class Bench(e2e_jobs.JobsTest):
     folder.mkdir()
     begun = time.time()
     start(name, count, f'mktemp -p /marks/{name}; {then}')
-    e2e_host.wait(name, lambda: len(os.listdir(folder)) == count, 60 + count)
+    wait(name, lambda: len(os.listdir(folder)) == count, 60 + count)
     time.sleep(1)  # The cleanup of a container must not delay the next one.
     return max(mark.stat().st_mtime for mark in folder.iterdir()) - begun
 
@@ -141,7 +140,7 @@ class Bench(e2e_jobs.JobsTest):
 
   def jaco_processes(self) -> Set[pathlib.Path]:
     """Returns the server, the agent, the supervisors and their guards."""
-    agent = pathlib.Path(f'/proc/{e2e_host.agent_in(self.node.agent_dir)}')
+    agent = pathlib.Path(f'/proc/{agent_in(self.node.agent_dir)}')
     return {agent} | processes_with(
         [self.node.config] + os.listdir(self.node.agent_dir + '/tasks'))
 
@@ -171,7 +170,7 @@ class Bench(e2e_jobs.JobsTest):
     is_small = self.measure_replicas('jaco', self.start_jaco, replicas,
                                      self.node.agent_dir, self.jaco_processes)
     self.jaco('job', 'stop', 'jaco')
-    e2e_host.wait('the end of the replicas', lambda: not self.running('jaco'))
+    wait('the end of the replicas', lambda: not self.running('jaco'))
     self.measure_replicas('podman', self.start_podman, replicas, self.storage,
                           lambda: processes_with([self.storage]))
     return is_fast and is_small

@@ -15,9 +15,10 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'containers'))
-import machines  # noqa: E402
+from harness import commands  # noqa: E402
+from harness.commands import run  # noqa: E402
+from harness.wait import Failure, expect  # noqa: E402
 from lab import option_parser  # noqa: E402
-from machines import Failure, expect, run  # noqa: E402
 from stack.hosts import Host, open_hosts  # noqa: E402
 from stack.internet import DOMAIN, push_busybox  # noqa: E402
 from stack.tutorial import Tutorial  # noqa: E402
@@ -90,9 +91,9 @@ def start_servers(work: Path, *namespaces: list[str]) -> None:
   (work / 'www').mkdir()
   run('truncate', '--size=1T', work / 'www/file')
   for enter in namespaces:
-    machines.start(work / 'servers.log', *enter, 'haproxy', '-n', '100', '-f',
+    commands.start(work / 'servers.log', *enter, 'haproxy', '-n', '100', '-f',
                    work / 'page.cfg')
-    machines.start(work / 'servers.log', *enter, 'busybox', 'httpd', '-f', '-p',
+    commands.start(work / 'servers.log', *enter, 'busybox', 'httpd', '-f', '-p',
                    str(FILE_PORT), '-h', work / 'www')
 
 

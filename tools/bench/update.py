@@ -16,16 +16,13 @@ import asyncio
 import collections
 import json
 import math
-import os
 import sys
 import time
 from typing import Any, Counter, List, NamedTuple, Set, Tuple
 
-sys.path.insert(
-    0, os.path.join(os.path.dirname(__file__), '../../jaco/cmd/e2e'))
-import e2e_cluster  # noqa: E402
-import e2e_host  # noqa: E402
-import e2e_jobs  # noqa: E402
+from harness import jobs
+from harness.cases import Server
+from harness.cluster import agreed_leader
 
 # Durations in seconds.
 SHUTDOWN_DELAY = 2
@@ -44,10 +41,10 @@ class Shape(NamedTuple):
 
   def job(self, version: str, checked: bool = True, bad: bool = False) -> str:
     """Returns a job file. A bad version listens but responds with 404."""
-    check = e2e_jobs.check('http', 'path = "/version"', '1s') if checked else ''
-    script = e2e_jobs.HTTPD.replace('>local/version', '>local/other', bad)
+    check = jobs.check('http', 'path = "/version"', '1s') if checked else ''
+    script = jobs.HTTPD.replace('>local/version', '>local/other', bad)
     script = script.replace('127.0.0.1', '$NOMAD_IP_http')
-    return e2e_jobs.job('web', f'''
+    return jobs.job('web', f'''
       count          = {self.copies}
       shutdown_delay = "{SHUTDOWN_DELAY}s"
       ephemeral_disk {{ size = 10 }}
@@ -58,7 +55,7 @@ class Shape(NamedTuple):
         progress_deadline = 0
         auto_revert       = true
       }}
-      {e2e_jobs.served('web', check)}
+      {jobs.served('web', check)}
       task "t" {{
         driver = "raw_exec"
         env {{ VERSION = "{version}" }}
@@ -99,7 +96,7 @@ async def get(address: Address, target: str,
 class Client:
   """Sends requests to healthy instances in turn and counts the outcomes."""
 
-  def __init__(self, server: e2e_cluster.Server, token: str):
+  def __init__(self, server: Server, token: str):
     self.server, self.token = server, token
     self.index = 0
     self.copies: List[Address] = []
@@ -141,14 +138,14 @@ class Client:
       request.add_done_callback(self.open.discard)
 
 
-class Bench(e2e_jobs.JobsTest):
+class Bench(jobs.JobsTest):
 
   def __init__(self, shape: Shape):
     super().__init__()
     self.shape = shape
-    self.followers: List[e2e_cluster.Server] = []
+    self.followers: List[Server] = []
 
-  def with_agent(self, name: str, **settings: Any) -> e2e_cluster.Server:
+  def with_agent(self, name: str, **settings: Any) -> Server:
     """Gives each node its own address, as two may pick the same port."""
     return super().with_agent(
         name, advertise='127.0.0.' + name.split('-')[1],
@@ -194,13 +191,13 @@ class Bench(e2e_jobs.JobsTest):
 
   def measure(self) -> bool:
     servers = self.begin(3)
-    leader = e2e_host.agreed_leader(servers)
+    leader = agreed_leader(servers)
     self.followers = [server for server in servers if server is not leader]
     job = self.shape.job
     self.run_job(job('a'))
     lost = self.update('good', job('b'), least=self.shape.least_seconds())
     lost += self.update('bad, with its revert', job('c', bad=True), code=1)
-    self.assertEqual([e2e_jobs.fetch(entry) for entry in self.passing('web')],
+    self.assertEqual([jobs.fetch(entry) for entry in self.passing('web')],
                      ['b'] * self.shape.copies)
     control = self.update('without checks', job('d', checked=False))
     return lost == 0 and control > 0

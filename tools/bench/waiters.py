@@ -10,15 +10,12 @@ each write wakes only its own query, exactly once and with the write's index.
 
 import asyncio
 import json
-import os
 import resource
 import sys
 import time
 from typing import Dict, List, Optional, Tuple
 
-sys.path.insert(
-    0, os.path.join(os.path.dirname(__file__), '../../jaco/cmd/e2e'))
-import e2e_cluster  # noqa: E402
+from harness.cases import ClusterTest, Server
 
 WRITERS = 64
 Changes = List[Tuple[int, float]]  # (index, time written or received)
@@ -49,7 +46,7 @@ class Connection:
     return int(json.loads(answer)['ModifyIndex'])
 
 
-def resident_bytes(server: e2e_cluster.Server) -> int:
+def resident_bytes(server: Server) -> int:
   assert server.process is not None
   with open(f'/proc/{server.process.pid}/statm', encoding='ascii') as file:
     return int(file.read().split()[1]) * resource.getpagesize()
@@ -58,7 +55,7 @@ def resident_bytes(server: e2e_cluster.Server) -> int:
 class Run:
   """Records the writes and the responses to the blocking queries."""
 
-  def __init__(self, servers: List[e2e_cluster.Server], token: str, size: int):
+  def __init__(self, servers: List[Server], token: str, size: int):
     self.leader, *self.followers = servers
     self.token = token
     self.written: Dict[int, Changes] = {number: [] for number in range(size)}
@@ -120,7 +117,7 @@ def main() -> int:
   size, rate, seconds = given + [10_000, 1_000, 60][len(given):]
   files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
   resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
-  owner = e2e_cluster.ClusterTest()
+  owner = ClusterTest()
   try:
     run = Run(owner.cluster(3), owner.operator, size)
     return 0 if asyncio.run(run.measure(rate, seconds)) else 1

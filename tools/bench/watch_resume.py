@@ -18,8 +18,9 @@ from typing import List, Tuple
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), '../etcd_clients'))
 
+from harness.wait import check  # noqa: E402
 from random_requests import encode  # noqa: E402
-from servers import Servers, call, check, parser, program_of  # noqa: E402
+from servers import Servers, call, parser, program_of  # noqa: E402
 
 PUTS_PER_TXN = 100
 BUSY_KEYS = 2000

@@ -9,17 +9,15 @@ import shutil
 import subprocess
 import time
 
-import e2e_host
-from e2e_host import Failure, Filler, Host
+import harness.wait
+from harness.cluster import voters_for
+from harness.disk import Filler
+from harness.server import Host
+from harness.wait import Failure
 
 # Generous: the host may be busy with anything.
 PATIENCE_SECONDS = 120
-wait = functools.partial(e2e_host.wait, seconds=PATIENCE_SECONDS)
-
-
-def voters_for(members):
-  """Of so many healthy members, how many vote; see docs/manual/voting.md."""
-  return min(7, members if members % 2 else members - 1)
+wait = functools.partial(harness.wait.wait, seconds=PATIENCE_SECONDS)
 
 
 class Member(Host):
@@ -28,7 +26,7 @@ class Member(Host):
   def __init__(self, cluster, number, place):
     super().__init__(cluster.jacod, cluster.jaco, node_name='node-%d' % number,
                      listen_addr=place.api, cluster_addr=place.peers,
-                     etcd_listen='[http://%s]' % place.etcd)
+                     etcd_listen='[http://127.0.0.1:%d]' % place.etcd_port)
     self.number, self.prefix, self.place = number, place.prefix, place
     self.filler = None
     if cluster.disk_bytes:
@@ -80,9 +78,7 @@ class Member(Host):
         os.remove(path)
 
   def close(self, keep=False):
-    if self.process and self.process.poll() is None:
-      self.process.kill()
-      self.process.wait()
+    self.kill()
     if self.filler:
       subprocess.run(['umount', '--lazy', self.data], check=False)
     if keep:
@@ -158,10 +154,6 @@ class Cluster:
     took = time.monotonic() - begun
     member.close()
     return took
-
-  def can_remove(self):
-    """Whether this jaco knows `node remove`."""
-    return 'remove' in self.members[0].jaco('node', '--help').stdout
 
   def named(self, name):
     return next((m for m in self.members if m.name == name), None)

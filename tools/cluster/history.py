@@ -7,7 +7,7 @@ import subprocess
 import threading
 import time
 
-from e2e_host import UnixConnection
+from harness.server import UnixConnection
 from worker import Worker
 
 # A call that ended so did not happen, and never will.

@@ -5,9 +5,9 @@ import os
 import signal
 import sys
 
-import e2e_namespaces as namespaces
 from cluster import Cluster
-from network import Loopback, Namespaces
+from harness import namespaces
+from harness.faulty_network import FaultyNetwork, Loopback
 
 _PROGRAMS = ('jacod', 'jaco', 'jaco-sim')
 
@@ -25,7 +25,7 @@ def add_arguments(parser, root):
 
 def prepare(options, *wanted):
   """Checks that the programs are there, and enters name spaces of our own (see
-  e2e_namespaces)."""
+  harness.namespaces)."""
   # So that what is to be done in the end is done.
   signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
   namespaces.enter(*(kind for kind in wanted
@@ -42,13 +42,13 @@ def make_cluster(options, skipped, disk_bytes=0, delay=0.0, loss=0.0):
   if options.loopback:
     network = Loopback('--loopback')
   elif namespaces.have('net'):
-    network = Namespaces(delay, loss, options.relay)
+    network = FaultyNetwork(delay, loss, options.relay)
   else:
     why = 'network name spaces are not permitted here'
     network = Loopback(why)
     skipped.add('a network of our own', why + '; the servers share loopback')
-  if (delay or loss) and network.unspoilt:
-    skipped.add('delay and loss', network.unspoilt)
+  if (delay or loss) and network.why_no_delay:
+    skipped.add('delay and loss', network.why_no_delay)
   if disk_bytes and not namespaces.have('mount'):
     skipped.add('small disks', 'mounting is not permitted here')
     disk_bytes = 0

@@ -9,8 +9,8 @@ from http.client import HTTPConnection
 from pathlib import Path
 
 from check_stack import require, require_no_loss
+from harness.wait import expect
 from lab import option_parser
-from machines import expect
 from stack import internet
 from stack.hosts import Host, open_hosts
 from stack.load import fetch, load, port_connection

@@ -7,8 +7,8 @@ Needs root, and the groups `test` and `containers` of tools/install-deps.
 from pathlib import Path
 
 from check_stack import require
+from harness.wait import expect
 from lab import option_parser
-from machines import expect
 from stack import internet
 from stack.hosts import Container, Host, open_hosts
 from stack.load import fetch, port_connection

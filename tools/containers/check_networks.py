@@ -7,8 +7,9 @@ python3-grpcio, busybox-static and docker-registry.
 
 from pathlib import Path
 
+from harness.wait import Failure, expect
 from lab import Lab, get, open_lab, option_parser
-from machines import REGISTRY, Failure, expect
+from machines import REGISTRY
 from shop_images import Layout, base_layer
 
 IMAGE = f'{REGISTRY}/web:1'

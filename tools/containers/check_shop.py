@@ -11,9 +11,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import machines
+from harness import commands
+from harness.wait import expect
 from lab import REPOSITORY, Lab, get, open_lab, option_parser
-from machines import REGISTRY, Machine, expect
+from machines import REGISTRY, Node
 from shop_images import push_images
 
 
@@ -58,7 +59,7 @@ class Shop:
   def check_nomad_provider(self, traefik: Path) -> None:
     """The job's own Traefik reads Consul's routes, and this one Nomad's."""
     endpoint = '--providers.nomad.endpoint'
-    proxy = machines.start(
+    proxy = commands.start(
         self.lab.work / 'traefik.log', traefik,
         '--global.checknewversion=false',
         '--entrypoints.web.address=127.0.0.1:80', '--providers.nomad.watch',
@@ -98,7 +99,7 @@ class Shop:
     time.sleep(8)  # A template restarts its task within 5 s of a change.
     expect('no task was restarted', self.start_times, before)
 
-  def check_reboot(self, what: str, nodes: list[Machine]) -> None:
+  def check_reboot(self, what: str, nodes: list[Node]) -> None:
     for node in nodes:
       node.power_off()
     for node in nodes:

@@ -10,8 +10,8 @@ import time
 from pathlib import Path
 from typing import Any, Callable
 
+from harness.wait import Failure, expect
 from lab import option_parser
-from machines import Failure, expect
 from stack import internet
 from stack.hosts import UNITS, Container, Host, open_hosts
 from stack.load import Request, SiteConnection, fetch, load, port_connection

@@ -14,7 +14,9 @@ from pathlib import Path
 from typing import Any, Iterator
 
 import machines
-from machines import REGISTRY, Failure, Machine, expect, run
+from harness.commands import run
+from harness.wait import Failure, expect
+from machines import REGISTRY, Node
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 
@@ -30,7 +32,7 @@ class Lab:
   def __init__(self, work: Path, programs: Path) -> None:
     self.work = work
     self.programs = programs
-    self.nodes = [Machine(number, work, programs) for number in (1, 2, 3)]
+    self.nodes = [Node(number, work, programs) for number in (1, 2, 3)]
     self.server = f'https://{self.nodes[0].address}:7000'
     self.ca = self.nodes[0].home / 'data/node/ca.crt'
     self.token = ''
@@ -47,7 +49,7 @@ class Lab:
     with urllib.request.urlopen(request, context=context, timeout=20) as reply:
       return json.loads(reply.read() or 'null')
 
-  def node_of(self, service: str) -> Machine:
+  def node_of(self, service: str) -> Node:
     for instance in self.api(f'/v1/service/{service}?passing=true'):
       return next(n for n in self.nodes if n.address == instance['Address'])
     raise Failure(f'{service} has no healthy instance')

@@ -13,8 +13,9 @@ import signal
 import sys
 from typing import Any, Iterator, List
 
+from harness.wait import Failure, check
 from random_requests import Json, Requests
-from servers import Failure, Servers, check, parser, program_of
+from servers import Servers, parser, program_of
 
 # These depend on the server and its restarts. `error` repeats `message`.
 _IGNORED = {'cluster_id', 'member_id', 'raft_term', 'error'}

@@ -11,7 +11,8 @@ import sys
 import time
 from typing import Any, Callable, List
 
-from servers import Failure, Servers, check, parser, program_of, wait
+from harness.wait import Failure, check, wait
+from servers import Servers, parser, program_of
 
 SKIPPED = 77  # exit code if a package is missing
 SECONDS_MAX = 60

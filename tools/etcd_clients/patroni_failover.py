@@ -20,8 +20,9 @@ import threading
 import time
 from typing import Any, Dict, List, Optional, Tuple
 
-from servers import (Failure, Servers, call, check, free_ports, parser,
-                     program_of, wait)
+from harness.network import free_port
+from harness.wait import Failure, check, wait
+from servers import Servers, call, parser, program_of
 
 POSTGRES = '/usr/lib/postgresql/15/bin'
 SKIPPED = 77  # exit code if a package is missing
@@ -68,7 +69,7 @@ class Node:
 
   def __init__(self, name: str, root: str, servers: str) -> None:
     self.name = name
-    self.port, api_port = free_ports(2)
+    self.port, api_port = free_port(), free_port()
     self.url = 'http://127.0.0.1:%d' % api_port
     self._data = os.path.join(root, name)
     self._log = os.path.join(root, name + '.log')

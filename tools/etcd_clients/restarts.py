@@ -17,7 +17,8 @@ import sys
 import time
 from typing import Iterator, List
 
-from servers import Failure, Server, Servers, check, parser, program_of, wait
+from harness.wait import Failure, check, wait
+from servers import Server, Servers, parser, program_of
 
 SKIPPED = 77  # exit code if a package is missing
 GOPATH = '/usr/share/gocode'

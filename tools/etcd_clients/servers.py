@@ -5,48 +5,17 @@ import json
 import os
 import shutil
 import signal
-import socket
-import subprocess
 import sys
 import tempfile
-import time
 import urllib.request
-from typing import Any, Callable, List, Optional, Tuple
+from typing import Any, List, Optional
+
+from harness.etcd import Member
+from harness.wait import wait
 
 _ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..')
 _JACO_ETCD = os.path.join(_ROOT, 'bazel-bin', 'jaco', 'cmd', 'jaco-etcd')
 CALL_SECONDS_MAX = 5
-
-
-class Failure(Exception):
-  """Raised when the servers do not behave as etcd does."""
-
-
-def check(is_so: bool, message: str) -> None:
-  """Raises Failure with `message` unless `is_so` is true."""
-  if not is_so:
-    raise Failure(message)
-
-
-def wait(what: str, is_so: Callable[[], Any], seconds: float = 60) -> float:
-  """Waits up to `seconds` for `is_so`. Returns the elapsed seconds."""
-  begun = time.monotonic()
-  while not is_so():
-    check(time.monotonic() < begun + seconds,
-          'not within %d s: %s' % (seconds, what))
-    time.sleep(0.05)
-  return time.monotonic() - begun
-
-
-def free_ports(count: int) -> List[int]:
-  """Returns `count` distinct unused loopback ports."""
-  sockets = [socket.socket() for _ in range(count)]
-  for each in sockets:
-    each.bind(('127.0.0.1', 0))
-  ports = [each.getsockname()[1] for each in sockets]
-  for each in sockets:
-    each.close()
-  return ports
 
 
 def call(url: str, path: str, request: Optional[object] = None) -> Any:
@@ -56,30 +25,8 @@ def call(url: str, path: str, request: Optional[object] = None) -> Any:
     return json.load(answer)
 
 
-class Server:
-  """One etcd-compatible server process."""
-
-  def __init__(self, name: str, root: str, ports: Tuple[int, int]) -> None:
-    self.name = name
-    self.client_port, peer_port = ports
-    self.url = 'http://127.0.0.1:%d' % self.client_port
-    self.peer_url = 'http://127.0.0.1:%d' % peer_port
-    self.log = os.path.join(root, name + '.log')
-    self.data = os.path.join(root, name)
-    self.process: Optional[subprocess.Popen] = None
-
-  def start(self, program: str, members: str) -> None:
-    """Starts the server with `members` as its initial cluster."""
-    flags = {
-        'name': self.name, 'data-dir': self.data,
-        'listen-client-urls': self.url, 'advertise-client-urls': self.url,
-        'listen-peer-urls': self.peer_url,
-        'initial-advertise-peer-urls': self.peer_url,
-        'initial-cluster': members,
-    }
-    command = [program] + ['--%s=%s' % flag for flag in flags.items()]
-    with open(self.log, 'ab') as log:
-      self.process = subprocess.Popen(command, stdout=log, stderr=log)
+class Server(Member):
+  """A member that is observed through the JSON gateway."""
 
   def is_healthy(self) -> bool:
     """Returns whether the server responds and has a leader."""
@@ -96,24 +43,16 @@ class Server:
       return False
     return bool(status.get('leader') == status['header']['member_id'])
 
-  def stop(self, signum: int = signal.SIGKILL) -> None:
-    """Stops the server if it is running."""
-    if self.process is not None and self.process.poll() is None:
-      self.process.send_signal(signum)
-      self.process.wait(30)
+  def stop(self, signum: int = signal.SIGKILL) -> int:
+    return super().stop(signum) if self.process else 0
 
 
 class Servers:
   """A cluster of `count` servers with its own directory."""
 
   def __init__(self, program: str, count: int) -> None:
-    self._program = program
     self.root = tempfile.mkdtemp(prefix='etcd-clients-', dir='/tmp')
-    ports = free_ports(2 * count)
-    self.all = [
-        Server('s%d' % (i + 1), self.root, (ports[2 * i], ports[2 * i + 1]))
-        for i in range(count)
-    ]
+    self.all = [Server(program, f's{i + 1}', self.root) for i in range(count)]
 
   def __enter__(self) -> 'Servers':
     return self
@@ -138,7 +77,7 @@ class Servers:
 
   def start(self, server: Server) -> None:
     """Starts or restarts one server."""
-    server.start(self._program, ','.join(
+    server.start('--initial-cluster=' + ','.join(
         '%s=%s' % (each.name, each.peer_url) for each in self.all))
 
   def start_all(self) -> float:

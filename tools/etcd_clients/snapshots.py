@@ -14,7 +14,8 @@ import sys
 from typing import Any, List, Optional
 
 import servers
-from servers import Server, Servers, check
+from harness.wait import Failure, check, wait
+from servers import Server, Servers
 
 COMPACTED = 40
 ROOT = 'root:secret'
@@ -44,6 +45,11 @@ def fill(server: Server) -> None:
     post('kv/put', key=encode('large'), value=encode('y' * 1_000_000))
     post('lease/revoke', ID=6)
     post('kv/compaction', revision=COMPACTED, physical=True)
+
+
+def start_alone(server: Server, program: str) -> None:
+    server.start(f'--initial-cluster={server.name}={server.peer_url}',
+                 program=program)
 
 
 class RoundTrip(contextlib.ExitStack):
@@ -105,20 +111,19 @@ class RoundTrip(contextlib.ExitStack):
                       '--initial-cluster', members,
                       '--initial-advertise-peer-urls', server.peer_url)
             # The members must come from the directory, not from this flag.
-            server.start(program, f'{server.name}={server.peer_url}')
+            start_alone(server, program)
         for server in cluster.all:
-            servers.wait(f'{server.name} is healthy', server.is_healthy)
+            wait(f'{server.name} is healthy', server.is_healthy)
         return cluster
 
     def _check_refused(self, server: Server, text: str) -> None:
-        server.start(self._jaco, f'{server.name}={server.peer_url}')
+        start_alone(server, self._jaco)
         assert server.process is not None
         check(server.process.wait(30) == 1, 'jaco-etcd did not fail')
-        with open(server.log, encoding='utf-8') as log:
-            check(text in log.read(), f'{server.log} lacks "{text}"')
+        check(text in server.log(), f'{server.name} did not log "{text}"')
 
     def run(self) -> None:
-        """Raises servers.Failure if anything is lost on the way."""
+        """Raises Failure if anything is lost on the way."""
         cluster = self.enter_context(Servers(self._etcd, 1))
         cluster.start_all()
         source = cluster.all[0]
@@ -158,8 +163,8 @@ class RoundTrip(contextlib.ExitStack):
         back = self._restore(raised, self._etcd, 1).all[0]
         check(self._revision(back) == seen, 'etcd lost the raised revision')
         # Running etcd in jaco's directory creates a second history.
-        server.start(self._etcd, f'{server.name}={server.peer_url}')
-        servers.wait('etcd is healthy', server.is_healthy)
+        start_alone(server, self._etcd)
+        wait('etcd is healthy', server.is_healthy)
         server.stop()
         self._check_refused(server, 'may have other data than')
 
@@ -172,7 +177,7 @@ def main() -> None:
     try:
         with RoundTrip(options.tools, servers.program_of(options)) as trip:
             trip.run()
-    except servers.Failure as failure:
+    except Failure as failure:
         sys.exit(str(failure))
     print('snapshots: ok')
 

@@ -14,7 +14,9 @@ import time
 from pathlib import Path
 
 from control_plane import JACO_REPOSITORY
-from hosts import Failure, Host, expect, run, sandbox, wait_until
+from harness.commands import run
+from harness.wait import Failure, check
+from hosts import Host, sandbox, wait_until
 from kubeadm import CRI_SOCKET, ETCDCTL_TLS, Kubeadm
 from static_pod import manifest_path
 
@@ -132,7 +134,7 @@ def check_pod(host: Host, node: Node, kubernetes: Path) -> None:
   names = node.ctr('images', 'list', '--quiet').split()
   tags = [name.split(':')[1] for name in names
           if name.startswith(f'{JACO_REPOSITORY}/etcd:')]
-  expect(tags, f"jaco's image is not among {names}")
+  check(tags, f"jaco's image is not among {names}")
   kubeadm = Kubeadm(kubernetes, host, {'etcd': {'local': {
       'imageRepository': JACO_REPOSITORY, 'imageTag': tags[0]}}})
   kubeadm.init(host, 'certs all')
@@ -146,11 +148,11 @@ def check_pod(host: Host, node: Node, kubernetes: Path) -> None:
   started = time.monotonic()
   manifest_path(host, 'etcd').unlink()
   wait_until('the pod has stopped', lambda: not node.tasks())
-  expect(time.monotonic() - started < _GRACE_PERIOD_SECONDS,
-         'the pod ignored SIGTERM')
+  check(time.monotonic() - started < _GRACE_PERIOD_SECONDS,
+        'the pod ignored SIGTERM')
   kubeadm.init(host, 'etcd local')
   value = node.run_in_pod(f'{_ETCDCTL} get colour --print-value-only')
-  expect(value == 'blue\n', f'the restarted pod returned {value!r}')
+  check(value == 'blue\n', f'the restarted pod returned {value!r}')
 
 
 def main() -> None:

@@ -10,7 +10,8 @@ import shutil
 from pathlib import Path
 from typing import Any
 
-from hosts import Host, expect, wait_until
+from harness.wait import check
+from hosts import Host, wait_until
 from kube_api import Api
 from kubeadm import CRI_SOCKET, ETCDCTL_TLS, PKI, Kubeadm
 from static_pod import StaticPod, manifest_path, mirror_pod, read_manifest
@@ -153,7 +154,7 @@ class ControlPlane:
          member.get('isLearner', False)) for member in listed['members'])
     expected = [(host.name, [host.url(PEER_PORT)], [host.url(CLIENT_PORT)],
                  False) for host in self.hosts]
-    expect(actual == expected, f'the members are {actual}, not {expected}')
+    check(actual == expected, f'the members are {actual}, not {expected}')
 
   def stop(self) -> None:
     for pod in [*self._components, *self.members.values()]:

@@ -10,7 +10,8 @@ from typing import Any, Iterable, Iterator
 
 import yaml  # type: ignore[import]
 
-from hosts import TIMEOUT_SECONDS, Failure, Host
+from harness.wait import Failure
+from hosts import TIMEOUT_SECONDS, Host
 
 
 class Api:

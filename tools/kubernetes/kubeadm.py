@@ -4,7 +4,8 @@ import json
 from pathlib import Path
 from typing import Any
 
-from hosts import Host, Process, run
+from harness.commands import run
+from hosts import Host, Process
 
 PKI = '/etc/kubernetes/pki'
 CRI_SOCKET = '/run/containerd/containerd.sock'

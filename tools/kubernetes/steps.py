@@ -5,7 +5,8 @@ import shutil
 from pathlib import Path
 
 from control_plane import ETCD, JACO_REPOSITORY, PEER_PORT, ControlPlane
-from hosts import Failure, Host, expect, wait_until
+from harness.wait import Failure, check
+from hosts import Host, wait_until
 from kubeadm import PKI
 from static_pod import StaticPod, manifest_path
 from workload import CONFIG_MAPS, Workload
@@ -44,7 +45,7 @@ def rolling_restart(plane: ControlPlane, workload: Workload) -> None:
   # ones until its member is back. etcd does not promise to finish them.
   if plane.runs_jaco(plane.first):
     errors = workload.writes.errors
-    expect(not errors, f'{len(errors)} writes failed, for example {errors[:3]}')
+    check(not errors, f'{len(errors)} writes failed, for example {errors[:3]}')
 
 
 def kill_leaders(plane: ControlPlane, workload: Workload) -> None:
@@ -93,7 +94,7 @@ def backup_and_restore(plane: ControlPlane, workload: Workload) -> None:
 
 
 def migrate_to_etcd(plane: ControlPlane, _: Workload) -> None:
-  expect(plane.runs_jaco(plane.first), 'the cluster already runs etcd')
+  check(plane.runs_jaco(plane.first), 'the cluster already runs etcd')
   for host in plane.hosts:
     plane.kubeadm.init(host, 'etcd local', etcd=ETCD)
   plane.first.run(plane.programs.jaco / 'jaco', 'kv', 'freeze',
@@ -108,7 +109,7 @@ def migrate_to_etcd(plane: ControlPlane, _: Workload) -> None:
 
 def migrate_to_jaco(plane: ControlPlane, workload: Workload) -> None:
   """Ends with manifests in which only the image has changed."""
-  expect(not plane.runs_jaco(plane.first), 'the cluster already runs jaco')
+  check(not plane.runs_jaco(plane.first), 'the cluster already runs jaco')
   targets = _start_import_target(plane)
   command: list[str | Path] = [
       plane.programs.jaco / 'jaco', 'kv', 'import', plane.client_urls(),

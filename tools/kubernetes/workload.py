@@ -6,7 +6,8 @@ import threading
 import time
 
 from control_plane import ControlPlane
-from hosts import Failure, expect, wait_until
+from harness.wait import Failure, check
+from hosts import wait_until
 
 CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'
 _KEY_PREFIX = '/registry/configmaps/default/'
@@ -87,8 +88,8 @@ class Workload:
 
   def _expect_all(self, versions: dict[str, str], holder: str) -> None:
     lost = sorted(self._versions.items() - versions.items())
-    expect(not lost, f'{holder} lacks {len(lost)} acknowledged writes, '
-           f'for example (name, revision) {lost[:5]}')
+    check(not lost, f'{holder} lacks {len(lost)} acknowledged writes, '
+          f'for example (name, revision) {lost[:5]}')
 
   def _verify_controllers(self) -> None:
     """Checks that a new Deployment gets pods, and that they get nodes."""
@@ -142,16 +143,16 @@ class Watch:
   def wait_for(self, names: set[str]) -> None:
     wait_until('the watch has seen every write',
                lambda: self.error or names <= self._seen)
-    expect(not self.error, f'the watch failed: {self.error}')
+    check(not self.error, f'the watch failed: {self.error}')
 
   def _run(self, version: str) -> None:
     try:
       while True:
         for event in self._api.watch(CONFIG_MAPS, version):
-          expect(event['type'] == 'ADDED', f'unexpected event {event}')
+          check(event['type'] == 'ADDED', f'unexpected event {event}')
           metadata = event['object']['metadata']
-          expect(int(metadata['resourceVersion']) > int(version),
-                 f'{metadata} arrived after version {version}')
+          check(int(metadata['resourceVersion']) > int(version),
+                f'{metadata} arrived after version {version}')
           version = metadata['resourceVersion']
           self._seen.add(metadata['name'])
     except Failure as failure:

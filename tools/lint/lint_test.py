@@ -4,10 +4,11 @@
 import sys
 import unittest
 
-sys.path.insert(0, 'tools/lint')
+sys.path[:0] = ['tools/lint', 'tools']
 sys.dont_write_bytecode = True
 
 import new_files  # noqa: E402
+from harness.main import main  # noqa: E402
 
 
 class NewFilesTest(unittest.TestCase):
@@ -19,4 +20,4 @@ class NewFilesTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main()
+  main()

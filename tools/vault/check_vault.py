@@ -21,12 +21,10 @@ import tempfile
 import time
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] /
-                    'jaco/cmd/e2e'))
-
-from e2e_cluster import main  # noqa: E402
-from e2e_host import free_port, wait  # noqa: E402
-from e2e_jobs import JobsTest, job, task  # noqa: E402
+from harness.jobs import JobsTest, job, task
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
 _TTL_SECONDS = 8
 # A job may read only the versioned secrets under its own name.

@@ -25,12 +25,16 @@ import time
 import unittest
 from typing import Any, Callable
 
+sys.path.append(os.path.join(sys.path[0], '../../../tools'))
+from harness.commands import SYSTEM_PATH  # noqa: E402
+from harness.main import main  # noqa: E402
+from harness.probe import require_namespaces, require_root  # noqa: E402
+
 PROGRAM = os.path.abspath(sys.argv[1])
 NODE, A, B = '10.9.0.1', '10.9.0.2', '10.9.0.3'
 LONG = 'a' * 63 + '.test'  # Too long for a common name.
 RELEASE = threading.Event()  # Ends the requests for /slow.
 SETUP = f'''
-ip link set lo up
 for address in {NODE} {A} {B}; do ip address add $address dev lo; done
 mkdir run && mount --bind run /run
 echo {NODE} own.test acme.test plain.test {LONG} > hosts
@@ -403,25 +407,19 @@ class ProxyTest(unittest.TestCase):
         self.assertEqual(glob.glob('/run/jaco-ingress/*/order'), [])
 
 
-def main() -> int:
-    unshare = ['unshare', '--net', '--pid', '--kill-child', '--mount-proc']
-    if os.getpid() != 1:
-        if subprocess.run([*unshare, 'true'], check=False).returncode != 0:
-            print('SKIPPED: the ingress needs root and namespaces')
-            return 0
-        with tempfile.TemporaryDirectory() as directory:
-            return subprocess.call(
-                [*unshare, sys.executable, os.path.abspath(__file__), PROGRAM,
-                 *sys.argv[2:]],
-                cwd=directory, env={'PATH': '/usr/sbin:/usr/bin:/sbin:/bin'})
+def setUpModule() -> None:
+    require_root()
+    require_namespaces('mount', 'net', 'pid')
+    os.environ.clear()
+    os.environ['PATH'] = SYSTEM_PATH
+    os.chdir(unittest.enterModuleContext(
+        tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
     shell(SETUP)
     for address in (A, B):
         for server in (WebServer((address, 81), Web),
                        socketserver.UDPServer((address, 81), Echo)):
             threading.Thread(target=server.serve_forever, daemon=True).start()
-    tests = unittest.main(argv=sys.argv[1:], exit=False, warnings='ignore')
-    return 0 if tests.result.wasSuccessful() else 1
 
 
 if __name__ == '__main__':
-    sys.exit(main())
+    main('mount', 'net', 'pid')

@@ -16,6 +16,7 @@ def e2e_test(name, needs = [], data = [], size = "medium", **kwargs):
         size = size,
         srcs = [name + ".py"],
         args = ["$(locations %s)" % label for label in programs + needs],
-        data = native.glob(["*.py"], exclude = ["*_test.py"]) + data + programs + needs,
+        data = native.glob(["*.py"], exclude = ["*_test.py"]) + ["//tools:harness"] +
+               data + programs + needs,
         **kwargs
     )

@@ -11,8 +11,9 @@ import re
 import sys
 import urllib.request
 
-from e2e_cluster import ClusterTest, job, main
-from e2e_host import wait
+from harness.cases import ClusterTest, job
+from harness.main import main
+from harness.wait import wait
 
 RULES = """
 namespace "*" { policy = "write" }

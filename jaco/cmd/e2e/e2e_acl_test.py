@@ -11,9 +11,11 @@ import json
 import subprocess
 from typing import Dict, List
 
-from e2e_cluster import main
-from e2e_host import UnixConnection, free_port, wait
-from e2e_jobs import JobsTest, job, served, task
+from harness.jobs import JobsTest, job, served, task
+from harness.main import main
+from harness.network import free_port
+from harness.server import UnixConnection
+from harness.wait import wait
 
 SHARED = """namespace "default" {
   variables {

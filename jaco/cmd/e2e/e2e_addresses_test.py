@@ -17,15 +17,13 @@ import sys
 import time
 import unittest
 
-import e2e_namespaces as namespaces
-from e2e_host import Host, UnixConnection, wait
+from harness.cases import JACO, JACOD
+from harness.faulty_network import FaultyNetwork
+from harness.main import main
+from harness.probe import require_namespaces
+from harness.server import Host, UnixConnection
+from harness.wait import wait
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)),
-                             '../../../tools/cluster'))
-
-import network  # noqa: E402 pylint: disable=wrong-import-position
-
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 KEY = '0123456789abcdef0123456789abcdef'
 
 
@@ -81,23 +79,9 @@ class Machine(Host):
 class AddressesTest(unittest.TestCase):
 
   def setUp(self):
-    if not namespaces.have('net') or not namespaces.have('mount'):
-      print('\n*** SKIPPED: name spaces are not permitted here: %s\n' %
-            self.id(), file=sys.stderr)
-      self.skipTest('name spaces are not permitted here')
-    self.net = network.Namespaces()
-    self.addCleanup(self.close_network)
-
-  def close_network(self):
-    """Deletes the links and closes the namespaces.
-
-    The next test reuses the link names, so it cannot wait for the kernel, which
-    removes links only some time after their namespaces are gone.
-    """
-    for name in ['jaco%d' % number for number in range(1, 5)] + ['jaco']:
-      subprocess.run(['ip', 'link', 'del', name], capture_output=True,
-                     check=False)
-    self.net.close()
+    require_namespaces('net', 'mount')
+    self.net = FaultyNetwork()
+    self.addCleanup(self.net.close)
 
   def machine(self, number, **settings):
     machine = Machine(self.net, number, **settings)
@@ -357,5 +341,4 @@ class AddressesTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  namespaces.enter('net', 'mount')
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main('net', 'mount')

@@ -14,16 +14,17 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 from typing import Any
 
-from e2e_host import (TASK_USER, Host, UnixConnection, agent_in, open_private,
-                      wait)
+from harness.cases import JACOD, HostTest
+from harness.main import main
+from harness.probe import TASK_USER
+from harness.server import Host, UnixConnection, agent_in, open_private
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(p) for p in sys.argv[1:3])
 SECOND = 10**9
 HAS_USERS = os.geteuid() == 0 and TASK_USER == 'nobody'
 # A script that prints its pid and its parent's pid, then exits with 7 once the
@@ -104,22 +105,15 @@ class Job:
         return [int(word) for word in self.output().splitlines()[0].split()]
 
 
-class AgentTest(unittest.TestCase):
+class AgentTest(HostTest):
 
     def server(self, has_agent: bool = True, **settings: Any) -> Host:
-        host = Host(JACOD, JACO, agent_task_user=TASK_USER, **settings)
-        self.addCleanup(host.close)
-        self.addCleanup(self.show_logs, host)
+        host = self.new_host(agent_task_user=TASK_USER, **settings)
+        self.addCleanup(host.print_logs)
         host.has_agent = has_agent
         host.start()
         host.init()
         return host
-
-    def show_logs(self, host: Host) -> None:
-        print(host.read_log(), file=sys.stderr)
-        with contextlib.suppress(OSError):
-            print(pathlib.Path(host.agent_dir, 'agent.log').read_text('utf-8'),
-                  file=sys.stderr)
 
     def run_on(self, host: Host, script: str, **group: Any) -> Job:
         return Job(host.socket, host.agent_dir, script, **group)
@@ -309,4 +303,4 @@ class AgentTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)
+    main()

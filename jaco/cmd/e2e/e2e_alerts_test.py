@@ -21,13 +21,17 @@ import subprocess
 import sys
 import tempfile
 import time
-import unittest
 import urllib.parse
 import urllib.request
 
-import e2e_namespaces
-from e2e_host import Filler, Writer, agent_in, agreed_leader, free_port, wait
-from e2e_jobs import JobsTest, job, task, web
+from harness import namespaces
+from harness.cluster import Writer, agreed_leader
+from harness.disk import Filler
+from harness.jobs import JobsTest, job, task, web
+from harness.main import main
+from harness.network import free_port
+from harness.server import agent_in
+from harness.wait import wait
 
 ALERTS, SHIFTED_CLOCK = (pathlib.Path(path).resolve() for path in sys.argv[3:5])
 NO_RETRY = 'restart {\nattempts = 0\nmode = "fail"\n}\n'
@@ -328,9 +332,7 @@ class AlertsTest(JobsTest):
 
 
 if __name__ == '__main__':
-  e2e_namespaces.enter('mount', 'net')
-  if not (e2e_namespaces.have('mount') and e2e_namespaces.have('net')):
+  namespaces.enter('mount', 'net')
+  if not namespaces.have('mount', 'net'):
     sys.exit('this test needs its own mount and network namespaces')
-  subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
-  chosen = sorted({f'AlertsTest.{TEST_OF_ALERT[one]}' for one in sys.argv[5:]})
-  unittest.main(argv=sys.argv[:1] + chosen, verbosity=2)
+  main(names=[TEST_OF_ALERT[one] for one in sys.argv[5:]])

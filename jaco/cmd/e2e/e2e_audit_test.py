@@ -9,14 +9,13 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import threading
 import time
-import unittest
 
-from e2e_host import Host, agreed_leader, wait
-
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
+from harness.cases import JACO, HostTest
+from harness.cluster import agreed_leader
+from harness.main import main
+from harness.wait import wait
 
 
 class Follower:
@@ -60,33 +59,12 @@ class Follower:
     self.process.stderr.close()
 
 
-class AuditTest(unittest.TestCase):
-
-  def host(self, number):
-    host = Host(JACOD, JACO, node_name='node-%d' % number)
-    self.addCleanup(host.close)
-    host.start()
-    return host
+class AuditTest(HostTest):
 
   def follow(self, *arguments, **environment):
     follower = Follower(*arguments, **environment)
     self.addCleanup(follower.close)
     return follower
-
-  def three(self):
-    hosts = [self.host(1)]
-    self.token = hosts[0].init()
-    for number in (2, 3):
-      host = self.host(number)
-      host.join(hosts[0])
-      hosts.append(host)
-    wait('three voters', lambda: self.voters(hosts[0]) == 3)
-    return hosts
-
-  def voters(self, host):
-    status, answer = host.call('GET', '/v1/operator/raft/configuration?stale')
-    return sum(peer['Voter'] for peer in answer['Servers']) if (
-        status == 200) else 0
 
   def events(self, host, *arguments):
     return json.loads(host.command('audit', '-o', 'json', *arguments))
@@ -102,7 +80,7 @@ class AuditTest(unittest.TestCase):
     wait('a token for ' + name, is_issued)
 
   def test_one_server(self):
-    host = self.host(1)
+    host = self.started_host(1)
     said = host.jaco('audit')
     self.assertEqual(said.returncode, 1)
     self.assertTrue(said.stderr.startswith('Error: cluster_uninitialized: '),
@@ -175,7 +153,7 @@ class AuditTest(unittest.TestCase):
     self.assertEqual(self.events(host)[:len(events)], events)
 
   def test_following(self):
-    hosts = self.three()
+    hosts = self.started_cluster(3)
     leader = agreed_leader(hosts)
     followers = [h for h in hosts if h is not leader]
     ca = os.path.join(leader.data, 'node', 'ca.crt')
@@ -224,7 +202,7 @@ class AuditTest(unittest.TestCase):
                                          'meanwhile')])
 
   def test_the_log_of_a_server(self):
-    host = self.host(1)
+    host = self.started_host(1)
     monitor = self.follow('monitor', '-n', '100', '--socket', host.socket)
     monitor.wait_for('info  jacod: ready, uninitialized')
     token = host.init()
@@ -261,7 +239,7 @@ class AuditTest(unittest.TestCase):
     self.assertEqual((status, error['code']), (400, 'validation_failed'))
 
   def test_without_a_leader(self):
-    hosts = self.three()
+    hosts = self.started_cluster(3)
     leader = agreed_leader(hosts)
     followers = [h for h in hosts if h is not leader]
     events = self.events(followers[0])
@@ -284,4 +262,4 @@ class AuditTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

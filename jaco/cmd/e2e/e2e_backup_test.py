@@ -6,29 +6,20 @@
 
 import base64
 import hashlib
-import http.client
 import os
 import signal
-import ssl
 import stat
 import subprocess
-import sys
 import time
-import unittest
 
-from e2e_host import Host, free_port, wait
+from harness.cases import JACO, HostTest
+from harness.cluster import form_cluster, wait_for_voters
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
-
-class BackupTest(unittest.TestCase):
-
-  def host(self, number, start=True, **settings):
-    host = Host(JACOD, JACO, node_name='node-%d' % number, **settings)
-    self.addCleanup(host.close)
-    if start:
-      host.start()
-    return host
+class BackupTest(HostTest):
 
   def run_jaco(self, host, *arguments, **environment):
     return subprocess.run([JACO, *arguments, '--socket', host.socket],
@@ -56,35 +47,15 @@ class BackupTest(unittest.TestCase):
 
   def cluster(self, count):
     """Hosts of one cluster, all of them voters."""
-    hosts = [self.host(1)]
-    init = self.ok(hosts[0], 'cluster', 'init', '--name', 'demo')
-    hosts[0].operator_token = init.split('operator_token:')[1].split()[0]
-    for number in range(2, count + 1):
-      hosts.append(self.host(number))
-      hosts[-1].join(hosts[0])
-    wait('%d voters' % count, lambda: self.voters(hosts) == count)
+    hosts = [self.started_host(n + 1) for n in range(count)]
+    hosts[0].operator_token = form_cluster(hosts, '--name', 'demo')
     return hosts
-
-  def voters(self, hosts):
-    """As the leader has it, whichever that is: the others do not say."""
-    answers = [host.call('GET', '/v1/cluster/status')[1] for host in hosts]
-    return max(sum(node['suffrage'] == 'voter' for node in answer['nodes'])
-               for answer in answers)
 
   def request(self, host, method, target, token, body=None):
     """Over TLS; status, headers, body."""
-    context = ssl.create_default_context(
-        cafile=os.path.join(host.data, 'node', 'ca.crt'))
-    name, port = host.api.split(':')
-    connection = http.client.HTTPSConnection(name, int(port), context=context,
-                                             timeout=60)
-    try:
-      connection.request(method, target, body,
-                         {'Authorization': 'Bearer ' + token})
-      response = connection.getresponse()
+    with host.https(method, target, {'Authorization': 'Bearer ' + token},
+                    body) as response:
       return response.status, response.headers, response.read()
-    finally:
-      connection.close()
 
   def test_a_cluster_that_is_lost_comes_back(self):
     hosts = self.cluster(3)
@@ -155,7 +126,7 @@ class BackupTest(unittest.TestCase):
     for host in hosts[:2]:
       host.start()
       host.join(first)
-    wait('three voters', lambda: self.voters(hosts) == 3)
+    wait_for_voters(hosts)
     # The change is through joint consensus once two writes are: before that,
     # nobody can do without the first server.
     for _ in range(2):
@@ -211,7 +182,7 @@ class BackupTest(unittest.TestCase):
     self.fails('Error: cluster_already_initialized: ', host, 'restore', file,
                **passphrase)
     self.assertEqual(self.tree(host.data), before)
-    other = self.host(2, start=False)
+    other = self.new_host(2)
     self.fails('Error: permission_denied: ', other, 'restore', file,
                JACO_BACKUP_PASSPHRASE='wrong')
     # Another host was meant: this one is left alone.
@@ -297,4 +268,4 @@ class BackupTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

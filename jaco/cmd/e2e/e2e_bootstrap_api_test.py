@@ -6,17 +6,16 @@
 
 import base64
 import concurrent.futures
-import http.client
 import json
 import os
 import ssl
 import subprocess
-import sys
-import unittest
 
-from e2e_host import Host, free_port, wait
+from harness.cases import JACO, HostTest
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
 USER, PASSWORD = 'my_username', 'my_password'
 
@@ -51,34 +50,25 @@ def joining(member, **others):
                        **others)
 
 
-class BootstrapApiTest(unittest.TestCase):
+class BootstrapApiTest(HostTest):
 
   def host(self, number, **settings):
     settings = {'remote_bootstrap': 'true', **settings}
-    host = Host(JACOD, JACO, node_name='node-%d' % number, **settings)
-    self.addCleanup(host.close)
-    host.start()
-    return host
+    return self.started_host(number, **settings)
 
   def call(self, host, method, target, body=None, user=None,
            content_type='application/json'):
     """The status and the body, over TLS as with `curl -k`."""
-    context = ssl._create_unverified_context()
-    name, port = host.api.split(':')
-    connection = http.client.HTTPSConnection(name, int(port), context=context,
-                                             timeout=30)
     headers = {'Accept': 'application/json'}
     if body is not None:
       headers['Content-Type'] = content_type
     if user:
       headers['Authorization'] = 'Basic ' + base64.b64encode(
           user.encode()).decode()
-    connection.request(method, target,
-                       json.dumps(body) if body is not None else None, headers)
-    response = connection.getresponse()
-    text = response.read().decode()
-    connection.close()
-    return response.status, text
+    with host.https(method, target, headers,
+                    json.dumps(body) if body is not None else None,
+                    ssl._create_unverified_context()) as response:
+      return response.status, response.read().decode()
 
   def post(self, host, path, body):
     return self.call(host, 'POST', '/v1/bootstrap/' + path, body)
@@ -319,4 +309,4 @@ class BootstrapApiTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

@@ -9,15 +9,17 @@ import random
 import signal
 import sys
 import time
-import unittest
 
-from e2e_host import Host, free_port, open_private, wait
+from harness.cases import HostTest
+from harness.main import main
+from harness.network import free_port
+from harness.server import open_private
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 KEY = 'correct-horse-battery-staple'
 
 
-class BootstrapTest(unittest.TestCase):
+class BootstrapTest(HostTest):
 
   def setUp(self):
     self.apis = ['127.0.0.1:%d' % free_port() for _ in range(5)]
@@ -29,10 +31,7 @@ class BootstrapTest(unittest.TestCase):
         'retry_join': '[%s]' % self.apis[0],
         **settings
     }
-    host = Host(JACOD, JACO, node_name='node-%d' % number,
-                listen_addr=self.apis[number - 1], **settings)
-    self.addCleanup(host.close)
-    return host
+    return self.new_host(number, listen_addr=self.apis[number - 1], **settings)
 
   def status(self, host):
     return host.call('GET', '/v1/cluster/status')[1]
@@ -222,4 +221,4 @@ class BootstrapTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

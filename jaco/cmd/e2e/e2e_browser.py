@@ -8,12 +8,10 @@ from typing import Any
 from selenium.webdriver import ActionChains  # type: ignore[import]
 from selenium.webdriver.common.keys import Keys  # type: ignore[import]
 
-from e2e_cluster import Server
-from e2e_host import wait
-from e2e_jobs import JobsTest
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..'))
-from sim.browser import start_browser  # type: ignore[import] # noqa: E402
+from harness.browser import start_browser
+from harness.cases import Server
+from harness.jobs import JobsTest
+from harness.wait import wait
 
 # Focuses the first enabled link or button with a text, and returns it.
 _FOCUS = '''

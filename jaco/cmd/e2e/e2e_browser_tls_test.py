@@ -10,11 +10,13 @@ import socket
 import ssl
 import subprocess
 import sys
-import unittest
 
-from e2e_host import Host, wait
+from harness.cases import JACOD
+from harness.main import main
+from harness.server import Host
+from harness.wait import wait
 from manual_commands import ManualPage
-from manual_servers import JACOD, PageTest
+from manual_servers import PageTest
 
 PAGE = os.path.abspath(sys.argv[3])
 OPENED = 'jaco</title>'
@@ -124,4 +126,4 @@ class BrowserTlsTest(PageTest):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[4:])
+  main()

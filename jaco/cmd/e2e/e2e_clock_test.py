@@ -7,11 +7,14 @@
 import os
 import subprocess
 import sys
-import unittest
 
-from e2e_host import Host, agreed_leader, wait
+from harness.cases import JACO, HostTest
+from harness.cluster import agreed_leader, form_cluster
+from harness.main import main
+from harness.server import Host
+from harness.wait import wait
 
-JACOD, JACO, SHIFTED_CLOCK = (os.path.abspath(p) for p in sys.argv[1:4])
+SHIFTED_CLOCK = os.path.abspath(sys.argv[3])
 
 
 def clock(days: int) -> list[str]:
@@ -20,27 +23,18 @@ def clock(days: int) -> list[str]:
             'ASAN_OPTIONS=verify_asan_link_order=0']
 
 
-class ClockTest(unittest.TestCase):
+class ClockTest(HostTest):
 
     def host(self, number: int, days: int = 0) -> Host:
-        host = Host(JACOD, JACO, node_name=f'node-{number}')
-        self.addCleanup(host.close)
+        host = self.new_host(number)
         host.prefix = clock(days)
         host.start()
         return host
 
     def three(self) -> list[Host]:
         hosts = [self.host(number) for number in (1, 2, 3)]
-        self.token = hosts[0].init()
-        for host in hosts[1:]:
-            host.join(hosts[0])
-        wait('all vote', lambda: self.voters(hosts[0]) == 3)
+        self.token = form_cluster(hosts)
         return hosts
-
-    def voters(self, host: Host) -> int:
-        status, answer = host.call('GET', '/v1/operator/raft/configuration')
-        return sum(server['Voter'] for server in answer['Servers']
-                   ) if status == 200 else 0
 
     def restart(self, hosts: list[Host], days: int) -> None:
         """Stops all `hosts`, then starts them with a clock `days` ahead."""
@@ -124,4 +118,4 @@ class ClockTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

@@ -11,8 +11,10 @@ import shutil
 import subprocess
 import unittest
 
-from e2e_containers import ContainersTest, main, shell
-from e2e_host import wait
+from harness.commands import shell
+from harness.containers import ContainersTest
+from harness.main import main
+from harness.wait import wait
 
 COMPOSE = '''
 name: shop
@@ -112,4 +114,4 @@ class ComposeMeshTest(ContainersTest):
 
 
 if __name__ == '__main__':
-  main()
+  main('mount', 'net')

@@ -6,13 +6,14 @@
 
 import pathlib
 import shutil
-import socket
 import unittest
 
-from e2e_cluster import main
-from e2e_host import wait
-from e2e_images import BUSYBOX, Image
-from e2e_jobs import JobsTest, fetch
+from harness.images import BUSYBOX, Image
+from harness.jobs import JobsTest, fetch
+from harness.main import main
+from harness.network import free_port
+from harness.probe import require_containers
+from harness.wait import wait
 
 COMPOSE = '''
 x-usual: &usual
@@ -41,23 +42,15 @@ services:
 '''
 
 
-def free_port() -> int:
-  with socket.socket() as probe:
-    probe.bind(('127.0.0.1', 0))
-    return int(probe.getsockname()[1])
-
-
 @unittest.skipUnless(all(map(shutil.which, ['skopeo', 'umoci', BUSYBOX])),
                      'needs skopeo, umoci and busybox-static')
 class ComposeTest(JobsTest):
 
   def setUp(self) -> None:
     super().setUp()
+    require_containers()
     self.begin()
-    wait('an agent', lambda: bool(self.get('/v1/nodes?prefix=')))
-    facts = self.get('/v1/node/' + self.get('/v1/nodes?prefix=')[0]['ID'])
-    if reason := facts['Attributes'].get('unique.isolation_unavailable'):
-      self.skipTest(reason)
+    self.assert_isolates()
     Image({}, Entrypoint=['sh', '-c']).write_layout(
         pathlib.Path(self.node.agent_dir, 'images/box'))
     self.port = free_port()

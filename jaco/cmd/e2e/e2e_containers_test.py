@@ -13,10 +13,12 @@ import subprocess
 import urllib.request
 from typing import List
 
-from e2e_cluster import JACO, JACOD
-from e2e_containers import ContainersTest, main, shell
-from e2e_host import wait
-from e2e_jobs import QUICK, check, fetch, job, served, task
+from harness.cases import JACO, JACOD
+from harness.commands import shell
+from harness.containers import ContainersTest
+from harness.jobs import QUICK, check, fetch, job, served, task
+from harness.main import main
+from harness.wait import wait
 from manual_commands import ManualPage
 
 UPDATE = f'update {{\n{QUICK}}}\n'
@@ -289,4 +291,4 @@ EOT
 
 
 if __name__ == '__main__':
-  main()
+  main('mount', 'net')

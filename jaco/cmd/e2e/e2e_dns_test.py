@@ -5,17 +5,18 @@
 """
 
 import json
-import os
 import pathlib
 import shutil
 import socket
 import subprocess
-import sys
 import unittest
 
-from e2e_host import TASK_USER, Host, free_port, wait
+from harness.cases import HostTest
+from harness.main import main
+from harness.network import free_port
+from harness.probe import TASK_USER
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(p) for p in sys.argv[1:3])
 CONNECTIONS_MAX = 64
 SECOND = 10**9
 # A job whose health check passes while the file `well` exists.
@@ -36,14 +37,13 @@ JOB = {'ID': 'web', 'TaskGroups': [{
 
 
 @unittest.skipUnless(shutil.which('dig'), 'needs dig')
-class DnsTest(unittest.TestCase):
+class DnsTest(HostTest):
 
     def setUp(self) -> None:
         self.port = free_port()
-        self.host = Host(JACOD, JACO, agent_task_user=TASK_USER,
-                         dns_listen=f'127.0.0.1:{self.port}',
-                         dns_domain='consul')
-        self.addCleanup(self.host.close)
+        self.host = self.new_host(
+            agent_task_user=TASK_USER, dns_listen=f'127.0.0.1:{self.port}',
+            dns_domain='consul')
 
     def dig(self, *arguments: str) -> str:
         return subprocess.run(
@@ -89,4 +89,4 @@ class DnsTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    main()

@@ -19,8 +19,10 @@ import tempfile
 import unittest
 from unittest import mock
 
-from e2e_host import free_port, wait
-from etcd_members import Client, Member, encode
+from harness.etcd import Client, Member, encode
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
 JACO = os.path.abspath(sys.argv[2])
 JACO_ETCD = os.path.abspath(sys.argv[3])
@@ -301,4 +303,4 @@ class TlsTest(MemberTest):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2)
+  main()

@@ -17,8 +17,10 @@ import tempfile
 import unittest
 from unittest import mock
 
-from e2e_host import free_port, wait
-from etcd_members import Client, Member
+from harness.etcd import Client, Member
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
 JACO_ETCD = os.path.abspath(sys.argv[3])
 
@@ -182,4 +184,4 @@ class MembersTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -14,8 +14,9 @@ import tempfile
 import unittest
 from unittest import mock
 
-from e2e_host import wait
-from etcd_members import Client, Member
+from harness.etcd import Client, Member
+from harness.main import main
+from harness.wait import wait
 
 JACO_ETCD = os.path.abspath(sys.argv[3])
 WITH_AUTH = os.path.abspath('testdata/fuzz/etcd_snapshot/etcd-3.5')
@@ -140,4 +141,4 @@ class EtcdRestoreTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1])
+    main()

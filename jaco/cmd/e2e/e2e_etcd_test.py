@@ -15,23 +15,21 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import unittest
 
-from e2e_host import Host, free_port, wait
-from etcd_members import SECONDS_MAX, Client, encode
+from harness.cases import HostTest
+from harness.etcd import SECONDS_MAX, Client, encode
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(p) for p in sys.argv[1:3])
 
-
-class ServerTest(unittest.TestCase):
+class ServerTest(HostTest):
   """Starts one jacod that is configured to serve etcd clients."""
 
   def setUp(self) -> None:
     port = free_port()
-    self.host = Host(JACOD, JACO, etcd_listen='[http://127.0.0.1:%d]' % port)
-    self.addCleanup(self.host.close)
-    self.host.start()
+    self.host = self.started_host(etcd_listen='[http://127.0.0.1:%d]' % port)
     self.host.init()
     self.client = Client(port)
 
@@ -110,12 +108,11 @@ class EtcdctlTest(ServerTest):
 
 
 @unittest.skipUnless(shutil.which('etcdctl'), 'etcdctl is not installed')
-class FewFilesTest(unittest.TestCase):
+class FewFilesTest(HostTest):
 
   def test_clients_leave_the_server_files_of_its_own(self) -> None:
     port = free_port()
-    host = Host(JACOD, JACO, etcd_listen='[http://127.0.0.1:%d]' % port)
-    self.addCleanup(host.close)
+    host = self.new_host(etcd_listen='[http://127.0.0.1:%d]' % port)
     host.prefix = ['prlimit', '--nofile=256']
     host.start()
     with contextlib.ExitStack() as idle:
@@ -162,13 +159,11 @@ class GatewayTest(ServerTest):
 
 @unittest.skipUnless(shutil.which('etcdctl') and shutil.which('curl'),
                      'etcdctl or curl is not installed')
-class TlsTest(unittest.TestCase):
+class TlsTest(HostTest):
 
   def test_clients_trust_the_cluster_ca(self) -> None:
     port = free_port()
-    host = Host(JACOD, JACO, etcd_listen='[https://127.0.0.1:%d]' % port)
-    self.addCleanup(host.close)
-    host.start()
+    host = self.started_host(etcd_listen='[https://127.0.0.1:%d]' % port)
     host.init()
     url = 'https://127.0.0.1:%d' % port
     authority = os.path.join(host.data, 'node', 'ca.crt')
@@ -211,4 +206,4 @@ class PythonTest(ServerTest):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -19,10 +19,12 @@ from typing import Any
 
 import websocket  # type: ignore
 
-from e2e_cluster import JACO, Server
-from e2e_containers import ContainersTest, main
-from e2e_host import agreed_leader, wait
-from e2e_jobs import job, task
+from harness.cases import JACO, Server
+from harness.cluster import agreed_leader
+from harness.containers import ContainersTest
+from harness.jobs import job, task
+from harness.main import main
+from harness.wait import wait
 
 NOMAD = os.environ.get('NOMAD')
 ACTION = '''action "greet" {
@@ -290,4 +292,4 @@ class ExecTest(ContainersTest):
 
 
 if __name__ == '__main__':
-  main()
+  main('mount', 'net')

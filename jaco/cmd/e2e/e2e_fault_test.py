@@ -15,33 +15,25 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import time
-import unittest
 
-import e2e_namespaces as namespaces
-from e2e_host import Filler, Host, wait
+from harness.cases import JACOD, HostTest
+from harness.disk import Filler
+from harness.main import main
+from harness.probe import require_namespaces
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 SEGMENT_BYTES = 16 << 20
 # What a sync mark takes at the end of a log.
 MARK_BYTES = 24
 
 
-class FaultTest(unittest.TestCase):
-
-  def host(self, **settings):
-    host = Host(JACOD, JACO, **settings)
-    self.addCleanup(host.close)
-    return host
+class FaultTest(HostTest):
 
   def mount(self, *options):
     """A small disk. Gone with the name space, so nothing is left behind."""
-    if not namespaces.have('mount'):
-      print('\n*** SKIPPED: mounting is not permitted here: %s\n' % self.id(),
-            file=sys.stderr)
-      self.skipTest('mounting is not permitted here')
+    require_namespaces('mount')
     path = tempfile.mkdtemp(prefix='jaco-e2e-disk-', dir='/tmp')
     self.addCleanup(os.rmdir, path)
     subprocess.run(['mount', '-t', 'tmpfs', *options, 'none', path], check=True)
@@ -62,7 +54,6 @@ class FaultTest(unittest.TestCase):
         subprocess.run(command, check=True, capture_output=True,
                        env=dict(os.environ, PATH=os.environ['PATH'] + ':/sbin'))
       except (OSError, subprocess.CalledProcessError):
-        print('\n*** SKIPPED: no btrfs here: %s\n' % self.id(), file=sys.stderr)
         self.skipTest('no btrfs here')
     self.addCleanup(subprocess.run, ['umount', path], check=True)
     return path
@@ -78,7 +69,7 @@ class FaultTest(unittest.TestCase):
     # None; for the log, but not for the state store; for nearly all.
     for leave in (0, SEGMENT_BYTES + 4096, SEGMENT_BYTES + 16384):
       with self.subTest(leave=leave):
-        host = self.host(data_dir=os.path.join(disk, 'data'))
+        host = self.new_host(data_dir=os.path.join(disk, 'data'))
         host.start()
         filler.fill(leave)
         refused = host.jaco('cluster', 'init')
@@ -96,7 +87,7 @@ class FaultTest(unittest.TestCase):
   def test_a_disk_that_fills_up(self):
     disk = self.mount('-o', 'size=40m')
     filler = Filler(disk)
-    host = self.host(data_dir=os.path.join(disk, 'data'))
+    host = self.new_host(data_dir=os.path.join(disk, 'data'))
     host.start()
     self.assertEqual(host.jaco('cluster', 'init').returncode, 0)
     host.command('kv', 'put', 'a', '1')
@@ -129,7 +120,8 @@ class FaultTest(unittest.TestCase):
     self.assertEqual(host.stop(), 0)
 
   def test_a_disk_full_of_keys(self):
-    host = self.host(data_dir=os.path.join(self.mount('-o', 'size=128m'), 'd'))
+    host = self.new_host(
+        data_dir=os.path.join(self.mount('-o', 'size=128m'), 'd'))
     host.start()
     host.init()
     value = os.path.join(host.root, 'value')
@@ -161,7 +153,7 @@ class FaultTest(unittest.TestCase):
   def test_a_start_on_a_full_disk(self):
     disk = self.mount('-o', 'size=40m')
     filler = Filler(disk)
-    host = self.host(data_dir=os.path.join(disk, 'data'))
+    host = self.new_host(data_dir=os.path.join(disk, 'data'))
     host.start()
     self.assertEqual(host.jaco('cluster', 'init').returncode, 0)
     host.stop()
@@ -180,7 +172,7 @@ class FaultTest(unittest.TestCase):
 
   def test_a_disk_that_copies_on_write(self):
     disk = self.mount_btrfs(megabytes=120)
-    host = self.host(data_dir=os.path.join(disk, 'data'))
+    host = self.new_host(data_dir=os.path.join(disk, 'data'))
     host.start()
     self.assertEqual(host.jaco('cluster', 'init').returncode, 0)
     junk = os.path.join(disk, 'junk')
@@ -211,7 +203,7 @@ class FaultTest(unittest.TestCase):
   def test_a_socket_on_a_full_disk(self):
     disk = self.mount('-o', 'size=1m,nr_inodes=2')
     os.mkdir(os.path.join(disk, 'one'))
-    last = self.host(
+    last = self.new_host(
         unix_socket=os.path.join(disk, 'two', 'jaco.sock')).refuse_to_start()
     self.assertRegex(last, r'\AError: disk_full: .*%s.*No space' % disk)
 
@@ -249,7 +241,7 @@ class FaultTest(unittest.TestCase):
     subprocess.run(['mount', '-o', 'remount,ro', disk], check=True)
     for name in ('data', 'new', 'new/below'):
       path = os.path.join(disk, name)
-      last = self.host(data_dir=path).refuse_to_start()
+      last = self.new_host(data_dir=path).refuse_to_start()
       self.assertRegex(
           last, r'\AError: permission_denied: .*%s.*Read-only file' % disk)
 
@@ -259,10 +251,8 @@ class FaultTest(unittest.TestCase):
     if os.geteuid() != 0:
       user = []
     elif subprocess.run(user + ['true'], capture_output=True).returncode != 0:
-      print('\n*** SKIPPED: cannot give up rights: %s\n' % self.id(),
-            file=sys.stderr)
       self.skipTest('cannot give up rights here')
-    host = self.host()
+    host = self.new_host()
     os.mkdir(host.data, 0o555)
     for path in (host.data, os.path.join(host.data, 'new')):
       refused = subprocess.run(
@@ -277,7 +267,7 @@ class FaultTest(unittest.TestCase):
 
   def member(self, stop):
     """A server with three tokens that was ended by `stop`; its log's path."""
-    host = self.host()
+    host = self.new_host()
     host.start()
     self.assertEqual(host.jaco('cluster', 'init').returncode, 0)
     for identity in ('token-a', 'token-b', 'token-c'):
@@ -414,5 +404,4 @@ class PipeliningClient:
 
 
 if __name__ == '__main__':
-  namespaces.enter('mount')
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main('mount')

@@ -9,25 +9,23 @@ import os
 import signal
 import stat
 import subprocess
-import sys
-import unittest
 from typing import Any
 
-from e2e_host import Host, free_port
+from harness.cases import JACO, JACOD, HostTest
+from harness.main import main
+from harness.network import free_port
+from harness.server import Host
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 PASSPHRASE = 'a passphrase'
 
 
-class FilesTest(unittest.TestCase):
+class FilesTest(HostTest):
     """Starts one server and runs commands over its Unix socket."""
 
     host: Host
 
     def setUp(self) -> None:
-        self.host = Host(JACOD, JACO)
-        self.addCleanup(self.host.close)
-        self.host.start()
+        self.host = self.started_host()
 
     def path(self, name: str, content: bytes | None = None) -> str:
         path = os.path.join(self.host.root, name)
@@ -245,7 +243,7 @@ class SettingsTest(FilesTest):
             self.assertIn('ops', done.stdout)
 
 
-class OwnerTest(unittest.TestCase):
+class OwnerTest(HostTest):
 
     def test_one_start_by_root(self) -> None:
         """Starting as root warns; the owner's next start explains the fix."""
@@ -254,8 +252,7 @@ class OwnerTest(unittest.TestCase):
         if subprocess.run(nobody + ['true'], capture_output=True,
                           check=False).returncode != 0:
             self.skipTest('only root can become another user')
-        host = Host(JACOD, JACO)
-        self.addCleanup(host.close)
+        host = self.new_host()
         subprocess.run(['chown', '-R', 'nobody', host.root], check=True)
         host.prefix = nobody
         host.start()
@@ -273,4 +270,4 @@ class OwnerTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

@@ -6,9 +6,10 @@
 
 import pathlib
 
-from e2e_cluster import main
-from e2e_host import free_port, wait
-from e2e_jobs import JobsTest, fetch, job, task, web
+from harness.jobs import JobsTest, fetch, job, task, web
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
 
 class HealthTest(JobsTest):

@@ -18,9 +18,14 @@ import tempfile
 import time
 import unittest
 
-from e2e_host import Host, Writer, free_port, wait
+from harness.cases import JACO, JACOD
+from harness.cluster import Writer, form_cluster
+from harness.main import main
+from harness.network import free_port
+from harness.server import Host
+from harness.wait import wait
 
-JACOD, JACO, ISSUE = (os.path.abspath(path) for path in sys.argv[1:4])
+ISSUE = os.path.abspath(sys.argv[3])
 CROWD = 10_000  # connections at once
 # As a service has it that nobody has set it for.
 SERVER_FILES_MAX = 1024
@@ -70,12 +75,8 @@ class HostileTest(unittest.TestCase):
       host.ports = ports
       host.prefix = ['prlimit', '--nofile=%d' % SERVER_FILES_MAX]
       host.start()
-      if number == 1:
-        host.init()
-      else:
-        host.join(cls.hosts[0])
       cls.hosts.append(host)
-    wait('three voters', lambda: cls.voters() == 3)
+    form_cluster(cls.hosts)
     for host in cls.hosts:
       peers = host.call('GET', '/v1/operator/raft/configuration')[1]
       host.id = int({peer['Node'].split('.')[0]: peer['ID']
@@ -86,11 +87,6 @@ class HostileTest(unittest.TestCase):
     shutil.copytree(cls.hosts[2].data, cls.stolen)
     cls.hosts[2].start()
     wait('all are there', lambda: cls.hosts[2].issue('before')[0] == 200)
-
-  @classmethod
-  def voters(cls):
-    status, answer = cls.hosts[0].call('GET', '/v1/cluster/status')
-    return [node['suffrage'] for node in answer['nodes']].count('voter')
 
   def setUp(self):
     self.crowd = []
@@ -359,4 +355,4 @@ class HostileTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -11,22 +11,20 @@ import os
 import signal
 import socket
 import ssl
-import sys
 import time
-import unittest
 
-from e2e_host import Host, UnixConnection, free_port, wait
+from harness.cases import HostTest
+from harness.main import main
+from harness.network import free_port
+from harness.server import UnixConnection
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
-
-class HttpTest(unittest.TestCase):
+class HttpTest(HostTest):
 
   def setUp(self):
     self.port = free_port()
-    self.host = Host(JACOD, JACO, listen_addr='127.0.0.1:%d' % self.port)
-    self.addCleanup(self.host.close)
-    self.host.start()
+    self.host = self.started_host(listen_addr='127.0.0.1:%d' % self.port)
     self.token = self.host.init()
     self.context = ssl.create_default_context(
         cafile=os.path.join(self.host.data, 'node', 'ca.crt'))
@@ -179,4 +177,4 @@ class HttpTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

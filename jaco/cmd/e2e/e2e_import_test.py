@@ -9,13 +9,13 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import unittest
 
-from e2e_host import Host, free_port
-from etcd_members import Client, encode
+from harness.cases import JACO, HostTest
+from harness.etcd import Client, encode
+from harness.main import main
+from harness.network import free_port
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 SAVED = pathlib.Path('testdata/fuzz/etcd_snapshot').absolute()
 
 
@@ -26,14 +26,12 @@ def state(client, revision=0):
     return int(response['header']['revision']), response.get('kvs', [])
 
 
-class ImportTest(unittest.TestCase):
+class ImportTest(HostTest):
 
     def new_cluster(self, **settings):
         port = free_port()
-        host = Host(JACOD, JACO, etcd_listen=f'[http://127.0.0.1:{port}]',
-                    **settings)
-        self.addCleanup(host.close)
-        host.start()
+        host = self.started_host(
+            etcd_listen=f'[http://127.0.0.1:{port}]', **settings)
         host.init()
         return host, Client(port)
 
@@ -205,4 +203,4 @@ class ImportTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1])
+    main()

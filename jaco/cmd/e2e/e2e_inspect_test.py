@@ -11,9 +11,11 @@ import pathlib
 import subprocess
 from typing import Any
 
-from e2e_cluster import JACO, Server, main
-from e2e_host import wait
-from e2e_jobs import JobsTest, job, task
+from harness.cases import JACO, Server
+from harness.jobs import JobsTest, job, task
+from harness.main import main
+from harness.probe import require_containers
+from harness.wait import wait
 
 MIB = 1 << 20
 SECRET = 'template {\ndata = "hunter2"\ndestination = "secrets/key"\n}'
@@ -156,10 +158,10 @@ class InspectTest(JobsTest):
       self.assertGreater(max(history['CPU']), 0)
 
   def test_usage_of_a_sandbox_across_an_agent_restart(self) -> None:
+    require_containers()
     self.begin()
     driver = self.get('/v1/nodes?prefix=')[0]['Drivers']['exec']
-    if not driver['Healthy']:
-      self.skipTest(driver['HealthDescription'])
+    self.assertTrue(driver['Healthy'], driver['HealthDescription'])
     stats = f'/v1/client/allocation/{self.measure("exec")}/stats'
     self.node.kill_agent()
     wait('a new agent',

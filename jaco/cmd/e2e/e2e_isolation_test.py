@@ -11,16 +11,18 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tarfile
 import tempfile
 import unittest
 from typing import Any
 
-from e2e_host import Host, UnixConnection, wait
-from e2e_images import BUSYBOX, Image, Registry
+from harness.cases import HostTest
+from harness.images import BUSYBOX, Image, Registry
+from harness.main import main
+from harness.probe import require_containers
+from harness.server import Host, UnixConnection
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(p) for p in sys.argv[1:3])
 REASON = 'unique.isolation_unavailable'
 NUMBERS = itertools.count()
 
@@ -87,12 +89,11 @@ def saying(word: str) -> Image:
     return Image({}, Cmd=['sh', '-c', f'echo {word}'])
 
 
-class WithAgent(unittest.TestCase):
+class WithAgent(HostTest):
 
     def start(self, **settings: Any) -> dict[str, str]:
         """Starts a server with an agent and returns the node's attributes."""
-        self.host = Host(JACOD, JACO, **settings)
-        self.addCleanup(self.host.close)
+        self.host = self.new_host(**settings)
         self.host.has_agent = True
         self.host.start()
         self.host.init()
@@ -106,8 +107,8 @@ class WithAgent(unittest.TestCase):
         return dict(node['Attributes'])
 
     def start_isolating(self, **settings: Any) -> None:
-        if reason := self.start(**settings).get(REASON):
-            self.skipTest(reason)
+        require_containers()
+        self.assertFalse(self.start(**settings).get(REASON))
 
 
 class SandboxTest(WithAgent):
@@ -263,4 +264,4 @@ class ImagesTest(WithAgent):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    main()

@@ -16,8 +16,9 @@ import time
 import unittest
 from typing import Dict, List
 
-from e2e_host import wait
-from etcd_members import SECONDS_MAX, Client, Member, encode
+from harness.etcd import SECONDS_MAX, Client, Member, encode
+from harness.main import main
+from harness.wait import wait
 
 JACO_ETCD = os.path.abspath(sys.argv[3])
 
@@ -320,4 +321,4 @@ class CertificateTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -15,25 +15,20 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 from typing import Any, NamedTuple
 
-import e2e_namespaces as namespaces
-from e2e_host import Host, agent_in, agreed_leader, wait
+from harness import namespaces
+from harness.cases import JACO, JACOD
+from harness.cluster import agreed_leader, form_cluster, set_stabilization_time
+from harness.faulty_network import FaultyNetwork, Loopback
+from harness.main import main
+from harness.probe import TASK_USER, require_namespaces
+from harness.server import Host, agent_in
+from harness.wait import wait
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)),
-                             '../../../tools/cluster'))
-
-import network  # noqa: E402 pylint: disable=wrong-import-position
-
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
-# The user that runs the tasks. In a user namespace that does not map all user
-# IDs, root may be the only user.
-TASK_USER = 'nobody' if '4294967295' in pathlib.Path(
-    '/proc/self/uid_map').read_text(encoding='ascii') else 'root'
 COUNTS = {'service': 2, 'batch': 3}
 QUICK = 'update { min_healthy_time = "100ms" }'
 
@@ -107,23 +102,19 @@ class Machine(Host):
 class JobsTest(unittest.TestCase):
 
     def setUp(self) -> None:
-        self.net = (network.Namespaces() if namespaces.have('net') else
-                    network.Loopback('name spaces are not permitted'))
+        self.net = (FaultyNetwork() if namespaces.have('net') else
+                    Loopback('name spaces are not permitted'))
         self.addCleanup(self.net.close)
-        print('The network:', self.net.description, file=sys.stderr)
+        # On loopback, the test runs without its partition and reports a skip.
+        self.addCleanup(require_namespaces, 'net')
         self.set_up_desk()
         self.hosts = [Machine(self.net, number) for number in (1, 2, 3)]
         for host in self.hosts:
             self.addCleanup(host.close)
-            self.addCleanup(self.show_logs, host)
+            self.addCleanup(host.print_logs)
             host.start()
-        self.hosts[0].init()
-        self.hosts[0].command('operator', 'autopilot', 'set-config',
-                              '--server-stabilization-time=0s')
-        for host in self.hosts[1:]:
-            host.join(self.hosts[0])
-        wait('three voters', lambda: self.hosts[0].command(
-            'cluster', 'status').count(', VOTER') == 3)
+        form_cluster(self.hosts)
+        set_stabilization_time(self.hosts[0], '0s')
         self.await_ready_nodes()
 
     def set_up_desk(self) -> None:
@@ -138,12 +129,6 @@ class JobsTest(unittest.TestCase):
             self.gates[kind] = (self.desk / f'{kind}.gate').open('rb')
             self.addCleanup(self.gates[kind].close)
             fcntl.flock(self.gates[kind], fcntl.LOCK_EX)
-
-    def show_logs(self, host: Machine) -> None:
-        print(f'--- {host.name}\n{host.read_log()}', file=sys.stderr)
-        with contextlib.suppress(OSError):
-            print(pathlib.Path(host.agent_dir, 'agent.log').read_text('utf-8'),
-                  file=sys.stderr)
 
     def await_ready_nodes(self) -> None:
         wait('three nodes', lambda: [
@@ -308,5 +293,4 @@ class JobsTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    namespaces.enter('net')
-    unittest.main(argv=sys.argv[:1])
+    main('net')

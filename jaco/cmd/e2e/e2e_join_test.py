@@ -10,26 +10,20 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import time
-import unittest
 import http.client
 
-from e2e_host import Host, free_port, open_private, wait
+from harness.cases import JACO, HostTest
+from harness.main import main
+from harness.network import free_port
+from harness.server import open_private
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
-
-class JoinTest(unittest.TestCase):
-
-  def host(self, number):
-    host = Host(JACOD, JACO, node_name='node-%d' % number)
-    self.addCleanup(host.close)
-    host.start()
-    return host
+class JoinTest(HostTest):
 
   def first(self):
-    host = self.host(1)
+    host = self.started_host(1)
     host.init()
     return host
 
@@ -43,7 +37,7 @@ class JoinTest(unittest.TestCase):
   def test_three_servers_and_the_death_of_a_leader(self):
     hosts = [self.first()]
     for number in (2, 3):
-      host = self.host(number)
+      host = self.started_host(number)
       # Through whoever came last.
       joined = self.join(host, hosts[-1], hosts[0].new_join_token())
       self.assertEqual(joined.stdout, 'Joined cluster.\n', joined.stderr)
@@ -71,7 +65,7 @@ class JoinTest(unittest.TestCase):
   def test_tokens_that_are_refused(self):
     member = self.first()
     stranger = self.first()
-    host = self.host(2)
+    host = self.started_host(2)
     used = member.new_join_token()
     spoilt = ('0' if used[0] != '0' else '1') + used[1:]
     for token, peer, said in (
@@ -91,17 +85,18 @@ class JoinTest(unittest.TestCase):
         'GET', '/v1/cluster/status')[1]['joining'] == '')
     again = self.join(host, member, used)
     self.assertIn('Error: cluster_already_initialized: ', again.stderr)
-    late = self.join(self.host(3), member, used)
+    late = self.join(self.started_host(3), member, used)
     self.assertIn('Error: join_token_consumed: ', late.stderr)
-    namesake = self.join(self.host(1), member, member.new_join_token())
+    namesake = self.join(self.started_host(1), member, member.new_join_token())
     self.assertIn('Error: node_already_member: ', namesake.stderr)
-    nobody = self.host(4).jaco('node', 'join', '--peer',
+    nobody = self.started_host(4).jaco('node', 'join', '--peer',
                                '127.0.0.1:%d' % free_port(), '--token',
                                member.new_join_token())
     self.assertIn('Error: peer_unreachable: ', nobody.stderr)
 
   def test_the_wrong_server_is_told_apart(self):
-    member, fresh, host = self.first(), self.host(2), self.host(3)
+    member = self.first()
+    fresh, host = self.started_host(2), self.started_host(3)
     token = member.new_join_token()
     for peer, said, step in (
         (member.settings['cluster_addr'], 'is the port for servers', '7000'),
@@ -118,7 +113,7 @@ class JoinTest(unittest.TestCase):
     self.assertIn('%s says: ' % fresh.api, refused.stderr)
 
   def test_who_asks_somebody_silent_can_be_stopped(self):
-    host = self.host(1)
+    host = self.started_host(1)
     with socket.create_server(('127.0.0.1', 0)) as silent:
       asking = subprocess.Popen(
           [JACO, 'node', 'join', '--peer',
@@ -138,7 +133,7 @@ class JoinTest(unittest.TestCase):
     return host.jaco('node', 'list').stdout
 
   def test_the_token_of_a_member_is_of_no_use(self):
-    hosts = [self.first(), self.host(2), self.host(3)]
+    hosts = [self.first(), self.started_host(2), self.started_host(3)]
     token = hosts[0].new_join_token()
     for host, its in ((hosts[1], token), (hosts[2], None)):
       joined = self.join(host, hosts[0], its or hosts[0].new_join_token())
@@ -165,7 +160,7 @@ class JoinTest(unittest.TestCase):
 
   def test_a_join_token_is_in_no_process_list(self):
     member = self.first()
-    host = self.host(2)
+    host = self.started_host(2)
     token = member.new_join_token()
     with socket.socket() as mute:
       mute.bind(('127.0.0.1', 0))
@@ -210,4 +205,4 @@ class JoinTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

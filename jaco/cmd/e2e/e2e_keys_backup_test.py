@@ -8,25 +8,24 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import time
 import unittest
 from typing import Any, List
 
-from e2e_host import Host, free_port, wait
+from harness.cases import JACO, HostTest
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 LEASE = '5ead'
 
 
-class KeysBackupTest(unittest.TestCase):
+class KeysBackupTest(HostTest):
 
   def setUp(self) -> None:
     self.port = free_port()
-    self.host = Host(JACOD, JACO,
-                     etcd_listen='[http://127.0.0.1:%d]' % self.port)
-    self.addCleanup(self.host.close)
-    self.host.start()
+    self.host = self.started_host(
+        etcd_listen='[http://127.0.0.1:%d]' % self.port)
     self.host.init()
     self.key = self.path('key')
     with open(self.key, 'w', encoding='utf-8') as file:
@@ -175,4 +174,4 @@ class KeysBackupTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1])
+  main()

@@ -6,9 +6,9 @@
 
 from typing import Any, List
 
-from e2e_cluster import main
-from e2e_host import wait
-from e2e_jobs import QUICK, JobsTest, job, task
+from harness.jobs import QUICK, JobsTest, job, task
+from harness.main import main
+from harness.wait import wait
 
 IDLE = 'exec sleep 600'
 SERVICE = f'update {{\n{QUICK}}}\nmigrate {{\n{QUICK}}}\n'

@@ -8,27 +8,24 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import threading
 import time
-import unittest
 
-from e2e_host import Host, wait
 from fake_etcd import FakeEtcd, serve_etcd
+from harness.cases import JACO, HostTest
+from harness.main import main
+from harness.server import Host
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
-
-class KvTest(unittest.TestCase):
+class KvTest(HostTest):
 
     def setUp(self) -> None:
-        self.host = self.new_host()
+        self.host = self.single_server()
 
-    def new_host(self) -> Host:
+    def single_server(self) -> Host:
         """Starts a single-server cluster and returns its host."""
-        host = Host(JACOD, JACO)
-        self.addCleanup(host.close)
-        host.start()
+        host = self.started_host()
         host.init()
         return host
 
@@ -160,9 +157,7 @@ class KvTest(unittest.TestCase):
         self.assertEqual(watch.wait(20), 0)
 
     def test_a_watch_may_begin_before_there_is_a_leader(self) -> None:
-        second = Host(JACOD, JACO, node_name='node-2')
-        self.addCleanup(second.close)
-        second.start()
+        second = self.started_host(node_name='node-2')
         second.join(self.host)
         self.host.stop()
         watch = self.popen('watch', 'w', '--socket', second.socket)
@@ -275,7 +270,7 @@ class KvTest(unittest.TestCase):
 
     def new_etcd(self) -> tuple[Host, FakeEtcd, str]:
         """Returns the backing jacod, a new fake etcd and the etcd's URL."""
-        other = self.new_host()
+        other = self.single_server()
         server = serve_etcd(other)
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -379,4 +374,4 @@ class KvTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

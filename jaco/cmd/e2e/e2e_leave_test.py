@@ -6,40 +6,26 @@
 
 import concurrent.futures
 import functools
-import http.client
 import os
 import signal
-import ssl
-import sys
 import time
-import unittest
 
-import e2e_host
-from e2e_host import Host
-
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
-
-wait = functools.partial(e2e_host.wait, seconds=180)
+import harness.wait
+from harness.cases import HostTest
+from harness.main import main
 
 
-class LeaveTest(unittest.TestCase):
+wait = functools.partial(harness.wait.wait, seconds=180)
 
-  def host(self, number, **settings):
-    host = Host(JACOD, JACO, node_name='node-%d' % number, **settings)
-    self.addCleanup(host.close)
-    host.start()
-    return host
+
+class LeaveTest(HostTest):
 
   def join(self, host, member):
     self.assertEqual(host.join(member), 'Joined cluster.\n')
 
   def cluster(self, **settings):
-    first = self.host(1, **settings)
-    self.operator = first.init()
-    hosts = [first]
-    for number in (2, 3):
-      hosts.append(self.host(number, **settings))
-      self.join(hosts[-1], first)
+    hosts = self.started_cluster(3, **settings)
+    self.operator = self.token
     self.await_voters(hosts, 3)
     return hosts
 
@@ -165,16 +151,9 @@ class LeaveTest(unittest.TestCase):
 
   def request(self, host, method, target):
     """The status over TLS."""
-    context = ssl.create_default_context(
-        cafile=os.path.join(host.data, 'node', 'ca.crt'))
-    name, port = host.api.split(':')
-    connection = http.client.HTTPSConnection(name, int(port), context=context,
-                                             timeout=20)
-    connection.request(method, target,
-                       headers={'Authorization': 'Bearer ' + self.token})
-    status = connection.getresponse().status
-    connection.close()
-    return status
+    with host.https(method, target,
+                    {'Authorization': 'Bearer ' + self.token}) as response:
+      return response.status
 
   def test_a_revoked_token_is_refused_everywhere(self):
     hosts = self.cluster()
@@ -214,4 +193,4 @@ class LeaveTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

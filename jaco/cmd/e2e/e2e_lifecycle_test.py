@@ -8,9 +8,9 @@ import pathlib
 import socket
 from typing import List
 
-from e2e_cluster import main
-from e2e_host import wait
-from e2e_jobs import HTTPD, QUICK, JobsTest, job, task
+from harness.jobs import HTTPD, QUICK, JobsTest, job, task
+from harness.main import main
+from harness.wait import wait
 
 NOTE = 'note() { echo "$1" >>"$NOMAD_ALLOC_DIR/data/notes"; }; '
 SERVE = (NOTE + 'trap "note $NOMAD_TASK_NAME-stops; exit" TERM; '

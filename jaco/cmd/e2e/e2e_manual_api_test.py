@@ -10,7 +10,9 @@ import shutil
 import sys
 import unittest
 
-from e2e_host import Host, wait
+from harness.main import main
+from harness.server import Host
+from harness.wait import wait
 from manual_commands import ManualPage
 from manual_servers import PageTest
 
@@ -90,4 +92,4 @@ class ApiTest(PageTest):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

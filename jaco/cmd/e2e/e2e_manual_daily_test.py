@@ -9,12 +9,15 @@ import json
 import os
 import subprocess
 import sys
-import unittest
 
-from e2e_host import agreed_leader, free_port, wait
 from fake_etcd import serve_etcd
+from harness.cases import JACOD
+from harness.cluster import agreed_leader
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 from manual_commands import ManualPage
-from manual_servers import JACOD, PageTest
+from manual_servers import PageTest
 
 BACKUP, CLUSTER, COMMANDS, FORMATION, INSTALL, KV, OBSERVE, VOTING = (
     os.path.abspath(p) for p in sys.argv[3:11])
@@ -239,4 +242,4 @@ class ObserveTest(PageTest):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

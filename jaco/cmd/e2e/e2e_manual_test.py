@@ -9,9 +9,10 @@ import json
 import os
 import sys
 import time
-import unittest
 
-from e2e_host import Host, agreed_leader
+from harness.cluster import agreed_leader
+from harness.main import main
+from harness.server import Host
 from manual_commands import ManualPage
 from manual_servers import DATA_DIR, PageTest
 
@@ -135,4 +136,4 @@ class SecurityTest(PageTest):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

@@ -15,8 +15,10 @@ import subprocess
 import sys
 import tempfile
 
-from e2e_cluster import ClusterTest, job, main
-from e2e_host import agreed_leader, wait
+from harness.cases import ClusterTest, job
+from harness.cluster import agreed_leader
+from harness.main import main
+from harness.wait import wait
 
 ALERTS, DASHBOARD = (pathlib.Path(path).resolve() for path in sys.argv[3:5])
 # Fixed healthy values for the metrics that depend on the machine.

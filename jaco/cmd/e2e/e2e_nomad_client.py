@@ -1,12 +1,8 @@
 """A client for Nomad's API, for tests."""
 
-import contextlib
-import http.client
 import json
-import os
-import ssl
 
-from e2e_host import wait
+from harness.wait import wait
 
 
 def job_of(name, script, kind='service', count=1, memory=16):
@@ -29,16 +25,9 @@ class Client:
   def __init__(self, host, token):
     self.host, self.token = host, token
 
-  @contextlib.contextmanager
   def open(self, method, target, body=None):
-    context = ssl.create_default_context(
-        cafile=os.path.join(self.host.data, 'node', 'ca.crt'))
-    connection = http.client.HTTPSConnection(self.host.api, context=context,
-                                             timeout=60)
-    with contextlib.closing(connection):
-      connection.request(method, target, body and json.dumps(body),
-                         {'X-Nomad-Token': self.token})
-      yield connection.getresponse()
+    return self.host.https(method, target, {'X-Nomad-Token': self.token},
+                           body and json.dumps(body))
 
   def raw(self, method, target, body=None):
     with self.open(method, target, body) as response:

@@ -7,15 +7,16 @@
 import base64
 import concurrent.futures
 import json
-import os
-import sys
 import time
 import unittest
 
-from e2e_host import TASK_USER, Host, agreed_leader, wait
 from e2e_nomad_client import Client, job_of
-
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
+from harness.cases import JACO, JACOD
+from harness.cluster import agreed_leader, form_cluster
+from harness.main import main
+from harness.probe import TASK_USER
+from harness.server import Host
+from harness.wait import wait
 
 TICKS = ('trap "echo hangup" HUP; echo begun; '
          'while :; do sleep 0.2; echo tick; done')
@@ -36,15 +37,9 @@ class NomadTest(unittest.TestCase):
       host.has_agent = True
       cls.addClassCleanup(host.close)
       host.start()
-      if cls.hosts:
-        host.join(cls.hosts[0])
-      else:
-        cls.token = host.init()
       cls.hosts.append(host)
+    cls.token = form_cluster(cls.hosts)
     nomad = Client(cls.hosts[0], cls.token)
-    wait('three voters', lambda: [True] * 3 == [
-        peer['Voter']
-        for peer in nomad.get('/v1/operator/raft/configuration')['Servers']])
     wait('three nodes', lambda: ['ready'] * 3 == [
         node['Status'] for node in nomad.get('/v1/nodes')])
 
@@ -208,4 +203,4 @@ class NomadTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

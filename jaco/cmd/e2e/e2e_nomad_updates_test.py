@@ -7,15 +7,15 @@
 import base64
 import concurrent.futures
 import json
-import os
-import sys
 import unittest
 import urllib.parse
 
-from e2e_host import TASK_USER, Host, wait
 from e2e_nomad_client import Client, job_of
-
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
+from harness.cases import JACO, JACOD
+from harness.main import main
+from harness.probe import TASK_USER
+from harness.server import Host
+from harness.wait import wait
 
 MILLISECOND = 10**6
 SECOND = 10**9
@@ -348,4 +348,4 @@ class UpdatesTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

@@ -11,33 +11,17 @@ import os
 import signal
 import ssl
 import subprocess
-import sys
 import time
-import unittest
 
-from e2e_host import Host, UnixConnection, agreed_leader, free_port, wait
+from harness.cases import JACO, HostTest
+from harness.cluster import agreed_leader
+from harness.main import main
+from harness.network import free_port
+from harness.server import UnixConnection
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
-
-class Cluster(unittest.TestCase):
-
-  def host(self, number):
-    host = Host(JACOD, JACO, node_name='node-%d' % number)
-    self.addCleanup(host.close)
-    host.start()
-    return host
-
-  def three(self):
-    hosts = [self.host(1)]
-    self.operator_token = hosts[0].init()
-    for number in (2, 3):
-      host = self.host(number)
-      host.join(hosts[0])
-      hosts.append(host)
-    wait('three voters', lambda: [
-        peer['Voter'] for peer in self.peers(hosts[0])] == [True] * 3)
-    return hosts
+class Cluster(HostTest):
 
   def peers(self, host):
     status, answer = self.raw(host, 'GET', '/v1/operator/raft/configuration')
@@ -57,7 +41,7 @@ class Cluster(unittest.TestCase):
 class OperatorTest(Cluster):
 
   def test_raft_and_autopilot(self):
-    hosts = self.three()
+    hosts = self.started_cluster(3)
     leader = agreed_leader(hosts)
     followers = [h for h in hosts if h is not leader]
     listed = followers[0].command('operator', 'raft', 'list-peers')
@@ -73,7 +57,7 @@ class OperatorTest(Cluster):
                      [leader.settings['cluster_addr']])
 
     # Over TLS, with a token, from a follower.
-    environment = dict(os.environ, JACO_TOKEN=self.operator_token)
+    environment = dict(os.environ, JACO_TOKEN=self.token)
     ca = os.path.join(leader.data, 'node', 'ca.crt')
     health = subprocess.run(
         [JACO, 'operator', 'autopilot', 'health', '-o', 'json', '--server',
@@ -85,7 +69,7 @@ class OperatorTest(Cluster):
     connection = http.client.HTTPSConnection(
         name, int(port), context=ssl.create_default_context(cafile=ca))
     connection.request('GET', '/v1/status/leader',
-                       headers={'X-Nomad-Token': self.operator_token})
+                       headers={'X-Nomad-Token': self.token})
     self.assertEqual(json.loads(connection.getresponse().read()),
                      leader.settings['cluster_addr'])
     connection.close()
@@ -129,7 +113,7 @@ class OperatorTest(Cluster):
     self.assertEqual(len(self.peers(agreed_leader(rest))), 2)
 
   def test_a_leader_that_stops_has_another_take_over(self):
-    hosts = self.three()
+    hosts = self.started_cluster(3)
     leader = agreed_leader(hosts)
     rest = [host for host in hosts if host is not leader]
     self.assertEqual(leader.stop(signal.SIGTERM), 0)
@@ -139,7 +123,7 @@ class OperatorTest(Cluster):
     self.assertTrue(known & {host.name for host in rest}, known)
 
   def test_a_server_moves(self):
-    hosts = self.three()
+    hosts = self.started_cluster(3)
     for host in (hosts[2], agreed_leader(hosts)):
       host.stop(signal.SIGTERM)
       moved = '127.0.0.1:%d' % free_port()
@@ -162,7 +146,7 @@ class OperatorTest(Cluster):
       host.command('token', 'issue', '--name', 'after-%d' % i)
 
   def test_patience_without_a_leader(self):
-    hosts = self.three()
+    hosts = self.started_cluster(3)
     leader = agreed_leader(hosts)
     followers = [h for h in hosts if h is not leader]
     followers[1].stop(signal.SIGKILL)
@@ -183,4 +167,4 @@ class OperatorTest(Cluster):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

@@ -10,9 +10,10 @@ import re
 from selenium.webdriver.common.keys import Keys
 
 from e2e_browser import BrowserTest
-from e2e_cluster import job as job_json, main
-from e2e_host import wait
-from e2e_jobs import job, task, web
+from harness.cases import job as job_json
+from harness.jobs import job, task, web
+from harness.main import main
+from harness.wait import wait
 
 
 class FormsTest(BrowserTest):

@@ -8,7 +8,7 @@ import pathlib
 from typing import Any
 
 from e2e_browser import BrowserTest
-from e2e_cluster import main
+from harness.main import main
 
 SCRIPT = pathlib.Path(__file__).with_name('page_parsers_fuzz.js')
 ROUNDS = 500

@@ -9,9 +9,10 @@ import socket
 import subprocess
 import sys
 
-from e2e_cluster import main
-from e2e_host import free_port, wait
 from e2e_page_tools import ToolsTest, log_line
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
 # Requires a password, and the cookie that /login sets.
 FRONTEND = '''

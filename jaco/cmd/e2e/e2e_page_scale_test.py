@@ -8,13 +8,13 @@ $TEST_UNDECLARED_OUTPUTS_DIR.
 import argparse
 import concurrent.futures
 import contextlib
-import sys
 import time
-import unittest
 
-from e2e_cluster import job
-from e2e_host import agreed_leader, wait
 from e2e_page_tools import ENTER, ToolsTest, log_line
+from harness.cases import job
+from harness.cluster import agreed_leader
+from harness.main import main
+from harness.wait import wait
 
 KEYS_PER_TRANSACTION = 125
 TENANTS = 100
@@ -208,4 +208,4 @@ class PageScaleTest(ToolsTest):
 
 if __name__ == '__main__':
   SIZES = parse_sizes()
-  unittest.main(argv=sys.argv[:1])
+  main(names=[])

@@ -12,9 +12,10 @@ import urllib.parse
 from selenium.webdriver.common.keys import Keys
 
 from e2e_browser import BrowserTest
-from e2e_cluster import main
-from e2e_host import agreed_leader, wait
-from e2e_jobs import HTTPD, QUICK, check, fetch, job, served, task, web
+from harness.cluster import agreed_leader
+from harness.jobs import HTTPD, QUICK, check, fetch, job, served, task, web
+from harness.main import main
+from harness.wait import wait
 
 MARKUP = '<img src=x onerror=alert(1)>'
 STACK = 'services:\n  web:\n    image: "oci:${IMAGE}"\n'

@@ -6,7 +6,7 @@ import tempfile
 from typing import Any, Iterable, List
 
 from e2e_browser import BrowserTest
-from e2e_jobs import job, task
+from harness.jobs import job, task
 
 # The WebDriver code of the Enter key.
 ENTER = '\ue007'

@@ -9,8 +9,8 @@ Screenshots are written to $TEST_UNDECLARED_OUTPUTS_DIR.
 from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
-from e2e_cluster import main
 from e2e_page_tools import VISIBLE_LINES, ToolsTest, encode, log_line
+from harness.main import main
 
 MARKUP = '<img src=x onerror=alert(1)>'
 # Collects the bodies of the responses about keys and variables.

@@ -6,8 +6,8 @@
 
 import os
 import sys
-import unittest
 
+from harness.main import main
 from manual_commands import ManualPage
 from manual_servers import PageTest
 
@@ -68,4 +68,4 @@ class ReadmeTest(PageTest):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

@@ -12,9 +12,13 @@ import signal
 import subprocess
 import sys
 
-import e2e_namespaces as namespaces
-from e2e_cluster import JACO, ClusterTest, job, main
-from e2e_host import Filler, agreed_leader, free_port, wait
+from harness.cases import JACO, ClusterTest, job
+from harness.cluster import agreed_leader
+from harness.disk import Filler
+from harness.main import main
+from harness.network import free_port
+from harness.probe import require_namespaces
+from harness.wait import wait
 
 JACO_SIM = os.path.abspath(sys.argv[3])
 
@@ -147,8 +151,7 @@ class RecordTest(ClusterTest):
     self.assertEqual(len(list(self.replay_all([node]))), 1)
 
   def test_a_full_disk_is_full_in_the_replay(self):
-    if not namespaces.have('mount'):
-      self.skipTest('no file system can be mounted')
+    require_namespaces('mount')
     node = self.server('node-1')
     os.mkdir(node.data)
     subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=64m', 'none',
@@ -184,5 +187,4 @@ class RecordTest(ClusterTest):
 
 
 if __name__ == '__main__':
-  namespaces.enter('mount')
-  main()
+  main('mount')

@@ -8,12 +8,9 @@ import hashlib
 import json
 import os
 import subprocess
-import sys
-import unittest
 
-from e2e_host import Host
-
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
+from harness.cases import JACO, HostTest
+from harness.main import main
 
 
 def fingerprint(directory):
@@ -30,12 +27,10 @@ def fingerprint(directory):
   return found
 
 
-class RecoveryTest(unittest.TestCase):
+class RecoveryTest(HostTest):
 
   def setUp(self):
-    self.host = Host(JACOD, JACO)
-    self.addCleanup(self.host.close)
-    self.host.start()
+    self.host = self.started_host()
     self.assertEqual(
         self.host.jaco('cluster', 'init', '--name', 'demo').returncode, 0)
     _, answer = self.host.issue('alice')
@@ -126,4 +121,4 @@ class RecoveryTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1])
+  main()

@@ -9,13 +9,13 @@ import hashlib
 import http.client
 import json
 import os
-import pathlib
-import signal
 import tarfile
 import urllib.parse
 from typing import Any, Dict, List, Tuple
 
-from e2e_host import Failure, Host, UnixConnection, free_port, wait
+from harness.network import free_port
+from harness.server import Host, UnixConnection
+from harness.wait import Failure, wait
 
 Json = Dict[str, Any]
 
@@ -108,13 +108,7 @@ def deploy(host: Host, job: Json) -> None:
 
 def close_with_tasks(host: Host) -> None:
   """Stops a server, its agent and the tasks that run in its directory."""
-  if host.process and host.process.poll() is None:
-    host.kill()
-  host.kill_agent()
-  for process in pathlib.Path('/proc').glob('[0-9]*'):
-    with contextlib.suppress(OSError):
-      if os.readlink(process / 'cwd').startswith(host.root + '/'):
-        os.kill(int(process.name), signal.SIGKILL)
+  host.kill_with_tasks()
   host.close()
 
 

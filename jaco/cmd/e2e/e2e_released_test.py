@@ -17,10 +17,12 @@ import subprocess
 import sys
 import unittest
 
-from e2e_host import Host, wait
 from e2e_released import (ALL_KEYS, answers_of, ask, data_settings, encode,
                           etcd, history_of, keys_of, leases_of, missing, put,
                           resources_of, unpack)
+from harness.main import main
+from harness.server import Host
+from harness.wait import wait
 
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 RELEASES = sorted(os.path.dirname(os.path.abspath(f)) for f in sys.argv[3:]
@@ -221,4 +223,4 @@ class ReleasedTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1])
+  main()

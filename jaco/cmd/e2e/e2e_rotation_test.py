@@ -5,42 +5,27 @@ to.
     e2e_rotation_test.py JACOD JACO
 """
 
-import http.client
 import os
 import ssl
 import sys
 import time
-import unittest
 
-from e2e_host import Host, Writer, wait
+from harness.cases import HostTest
+from harness.cluster import Writer
+from harness.main import main
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 # The longest time without a write: more than an election takes on a busy host.
 PATIENCE = 10
 
 
-class RotationTest(unittest.TestCase):
+class RotationTest(HostTest):
 
   def setUp(self):
-    self.hosts = []
-    for number in (1, 2, 3, 4):
-      host = Host(JACOD, JACO, node_name='node-%d' % number)
-      self.addCleanup(host.close)
-      host.start()
-      if number == 1:
-        self.token = host.init()
-      else:
-        host.join(self.hosts[0])
-      self.hosts.append(host)
-    wait('three voters', self.has_three_voters)
+    self.hosts = self.started_cluster(4)
     self.writer = Writer(self.hosts[:3])
     self.writer.start()
     self.addCleanup(self.writer.stop)
-
-  def has_three_voters(self):
-    return 3 == sum(
-        node['suffrage'] == 'voter' for host in self.hosts
-        for node in host.call('GET', '/v1/cluster/status')[1]['nodes'])
 
   def trusted(self, host):
     """The authorities that it trusts, as PEM."""
@@ -54,17 +39,12 @@ class RotationTest(unittest.TestCase):
   def is_shown_by(self, host, authorities):
     """Whether its API shows a certificate of one of them."""
     context = ssl.create_default_context(cadata=authorities)
-    name, port = host.api.split(':')
-    connection = http.client.HTTPSConnection(name, int(port), context=context,
-                                             timeout=20)
+    headers = {'Authorization': 'Bearer ' + self.token}
     try:
-      connection.request('GET', '/v1/tokens',
-                         headers={'Authorization': 'Bearer ' + self.token})
-      return connection.getresponse().status == 200
+      with host.https('GET', '/v1/tokens', headers, None, context) as response:
+        return response.status == 200
     except ssl.SSLCertVerificationError:
       return False
-    finally:
-      connection.close()
 
   def rotate(self, through):
     said = through.command('cluster', 'rotate-ca')
@@ -129,4 +109,4 @@ class RotationTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)
+  main()

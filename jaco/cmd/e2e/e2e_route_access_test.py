@@ -15,9 +15,9 @@ import re
 import sys
 from typing import Dict, List, Set, Tuple
 
-from e2e_cluster import main
-from e2e_host import wait
-from e2e_jobs import JobsTest, job, task
+from harness.jobs import JobsTest, job, task
+from harness.main import main
+from harness.wait import wait
 
 Route = Tuple[str, str]
 

@@ -6,10 +6,9 @@
 
 import os
 import pathlib
-import sys
-import unittest
 
-from e2e_host import wait
+from harness.main import main
+from harness.wait import wait
 from manual_servers import PageTest
 
 
@@ -46,4 +45,4 @@ class ScheduledBackupTest(PageTest):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1])
+  main()

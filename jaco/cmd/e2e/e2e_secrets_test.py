@@ -14,9 +14,9 @@ import subprocess
 import tempfile
 from typing import Any, List
 
-from e2e_cluster import main
-from e2e_host import wait
-from e2e_jobs import JobsTest, check, job, task
+from harness.jobs import JobsTest, check, job, task
+from harness.main import main
+from harness.wait import wait
 
 
 def printing(template: str) -> str:

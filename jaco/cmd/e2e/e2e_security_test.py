@@ -7,28 +7,26 @@
 import http.client
 import json
 import os
-import shutil
 import signal
 import socket
 import ssl
 import stat
 import subprocess
-import sys
 import time
-import unittest
 
-from e2e_host import Host, free_port, open_private, wait
+from harness.cases import JACO, JACOD, HostTest
+from harness.main import main
+from harness.network import free_port
+from harness.probe import require_programs
+from harness.server import Host, open_private
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
-
-class SecurityTest(unittest.TestCase):
+class SecurityTest(HostTest):
 
   def host(self, **settings):
     self.api = free_port()
-    host = Host(JACOD, JACO, listen_addr='127.0.0.1:%d' % self.api, **settings)
-    self.addCleanup(host.close)
-    return host
+    return self.new_host(listen_addr='127.0.0.1:%d' % self.api, **settings)
 
   def member(self, **settings):
     host = self.host(**settings)
@@ -77,7 +75,8 @@ class SecurityTest(unittest.TestCase):
     host.jaco('token', 'revoke', 'bootstrap')
     response, answer = self.get(self.token)
     self.assertEqual((response.status, answer['code']), (401, 'token_revoked'))
-    if shutil.which('curl'):
+    with self.subTest('curl'):
+      require_programs('curl')
       url = 'https://127.0.0.1:%d/v1/health' % self.api
       token = self.get_new_token(host)
       for ca, code in ((self.ca, 0), ('/dev/null', 77), (None, 60)):
@@ -353,4 +352,4 @@ class SecurityTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

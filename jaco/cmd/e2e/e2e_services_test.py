@@ -7,9 +7,9 @@
 import pathlib
 from typing import Any, List
 
-from e2e_cluster import main
-from e2e_host import wait
-from e2e_jobs import (HTTPD, QUICK, JobsTest, check, job, served, task, web)
+from harness.jobs import HTTPD, QUICK, JobsTest, check, job, served, task, web
+from harness.main import main
+from harness.wait import wait
 
 UPDATE = f'update {{\n{QUICK}}}\n'
 CONFIG = '''

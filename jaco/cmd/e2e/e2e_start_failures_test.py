@@ -9,11 +9,14 @@ import re
 import socket
 import subprocess
 
-from e2e_cluster import JACO
-from e2e_containers import ContainersTest, main, shell
-from e2e_host import Filler, wait
-from e2e_images import Image
-from e2e_jobs import job
+from harness.cases import JACO
+from harness.commands import shell
+from harness.containers import ContainersTest
+from harness.disk import Filler
+from harness.images import Image
+from harness.jobs import job
+from harness.main import main
+from harness.wait import wait
 
 PORT = 8080
 GROUP = f'''
@@ -99,4 +102,4 @@ class StartFailuresTest(ContainersTest):
 
 
 if __name__ == '__main__':
-  main()
+  main('mount', 'net')

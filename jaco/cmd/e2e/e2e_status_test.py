@@ -5,18 +5,18 @@
 """
 
 import json
-import os
 import re
 import shutil
 import signal
 import socket
-import sys
 import time
-import unittest
 
-from e2e_host import Host, agreed_leader, free_port, wait
+from harness.cases import HostTest
+from harness.cluster import agreed_leader
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 KEY = 'correct-horse-battery-staple'
 
 
@@ -24,12 +24,7 @@ def errors(host):
   return [line for line in host.read_log().splitlines() if ' error ' in line]
 
 
-class StatusTest(unittest.TestCase):
-
-  def host(self, number, **settings):
-    host = Host(JACOD, JACO, node_name='node-%d' % number, **settings)
-    self.addCleanup(host.close)
-    return host
+class StatusTest(HostTest):
 
   def status(self, host):
     return host.call('GET', '/v1/cluster/status')[1]
@@ -37,9 +32,9 @@ class StatusTest(unittest.TestCase):
   def form(self):
     """Starts three servers that bootstrap a cluster together."""
     api = '127.0.0.1:%d' % free_port()
-    hosts = [self.host(n, bootstrap_expect=3, bootstrap_key=KEY,
-                       retry_join='[%s]' % api,
-                       **({'listen_addr': api} if n == 1 else {}))
+    hosts = [self.new_host(n, bootstrap_expect=3, bootstrap_key=KEY,
+                           retry_join='[%s]' % api,
+                           **({'listen_addr': api} if n == 1 else {}))
              for n in (1, 2, 3)]
     for host in hosts:
       host.start()
@@ -157,7 +152,7 @@ class StatusTest(unittest.TestCase):
     hosts = self.form()
     agreed_leader(hosts)
     hosts[2].stop()
-    clone = self.host(4)
+    clone = self.new_host(4)
     shutil.copytree(hosts[2].data, clone.data)
     hosts[2].start()
     clone.start()
@@ -185,7 +180,7 @@ class StatusTest(unittest.TestCase):
     agreed_leader(hosts)
 
   def test_connections_that_say_nothing(self):
-    host = self.host(1)
+    host = self.new_host(1)
     host.start()
     host.init()
     for _ in range(3):
@@ -197,4 +192,4 @@ class StatusTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+  main()

@@ -11,15 +11,17 @@ import subprocess
 import unittest.mock
 from typing import Any, Dict
 
-import e2e_cluster
-from e2e_cluster import ClusterTest, main
-from e2e_host import free_port, wait
-from e2e_jobs import QUICK, JobsTest, job, task
+from harness import cases
+from harness.cases import ClusterTest
+from harness.jobs import QUICK, JobsTest, job, task
+from harness.main import main
+from harness.network import free_port
+from harness.wait import wait
 
 
 def container(name: str, **config: Any) -> Dict[str, Any]:
   """Returns the request for a docker job, which no agent runs."""
-  request = e2e_cluster.job(name, '')
+  request = cases.job(name, '')
   request['Job']['TaskGroups'][0]['Tasks'][0].update(
       Driver='docker', Config={'image': 'registry.invalid/app', **config})
   return request
@@ -48,7 +50,7 @@ class RoleLimitsTest(ClusterTest):
     return self.node.ask(token, method, target, body or None).status
 
   def test_raw_exec_needs_its_own_role(self) -> None:
-    raw = e2e_cluster.job('a', ':')
+    raw = cases.job('a', ':')
     self.submit(self.jobs, raw, 'raw-exec')
     self.submit(self.operator, raw)
     self.submit(self.node.token('raw', '--role', 'jobs,raw-exec'), raw)

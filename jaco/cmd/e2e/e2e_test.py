@@ -7,17 +7,17 @@
 import glob
 import http.client
 import os
+import shutil
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
-import unittest
 
-from e2e_host import Host, UnixConnection
-
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
+from harness.cases import JACOD, HostTest
+from harness.main import main
+from harness.probe import require
+from harness.server import UnixConnection
 
 
 def run_jacod(*arguments, **environment):
@@ -25,15 +25,10 @@ def run_jacod(*arguments, **environment):
                         timeout=20, env={**os.environ, **environment})
 
 
-class EndToEndTest(unittest.TestCase):
-
-  def host(self, **settings):
-    host = Host(JACOD, JACO, **settings)
-    self.addCleanup(host.close)
-    return host
+class EndToEndTest(HostTest):
 
   def test_life_of_a_cluster_of_one(self):
-    host = self.host()
+    host = self.new_host()
     host.start()
     init = host.jaco('cluster', 'init', '--name', 'demo')
     self.assertEqual(init.returncode, 0, init.stderr)
@@ -70,9 +65,9 @@ class EndToEndTest(unittest.TestCase):
     self.assertFalse(os.path.exists(host.socket))
 
   def test_reads_by_lease(self):
-    host = self.host(lease_reads='true', clock_drift_ppm_max='500',
-                     priority='70', election_timeout_ms='500',
-                     heartbeat_interval_ms='50')
+    host = self.new_host(lease_reads='true', clock_drift_ppm_max='500',
+                         priority='70', election_timeout_ms='500',
+                         heartbeat_interval_ms='50')
     host.start()
     self.assertEqual(host.jaco('cluster', 'init').returncode, 0)
     self.assertIn('bootstrap', host.jaco('token', 'list').stdout)
@@ -81,7 +76,7 @@ class EndToEndTest(unittest.TestCase):
                   host.read_log())
 
   def test_before_init(self):
-    host = self.host()
+    host = self.new_host()
     host.start()
     self.assertEqual(
         host.jaco('cluster', 'status').stdout,
@@ -106,7 +101,7 @@ class EndToEndTest(unittest.TestCase):
     self.assertEqual(os.listdir(host.data), ['LOCK'])
 
   def test_garbage_and_excess_on_the_socket(self):
-    host = self.host()
+    host = self.new_host()
     host.start()
     self.busy(host)
     self.assertTrue(host.raw(b'\x00\xff' * 500).startswith(b'HTTP/1.1 400'))
@@ -148,7 +143,7 @@ class EndToEndTest(unittest.TestCase):
     self.addCleanup(finish)
 
   def test_many_quick_connections(self):
-    host = self.host()
+    host = self.new_host()
     host.start()
     self.busy(host)
 
@@ -184,7 +179,7 @@ class EndToEndTest(unittest.TestCase):
       return next(int(line.split()[1]) for line in f if line.startswith('VmRSS'))
 
   def test_half_a_request(self):
-    host = self.host()
+    host = self.new_host()
     host.start()
     self.busy(host)
     begun = time.monotonic()
@@ -193,21 +188,21 @@ class EndToEndTest(unittest.TestCase):
     self.assertEqual(host.call('GET', '/v1/health')[0], 200)
 
   def test_a_second_jacod_on_the_same_directory(self):
-    host = self.host()
+    host = self.new_host()
     host.start()
     second = run_jacod('--config', host.config)
     self.assertEqual(second.returncode, 1)
     self.assertEqual(
         second.stderr, 'Error: conflict: data directory %s is in use by '
         'another jacod\n' % host.data)
-    other = self.host(unix_socket=host.socket)
+    other = self.new_host(unix_socket=host.socket)
     taken = run_jacod('--config', other.config)
     self.assertEqual(taken.returncode, 1)
     self.assertIn('Error: conflict: another process is listening on', taken.stderr)
     self.assertEqual(host.call('GET', '/v1/health')[0], 200)
 
   def test_configuration_errors(self):
-    host = self.host()
+    host = self.new_host()
     with open(host.config, 'w') as f:
       f.write('data_dir: %s\n\nnod_name: a\n' % host.data)
     refused = run_jacod('--config', host.config)
@@ -225,11 +220,11 @@ class EndToEndTest(unittest.TestCase):
                        r'\AError: validation_failed: .*%s' % flag)
     self.assertIn(
         'Error: validation_failed: $JACO_LOG: ',
-        run_jacod('--config', self.host().config, JACO_LOG='loud').stderr)
+        run_jacod('--config', self.new_host().config, JACO_LOG='loud').stderr)
 
   def test_a_data_directory_that_cannot_be_written(self):
     # /proc refuses even root.
-    host = self.host(data_dir='/proc/jaco')
+    host = self.new_host(data_dir='/proc/jaco')
     refused = run_jacod('--config', host.config)
     self.assertEqual(refused.returncode, 1)
     self.assertRegex(refused.stderr, r'\AError: \w+: .*/proc/jaco')
@@ -253,6 +248,9 @@ class EndToEndTest(unittest.TestCase):
       self.assertEqual(process.wait(20), 0)
 
   def test_dev_leaves_nothing(self):
+    require(os.access('/dev/shm', os.W_OK) and
+            shutil.disk_usage('/dev/shm').free >= 256 << 20,
+            '256 MiB in /dev/shm')
     ready = {}
     for attempt in range(2):
       process = subprocess.Popen([JACOD, '--dev'], stdout=subprocess.PIPE,
@@ -263,15 +261,14 @@ class EndToEndTest(unittest.TestCase):
       process.stdout.readline()
       ready[attempt] = glob.glob('/dev/shm/jaco-dev-%d-*' % process.pid)
       if attempt == 0:
-        if not ready[0]:
-          self.skipTest('no room in /dev/shm')
+        self.assertTrue(ready[0])
         process.kill()
         process.wait()
         self.assertTrue(os.path.exists(ready[0][0]))
     self.assertFalse(os.path.exists(ready[0][0]))
 
   def test_the_service_manager_is_told(self):
-    host = self.host()
+    host = self.new_host()
     path = os.path.join(host.root, 'notify')
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
       manager.bind(path)
@@ -292,4 +289,4 @@ class EndToEndTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -6,23 +6,19 @@
 
 import os
 import subprocess
-import sys
 import time
-import unittest
 
-from e2e_host import Host
+from harness.cases import JACO, HostTest
+from harness.main import main
+from harness.server import Host
 
-JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
-
-class TokensTest(unittest.TestCase):
+class TokensTest(HostTest):
 
     host: Host
 
     def setUp(self) -> None:
-        self.host = Host(JACOD, JACO)
-        self.addCleanup(self.host.close)
-        self.host.start()
+        self.host = self.started_host()
         self.host.init()
 
     def issue(self, name: str, *arguments: str) -> str:
@@ -93,4 +89,4 @@ class TokensTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

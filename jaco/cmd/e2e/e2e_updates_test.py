@@ -6,9 +6,10 @@
 
 from typing import List
 
-from e2e_cluster import main
-from e2e_host import agreed_leader, wait
-from e2e_jobs import JobsTest, fetch, web
+from harness.cluster import agreed_leader
+from harness.jobs import JobsTest, fetch, web
+from harness.main import main
+from harness.wait import wait
 
 
 class UpdatesTest(JobsTest):

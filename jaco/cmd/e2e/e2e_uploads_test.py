@@ -13,9 +13,10 @@ import shutil
 import unittest
 from unittest import mock
 
-from e2e_containers import ContainersTest, main
-from e2e_host import wait
-from e2e_images import BUSYBOX
+from harness.containers import ContainersTest
+from harness.images import BUSYBOX
+from harness.main import main
+from harness.wait import wait
 
 COMPOSE = '''
 name: shop
@@ -153,4 +154,4 @@ class UploadsTest(ContainersTest):
 
 
 if __name__ == '__main__':
-  main()
+  main('mount', 'net')

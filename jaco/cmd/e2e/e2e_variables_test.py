@@ -12,8 +12,10 @@ import pathlib
 import subprocess
 import time
 
-from e2e_cluster import JACO, ClusterTest, job, main
-from e2e_host import agreed_leader, wait
+from harness.cases import JACO, ClusterTest, job
+from harness.cluster import agreed_leader
+from harness.main import main
+from harness.wait import wait
 
 
 def events_of(stream):

@@ -5,7 +5,7 @@ import json
 import threading
 from collections.abc import Callable
 
-from e2e_host import Host
+from harness.server import Host
 
 
 class FakeEtcd(http.server.ThreadingHTTPServer):

@@ -11,6 +11,7 @@ import sys
 import tempfile
 import unittest
 
+from harness.main import main
 from manual_commands import ManualPage, PageError, commands_of, mentions_of
 
 JACO = os.path.abspath(sys.argv[1])
@@ -176,4 +177,4 @@ class JobSnippetsTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1])
+    main()

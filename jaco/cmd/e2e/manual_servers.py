@@ -5,19 +5,20 @@ The first two arguments of the test must be the paths JACOD and JACO.
 
 import os
 import shutil
-import sys
 import tempfile
-import unittest
 
-from e2e_host import TASK_USER, Host, wait
+from harness.cases import JACO, HostTest
+from harness.cluster import form_cluster
+from harness.probe import TASK_USER
+from harness.server import Host
+from harness.wait import wait
 from manual_commands import ManualPage
 
-JACOD, JACO = (os.path.abspath(p) for p in sys.argv[1:3])
 # A path in the manual that tests replace with their own.
 DATA_DIR = '/var/lib/jaco'
 
 
-class PageTest(unittest.TestCase):
+class PageTest(HostTest):
     """Provides servers and a working directory, `desk`, for the operator."""
 
     def setUp(self) -> None:
@@ -42,9 +43,7 @@ class PageTest(unittest.TestCase):
 
     def host(self, number: int, **settings: str) -> Host:
         """Starts a server that is not in a cluster yet."""
-        host = Host(JACOD, JACO, node_name=f'node-{number}',
-                    agent_task_user=TASK_USER, **settings)
-        self.addCleanup(host.close)
+        host = self.new_host(number, agent_task_user=TASK_USER, **settings)
         host.has_agent = True
         host.start()
         return host
@@ -57,23 +56,9 @@ class PageTest(unittest.TestCase):
 
     def cluster(self, size: int) -> list[Host]:
         """Starts a cluster of `size` servers and waits until all are voters."""
-        hosts: list[Host] = []
-        for number in range(1, size + 1):
-            host = self.host(number)
-            if hosts:
-                host.join(hosts[0])
-            else:
-                self.token = host.init()
-            hosts.append(host)
-        wait('all vote', lambda: self.voters(hosts[0]) == size)
+        hosts = [self.host(number + 1) for number in range(size)]
+        self.token = form_cluster(hosts)
         return hosts
-
-    def voters(self, host: Host) -> int:
-        """Returns the number of voters, according to the leader."""
-        status, answer = host.call('GET', '/v1/operator/raft/configuration')
-        if status != 200:
-            return 0
-        return sum(server['Voter'] for server in answer['Servers'])
 
     def on(self, host: Host) -> dict[str, str]:
         """Returns the environment of a shell on `host`."""

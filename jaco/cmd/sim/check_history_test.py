@@ -10,6 +10,8 @@ import sys
 import tempfile
 import unittest
 
+from harness.main import main
+
 JACO_SIM = os.path.abspath(sys.argv[1])
 
 
@@ -48,4 +50,4 @@ class CheckHistoryTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -21,6 +21,8 @@ import time
 import unittest
 from typing import Dict, List, Optional, Tuple
 
+from harness.main import main
+
 JACO_SIM = os.path.abspath(sys.argv[1])
 # An injected bug that is available in every build: syncs that do nothing.
 LYING = ['--lying-disk', '1', '--seconds', '5']
@@ -302,4 +304,4 @@ class ConsoleTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -17,7 +17,8 @@ import unittest
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from browser import start_browser
+from harness.browser import start_browser
+from harness.main import main
 
 JACO_SIM = os.path.abspath(sys.argv[1])
 
@@ -342,4 +343,4 @@ class ReportTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1])
+  main()

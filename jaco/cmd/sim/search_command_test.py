@@ -15,6 +15,8 @@ import time
 import unittest
 from typing import List, Tuple
 
+from harness.main import main
+
 JACO_SIM = os.path.abspath(sys.argv[1])
 # An injected bug that is available in every build: syncs that do nothing.
 BUG = ['--seed', '3', '--lying-disk', '1', '--seconds', '5']
@@ -159,4 +161,4 @@ class SearchCommandTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -9,6 +9,7 @@ Tests are skipped where their client is not installed.
 import concurrent.futures
 import importlib
 import importlib.util
+import os
 import shutil
 import struct
 import subprocess
@@ -16,6 +17,9 @@ import sys
 import tempfile
 import unittest
 from typing import Any, Dict, Tuple
+
+sys.path.append(os.path.join(sys.path[0], '../../../tools'))
+from harness.main import main  # noqa: E402
 
 SERVER = ''
 
@@ -173,4 +177,4 @@ class GrpcioTest(WireTest):
 
 if __name__ == '__main__':
   SERVER = sys.argv.pop(1)
-  unittest.main()
+  main()

@@ -2,10 +2,15 @@
 """Tests of results.py."""
 
 import json
+import os
+import sys
 import unittest
 import xml.etree.ElementTree
 
 import results
+
+sys.path.append(os.path.join(sys.path[0], '../..'))
+from harness.main import main  # noqa: E402
 
 
 class ResultsTest(unittest.TestCase):
@@ -52,4 +57,4 @@ class ResultsTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main()
+  main()

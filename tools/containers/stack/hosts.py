@@ -13,8 +13,11 @@ from pathlib import Path
 from typing import Iterator
 
 import machines
+from harness import commands
+from harness.commands import run
+from harness.wait import Failure, expect
 from lab import REPOSITORY
-from machines import REGISTRY, BareMachine, Failure, expect, run
+from machines import REGISTRY, BareMachine
 from shop_images import Layer
 from stack import internet
 
@@ -67,8 +70,7 @@ class Host(BareMachine):
     super().boot()
     run(*self.enter, 'mount', '-t', 'overlay', 'etc', '/etc', '-o',
         f'lowerdir=/etc,upperdir={self.home}/etc,workdir={self.home}/overlay')
-    for name in PRIVATE_DIRECTORIES:
-      run(*self.enter, 'mount', '--bind', self.home / name, f'/{name}')
+    self.bind(self.home, *PRIVATE_DIRECTORIES)
     self.shell(f'hostname {self.name}\n'
                f'ip route add default via {internet.GATEWAY}')
     # systemd sets up the mounts in this way.
@@ -90,7 +92,7 @@ class Host(BareMachine):
 
   def write_enter_script(self) -> None:
     """Lets a developer run commands here from outside the test."""
-    outer = f'/proc/{os.environ["JACO_PRIVATE_NETWORK"]}/ns'
+    outer = f'/proc/{os.environ["JACO_OUTER_PID"]}/ns'
     command = ['nsenter', f'--mount={outer}/mnt',
                f'--pid={outer}/pid_for_children', *self.enter, *ENVIRONMENT]
     Layer(self.home).write(
@@ -113,13 +115,13 @@ class Host(BareMachine):
 
   def start(self, *units: str) -> None:
     for unit in units:
-      self.units[unit] = machines.start(
+      self.units[unit] = commands.start(
           self.home / f'{unit}.log', *self.enter, *ENVIRONMENT, 'sh', '-ec',
           UNITS[unit])
 
   def kill(self, *units: str) -> None:
     for unit in units:
-      os.kill(machines.child_of(self.units[unit]), signal.SIGKILL)
+      os.kill(commands.child_of(self.units[unit]), signal.SIGKILL)
       self.units[unit].wait()
 
   def footprint(self) -> set[str]:
@@ -185,6 +187,6 @@ def open_hosts(programs: Path) -> Iterator[tuple[Path, list[Host]]]:
     sys.exit(f'FAILED: {error}')
   finally:
     for host in hosts:
-      if host.init.poll() is None:
+      if host.is_on:
         host.power_off()
   shutil.rmtree(work)

@@ -6,8 +6,11 @@ from pathlib import Path
 from typing import Any
 
 import machines
+from harness import commands
+from harness.commands import run
+from harness.wait import expect
 from lab import get
-from machines import NETWORK, REGISTRY, expect, run
+from machines import NETWORK, REGISTRY
 from shop_images import Layer, Layout, base_layer, postgres_layer
 
 GATEWAY = f'{NETWORK}.254'
@@ -46,7 +49,7 @@ def push_images(work: Path) -> None:
 
 
 def start_dns(work: Path) -> None:
-  machines.start(
+  commands.start(
       work / 'dns.log', 'dnsmasq', '--no-daemon', '--conf-file=/dev/null',
       '--no-resolv', '--no-hosts', '--local=/#/', '--bind-interfaces',
       f'--listen-address={GATEWAY}',
@@ -64,7 +67,7 @@ def start_acme(work: Path) -> None:
       'managementListenAddress': f'{GATEWAY}:15000',
       'certificate': str(certificate), 'privateKey': str(key),
       'httpPort': 80, 'tlsPort': 443}}))
-  machines.start(work / 'pebble.log', 'env', 'PEBBLE_VA_NOSLEEP=1', 'pebble',
+  commands.start(work / 'pebble.log', 'env', 'PEBBLE_VA_NOSLEEP=1', 'pebble',
                  '-config', work / 'pebble.json', '-dnsserver', f'{GATEWAY}:53')
   root = run('curl', '--fail', '--retry', '120', '--retry-delay', '1',
              '--retry-connrefused', '--cacert', certificate,

@@ -6,8 +6,9 @@ and TOKEN matches a word that later commands use.
 
 import re
 
+from harness.commands import run
+from harness.wait import Failure, expect
 from lab import REPOSITORY
-from machines import Failure, expect, run
 from stack.hosts import Host
 
 # A reader repeats these commands until they have the printed output.

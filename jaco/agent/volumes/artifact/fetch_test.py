@@ -22,6 +22,10 @@ import unittest
 import zipfile
 from typing import Any
 
+sys.path.append(os.path.join(sys.path[0], '../../../../tools'))
+from harness.main import main  # noqa: E402
+from harness.probe import require_namespaces, require_root  # noqa: E402
+
 PROGRAM = os.path.abspath(sys.argv[1])
 LINK_LOCAL = '169.254.7.7'  # An address of the mock server.
 URL = 'http://files.test'
@@ -334,20 +338,14 @@ class FetchTest(unittest.TestCase):
         self.assertEqual(self.server.client_uids, {65529})
 
 
-def main() -> None:
-    if sys.argv[2:3] != ['--inside']:
-        unshare = ['unshare', '--net', '--mount']
-        if subprocess.run(unshare + ['true'], check=False).returncode != 0:
-            print('SKIPPED: this test needs root and namespaces')
-            return
-        os.execvp('unshare', unshare + [sys.executable, *sys.argv[:2],
-                                        '--inside', *sys.argv[2:]])
-    with tempfile.TemporaryDirectory() as directory:
-        shell(f'''ip link set lo up; ip address add {LINK_LOCAL} dev lo
-            printf '127.0.0.1 files.test\n{LINK_LOCAL} link.test\n' >hosts
-            mount --bind hosts /etc/hosts''', pathlib.Path(directory))
-        unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)
+def setUpModule() -> None:
+    require_root()
+    require_namespaces('mount', 'net')
+    directory = unittest.enterModuleContext(tempfile.TemporaryDirectory())
+    shell(f'''ip address add {LINK_LOCAL} dev lo
+        printf '127.0.0.1 files.test\n{LINK_LOCAL} link.test\n' >hosts
+        mount --bind hosts /etc/hosts''', pathlib.Path(directory))
 
 
 if __name__ == '__main__':
-    main()
+    main('mount', 'net')

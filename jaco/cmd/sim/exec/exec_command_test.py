@@ -11,6 +11,9 @@ import sys
 import tempfile
 import unittest
 
+sys.path.append(os.path.join(sys.path[0], '../../../../tools'))
+from harness.main import main  # noqa: E402
+
 SIM = os.path.abspath(sys.argv.pop(1))
 EXAMPLE = os.path.abspath('examples/exec/python')
 SCRIPTED = os.path.abspath('jaco/cmd/sim/exec/testing/scripted_node.py')
@@ -171,4 +174,4 @@ class ExecCommandTest(unittest.TestCase):
 if __name__ == '__main__':
   os.environ.update(PYTHONPATH=EXAMPLE, PYTHONDONTWRITEBYTECODE='1')
   os.environ.pop('PYTHONUNBUFFERED', None)
-  unittest.main(verbosity=2)
+  main()

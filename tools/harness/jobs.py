@@ -1,17 +1,13 @@
 """Job files and clusters with agents, for tests that run `jaco job`."""
 
-import contextlib
 import json
-import os
-import pathlib
-import signal
 import subprocess
 import sys
 import urllib.request
 from typing import Any, Dict, List
 
-from e2e_cluster import JACO, ClusterTest, Server
-from e2e_host import wait
+from harness.cases import JACO, ClusterTest, Server
+from harness.wait import wait
 
 # A script that writes $VERSION to local/version and serves local/ over HTTP.
 HTTPD = ('echo "$VERSION" >local/version; '
@@ -78,21 +74,9 @@ class JobsTest(ClusterTest):
   def with_agent(self, name: str, **settings: Any) -> Server:
     server = self.server(name, **settings)
     server.has_agent = True
-    self.addCleanup(self.end_tasks, server)
+    self.addCleanup(server.kill_with_tasks)
+    self.addCleanup(server.print_logs)
     return server
-
-  def end_tasks(self, server: Server) -> None:
-    """Prints the agent's log and kills the server's remaining tasks."""
-    with contextlib.suppress(OSError):
-      print(pathlib.Path(server.agent_dir, 'agent.log').read_text('utf-8'),
-            file=sys.stderr)
-    if server.process and server.process.poll() is None:
-      server.kill()
-    server.kill_agent()
-    for process in pathlib.Path('/proc').glob('[0-9]*'):
-      with contextlib.suppress(OSError):
-        if os.readlink(process / 'cwd').startswith(server.root + '/'):
-          os.kill(int(process.name), signal.SIGKILL)
 
   def begin(self, size: int = 1, **settings: Any) -> List[Server]:
     servers = self.form([self.with_agent(f'node-{number}', **settings)
@@ -100,6 +84,11 @@ class JobsTest(ClusterTest):
     self.node = servers[0]
     wait('all agents', lambda: len(self.get('/v1/nodes?prefix=')) == size)
     return servers
+
+  def assert_isolates(self) -> None:
+    """Fails at once if the agent could not start its trial container."""
+    node = self.get('/v1/node/' + self.get('/v1/nodes?prefix=')[0]['ID'])
+    self.assertFalse(node['Attributes'].get('unique.isolation_unavailable'))
 
   def get(self, target: str) -> Any:
     status, answer = self.node.call('GET', target)

@@ -3,26 +3,29 @@
 import functools
 import http.server
 import json
-import os
 import pathlib
-import subprocess
 import tempfile
 import threading
 from typing import Any, List
 
-import e2e_cluster
-import e2e_namespaces
-from e2e_cluster import Server
-from e2e_images import Image, Registry
-from e2e_jobs import JobsTest
-
-
-def shell(script: str) -> str:
-  return subprocess.check_output(['sh', '-ec', script], text=True)
+from harness.cases import Server
+from harness.commands import shell
+from harness.images import Image, Registry
+from harness.jobs import JobsTest
+from harness.probe import require_containers, require_namespaces
 
 
 class ContainersTest(JobsTest):
-  """Base class with a registry, and a web server for the files in `files`."""
+  """Base class with a registry, and a web server for the files in `files`.
+
+  The tests run with main('mount', 'net'), so that bridges and rules vanish.
+  """
+
+  @classmethod
+  def setUpClass(cls) -> None:
+    require_containers()
+    require_namespaces('mount', 'net')
+    shell('mount -t tmpfs -o mode=755 none /run')
 
   def setUp(self) -> None:
     self.registry = Registry(Image({}))
@@ -39,9 +42,7 @@ class ContainersTest(JobsTest):
     servers = super().begin(
         size, agent_insecure_registries=f'[{self.registry.address}]',
         **settings)
-    node = self.get('/v1/node/' + self.get('/v1/nodes?prefix=')[0]['ID'])
-    if reason := node['Attributes'].get('unique.isolation_unavailable'):
-      self.skipTest(reason)
+    self.assert_isolates()
     return servers
 
   def container(self, name: str, script: str, config: str = '',
@@ -63,14 +64,3 @@ class ContainersTest(JobsTest):
         }}
         {more}
       }}'''
-
-
-def main() -> None:
-  """Runs the tests in namespaces, so that bridges and rules exit with them."""
-  if os.geteuid() == 0:
-    e2e_namespaces.enter('mount', 'net')
-  if os.geteuid() != 0 or not all(map(e2e_namespaces.have, ['mount', 'net'])):
-    print('SKIPPED: containers need root and namespaces')
-    return
-  shell('ip link set lo up; mount -t tmpfs -o mode=755 none /run')
-  e2e_cluster.main()

@@ -5,9 +5,12 @@ import json
 import os
 import signal
 import subprocess
+from pathlib import Path
 from typing import Optional
 
-from e2e_host import free_port, wait
+from harness.commands import run, start
+from harness.network import free_port
+from harness.wait import wait
 
 SECONDS_MAX = 60
 
@@ -32,11 +35,7 @@ class Client:
 
   def do(self, *arguments: str, text: str = '') -> str:
     """Runs an etcdctl command that must succeed; returns its output."""
-    done = self.run(*arguments, text=text)
-    if done.returncode != 0:
-      raise AssertionError('etcdctl %s: %s%s' % (
-          ' '.join(arguments), done.stdout, done.stderr))
-    return done.stdout
+    return run(*self.command, *arguments, stdin=text, seconds=SECONDS_MAX)
 
   def get(self, key: str) -> str:
     """Returns the value of `key`."""
@@ -48,42 +47,36 @@ class Client:
 
   def post(self, path: str, request: object) -> dict:
     """Posts `request` to the JSON gateway and returns the response."""
-    done = subprocess.run(
-        ['curl', '-sS', '--max-time', '20', self.urls[0] + path, '-d',
-         json.dumps(request)],
-        capture_output=True, text=True, check=True)
-    return json.loads(done.stdout)
+    return json.loads(run('curl', '-sS', '--max-time', '20',
+                          self.urls[0] + path, '-d', json.dumps(request)))
 
 
 class Member:
   """A server that is started with etcd's flags."""
 
   def __init__(self, program: str, name: str, root: str) -> None:
-    self._program = program
-    self.name = name
+    self.program, self.name = program, name
     self.client_port, self.peer_port = free_port(), free_port()
-    self._directory = os.path.join(root, name)
-    self._log = os.path.join(root, name + '.log')
+    self.url = f'http://127.0.0.1:{self.client_port}'
+    self.peer_url = f'http://127.0.0.1:{self.peer_port}'
+    self.data = os.path.join(root, name)
+    self._log = Path(root, name + '.log')
     self.process: Optional[subprocess.Popen] = None
 
-  def start(self, *flags: str, scheme: str = 'http',
-            peer_scheme: str = 'http') -> None:
+  def start(self, *flags: str, scheme: str = 'http', peer_scheme: str = 'http',
+            program: str = '') -> None:
     """Starts the server with the additional `flags`."""
-    client = '%s://127.0.0.1:%d' % (scheme, self.client_port)
-    peer = '%s://127.0.0.1:%d' % (peer_scheme, self.peer_port)
-    command = [self._program, '--name', self.name,
-               '--data-dir=' + self._directory,
-               '--listen-client-urls', client,
-               '--advertise-client-urls', client,
-               '--listen-peer-urls', peer,
-               '--initial-advertise-peer-urls', peer]
-    with open(self._log, 'ab') as log:
-      self.process = subprocess.Popen(command + list(flags), stderr=log)
+    client = self.url.replace('http', scheme)
+    peer = self.peer_url.replace('http', peer_scheme)
+    self.process = start(
+        self._log, program or self.program, '--name', self.name,
+        '--data-dir=' + self.data, '--listen-client-urls', client,
+        '--advertise-client-urls', client, '--listen-peer-urls', peer,
+        '--initial-advertise-peer-urls', peer, *flags)
 
   def log(self) -> str:
     """Returns everything that the server has logged."""
-    with open(self._log, encoding='utf-8') as log:
-      return log.read()
+    return self._log.read_text('utf-8')
 
   def wait_until_published(self) -> None:
     """Waits until the server logs that it is serving clients."""
@@ -95,6 +88,5 @@ class Member:
   def stop(self, signum: int = signal.SIGTERM) -> int:
     """Stops the server and returns its exit code."""
     assert self.process is not None
-    if self.process.poll() is None:
-      self.process.send_signal(signum)
+    self.process.send_signal(signum)
     return self.process.wait(20)

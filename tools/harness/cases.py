@@ -1,4 +1,4 @@
-"""Clusters for tests that call the API with tokens, as remote clients do."""
+"""Base classes for tests whose first arguments are the paths JACOD and JACO."""
 
 import http.client
 import json
@@ -7,7 +7,10 @@ import sys
 import unittest
 from typing import Any, Dict, List, NamedTuple, Optional
 
-from e2e_host import TASK_USER, Host, free_port, wait
+from harness.cluster import form_cluster, set_stabilization_time
+from harness.network import free_port
+from harness.probe import TASK_USER
+from harness.server import Host
 
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
@@ -74,6 +77,27 @@ def job(name: str, script: str, **resources: int) -> Dict[str, Any]:
                   'TaskGroups': [{'Name': 'g', 'Tasks': [task]}]}}
 
 
+class HostTest(unittest.TestCase):
+  """Base class for tests that call servers through their Unix sockets."""
+
+  def new_host(self, number: int = 1, **settings: Any) -> Host:
+    """Returns a server that has not started, and closes it after the test."""
+    host = Host(JACOD, JACO, **{'node_name': f'node-{number}', **settings})
+    self.addCleanup(host.close)
+    return host
+
+  def started_host(self, number: int = 1, **settings: Any) -> Host:
+    host = self.new_host(number, **settings)
+    host.start()
+    return host
+
+  def started_cluster(self, size: int, **settings: Any) -> List[Host]:
+    """Forms a cluster, and stores its operator token in `token`."""
+    hosts = [self.started_host(n + 1, **settings) for n in range(size)]
+    self.token = form_cluster(hosts)
+    return hosts
+
+
 class ClusterTest(unittest.TestCase):
   """Base class; `operator` is the operator token of the latest cluster."""
 
@@ -88,24 +112,10 @@ class ClusterTest(unittest.TestCase):
     """Forms a cluster of `servers` and waits until all are voters."""
     for server in servers:
       server.start()
-    first = servers[0]
-    self.operator = first.init()
-    first.command('operator', 'autopilot', 'set-config',
-                  '--server-stabilization-time=0s')
-    for server in servers[1:]:
-      server.join(first)
-    target = '/v1/operator/raft/configuration?stale'
-    wait('all vote', lambda: all(
-        [one['Voter'] for one in server.call('GET', target)[1]['Servers']] ==
-        [True] * len(servers) for server in servers))
+    self.operator = form_cluster(servers)
+    set_stabilization_time(servers[0], '0s')
     return servers
 
   def cluster(self, size: int, **settings: Any) -> List[Server]:
     return self.form([self.server(f'node-{number}', **settings)
                       for number in range(1, size + 1)])
-
-
-def main() -> None:
-  """Runs the tests. Arguments that are not paths select tests by name."""
-  chosen = [word for word in sys.argv[3:] if '/' not in word]
-  unittest.main(argv=sys.argv[:1] + chosen, verbosity=2)

@@ -1,0 +1,1 @@
+"""Runs real servers for tests and tools. See README.md."""
