@@ -303,4 +303,4 @@ class AgentTest(HostTest):
 
 
 if __name__ == '__main__':
-    main()
+    main('net')

@@ -404,4 +404,4 @@ class PipeliningClient:
 
 
 if __name__ == '__main__':
-  main('mount')
+  main('mount', 'net')

@@ -270,4 +270,4 @@ class OwnerTest(HostTest):
 
 
 if __name__ == '__main__':
-    main()
+    main('net')
