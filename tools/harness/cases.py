@@ -7,7 +7,7 @@ import sys
 import unittest
 from typing import Any, Dict, List, NamedTuple, Optional
 
-from harness.cluster import form_cluster, set_stabilization_time
+from harness.cluster import form_cluster
 from harness.network import free_port
 from harness.probe import TASK_USER
 from harness.server import Host
@@ -113,7 +113,7 @@ class ClusterTest(unittest.TestCase):
     for server in servers:
       server.start()
     self.operator = form_cluster(servers)
-    set_stabilization_time(servers[0], '0s')
+    servers[0].set_autopilot(ServerStabilizationTime='0s')
     return servers
 
   def cluster(self, size: int, **settings: Any) -> List[Server]:

@@ -26,21 +26,16 @@ def wait_for_voters(hosts: Sequence[Host]) -> None:
   wait(f'{wanted} voters', lambda: all(voters(h) == wanted for h in hosts))
 
 
-def set_stabilization_time(host: Host, duration: str) -> None:
-  host.command('operator', 'autopilot', 'set-config',
-               f'--server-stabilization-time={duration}')
-
-
 def form_cluster(hosts: Sequence[Host], *init_flags: str) -> str:
   """Forms a cluster and waits for its voters. Returns the operator token."""
   first, *others = hosts
   token = first.init(*init_flags)
   if others:
-    set_stabilization_time(first, '0s')
+    first.set_autopilot(ServerStabilizationTime='0s')
     for host in others:
       host.join(first)
     wait_for_voters(hosts)
-    set_stabilization_time(agreed_leader(hosts), '10s')  # The default.
+    first.set_autopilot(ServerStabilizationTime='10s')  # The default.
   return token
 
 

@@ -76,7 +76,8 @@ class Registry(http.server.ThreadingHTTPServer):
         self.open = threading.Event()
         self.open.set()
         self.address = f'127.0.0.1:{self.server_port}'
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        threading.Thread(target=self.serve_forever, args=[0.05],
+                         daemon=True).start()
 
     def handle_error(self, *_: Any) -> None:
         """Ignores errors: clients try TLS first, and some are killed."""

@@ -242,9 +242,17 @@ class Host:
     """Bootstraps a cluster. Returns the operator token."""
     output = self.command('cluster', 'init', *flags)
     # On a busy CPU, servers exceed the default of 200 ms and never get a vote.
-    self.command('operator', 'autopilot', 'set-config',
-                 '--last-contact-threshold=5s')
+    self.set_autopilot(LastContactThreshold='5s')
     return output.split('operator_token:')[1].split()[0]
+
+  def set_autopilot(self, **fields: str) -> None:
+    target = '/v1/operator/autopilot/configuration'
+
+    def is_set() -> bool:
+      status, old = self.call('GET', target)
+      return status == 200 and self.call(
+          'PUT', target, json.dumps(old | fields))[0] == 200
+    wait(f'autopilot accepts {fields}', is_set)
 
   def new_join_token(self, *arguments: str) -> str:
     issued = self.command('node', 'issue-join-token', *arguments)

@@ -16,10 +16,15 @@ def check(condition: object, message: str) -> None:
 def wait(what: str, done: Callable[[], object], seconds: float = 60,
          pause: float = 0.02) -> float:
   """Polls until `done` returns a true value. Returns the elapsed seconds."""
-  begun = time.monotonic()
+  begun = polled = time.monotonic()
   while not done():
-    check(time.monotonic() < begun + seconds, f'not within {seconds} s: {what}')
-    time.sleep(pause)
+    now = time.monotonic()
+    check(now < begun + seconds, f'not within {seconds} s: {what}')
+    # Costly polls, such as runs of the CLI, leave most of the CPU to servers.
+    # Long waits poll less often, which prolongs them by at most 2 %.
+    backoff = max(2 * (now - polled), (now - begun) / 50)
+    time.sleep(max(pause, min(backoff, 0.3)))
+    polled = time.monotonic()
   return time.monotonic() - begun
 
 

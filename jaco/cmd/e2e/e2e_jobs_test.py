@@ -22,7 +22,7 @@ from typing import Any, NamedTuple
 
 from harness import namespaces
 from harness.cases import JACO, JACOD
-from harness.cluster import agreed_leader, form_cluster, set_stabilization_time
+from harness.cluster import agreed_leader, form_cluster
 from harness.faulty_network import FaultyNetwork, Loopback
 from harness.main import main
 from harness.probe import TASK_USER, require_namespaces
@@ -114,7 +114,7 @@ class JobsTest(unittest.TestCase):
             self.addCleanup(host.print_logs)
             host.start()
         form_cluster(self.hosts)
-        set_stabilization_time(self.hosts[0], '0s')
+        self.hosts[0].set_autopilot(ServerStabilizationTime='0s')
         self.await_ready_nodes()
 
     def set_up_desk(self) -> None:

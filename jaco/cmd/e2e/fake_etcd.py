@@ -55,5 +55,6 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 def serve_etcd(host: Host) -> FakeEtcd:
     """Starts a fake etcd, which serves until its shutdown() is called."""
     server = FakeEtcd(host)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    threading.Thread(target=server.serve_forever, args=[0.05],
+                     daemon=True).start()
     return server

@@ -4,6 +4,7 @@
     manual_commands_test.py JACO PAGE...
 """
 
+import functools
 import os
 import re
 import subprocess
@@ -11,6 +12,7 @@ import sys
 import tempfile
 import unittest
 
+from harness.commands import run
 from harness.main import main
 from manual_commands import ManualPage, PageError, commands_of, mentions_of
 
@@ -93,6 +95,11 @@ class LinksTest(unittest.TestCase):
                         self.assertTrue(page.startswith(('../', 'https://')))
 
 
+@functools.cache
+def help_of(*words: str) -> str:
+    return run(JACO, *words, '--help', seconds=60)
+
+
 class MentionsTest(unittest.TestCase):
 
     def test_every_command_that_is_named_exists(self) -> None:
@@ -108,12 +115,10 @@ class MentionsTest(unittest.TestCase):
             if re.fullmatch('[a-z][a-z-]*', word) is None:
                 break
             words.append(word)
-        done = subprocess.run([JACO, *words, '--help'], capture_output=True,
-                              text=True, timeout=60, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        text = help_of(*words)
         for option in mention.split()[1:]:
             if option.startswith('--') and option.strip('-'):
-                self.assertIn(option.split('=')[0], done.stdout)
+                self.assertIn(option.split('=')[0], text)
 
 
 # A valid job. A snippet replaces the comment that lists its first word.
