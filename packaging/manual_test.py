@@ -138,7 +138,7 @@ class ManualTest(unittest.TestCase):
   def test_resolver_sends_only_its_domain_to_jaco(self) -> None:
     host, = self.cluster(1)
     host.configure('dns_listen: [127.0.0.1:8600]')
-    self.follow(host, 'dns.md', 'Configure the system resolver')
+    self.follow(host, 'jobs/services.md', 'Configure the system resolver')
     host.reboot()
     for _ in range(2):
       host.expect('getent hosts 0a000005.addr.jaco', '10.0.0.5')
@@ -164,7 +164,7 @@ class ManualTest(unittest.TestCase):
     self.tutorial('tutorial-etcd.md')
 
   def test_jobs_tutorial(self) -> None:
-    self.tutorial('tutorial-jobs.md')
+    self.tutorial('jobs/start.md')
 
   def test_simulator_tutorial(self) -> None:
     self.tutorial('tutorial-simulator.md')

@@ -242,10 +242,10 @@ EOT
     (self.files / 'password.txt').write_text('sesame\n')
     (self.files / 'web.nomad').write_text(job(
         'web', UPDATE + self.container('t', 'exec sleep 600 # consul:8500')))
-    self.assertIn('set agent_consul_catalog', follow('namespaces'))
-    follow('secrets', 'vault')
-    self.assertNotIn('Warning', follow('volumes'))
-    self.assertIn('Warning: another node', follow('volumes'))
+    self.assertIn('set agent_consul_catalog', follow('reference/scheduler'))
+    follow('jobs/secrets', 'vault')
+    self.assertNotIn('Warning', follow('jobs/volumes'))
+    self.assertIn('Warning: another node', follow('jobs/volumes'))
     # The runbook promises this way into a container.
     root, = (path for server in servers for path in
              pathlib.Path(server.agent_dir).glob('tasks/*/t/bundle/runc'))
