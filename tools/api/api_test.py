@@ -24,7 +24,7 @@ import pages  # noqa: E402
 from e2e_host import TASK_USER, Host, wait  # noqa: E402
 
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
-MANUAL = ROOT / 'docs/manual/api'
+MANUAL = ROOT / 'docs/manual/reference/api'
 DESCRIPTION = json.loads((MANUAL / 'openapi.json').read_text())
 # curl's exit code when an example stops a stream with --max-time.
 TIMED_OUT = 28

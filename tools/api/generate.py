@@ -212,7 +212,7 @@ def as_text(description: Json) -> str:
 def generated(root: pathlib.Path) -> Dict[pathlib.Path, str]:
   """Returns the contents of each generated file, by path."""
   description = describe(root)
-  folder = root / 'docs/manual/api'
+  folder = root / 'docs/manual/reference/api'
   return {folder / 'openapi.json': as_text(description),
           **{folder / name: text
              for name, text in pages.pages_of(description).items()}}

@@ -21,7 +21,7 @@ request and response bodies, and an example.
 
 [openapi.json](openapi.json) has the same information in OpenAPI format. Nomad
 endpoints that accept `PUT` also accept `POST`, and every `GET` endpoint accepts
-`HEAD`. See [access control](../access.md) for the permissions.
+`HEAD`. [Permissions](../permissions.md) explains the roles and capabilities.
 
 To run the examples, use the following setup, and set any other upper-case shell
 variables that an example uses:
