@@ -4,7 +4,7 @@
     man_pages.py --version V --output DIR [--manual DIR] [PROGRAM...]
 
 A program's page has the help texts of the program and of all its commands. A
-page of the manual, NAME.md, becomes jaco-NAME(7).
+page of the manual, FOLDER/NAME.md, becomes jaco-FOLDER-NAME(7).
 """
 
 import argparse
@@ -121,7 +121,12 @@ def manual_page(manual: pathlib.Path, source: pathlib.Path,
                 version: str) -> str:
   """Converts one page of the manual to a man page."""
   name = _manual_name(manual, source)
-  title, text = source.read_text(encoding='utf-8').split('\n', 1)
+  text = source.read_text(encoding='utf-8')
+  # Errors say `man jaco-runbook`, so a stub shows the first page that it names.
+  if stub := re.match(r'# Moved\n.*?\]\(([^)#]+)', text):
+    source = source.parent / stub[1]
+    text = source.read_text(encoding='utf-8')
+  title, text = re.sub(r'<!--.*-->\n', '', text).split('\n', 1)
   text = without_tables(_with_page_names(manual, source, text))
   roff = subprocess.run(['lowdown', '-Tman'], input=text, check=True,
                         stdout=subprocess.PIPE, text=True).stdout
