@@ -53,6 +53,15 @@ class ManPagesTest(unittest.TestCase):
                 '\n```\n| x | y |\n| x | y |\n| x | y |\n```\n'
             ])
 
+  def test_a_stub_shows_the_page_that_it_names(self) -> None:
+    with tempfile.TemporaryDirectory() as directory:
+      manual = pathlib.Path(directory)
+      (manual / 'old.md').write_text('# Moved\nSee [New](new.md#steps).\n')
+      (manual / 'new.md').write_text('<!-- Generated. -->\n# New\n\nSteps.\n')
+      page = man_pages.manual_page(manual, manual / 'old.md', '1.0')
+    self.assertIn('jaco\\-old \\- New\n', page)
+    self.assertIn('Steps.', page)
+
   def test_a_program_is_described_by_its_help(self) -> None:
     with tempfile.TemporaryDirectory() as directory:
       program = pathlib.Path(directory) / 'tool'

@@ -74,10 +74,10 @@ class ManualTest(unittest.TestCase):
       host.power_off()
     self.assertNotEqual(survivor.attempt('jaco kv put a b').returncode, 0)
     recover, expired, inspect = sections = [
-        commands('runbook.md', heading) for heading in (
+        commands('operate/recover.md', heading) for heading in (
             'Recover from a lost quorum', 'Expired certificates',
             'Inspect a stopped server')]
-    self.assertEqual(sum(sections, []), commands('runbook.md'))
+    self.assertEqual(sum(sections, []), commands('operate/recover.md'))
     for command in recover:
       survivor.run(command)
     survivor.expect('jaco kv put a b')
@@ -100,14 +100,14 @@ class ManualTest(unittest.TestCase):
     last.reboot()
     last.expect('jaco kv get color', 'blue')
     self.assertIn(last.name, first.run('jaco node list'))
-    self.follow(last, 'systemd.md', 'Leave the cluster')
+    self.follow(last, 'operate/install.md', 'Leave the cluster')
     last.expect('journalctl -u jacod', 'left the cluster')
     first.expect('jaco node list | grep -c node-', '2')
 
   def test_moved_data_directory(self) -> None:
     host, = self.cluster(1)
     host.run('install -d -m 0700 /srv/jaco/lost+found')
-    self.follow(host, 'systemd.md', 'Move the data directory')
+    self.follow(host, 'operate/install.md', 'Move the data directory')
     host.reboot()
     host.expect('jaco kv get color', 'blue')
     host.expect('jaco node status', 'ready')
@@ -121,9 +121,9 @@ class ManualTest(unittest.TestCase):
 
   def test_scheduled_backup_restores(self) -> None:
     host, = self.cluster(1)
-    self.follow(host, 'scheduled-backups.md', 'Enable scheduled backups')
+    self.follow(host, 'operate/backup.md', 'Enable scheduled backups')
     host.expect('stat -c %U:%a /var/backups/jaco/*.backup', 'jaco:600')
-    self.follow(host, 'scheduled-backups.md', 'Check a backup')
+    self.follow(host, 'operate/backup.md', 'Check a backup')
     host.run('systemctl reload jacod')
     host.expect('journalctl -u jacod', 'jacod: reloaded')
     host.power_off()
@@ -132,7 +132,7 @@ class ManualTest(unittest.TestCase):
     spare.run('mkdir /backup')
     shutil.copy(backup, spare.root / 'backup/demo-2026-11-21')
     shutil.copy(host.root / 'etc/jaco/backup-passphrase', spare.home / 'key')
-    self.follow(spare, 'backup.md', 'Restore a backup')
+    self.follow(spare, 'operate/backup.md', 'Restore a backup')
     spare.expect('jaco kv get color', 'blue')
 
   def test_resolver_sends_only_its_domain_to_jaco(self) -> None:
@@ -161,13 +161,13 @@ class ManualTest(unittest.TestCase):
         host.expect(f'. .variables; {command} || true', shown.strip('. '))
 
   def test_etcd_tutorial(self) -> None:
-    self.tutorial('tutorial-etcd.md')
+    self.tutorial('etcd/start.md')
 
   def test_jobs_tutorial(self) -> None:
     self.tutorial('jobs/start.md')
 
   def test_simulator_tutorial(self) -> None:
-    self.tutorial('tutorial-simulator.md')
+    self.tutorial('simulator/start.md')
 
 
 if __name__ == '__main__':

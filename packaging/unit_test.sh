@@ -15,7 +15,7 @@ if grep -E '^(Private|Protect|Read(Only|Write)Paths|RuntimeDirectory)' "$agent_u
 # Tasks inherit the hard limit of cores.
 grep -qx 'LimitCORE=0:infinity' "$agent_unit"
 # It names sections that there are.
-sed -n 's/.*see "\([^"]*\)" in docs\/manual\/security.md.*/\1/p' "$unit" |
+sed -n 's/.*see "\([^"]*\)" in docs\/manual\/operate\/security.md.*/\1/p' "$unit" |
   while read -r section; do
     grep -qx "## $section" "$manual" || {
       echo "there is no section $section in $manual"

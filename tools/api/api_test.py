@@ -187,6 +187,19 @@ class ExamplesTest(unittest.TestCase):
   def test_other(self):
     self.run_page('other')
 
+  def test_the_manual_has_every_metric(self):
+    self.found()
+    page = (MANUAL.parent / 'metrics.md').read_text()
+    scrape = self.shell(f'curl -K jaco.curl https://{self.server.api}/metrics')
+    metrics = re.findall(r'^# HELP ((?:jaco|nomad|process)_\w+) (.*)',
+                         scrape.stdout.decode(), re.M)
+    self.assertTrue(metrics)
+    for name, text in metrics:
+      # The page describes this one in prose, as it shares its definition.
+      if name != 'jaco_raft_leader_changes_total':
+        self.assertTrue(f'| `{name}` | {text} |' in page,
+                        f'{name}: run tools/rewrite-golden')
+
   def test_each_page_is_run(self):
     for tag in DESCRIPTION['tags']:
       self.assertTrue(hasattr(self, 'test_' + tag['name']))

@@ -68,7 +68,7 @@ class BrowserTlsTest(PageTest):
     self.token = first.init()
     second.join(first)
     self.assertIn(UNTRUSTED, self.browse(first.api))
-    page = ManualPage(PAGE)
+    page = ManualPage(PAGE, only='Trust the browser CA')
     for command in page.commands:
       page.run(command, self.on(first), directory=self.desk)
     self.assertIn(OPENED, self.browse(second.api))

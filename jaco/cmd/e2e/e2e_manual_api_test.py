@@ -39,14 +39,13 @@ class ApiTest(PageTest):
         host = self.host(1, etcd_listen=f'[unix://{path}]')
         host.init()
         here = self.on(host)
-        export, put, get, lock, curl, start = page.commands
+        export, put, get, lock, curl = page.commands
         page.do(export, lambda: here.update(ETCDCTL_ENDPOINTS='unix://' + path))
         self.assertIn('OK', page.run(put, here))
         self.assertIn('blue', page.run(get, here))
         self.assertIn('alone', page.run(lock, here))
         self.assertIn('kvs',
                       page.run(curl, here, {'/run/jaco/etcd.sock': path}))
-        page.do(start, lambda: None)  # Covered by e2e_etcd_test.
         page.check_all_run()
 
     def test_every_command_of_nomads(self) -> None:

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the commands of the manual's everyday pages on real servers.
 
-    e2e_manual_daily_test.py JACOD JACO BACKUP CLUSTER COMMANDS FORMATION
-        INSTALL KV OBSERVE VOTING SYSUSERS
+    e2e_manual_daily_test.py JACOD JACO BACKUP CLUSTER COMMANDS
+        INSTALL KV OBSERVE SYSUSERS
 """
 
 import json
@@ -19,18 +19,23 @@ from harness.wait import wait
 from manual_commands import ManualPage
 from manual_servers import PageTest
 
-BACKUP, CLUSTER, COMMANDS, FORMATION, INSTALL, KV, OBSERVE, VOTING = (
-    os.path.abspath(p) for p in sys.argv[3:11])
+BACKUP, CLUSTER, COMMANDS, INSTALL, KV, OBSERVE = (
+    os.path.abspath(p) for p in sys.argv[3:9])
 # The directory that contains packaging/.
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(sys.argv[11])))
+ROOT = os.path.dirname(os.path.dirname(os.path.abspath(sys.argv[9])))
 # A prefix for commands that run until they are interrupted.
 FOR_TWO_SECONDS = 'timeout --preserve-status -s INT 2 '
+# The sections of the cluster page that have their own tests.
+FORMATION = 'Bootstrap a cluster automatically'
+VOTING = 'Manage voters and the leader'
 
 
 class BackupTest(PageTest):
 
     def test_every_command(self) -> None:
-        page = ManualPage(BACKUP)
+        # packaging/manual_test.py runs the sections that need systemd.
+        page = ManualPage(
+            BACKUP, without=('Enable scheduled backups', 'Check a backup'))
         host, = self.cluster(1)
         on = self.on(host)
         self.assertIn('backup_key:', page.run(
@@ -59,7 +64,7 @@ class BackupTest(PageTest):
 class ClusterTest(PageTest):
 
     def test_every_command(self) -> None:
-        page = ManualPage(CLUSTER)
+        page = ManualPage(CLUSTER, without=(FORMATION, VOTING))
         first, = self.cluster(1)
         second = self.host(3)
         on = self.on(first)
@@ -74,7 +79,7 @@ class ClusterTest(PageTest):
 class FormationTest(PageTest):
 
     def test_every_command(self) -> None:
-        page = ManualPage(FORMATION)
+        page = ManualPage(CLUSTER, only=FORMATION)
         path = os.path.join(self.desk, 'the_key')
         key = {'/etc/jaco/bootstrap_key': path}
         page.run('install -m 0640 -o root -g jaco /dev/null '
@@ -95,7 +100,7 @@ class FormationTest(PageTest):
 class VotingTest(PageTest):
 
     def test_every_command(self) -> None:
-        page = ManualPage(VOTING)
+        page = ManualPage(CLUSTER, only=VOTING)
         hosts = self.cluster(3)
         on = self.on(hosts[0])
         for command in ('jaco operator autopilot get-config',
@@ -142,7 +147,9 @@ class InstallTest(PageTest):
     """Tests the install page; packaging/install_test.sh covers the packages."""
 
     def test_every_command(self) -> None:
-        page = ManualPage(INSTALL)
+        # packaging/manual_test.py runs the sections that need systemd.
+        page = ManualPage(
+            INSTALL, without=('Move the data directory', 'Leave the cluster'))
         host = self.host(1)
         page.do('apt install ./jaco_*.deb', lambda: None)
         for directory in ('/usr/lib/sysusers.d/jaco.conf',

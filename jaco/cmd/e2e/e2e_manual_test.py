@@ -109,7 +109,8 @@ class RunbookTest(PageTest):
 class SecurityTest(PageTest):
 
     def test_every_command(self) -> None:
-        page = ManualPage(SECURITY)
+        # e2e_browser_tls_test runs that section.
+        page = ManualPage(SECURITY, without=('Trust the browser CA',))
         host, = self.cluster(1)
         api = {'https://10.0.0.5:7000': 'https://' + host.api}
         export = 'export JACO_CA_CERT=ca.crt JACO_TOKEN=...'

@@ -73,14 +73,29 @@ def mentions_of(text: str) -> list[str]:
 
 
 class ManualPage:
-    """Tracks the commands on one page and which of them have been run."""
+    """Tracks the commands on one page and which of them have been run.
 
-    def __init__(self, path: str) -> None:
+    Tests can share a page: `only` selects the section with that heading, and
+    `without` omits the sections that other tests run.
+    """
+
+    def __init__(self, path: str, only: str = '',
+                 without: tuple[str, ...] = ()) -> None:
         self._path = path
         with open(path, encoding='utf-8') as page:
             self.text = page.read()
+        if only:
+            self.text = self._section(only)
+        for heading in without:
+            self.text = self.text.replace(self._section(heading), '')
         self.commands = tuple(commands_of(self.text))
         self._left = list(dict.fromkeys(self.commands))
+
+    def _section(self, heading: str) -> str:
+        _, found, rest = self.text.partition(f'\n## {heading}\n')
+        if not found:
+            raise PageError(f'{self._path} has no section {heading!r}')
+        return found + rest.split('\n## ')[0]
 
     def _take(self, command: str) -> None:
         if command not in self.commands:

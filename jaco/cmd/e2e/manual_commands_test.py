@@ -91,8 +91,8 @@ class LinksTest(unittest.TestCase):
                 with self.subTest(path=path, page=page, anchor=anchor):
                     if target in pages:
                         self.assertIn(anchor, anchors_of(pages[target]) | {''})
-                    else:
-                        self.assertTrue(page.startswith(('../', 'https://')))
+                    elif not page.startswith('https://'):
+                        self.assertNotIn('/docs/manual/', target)
 
 
 @functools.cache
