@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that the sources keep to the layers of docs/architecture.md.
+"""Checks that the sources keep to the layers of docs/internals/architecture.md.
 
     layers.py FILE...       checks the includes and identifiers of these files
     layers.py --graph FILE  checks the edges of a `bazel query --output=xml`

@@ -10,7 +10,7 @@
         shard_count = 4,
     )
 
-docs/simulation.md shows what is in bank_sim.cc.
+docs/manual/simulator/start.md shows what is in bank_sim.cc.
 """
 
 load("@rules_cc//cc:defs.bzl", "cc_binary")

@@ -1,5 +1,5 @@
 # A shop. The web servers queue orders in Redis, and the workers move them to
-# PostgreSQL. docs/manual/tutorial.md runs it on three hosts.
+# PostgreSQL. docs/manual/compose/start.md runs it on three hosts.
 
 name: shop
 

@@ -11,9 +11,9 @@ struct Row {
   ErrorCode code;
   absl::string_view about;  // a part of the messages that it is for
   absl::string_view step;   // printed behind `Next: `; empty: nothing is
-  // For docs/manual/errors.md, in Markdown: the meaning of the code, and what
-  // there is to say of the next step besides `step`. Without a meaning the row
-  // is not on the page.
+  // For docs/manual/reference/errors.md, in Markdown: the meaning of the code,
+  // and what there is to say of the next step besides `step`. Without a meaning
+  // the row is not on the page.
   absl::string_view meaning = "";
   absl::string_view more = "";
 };
@@ -44,11 +44,11 @@ constexpr Row kRows[] = {
     {ErrorCode::kQuorumLost, "",
      "start the other voters, or fix the network between them and this server. "
      "If they are permanently lost, follow \"Recover from a lost quorum\" in "
-     "the manual (`man jaco-runbook`, docs/manual/runbook.md)",
+     "the manual (`man jaco-runbook`, docs/manual/operate/recover.md)",
      "This server has seen no leader for five election timeouts (5 s). Nothing "
      "was written",
      "`jaco` retries first, as for `no_leader`. See "
-     "[Recover](runbook.md#recover-from-a-lost-quorum)"},
+     "[Recover](../operate/recover.md#recover-from-a-lost-quorum)"},
     {ErrorCode::kJoinTokenInvalid, "another node",
      "run `jaco node issue-join-token --node-name NAME` on a member to get a "
      "token for this server",
@@ -84,7 +84,7 @@ constexpr Row kRows[] = {
      "run `jaco cluster rotate-ca` on a member to create a new CA, then "
      "distribute its node/ca.crt",
      "`... its authority's certificate has expired`: the cluster needs [a new "
-     "CA](runbook.md#expired-certificates). Nothing was sent"},
+     "CA](../operate/recover.md#expired-certificates). Nothing was sent"},
     {ErrorCode::kPeerUntrusted, "has expired",
      "compare the clocks of both hosts with the certificate's dates. If both "
      "are right, run `jaco cluster status` on that server's host to see why "
@@ -127,7 +127,7 @@ constexpr Row kRows[] = {
      "Writes resume within a second; restart a server that has stopped. Reads "
      "and `status` keep working while the disk is full. \"database space "
      "exceeded\" means that the [key-value store has reached its "
-     "quota](kv.md#limits)"},
+     "quota](limits.md#key-value-store)"},
     {ErrorCode::kDataLoss, "the archive", kAnotherCopy,
      "A backup or snapshot is corrupt, or was corrupted in transit"},
     {ErrorCode::kDataLoss, "etcd snapshot", kAnotherCopy},
@@ -141,12 +141,12 @@ constexpr Row kRows[] = {
     {ErrorCode::kDataLoss, "",
      "keep the files and check the disk (`dmesg`, SMART), then follow "
      "\"Corrupt files\" in the manual (`man jaco-runbook`, "
-     "docs/manual/runbook.md)",
+     "docs/manual/operate/recover.md)",
      "A file under `data_dir` is corrupt, truncated or missing and cannot be "
      "repaired from other servers, or a disk read, write or sync failed. The "
      "server stops or refuses to start, and changes nothing. The message gives "
      "the file and offset",
-     "See [the runbook](runbook.md#corrupt-files)"},
+     "See [the runbook](../operate/recover.md#corrupt-files)"},
     {ErrorCode::kConflict, "", "",
      "Another process is using the data directory, the socket or the address",
      "Stop that process, or configure a different directory, socket or "
@@ -154,7 +154,8 @@ constexpr Row kRows[] = {
     {ErrorCode::kConflict, "", "",
      "During a join: the new server or a member advertises another member's "
      "address, or advertises loopback although it is on another host",
-     "Set [`advertise`](cluster.md#addresses) on the server named in the "
+     "Set [`advertise`](../operate/cluster.md#addresses) on the server named "
+     "in the "
      "message, restart its jacod, and join again with the same token"},
     {ErrorCode::kConflict, "with the same identity",
      "stop the server whose data directory is a clone",
@@ -162,12 +163,12 @@ constexpr Row kRows[] = {
      "of the other's data directory. This appears in the log, in `cluster "
      "status` and `autopilot health`, and on the rejected server",
      "See [how to identify the "
-     "clone](observe.md#cloned-servers)"},
+     "clone](../operate/cluster.md#cloned-servers)"},
     {ErrorCode::kConflict, "", "",
      "For `rotate-ca`: the clock of the server that received the request "
      "differs from the leader's by more than two minutes. For `retire-ca`: "
      "some servers have not renewed their certificates. Nothing was changed",
-     "Correct the clocks; see [the CA](security.md#rotate-the-ca)"},
+     "Correct the clocks; see [the CA](../operate/security.md#rotate-the-ca)"},
     {ErrorCode::kConflict, "", "",
      "For `backup`: the server reopened its key-value store or left its "
      "cluster before the backup finished",
@@ -192,7 +193,7 @@ constexpr Row kRows[] = {
      "This build is too old for the features that its cluster, or the cluster "
      "that it is joining, already uses",
      "Install the version that the other servers run: see "
-     "[Upgrade](install.md#upgrade)"},
+     "[Upgrade](../operate/upgrade.md)"},
     {ErrorCode::kPermissionDenied, "Permission denied",
      "run this as root or as the user that jacod runs as",
      "The user cannot write to `data_dir` (or its file system is read-only), "
@@ -230,7 +231,7 @@ constexpr Row kRows[] = {
     {ErrorCode::kNotAMember, "",
      "run `jaco node join` with a new join token to add this server again",
      "The server was removed from its cluster",
-     "See [Remove a server](cluster.md#remove-a-server)"},
+     "See [Remove a server](../operate/cluster.md#remove-a-server)"},
     {ErrorCode::kTokenExists, "",
      "choose another --name, or `jaco token revoke` the old one first",
      "The identity already has a token. `jaco token issue` can reuse the "
@@ -238,11 +239,11 @@ constexpr Row kRows[] = {
      "`modify_index` of that token"},
     {ErrorCode::kTokenNotFound, "", "`jaco token list` shows the identities",
      "There is no token with that identity, or it was revoked long enough ago "
-     "to be [purged](access.md#revoked-and-expired-tokens)"},
+     "to be [purged](limits.md#tokens-and-policies)"},
     {ErrorCode::kTokenInvalid, "", kAnotherToken,
      "The bearer token is missing, unknown or expired. A server without a "
      "leader cannot check tokens and returns `no_leader` or `quorum_lost` "
-     "instead, except for [stale reads](access.md)"},
+     "instead, except for [stale reads](../operate/access.md)"},
     {ErrorCode::kTokenRevoked, "", kAnotherToken,
      "The bearer token was revoked. A revocation applies on all servers as "
      "soon as it is acknowledged"},

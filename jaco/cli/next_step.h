@@ -9,10 +9,10 @@ namespace jaco::cmd {
 
 // What an operator does about an error of `jaco` or jacod, in a few words;
 // empty where that depends, or where `message` says it: with a command in
-// backquotes. docs/manual/errors.md says more.
+// backquotes. docs/manual/reference/errors.md says more.
 absl::string_view NextStep(absl::string_view code, absl::string_view message);
 
-// The table in docs/manual/errors.md, its head included.
+// The table in docs/manual/reference/errors.md, its head included.
 std::string ErrorTable();
 
 }  // namespace jaco::cmd

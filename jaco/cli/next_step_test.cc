@@ -56,7 +56,7 @@ TEST(NextStepTest, EveryCauseOfDistrustHasItsNextStep) {
 }
 
 TEST(NextStepTest, TheManualHasTheTable) {
-  CompareTable("docs/manual/errors.md", ErrorTable());
+  CompareTable("docs/manual/reference/errors.md", ErrorTable());
 }
 
 TEST(NextStepTest, TheTableHasEveryCode) {

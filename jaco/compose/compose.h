@@ -1,5 +1,5 @@
 // Converts a compose project and its overlay, jaco.yaml, into a job. The
-// supported keys are listed in docs/manual/compose-keys.md.
+// supported keys are listed in docs/manual/reference/compose-keys.md.
 
 #ifndef JACO_COMPOSE_COMPOSE_H_
 #define JACO_COMPOSE_COMPOSE_H_

@@ -1,7 +1,7 @@
 // ClusterState's data: typed tables, and the same as a set of rows, one for
-// each entity; docs/formats.md has their keys. A value is the serialised
-// protobuf. Keys and values are part of the digest and of the durable format:
-// never change either for an entity that exists.
+// each entity; docs/internals/formats.md has their keys. A value is the
+// serialised protobuf. Keys and values are part of the digest and of the
+// durable format: never change either for an entity that exists.
 
 #ifndef JACO_FSM_CLUSTER_TABLES_H_
 #define JACO_FSM_CLUSTER_TABLES_H_

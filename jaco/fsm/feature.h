@@ -1,7 +1,7 @@
 // What newer builds do with the same command, or with new ones. A build may do
 // it only when every server of the cluster can: else copies of the state would
 // differ, or an older server would meet a command that it cannot apply.
-// docs/decisions/0017-feature-levels.md.
+// docs/internals/decisions/0017-feature-levels.md.
 
 #ifndef JACO_FSM_FEATURE_H_
 #define JACO_FSM_FEATURE_H_

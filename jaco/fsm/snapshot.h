@@ -1,5 +1,5 @@
 // The bytes of a snapshot: a machine's rows and the index that they are of.
-// Layout: docs/formats.md.
+// Layout: docs/internals/formats.md.
 
 #ifndef JACO_FSM_SNAPSHOT_H_
 #define JACO_FSM_SNAPSHOT_H_

@@ -1,6 +1,6 @@
 // Bytes for messages, entries, hard states and configurations: what peers
-// exchange and what the log holds. docs/formats.md gives the layout byte by
-// byte.
+// exchange and what the log holds. docs/internals/formats.md gives the layout
+// byte by byte.
 //
 // Decoders take hostile bytes: whatever an encoder cannot have made is
 // kInvalidArgument with a message that names what is wrong. They never crash

@@ -1,7 +1,7 @@
 // An additional condition for committing an entry: a majority of a set of
 // members, which may include learners, must have it on disk. The voters' quorum
 // is still required, so the safety of Raft does not depend on this file. See
-// docs/decisions/0040-write-quorums.md.
+// docs/internals/decisions/0040-write-quorums.md.
 
 #ifndef JACO_RAFT_MEMBER_QUORUM_H_
 #define JACO_RAFT_MEMBER_QUORUM_H_

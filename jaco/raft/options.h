@@ -99,7 +99,7 @@ struct RestoredState {
   // terms up to this one. `hard_state` then has a later term. The server
   // neither votes nor campaigns until its log durably holds an entry of a later
   // term. The leader of that term has all committed entries, and so does any
-  // log that matches it. See docs/decisions/0008-repair.md.
+  // log that matches it. See docs/internals/decisions/0008-repair.md.
   Term repair_above;
   // True if an earlier run had Options::lease_reads, so a leader may still rely
   // on a promise from that run. true is always safe.

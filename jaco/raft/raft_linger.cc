@@ -2,7 +2,7 @@
 // busy leader sends each batch immediately only to the fastest quorum, which is
 // what clients wait for. Messages to the other peers are batched for up to
 // Options::linger. To the protocol this looks like network delay, so safety
-// does not depend on this file. See docs/decisions/0025-linger.md.
+// does not depend on this file. See docs/internals/decisions/0025-linger.md.
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 // number. Heartbeats still come from the leader. Each heartbeat checks for the
 // entries relayed before the previous heartbeat, and a learner that lacks them
 // is served directly like any follower. Learners therefore keep no relay state,
-// and losing a relay is harmless. See docs/decisions/0026-relays.md.
+// and losing a relay is harmless. See docs/internals/decisions/0026-relays.md.
 
 #include <algorithm>
 #include <utility>

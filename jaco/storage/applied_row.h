@@ -1,6 +1,6 @@
 // The value of the one row of a state store that says which state it is: what
 // marks the store as ours, and the index of the last entry applied to the
-// others. Layout: docs/formats.md.
+// others. Layout: docs/internals/formats.md.
 
 #ifndef JACO_STORAGE_APPLIED_ROW_H_
 #define JACO_STORAGE_APPLIED_ROW_H_

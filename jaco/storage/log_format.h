@@ -1,5 +1,5 @@
 // The bytes of a Raft log segment: its name, its header, its records.
-// docs/formats.md has the tables.
+// docs/internals/formats.md has the tables.
 //
 // Every checksum covers the segment's number and the record's offset too, so a
 // block that was written to the wrong place, or is left over from another use,

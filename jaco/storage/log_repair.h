@@ -1,6 +1,7 @@
 // What becomes of a damaged log: what can still be read of it goes into a new
 // segment, the log is marked as one that is being repaired, and the rest is set
-// aside. docs/decisions/0008-repair.md has the rule and why it is safe.
+// aside. docs/internals/decisions/0008-repair.md has the rule and why it is
+// safe.
 
 #ifndef JACO_STORAGE_LOG_REPAIR_H_
 #define JACO_STORAGE_LOG_REPAIR_H_

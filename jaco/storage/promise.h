@@ -4,7 +4,8 @@
 // leaders. FAST'18, "Protocol-Aware Recovery for Consensus-Based Storage",
 // §3.4.
 //
-// The file is <log directory>/promise; docs/formats.md has the layout.
+// The file is <log directory>/promise; docs/internals/formats.md has the
+// layout.
 
 #ifndef JACO_STORAGE_PROMISE_H_
 #define JACO_STORAGE_PROMISE_H_

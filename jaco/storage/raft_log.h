@@ -1,6 +1,6 @@
 // The Raft log on disk: segments of checksummed records, written by one append
 // and one sync however many writes are queued. The layout is in
-// docs/formats.md.
+// docs/internals/formats.md.
 //
 // What is told apart at Open:
 // - a torn tail: the last, unfinished append before a crash. No write in it was

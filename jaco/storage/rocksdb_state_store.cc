@@ -1,4 +1,5 @@
-// One RocksDB database, one column family; docs/formats.md says what is in it.
+// One RocksDB database, one column family; docs/internals/formats.md says what
+// is in it.
 //
 // Durability: there is no write-ahead log, so a write lasts once the memtable
 // that it is in has become a table file. A batch is in one memtable whole, and

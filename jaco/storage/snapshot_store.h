@@ -1,5 +1,5 @@
 // Snapshots of the state machine as files, one each: written here, or received
-// from a leader piece by piece. docs/formats.md has the layout.
+// from a leader piece by piece. docs/internals/formats.md has the layout.
 
 #ifndef JACO_STORAGE_SNAPSHOT_STORE_H_
 #define JACO_STORAGE_SNAPSHOT_STORE_H_

@@ -1,4 +1,4 @@
-"""What clients see while faults strike, written down as docs/formats.md says,
+"""What clients see while faults strike, written down as docs/internals/formats.md says,
 for `jaco-sim check-history`; and clients of operator tokens."""
 
 import http.client

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/manual/tutorial.md on three hosts, and then injects faults.
+"""Follows docs/manual/compose/start.md on three hosts, and then injects faults.
 
 Needs root, and the groups `test` and `containers` of tools/install-deps.
 """

@@ -6,7 +6,7 @@ that they start is a symbolic link to jaco-etcd. Each test has its own network
 and PID namespace, because the tests use fixed ports and leave servers behind
 when they fail. `tools/install-deps etcd_e2e` installs the packages.
 
-Exits with 1 if a result differs from docs/manual/etcd-tests.md.
+Exits with 1 if a result differs from docs/manual/etcd/differences.md.
 """
 
 import argparse
@@ -21,7 +21,7 @@ from collections import Counter
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-MANUAL_PAGE = ROOT / 'docs/manual/etcd-tests.md'
+MANUAL_PAGE = ROOT / 'docs/manual/etcd/differences.md'
 GOPATH = Path('/usr/share/gocode')
 SOURCES = GOPATH / 'src/go.etcd.io/etcd'
 

@@ -1,4 +1,5 @@
-// Classifies tasks by their lifecycle hooks. See docs/manual/lifecycle.md.
+// Classifies tasks by their lifecycle hooks. See
+// docs/manual/reference/agent.md.
 
 #ifndef JACO_AGENT_RUNNER_LIFECYCLE_H_
 #define JACO_AGENT_RUNNER_LIFECYCLE_H_

@@ -26,7 +26,7 @@
 namespace jaco::cmd {
 namespace {
 
-// docs/decisions/0025-linger.md says why it is so long.
+// docs/internals/decisions/0025-linger.md says why it is so long.
 constexpr Duration kLinger = Milliseconds(5);
 
 // The key may be root's, or appear only while systemd starts us: it is read

@@ -186,7 +186,7 @@ constexpr Setting kSettings[] = {
          },
      .fallback = "`0.0.0.0:7000`",
      .help = "Network address of the API. It uses HTTPS and requires a token; "
-             "see [Security](security.md)"},
+             "see [Security](../operate/security.md)"},
     {.key = "api_listeners",
      .parse = AddApiListener,
      .list = true,
@@ -201,7 +201,7 @@ constexpr Setting kSettings[] = {
      .fallback = "`0.0.0.0:7001`",
      .help = "Address on which to listen for other servers. With `0.0.0.0`, "
              "the server advertises [one of the host's "
-             "addresses](cluster.md#addresses)"},
+             "addresses](../operate/cluster.md#addresses)"},
     {.key = "advertise",
      .parse =
          [](const std::string& value, Config* config) {
@@ -252,7 +252,7 @@ constexpr Setting kSettings[] = {
          },
      .fallback = "`false`",
      .help = "Whether SIGTERM removes the server from its cluster permanently. "
-             "See [removing servers](cluster.md#remove-a-server)"},
+             "See [removing servers](../operate/cluster.md#remove-a-server)"},
     {.key = "remote_bootstrap",
      .parse =
          [](const std::string& value, Config* config) {
@@ -265,7 +265,8 @@ constexpr Setting kSettings[] = {
      .parse = SetExpect,
      .example = "3",
      .help = "Number of servers that [bootstrap a cluster "
-             "together](formation.md), 1 to 63"},
+             "together](../operate/"
+             "cluster.md#bootstrap-a-cluster-automatically), 1 to 63"},
     {.key = "retry_join",
      .parse = AddRetryJoin,
      .list = true,
@@ -295,7 +296,8 @@ constexpr Setting kSettings[] = {
      .flag = "--record",
      .example = "/var/lib/jaco/recordings",
      .help = "Directory in which to record all inputs of the server, "
-             "encrypted, for `jaco-sim replay`. See [Recordings](record.md)"},
+             "encrypted, for `jaco-sim replay`. See "
+             "[Recordings](../simulator/debug.md#record-and-replay-a-server)"},
     {.key = "record_bytes",
      .parse =
          [](const std::string& value, Config* config) {
@@ -309,15 +311,17 @@ constexpr Setting kSettings[] = {
     {.key = "keys_quota_bytes",
      .parse = SetKeysQuota,
      .fallback = "`34359738368`",
-     .help = "Storage quota in bytes for [keys](kv.md#limits) and their "
+     .help = "Storage quota in bytes for [keys](limits.md#key-value-store) and "
+             "their "
              "history on the leader's disk. Writes are rejected above it; `0` "
-             "means no limit. [Uploads](compose-builds.md#limits) may use a "
+             "means no limit. [Uploads](job-limits.md#uploads) may use a "
              "quarter. Use the same value on all servers"},
     {.key = "keys_history_seconds",
      .parse = SetKeysHistory,
      .fallback = "`86400`",
      .help = "Minimum number of seconds for which [old "
-             "revisions](kv.md#history-and-compaction) of keys stay readable. "
+             "revisions](../etcd/keys.md#history-and-compaction) of keys stay "
+             "readable. "
              "`0` keeps "
              "them until a client compacts them. Use the same value on all "
              "servers"},
@@ -334,7 +338,8 @@ constexpr Setting kSettings[] = {
     {.key = "scrub_interval",
      .parse = SetCheckInterval<&server::IntegrityOptions::scrub_interval>,
      .fallback = "`24h`",
-     .help = "Time between two background [scrubs](integrity.md) of the data "
+     .help = "Time between two background [scrubs](health.md#data-integrity) "
+             "of the data "
              "directory. `0` turns them off"},
     {.key = "scrub_bytes_per_second",
      .parse = SetScrubRate,
@@ -343,7 +348,8 @@ constexpr Setting kSettings[] = {
     {.key = "digest_check_interval",
      .parse = SetCheckInterval<&server::IntegrityOptions::digest_interval>,
      .fallback = "`60s`",
-     .help = "Time between two [comparisons](integrity.md) of this server's "
+     .help = "Time between two [comparisons](health.md#data-integrity) of this "
+             "server's "
              "data with that of the other members. `0` turns them off"},
     {.key = "log_level",
      .parse =
@@ -378,9 +384,9 @@ constexpr Setting kSettings[] = {
     {.key = "priority",
      .parse = SetPriority,
      .fallback = "`100`",
-     .help =
-         "Leadership priority of this server, 0 to 100. A voter with the "
-         "highest priority [becomes the leader](voting.md#leader-priority)"},
+     .help = "Leadership priority of this server, 0 to 100. A voter with the "
+             "highest priority [becomes the "
+             "leader](consistency.md#leader-priority)"},
     {.key = "lease_reads",
      .parse =
          [](const std::string& value, Config* config) {
@@ -388,7 +394,7 @@ constexpr Setting kSettings[] = {
          },
      .fallback = "`false`",
      .help = "Whether the leader uses its lease to serve reads. Read [Lease "
-             "reads](voting.md#lease-reads) before you enable it"},
+             "reads](consistency.md#lease-reads) before you enable it"},
     {.key = "clock_drift_ppm_max",
      .parse =
          [](const std::string& value, Config* config) {
@@ -405,7 +411,7 @@ constexpr Setting kSettings[] = {
          },
      .fallback = "`false`",
      .help = "Whether a write needs a [majority of all "
-             "members](voting.md#member-quorum), including non-voters"},
+             "members](consistency.md#member-quorum), including non-voters"},
 };
 
 }  // namespace

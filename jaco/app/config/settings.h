@@ -1,6 +1,6 @@
 // The table of all jacod settings. The configuration parser, its suggestions,
-// jacod's flags, packaging/jacod.yaml and the table in docs/manual/settings.md
-// are all derived from it.
+// jacod's flags, packaging/jacod.yaml and the table in
+// docs/manual/reference/settings.md are all derived from it.
 
 #ifndef JACO_APP_CONFIG_SETTINGS_H_
 #define JACO_APP_CONFIG_SETTINGS_H_

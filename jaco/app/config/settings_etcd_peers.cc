@@ -38,7 +38,7 @@ constexpr Setting kEtcdPeerSettings[] = {
      .parse = ParsePeerSwitch<&EtcdPeerConfig::membership>,
      .fallback = "`false`",
      .help = "Whether the server follows [etcd's membership "
-             "rules](etcd-members.md#etcds-rules-in-jacod). `cluster_addr` may "
+             "rules](etcd-flags.md#etcds-rules-in-jacod). `cluster_addr` may "
              "then equal `listen_addr`"},
     {.key = "etcd_initial_peer_urls",
      .parse = ParsePeerList<&EtcdPeerConfig::initial_urls>,
@@ -61,9 +61,9 @@ constexpr Setting kEtcdPeerSettings[] = {
      .parse = ParsePeerPath<&EtcdPeerConfig::cert_file>,
      .path = true,
      .example = "/etc/jaco/peer.crt",
-     .help =
-         "PEM file with the [peer certificate](etcd-members.md#authentication) "
-         "that authenticates this server during a join"},
+     .help = "PEM file with the [peer "
+             "certificate](etcd-flags.md#peer-authentication-mtls) "
+             "that authenticates this server during a join"},
     {.key = "etcd_peer_key_file",
      .parse = ParsePeerPath<&EtcdPeerConfig::key_file>,
      .path = true,

@@ -118,7 +118,7 @@ constexpr Setting kJobSettings[] = {
      .parse = SetAgentBool<&AgentConfig::enabled>,
      .variable = "JACO_AGENT",
      .fallback = "`true`",
-     .help = "Whether to run an [agent](agents.md), which runs the tasks of "
+     .help = "Whether to run an [agent](agent.md), which runs the tasks of "
              "jobs on this node"},
     {.key = "agent_dir",
      .parse = SetAgentPath<&AgentConfig::directory>,
@@ -152,7 +152,8 @@ constexpr Setting kJobSettings[] = {
      .fallback = "`true`",
      .help =
          "Whether to enable the `exec`, `docker` and `podman` drivers, which "
-         "run tasks in a [sandbox](isolation.md), if the host supports it"},
+         "run tasks in a [sandbox](drivers.md#the-exec-sandbox), if the host "
+         "supports it"},
     {.key = "agent_cpu_hard_limit",
      .parse = SetAgentBool<&AgentConfig::cpu_hard_limit>,
      .fallback = "`false`",
@@ -164,7 +165,7 @@ constexpr Setting kJobSettings[] = {
      .fallback = "`images` in the agent's directory",
      .example = "/srv/images",
      .help = "Directory with the archives and layouts that jobs may use as "
-             "their [image](isolation.md#images)"},
+             "their [image](drivers.md#images)"},
     {.key = "agent_image_cache_mb",
      .parse = SetCapacity<&AgentConfig::image_cache_mb>,
      .fallback = "`10240`",
@@ -210,7 +211,7 @@ constexpr Setting kJobSettings[] = {
      .fallback = "the server on this host",
      .example = "[10.0.0.5, 10.0.0.6]",
      .help = "List of up to 64 server API addresses for a [node without a "
-             "server](agents.md#add-a-node-without-a-server), each as "
+             "server](agent.md#add-a-node-without-a-server), each as "
              "`HOST[:PORT]`"},
     {.key = "agent_token",
      .parse =
@@ -245,7 +246,8 @@ constexpr Setting kJobSettings[] = {
      .parse = AddDnsListener,
      .list = true,
      .example = "[127.0.0.1:8600]",
-     .help = "List of addresses on which to serve [DNS](dns.md) for service "
+     .help = "List of addresses on which to serve "
+             "[DNS](../jobs/services.md#resolve-services-with-dns) for service "
              "discovery, each as `ADDRESS[:PORT]`. The default port is 8600"},
     {.key = "dns_domain",
      .parse = SetDnsDomain,

@@ -78,7 +78,8 @@ constexpr Setting kMeshSettings[] = {
     {.key = "agent_mesh",
      .parse = SetAgentBool<&AgentConfig::mesh>,
      .fallback = "`true`",
-     .help = "Whether this node joins the [mesh](mesh.md), which Compose "
+     .help = "Whether this node joins the "
+             "[mesh](../compose/networks-and-https.md), which Compose "
              "stacks and the ingress need"},
     {.key = "agent_mesh_port",
      .parse = SetAgentPort<&AgentConfig::mesh_port>,
@@ -100,7 +101,7 @@ constexpr Setting kMeshSettings[] = {
      .parse = SetAgentBool<&AgentConfig::ingress>,
      .fallback = "`true`",
      .help = "Whether this node serves the cluster's [routes and published "
-             "ports](ingress.md)"},
+             "ports](../compose/networks-and-https.md#serve-a-domain)"},
     {.key = "ingress_address",
      .parse = SetIngressAddress,
      .fallback = "all addresses",

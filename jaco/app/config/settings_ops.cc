@@ -29,7 +29,7 @@ constexpr Setting kOpsSettings[] = {
      .path = true,
      .example = "/var/backups/jaco",
      .help = "Directory to which this server writes [scheduled "
-             "backups](backup.md#scheduled-backups)"},
+             "backups](../operate/backup.md#enable-scheduled-backups)"},
     {.key = "backup_passphrase_file",
      .parse =
          [](const std::string& value, Config* config) {
@@ -57,9 +57,9 @@ constexpr Setting kOpsSettings[] = {
          },
      .path = true,
      .example = "/etc/jaco/ui.crt",
-     .help =
-         "File with your own [certificate chain for "
-         "browsers](browser-certificates.md). It is reloaded when it changes"},
+     .help = "File with your own [certificate chain for "
+             "browsers](../operate/security.md#trust-the-browser-ca). It is "
+             "reloaded when it changes"},
     {.key = "ui_key_file",
      .parse =
          [](const std::string& value, Config* config) {

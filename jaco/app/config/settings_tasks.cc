@@ -154,7 +154,8 @@ constexpr Setting kTaskSettings[] = {
     {.key = "agent_allow_host_paths",
      .parse = SetAgentBool<&AgentConfig::allow_host_paths>,
      .fallback = "`false`",
-     .help = "Whether [containers](containers.md) may mount any path of this "
+     .help = "Whether [containers](../jobs/containers.md) may mount any path "
+             "of this "
              "node. Such jobs also need a privileged token"},
     {.key = "agent_allow_privileged",
      .parse = SetAgentBool<&AgentConfig::allow_privileged>,
@@ -166,7 +167,7 @@ constexpr Setting kTaskSettings[] = {
      .parse = SetAgentBool<&AgentConfig::legacy_seccomp>,
      .fallback = "`false`",
      .help = "Whether `exec` tasks get the more permissive [seccomp "
-             "profile](isolation.md#system-calls) of earlier releases"},
+             "profile](drivers.md#system-calls) of earlier releases"},
     {.key = "agent_secrets_on_disk",
      .parse = SetAgentBool<&AgentConfig::secrets_on_disk>,
      .fallback = "`false`",
@@ -176,8 +177,9 @@ constexpr Setting kTaskSettings[] = {
      .parse = AddHostVolume,
      .list = true,
      .example = "[data=/srv/data, certs=/etc/ssl/certs:ro]",
-     .help = "List of up to 64 static [host volumes](volumes.md), each as "
-             "`NAME=PATH`, or `NAME=PATH:ro` if it is read-only"},
+     .help =
+         "List of up to 64 static [host volumes](../jobs/volumes.md), each as "
+         "`NAME=PATH`, or `NAME=PATH:ro` if it is read-only"},
     {.key = "agent_volume_dir",
      .parse = SetAgentPath<&AgentConfig::volume_dir>,
      .path = true,
@@ -189,7 +191,7 @@ constexpr Setting kTaskSettings[] = {
      .parse = SetPercent<&AgentConfig::gc_disk_percent>,
      .fallback = "`80`",
      .help = "Disk usage above which the agent deletes the [files of finished "
-             "allocations](lifecycle.md#garbage-collection), 1 to 100"},
+             "allocations](agent.md#garbage-collection), 1 to 100"},
     {.key = "agent_gc_inode_percent",
      .parse = SetPercent<&AgentConfig::gc_inode_percent>,
      .fallback = "`70`",
@@ -198,7 +200,9 @@ constexpr Setting kTaskSettings[] = {
     {.key = "agent_artifact_mb",
      .parse = SetCapacity<&AgentConfig::artifact_mb>,
      .fallback = "`102400`",
-     .help = "Maximum size of one [artifact](artifacts.md), in MiB. Both the "
+     .help = "Maximum size of one "
+             "[artifact](../jobs/containers.md#download-an-artifact), in MiB. "
+             "Both the "
              "download and the unpacked files count"},
     {.key = "agent_artifact_timeout",
      .parse = SetArtifactTimeout,
@@ -233,11 +237,13 @@ constexpr Setting kTaskSettings[] = {
      .example = "[default]",
      .help = "List of the namespaces whose services the agent offers without a "
              "token through [Consul's catalog "
-             "API](services.md#programs-that-expect-consul) at 127.0.0.1:8500"},
+             "API](../jobs/services.md#programs-that-expect-consul) at "
+             "127.0.0.1:8500"},
     {.key = "vault_address",
      .parse = SetVaultAddress,
      .example = "https://vault.lan:8200",
-     .help = "URL of the [Vault](secrets.md) server for tasks with a `vault` "
+     .help = "URL of the [Vault](../jobs/secrets.md) server for tasks with a "
+             "`vault` "
              "block. Such tasks run only on nodes that set it"},
     {.key = "vault_ca_file",
      .parse = SetAgentPath<&AgentConfig::vault_ca_file>,

@@ -1,5 +1,5 @@
-// The encrypted file format of a recording. docs/formats.md describes the
-// layout.
+// The encrypted file format of a recording. docs/internals/formats.md describes
+// the layout.
 
 #ifndef JACO_APP_RECORD_SEALED_RECORDS_H_
 #define JACO_APP_RECORD_SEALED_RECORDS_H_

@@ -1,5 +1,5 @@
 // Decides which member a server becomes when it asks for a join token. See
-// docs/decisions/0039-etcd-members.md.
+// docs/internals/decisions/0039-etcd-members.md.
 
 #ifndef JACO_CLUSTER_FORMATION_ADMISSION_H_
 #define JACO_CLUSTER_FORMATION_ADMISSION_H_

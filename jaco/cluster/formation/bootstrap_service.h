@@ -1,6 +1,6 @@
 // bootstrap_expect and retry_join: servers without a cluster find each other,
 // agree on the one that founds it, and the others join it. The rules and why
-// they are safe: docs/decisions/0015-bootstrap-expect.md.
+// they are safe: docs/internals/decisions/0015-bootstrap-expect.md.
 
 #ifndef JACO_CLUSTER_FORMATION_BOOTSTRAP_SERVICE_H_
 #define JACO_CLUSTER_FORMATION_BOOTSTRAP_SERVICE_H_

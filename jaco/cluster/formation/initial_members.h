@@ -2,7 +2,7 @@
 // founder writes the initial log, in which all of them are voters. Each other
 // server fetches that log, the keyring and a certificate from any member,
 // immediately or when it next starts. See
-// docs/decisions/0015-bootstrap-expect.md.
+// docs/internals/decisions/0015-bootstrap-expect.md.
 
 #ifndef JACO_CLUSTER_FORMATION_INITIAL_MEMBERS_H_
 #define JACO_CLUSTER_FORMATION_INITIAL_MEMBERS_H_

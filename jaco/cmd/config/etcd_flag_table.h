@@ -1,5 +1,5 @@
 // The table of all flags of etcd 3.4 to 3.6. The parsers, the log messages,
-// --help and docs/manual/etcd-flags.md are derived from it.
+// --help and docs/manual/reference/etcd-flags.md are derived from it.
 
 #ifndef JACO_CMD_CONFIG_ETCD_FLAG_TABLE_H_
 #define JACO_CMD_CONFIG_ETCD_FLAG_TABLE_H_

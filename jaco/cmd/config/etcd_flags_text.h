@@ -10,7 +10,7 @@ namespace jaco::cmd {
 // Returns the text for `jaco-etcd --help`.
 std::string EtcdHelp();
 
-// Return the Markdown tables of docs/manual/etcd-flags.md.
+// Return the Markdown tables of docs/manual/reference/etcd-flags.md.
 std::string EtcdFlagsManualTable();
 std::string EtcdGatesManualTable();
 

@@ -18,12 +18,12 @@ TEST(SettingsTest, TheExampleIsThatOfTheTable) {
 }
 
 TEST(SettingsTest, TheManualHasTheTable) {
-  CompareTable("docs/manual/settings.md", ManualTable());
+  CompareTable("docs/manual/reference/settings.md", ManualTable());
 }
 
 TEST(SettingsTest, TheManualHasEtcdsFlags) {
-  CompareTable("docs/manual/etcd-flags.md", EtcdFlagsManualTable());
-  CompareTable("docs/manual/etcd-flags.md", EtcdGatesManualTable());
+  CompareTable("docs/manual/reference/etcd-flags.md", EtcdFlagsManualTable());
+  CompareTable("docs/manual/reference/etcd-flags.md", EtcdGatesManualTable());
 }
 
 TEST(SettingsTest, EveryKeyVariableAndFlagIsThereOnce) {

@@ -17,7 +17,8 @@ std::string FlagHelp(const Setting& setting);
 // commented out.
 std::string ExampleFile();
 
-// Returns the table for docs/manual/settings.md, including its header.
+// Returns the table for docs/manual/reference/settings.md, including its
+// header.
 std::string ManualTable();
 
 }  // namespace jaco::cmd

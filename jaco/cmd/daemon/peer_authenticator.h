@@ -1,6 +1,6 @@
 // Chooses how servers authenticate each other before they share a cluster: by a
 // bootstrap key, by etcd's peer certificates, or not at all. See
-// docs/decisions/0039-etcd-members.md.
+// docs/internals/decisions/0039-etcd-members.md.
 
 #ifndef JACO_CMD_DAEMON_PEER_AUTHENTICATOR_H_
 #define JACO_CMD_DAEMON_PEER_AUTHENTICATOR_H_

@@ -3,7 +3,7 @@
 A test runs each command in the page's code blocks exactly as written, in any
 order, and fails if a command was not run.
 
-    page = ManualPage('docs/manual/runbook.md')
+    page = ManualPage('docs/manual/operate/recover.md')
     page.run('jaco cluster status', environment)
     page.do('systemctl stop jacod', host.stop)
     page.check_all_run()

@@ -1,5 +1,5 @@
 // Handles etcd's files in the data directory of jaco-etcd, and never modifies
-// them. docs/decisions/0038-etcd-restore.md explains the design.
+// them. docs/internals/decisions/0038-etcd-restore.md explains the design.
 
 #ifndef JACO_CMD_ETCD_RESTORE_ETCD_DIRECTORY_H_
 #define JACO_CMD_ETCD_RESTORE_ETCD_DIRECTORY_H_

@@ -1,4 +1,4 @@
-#include "jaco/jobs/compose/loader/schema.h"
+#include "jaco/compose/loader/schema.h"
 
 #include <set>
 #include <string>
@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "jaco/cli/testing/manual_page_test.h"
 
-namespace jaco::jobs::compose {
+namespace jaco::compose {
 namespace {
 
 // Returns a Markdown table row for each record in `type`, which is at `path`.
@@ -41,4 +41,4 @@ TEST(SchemaTest, TheManualListsEveryKey) {
 }
 
 }  // namespace
-}  // namespace jaco::jobs::compose
+}  // namespace jaco::compose

@@ -1,5 +1,5 @@
 // Answers DNS queries for service discovery, without any I/O.
-// docs/manual/dns.md lists the names.
+// docs/manual/reference/networking.md lists the names.
 
 #ifndef JACO_JOBS_DNS_DNS_ZONE_H_
 #define JACO_JOBS_DNS_DNS_ZONE_H_

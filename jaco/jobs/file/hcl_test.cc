@@ -96,7 +96,7 @@ TEST(HclTest, DynamicBlocksEqualWrittenBlocks) {
 }
 
 TEST(HclTest, ExampleInTheManual) {
-  const std::string page = BytesOf("docs/manual/hcl.md");
+  const std::string page = BytesOf("docs/manual/reference/hcl.md");
   const size_t start = page.find("variable \"");
   const std::string text = page.substr(start, page.find("```", start) - start);
   EXPECT_EQ(JobOf(text).groups(1).count(), 1);

@@ -53,7 +53,7 @@ TEST(JobFileTest, ExamplesAreGoodAndComeBackFromJson) {
 }
 
 TEST(JobFileTest, TheManualsExampleIsGood) {
-  const std::string page = BytesOf("docs/manual/job-files.md");
+  const std::string page = BytesOf("docs/manual/reference/job-keys.md");
   for (const std::string fence : {"```hcl\n", "```yaml\n"}) {
     const size_t start = page.find(fence) + fence.size();
     const Job job = JobOf(page.substr(start, page.find("```", start) - start));

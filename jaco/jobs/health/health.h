@@ -1,5 +1,5 @@
 // The results of assessing health, which the doctor, the CLI, the web UI and
-// the metrics share. docs/manual/health.md has the rules.
+// the metrics share. docs/manual/reference/health.md has the rules.
 
 #ifndef JACO_JOBS_HEALTH_HEALTH_H_
 #define JACO_JOBS_HEALTH_HEALTH_H_

@@ -1,5 +1,5 @@
 // Renders a task's templates from keys, services and variables. The template
-// language is described in docs/manual/templates.md.
+// language is described in docs/manual/reference/templates.md.
 
 #ifndef JACO_JOBS_TEMPLATE_TEMPLATE_H_
 #define JACO_JOBS_TEMPLATE_TEMPLATE_H_

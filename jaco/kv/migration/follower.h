@@ -22,7 +22,7 @@ namespace jaco::kv {
 
 // Copies a running cluster to a new one, revision by revision. The position is
 // the target's revision, so a new follower continues where any other stopped.
-// docs/decisions/0036-import.md explains the design.
+// docs/internals/decisions/0036-import.md explains the design.
 class Follower {
  public:
   struct Options {

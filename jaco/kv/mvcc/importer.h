@@ -1,5 +1,5 @@
 // The part of the state machine that stages and installs imports.
-// docs/decisions/0036-import.md explains the design.
+// docs/internals/decisions/0036-import.md explains the design.
 
 #ifndef JACO_KV_MVCC_IMPORTER_H_
 #define JACO_KV_MVCC_IMPORTER_H_

@@ -1,5 +1,5 @@
 // Sends a store to another server as RocksDB's own files, so that neither side
-// has to rebuild it row by row. See "Key store" in docs/formats.md.
+// has to rebuild it row by row. See "Key store" in docs/internals/formats.md.
 //
 // Only the receiver verifies the files. Every problem with them ends the
 // transfer with kInvalidArgument. The receiver then asks for a StoreExport,

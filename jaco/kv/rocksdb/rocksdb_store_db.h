@@ -1,5 +1,5 @@
 // The RocksDB part of the key store: its column families, and the header that
-// identifies their state. docs/formats.md specifies the encoding.
+// identifies their state. docs/internals/formats.md specifies the encoding.
 
 #ifndef JACO_KV_ROCKSDB_ROCKSDB_STORE_DB_H_
 #define JACO_KV_ROCKSDB_ROCKSDB_STORE_DB_H_

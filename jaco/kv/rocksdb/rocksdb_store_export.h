@@ -8,7 +8,7 @@
 //     (*target)->Add(*source->Read((*target)->position()));
 //   }
 //
-// docs/formats.md specifies the chunk format.
+// docs/internals/formats.md specifies the chunk format.
 
 #ifndef JACO_KV_ROCKSDB_ROCKSDB_STORE_EXPORT_H_
 #define JACO_KV_ROCKSDB_ROCKSDB_STORE_EXPORT_H_

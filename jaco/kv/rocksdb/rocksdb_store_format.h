@@ -1,4 +1,5 @@
-// The on-disk encoding of the key store. See "Key store" in docs/formats.md.
+// The on-disk encoding of the key store. See "Key store" in
+// docs/internals/formats.md.
 
 #ifndef JACO_KV_ROCKSDB_ROCKSDB_STORE_FORMAT_H_
 #define JACO_KV_ROCKSDB_ROCKSDB_STORE_FORMAT_H_

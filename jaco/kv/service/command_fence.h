@@ -1,5 +1,5 @@
 // Keeps a command out of the log if the cluster state against which a member
-// checked it is out of date. See docs/decisions/0023-key-store.md.
+// checked it is out of date. See docs/internals/decisions/0023-key-store.md.
 
 #ifndef JACO_KV_SERVICE_COMMAND_FENCE_H_
 #define JACO_KV_SERVICE_COMMAND_FENCE_H_

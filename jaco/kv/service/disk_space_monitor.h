@@ -1,7 +1,7 @@
 // Keeps the NOSPACE alarm raised for exactly as long as no quorum has disk
 // space. A server that is low on space tells the leader so every second. The
 // reports are not replicated, because a server with a full disk cannot follow
-// the log. See docs/decisions/0040-write-quorums.md.
+// the log. See docs/internals/decisions/0040-write-quorums.md.
 
 #ifndef JACO_KV_SERVICE_DISK_SPACE_MONITOR_H_
 #define JACO_KV_SERVICE_DISK_SPACE_MONITOR_H_

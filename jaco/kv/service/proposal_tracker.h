@@ -1,5 +1,5 @@
 // Proposes key store commands, and learns their outcome from the log if the
-// leader does not report it. See docs/decisions/0041-requests.md.
+// leader does not report it. See docs/internals/decisions/0041-requests.md.
 
 #ifndef JACO_KV_SERVICE_PROPOSAL_TRACKER_H_
 #define JACO_KV_SERVICE_PROPOSAL_TRACKER_H_

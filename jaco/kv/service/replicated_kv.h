@@ -1,6 +1,6 @@
 // The key store of a server: a state machine that runs on its own disk lane and
 // is fed from the Raft log. This class connects the parts that README.md lists,
-// and docs/decisions/0023-key-store.md explains the design.
+// and docs/internals/decisions/0023-key-store.md explains the design.
 
 #ifndef JACO_KV_SERVICE_REPLICATED_KV_H_
 #define JACO_KV_SERVICE_REPLICATED_KV_H_

@@ -1,5 +1,5 @@
 // Puts the small writes that arrive in one iteration of the event loop into one
-// log entry. See docs/decisions/0066-write-groups.md.
+// log entry. See docs/internals/decisions/0066-write-groups.md.
 
 #ifndef JACO_KV_SERVICE_WRITE_GROUPER_H_
 #define JACO_KV_SERVICE_WRITE_GROUPER_H_

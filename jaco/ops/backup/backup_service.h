@@ -1,6 +1,7 @@
 // What leaves a cluster as one file, and comes back: backups, which make a
 // cluster again from nothing, and snapshots, which bring back an earlier state
-// of the cluster that runs. docs/decisions/0016-backup-and-restore.md.
+// of the cluster that runs.
+// docs/internals/decisions/0016-backup-and-restore.md.
 
 #ifndef JACO_OPS_BACKUP_BACKUP_SERVICE_H_
 #define JACO_OPS_BACKUP_BACKUP_SERVICE_H_

@@ -1,5 +1,5 @@
 // Bootstraps a cluster from the file of `etcdctl snapshot save`.
-// docs/decisions/0038-etcd-restore.md explains the design.
+// docs/internals/decisions/0038-etcd-restore.md explains the design.
 
 #ifndef JACO_OPS_BACKUP_KEYS_BOOTSTRAP_H_
 #define JACO_OPS_BACKUP_KEYS_BOOTSTRAP_H_

@@ -1,7 +1,8 @@
 // Finds corruption even in data that no request reads, reports it, and starts
 // the repair. The monitor scrubs (reads and verifies) this server's files, and
 // compares this server's digests with those of the other members. A server only
-// ever repairs itself. docs/decisions/0032-integrity.md explains the rules.
+// ever repairs itself. docs/internals/decisions/0032-integrity.md explains the
+// rules.
 
 #ifndef JACO_OPS_INTEGRITY_INTEGRITY_MONITOR_H_
 #define JACO_OPS_INTEGRITY_INTEGRITY_MONITOR_H_

@@ -1,5 +1,5 @@
 // Redis Enterprise's bootstrap API, without a word of HTTP and JSON: a door
-// into a cluster for programs. docs/decisions/0018-bootstrap-api.md.
+// into a cluster for programs. docs/internals/decisions/0018-bootstrap-api.md.
 
 #ifndef JACO_OPS_REDIS_BOOTSTRAP_API_H_
 #define JACO_OPS_REDIS_BOOTSTRAP_API_H_

@@ -1,5 +1,5 @@
 // Writes a backup whenever the newest one in a directory is too old. See
-// docs/decisions/0064-browser-tls-and-scheduled-backups.md.
+// docs/internals/decisions/0064-browser-tls-and-scheduled-backups.md.
 
 #ifndef JACO_OPS_SCHEDULE_BACKUP_SCHEDULER_H_
 #define JACO_OPS_SCHEDULE_BACKUP_SCHEDULER_H_

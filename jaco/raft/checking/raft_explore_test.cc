@@ -5,7 +5,8 @@
 //
 // `--far` opens several dimensions at once and stops at a number of states: a
 // step of `tools/check --extended`. `--specification` judges by the
-// specification alone, which shows what it finds by itself (docs/mutants.md).
+// specification alone, which shows what it finds by itself
+// (docs/internals/mutants.md).
 
 #include <iostream>
 #include <string>

@@ -69,7 +69,8 @@ class TestServer {
   Ready Restart();
 
   // It is down, and all but the first `kept` entries behind the log's start are
-  // lost: what recovery makes of that (docs/decisions/0008-repair.md).
+  // lost: what recovery makes of that
+  // (docs/internals/decisions/0008-repair.md).
   void Damage(size_t kept);
   // Whether it was damaged and lacks something yet.
   bool repairing() const;

@@ -1,6 +1,6 @@
 // The container of backups and snapshots: a gzipped tar of named members, the
 // last of which, SHA256SUMS, vouches for the others. `tar tzf` lists it,
-// `sha256sum -c` checks it. docs/formats.md has the layout.
+// `sha256sum -c` checks it. docs/internals/formats.md has the layout.
 
 #ifndef JACO_SERVER_CRYPTO_ARCHIVE_H_
 #define JACO_SERVER_CRYPTO_ARCHIVE_H_

@@ -17,8 +17,8 @@ namespace jaco::server {
 
 // Keys of 256 bits; the newest seals, all of them open. Sealed bytes are
 // XChaCha20-Poly1305 and bound to a purpose: what was sealed as one thing does
-// not open as another. Their layout is in docs/formats.md. Erases its keys when
-// it goes.
+// not open as another. Their layout is in docs/internals/formats.md. Erases its
+// keys when it goes.
 class Keyring {
  public:
   static constexpr size_t kKeysMax = 16;

@@ -1,6 +1,6 @@
 // A streaming archive of any size, written and read one part at a time. The
 // first part holds the cluster state; the others are chunks of the key
-// store's rows. docs/formats.md describes the format.
+// store's rows. docs/internals/formats.md describes the format.
 
 #ifndef JACO_SERVER_CRYPTO_PARTED_ARCHIVE_H_
 #define JACO_SERVER_CRYPTO_PARTED_ARCHIVE_H_

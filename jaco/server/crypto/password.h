@@ -1,7 +1,7 @@
 // Passwords: what is kept to check them, and how both sides of a connection
 // prove to each other that they know one (its text, or what is kept of it)
 // without saying it. The structure is that of RFC 5802 (SCRAM), with Argon2id
-// in the place of PBKDF2; docs/decisions/0018-bootstrap-api.md.
+// in the place of PBKDF2; docs/internals/decisions/0018-bootstrap-api.md.
 
 #ifndef JACO_SERVER_CRYPTO_PASSWORD_H_
 #define JACO_SERVER_CRYPTO_PASSWORD_H_

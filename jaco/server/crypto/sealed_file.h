@@ -1,8 +1,8 @@
 // What makes a backup unreadable for whoever finds the file: bytes sealed with
 // a passphrase, or with a key that was drawn for them. Argon2id makes the key,
 // libsodium's secretstream (XChaCha20-Poly1305) does the rest, in pieces, so
-// that not a byte can be changed, swapped or cut off. docs/formats.md has the
-// layout.
+// that not a byte can be changed, swapped or cut off. docs/internals/formats.md
+// has the layout.
 
 #ifndef JACO_SERVER_CRYPTO_SEALED_FILE_H_
 #define JACO_SERVER_CRYPTO_SEALED_FILE_H_

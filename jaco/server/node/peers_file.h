@@ -1,6 +1,6 @@
 // raft/peers.json: how an operator brings a cluster back that has lost its
-// quorum for good. docs/decisions/0011-peers-json.md says why it works as it
-// does.
+// quorum for good. docs/internals/decisions/0011-peers-json.md says why it
+// works as it does.
 //
 // Blocking: for a job on a disk lane.
 

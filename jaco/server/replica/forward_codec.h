@@ -1,5 +1,6 @@
 // Frames of forwarded proposals and calls, between members: what a follower
-// asks of the leader on behalf of its clients. Layout: docs/formats.md.
+// asks of the leader on behalf of its clients. Layout:
+// docs/internals/formats.md.
 
 #ifndef JACO_SERVER_REPLICA_FORWARD_CODEC_H_
 #define JACO_SERVER_REPLICA_FORWARD_CODEC_H_

@@ -1,6 +1,6 @@
 // The whole of a frame by which a member tells a server that it was removed. It
 // goes to one whose own frames are refused: only its members can dial it, and
-// it knows them. Layout: docs/formats.md.
+// it knows them. Layout: docs/internals/formats.md.
 
 #ifndef JACO_SERVER_REPLICA_REMOVAL_NOTICE_H_
 #define JACO_SERVER_REPLICA_REMOVAL_NOTICE_H_

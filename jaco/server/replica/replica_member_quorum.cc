@@ -1,5 +1,5 @@
 // The part of Replica that keeps the leader's member quorum up to date and
-// reacts to its loss. See docs/decisions/0040-write-quorums.md.
+// reacts to its loss. See docs/internals/decisions/0040-write-quorums.md.
 
 #include <bit>
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The part of Snapshots that limits how much of the log a transfer holds back.
 // A transfer that is faster than the writes never reaches the limit, whatever
-// its size. See docs/decisions/0040-write-quorums.md.
+// its size. See docs/internals/decisions/0040-write-quorums.md.
 
 #include <algorithm>
 #include <cstdint>

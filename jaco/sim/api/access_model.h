@@ -1,5 +1,5 @@
-// The reference model of docs/manual/access.md. It works on the words of
-// policies, and ignores the permission bits that servers compute from them.
+// The reference model of docs/manual/operate/access.md. It works on the words
+// of policies, and ignores the permission bits that servers compute from them.
 
 #ifndef JACO_SIM_API_ACCESS_MODEL_H_
 #define JACO_SIM_API_ACCESS_MODEL_H_

@@ -1,5 +1,5 @@
-// A reference model of docs/manual/dns.md. It builds names from their meaning,
-// so unlike the server it never parses one.
+// A reference model of docs/manual/reference/networking.md. It builds names
+// from their meaning, so unlike the server it never parses one.
 
 #ifndef JACO_SIM_DNS_DNS_MODEL_H_
 #define JACO_SIM_DNS_DNS_MODEL_H_

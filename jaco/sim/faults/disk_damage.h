@@ -2,7 +2,8 @@
 // is not there, or is somewhere else.
 //
 // Only such damage is done that can be noticed: what stands behind the last
-// sync mark of a log cannot be told from a torn tail (docs/decisions/0004).
+// sync mark of a log cannot be told from a torn tail
+// (docs/internals/decisions/0004).
 
 #ifndef JACO_SIM_FAULTS_DISK_DAMAGE_H_
 #define JACO_SIM_FAULTS_DISK_DAMAGE_H_

@@ -32,7 +32,7 @@ namespace jaco::sim {
 WorldBackup::Rows RestorableRows(const fsm::ClusterState& state) {
   WorldBackup::Rows rows =
       fsm::DecodeSnapshot(state.TakeSnapshot()()).value().rows;
-  // docs/formats.md lists the rows.
+  // docs/internals/formats.md lists the rows.
   std::erase_if(rows, [](const auto& row) {
     const std::string table = row.first.substr(0, 2);
     return table == "c" || table == "a/" || table == "j/" || table == "n/" ||

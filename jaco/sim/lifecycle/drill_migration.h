@@ -1,5 +1,5 @@
 // Steps of a drill that move the keys to another cluster, which then replaces
-// `cluster`. docs/manual/migration.md describes the procedures.
+// `cluster`. docs/manual/etcd/migrate.md describes the procedures.
 
 #ifndef JACO_SIM_LIFECYCLE_DRILL_MIGRATION_H_
 #define JACO_SIM_LIFECYCLE_DRILL_MIGRATION_H_

@@ -44,7 +44,7 @@ class KeyModel {
   // Continues at `revision`, without history.
   void Jump(int64_t revision);
   // Imports the latest values of `source` into a store that has had keys, as
-  // docs/manual/migration.md describes it.
+  // docs/manual/etcd/migrate.md describes it.
   void Merge(const KeyModel& source);
 
  private:

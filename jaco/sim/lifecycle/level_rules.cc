@@ -1,5 +1,6 @@
-// The numbers are those of docs/formats.md and of released builds. They are
-// repeated here so that a wrong change to the production tables is noticed.
+// The numbers are those of docs/internals/formats.md and of released builds.
+// They are repeated here so that a wrong change to the production tables is
+// noticed.
 
 #include "jaco/sim/lifecycle/level_rules.h"
 

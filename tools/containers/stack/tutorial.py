@@ -1,4 +1,4 @@
-"""Runs the commands of docs/manual/tutorial.md on the hosts of their prompts.
+"""Runs the commands of docs/manual/compose/start.md on the hosts of their prompts.
 
 The lines below a command must be in its output. There, `...` matches any text,
 and TOKEN matches a word that later commands use.
@@ -20,7 +20,7 @@ class Tutorial:
   def __init__(self, hosts: list[Host]) -> None:
     self.hosts = {'all': hosts} | {host.name: [host] for host in hosts}
     self.token = ''
-    text = (REPOSITORY / 'docs/manual/tutorial.md').read_text()
+    text = (REPOSITORY / 'docs/manual/compose/start.md').read_text()
     parts = re.split(r'^## (.*)\n', text, flags=re.MULTILINE)
     self.sections_left = dict(zip(parts[1::2], parts[2::2]))
 

@@ -1,5 +1,6 @@
 // Gives browsers, which do not accept Ed25519, another certificate on the API's
-// ports. See docs/decisions/0064-browser-tls-and-scheduled-backups.md.
+// ports. See
+// docs/internals/decisions/0064-browser-tls-and-scheduled-backups.md.
 
 #ifndef JACO_CMD_DAEMON_OPS_BROWSER_TLS_H_
 #define JACO_CMD_DAEMON_OPS_BROWSER_TLS_H_

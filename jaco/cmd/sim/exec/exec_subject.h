@@ -1,4 +1,5 @@
-// Simulates a server that speaks the protocol of docs/node-protocol.md.
+// Simulates a server that speaks the protocol of
+// docs/manual/reference/node-protocol.md.
 
 #ifndef JACO_CMD_SIM_EXEC_EXEC_SUBJECT_H_
 #define JACO_CMD_SIM_EXEC_EXEC_SUBJECT_H_

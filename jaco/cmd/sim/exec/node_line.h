@@ -1,4 +1,5 @@
-// Parses the lines that a node prints. docs/node-protocol.md defines them.
+// Parses the lines that a node prints. docs/manual/reference/node-protocol.md
+// defines them.
 
 #ifndef JACO_CMD_SIM_EXEC_NODE_LINE_H_
 #define JACO_CMD_SIM_EXEC_NODE_LINE_H_

@@ -1,5 +1,5 @@
 // Histories of operator tokens and of keys that clients of real servers wrote
-// down, one operation a line; the format is in docs/formats.md.
+// down, one operation a line; the format is in docs/internals/formats.md.
 
 #ifndef JACO_CMD_SIM_HISTORY_HISTORY_FILE_H_
 #define JACO_CMD_SIM_HISTORY_HISTORY_FILE_H_

@@ -1,6 +1,6 @@
 // Parses the key-value operations in a history file. Requests and responses are
 // in the JSON format of etcd's gateway, as clients sent and received them. See
-// docs/formats.md, Histories.
+// docs/internals/formats.md, Histories.
 
 #ifndef JACO_CMD_SIM_HISTORY_KEY_OPERATION_H_
 #define JACO_CMD_SIM_HISTORY_KEY_OPERATION_H_

@@ -1,4 +1,4 @@
-// The events that docs/manual/events.md promises for a log entry.
+// The events that docs/manual/reference/api/events.md promises for a log entry.
 
 #ifndef JACO_SIM_API_CALLS_EVENT_MODEL_H_
 #define JACO_SIM_API_CALLS_EVENT_MODEL_H_

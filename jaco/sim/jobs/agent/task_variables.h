@@ -1,4 +1,4 @@
-// The model of the runtime variables in docs/manual/job-files.md.
+// The model of the runtime variables in docs/manual/reference/job-keys.md.
 
 #ifndef JACO_SIM_JOBS_AGENT_TASK_VARIABLES_H_
 #define JACO_SIM_JOBS_AGENT_TASK_VARIABLES_H_

@@ -5,7 +5,7 @@
 
 namespace jaco::sim {
 
-// Returns the default policies that docs/manual/job-files.md gives.
+// Returns the default policies that docs/manual/reference/job-keys.md gives.
 jobs::Group DefaultGroupOf(jobs::JobType type);
 
 }  // namespace jaco::sim
