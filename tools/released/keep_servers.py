@@ -6,7 +6,7 @@ import os
 import subprocess
 import tarfile
 import threading
-from typing import Any, Optional
+from typing import Any
 
 from e2e_released import (
     Json, answers_of, ask, close_with_tasks, data_settings, deploy, encode,
@@ -39,14 +39,11 @@ def write(path: str, text: str) -> str:
 
 
 def pack(host: Host, path: str) -> None:
-  """Archives a data directory. Preallocated zeros compress to almost nothing.
-
-  The agent's directory is left out, because keep_stack.py saves one.
-  """
-  def anonymous(member: tarfile.TarInfo) -> Optional[tarfile.TarInfo]:
+  """Archives a data directory. Preallocated zeros compress well."""
+  def anonymous(member: tarfile.TarInfo) -> tarfile.TarInfo:
     member.uid = member.gid = 0
     member.uname = member.gname = ''
-    return None if member.name == './agent' else member
+    return member
 
   if not glob.glob(os.path.join(host.data, 'keys', '**', '*.sst'),
                    recursive=True):
@@ -252,7 +249,7 @@ def keep_servers(target: str, jacod: str, jaco: str) -> None:
   hosts = [Host(jacod, jaco, node_name=node,
                 agent_task_user=TASK_USER, agent_exec='false',
                 agent_cpu_mhz=1000, agent_memory_mb=1024, agent_disk_mb=1024,
-                **data_settings())
+                agent_dir='/run/' + node, **data_settings())
            for node in ('node-1', 'node-2', 'node-3')]
   try:
     keep(target, *hosts)
