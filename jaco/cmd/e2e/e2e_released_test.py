@@ -32,6 +32,7 @@ RELEASES = sorted(os.path.dirname(os.path.abspath(f)) for f in sys.argv[3:]
 BROWSER_ROOTS = {
     '0.1.0': 'O ?= ?jaco, .*jaco browser CA e5d168c2ec16ba42.*04:7A:29:AD:DD',
     '0.2.0': 'O ?= ?jaco, .*jaco browser CA f362aabcbbc92b3b.*53:5F:F0:E5:8E',
+    '0.3.0': 'O ?= ?jaco, .*jaco browser CA d913f71288c7e6d0.*33:57:C2:DC:B6',
 }
 
 
@@ -158,6 +159,7 @@ class ReleasedTest(unittest.TestCase):
     root = subprocess.check_output(['openssl', 'x509', '-noout', '-text'],
                                    input=host.command('cluster', 'browser-ca'),
                                    text=True)
+    self.assertIn(os.path.basename(release), BROWSER_ROOTS, root)
     self.assertRegex(root, '(?s)' + BROWSER_ROOTS[os.path.basename(release)])
 
   def replace_old_ca(self, host):
