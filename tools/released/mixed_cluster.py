@@ -4,17 +4,23 @@ import contextlib
 import os
 import re
 import signal
+import unittest
 from typing import Any, Callable, List, Optional, Set
 
 from e2e_released import ask, close_with_tasks
+from harness import probe
 from harness.cluster import Writer, agreed_leader
-from harness.probe import TASK_USER
+from harness.commands import run
+from harness.images import BUSYBOX
 from harness.server import Host, UnixConnection, agent_in
 from harness.wait import Failure, wait
+from released.mixed_containers import Containers
 from released.mixed_data import Data, DataWriter, snapshot_index
 
 # The feature level of the first release with keys, variables and jobs.
 DATA_LEVEL = 7
+# The feature level of the first release with containers.
+CONTAINERS_LEVEL = 9
 
 
 def say(what: str) -> None:
@@ -39,6 +45,19 @@ def matches_majority(host: Host, stores: List[str]) -> bool:
   return all(re.search(passed % store, metrics) for store in stores)
 
 
+def prepare_containers() -> Optional[Containers]:
+  """Returns None, and reports the skip, if this host cannot run containers."""
+  try:
+    probe.require_containers()
+    probe.require_namespaces('mount', 'net')
+    probe.require_programs(BUSYBOX, 'nft', 'skopeo', 'umoci')
+  except unittest.SkipTest as reason:
+    probe.Skipped().add('containers of a release', str(reason))
+    return None
+  run('mount', '-t', 'tmpfs', '-o', 'mode=755', 'none', '/run')
+  return Containers()
+
+
 class Mixed:
   """A cluster of old and new servers, to which clients write tokens."""
 
@@ -49,15 +68,22 @@ class Mixed:
     self.written: Set[str] = set()
     # The cluster's keys, variables and jobs, if the release has them.
     self.data: Optional[Data] = None
+    self.containers: Optional[Containers] = None
+    # Paths do not tell the versions apart if both have the same programs.
+    self.started_old: Set[Host] = set()
 
   def host(self, programs: List[str]) -> Host:
     jacod, jaco = programs
     host = Host(jacod, jaco, node_name='node-%d' % (len(self.hosts) + 1))
     self.hosts.append(host)
+    if programs is self.old:
+      self.started_old.add(host)
+    if self.containers:
+      host.configure(**self.containers.settings(len(self.hosts)))
     if self.data:
       host.has_agent = True
       # A slow restart on a busy machine must not count as a lost node.
-      host.configure(agent_task_user=TASK_USER, heartbeat_grace='60s')
+      host.configure(agent_task_user=probe.TASK_USER, heartbeat_grace='60s')
     host.start()
     return host
 
@@ -72,6 +98,8 @@ class Mixed:
     first.issue('first')
     if min(levels(first)) >= DATA_LEVEL:
       self.data = Data()
+    if min(levels(first)) >= CONTAINERS_LEVEL:
+      self.containers = prepare_containers()
     backup = os.path.join(first.root, 'backup')
     said = first.command('backup', '--output', backup)
     key = os.path.join(first.root, 'key')
@@ -84,6 +112,8 @@ class Mixed:
     self.members.append(restored)
     if self.data:
       self.data.begin(restored)
+    if self.containers:
+      self.containers.begin(restored)
 
   def join(self, programs: List[str]) -> Host:
     host = self.host(programs)
@@ -92,6 +122,8 @@ class Mixed:
     self.agree()
     if self.data:
       self.data.await_task(host)
+    if self.containers:
+      self.containers.await_tasks(host)
     return host
 
   def join_from_snapshot(self, programs: List[str]) -> Host:
@@ -165,6 +197,8 @@ class Mixed:
         raise Failure('%s lacks %s' % (host.name, sorted(lost)[:5]))
     if self.data:
       self.data.check(self.members)
+    if self.containers:
+      self.containers.check(self.members)
 
   def restart(self, host: Host, programs: Optional[List[str]] = None,
               signum: int = signal.SIGKILL) -> None:
@@ -200,9 +234,9 @@ class Mixed:
                         self.join(self.new)])
     self.check()
     say('the old servers are upgraded one at a time')
-    for host in list(self.members):
-      if host.programs == self.old:
-        self.write(lambda: self.restart(host, self.new, signal.SIGTERM))
+    upgraded = [host for host in self.members if host in self.started_old]
+    for host in upgraded:
+      self.write(lambda: self.restart(host, self.new, signal.SIGTERM))
     wait('a single feature level', lambda: len(levels(old)) == 1)
     say('all servers are at feature level %d' % min(levels(old)))
     self.check()
@@ -210,6 +244,9 @@ class Mixed:
     if self.data:
       self.data.update_service(old)
     self.check()
+    if self.containers:
+      say('the new agents control the containers that the old ones started')
+      self.containers.take_over(self.members, upgraded)
     say('the members compare what the two versions have stored')
     stores = ['state', 'keys'] if self.data else ['state']
     for host in self.members:
