@@ -121,6 +121,20 @@ class ReleasedTest(unittest.TestCase):
     finally:
       connection.close()
 
+  def test_the_version_exceeds_every_release(self):
+    names = json.loads(read(os.path.dirname(RELEASES[0]), 'commits.json'))
+    self.assertCountEqual(names, map(os.path.basename, RELEASES))
+    version = subprocess.check_output([JACOD, '--version'], text=True).strip()
+    # The text must be valid as a package's version and as an image's tag.
+    self.assertRegex(version, r'^\d+\.\d+\.\d+(-[a-z0-9.]+)?$')
+    # As in make-packages, 0.3.0-dev becomes 0.3.0~dev, which precedes 0.3.0.
+    packaged = version.replace('-', '~')
+    for name in names:
+      self.assertEqual(
+          subprocess.call(['dpkg', '--compare-versions', packaged, 'gt', name]),
+          0, f'{version} does not exceed release {name}; raise kVersion in '
+          'jaco/base/version.h')
+
   def test_data_directories_open(self):
     for release, said, contents in self.each():
       for kept, name in (('founded', 'node-1'), ('restored', 'node-3')):
