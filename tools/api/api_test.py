@@ -16,12 +16,15 @@ import unittest
 import jsonschema
 
 ROOT = pathlib.Path.cwd()
-sys.path += [str(ROOT / 'tools/api'), str(ROOT / 'jaco/cmd/e2e')]
+sys.path += [str(ROOT / 'tools/api'), str(ROOT / 'tools')]
 
 # pylint: disable=wrong-import-position
 import generate  # noqa: E402
 import pages  # noqa: E402
-from e2e_host import TASK_USER, Host, wait  # noqa: E402
+from harness.main import main  # noqa: E402
+from harness.probe import TASK_USER  # noqa: E402
+from harness.server import Host  # noqa: E402
+from harness.wait import wait  # noqa: E402
 
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 MANUAL = ROOT / 'docs/manual/reference/api'
@@ -206,4 +209,4 @@ class ExamplesTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main(argv=sys.argv[:1], verbosity=2)
+  main()

@@ -5,10 +5,11 @@ import sys
 from typing import List
 import unittest
 
-sys.path.insert(0, 'tools/lint')
+sys.path[:0] = ['tools/lint', 'tools']
 sys.dont_write_bytecode = True
 
 import links  # noqa: E402
+from harness.main import main  # noqa: E402
 
 # Paths are assembled, so that the check does not report this file.
 DOCS = 'docs'
@@ -77,4 +78,4 @@ class NamedPagesTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-  unittest.main()
+  main()
