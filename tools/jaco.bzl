@@ -91,7 +91,7 @@ def jaco_cc_binary(name, srcs = [], copts = [], deps = [], visibility = _PRIVATE
         **kwargs
     )
 
-def jaco_cc_test(name, copts = [], deps = [], size = "small", main = True, **kwargs):
+def jaco_cc_test(name, copts = [], deps = [], size = "small", main = True, tags = [], **kwargs):
     """A cc_test with GoogleTest, GoogleMock and their main().
 
     Args:
@@ -100,6 +100,7 @@ def jaco_cc_test(name, copts = [], deps = [], size = "small", main = True, **kwa
       deps: added to GoogleTest and GoogleMock.
       size: as in cc_test.
       main: whether GoogleMock's main() is linked; False when srcs has one.
+      tags: as in cc_test. With `long`, tools/test runs the test without sanitizers.
       **kwargs: handed on to cc_test.
     """
     _layers_test()
@@ -111,6 +112,7 @@ def jaco_cc_test(name, copts = [], deps = [], size = "small", main = True, **kwa
         # As with --dynamic_mode=off.
         linkstatic = True,
         size = size,
+        tags = tags + ([] if "long" in tags else ["sanitized"]),
         deps = deps + [gtest] + prelude.deps,
         **kwargs
     )
