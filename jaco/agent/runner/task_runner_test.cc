@@ -1,0 +1,181 @@
+#include "jaco/agent/runner/task_runner.h"
+
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "jaco/agent/runner/alloc_runner.h"
+#include "jaco/jobs/testing/job_rig.h"
+#include "jaco/kv/service/testing/manual_loop.h"
+
+namespace jaco::agent {
+namespace {
+
+using enum TaskRunState;
+
+// Acts as the supervisor, the disk and the agent of an allocation with one
+// task.
+class TaskRunnerTest : public ::testing::Test,
+                       public Processes,
+                       public env::Disk,
+                       public AgentServices {
+ protected:
+  using Kind = ProcessEnd::Kind;
+
+  std::string DirectoryOf(absl::string_view) const override { return "/a"; }
+  void Start(const ProcessId& id, ProcessSpec, Observer observer) override {
+    Attach(id, std::move(observer));
+  }
+  void Attach(const ProcessId&, Observer observer) override {
+    observer_ = std::move(observer);
+  }
+  void Stop(const ProcessId&, const StopPolicy&) override { ++stops_; }
+  void Signal(const ProcessId&, absl::string_view) override {}
+  void Renew(const ProcessId&, Instant) override {}
+  void Write(const ProcessId&, std::vector<TaskFile>, Done) override {}
+  void Ask(const ProcessId&, Probe,
+           absl::AnyInvocable<void(ProbeResult)> done) override {
+    probe_ = std::move(done);
+  }
+  void ReadLog(absl::string_view, absl::string_view, LogRange,
+               absl::AnyInvocable<void(absl::StatusOr<LogPiece>)>) override {}
+  void Remove(absl::string_view, absl::AnyInvocable<void()>) override {}
+  void Submit(env::Lane, Job, Done done) override {
+    loop_.Post(
+        [this, done = std::move(done)]() mutable { done(disk_status_); });
+  }
+  void OnInputsWanted() override {}
+  void Transfer(jobs::AgentCall, Servers::Done) override {}
+  std::set<std::string>& BlobDownloads() override { return downloads_; }
+  bool IsInMesh(const std::string&) const override { return false; }
+  const AllocRunner* FindRunner(const std::string&) override { return nullptr; }
+  const AllocRunner* FindStoppingWriter(const std::string&) override {
+    return nullptr;
+  }
+
+  void Launch() {
+    runner_.Assign(assignment_);
+    EXPECT_EQ(state(), kPending);
+    runner_.Confirm(loop_.Now());
+    EXPECT_EQ(state(), kPrepared);
+    loop_.Run();
+  }
+  void Exit(Kind kind) { std::exchange(observer_, {}).ended({.kind = kind}); }
+  void FailProbe() { std::exchange(probe_, nullptr)({}); }
+  TaskRunState state() const { return runner_.StateOf(0); }
+
+  // The restart policy allows no restarts.
+  const jobs::Assignment assignment_ = jobs::testing::Parsed<jobs::Assignment>(
+      "id: 'a' job { groups { shutdown_delay_ns: 5000000000 "
+      "services { checks { interval_ns: 1000000000 restart_limit: 1 } } "
+      "tasks { name: 't' driver: 'raw_exec' command: 'true' } } }");
+  server::testing::ManualLoop loop_;
+  NullLogger logger_;
+  AgentOptions options_;
+  AgentDeps deps_{
+      .clock = &loop_, .loop = &loop_, .logger = &logger_, .processes = this};
+  AgentFiles files_{this, "/agent"};
+  Identity identity_;
+  Prng prng_{1};
+  jobs::Inputs inputs_;
+  RunnerContext context_{options_, deps_,   files_, identity_,
+                         prng_,    inputs_, *this};
+  AllocRunner runner_{context_, [] {}};
+  std::set<std::string> downloads_;
+  absl::Status disk_status_;
+  Observer observer_;
+  absl::AnyInvocable<void(ProbeResult)> probe_;
+  int stops_ = 0;
+};
+
+TEST(TaskRunStateTest, NoTransitionSkipsTheSaveOrUndoesAStop) {
+  for (const TaskRunState other : {kPending, kPrepared, kStarting, kRunning,
+                                   kDraining, kRestarting, kStopping, kDead}) {
+    EXPECT_FALSE(IsValidTransition(other, other));
+    EXPECT_EQ(IsValidTransition(other, kPrepared), other == kPending);
+    EXPECT_EQ(IsValidTransition(other, kStarting), other == kPrepared);
+    EXPECT_EQ(IsValidTransition(kStopping, other),
+              other == kPending || other == kDead);
+  }
+}
+
+TEST_F(TaskRunnerTest, ARequestedRestartDrainsAndIgnoresALateCheck) {
+  Launch();
+  EXPECT_EQ(state(), kStarting);
+  observer_.running();
+  ASSERT_TRUE(runner_.Restart("t").ok());
+  EXPECT_EQ(state(), kDraining);
+  loop_.Advance(Seconds(5));
+  ASSERT_TRUE(runner_.Restart("t").ok());
+  EXPECT_EQ(state(), kRestarting);
+  EXPECT_EQ(stops_, 1);
+  Exit(Kind::kStopped);
+  loop_.Run();
+  observer_.running();
+  FailProbe();
+  EXPECT_EQ(state(), kRunning);
+}
+
+TEST_F(TaskRunnerTest, AFailingCheckRestartsAtOnceAndCountsAgainstThePolicy) {
+  Launch();
+  observer_.running();
+  FailProbe();
+  EXPECT_EQ(state(), kRestarting);
+  Exit(Kind::kStopped);
+  EXPECT_EQ(runner_.MakeReport().status(), jobs::CLIENT_STATUS_FAILED);
+}
+
+TEST_F(TaskRunnerTest, AFailedSaveStartsNoProcess) {
+  disk_status_ = absl::InternalError("disk full");
+  Launch();
+  EXPECT_EQ(state(), kDead);
+  EXPECT_TRUE(observer_.ended == nullptr);
+}
+
+TEST_F(TaskRunnerTest, AProcessMayReportRunningAfterItWasToldToStop) {
+  Launch();
+  runner_.Abandon();
+  observer_.running();
+  EXPECT_EQ(state(), kStopping);
+  EXPECT_EQ(stops_, 1);
+  Exit(Kind::kStopped);
+  EXPECT_EQ(state(), kDead);
+}
+
+TEST_F(TaskRunnerTest, AStopDuringARestartKeepsTheTaskOutOfTheCatalog) {
+  Launch();
+  observer_.running();
+  ASSERT_TRUE(runner_.Restart("t").ok());
+  runner_.Abandon();
+  EXPECT_EQ(state(), kStopping);
+  EXPECT_EQ(runner_.MakeReport().tasks(0).phase(), jobs::TASK_PHASE_PENDING);
+}
+
+TEST_F(TaskRunnerTest, AcceptsEveryStoredStateAndEveryKindOfExit) {
+  for (const Kind kind :
+       {Kind::kExited, Kind::kStopped, Kind::kLeaseOver, Kind::kNoStart,
+        Kind::kNoImage, Kind::kVanished, Kind::kUnknown}) {
+    for (int bits = 0; bits < 16 * jobs::TaskPhase_ARRAYSIZE; ++bits) {
+      AllocationRecord record;
+      *record.mutable_assignment() = assignment_;
+      record.set_stopping((bits & 1) != 0);
+      TaskRecord& task = *record.add_tasks();
+      task.set_begun((bits & 2) != 0);
+      task.set_restart_asked((bits & 4) != 0);
+      task.mutable_state()->set_phase(static_cast<jobs::TaskPhase>(bits / 16));
+      AllocRunner runner(context_, [] {});
+      runner.Restore(record);
+      if ((bits & 8) != 0) runner.RestartAll().IgnoreError();
+      runner.Confirm(loop_.Now());
+      loop_.Advance(Seconds(5));
+      if (observer_.ended) Exit(kind);
+      runner.Abandon();
+      EXPECT_TRUE(runner.IsOver()) << bits;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace jaco::agent
