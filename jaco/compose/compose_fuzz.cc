@@ -19,6 +19,7 @@
 
 namespace {
 
+namespace compose = jaco::compose;
 namespace jobs = jaco::jobs;
 
 size_t PartOf(const std::string& path) {

@@ -11,23 +11,23 @@
 #include "jaco/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  namespace env = jaco::env;
+  namespace agent = jaco::agent;
   const absl::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto name = env::ParseImageName(text); name.ok()) {
+  if (const auto name = agent::ParseImageName(text); name.ok()) {
     JACO_CHECK(name->path.empty() == (name->transport == "docker"));
     JACO_CHECK(!absl::StrContains(name->path, ':'));
   }
-  std::ignore = env::ParseImageConfig(text);
+  std::ignore = agent::ParseImageConfig(text);
   const auto account =
-      env::FindAccount(text.substr(0, text.find('\n')), text, text);
+      agent::FindAccount(text.substr(0, text.find('\n')), text, text);
   JACO_CHECK(!account.ok() || account->uid <= INT32_MAX);
   const size_t line_end = text.find('\n');
-  if (const auto chain = env::ParseLayerChain(text.substr(0, line_end),
-                                              text.substr(line_end + 1))) {
-    JACO_CHECK(chain->size() <= env::kImageLayersMax);
-    for (const env::LayerRecord& layer : *chain) {
-      JACO_CHECK(env::IsLayerId(layer.id));
-      std::ignore = env::ParseLayerRecord(layer.json);
+  if (const auto chain = agent::ParseLayerChain(text.substr(0, line_end),
+                                                text.substr(line_end + 1))) {
+    JACO_CHECK(chain->size() <= agent::kImageLayersMax);
+    for (const agent::LayerRecord& layer : *chain) {
+      JACO_CHECK(agent::IsLayerId(layer.id));
+      std::ignore = agent::ParseLayerRecord(layer.json);
     }
   }
   return 0;

@@ -7,15 +7,15 @@
 #include "jaco/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  namespace inspect = jaco::inspect;
+  namespace agent = jaco::agent;
   const absl::string_view text(reinterpret_cast<const char*>(data), size);
-  inspect::TaskCounters counters;
-  inspect::AddProcessStat(text, counters);
-  for (const char* file : inspect::kCgroupCounterFiles)
-    inspect::ParseCgroupFile(file, text, counters);
-  JACO_CHECK(inspect::ParseCoreTicks(text).size() <= size);
-  inspect::NodeUsage usage;
-  inspect::ParseMemoryInfo(text, usage);
+  agent::TaskCounters counters;
+  agent::AddProcessStat(text, counters);
+  for (const char* file : agent::kCgroupCounterFiles)
+    agent::ParseCgroupFile(file, text, counters);
+  JACO_CHECK(agent::ParseCoreTicks(text).size() <= size);
+  jaco::inspect::NodeUsage usage;
+  agent::ParseMemoryInfo(text, usage);
   JACO_CHECK(usage.memory_used_bytes() <= usage.memory_total_bytes());
   return 0;
 }

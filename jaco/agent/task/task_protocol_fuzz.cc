@@ -8,15 +8,15 @@
 #include "jaco/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  namespace env = jaco::env;
+  namespace agent = jaco::agent;
   const absl::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto end = env::DecodeEnd(text)) {
-    const auto again = env::DecodeEnd(env::EncodeEnd(*end));
+  if (const auto end = agent::DecodeEnd(text)) {
+    const auto again = agent::DecodeEnd(agent::EncodeEnd(*end));
     JACO_CHECK(again && again->kind == end->kind && again->time == end->time);
   }
-  if (const auto launch_spec = env::DecodeLaunchSpec(text)) {
+  if (const auto launch_spec = agent::DecodeLaunchSpec(text)) {
     const auto again =
-        env::DecodeLaunchSpec(env::EncodeLaunchSpec(*launch_spec));
+        agent::DecodeLaunchSpec(agent::EncodeLaunchSpec(*launch_spec));
     JACO_CHECK(again && again->spec.args == launch_spec->spec.args);
   }
   return 0;

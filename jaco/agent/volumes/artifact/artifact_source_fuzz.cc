@@ -10,14 +10,14 @@
 #include "jaco/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  namespace env = jaco::env;
+  namespace agent = jaco::agent;
   const std::string text(reinterpret_cast<const char*>(data), size);
-  std::ignore = env::FindChecksum(text, "a.zip");
-  const auto source = env::ParseArtifactSource({.source = text});
+  std::ignore = agent::FindChecksum(text, "a.zip");
+  const auto source = agent::ParseArtifactSource({.source = text});
   if (!source.ok()) return 0;
   const std::string url = source->url.Text();
   JACO_CHECK(!absl::StrContains(url, '\n'));
-  const auto again = env::ParseHttpUrl(url);
+  const auto again = agent::ParseHttpUrl(url);
   JACO_CHECK(again.ok() && again->Text() == url && again->credentials.empty());
   JACO_CHECK(again->host == source->url.host);
   for (const std::string& name : source->subdirectory) JACO_CHECK(name != "..");
