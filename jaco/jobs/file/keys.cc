@@ -1,10 +1,10 @@
 #include "jaco/jobs/file/keys.h"
 
-#include "jaco/jobs/file/container/keys.h"
 #include "jaco/jobs/file/group/keys.h"
-#include "jaco/jobs/file/key_makers.h"
 #include "jaco/jobs/file/service_keys.h"
 #include "jaco/jobs/file/task/keys.h"
+#include "jaco/jobs/model/keys/container_keys.h"
+#include "jaco/jobs/model/keys/key.h"
 
 namespace jaco::jobs::file {
 namespace {

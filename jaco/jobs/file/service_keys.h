@@ -3,8 +3,7 @@
 #ifndef JACO_JOBS_FILE_SERVICE_KEYS_H_
 #define JACO_JOBS_FILE_SERVICE_KEYS_H_
 
-#include "jaco/jobs/file/key_makers.h"
-#include "jaco/jobs/file/keys.h"
+#include "jaco/jobs/model/keys/key.h"
 
 namespace jaco::jobs::file {
 

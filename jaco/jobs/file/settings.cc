@@ -13,9 +13,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "jaco/base/unicode.h"
-#include "jaco/jobs/file/container/keys.h"
 #include "jaco/jobs/file/free_form.h"
 #include "jaco/jobs/file/keys.h"
+#include "jaco/jobs/model/keys/container_keys.h"
 #include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::file {

@@ -1,5 +1,7 @@
 // Validates the settings of a container.
 
+#include <google/protobuf/reflection.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -10,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/jobs/model/keys/container_keys.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validation_context.h"
 
@@ -17,10 +20,11 @@ namespace jaco::jobs {
 namespace {
 
 constexpr int kNetworkAliasesMax = 16;
-constexpr uint32_t kOomScoreMax = 1000;
-// The kernel enforces no smaller quota.
-constexpr uint32_t kCpuLimitMillisMin = 10;
-constexpr uint32_t kCpuLimitMillisMax = kTaskCoresMax * 1000;
+// These options are checked next to related rules, which keeps their errors
+// together. All others are checked in the order of their rows.
+constexpr absl::string_view kOptionsCheckedByName =
+    "cpu_limit_millis, entrypoint, group_add, hostname, image_pull_timeout, "
+    "sysctl, ulimit";
 
 constexpr absl::string_view kLinuxCapabilities =
     "ALL, AUDIT_CONTROL, AUDIT_READ, AUDIT_WRITE, BLOCK_SUSPEND, BPF, "
@@ -40,6 +44,60 @@ constexpr absl::string_view kSecurityOptions =
 constexpr absl::string_view kIpcSysctls =
     "kernel.msgmax, kernel.msgmnb, kernel.msgmni, kernel.sem, kernel.shmall, "
     "kernel.shmmax, kernel.shmmni, kernel.shm_rmid_forced";
+
+void CheckOptionText(const Key& key, const std::string& text,
+                     ValidationContext& in) {
+  if (key.rules.text == OptionRules::kNoNull) in.CheckText(key.name, text);
+  if (key.rules.text == OptionRules::kName) in.CheckName(key.name, text);
+  if (key.rules.text == OptionRules::kWord) in.CheckWord(key.name, text);
+}
+
+void CheckOptionNumber(const Key& key, uint64_t number, ValidationContext& in) {
+  const uint64_t min = key.rules.min, max = key.rules.max;
+  if (min == 0) {
+    in.Want(number <= max, key.name, " cannot be greater than ", max);
+  } else {
+    in.Want(number >= min && number <= max, key.name, " must be between ", min,
+            " and ", max);
+  }
+}
+
+// Checks the value of an option that is set.
+void CheckOptionRules(const Container& container, const Key& key,
+                      ValidationContext& in) {
+  const auto* const field = FieldOfOption(key);
+  const auto& fields = *Container::GetReflection();
+  if (key.type == Key::kMap) {
+    if (key.rules.text == OptionRules::kAnyText) return;
+    Pairs pairs;
+    for (const Pair& pair :
+         fields.GetRepeatedFieldRef<Pair>(container, field)) {
+      *pairs.Add() = pair;
+    }
+    in.CheckPairs(key.name, pairs);
+  } else if (field->is_repeated()) {
+    for (int i = 0; i < fields.FieldSize(container, field); ++i) {
+      CheckOptionText(key, fields.GetRepeatedString(container, field, i), in);
+    }
+  } else if (key.type == Key::kTime) {
+    in.CheckTime(key.name, fields.GetInt64(container, field));
+  } else if (field->cpp_type() == OptionField::CPPTYPE_STRING) {
+    CheckOptionText(key, fields.GetString(container, field), in);
+  } else if (field->cpp_type() == OptionField::CPPTYPE_UINT32) {
+    CheckOptionNumber(key, fields.GetUInt32(container, field), in);
+  } else if (field->cpp_type() == OptionField::CPPTYPE_UINT64) {
+    CheckOptionNumber(key, fields.GetUInt64(container, field), in);
+  }
+}
+
+void CheckOption(const Container& container, absl::string_view name,
+                 ValidationContext& in) {
+  for (const Key& key : kContainerKeys) {
+    if (key.name == name && HasOption(container, key)) {
+      CheckOptionRules(container, key, in);
+    }
+  }
+}
 
 bool IsTmpfsOption(absl::string_view option) {
   if (option == "exec") return true;
@@ -133,7 +191,7 @@ void CheckContainerNetwork(const Group& group, const Container& container,
                            ValidationContext& in) {
   in.CheckChoice("network_mode", container.network_mode(),
                  "host, bridge, none");
-  in.CheckWord("hostname", container.hostname());
+  CheckOption(container, "hostname", in);
   CheckDns(container.dns(), in);
   for (const std::string& label : container.ports()) {
     in.Want(HasPortLabel(group, label), "the group's network has no port \"",
@@ -167,18 +225,18 @@ void CheckNamedNetwork(const Group& group, const Container& container,
 
 void CheckContainerLimits(const Task& task, ValidationContext& in) {
   const Container& container = task.container();
-  in.Want(container.oom_score_adj() <= kOomScoreMax,
-          "oom_score_adj cannot be greater than ", kOomScoreMax);
+  for (const Key& key : kContainerKeys) {
+    if (HasOption(container, key) &&
+        !IsInList(key.name, kOptionsCheckedByName)) {
+      CheckOptionRules(container, key, in);
+    }
+  }
   in.Want(
       container.cpuset().find_first_not_of("0123456789,-") == std::string::npos,
       "cpuset_cpus must be a list such as 0-2,5");
   in.Want(container.cpuset().empty() || task.cores() == 0,
           "A task can have cpuset_cpus or cores, not both");
-  const uint32_t millis = container.cpu_limit_millis();
-  in.Want(millis == 0 ||
-              (millis >= kCpuLimitMillisMin && millis <= kCpuLimitMillisMax),
-          "cpu_limit_millis must be between ", kCpuLimitMillisMin, " and ",
-          kCpuLimitMillisMax);
+  CheckOption(container, "cpu_limit_millis", in);
   if (container.unlimited_memory()) {
     return in.Want(task.memory_max_mb() == 0 &&
                        container.memory_hard_limit_mb() == 0 &&
@@ -198,9 +256,7 @@ void CheckContainerLimits(const Task& task, ValidationContext& in) {
 }
 
 void CheckContainerProcess(const Container& container, ValidationContext& in) {
-  for (const std::string& word : container.entrypoint()) {
-    in.CheckText("entrypoint", word);
-  }
+  CheckOption(container, "entrypoint", in);
   for (const auto* names : {&container.cap_add(), &container.cap_drop()}) {
     for (const std::string& name : *names) {
       in.Want(IsInList(name, kLinuxCapabilities), "Unknown capability \"", name,
@@ -211,12 +267,10 @@ void CheckContainerProcess(const Container& container, ValidationContext& in) {
     in.CheckChoice("security_opt", absl::StrReplaceAll(option, {{":", "="}}),
                    kSecurityOptions);
   }
-  for (const std::string& name : container.group_add()) {
-    in.CheckName("group_add", name);
-  }
-  in.CheckPairs("ulimit", container.ulimits());
+  CheckOption(container, "group_add", in);
+  CheckOption(container, "ulimit", in);
   for (const Pair& limit : container.ulimits()) CheckUlimit(limit, in);
-  in.CheckPairs("sysctl", container.sysctls());
+  CheckOption(container, "sysctl", in);
   for (const Pair& one : container.sysctls()) {
     CheckSysctl(container, one.key(), in);
   }
@@ -304,7 +358,7 @@ void CheckContainer(const Group& group, const Task& task,
   for (const Mount& mount : container.mounts()) CheckMount(mount, inspection);
   inspection.CheckCount("devices", container.devices_size(), kMountsMax);
   for (const Device& one : container.devices()) CheckDevice(one, inspection);
-  inspection.CheckTime("image_pull_timeout", container.pull_timeout_ns());
+  CheckOption(container, "image_pull_timeout", inspection);
   inspection.CheckText("auth username", container.registry_user());
   inspection.CheckText("auth password", container.registry_password());
   inspection.Want(container.load().empty() || StaysWithin(container.load()),

@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/file/assembly.h"
+#include "jaco/jobs/model/keys/container_keys.h"
 #include "jaco/jobs/model/requirements.h"
 
 namespace jaco::jobs::file {
@@ -49,13 +50,33 @@ Device DeviceOf(const Setting& given) {
   return device;
 }
 
-void FillImage(const Setting& config, Container& container) {
-  container.set_pull_timeout_ns(config.Block("image_pull_timeout").number);
-  container.set_force_pull(config.Flag("force_pull"));
-  container.set_load(config.Text("load"));
-  container.set_registry_user(config.Block("auth").Text("username"));
-  container.set_registry_password(config.Block("auth").Text("password"));
-  container.set_auth_soft_fail(config.Flag("auth_soft_fail"));
+void FillOption(const Key& key, const Setting& given, Container& container) {
+  const auto* const field = FieldOfOption(key);
+  const auto& fields = *Container::GetReflection();
+  for (const std::string& text : given.texts) {
+    fields.AddString(&container, field, text);
+  }
+  for (const auto& [name, value] : given.pairs) {
+    auto& pair = static_cast<Pair&>(*fields.AddMessage(&container, field));
+    pair.set_key(name);
+    pair.set_value(value);
+  }
+  if (field->is_repeated()) return;
+  switch (field->cpp_type()) {
+    case OptionField::CPPTYPE_BOOL:
+      return fields.SetBool(&container, field,
+                            given.number != 0 || given.text == "host");
+    case OptionField::CPPTYPE_UINT32:
+      return fields.SetUInt32(&container, field,
+                              static_cast<uint32_t>(given.number));
+    case OptionField::CPPTYPE_UINT64:
+      return fields.SetUInt64(&container, field,
+                              static_cast<uint64_t>(given.number));
+    case OptionField::CPPTYPE_INT64:
+      return fields.SetInt64(&container, field, given.number);
+    default:
+      return fields.SetString(&container, field, given.text);
+  }
 }
 
 void FillContainerHook(const Setting& given, ContainerHook& hook) {
@@ -66,56 +87,21 @@ void FillContainerHook(const Setting& given, ContainerHook& hook) {
   hook.set_privileged(given.Flag("privileged"));
 }
 
-void FillProcess(const Setting& config, Container& container) {
+void FillContainerHooks(const Setting& config, Container& container) {
   for (const Setting* hook : config.All("post_start")) {
     FillContainerHook(*hook, *container.add_post_start());
   }
   for (const Setting* hook : config.All("pre_stop")) {
     FillContainerHook(*hook, *container.add_pre_stop());
   }
-  CopyTexts(config.Block("entrypoint"), container.mutable_entrypoint());
-  CopyPairs(config.Block("labels"), container.mutable_labels());
-  container.set_init(config.Flag("init"));
-  container.set_interactive(config.Flag("interactive"));
-  container.set_tty(config.Flag("tty"));
-  container.set_read_only_root(config.Flag("readonly_rootfs"));
-}
-
-void FillLimits(const Setting& config, Container& container) {
-  container.set_shm_bytes(
-      static_cast<uint64_t>(config.Block("shm_size").number));
-  container.set_cpu_hard_limit(config.Flag("cpu_hard_limit"));
-  container.set_cpu_limit_millis(config.Count("cpu_limit_millis"));
-  container.set_memory_hard_limit_mb(config.Count("memory_hard_limit"));
-  container.set_unlimited_memory(config.Flag("unlimited_memory"));
-  container.set_pids_limit(config.Count("pids_limit"));
-  container.set_cpuset(config.Text("cpuset_cpus"));
-  container.set_oom_score_adj(config.Count("oom_score_adj"));
-  container.set_memory_reservation_bytes(
-      static_cast<uint64_t>(config.Block("memory_reservation").number));
-  container.set_memory_and_swap_bytes(
-      static_cast<uint64_t>(config.Block("memory_swap").number));
 }
 
 void FillPrivileges(const Setting& config, Container& container) {
-  container.set_privileged(config.Flag("privileged"));
   *container.mutable_cap_add() = CapabilityNames(config.Block("cap_add"));
   *container.mutable_cap_drop() = CapabilityNames(config.Block("cap_drop"));
   for (const Setting* device : config.All("devices")) {
     *container.add_devices() = DeviceOf(*device);
   }
-  CopyTexts(config.Block("group_add"), container.mutable_group_add());
-  CopyTexts(config.Block("security_opt"), container.mutable_security_options());
-  CopyPairs(config.Block("sysctl"), container.mutable_sysctls());
-  CopyPairs(config.Block("ulimit"), container.mutable_ulimits());
-  CopyTexts(config.Block("device_cgroup_rules"),
-            container.mutable_device_rules());
-  container.set_ipc_task(config.Text("ipc_task"));
-  container.set_pid_task(config.Text("pid_task"));
-  container.set_host_ipc(config.Text("ipc_mode") == "host");
-  container.set_host_pid(config.Text("pid_mode") == "host");
-  container.set_host_uts(config.Text("uts_mode") == "host");
-  container.set_host_cgroups(config.Text("cgroupns") == "host");
 }
 
 void FillNetworkMode(const Assembly& assembly, const Setting& given,
@@ -133,11 +119,7 @@ void FillNetworkMode(const Assembly& assembly, const Setting& given,
   if (mode != "default") container.set_network_name(mode);
 }
 
-void FillContainerNetwork(const Setting& config, Container& container) {
-  CopyTexts(config.Block("network_aliases"),
-            container.mutable_network_aliases());
-  container.set_hostname(config.Text("hostname"));
-  CopyTexts(config.Block("extra_hosts"), container.mutable_extra_hosts());
+void FillContainerDns(const Setting& config, Container& container) {
   Dns& dns = *container.mutable_dns();
   CopyTexts(config.Block("dns_servers"), dns.mutable_servers());
   CopyTexts(config.Block("dns_search_domains"), dns.mutable_searches());
@@ -228,12 +210,16 @@ void FillConfig(const Assembly& assembly, const Setting& config, Task& task,
                   "task's log files");
   }
   Container container;
-  FillImage(config, container);
-  FillProcess(config, container);
-  FillLimits(config, container);
+  for (const Key& key : kContainerKeys) {
+    const Setting* given = key.field == 0 ? nullptr : config.Find(key.name);
+    if (given != nullptr) FillOption(key, *given, container);
+  }
+  container.set_registry_user(config.Block("auth").Text("username"));
+  container.set_registry_password(config.Block("auth").Text("password"));
+  FillContainerHooks(config, container);
   FillNetworkMode(assembly, config.Block("network_mode"), container);
   FillPrivileges(config, container);
-  FillContainerNetwork(config, container);
+  FillContainerDns(config, container);
   AddMounts(assembly, config, container.mutable_mounts());
   SimplifyPropagation(container);
   if (IsContainer(task)) {

@@ -1,14 +1,18 @@
 // Converts the `config` block of a task to JSON, with the docker driver's keys.
 
+#include <google/protobuf/reflection.h>
+
 #include <boost/json/value.hpp>
-#include <cstdint>
 #include <string>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/jobs/file/json_parts.h"
+#include "jaco/jobs/model/keys/container_keys.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -90,73 +94,67 @@ json::object JsonOfContainerHook(const ContainerHook& hook) {
       .Done();
 }
 
-void WriteImage(const Container& container, Members& config) {
-  if (const int64_t ns = container.pull_timeout_ns(); ns != 0) {
-    config.Add("image_pull_timeout",
-               absl::FormatDuration(absl::Nanoseconds(ns)));
+// Returns the value of an option that is set.
+json::value JsonOfOption(const Key& key, const Container& container) {
+  const auto* const field = FieldOfOption(key);
+  const auto& fields = *Container::GetReflection();
+  if (key.type == Key::kMap) {
+    const auto pairs = fields.GetRepeatedFieldRef<Pair>(container, field);
+    json::object map;
+    for (const Pair& pair : pairs) map.emplace(pair.key(), pair.value());
+    return ConfigBlock(std::move(map));
   }
-  Members auth;
-  auth.IfSet("username", container.registry_user())
-      .IfSet("password", container.registry_password());
-  config.IfSet("force_pull", container.force_pull())
-      .IfSet("load", container.load())
-      .IfSet("auth", ConfigBlock(auth.Done()))
-      .IfSet("auth_soft_fail", container.auth_soft_fail());
+  if (field->is_repeated()) {
+    return JsonOfTexts(
+        fields.GetRepeatedFieldRef<std::string>(container, field));
+  }
+  switch (field->cpp_type()) {
+    case OptionField::CPPTYPE_BOOL:
+      return key.type == Key::kBool ? json::value(true) : json::value("host");
+    case OptionField::CPPTYPE_UINT32:
+      return fields.GetUInt32(container, field);
+    case OptionField::CPPTYPE_UINT64:
+      return fields.GetUInt64(container, field);
+    case OptionField::CPPTYPE_INT64:
+      return json::string(absl::FormatDuration(
+          absl::Nanoseconds(fields.GetInt64(container, field))));
+    default:
+      return json::string(fields.GetString(container, field));
+  }
 }
 
-void WriteProcess(const Container& container, Members& config) {
-  config.IfSet("entrypoint", JsonOfTexts(container.entrypoint()))
-      .IfSet("labels", ConfigBlock(JsonOfPairs(container.labels())))
-      .IfSet("init", container.init())
-      .IfSet("post_start",
-             JsonOfEach(container.post_start(), JsonOfContainerHook))
-      .IfSet("pre_stop", JsonOfEach(container.pre_stop(), JsonOfContainerHook))
-      .IfSet("interactive", container.interactive())
-      .IfSet("tty", container.tty())
-      .IfSet("readonly_rootfs", container.read_only_root())
-      .IfSet("shm_size", container.shm_bytes())
-      .IfSet("cpu_hard_limit", container.cpu_hard_limit())
-      .IfSet("cpu_limit_millis", container.cpu_limit_millis())
-      .IfSet("memory_hard_limit", container.memory_hard_limit_mb())
-      .IfSet("memory_reservation", container.memory_reservation_bytes())
-      .IfSet("memory_swap", container.memory_and_swap_bytes())
-      .IfSet("unlimited_memory", container.unlimited_memory())
-      .IfSet("cpuset_cpus", container.cpuset())
-      .IfSet("oom_score_adj", container.oom_score_adj())
-      .IfSet("pids_limit", container.pids_limit());
-}
-
-void WritePrivileges(const Container& container, Members& config) {
+// Writes the keys that are neither options nor mounts.
+void WriteConvertedKeys(const Container& container, Members& config) {
   const auto lower = [](const std::string& name) {
     return absl::AsciiStrToLower(name);
   };
-  config.IfSet("privileged", container.privileged())
+  const std::string& network = container.network_name();
+  Members auth;
+  auth.IfSet("username", container.registry_user())
+      .IfSet("password", container.registry_password());
+  config.IfSet("auth", ConfigBlock(auth.Done()))
+      .IfSet("post_start",
+             JsonOfEach(container.post_start(), JsonOfContainerHook))
+      .IfSet("pre_stop", JsonOfEach(container.pre_stop(), JsonOfContainerHook))
       .IfSet("cap_add", JsonOfEach(container.cap_add(), lower))
       .IfSet("cap_drop", JsonOfEach(container.cap_drop(), lower))
       .IfSet("devices", JsonOfEach(container.devices(), JsonOfDevice))
-      .IfSet("group_add", JsonOfTexts(container.group_add()))
-      .IfSet("security_opt", JsonOfTexts(container.security_options()))
-      .IfSet("sysctl", ConfigBlock(JsonOfPairs(container.sysctls())))
-      .IfSet("ulimit", ConfigBlock(JsonOfPairs(container.ulimits())))
-      .IfSet("device_cgroup_rules", JsonOfTexts(container.device_rules()))
-      .IfSet("ipc_task", container.ipc_task())
-      .IfSet("pid_task", container.pid_task())
-      .IfSet("cgroupns", container.host_cgroups() ? "host" : "")
-      .IfSet("ipc_mode", container.host_ipc() ? "host" : "")
-      .IfSet("pid_mode", container.host_pid() ? "host" : "")
-      .IfSet("uts_mode", container.host_uts() ? "host" : "");
-}
-
-void WriteContainerNetwork(const Container& container, Members& config) {
-  const std::string& name = container.network_name();
-  config.IfSet("network_mode", name.empty() ? container.network_mode() : name)
-      .IfSet("network_aliases", JsonOfTexts(container.network_aliases()))
+      .IfSet("network_mode",
+             network.empty() ? container.network_mode() : network)
       .IfSet("ports", JsonOfTexts(container.ports()))
-      .IfSet("hostname", container.hostname())
-      .IfSet("extra_hosts", JsonOfTexts(container.extra_hosts()))
       .IfSet("dns_servers", JsonOfTexts(container.dns().servers()))
       .IfSet("dns_search_domains", JsonOfTexts(container.dns().searches()))
       .IfSet("dns_options", JsonOfTexts(container.dns().options()));
+}
+
+json::object InConfigOrder(json::object config) {
+  json::object ordered;
+  for (const absl::string_view name : absl::StrSplit(kConfigJsonOrder, ' ')) {
+    const auto found = config.find({name.data(), name.size()});
+    if (found != config.end()) ordered.emplace(found->key(), nullptr);
+  }
+  for (auto& member : config) ordered[member.key()] = std::move(member.value());
+  return ordered;
 }
 
 void WriteMounts(const Container& container, Members& config) {
@@ -182,12 +180,14 @@ json::object JsonOfConfig(const Task& task) {
       .IfSet("args", JsonOfTexts(task.args()))
       .IfSet("work_dir", task.work_dir());
   if (!task.has_container()) return config.Done();
-  WriteImage(task.container(), config);
-  WriteProcess(task.container(), config);
-  WritePrivileges(task.container(), config);
-  WriteContainerNetwork(task.container(), config);
+  WriteConvertedKeys(task.container(), config);
   WriteMounts(task.container(), config);
-  return config.Done();
+  json::object members = config.Done();
+  for (const Key& key : kContainerKeys) {
+    if (!HasOption(task.container(), key)) continue;
+    members[std::string(key.name)] = JsonOfOption(key, task.container());
+  }
+  return InConfigOrder(std::move(members));
 }
 
 }  // namespace jaco::jobs::file
