@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "jaco/agent/container/host_devices.h"
 #include "jaco/agent/env/processes.h"
 
 namespace jaco::agent {

@@ -34,8 +34,11 @@ bool CollectDevices(const TaskDevice& device, int depth, HostDevices* found) {
 
 absl::StatusOr<HostDevices> FindHostDevices(const DockerOptions& docker) {
   HostDevices found;
-  if (docker.privileged) CollectDevices({"/dev", "/dev", "rwm"}, 0, &found);
-  for (const auto& [path, target, permissions] : docker.devices) {
+  if (docker.privileged()) CollectDevices({"/dev", "/dev", "rwm"}, 0, &found);
+  for (const jobs::Device& device : docker.devices()) {
+    const std::string& path = device.host_path();
+    const std::string& target = device.container_path();
+    const std::string& permissions = device.permissions();
     if (!CollectDevices({RealPath(path), target.empty() ? path : target,
                          permissions.empty() ? "rwm" : permissions},
                         0, &found)) {

@@ -11,6 +11,12 @@
 
 namespace jaco::agent {
 
+struct TaskDevice {
+  std::string host_path;
+  std::string container_path = {};
+  std::string permissions = {};
+};
+
 struct HostDevice {
   struct stat info = {};
   std::string permissions;

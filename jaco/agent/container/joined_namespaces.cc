@@ -60,7 +60,7 @@ absl::Status ShareMemory(const env::Descriptor& process,
   const env::Descriptor own = OpenNamespaceAt(AT_FDCWD, "/proc/self/ns/mnt");
   const env::Descriptor other = OpenNamespaceAt(process.get(), "ns/mnt");
   if (setns(other.get(), CLONE_NEWNS) != 0)
-    return SiblingIsDown(launch_spec.spec.isolation->docker->ipc_task);
+    return SiblingIsDown(launch_spec.spec.isolation->docker->ipc_task());
   const env::Descriptor tree =
       NewBindMount(FindInRoot("/", "/dev/shm"), 0, /*follows_host=*/false);
   if (setns(own.get(), CLONE_NEWNS) != 0)
@@ -79,19 +79,19 @@ absl::Status ShareMemory(const env::Descriptor& process,
 }  // namespace
 
 absl::Status JoinedNamespaces::Open(LaunchSpec& launch_spec) {
-  auto& docker = launch_spec.spec.isolation->docker;
+  const auto& docker = launch_spec.spec.isolation->docker;
   if (!docker) return absl::OkStatus();
-  if (!docker->pid_task.empty()) {
-    pid_ = OpenNamespaceAt(OpenSibling(launch_spec, docker->pid_task).get(),
+  if (!docker->pid_task().empty()) {
+    pid_ = OpenNamespaceAt(OpenSibling(launch_spec, docker->pid_task()).get(),
                            "ns/pid");
-    if (!pid_.ok()) return SiblingIsDown(docker->pid_task);
-    docker->pid_namespace = SharedPathOf(pid_);
+    if (!pid_.ok()) return SiblingIsDown(docker->pid_task());
+    launch_spec.spec.isolation->pid_namespace = SharedPathOf(pid_);
   }
-  if (docker->ipc_task.empty()) return absl::OkStatus();
-  const env::Descriptor process = OpenSibling(launch_spec, docker->ipc_task);
+  if (docker->ipc_task().empty()) return absl::OkStatus();
+  const env::Descriptor process = OpenSibling(launch_spec, docker->ipc_task());
   ipc_ = OpenNamespaceAt(process.get(), "ns/ipc");
-  if (!ipc_.ok()) return SiblingIsDown(docker->ipc_task);
-  docker->ipc_namespace = SharedPathOf(ipc_);
+  if (!ipc_.ok()) return SiblingIsDown(docker->ipc_task());
+  launch_spec.spec.isolation->ipc_namespace = SharedPathOf(ipc_);
   return ShareMemory(process, launch_spec);
 }
 

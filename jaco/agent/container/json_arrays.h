@@ -11,16 +11,17 @@
 
 namespace jaco::agent {
 
-template <typename T>
-boost::json::array ArrayOf(const std::vector<T>& items) {
+template <typename Items>
+boost::json::array ArrayOf(const Items& items) {
   boost::json::array array;
-  for (const T& item : items) array.emplace_back(item);
+  for (const auto& item : items) array.emplace_back(item);
   return array;
 }
 
 // Returns the words of `text`, which are separated by spaces.
 inline boost::json::array WordsOf(absl::string_view text) {
-  return ArrayOf<std::string>(absl::StrSplit(text, ' ', absl::SkipEmpty()));
+  return ArrayOf<std::vector<std::string>>(
+      absl::StrSplit(text, ' ', absl::SkipEmpty()));
 }
 
 }  // namespace jaco::agent

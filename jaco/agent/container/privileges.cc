@@ -135,20 +135,22 @@ class PrivilegeChooser {
 
   void ApplyDocker(const DockerOptions& docker) {
     result_.no_new_privileges = false;
-    if (docker.host_uts) Need("the host's UTS namespace");
-    if (docker.host_cgroups) Need("the host's cgroup namespace");
-    if (!docker.devices.empty() || !docker.device_rules.empty())
+    if (docker.host_uts()) Need("the host's UTS namespace");
+    if (docker.host_cgroups()) Need("the host's cgroup namespace");
+    if (!docker.devices().empty() || !docker.device_rules().empty())
       Need("devices");
     // Such a container creates its own device nodes.
-    if (!docker.device_rules.empty()) result_.has_extra_capabilities = true;
-    for (const auto* hooks : {&docker.post_start, &docker.pre_stop}) {
+    if (!docker.device_rules().empty()) result_.has_extra_capabilities = true;
+    for (const auto* hooks : {&docker.post_start(), &docker.pre_stop()}) {
       for (const TaskHook& hook : *hooks) {
-        if (hook.privileged) Need("privileged hooks");
+        if (hook.privileged()) Need("privileged hooks");
       }
     }
-    for (const std::string& option : docker.security_options) Apply(option);
-    for (const auto& [name, value] : docker.ulimits) AddLimit(name, value);
-    if (!docker.privileged) return;
+    for (const std::string& option : docker.security_options()) Apply(option);
+    for (const jobs::Pair& limit : docker.ulimits()) {
+      AddLimit(limit.key(), limit.value());
+    }
+    if (!docker.privileged()) return;
     Need("privileged containers");
     result_.capabilities = GrantableCapabilities();
     result_.seccomp = Privileges::Seccomp::kNone;

@@ -5,6 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/docker_options.h"
 
 namespace jaco::agent {
 namespace {
@@ -14,7 +15,9 @@ absl::StatusOr<Privileges> PrivilegesFor(const Isolation& isolation,
   return PrivilegesOf({.isolation = isolation}, /*is_root=*/false, host);
 }
 
-Isolation WithDocker(const DockerOptions& docker) { return {.docker = docker}; }
+Isolation WithDocker(const std::string& text) {
+  return {.docker = DockerWith(text)};
+}
 
 TEST(PrivilegesTest, EachPrivilegeNeedsItsSetting) {
   const Isolation cases[] = {
@@ -24,12 +27,12 @@ TEST(PrivilegesTest, EachPrivilegeNeedsItsSetting) {
       {.cap_add = {"ALL"}, .docker = DockerOptions()},
       {.host_pid = true},
       {.host_ipc = true},
-      WithDocker({.privileged = true}),
-      WithDocker({.devices = {{"/dev/fuse"}}}),
-      WithDocker({.ulimits = {{"rtprio", "9"}}}),
-      WithDocker({.security_options = {"seccomp:unconfined"}}),
-      WithDocker({.security_options = {"systempaths=unconfined"}}),
-      WithDocker({.host_uts = true})};
+      WithDocker("privileged: true"),
+      WithDocker("devices { host_path: '/dev/fuse' }"),
+      WithDocker("ulimits { key: 'rtprio' value: '9' }"),
+      WithDocker("security_options: 'seccomp:unconfined'"),
+      WithDocker("security_options: 'systempaths=unconfined'"),
+      WithDocker("host_uts: true")};
   for (const Isolation& one : cases) {
     SCOPED_TRACE(&one - cases);
     IsolationOptions host = {.allow_host_paths = !one.mounts.empty(),
@@ -43,10 +46,10 @@ TEST(PrivilegesTest, EachPrivilegeNeedsItsSetting) {
 TEST(PrivilegesTest, UnknownValuesAreRefused) {
   const Isolation cases[] = {
       {.cap_drop = {"FLY"}},
-      WithDocker({.ulimits = {{"locks", "1"}}}),
-      WithDocker({.ulimits = {{"nofile", "-1:5"}}}),
-      WithDocker({.ulimits = {{"nofile", "1:2:3"}}}),
-      WithDocker({.security_options = {"seccomp=profile.json"}})};
+      WithDocker("ulimits { key: 'locks' value: '1' }"),
+      WithDocker("ulimits { key: 'nofile' value: '-1:5' }"),
+      WithDocker("ulimits { key: 'nofile' value: '1:2:3' }"),
+      WithDocker("security_options: 'seccomp=profile.json'")};
   for (const Isolation& one : cases) {
     EXPECT_TRUE(absl::IsInvalidArgument(PrivilegesFor(one).status()))
         << &one - cases;

@@ -142,14 +142,14 @@ class RuncConfigWriter {
 
   json::object Config() const {
     json::object process = Process();
-    if (docker_.oom_score_adj != 0) {
-      process["oomScoreAdj"] = docker_.oom_score_adj;
+    if (docker_.oom_score_adj() != 0) {
+      process["oomScoreAdj"] = docker_.oom_score_adj();
     }
     const bool is_read_only =
-        isolation_.image.empty() || docker_.read_only_root;
+        isolation_.image.empty() || docker_.read_only_root();
     return {{"ociVersion", "1.0.2"},
             {"root", {{"path", "rootfs"}, {"readonly", is_read_only}}},
-            {"hostname", docker_.host_uts ? "" : isolation_.hostname},
+            {"hostname", docker_.host_uts() ? "" : isolation_.hostname},
             {"process", process},
             {"mounts", Mounts()},
             {"hooks", HookEntries(container_.hooks)},
@@ -203,8 +203,8 @@ class RuncConfigWriter {
     };
     const bool is_docker = isolation_.docker.has_value();
     const uint64_t shm_bytes =
-        docker_.shm_bytes == 0 ? kDockerShmBytes : docker_.shm_bytes;
-    const char* const access = docker_.privileged ? "rw" : "ro";
+        docker_.shm_bytes() == 0 ? kDockerShmBytes : docker_.shm_bytes();
+    const char* const access = docker_.privileged() ? "rw" : "ro";
     add("/proc", "proc", "noexec nodev ",
         is_docker || isolation_.host_pid ? "" : "hidepid=2");
     add("/dev", "tmpfs", "mode=755 size=", is_docker ? "64m" : "1m");
@@ -225,13 +225,14 @@ class RuncConfigWriter {
     const uint32_t mhz = isolation_.cpu_mhz;
     json::object cpu = {{"shares", std::clamp(mhz, kSharesMin, kSharesMax)},
                         {"cpus", absl::StrJoin(isolation_.cores, ",")}};
-    if (!docker_.cpuset.empty()) cpu["cpus"] = docker_.cpuset;
+    if (!docker_.cpuset().empty()) cpu["cpus"] = docker_.cpuset();
     std::set<int64_t> quotas;
     if (container_.core_mhz != 0 && mhz != 0) {
       quotas.insert(kQuotaPeriodMicroseconds * mhz / container_.core_mhz);
     }
-    if (docker_.cpu_limit_millis != 0) {
-      quotas.insert(kQuotaPeriodMicroseconds * docker_.cpu_limit_millis / 1000);
+    if (docker_.cpu_limit_millis() != 0) {
+      quotas.insert(kQuotaPeriodMicroseconds * docker_.cpu_limit_millis() /
+                    1000);
     }
     if (quotas.empty()) return cpu;
     cpu["period"] = kQuotaPeriodMicroseconds;
@@ -245,37 +246,37 @@ class RuncConfigWriter {
         std::max(reserved, int64_t{isolation_.memory_max_mb} << 20);
     json::object memory;
     if (limit == 0) return memory;
-    if (limit > reserved || docker_.unlimited_memory) {
+    if (limit > reserved || docker_.unlimited_memory()) {
       memory["reservation"] = reserved;
     }
-    if (docker_.memory_reservation_bytes != 0) {
-      memory["reservation"] = docker_.memory_reservation_bytes;
+    if (docker_.memory_reservation_bytes() != 0) {
+      memory["reservation"] = docker_.memory_reservation_bytes();
     }
-    if (docker_.unlimited_memory) return memory;
+    if (docker_.unlimited_memory()) return memory;
     memory["limit"] = limit;
     // This limit covers memory plus swap.
     if (CanLimitSwap()) {
-      memory["swap"] =
-          std::max(static_cast<uint64_t>(limit), docker_.memory_and_swap_bytes);
+      memory["swap"] = std::max(static_cast<uint64_t>(limit),
+                                docker_.memory_and_swap_bytes());
     }
     return memory;
   }
 
   json::object Resources() const {
     json::array rules(
-        1, json::object{{"allow", docker_.privileged}, {"access", "rwm"}});
+        1, json::object{{"allow", docker_.privileged()}, {"access", "rwm"}});
     for (const auto& [path, device] : container_.devices) {
       json::object rule = DeviceNumbers(device.info);
       rule["allow"] = true;
       rule["access"] = device.permissions;
-      if (docker_.privileged || device.permissions.empty()) continue;
+      if (docker_.privileged() || device.permissions.empty()) continue;
       rules.push_back(rule);
     }
-    for (const std::string& rule : docker_.device_rules) {
-      if (!docker_.privileged) rules.push_back(DeviceRuleEntry(rule));
+    for (const std::string& rule : docker_.device_rules()) {
+      if (!docker_.privileged()) rules.push_back(DeviceRuleEntry(rule));
     }
     const uint64_t pids =
-        docker_.pids_limit == 0 ? kProcessesMax : docker_.pids_limit;
+        docker_.pids_limit() == 0 ? kProcessesMax : docker_.pids_limit();
     return {{"cpu", Cpu()},
             {"memory", Memory()},
             {"pids", json::object{{"limit", pids}}},
@@ -302,13 +303,13 @@ class RuncConfigWriter {
       spaces.push_back(json::object{{"type", type}, {"path", path}});
     };
     add("mount", "");
-    if (!isolation_.host_ipc) add("ipc", docker_.ipc_namespace);
-    if (!docker_.host_uts) add("uts", "");
-    if (HasCgroupsV2() && !docker_.host_cgroups) add("cgroup", "");
+    if (!isolation_.host_ipc) add("ipc", isolation_.ipc_namespace);
+    if (!docker_.host_uts()) add("uts", "");
+    if (HasCgroupsV2() && !docker_.host_cgroups()) add("cgroup", "");
     if (container_.keeper != 0) {
       add("pid", absl::StrCat("/proc/", container_.keeper, "/ns/pid"));
     } else if (!isolation_.host_pid) {
-      add("pid", docker_.pid_namespace);
+      add("pid", isolation_.pid_namespace);
     }
     if (!container_.network_namespace.empty()) {
       add("network", container_.network_namespace);
@@ -323,7 +324,9 @@ class RuncConfigWriter {
     for (const std::string& path : container_.hidden) masked.emplace_back(path);
     // runc refuses a sysctl that is not confined to the task's namespaces.
     json::object sysctls;
-    for (const auto& [name, value] : docker_.sysctls) sysctls[name] = value;
+    for (const jobs::Pair& one : docker_.sysctls()) {
+      sysctls[one.key()] = one.value();
+    }
     // In cgroup v2 a cgroup whose children have limits cannot hold processes.
     // Tasks therefore go outside the agent's cgroup, which must accept a
     // restarted agent.
@@ -365,11 +368,12 @@ std::string HookProcessOf(const std::string& config, const TaskHook& hook,
   json::value parsed = json::parse(config, error, {}, options);
   if (error) return "";
   json::object& process = parsed.at("process").as_object();
-  process["args"] = ArrayOf(hook.command);
-  if (!hook.work_dir.empty()) process["cwd"] = hook.work_dir;
+  process["args"] = ArrayOf(hook.command());
+  if (!hook.work_dir().empty()) process["cwd"] = hook.work_dir();
   // runc uses the last value of a variable.
-  for (const auto& [name, value] : hook.env) {
-    process["env"].as_array().emplace_back(absl::StrCat(name, "=", value));
+  for (const jobs::Pair& one : hook.env()) {
+    process["env"].as_array().emplace_back(
+        absl::StrCat(one.key(), "=", one.value()));
   }
   if (account) {
     process["user"] =

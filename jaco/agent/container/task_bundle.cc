@@ -162,7 +162,7 @@ class BundleMaker {
   // As in Docker, a container may change its copy.
   absl::Status ReplaceEtc(const std::string& name, absl::string_view text) {
     const std::string path = absl::StrCat(bundle_, "/", name);
-    Bind(path, "/etc/" + name, !docker_ || docker_->read_only_root);
+    Bind(path, "/etc/" + name, !docker_ || docker_->read_only_root());
     return ReplaceContents(path, text);
   }
 
@@ -269,12 +269,12 @@ class BundleMaker {
   }
 
   absl::Status ApplyDockerOptions() {
-    if (docker_->cpu_hard_limit && container_.core_mhz == 0) {
+    if (docker_->cpu_hard_limit() && container_.core_mhz == 0) {
       container_.core_mhz = launch_spec_.host.requested_cap_core_mhz;
     }
     // Otherwise a setgid program could shed the primary group.
     container_.account.groups.push_back(container_.account.gid);
-    for (const std::string& group : docker_->group_add) {
+    for (const std::string& group : docker_->group_add()) {
       const auto account = FindAccount("0:" + group, "", ReadEtc("group"));
       if (!account.ok()) return account.status();
       container_.account.groups.push_back(account->gid);
@@ -283,7 +283,7 @@ class BundleMaker {
   }
 
   std::string Hostname() const {
-    if (!isolation_.hostname.empty() && !docker_->host_uts) {
+    if (!isolation_.hostname.empty() && !docker_->host_uts()) {
       return isolation_.hostname;
     }
     char name[HOST_NAME_MAX + 1] = {};
@@ -419,9 +419,12 @@ class BundleMaker {
   // Returns the entrypoint and its arguments. A job's entrypoint also discards
   // the image's arguments, and [""] stands for no entrypoint.
   std::vector<std::string> EntrypointCommand() const {
-    const bool is_replaced = docker_ && !docker_->entrypoint.empty();
-    std::vector<std::string> command =
-        is_replaced ? docker_->entrypoint : image_.entrypoint;
+    const bool is_replaced = docker_ && !docker_->entrypoint().empty();
+    std::vector<std::string> command = image_.entrypoint;
+    if (is_replaced) {
+      command.assign(docker_->entrypoint().begin(),
+                     docker_->entrypoint().end());
+    }
     if (command.size() == 1 && command[0].empty()) command.clear();
     if (!spec_.command.empty()) command.push_back(spec_.command);
     const bool uses_cmd =
@@ -461,7 +464,7 @@ class BundleMaker {
     AddVariable(absl::StrCat("PATH=", kSystemPath), &container_.env);
     if (docker_) {
       AddVariable("HOSTNAME=" + Hostname(), &container_.env);
-      if (docker_->tty) AddVariable("TERM=xterm", &container_.env);
+      if (docker_->tty()) AddVariable("TERM=xterm", &container_.env);
     } else if (!container_.account.name.empty()) {
       AddVariable("USER=" + container_.account.name, &container_.env);
     }
@@ -500,7 +503,7 @@ std::string BundlePath(const LaunchSpec& launch_spec) {
 }
 
 bool RunsUnderTini(const Isolation& isolation) {
-  return isolation.docker && isolation.docker->init && !isolation.host_pid &&
+  return isolation.docker && isolation.docker->init() && !isolation.host_pid &&
          access(kTiniOnNode, X_OK) == 0;
 }
 

@@ -47,13 +47,14 @@ absl::Status ApplyCdiEdits(const CdiEdits& edits, Container& container,
 absl::Status AddTaskDevices(Container& container,
                             std::vector<TaskMount>& mounts) {
   const DockerOptions& docker = *container.isolation.docker;
-  DockerOptions by_path{.privileged = docker.privileged};
+  DockerOptions by_path;
+  by_path.set_privileged(docker.privileged());
   std::vector<std::string> names;
-  for (const TaskDevice& device : docker.devices) {
-    if (IsCdiName(device.host_path)) {
-      names.push_back(device.host_path);
+  for (const jobs::Device& device : docker.devices()) {
+    if (IsCdiName(device.host_path())) {
+      names.push_back(device.host_path());
     } else {
-      by_path.devices.push_back(device);
+      *by_path.add_devices() = device;
     }
   }
   const auto devices = FindHostDevices(by_path);

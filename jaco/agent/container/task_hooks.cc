@@ -31,15 +31,15 @@ constexpr size_t kHookFileBytesMax = 32 << 20;
 absl::StatusOr<std::string> DescribeHook(const LaunchSpec& launch_spec,
                                          pid_t task, const TaskHook& hook) {
   ProcessSpec spec = launch_spec.spec;
-  spec.isolation->docker->privileged |= hook.privileged;
+  if (hook.privileged()) spec.isolation->docker->set_privileged(true);
   const auto privileges =
       PrivilegesOf(spec, /*is_root=*/true, launch_spec.host);
   if (!privileges.ok()) return privileges.status();
   std::optional<Account> account;
-  if (!hook.user.empty()) {
+  if (!hook.user().empty()) {
     const std::string root = absl::StrCat("/proc/", task, "/root/.");
     const auto found = FindAccount(
-        hook.user, ReadInRoot(root, "/etc/passwd", kHookFileBytesMax),
+        hook.user(), ReadInRoot(root, "/etc/passwd", kHookFileBytesMax),
         ReadInRoot(root, "/etc/group", kHookFileBytesMax));
     if (!found.ok()) return found.status();
     account = *found;
@@ -82,7 +82,7 @@ absl::Status RunHook(const LaunchSpec& launch_spec, pid_t task,
 
 // Forking is safe for the same reason as in ForkScript.
 pid_t ForkHooks(const LaunchSpec& launch_spec, const TaskLaunch& launch,
-                pid_t task, const std::vector<TaskHook>& hooks) {
+                pid_t task, const TaskHooks& hooks) {
   if (const pid_t pid = fork(); pid != 0) return pid;
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -94,7 +94,7 @@ pid_t ForkHooks(const LaunchSpec& launch_spec, const TaskLaunch& launch,
   // runc gives the pipe to the hook's user, but the task must still be able to
   // open it as /dev/stderr.
   fchmod(launch.err, 0666);
-  for (size_t i = 0; i < hooks.size(); ++i) {
+  for (int i = 0; i < hooks.size(); ++i) {
     const absl::Status status =
         RunHook(launch_spec, task, hooks[i], launch.err);
     if (status.ok()) continue;

@@ -17,7 +17,7 @@ namespace jaco::agent {
 // main process is `task`. It exits with 1 after the first failure, and else
 // with 0. All output goes to `launch.err`. Returns the pid, or -1.
 pid_t ForkHooks(const LaunchSpec& launch_spec, const TaskLaunch& launch,
-                pid_t task, const std::vector<TaskHook>& hooks);
+                pid_t task, const TaskHooks& hooks);
 
 }  // namespace jaco::agent
 

@@ -72,8 +72,8 @@ absl::Status TaskRoot::Create() {
                               ReadOrEmpty(bundle_ + "/image.json").empty()};
   const absl::Status status = CreateFrom(request);
   const auto& docker = launch_spec_.spec.isolation->docker;
-  if (!absl::IsUnknown(status) || !docker || !docker->auth_soft_fail ||
-      (docker->registry_user.empty() &&
+  if (!absl::IsUnknown(status) || !docker || !docker->auth_soft_fail() ||
+      (docker->registry_user().empty() &&
        launch_spec_.host.registry_auth_file.empty())) {
     return status;
   }

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "jaco/base/time.h"
 #include "jaco/env/byte_stream.h"
+#include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::agent {
 
@@ -80,65 +81,17 @@ struct TaskMount {
   bool owned_by_user = false;
 };
 
-struct TaskDevice {
-  std::string host_path;  // Or a CDI name, such as "nvidia.com/gpu=0".
-  std::string container_path = {};  // Empty means `host_path`.
-  std::string permissions = {};     // Empty means "rwm".
-};
-
-// See `ContainerHook` in job.proto.
-struct TaskHook {
-  std::vector<std::string> command = {};
-  std::string user = {};
-  std::string work_dir = {};
-  std::vector<std::pair<std::string, std::string>> env = {};
-  bool privileged = false;
-};
-
-// The settings of a sandbox that behaves like a Docker container. The fields
-// have the meanings of `Container` in job.proto. The spec's command and
-// arguments replace the image's arguments, and not its entrypoint.
-struct DockerOptions {
-  std::vector<std::string> entrypoint = {};
-  bool privileged = false;
-  std::vector<TaskDevice> devices = {};
-  std::vector<std::pair<std::string, std::string>> sysctls = {};
-  std::vector<std::pair<std::string, std::string>> ulimits = {};
-  std::vector<std::string> security_options = {};
-  std::vector<std::string> group_add = {};
-  bool host_uts = false;
-  uint64_t shm_bytes = 0;
-  uint64_t pids_limit = 0;
-  bool cpu_hard_limit = false;
-  bool read_only_root = false;
-  bool init = false;
-  bool interactive = false;
-  bool tty = false;
-  bool force_pull = false;
-  Duration pull_timeout = {};  // Zero means the default.
-  std::string registry_user = {};
-  std::string registry_password = {};
-  bool auth_soft_fail = false;
-  std::string load = {};
-  bool host_cgroups = false;
-  uint32_t oom_score_adj = 0;
-  std::string cpuset = {};
-  uint64_t memory_reservation_bytes = 0;
-  uint64_t memory_and_swap_bytes = 0;
-  bool unlimited_memory = false;
-  uint32_t cpu_limit_millis = 0;
-  // The process counts as running once these have succeeded, and is killed if
-  // one fails.
-  std::vector<TaskHook> post_start = {};
-  // These delay the stop signal by at most half of the stop policy's timeout.
-  std::vector<TaskHook> pre_stop = {};
-  std::string pid_task = {};
-  std::string ipc_task = {};
-  std::vector<std::string> device_rules = {};
-  // The supervisor sets these to the paths of those tasks' namespaces.
-  std::string pid_namespace = {};
-  std::string ipc_namespace = {};
-};
+// The settings of a sandbox that behaves like a Docker container, with their
+// variables replaced. The fields that the agent turns into a network or into
+// other members of `Isolation` are empty. The spec's command and arguments
+// replace the image's arguments, and not its entrypoint.
+//
+// The process counts as running once the `post_start` hooks have succeeded, and
+// is killed if one fails. The `pre_stop` hooks delay the stop signal by at most
+// half of the stop policy's timeout.
+using DockerOptions = jobs::Container;
+using TaskHook = jobs::ContainerHook;
+using TaskHooks = google::protobuf::RepeatedPtrField<TaskHook>;
 
 // The sandbox of a process: namespaces and resource limits. Without `docker`,
 // the user is not root unless root is requested. The process sees its
@@ -167,6 +120,10 @@ struct Isolation {
   // Tasks with the same key get the same generated user, and can therefore use
   // each other's files. Empty means the allocation's name.
   std::string user_key = {};
+  // The supervisor sets these to the paths of the namespaces of `pid_task` and
+  // `ipc_task`.
+  std::string pid_namespace = {};
+  std::string ipc_namespace = {};
 };
 
 struct ProcessSpec {

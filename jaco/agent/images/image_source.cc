@@ -114,8 +114,8 @@ absl::Status UseTaskCredentials(const DockerOptions& docker,
   // ParseImageName allows no character that JSON would have to escape.
   const std::string text =
       absl::StrCat(R"({"auths":{")", name.registry, R"(":{"auth":")",
-                   absl::Base64Escape(absl::StrCat(docker.registry_user, ":",
-                                                   docker.registry_password)),
+                   absl::Base64Escape(absl::StrCat(docker.registry_user(), ":",
+                                                   docker.registry_password())),
                    R"("}}})");
   source.file =
       std::make_shared<env::Descriptor>(memfd_create("auth", MFD_CLOEXEC));
@@ -147,22 +147,24 @@ absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
   if (access(uploaded.c_str(), F_OK) == 0) return UploadedSource(uploaded);
   const Isolation& isolation = *launch_spec.spec.isolation;
   const DockerOptions docker = isolation.docker.value_or(DockerOptions());
-  if (!docker.load.empty()) return LoadedSource(launch_spec, docker.load);
+  if (!docker.load().empty()) return LoadedSource(launch_spec, docker.load());
   const auto name = ParseImageName(isolation.image);
   if (!name.ok()) return name.status();
   const IsolationOptions& host = launch_spec.host;
   if (!name->path.empty()) return LocalSource(*name, host.image_dir);
   ImageSource source = {.arguments = {"--no-creds"},
                         .key = ImageKeyOf(name->reference),
-                        .must_refresh = docker.force_pull};
-  if (!request.is_anonymous && !docker.registry_user.empty()) {
+                        .must_refresh = docker.force_pull()};
+  if (!request.is_anonymous && !docker.registry_user().empty()) {
     const absl::Status status = UseTaskCredentials(docker, *name, source);
     if (!status.ok()) return status;
   } else if (!request.is_anonymous && !host.registry_auth_file.empty()) {
     source.arguments = {"--authfile=" + host.registry_auth_file};
   }
-  if (docker.pull_timeout > Duration()) source.timeout = docker.pull_timeout;
-  if (docker.force_pull || (request.refresh_latest && name->is_latest)) {
+  if (docker.pull_timeout_ns() > 0) {
+    source.timeout = Nanoseconds(docker.pull_timeout_ns());
+  }
+  if (docker.force_pull() || (request.refresh_latest && name->is_latest)) {
     source.stale_until = env::PosixClock().WallNow();
   }
   // For registries that are not listed as insecure, the host's registries.conf

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/docker_options.h"
 #include "jaco/agent/supervisor/task_root_test.h"
 
 namespace jaco::agent {
@@ -68,9 +69,9 @@ TEST_F(ContainerTest, RunsAsProcessOneWithTheUserOfItsImage) {
   const std::string script = "echo $$ $(id -u) $(id -G) >/proc/1/fd/1";
   EXPECT_EQ(ResultOf(script), "1 0 0\n");
   Configure("--config.user 33:44");
-  docker().group_add = {"55"};
+  docker().add_group_add("55");
   EXPECT_EQ(ResultOf(script), "1 33 44 55\n");
-  docker().init = true;
+  docker().set_init(true);
   EXPECT_EQ(ResultOf("test $$ -gt 1 && echo child >/proc/1/fd/1"), "child\n");
 }
 
@@ -88,7 +89,8 @@ TEST_F(ContainerTest, ACommandReplacesTheArgumentsButNotTheEntrypoint) {
                {{"echo", "j"}, "", {}, "j\n"},
                {{""}, "echo", {"a"}, "a\n"}};
   for (const auto& one : cases) {
-    docker().entrypoint = one.entrypoint;
+    docker().mutable_entrypoint()->Assign(one.entrypoint.begin(),
+                                          one.entrypoint.end());
     spec_.command = one.command;
     spec_.args = one.args;
     EXPECT_EQ(Result(), one.output);
@@ -105,17 +107,16 @@ TEST_F(ContainerTest, StopsByTheSignalOfItsImageAfterAnAgentRestart) {
 }
 
 TEST_F(ContainerTest, AFailedPostStartHookKillsTheTask) {
-  docker().post_start = {{{"sh", "-c", "exit 3"}}};
+  docker() = DockerWith("post_start { command: ['sh', '-c', 'exit 3'] }");
   EXPECT_THAT(ResultOf("sleep 99"), HasSubstr("post_start hook failed"));
-  docker().post_start[0].privileged = true;
+  docker().mutable_post_start(0)->set_privileged(true);
   EXPECT_THAT(Result(), HasSubstr("does not allow privileged hooks"));
 }
 
 TEST_F(ContainerTest, PreStopRunsBeforeTheSignalAfterAnAgentRestart) {
-  docker().pre_stop = {{.command = {"sh", "-c", "echo $A$(id -u) >code"},
-                        .user = "2",
-                        .work_dir = "/local",
-                        .env = {{"A", "4"}}}};
+  docker() = DockerWith(
+      "pre_stop { command: ['sh', '-c', 'echo $A$(id -u) >code'] user: '2' "
+      "work_dir: '/local' env { key: 'A' value: '4' } }");
   BeginWaiting("trap 'exit $(cat /local/code)' TERM");
   RestartAgent();
   processes_->Stop(id_, {"", Seconds(20)});
@@ -124,12 +125,12 @@ TEST_F(ContainerTest, PreStopRunsBeforeTheSignalAfterAnAgentRestart) {
 
 TEST_F(ContainerTest, ADeviceRulePermitsADevice) {
   // Linux reserves the major number 60 for experiments, so it has no driver.
-  docker().device_rules = {"c 60:1 r"};
+  docker().add_device_rules("c 60:1 r");
   EXPECT_THAT(Result(), HasSubstr("does not allow devices"));
   AllowEverything();
   const std::string script = "mknod /dev/d c 60 2; cat /dev/d 2>&1";
   EXPECT_THAT(ResultOf(script), HasSubstr("not permitted"));
-  docker().device_rules = {"c 60:* r"};
+  docker().set_device_rules(0, "c 60:* r");
   EXPECT_THAT(ResultOf(script), HasSubstr("No such device"));
 }
 
@@ -150,7 +151,7 @@ TEST_F(ContainerTest, HasTheCapabilitiesOfDocker) {
             "CapEff:\t00000000a80425fb\nf\n");
   spec_.user = "33";
   EXPECT_EQ(ResultOf("/" + script), "CapEff:\t0000000000002000\n");
-  docker().security_options = {"no-new-privileges:true"};
+  docker().add_security_options("no-new-privileges:true");
   EXPECT_EQ(ResultOf("/" + script), "CapEff:\t0000000000000000\n");
 }
 
@@ -159,21 +160,23 @@ TEST_F(ContainerTest, GetsPrivilegesOnlyIfTheNodeAllowsThem) {
   EXPECT_THAT(Result(), HasSubstr("does not allow the capability SYS_ADMIN"));
   EXPECT_THAT(Stored("layers"), testing::IsEmpty());
   AllowEverything();
-  docker().devices = {{"/dev/zero", "/dev/given"}};
+  docker() = DockerWith(
+      "devices { host_path: '/dev/zero' container_path: '/dev/given' }");
   EXPECT_EQ(ResultOf("mount -t tmpfs t /local && stat -c %t:%T /dev/given"),
             "1:5\n");
-  docker().privileged = docker().host_uts = true;
+  docker().set_privileged(true);
+  docker().set_host_uts(true);
   sandbox().host_pid = sandbox().host_ipc = true;
   const std::string script =
       "for n in pid ipc uts; do readlink /proc/self/ns/$n; done;"
       "grep -E 'CapBnd|Seccomp:' /proc/self/status";
   EXPECT_EQ(ResultOf(script), OnHost(script));
-  docker().devices = {{"/dev/absent"}};
+  docker().mutable_devices(0)->set_host_path("/dev/absent");
   EXPECT_EQ(Result(), "this node has no device at /dev/absent");
 }
 
 TEST_F(ContainerTest, HasItsOwnNamesAndSysctls) {
-  docker().sysctls = {{"net.core.somaxconn", "77"}};
+  docker() = DockerWith("sysctls { key: 'net.core.somaxconn' value: '77' }");
   MakeNetwork();
   sandbox().hostname = "box";
   sandbox().hosts = "10.0.0.1 box";
@@ -199,12 +202,10 @@ TEST_F(ContainerTest, HasTheRequestedLimits) {
   const int cpu = sched_getcpu();
   sandbox().cores = {static_cast<uint32_t>(cpu)};
   sandbox().memory_max_mb = 128;
-  docker() = {.ulimits = {{"nofile", "100:200"}},
-              .shm_bytes = 1 << 20,
-              .pids_limit = 50,
-              .cpu_hard_limit = true,
-              .read_only_root = true,
-              .oom_score_adj = 900};
+  docker() = DockerWith(
+      "ulimits { key: 'nofile' value: '100:200' }, shm_bytes: 1048576, "
+      "pids_limit: 50, cpu_hard_limit: true, read_only_root: true, "
+      "oom_score_adj: 900");
   BeginWaiting(
       "touch /f || echo $(ulimit -Sn; ulimit -Hn; grep shm /proc/mounts)");
   EXPECT_THAT(Output(), testing::ContainsRegex("^100 200 .*size=1024k"));
@@ -220,7 +221,7 @@ TEST_F(ContainerTest, HasTheRequestedLimits) {
 }
 
 TEST_F(ContainerTest, LimitsMayBeIndependentOfReservations) {
-  docker() = {.unlimited_memory = true, .cpu_limit_millis = 250};
+  docker() = DockerWith("unlimited_memory: true, cpu_limit_millis: 250");
   BeginWaiting();
   EXPECT_THAT(Limit({"memory.max", "memory.limit_in_bytes"}),
               testing::ContainsRegex("^max|^92233720"));
@@ -256,9 +257,9 @@ TEST_F(ContainerTest, RunsTheHealthCheckOfItsImage) {
 }
 
 TEST_F(ContainerTest, MayHaveAnOpenInputOrATerminal) {
-  docker().interactive = true;
+  docker().set_interactive(true);
   EXPECT_EQ(ResultOf("timeout 1 cat || echo waited"), "waited\n");
-  docker().tty = true;
+  docker().set_tty(true);
   EXPECT_EQ(ResultOf("test -t 0 -a -t 1 && echo $TERM >/dev/stderr"),
             "xterm\r\n");
 }
@@ -275,7 +276,7 @@ TEST_F(ContainerTest, NeverRunsOnTheFilesOfTheHost) {
 
 TEST_F(ContainerTest, LoadsAnArchiveFromItsDirectory) {
   sandbox().image = "127.0.0.1:1/loaded";
-  docker().load = "i.tar";
+  docker().set_load("i.tar");
   EXPECT_THAT(Result(), HasSubstr("local/i.tar"));
   OnHost(
       "mkdir -p alloc/a1/web/local; skopeo copy oci:images/all:base "

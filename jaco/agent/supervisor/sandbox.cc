@@ -55,7 +55,7 @@ void AwaitSupervisorExit(int supervisor) {
 bool NeedsKeeper(const Isolation& isolation) {
   return !isolation.host_pid && !RunsUnderTini(isolation) &&
          (!isolation.docker ||
-          (isolation.docker->init && isolation.docker->pid_task.empty()));
+          (isolation.docker->init() && isolation.docker->pid_task().empty()));
 }
 
 // Returns a pipe that has no writer.
@@ -98,7 +98,7 @@ absl::StatusOr<std::vector<std::string>> ScriptCommandWithin(
 
 bool Sandbox::has_terminal() const {
   const auto& docker = launch_spec_.spec.isolation->docker;
-  return docker && docker->tty;
+  return docker && docker->tty();
 }
 
 absl::Status Sandbox::Begin() {
@@ -160,7 +160,7 @@ absl::StatusOr<pid_t> Sandbox::RunTask(const TaskLaunch& launch) const {
   SendTaskMessage(launch.report, kStopSignalWord, image->stop_signal);
   const auto& docker = launch_spec_.spec.isolation->docker;
   const env::Descriptor input =
-      docker && docker->interactive ? OpenIdleInput() : env::Descriptor();
+      docker && docker->interactive() ? OpenIdleInput() : env::Descriptor();
   std::vector<int> streams = {input.get(), launch.out, launch.err};
   if (has_terminal()) streams.assign(streams.size(), launch.out);
   return RunDetached(BundlePath(launch_spec_), "run", {}, streams);

@@ -300,10 +300,10 @@ class Supervisor {
   void OnLaunched() {
     report_ = env::Descriptor();
     if (end_.kind == Kind::kNoStart || building_) return;
-    if (docker() == nullptr || docker()->post_start.empty()) {
+    if (docker() == nullptr || docker()->post_start().empty()) {
       ReportRunning();
     } else if (!stopping_) {
-      StartHooks(docker()->post_start);
+      StartHooks(docker()->post_start());
     }
     if (!sandbox_) return;
     sandbox_->OnRunning();
@@ -322,7 +322,7 @@ class Supervisor {
     return isolation && isolation->docker ? &*isolation->docker : nullptr;
   }
 
-  void StartHooks(const std::vector<TaskHook>& hooks) {
+  void StartHooks(const TaskHooks& hooks) {
     if (task_ == 0) return;
     hooks_ = ForkHooks(
         launch_spec_,
@@ -377,10 +377,10 @@ class Supervisor {
     if (end_.kind != Kind::kNoStart) end_ = std::move(reason);
     if (building_ && task_ != 0) kill(task_, SIGKILL);
     if (!policy.signal.empty()) stop_signal_ = SignalNumber(policy.signal);
-    if (!running_ || docker() == nullptr || docker()->pre_stop.empty())
+    if (!running_ || docker() == nullptr || docker()->pre_stop().empty())
       return SendStopSignal();
     signal_at_ = clock_.Now() + (kill_at_ - clock_.Now()) / 2;
-    StartHooks(docker()->pre_stop);
+    StartHooks(docker()->pre_stop());
   }
 
   void CheckTimes() {

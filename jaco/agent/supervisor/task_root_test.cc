@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/docker_options.h"
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 
@@ -356,10 +357,11 @@ TEST_F(RegistryPullTest, APrivateImageIsOnlyForTasksWithItsCredentials) {
     spec.isolation->docker = docker;
     return Run(spec).message;
   };
-  DockerOptions ann = {.registry_user = "ann", .registry_password = "s3:cr\"t"};
+  DockerOptions ann =
+      DockerWith("registry_user: 'ann', registry_password: 's3:cr\"t'");
   EXPECT_EQ(pull(ann), "");
   EXPECT_THAT(pull({}), HasSubstr("authentication required"));
-  EXPECT_THAT(pull({.registry_user = "ann", .auth_soft_fail = true}),
+  EXPECT_THAT(pull(DockerWith("registry_user: 'ann', auth_soft_fail: true")),
               HasSubstr("authentication required"));
   EXPECT_EQ(OnHost("grep -rl -e s3:cr -e YW5uOnMz tasks image-store || :"), "");
   // This image names the private layer, but does not have its blob.
@@ -371,9 +373,9 @@ TEST_F(RegistryPullTest, APrivateImageIsOnlyForTasksWithItsCredentials) {
   EXPECT_THAT(Stored("layers"), SizeIs(2));
   StopRegistry();
   EXPECT_EQ(pull(ann), "");
-  ann.force_pull = true;
+  ann.set_force_pull(true);
   EXPECT_THAT(pull(ann), HasSubstr("connection refused"));
-  EXPECT_THAT(pull({.pull_timeout = Nanoseconds(1)}), HasSubstr("deadline"));
+  EXPECT_THAT(pull(DockerWith("pull_timeout_ns: 1")), HasSubstr("deadline"));
 }
 
 TEST_F(RegistryPullTest, AuthSoftFailPullsWithoutUnusableCredentials) {
@@ -384,7 +386,7 @@ TEST_F(RegistryPullTest, AuthSoftFailPullsWithoutUnusableCredentials) {
   Reopen();
   ProcessSpec spec = InImage(app_, "true");
   EXPECT_THAT(Run(spec).message, HasSubstr("auth.json"));
-  spec.isolation->docker = {.auth_soft_fail = true};
+  spec.isolation->docker = DockerWith("auth_soft_fail: true");
   EXPECT_EQ(Run(spec).message, "");
 }
 

@@ -9,6 +9,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/docker_options.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/task/task_logs.h"
 #include "jaco/agent/task/task_protocol.h"
@@ -151,6 +152,51 @@ TEST(TaskProtocolTest, AScriptIsEncodedAsReleasedSupervisorsExpect) {
                                        .args = {"a"},
                                        .lease = Instant::FromNanoseconds(7)}}),
             released);
+}
+
+// A container with every option, in the encoding of release 0.3.0. The password
+// is not UTF-8, as can happen when a variable is replaced.
+constexpr char kReleasedContainer[] =
+    "/r\na\nt\nc\n\n\nSIGINT\n3\n0\n0\n7\n0\n0\n0\n0\n"
+    "1\n500\n64\nimage\n0\n\n\n\n0\n0\n\n0\n0\n0\n0\n0\n"
+    "1\n1\n0\n11\n12\n1\n0\n1\n0\n1\n0\n13\nann\n\\377\n1\ni.tar\n0\n"
+    "14\n0-2\n15\n16\n1\n17\npid\nipc\n"
+    "2\ne\nf\n1\nsec\n1\ngroup\n1\nrule\n1\ns\nt\n1\nu\nv\n"
+    "1\nbob\n/w\n1\n1\nup\n1\nA\nb\n1\n\n\n0\n1\ndown\n0\n1\n/h\n/c\nrw\n"
+    "/ns\n0\n0\n\n0\n\n0\n0\n0\n0\n0\n0\n0\n0\n";
+
+TEST(TaskProtocolTest, AContainerKeepsItsReleasedEncoding) {
+  const auto decoded = DecodeLaunchSpec(kReleasedContainer);
+  ASSERT_TRUE(decoded);
+  const DockerOptions expected = DockerWith(R"(
+      privileged: true shm_bytes: 11 pids_limit: 12 cpu_hard_limit: true
+      init: true tty: true pull_timeout_ns: 13 registry_user: 'ann'
+      registry_password: '\377' auth_soft_fail: true load: 'i.tar'
+      oom_score_adj: 14 cpuset: '0-2' memory_reservation_bytes: 15
+      memory_and_swap_bytes: 16 unlimited_memory: true cpu_limit_millis: 17
+      pid_task: 'pid' ipc_task: 'ipc' entrypoint: ['e', 'f']
+      security_options: 'sec' group_add: 'group' device_rules: 'rule'
+      sysctls { key: 's' value: 't' } ulimits { key: 'u' value: 'v' }
+      post_start { user: 'bob' work_dir: '/w' privileged: true command: 'up'
+                   env { key: 'A' value: 'b' } }
+      pre_stop { command: 'down' }
+      devices { host_path: '/h' container_path: '/c' permissions: 'rw' })");
+  EXPECT_EQ(decoded->spec.isolation->docker->DebugString(),
+            expected.DebugString());
+  EXPECT_EQ(decoded->spec.network_namespace, "/ns");
+  EXPECT_EQ(EncodeLaunchSpec(*decoded), kReleasedContainer);
+}
+
+TEST(TaskProtocolTest, OtherOptionsFollowTheReleasedLines) {
+  LaunchSpec launch_spec = DecodeLaunchSpec(kReleasedContainer).value();
+  DockerOptions& docker = *launch_spec.spec.isolation->docker;
+  docker.set_hostname("h");
+  const std::string text = EncodeLaunchSpec(launch_spec);
+  EXPECT_EQ(text, std::string(kReleasedContainer) + "*\\001h\n");
+  EXPECT_EQ(
+      DecodeLaunchSpec(text).value().spec.isolation->docker->DebugString(),
+      docker.DebugString());
+  EXPECT_FALSE(DecodeLaunchSpec(text.substr(0, text.size() - 1)));
 }
 
 }  // namespace

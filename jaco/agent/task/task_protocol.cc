@@ -93,32 +93,61 @@ absl::string_view PartOf(absl::string_view record, size_t index) {
   return part.substr(0, part.find('\0'));
 }
 
-void VisitDocker(auto& docker, auto& lines, const auto& values) {
-  values(docker.privileged, docker.host_uts, docker.shm_bytes,
-         docker.pids_limit, docker.cpu_hard_limit, docker.read_only_root,
-         docker.init, docker.interactive, docker.tty, docker.force_pull,
-         docker.pull_timeout, docker.registry_user, docker.registry_password,
-         docker.auth_soft_fail, docker.load, docker.host_cgroups,
-         docker.oom_score_adj, docker.cpuset, docker.memory_reservation_bytes,
-         docker.memory_and_swap_bytes, docker.unlimited_memory,
-         docker.cpu_limit_millis, docker.pid_task, docker.ipc_task);
-  for (auto* list : {&docker.entrypoint, &docker.security_options,
-                     &docker.group_add, &docker.device_rules}) {
-    lines.List(*list, values);
-  }
-  for (auto* list : {&docker.sysctls, &docker.ulimits}) {
-    lines.List(*list, [&](auto& pair) { values(pair.first, pair.second); });
-  }
-  for (auto* list : {&docker.post_start, &docker.pre_stop}) {
-    lines.List(*list, [&](auto& hook) {
-      values(hook.user, hook.work_dir, hook.privileged);
-      lines.List(hook.command, values);
-      lines.List(hook.env,
-                 [&](auto& pair) { values(pair.first, pair.second); });
+// Visits the options that have their own lines. Do not add to this list: all
+// other options travel in the last line; see EncodeLaunchSpec.
+void VisitDocker(DockerOptions& docker, auto& lines) {
+  const auto visit = [&lines](auto value) {
+    lines.Value(value);
+    return value;
+  };
+  const auto text = [&lines](std::string& value) { lines.Value(value); };
+  const auto pair = [&](jobs::Pair& one) {
+    text(*one.mutable_key());
+    text(*one.mutable_value());
+  };
+  docker.set_privileged(visit(docker.privileged()));
+  docker.set_host_uts(visit(docker.host_uts()));
+  docker.set_shm_bytes(visit(docker.shm_bytes()));
+  docker.set_pids_limit(visit(docker.pids_limit()));
+  docker.set_cpu_hard_limit(visit(docker.cpu_hard_limit()));
+  docker.set_read_only_root(visit(docker.read_only_root()));
+  docker.set_init(visit(docker.init()));
+  docker.set_interactive(visit(docker.interactive()));
+  docker.set_tty(visit(docker.tty()));
+  docker.set_force_pull(visit(docker.force_pull()));
+  docker.set_pull_timeout_ns(visit(docker.pull_timeout_ns()));
+  docker.set_registry_user(visit(docker.registry_user()));
+  docker.set_registry_password(visit(docker.registry_password()));
+  docker.set_auth_soft_fail(visit(docker.auth_soft_fail()));
+  docker.set_load(visit(docker.load()));
+  docker.set_host_cgroups(visit(docker.host_cgroups()));
+  docker.set_oom_score_adj(visit(docker.oom_score_adj()));
+  docker.set_cpuset(visit(docker.cpuset()));
+  docker.set_memory_reservation_bytes(visit(docker.memory_reservation_bytes()));
+  docker.set_memory_and_swap_bytes(visit(docker.memory_and_swap_bytes()));
+  docker.set_unlimited_memory(visit(docker.unlimited_memory()));
+  docker.set_cpu_limit_millis(visit(docker.cpu_limit_millis()));
+  docker.set_pid_task(visit(docker.pid_task()));
+  docker.set_ipc_task(visit(docker.ipc_task()));
+  lines.List(*docker.mutable_entrypoint(), text);
+  lines.List(*docker.mutable_security_options(), text);
+  lines.List(*docker.mutable_group_add(), text);
+  lines.List(*docker.mutable_device_rules(), text);
+  lines.List(*docker.mutable_sysctls(), pair);
+  lines.List(*docker.mutable_ulimits(), pair);
+  for (auto* list : {docker.mutable_post_start(), docker.mutable_pre_stop()}) {
+    lines.List(*list, [&](TaskHook& hook) {
+      text(*hook.mutable_user());
+      text(*hook.mutable_work_dir());
+      hook.set_privileged(visit(hook.privileged()));
+      lines.List(*hook.mutable_command(), text);
+      lines.List(*hook.mutable_env(), pair);
     });
   }
-  lines.List(docker.devices, [&](auto& device) {
-    values(device.host_path, device.container_path, device.permissions);
+  lines.List(*docker.mutable_devices(), [&](jobs::Device& device) {
+    text(*device.mutable_host_path());
+    text(*device.mutable_container_path());
+    text(*device.mutable_permissions());
   });
 }
 
@@ -139,7 +168,7 @@ void VisitIsolation(auto& sandbox, auto& lines, const auto& values) {
            mount.subpath, mount.seed, mount.owned_by_user);
     lines.List(mount.options, values);
   });
-  if (lines.Has(sandbox.docker)) VisitDocker(*sandbox.docker, lines, values);
+  if (lines.Has(sandbox.docker)) VisitDocker(*sandbox.docker, lines);
 }
 
 // Visits the fields of a LaunchSpec, which is encoded as one line for each
@@ -179,9 +208,9 @@ struct OrderWriter {
   void Value(Instant time) { Value(time.nanoseconds()); }
   void Value(Duration time) { Value(time.nanoseconds()); }
   void Value(TaskMount::Kind kind) { Value(static_cast<int>(kind)); }
-  void List(const auto& items, const auto& visit) {
+  void List(auto& items, const auto& visit) {
     Value(items.size());
-    for (const auto& item : items) visit(item);
+    for (auto& item : items) visit(item);
   }
   bool Has(const auto& part) {
     Value(part ? 1 : 0);
@@ -205,6 +234,7 @@ struct OrderReader {
     ok = ok && absl::SimpleAtoi(line, &number);
     return number;
   }
+  void Value(int64_t& value) { value = Number(); }
   void Value(uint32_t& value) { value = Number<uint32_t>(); }
   void Value(uint64_t& value) { value = Number<uint64_t>(); }
   void Value(Instant& time) { time = Instant::FromNanoseconds(Number()); }
@@ -215,7 +245,11 @@ struct OrderReader {
   }
   void List(auto& items, const auto& visit) {
     for (int64_t left = Number(); ok && left > 0; --left) {
-      visit(items.emplace_back());
+      if constexpr (requires { items.Add(); }) {
+        visit(*items.Add());
+      } else {
+        visit(items.emplace_back());
+      }
     }
   }
   bool Has(auto& part) {
@@ -226,6 +260,16 @@ struct OrderReader {
   absl::string_view text;
   bool ok = true;
 };
+
+struct OptionEraser {
+  void Value(auto& value) { value = {}; }
+  void List(auto& items, const auto& /*visit*/) { items.Clear(); }
+};
+
+DockerOptions* DockerOptionsIn(LaunchSpec& launch_spec) {
+  auto& isolation = launch_spec.spec.isolation;
+  return isolation && isolation->docker ? &*isolation->docker : nullptr;
+}
 
 }  // namespace
 
@@ -316,9 +360,16 @@ std::string HomeOf(const LaunchSpec& launch_spec) {
       launch_spec.id.task);
 }
 
-std::string EncodeLaunchSpec(const LaunchSpec& launch_spec) {
+// If options without their own lines are set, they follow as a serialized
+// message in one more line, which older decoders ignore.
+std::string EncodeLaunchSpec(LaunchSpec launch_spec) {
   OrderWriter writer;
   VisitOrder(launch_spec, writer);
+  if (DockerOptions* const docker = DockerOptionsIn(launch_spec)) {
+    OptionEraser eraser;
+    VisitDocker(*docker, eraser);
+    if (docker->ByteSizeLong() > 0) writer.Value(docker->SerializeAsString());
+  }
   return std::move(writer.text);
 }
 
@@ -326,6 +377,12 @@ std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text) {
   LaunchSpec launch_spec;
   OrderReader reader = {text};
   VisitOrder(launch_spec, reader);
+  DockerOptions* const docker = DockerOptionsIn(launch_spec);
+  if (docker != nullptr && !reader.text.empty()) {
+    std::string others;
+    reader.Value(others);
+    if (!docker->MergeFromString(others)) return std::nullopt;
+  }
   if (!reader.ok) return std::nullopt;
   return launch_spec;
 }

@@ -96,7 +96,7 @@ struct LaunchSpec {
 };
 // Returns the task's directory on the host.
 std::string HomeOf(const LaunchSpec& launch_spec);
-std::string EncodeLaunchSpec(const LaunchSpec& launch_spec);
+std::string EncodeLaunchSpec(LaunchSpec launch_spec);
 std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text);
 
 // Encodes `end`, truncating a long message so that the result fits in a socket

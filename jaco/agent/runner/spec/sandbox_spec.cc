@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/agent/runner/spec/network_spec.h"
 #include "jaco/jobs/model/devices.h"
+#include "jaco/jobs/model/keys/container_keys.h"
 #include "jaco/jobs/model/requirements.h"
 
 namespace jaco::agent {
@@ -121,61 +122,68 @@ absl::Status AddMounts(const TaskContext& context,
   return status;
 }
 
-std::vector<TaskHook> TaskHooksOf(
-    const google::protobuf::RepeatedPtrField<jobs::ContainerHook>& given,
-    jobs::Variables& variables) {
-  std::vector<TaskHook> hooks;
-  hooks.reserve(given.size());
-  for (const jobs::ContainerHook& one : given) {
-    hooks.push_back({ReplaceEach(one.command(), variables),
-                     variables.Replace(one.user()),
-                     variables.Replace(one.work_dir()),
-                     ReplaceEach(one.env(), variables), one.privileged()});
+void ReplaceInOption(const jobs::Key& key, jobs::Variables& variables,
+                     DockerOptions& options) {
+  const auto* const field = jobs::FieldOfOption(key);
+  const auto& fields = *DockerOptions::GetReflection();
+  if (!field->is_repeated()) {
+    return fields.SetString(
+        &options, field, variables.Replace(fields.GetString(options, field)));
   }
-  return hooks;
+  for (int i = 0; i < fields.FieldSize(options, field); ++i) {
+    if (key.type == jobs::Key::kMap) {
+      auto& pair = static_cast<jobs::Pair&>(
+          *fields.MutableRepeatedMessage(&options, field, i));
+      pair.set_value(variables.Replace(pair.value()));
+    } else {
+      fields.SetRepeatedString(
+          &options, field, i,
+          variables.Replace(fields.GetRepeatedString(options, field, i)));
+    }
+  }
 }
 
-DockerOptions DockerOptionsOf(const jobs::Container& container,
+// Clears the fields that reach the supervisor in another form, or not at all.
+void ClearAgentFields(DockerOptions& options) {
+  options.clear_ports();
+  options.clear_mounts();
+  options.clear_network_mode();
+  options.clear_network_name();
+  options.clear_network_aliases();
+  options.clear_hostname();
+  options.clear_dns();
+  options.clear_extra_hosts();
+  options.clear_cap_add();
+  options.clear_cap_drop();
+  options.clear_host_pid();
+  options.clear_host_ipc();
+  options.clear_labels();
+  options.clear_memory_hard_limit_mb();
+}
+
+DockerOptions DockerOptionsOf(DockerOptions options,
                               jobs::Variables& variables) {
-  DockerOptions options{
-      .entrypoint = ReplaceEach(container.entrypoint(), variables),
-      .privileged = container.privileged(),
-      .sysctls = ReplaceEach(container.sysctls(), variables),
-      .ulimits = ReplaceEach(container.ulimits(), variables),
-      .security_options = {container.security_options().begin(),
-                           container.security_options().end()},
-      .group_add = ReplaceEach(container.group_add(), variables),
-      .host_uts = container.host_uts(),
-      .shm_bytes = container.shm_bytes(),
-      .pids_limit = container.pids_limit(),
-      .cpu_hard_limit = container.cpu_hard_limit(),
-      .read_only_root = container.read_only_root(),
-      .init = container.init(),
-      .interactive = container.interactive(),
-      .tty = container.tty(),
-      .force_pull = container.force_pull(),
-      .pull_timeout = Nanoseconds(container.pull_timeout_ns()),
-      .registry_user = variables.Replace(container.registry_user()),
-      .registry_password = variables.Replace(container.registry_password()),
-      .auth_soft_fail = container.auth_soft_fail(),
-      .load = variables.Replace(container.load()),
-      .host_cgroups = container.host_cgroups(),
-      .oom_score_adj = container.oom_score_adj(),
-      .cpuset = container.cpuset(),
-      .memory_reservation_bytes = container.memory_reservation_bytes(),
-      .memory_and_swap_bytes = container.memory_and_swap_bytes(),
-      .unlimited_memory = container.unlimited_memory(),
-      .cpu_limit_millis = container.cpu_limit_millis(),
-      .post_start = TaskHooksOf(container.post_start(), variables),
-      .pre_stop = TaskHooksOf(container.pre_stop(), variables),
-      .pid_task = container.pid_task(),
-      .ipc_task = container.ipc_task(),
-      .device_rules = {container.device_rules().begin(),
-                       container.device_rules().end()}};
-  for (const jobs::Device& device : container.devices()) {
-    options.devices.push_back({variables.Replace(device.host_path()),
-                               variables.Replace(device.container_path()),
-                               device.permissions()});
+  const auto replace = [&variables](std::string* text) {
+    *text = variables.Replace(*text);
+  };
+  ClearAgentFields(options);
+  for (const jobs::Key& key : jobs::kContainerKeys) {
+    if (key.rules.has_variables) ReplaceInOption(key, variables, options);
+  }
+  replace(options.mutable_registry_user());
+  replace(options.mutable_registry_password());
+  for (auto* hooks :
+       {options.mutable_post_start(), options.mutable_pre_stop()}) {
+    for (TaskHook& hook : *hooks) {
+      for (std::string& word : *hook.mutable_command()) replace(&word);
+      replace(hook.mutable_user());
+      replace(hook.mutable_work_dir());
+      for (jobs::Pair& one : *hook.mutable_env()) replace(one.mutable_value());
+    }
+  }
+  for (jobs::Device& device : *options.mutable_devices()) {
+    replace(device.mutable_host_path());
+    replace(device.mutable_container_path());
   }
   return options;
 }
@@ -216,7 +224,7 @@ absl::StatusOr<Isolation> SandboxOf(const TaskContext& context,
     for (const jobs::DeviceGroup* reserved : jobs::DevicesOfTask(
              context.group(), task, context.assignment.devices())) {
       for (const std::string& name : reserved->instances()) {
-        sandbox.docker->devices.push_back({name});
+        sandbox.docker->add_devices()->set_host_path(name);
       }
     }
   }
