@@ -209,7 +209,7 @@ TEST_F(MeshAgentTest, AHiddenTemplateReachesOnlyTheSettings) {
   Deploy("", R"(container { registry_user: "u" registry_password: "${WORD}" }
     templates { text: "WORD=hush" destination: "secrets/r" mode: 0600
                 is_env: true is_hidden: true })");
-  EXPECT_EQ(spec_.isolation.value().docker->registry_password, "hush");
+  EXPECT_EQ(spec_.isolation.value().docker->registry_password(), "hush");
   EXPECT_THAT(spec_.env, ::testing::Each(::testing::Not(HasSubstr("hush"))));
   EXPECT_TRUE(spec_.files.empty());
 }
