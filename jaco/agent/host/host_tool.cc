@@ -1,38 +1,54 @@
 #include "jaco/agent/host/host_tool.h"
 
 #include <fcntl.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
+#include <grp.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/posix_clock.h"
+#include "jaco/env/posix/program/run_program.h"
 
 namespace jaco::agent {
 namespace {
 
 constexpr size_t kToolOutputBytesMax = 4 << 20;
+constexpr size_t kNetworkOutputBytesMax = 16 << 20;
+constexpr size_t kToolErrorBytesMax = 300;
+constexpr Duration kNetworkToolTimeout = Seconds(30);
+constexpr char kReachableDirectory[] = "/var/tmp";
+constexpr int kInMemory = env::Program::kInMemory;
 
-// Runs a program to completion and returns whether it succeeded.
-absl::StatusOr<bool> RunToEnd(const std::vector<std::string>& arguments,
-                              const std::vector<int>& streams) {
-  for (const absl::string_view place : absl::StrSplit(kSystemPath, ':')) {
-    const std::string program = absl::StrCat(place, "/", arguments[0]);
-    if (access(program.c_str(), X_OK) != 0) continue;
-    const auto pid = env::Spawn(
-        program, arguments,
-        env::WithFetchVariables({absl::StrCat("PATH=", kSystemPath)}), streams);
-    if (!pid.ok()) return absl::UnknownError(pid.status().message());
-    int status = 0;
-    return waitpid(*pid, &status, 0) == *pid && status == 0;
+absl::StatusOr<env::ProgramResult> RunToEnd(
+    const std::vector<std::string>& arguments,
+    const std::vector<int>& streams) {
+  const std::string path = FindTool(arguments[0]);
+  if (path.empty()) {
+    return absl::NotFoundError(arguments[0] + " is not installed on this host");
   }
-  return absl::NotFoundError(
-      absl::StrCat(arguments[0], " is not installed on this host"));
+  auto result =
+      env::RunProgram({.path = path,
+                       .arguments = arguments,
+                       .variables = env::WithFetchVariables(
+                           {absl::StrCat("PATH=", kSystemPath)}),
+                       .streams = {streams[0], streams[1], streams[2]},
+                       .output_bytes_max = kToolOutputBytesMax});
+  if (!result.ok()) return absl::UnknownError(result.status().message());
+  return result;
 }
 
 // Returns the last line of a tool's log as an error. The tools log lines that
@@ -54,11 +70,6 @@ absl::Status LastErrorOf(absl::string_view tool, absl::string_view log) {
                                 : absl::StripAsciiWhitespace(line)));
 }
 
-std::string TextOf(const env::Descriptor& file) {
-  lseek(file.get(), 0, SEEK_SET);
-  return env::ReadRest(file.get(), kToolOutputBytesMax);
-}
-
 std::string TakeFile(const std::string& path) {
   std::string text =
       env::ReadAt(AT_FDCWD, path, kToolOutputBytesMax).value_or("");
@@ -66,15 +77,72 @@ std::string TakeFile(const std::string& path) {
   return text;
 }
 
+std::string OnOneLine(absl::string_view text) {
+  return absl::StrJoin(
+             absl::StrSplit(text, absl::ByAnyChar(" \t\n"), absl::SkipEmpty()),
+             " ")
+      .substr(0, kToolErrorBytesMax);
+}
+
+// Makes the working directory reachable by an absolute path, which git needs.
+// Without the right to mount, that depends on the modes of its parents.
+bool MakeDirectoryReachable() {
+  const bool is_mounted =
+      unshare(CLONE_NEWNS) == 0 &&
+      mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0 &&
+      mount(".", kReachableDirectory, nullptr, MS_BIND, nullptr) == 0;
+  return !is_mounted || chdir(kReachableDirectory) == 0;
+}
+
+bool DropPrivileges(uid_t user) {
+  return MakeDirectoryReachable() && setgroups(0, nullptr) == 0 &&
+         setgid(user) == 0 && setuid(user) == 0 &&
+         prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+}
+
+// Runs between fork and exec, so it must not allocate.
+bool ConfineTool(const ToolCall& call) {
+  umask(022);
+  signal(SIGPIPE, SIG_DFL);
+  signal(SIGXFSZ, SIG_IGN);
+  const rlimit size = {call.file_bytes_max, call.file_bytes_max};
+  // This fails only if a lower limit already applies.
+  setrlimit(RLIMIT_FSIZE, &size);
+  return chdir(call.directory.c_str()) == 0 &&
+         (!call.user || DropPrivileges(*call.user)) &&
+         prctl(PR_SET_PDEATHSIG, SIGKILL) == 0;
+}
+
+// The tools print the cause first. Warnings and advice may surround it.
+absl::Status ToolError(const std::string& tool, absl::string_view log) {
+  std::string cause = "failed without an error message";
+  for (const absl::string_view line :
+       absl::StrSplit(log, '\n', absl::SkipWhitespace())) {
+    cause = std::string(line.substr(0, kToolErrorBytesMax));
+    if (!absl::StartsWithIgnoreCase(line, "warning:") &&
+        !absl::StrContains(line, "Removing leading")) {
+      break;
+    }
+  }
+  return absl::UnknownError(
+      absl::StartsWith(cause, tool) ? cause : absl::StrCat(tool, ": ", cause));
+}
+
 }  // namespace
 
+std::string FindTool(absl::string_view name, absl::string_view path) {
+  for (const absl::string_view directory : absl::StrSplit(path, ':')) {
+    std::string program = absl::StrCat(directory, "/", name);
+    if (access(program.c_str(), X_OK) == 0) return program;
+  }
+  return "";
+}
+
 absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments) {
-  const env::Descriptor out(memfd_create("out", MFD_CLOEXEC));
-  const env::Descriptor err(memfd_create("err", MFD_CLOEXEC));
-  const auto succeeded = RunToEnd(arguments, {-1, out.get(), err.get()});
-  if (!succeeded.ok()) return succeeded.status();
-  if (*succeeded) return TextOf(out);
-  return LastErrorOf(arguments[0], TextOf(err));
+  const auto result = RunToEnd(arguments, {-1, kInMemory, kInMemory});
+  if (!result.ok()) return result.status();
+  if (result->succeeded) return result->output;
+  return LastErrorOf(arguments[0], result->errors);
 }
 
 absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
@@ -90,11 +158,59 @@ absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
   arguments.insert(arguments.end(), options.begin(), options.end());
   arguments.emplace_back("task");
   arguments.insert(arguments.end(), command.begin(), command.end());
-  const auto succeeded = RunToEnd(arguments, streams);
+  const auto result = RunToEnd(arguments, streams);
   const std::string log = TakeFile(own + ".log");
   pid_t pid = 0;
   if (absl::SimpleAtoi(TakeFile(own + ".pid"), &pid) && pid > 0) return pid;
-  return succeeded.ok() ? LastErrorOf("runc", log) : succeeded.status();
+  return result.ok() ? LastErrorOf("runc", log) : result.status();
+}
+
+absl::StatusOr<std::string> RunNetworkTool(const NetworkCommand& command) {
+  const std::string& name = command.arguments[0];
+  const std::string program = FindTool(name, command.path);
+  if (program.empty()) return absl::NotFoundError(name + " is not installed");
+  const auto result = env::RunProgram(
+      {.path = program,
+       .arguments = command.arguments,
+       .variables = command.variables,
+       .input = command.input,
+       .output_bytes_max = kNetworkOutputBytesMax,
+       .deadline = env::PosixClock().Now() + kNetworkToolTimeout});
+  if (!result.ok()) return result.status();
+  if (result->succeeded) return result->output;
+  const std::string said = OnOneLine(result->errors + result->output);
+  return absl::UnknownError(absl::StrCat(
+      program, " failed: ", said.empty() ? "it crashed or timed out" : said));
+}
+
+absl::StatusOr<std::string> RunWatchedTool(
+    const ToolCall& call, absl::FunctionRef<absl::Status()> watch) {
+  const std::string& name = call.arguments[0];
+  const std::string path = FindTool(name);
+  if (path.empty()) {
+    return absl::FailedPreconditionError(name +
+                                         " is not installed on this node");
+  }
+  std::vector<std::string> variables = env::WithFetchVariables(call.variables);
+  variables.push_back(absl::StrCat("PATH=", kSystemPath));
+  // curl and git read this one variable only in lower case.
+  const char* const proxy = getenv("HTTP_PROXY");
+  if (proxy != nullptr && getenv("http_proxy") == nullptr) {
+    variables.push_back(absl::StrCat("http_proxy=", proxy));
+  }
+  variables.emplace_back("LC_ALL=C.UTF-8");
+  const auto result = env::RunProgram(
+      {.path = path,
+       .arguments = call.arguments,
+       .variables = variables,
+       .input = call.input,
+       .streams = {kInMemory, call.output < 0 ? kInMemory : call.output,
+                   kInMemory},
+       .watch = watch,
+       .confine = [&call] { return ConfineTool(call); }});
+  if (!result.ok()) return result.status();
+  if (result->succeeded) return result->output;
+  return ToolError(name, result->errors);
 }
 
 }  // namespace jaco::agent

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/worker_pool.h"
 #include "jaco/agent/ingress/node_ingress.h"
 #include "jaco/agent/ingress/tls/lego.h"
-#include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/env/posix/posix_clock.h"
 
 namespace jaco::agent {
@@ -62,7 +62,7 @@ class PosixTaskIngress final : public TaskIngress {
   }
 
  private:
-  static bool HasLego() { return !FindNetworkTool("lego").empty(); }
+  static bool HasLego() { return !FindTool("lego").empty(); }
 
   void Post(env::Task task) {
     loop_.Post([is_gone = is_destroyed_, task = std::move(task)]() mutable {

@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
-#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/subnet.h"
 #include "jaco/agent/network/mesh/mesh_routes.h"
 #include "jaco/env/posix/descriptor.h"

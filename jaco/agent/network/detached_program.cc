@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
-#include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
@@ -107,7 +107,7 @@ absl::Status DetachedProgram::Start(
     const std::vector<std::string>& variables) const {
   const std::string& name = arguments[0];
   std::vector<std::string> command = arguments;
-  command[0] = FindNetworkTool(name);
+  command[0] = FindTool(name);
   if (command[0].empty())
     return absl::NotFoundError(name + " is not installed");
   Stop();

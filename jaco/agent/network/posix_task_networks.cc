@@ -13,9 +13,9 @@
 
 #include "absl/functional/bind_front.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/bridge.h"
 #include "jaco/agent/network/bridge/network_table.h"
-#include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/agent/network/bridge/nft_rules.h"
 #include "jaco/agent/network/bridge/published_ports.h"
 #include "jaco/agent/network/mesh/mesh_key.h"
@@ -67,10 +67,9 @@ absl::Status CheckNamespaceSupport(absl::string_view mode) {
         mode,
         "an agent that runs as root, with CAP_NET_ADMIN and CAP_SYS_ADMIN");
   }
-  if (FindNetworkTool("nft").empty())
+  if (FindTool("nft").empty())
     return NetworksNeed(mode, "the package nftables");
-  if (FindNetworkTool("ip").empty())
-    return NetworksNeed(mode, "the package iproute2");
+  if (FindTool("ip").empty()) return NetworksNeed(mode, "the package iproute2");
   return absl::OkStatus();
 }
 
@@ -337,7 +336,7 @@ absl::Status CheckBridgeSupport(const NetworkOptions& options) {
   absl::Status status = CheckNamespaceSupport("bridge");
   if (!status.ok()) return status;
   for (const char* plugin : {"bridge", "static"}) {
-    if (!FindNetworkTool(plugin, options.cni_path).empty()) continue;
+    if (!FindTool(plugin, options.cni_path).empty()) continue;
     return NetworksNeed(
         "bridge",
         absl::StrCat("the CNI plugin `", plugin, "` in ", options.cni_path,

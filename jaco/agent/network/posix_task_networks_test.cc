@@ -17,9 +17,10 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/namespace_file.h"
 #include "jaco/agent/network/bridge/network_table.h"
-#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/network/bridge/node_links.h"
 #include "jaco/agent/network/testing/dns_client.h"
 #include "jaco/agent/network/testing/namespace_client.h"
 #include "jaco/base/check.h"
@@ -166,7 +167,7 @@ TEST_F(TaskNetworksTest, ATaskCanSendOnlyFromItsOwnAddresses) {
 }
 
 TEST_F(TaskNetworksTest, AUdpClientReachesTheReplacement) {
-  if (FindNetworkTool("conntrack").empty()) GTEST_SKIP() << "no conntrack";
+  if (FindTool("conntrack").empty()) GTEST_SKIP() << "no conntrack";
   Acquire({"keeps-the-bridge"});
   const env::Descriptor client =
       SocketIn(kPeer, SOCK_DGRAM, connect, {kNodeAddress, 8080});
@@ -218,8 +219,7 @@ TEST_F(TaskNetworksTest, TheNextAgentKeepsOrSweepsNetworks) {
   EXPECT_EQ(SeenAs(kPeer, {kNodeAddress, 8080}, web), "192.0.2.2");
   Enter(web);
   const int task =
-      env::Spawn(FindNetworkTool("sleep"), {"sleep", "60"}, {}, {-1, -1, -1})
-          .value();
+      env::Spawn(FindTool("sleep"), {"sleep", "60"}, {}, {-1, -1, -1}).value();
   Enter(kNode);
   RemoveNamespaceFile(web);  // As in a new mount namespace.
   Restart({"a"});
@@ -261,7 +261,7 @@ TEST_F(TaskNetworksTest, TwoAgentsShareAMachine) {
 }
 
 TEST_F(TaskNetworksTest, RulesReturnAfterAFirewallReload) {
-  if (FindNetworkTool("iptables").empty()) GTEST_SKIP() << "no iptables";
+  if (FindTool("iptables").empty()) GTEST_SKIP() << "no iptables";
   NetworkTable table(options_);
   const std::string web =
       table.Acquire({"a"}, Publishing(8080))->namespace_path;
@@ -302,7 +302,7 @@ TEST_F(TaskNetworksTest, TasksResolveServicesAndOtherNames) {
 }
 
 TEST_F(TaskNetworksTest, MeshTasksResolveNamesWithAndWithoutTheAgent) {
-  if (FindNetworkTool("dnsmasq").empty()) GTEST_SKIP() << "no dnsmasq";
+  if (FindTool("dnsmasq").empty()) GTEST_SKIP() << "no dnsmasq";
   jobs::DnsZone zone("example", nullptr, Prng(1));
   jobs::DnsListener upstream(loop_.io_context(), &zone);
   ASSERT_TRUE(upstream.Listen("127.0.0.53:53").ok());

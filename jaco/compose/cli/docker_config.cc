@@ -1,14 +1,9 @@
 #include "jaco/compose/cli/docker_config.h"
 
-#include <spawn.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstddef>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -17,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/io/input_file.h"
+#include "jaco/env/posix/program/run_program.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -58,43 +54,21 @@ absl::Status IdentityTokenError(const std::string& registry) {
       "it is an identity token; log in with a password or an access token");
 }
 
-// Returns what `program get` prints, or nullopt if it cannot be started.
-std::optional<std::string> RunCredentialHelper(std::string program,
-                                               const std::string& input) {
-  const int in = memfd_create("registry", MFD_CLOEXEC);
-  const int out = memfd_create("login", MFD_CLOEXEC);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  const absl::Cleanup release = [&] {
-    posix_spawn_file_actions_destroy(&actions);
-    close(in);
-    close(out);
-  };
-  std::string verb = "get";
-  char* const arguments[] = {program.data(), verb.data(), nullptr};
-  pid_t pid = 0;
-  if (in < 0 || out < 0 || pwrite(in, input.data(), input.size(), 0) < 0 ||
-      posix_spawn_file_actions_adddup2(&actions, in, STDIN_FILENO) != 0 ||
-      posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO) != 0 ||
-      posix_spawnp(&pid, program.c_str(), &actions, nullptr, arguments,
-                   environ) != 0) {
-    return std::nullopt;
-  }
-  waitpid(pid, nullptr, 0);
-  std::string output(cmd::kSecretBytesMax, '\0');
-  const ssize_t size = pread(out, output.data(), output.size(), 0);
-  output.resize(static_cast<size_t>(std::max<ssize_t>(size, 0)));
-  return output;
-}
-
 MaybeLogin LoginFromHelper(const std::string& helper,
                            const std::string& registry) {
   const std::string program = "docker-credential-" + helper;
-  const auto output = RunCredentialHelper(
-      program, registry == kDockerHub ? kDockerHubUrl : registry);
-  if (!output) return UnusableLogin(registry, "cannot run " + program);
-  if (output->starts_with("credentials not found")) return std::nullopt;
-  const auto login = cmd::Json::Parse(*output);
+  // There is no deadline, because the program may ask for a passphrase.
+  const auto result = env::RunProgram(
+      {.path = program,
+       .arguments = {program, "get"},
+       .input = registry == kDockerHub ? kDockerHubUrl : registry,
+       .streams = {env::Program::kInMemory, env::Program::kInMemory,
+                   STDERR_FILENO},
+       .output_bytes_max = cmd::kSecretBytesMax,
+       .in_foreground = true});
+  if (!result.ok()) return UnusableLogin(registry, "cannot run " + program);
+  if (result->output.starts_with("credentials not found")) return std::nullopt;
+  const auto login = cmd::Json::Parse(result->output);
   if (!login) return UnusableLogin(registry, "`" + program + " get` failed");
   const std::string user = (*login)["Username"].Text();
   if (user == "<token>") return IdentityTokenError(registry);

@@ -17,7 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/agent/host/store_files.h"
-#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/network/bridge/node_links.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 

@@ -6,12 +6,14 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/errno_status.h"
 
 namespace jaco::agent {
 namespace {
@@ -92,6 +94,14 @@ void RemoveIptablesRules(const std::string& links) {
       ChangeForwardRule({"-D", "FORWARD"}, side, links);
     }
   }
+}
+
+absl::Status SetNetworkParameter(absl::string_view name,
+                                 absl::string_view value) {
+  const std::string path = absl::StrCat("/proc/sys/net/", name);
+  const env::Descriptor file = env::OpenRegularAt(AT_FDCWD, path, O_WRONLY);
+  if (file.ok() && env::WriteAll(file.get(), value)) return absl::OkStatus();
+  return env::ErrnoStatus("write", path, errno);
 }
 
 }  // namespace jaco::agent

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "jaco/agent/network/bridge/subnet.h"
 
 namespace jaco::agent {
@@ -24,6 +26,11 @@ void DeleteLink(const std::string& name);
 // nftables rule can override that.
 void PassIptables(const std::string& links);
 void RemoveIptablesRules(const std::string& links);
+
+// Sets a kernel parameter in the calling thread's network namespace. `name` is
+// relative to /proc/sys/net.
+absl::Status SetNetworkParameter(absl::string_view name,
+                                 absl::string_view value);
 
 }  // namespace jaco::agent
 

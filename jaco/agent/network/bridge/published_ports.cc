@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/subnet.h"
 #include "jaco/base/host_port.h"
 

@@ -12,9 +12,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/strings/substitute.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/network/bridge/namespace_file.h"
-#include "jaco/agent/network/bridge/network_tool.h"
 
 namespace jaco::agent {
 namespace {

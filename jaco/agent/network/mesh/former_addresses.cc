@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
-#include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/base/hash.h"
 #include "jaco/env/posix/descriptor.h"
 

@@ -9,9 +9,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/network/bridge/namespace_file.h"
-#include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/agent/network/bridge/node_links.h"
 
 namespace jaco::agent {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
-#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/nft_rules.h"
 
 namespace jaco::agent {

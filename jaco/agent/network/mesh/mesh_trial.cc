@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/network/bridge/namespace_file.h"
-#include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/agent/network/mesh/mesh_routes.h"
 #include "jaco/agent/network/mesh/mesh_rules.h"
 #include "jaco/env/posix/descriptor.h"

@@ -18,7 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
-#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/node_links.h"
 #include "jaco/agent/network/mesh/mesh_key.h"
 #include "jaco/agent/network/mesh/mesh_routes.h"
@@ -168,11 +168,11 @@ void MeshTunnel::Remove() {
 
 absl::Status MeshTunnel::CheckPrograms() const {
   if (!needs_tools_) return absl::OkStatus();
-  if (FindNetworkTool("wg").empty()) {
+  if (FindTool("wg").empty()) {
     return absl::FailedPreconditionError(
         "a mesh of several machines needs the package wireguard-tools");
   }
-  if (needs_program_ && FindNetworkTool("wireguard-go").empty()) {
+  if (needs_program_ && FindTool("wireguard-go").empty()) {
     return absl::FailedPreconditionError(
         "the kernel has no WireGuard; install the package wireguard-go");
   }

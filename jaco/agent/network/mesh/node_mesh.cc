@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/host/store_files.h"
-#include "jaco/agent/network/bridge/network_tool.h"
 #include "jaco/agent/network/bridge/node_links.h"
 #include "jaco/agent/network/mesh/mesh_hosts.h"
 #include "jaco/agent/network/mesh/mesh_routes.h"

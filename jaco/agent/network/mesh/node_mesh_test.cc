@@ -47,7 +47,7 @@ class NodeMeshTest : public testing::Test {
     const absl::Status support = CheckBridgeSupport({});
     if (!support.ok()) GTEST_SKIP() << support;
     for (const char* tool : {"dnsmasq", "wg", "wireguard-go", "iptables"}) {
-      if (FindNetworkTool(tool).empty()) GTEST_SKIP() << "no " << tool;
+      if (FindTool(tool).empty()) GTEST_SKIP() << "no " << tool;
     }
     ASSERT_EQ(unshare(CLONE_NEWNS), 0);
     ASSERT_EQ(mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
@@ -401,7 +401,7 @@ TEST_F(NodeMeshTest, ErrorsNameTheirCause) {
 TEST_F(NodeMeshTest, TheSelfTestNoticesRulesWithoutEffect) {
   EXPECT_EQ(CheckMeshSupport({.root = RootOf(0)}).value(),
             peers_[0].public_key);
-  const std::string nft = FindNetworkTool("nft");
+  const std::string nft = FindTool("nft");
   ShellIn(kNode, "nft=" + nft + R"(; cd /run; cp $nft real
       printf '#!/bin/sh\nsed "s/ drop/ goto admit/" | /run/real -f -' >fake
       chmod +x fake; mount --bind fake $nft)");

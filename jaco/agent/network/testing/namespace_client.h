@@ -15,7 +15,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "jaco/agent/network/bridge/network_tool.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/subnet.h"
 #include "jaco/base/check.h"
 #include "jaco/env/posix/descriptor.h"

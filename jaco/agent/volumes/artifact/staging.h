@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "jaco/agent/host/watched_tool.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/volumes/storage_options.h"
 #include "jaco/base/time.h"
 #include "jaco/env/posix/posix_clock.h"

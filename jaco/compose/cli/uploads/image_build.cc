@@ -1,8 +1,6 @@
 #include "jaco/compose/cli/uploads/image_build.h"
 
 #include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -21,6 +19,7 @@
 #include "jaco/cli/command_answer.h"
 #include "jaco/compose/cli/uploads/dockerfile.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/env/posix/program/run_program.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -57,27 +56,18 @@ std::optional<std::string> RegistriesWithDockerHub(const cmd::CliWorld& world) {
 absl::Status RunBuildah(std::vector<std::string> arguments,
                         std::vector<std::string> variables) {
   arguments.insert(arguments.begin(), "buildah");
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    variables.emplace_back(*entry);
-  }
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-  pid_t pid = 0;
-  const int error = posix_spawnp(&pid, "buildah", &actions, nullptr,
-                                 env::PointersTo(arguments).data(),
-                                 env::PointersTo(variables).data());
-  posix_spawn_file_actions_destroy(&actions);
-  if (error == ENOENT) {
+  const auto result =
+      env::RunProgram({.path = "buildah",
+                       .arguments = arguments,
+                       .variables = std::move(variables),
+                       .streams = {STDIN_FILENO, STDERR_FILENO, STDERR_FILENO},
+                       .in_foreground = true});
+  if (absl::IsNotFound(result.status())) {
     return absl::NotFoundError(
         "buildah is not installed; run `apt install buildah`");
   }
-  if (error != 0) return env::ErrnoStatus("run", "buildah", error);
-  int status = 0;
-  while (waitpid(pid, &status, 0) < 0) {
-    if (errno != EINTR) return env::ErrnoStatus("wait for", "buildah", errno);
-  }
-  if (status == 0) return absl::OkStatus();
+  if (!result.ok()) return result.status();
+  if (result->succeeded) return absl::OkStatus();
   return absl::UnknownError(
       absl::StrCat("`buildah ", arguments[1], "` failed; its output is above"));
 }
