@@ -20,6 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "jaco/agent/host/store_files.h"
 #include "jaco/base/error.h"
 #include "jaco/env/posix/errno_status.h"
 
@@ -86,7 +87,7 @@ void RemoveAbandoned(const std::string& root) {
        it.increment(ignored)) {
     if (IsAbandoned(it->path())) found.push_back(it->path());
   }
-  for (const auto& path : found) std::filesystem::remove_all(path, ignored);
+  for (const auto& path : found) agent::RemoveTree(path);
 }
 
 std::string UserName(uid_t id) {
@@ -214,8 +215,7 @@ TemporaryDir::TemporaryDir(TemporaryDir&& other)
       lock_(std::exchange(other.lock_, -1)) {}
 
 TemporaryDir::~TemporaryDir() {
-  std::error_code ignored;
-  if (!path_.empty()) std::filesystem::remove_all(path_, ignored);
+  if (!path_.empty()) agent::RemoveTree(path_);
   if (lock_ >= 0) close(lock_);
 }
 
