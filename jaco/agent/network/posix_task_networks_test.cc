@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/host_probes.h"
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/namespace_file.h"
 #include "jaco/agent/network/bridge/network_table.h"
@@ -47,8 +48,8 @@ NetworkSpec Publishing(uint16_t port, const char* address = kNodeAddress) {
 class TaskNetworksTest : public testing::Test {
  protected:
   void SetUp() override {
-    const absl::Status support = CheckBridgeSupport(options_);
-    if (!support.ok()) GTEST_SKIP() << support;
+    if (!HostAllowsBridges()) GTEST_SKIP() << "needs root, nft and CNI plugins";
+    ASSERT_EQ(CheckBridgeSupport(options_), absl::OkStatus());
     ASSERT_EQ(unshare(CLONE_NEWNS), 0);
     ASSERT_EQ(mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
     ASSERT_EQ(mount("run", "/run", "tmpfs", 0, nullptr), 0);
@@ -167,7 +168,7 @@ TEST_F(TaskNetworksTest, ATaskCanSendOnlyFromItsOwnAddresses) {
 }
 
 TEST_F(TaskNetworksTest, AUdpClientReachesTheReplacement) {
-  if (FindTool("conntrack").empty()) GTEST_SKIP() << "no conntrack";
+  if (!HostHas("conntrack")) GTEST_SKIP() << "no conntrack";
   Acquire({"keeps-the-bridge"});
   const env::Descriptor client =
       SocketIn(kPeer, SOCK_DGRAM, connect, {kNodeAddress, 8080});
@@ -261,7 +262,7 @@ TEST_F(TaskNetworksTest, TwoAgentsShareAMachine) {
 }
 
 TEST_F(TaskNetworksTest, RulesReturnAfterAFirewallReload) {
-  if (FindTool("iptables").empty()) GTEST_SKIP() << "no iptables";
+  if (!HostHas("iptables")) GTEST_SKIP() << "no iptables";
   NetworkTable table(options_);
   const std::string web =
       table.Acquire({"a"}, Publishing(8080))->namespace_path;
@@ -302,7 +303,7 @@ TEST_F(TaskNetworksTest, TasksResolveServicesAndOtherNames) {
 }
 
 TEST_F(TaskNetworksTest, MeshTasksResolveNamesWithAndWithoutTheAgent) {
-  if (FindTool("dnsmasq").empty()) GTEST_SKIP() << "no dnsmasq";
+  if (!HostHas("dnsmasq")) GTEST_SKIP() << "no dnsmasq";
   jobs::DnsZone zone("example", nullptr, Prng(1));
   jobs::DnsListener upstream(loop_.io_context(), &zone);
   ASSERT_TRUE(upstream.Listen("127.0.0.53:53").ok());

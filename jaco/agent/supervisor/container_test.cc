@@ -10,6 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/agent/env/testing/docker_options.h"
+#include "jaco/agent/env/testing/host_probes.h"
 #include "jaco/agent/supervisor/task_root_test.h"
 
 namespace jaco::agent {
@@ -471,7 +472,7 @@ TEST_F(ContainerTest, AnExecTaskUsesItsVolumeInTheNextAllocation) {
 }
 
 TEST_F(ContainerTest, TheMountsOfARawExecTaskOfRootReachTheHost) {
-  if (strverscmp(OnHost("uname -r").c_str(), "5.15") < 0) {
+  if (!HostHasLinux("5.15")) {
     GTEST_SKIP() << "needs Linux 5.15";
   }
   RunAs("root", "mount -t tmpfs t local && touch local/f secrets/f");

@@ -5,8 +5,10 @@
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <csignal>
 #include <fstream>
 #include <string>
@@ -177,8 +179,11 @@ TEST_F(PosixProcessesTest, OnlyTheUsersOfItsTasksGetIntoAnAllocation) {
   if (!HasOtherUsers()) GTEST_SKIP() << "needs root";
   EXPECT_EQ(RunAs("root", "echo a >../alloc/data/a").exit_code, 0);
   EXPECT_FALSE(GetsIntoA1("nobody"));
-  const ProcessEnd second = RunAs("nobody", "cat ../alloc/data/a");
-  if (absl::StrContains(second.message, "no ACLs")) GTEST_SKIP() << "no ACLs";
+  if (getxattr(root_.c_str(), "system.posix_acl_access", nullptr, 0) < 0 &&
+      errno == EOPNOTSUPP) {
+    GTEST_SKIP() << "no ACLs";
+  }
+  RunAs("nobody", "cat ../alloc/data/a");
   EXPECT_EQ(Output(), "a\n");
   EXPECT_FALSE(GetsIntoA1("daemon"));
   RunAs("daemon",

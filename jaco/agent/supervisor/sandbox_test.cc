@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
+#include <fstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +24,7 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/host_probes.h"
 #include "jaco/agent/host/host_view.h"
 #include "jaco/agent/images/image_root.h"
 #include "jaco/agent/task/task_remains.h"
@@ -122,6 +124,7 @@ TEST_F(SandboxTest, TheLinksOfAnImageStayWithinIt) {
 // Nothing listens on the proxy's port, so the pull fails. The image name uses
 // 0.0.0.0 because requests for 127.0.0.1 bypass the proxy.
 TEST_F(SandboxTest, AnImageIsFetchedThroughTheProxyOfTheAgent) {
+  if (!HostHas("skopeo")) GTEST_SKIP() << "needs skopeo";
   const env::Descriptor port(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
   auto* const plain = reinterpret_cast<sockaddr*>(&address);
@@ -134,7 +137,6 @@ TEST_F(SandboxTest, AnImageIsFetchedThroughTheProxyOfTheAgent) {
   spec.isolation->image = absl::StrCat("0.0.0.0:", number, "/a:1");
   const std::string message = Run(spec).message;
   unsetenv("HTTPS_PROXY");
-  if (absl::StrContains(message, "not installed")) GTEST_SKIP() << message;
   EXPECT_THAT(message, HasSubstr("proxyconnect"));
 }
 
@@ -199,9 +201,13 @@ std::string ProgramOf32Bits() {
 }
 
 TEST_F(SandboxTest, AProgramOf32BitsRunsUnderTheSameFilter) {
+  std::ofstream(root_ + "/old") << ProgramOf32Bits();
+  if (!HostRuns("cd " + root_ + "; chmod +x old; ./old")) {
+    GTEST_SKIP() << "the host runs none for i386";
+  }
   ProcessSpec spec = Shell("local/old");
   spec.files = {{"local/old", ProgramOf32Bits(), 0755}};
-  if (Run(spec).exit_code != 0) GTEST_SKIP() << "the host runs none for i386";
+  ASSERT_EQ(Run(spec).exit_code, 0);
   spec.isolation = Walled("").isolation;
   EXPECT_EQ(Run(spec).exit_code, EPERM);
 }

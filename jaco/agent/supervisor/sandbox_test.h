@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/host_probes.h"
 #include "jaco/agent/supervisor/isolation_trial.h"
 #include "jaco/agent/supervisor/posix_processes_test.h"
 #include "jaco/agent/task/task_protocol.h"
@@ -27,13 +28,10 @@ class SandboxTest : public PosixProcessesTest {
   // TryIsolation is a bug.
   void SetUp() override {
     if (!HasOtherUsers()) GTEST_SKIP() << "needs root";
+    static const bool kIsAllowed = HostAllowsContainers();
+    if (!kIsAllowed) GTEST_SKIP() << "needs runc, namespaces and cgroups";
     static const auto* const kTrial =
         new absl::Status(TryIsolation({root_}, &logger_));
-    for (const char* refusal : {"not installed", "not permitted", "read-only",
-                                "permission denied", "cgroup"}) {
-      if (absl::StrContains(kTrial->message(), refusal))
-        GTEST_SKIP() << *kTrial;
-    }
     ASSERT_TRUE(kTrial->ok()) << *kTrial;
   }
 

@@ -16,7 +16,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/agent/env/testing/docker_options.h"
-#include "jaco/agent/host/host_tool.h"
+#include "jaco/agent/env/testing/host_probes.h"
 #include "jaco/agent/host/store_files.h"
 
 namespace jaco::agent {
@@ -58,8 +58,7 @@ TEST_F(TaskRootTest, TheAllocationsUserOwnsTheFilesOfAllUsers) {
 }
 
 TEST_F(TaskRootTest, AStartTouchesNoFileOfTheImage) {
-  if (strverscmp(OnHost("uname -r").c_str(), "6.3") < 0 ||
-      !RunTool({"unshare", "-U", "true"}).ok()) {
+  if (!HostHasLinux("6.3") || !HostRuns("unshare -U true")) {
     GTEST_SKIP() << "needs ID-mapped mounts of tmpfs";
   }
   OnHost("layer base a 'touch file; chown 33 file'");
@@ -253,9 +252,9 @@ TEST_F(TaskRootTest, ATaskRestartsAfterAWriteErrorInAnotherFile) {
   OnHost(
       "mkdir thin; mount -t tmpfs -o size=4m none thin;"
       "truncate -s 32M thin/disk");
-  if (OnHost("mkfs.ext4 -q -O ^has_journal thin/disk &&"
-             "mount -o loop,errors=continue thin/disk tasks || echo no") ==
-      "no\n") {
+  if (!HostRuns("cd " + root_ +
+                "; mkfs.ext4 -q -O ^has_journal thin/disk;"
+                "mount -o loop,errors=continue thin/disk tasks")) {
     GTEST_SKIP() << "needs e2fsprogs and loop devices";
   }
   RunIn("a1", "oci:all:base", "echo kept >file");
@@ -328,7 +327,8 @@ class RegistryPullTest : public TaskRootTest {
 };
 
 TEST_F(RegistryPullTest, PullsFromDockerRegistry) {
-  if (!StartRegistry()) GTEST_SKIP() << "needs docker-registry";
+  if (!HostHas("docker-registry")) GTEST_SKIP() << "needs docker-registry";
+  ASSERT_TRUE(StartRegistry());
   EXPECT_THAT(Run(InImage(app_, "")).message,
               testing::AllOf(HasSubstr(app_), HasSubstr("manifest unknown")));
   EXPECT_EQ(end_->kind, ProcessEnd::Kind::kNoImage);
@@ -345,7 +345,8 @@ TEST_F(RegistryPullTest, PullsFromDockerRegistry) {
 }
 
 TEST_F(RegistryPullTest, APrivateImageIsOnlyForTasksWithItsCredentials) {
-  if (!StartRegistry()) GTEST_SKIP() << "needs docker-registry";
+  if (!HostHas("docker-registry")) GTEST_SKIP() << "needs docker-registry";
+  ASSERT_TRUE(StartRegistry());
   Push("private");
   StopRegistry();
   OnHost(R"(perl -le 'print "ann:", crypt "s3:cr\"t", q($2b$04$) . "e" x 22' )"
@@ -379,7 +380,8 @@ TEST_F(RegistryPullTest, APrivateImageIsOnlyForTasksWithItsCredentials) {
 }
 
 TEST_F(RegistryPullTest, AuthSoftFailPullsWithoutUnusableCredentials) {
-  if (!StartRegistry()) GTEST_SKIP() << "needs docker-registry";
+  if (!HostHas("docker-registry")) GTEST_SKIP() << "needs docker-registry";
+  ASSERT_TRUE(StartRegistry());
   Push("public");
   OnHost("echo corrupt >auth.json");
   host_.registry_auth_file = root_ + "/auth.json";

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/host_probes.h"
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/supervisor/sandbox_test.h"
@@ -32,7 +33,7 @@ class TaskRootTest : public SandboxTest {
   void SetUp() override {
     SandboxTest::SetUp();
     if (IsSkipped() || HasFailure()) return;
-    if (!RunTool({"which", "skopeo", "umoci", "busybox", "setcap"}).ok()) {
+    if (!HostHas("skopeo umoci busybox setcap")) {
       GTEST_SKIP() << "needs skopeo, umoci, busybox-static and libcap2-bin";
     }
     host_.image_dir = root_ + "/images";

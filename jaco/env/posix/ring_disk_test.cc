@@ -1,5 +1,9 @@
 #include "jaco/env/posix/ring_disk.h"
 
+#include <liburing.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
+
 #include <chrono>
 #include <cstddef>
 #include <cstdlib>
@@ -16,6 +20,15 @@
 namespace jaco::env {
 namespace {
 
+bool HostHasRingWrites(const std::string& directory) {
+  io_uring ring = {};
+  if (io_uring_queue_init(/*entries=*/2, &ring, /*flags=*/0) != 0) return false;
+  io_uring_queue_exit(&ring);
+  struct statfs info = {};
+  return statfs(directory.c_str(), &info) == 0 &&
+         (info.f_type == EXT4_SUPER_MAGIC || info.f_type == XFS_SUPER_MAGIC);
+}
+
 class RingDiskTest : public testing::Test {
  protected:
   static constexpr size_t kFileBytes = 1'000'000;
@@ -25,9 +38,10 @@ class RingDiskTest : public testing::Test {
     file_ = files_.Open(directory_ + "/log", OpenMode::kCreate).value();
     ASSERT_TRUE(file_->Preallocate(kFileBytes).ok());
     ASSERT_TRUE(file_->Sync().ok());
-    if (absl::IsUnavailable(Append("head"))) {
+    if (!HostHasRingWrites(directory_)) {
       GTEST_SKIP() << "this needs io_uring, and ext4 or XFS";
     }
+    ASSERT_EQ(Append("head"), absl::OkStatus());
   }
   void TearDown() override { std::filesystem::remove_all(directory_); }
 

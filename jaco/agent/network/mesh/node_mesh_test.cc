@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/agent/env/testing/host_probes.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/network/bridge/namespace_file.h"
 #include "jaco/agent/network/bridge/network_table.h"
@@ -44,10 +45,10 @@ constexpr char kDb[] = "10.248.1.2";
 class NodeMeshTest : public testing::Test {
  protected:
   void SetUp() override {
-    const absl::Status support = CheckBridgeSupport({});
-    if (!support.ok()) GTEST_SKIP() << support;
+    if (!HostAllowsBridges()) GTEST_SKIP() << "needs root, nft and CNI plugins";
+    ASSERT_EQ(CheckBridgeSupport({}), absl::OkStatus());
     for (const char* tool : {"dnsmasq", "wg", "wireguard-go", "iptables"}) {
-      if (FindTool(tool).empty()) GTEST_SKIP() << "no " << tool;
+      if (!HostHas(tool)) GTEST_SKIP() << "no " << tool;
     }
     ASSERT_EQ(unshare(CLONE_NEWNS), 0);
     ASSERT_EQ(mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
