@@ -18,7 +18,6 @@
 namespace jaco::raft {
 namespace {
 
-bool far = false;
 Oracle oracle = Oracle::kAll;
 
 Configuration Voters(uint64_t count) {
@@ -245,7 +244,6 @@ TEST(RaftExploreTest, FindsWhatALyingDiskDoes) {
 // ---- Too many to visit all.
 
 void ExpectSafeFar(Scenario scenario) {
-  if (!far) GTEST_SKIP() << "only with --far";
   scenario.states_max = 10'000'000;
   const Exploration found = Look(scenario);
   EXPECT_EQ(found.violation, "") << Text(found);
@@ -290,12 +288,18 @@ TEST(RaftExploreFarTest, MembersChangeAndCrash) {
 
 int main(int argc, char** argv) {
   ::testing::InitGoogleTest(&argc, argv);
+  bool far = false;
   for (int i = 1; i < argc; ++i) {
     const absl::string_view argument = argv[i];
-    if (argument == "--far") jaco::raft::far = true;
+    if (argument == "--far") far = true;
     if (argument == "--specification") {
       jaco::raft::oracle = jaco::raft::Oracle::kSpecification;
     }
+  }
+  if (!far) {
+    std::string filter = GTEST_FLAG_GET(filter);
+    filter += filter.find('-') == std::string::npos ? "-" : ":";
+    GTEST_FLAG_SET(filter, filter + "RaftExploreFarTest.*");
   }
   return RUN_ALL_TESTS();
 }
