@@ -1,6 +1,7 @@
 #include "jaco/cli/io/host_address.h"
 
 #include "absl/time/time.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/env/posix/posix_entropy.h"
 #include "jaco/net/api/host_names.h"
@@ -62,7 +63,10 @@ TEST(CertificateHostsTest, ACertificateSpellsThemTheSame) {
   EXPECT_EQ(info->names.hosts, names.hosts);
 }
 
-TEST(ListInterfaceAddressesTest, DoesNotFail) { ListInterfaceAddresses(); }
+TEST(ListInterfaceAddressesTest, IncludesLoopback) {
+  EXPECT_THAT(ListInterfaceAddresses(),
+              testing::Contains(testing::Pair("lo", "127.0.0.1")));
+}
 
 }  // namespace
 }  // namespace jaco::cmd

@@ -1,12 +1,15 @@
 #include "jaco/env/posix/posix_disk.h"
 
+#include <filesystem>
 #include <future>
 #include <memory>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/posix_file_system.h"
@@ -122,7 +125,21 @@ TEST_F(PosixDiskTest, EndsTheRunningJobAndDestroysTheRestUnrun) {
   EXPECT_EQ(token.use_count(), 2);  // The posted one goes with the loop.
 }
 
-TEST_F(PosixDiskTest, StartsNoThreadWithoutWork) { disk_.reset(); }
+TEST_F(PosixDiskTest, StartsNoThreadWithoutWork) {
+  const auto threads = [] {
+    const std::filesystem::directory_iterator tasks("/proc/self/task");
+    return std::set<std::filesystem::path>(begin(tasks), end(tasks));
+  };
+  // The threads of earlier tests may still be disappearing.
+  const auto has_no_new_thread = testing::IsSubsetOf(threads());
+  disk_ = std::make_unique<PosixDisk>(&loop_, &files_);
+  EXPECT_THAT(threads(), has_no_new_thread);
+  disk_->Submit(
+      Lane::kLog, [](FileSystem&) { return absl::OkStatus(); },
+      [this](const absl::Status&) { loop_.Stop(); });
+  loop_.Run();
+  EXPECT_THAT(threads(), testing::Not(has_no_new_thread));
+}
 
 }  // namespace
 }  // namespace jaco::env
