@@ -170,9 +170,16 @@ class ConsoleTest(unittest.TestCase):
         self.assertIn(run('run', '--scenario', str(notes))[0], (0, 2, 3))
         self.assertNotEqual(done.stderr, '')
 
-  def test_guided_hunts_share_a_directory(self) -> None:
-    hunt = ['hunt', '--guided', '--save', str(self.directory), '-o', 'json',
-            *LYING]
+  def test_guided_runs_a_plain_hunt(self) -> None:
+    hunt = ['hunt', '--seeds', '1..2', '--seconds', '1', '-o', 'json']
+    code, said, errors = run(*hunt, '--guided')
+    self.assertEqual(code, 0)
+    self.assertIn('running a plain hunt', errors)
+    self.assertEqual(json.loads(said)['events'],
+                     json.loads(run(*hunt)[1])['events'])
+
+  def test_hunts_share_a_directory(self) -> None:
+    hunt = ['hunt', '--save', str(self.directory), '-o', 'json', *LYING]
 
     def found() -> Tuple[str, str]:
       _, said, errors = run(*hunt, '--seeds', '1..20')
@@ -183,7 +190,7 @@ class ConsoleTest(unittest.TestCase):
 
     path, text = found()
     name = pathlib.Path(path).name
-    # A second hunt fails at the same run number, but must not overwrite the
+    # A second hunt fails at the same seed, but must not overwrite the
     # file that the first hunt saved.
     pathlib.Path(path).write_text('# earlier\n')
     other, again = found()
@@ -191,19 +198,18 @@ class ConsoleTest(unittest.TestCase):
     self.assertEqual(pathlib.Path(other).name, name.replace('.', '-2.'))
     self.assertEqual(again, text)
 
-  def test_a_variation_that_cannot_be_saved_is_printed(self) -> None:
+  def test_a_failure_that_cannot_be_saved_names_its_seed(self) -> None:
     # Exceeding the file size limit raises SIGXFSZ. Python ignores that signal
     # and the child inherits this, so the write fails without killing jaco-sim.
     done = subprocess.run(
-        [JACO_SIM, 'hunt', '--guided', '--keep-going', '--seeds', '1..50',
+        [JACO_SIM, 'hunt', '--seeds', '1..50',
          '--save', str(self.directory), '-o', 'json', *LYING],
         capture_output=True, text=True, check=False, restore_signals=False,
         preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0)))
     self.assertNotIn(done.returncode, (0, 1))
-    self.assertEqual([failure['reproduce']
-                      for failure in json.loads(done.stdout)['failures']], [''])
+    self.assertIn(' run --seed ',
+                  json.loads(done.stdout)['failures'][0]['reproduce'])
     self.assertIn('cannot be written: File too large', done.stderr)
-    self.assertIn('\nThe scenario:\nseed: ', done.stderr)
     self.assertEqual(list(self.directory.iterdir()), [])
 
   def test_printed_commands_can_be_pasted(self) -> None:

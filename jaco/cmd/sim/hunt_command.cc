@@ -18,7 +18,6 @@
 #include "absl/strings/str_split.h"
 #include "jaco/base/version.h"
 #include "jaco/cli/io/interruption.h"
-#include "jaco/cmd/sim/runner/guided_hunt.h"
 #include "jaco/cmd/sim/runner/hunt.h"
 #include "jaco/cmd/sim/runner/output.h"
 #include "jaco/cmd/sim/runner/progress.h"
@@ -41,7 +40,7 @@ class HuntCommand final : public Command {
  private:
   absl::Status Prepare();
   bool OnProgress(const HuntResult& so_far);
-  bool Save(const SeedReport& report, const Scenario& scenario);
+  void Save(const SeedReport& report);
   void PrintNewFailures(const HuntResult& so_far);
   void WarnOfDoubts(const SeedReport& failure) const;
   void PrintEnd(const HuntResult& result);
@@ -81,8 +80,7 @@ cmd::CommandParser HuntCommand::AddTo(cmd::CommandParser& program) {
       .Between(1, 1024);
   parser.AddFlag("--keep-going", &keep_going_, "Continue after a failure");
   parser.AddFlag("--guided", &guided_,
-                 "Mutate the runs that reach rare situations or new states; "
-                 "requires --save");
+                 "Run a plain hunt; accepted for compatibility");
   parser.AddFlag("--situations", &situations_,
                  "List the rare situations and how many runs reached each");
   parser.Add("--save", &save_,
@@ -131,12 +129,8 @@ absl::Status HuntCommand::Prepare() {
     return absl::InvalidArgumentError(
         absl::StrCat("--save ", save_, ": not a writable directory"));
   }
-  if (guided_ && save_.empty()) {
-    return absl::InvalidArgumentError(
-        "--guided needs --save, because no seed reproduces a mutated run");
-  }
   options_.first = range->first;
-  reached_in_time_ = guided_ ? 0 : range->first;
+  reached_in_time_ = range->first;
   options_.last = range->second;
   options_.jobs = jobs_;
   options_.keep_going = keep_going_;
@@ -149,6 +143,10 @@ absl::Status HuntCommand::Prepare() {
 int HuntCommand::Run() {
   const absl::Status prepared = Prepare();
   if (!prepared.ok()) return UsageError(prepared.message());
+  if (guided_) {
+    std::fputs("Warning: --guided has no effect; running a plain hunt\n",
+               stderr);
+  }
   cmd::RememberInterruption();
   const std::string changed = world_.Text();
   std::fprintf(format_ == "json" ? stderr : stdout,
@@ -158,13 +156,7 @@ int HuntCommand::Run() {
   const auto on_progress = [this](const HuntResult& so_far) {
     return OnProgress(so_far);
   };
-  const auto on_failure = [this](const SeedReport& report,
-                                 const Scenario& scenario) {
-    return Save(report, scenario);
-  };
-  HuntResult result =
-      guided_ ? GuidedHunt(program_.subject, options_, on_progress, on_failure)
-              : Hunt(program_.subject, options_, on_progress);
+  HuntResult result = Hunt(program_.subject, options_, on_progress);
   result.interrupted = cmd::Interruption() != 0;
   progress_.Clear();
   PrintEnd(result);
@@ -190,9 +182,9 @@ bool HuntCommand::OnProgress(const HuntResult& so_far) {
   }
   // After the time limit, continue until the oldest unfinished run ends.
   // Otherwise a run that hangs would go unnoticed and the hunt would pass.
-  const uint64_t reached = guided_ ? so_far.seeds : so_far.next;
-  if (time_ns_ == 0 || so_far.wall_ns < time_ns_) reached_in_time_ = reached;
-  return cmd::Interruption() == 0 && reached == reached_in_time_;
+  if (time_ns_ == 0 || so_far.wall_ns < time_ns_)
+    reached_in_time_ = so_far.next;
+  return cmd::Interruption() == 0 && so_far.next == reached_in_time_;
 }
 
 // Prints failures as they occur, because a long hunt may be interrupted. Only
@@ -200,11 +192,9 @@ bool HuntCommand::OnProgress(const HuntResult& so_far) {
 void HuntCommand::PrintNewFailures(const HuntResult& so_far) {
   for (; printed_ < so_far.failures.size(); ++printed_) {
     const SeedReport& failure = so_far.failures[printed_];
-    if (!save_.empty() && !guided_) {
-      Save(failure, world_.ScenarioOf(failure.seed));
-    }
+    if (!save_.empty()) Save(failure);
     progress_.Clear();
-    if (!guided_) WarnOfDoubts(failure);
+    WarnOfDoubts(failure);
     if (format_ == "json") continue;
     if (causes_.insert(CauseOf(failure)).second) {
       PrintFailure(failure, CommandFor("run", failure.seed));
@@ -228,32 +218,27 @@ void HuntCommand::WarnOfDoubts(const SeedReport& failure) const {
     std::fprintf(stderr, "Warning: %s\n", kRunsDiffer);
 }
 
-// Saves a failing scenario. If a mutated scenario cannot be saved, prints it
-// with the error, because no seed reproduces it, and returns false.
-bool HuntCommand::Save(const SeedReport& report, const Scenario& scenario) {
-  Scenario failing = scenario;
+void HuntCommand::Save(const SeedReport& report) {
+  Scenario failing = world_.ScenarioOf(report.seed);
   failing.violates = CauseOf(report);
   const std::string text = ScenarioText(failing);
   const auto path =
       SaveAsNew(text, absl::StrCat(save_, "/", report.seed), ".scenario");
   if (path.ok()) {
     saved_[report.seed] = *path;
-    return true;
+    return;
   }
   progress_.Clear();
   UsageError(path.status().message());
-  if (guided_) std::fprintf(stderr, "The scenario:\n%s", text.c_str());
-  return !guided_;
 }
 
-// Returns the command line that runs subcommand `name` on the failure, or an
-// empty string for a mutated scenario that could not be saved.
+// Returns the command line that runs subcommand `name` on the failure.
 std::string HuntCommand::CommandFor(const char* name, uint64_t seed) const {
   const std::string command = absl::StrCat(program_.name, " ", name);
   if (const auto file = saved_.find(seed); file != saved_.end()) {
     return absl::StrCat(command, " --scenario ", ShellWord(file->second));
   }
-  return guided_ ? "" : absl::StrCat(command, " --seed ", seed, world_.Text());
+  return absl::StrCat(command, " --seed ", seed, world_.Text());
 }
 
 std::string HuntCommand::Continuation(uint64_t next) const {
@@ -286,7 +271,7 @@ void HuntCommand::PrintEnd(const HuntResult& result) {
     std::printf("to shrink the first failure: %s --out bug.scenario\n",
                 shrink.c_str());
   }
-  if (guided_ || result.next > options_.last) return;
+  if (result.next > options_.last) return;
   std::printf("to continue: %s\n", Continuation(result.next).c_str());
 }
 

@@ -35,7 +35,6 @@ struct HuntResult {
   uint64_t repairs = 0;   // Logs repaired.
   uint64_t steps = 0;     // Steps of membership walks (--walk).
   uint64_t walks = 0;     // Walks completed during the fault phase.
-  uint64_t states = 0;    // Protocol states seen by a guided hunt.
   int64_t simulated_ns = 0;
   int64_t wall_ns = 0;
   uint64_t hash = 0;         // The run's hash. Set only by the `run` command.

@@ -5,7 +5,6 @@
 
 #include "jaco/base/check.h"
 #include "jaco/cmd/sim/runner/child.h"
-#include "jaco/cmd/sim/runner/guided_hunt.h"
 #include "jaco/sim/simulation.h"
 
 namespace jaco::sim {
@@ -36,36 +35,6 @@ TEST(HuntTest, SaysAtWhichSeedAWorkerDied) {
   options.keep_going = false;
   result = Hunt(subject, options, [](const HuntResult&) { return true; });
   EXPECT_EQ(result.failures.size(), 1u);
-}
-
-// A guided hunt mutates scenarios, so a seed alone cannot reproduce a failure.
-// The report must therefore include the failing scenario.
-TEST(HuntTest, AGuidedHuntGivesTheScenariosThatFail) {
-  const ClusterSubject subject;
-  HuntOptions options;
-  options.first = 1;
-  options.last = 12;
-  options.jobs = 2;
-  options.keep_going = true;
-  options.scenario_of = [&subject](uint64_t seed) {
-    SwarmOptions drawn = subject.DrawOptions(seed);
-    drawn.fault_time = Seconds(5);
-    drawn.lying_disk_one_in = 1;
-    return subject.Draw(seed, drawn);
-  };
-  int failures = 0;
-  const HuntResult result = GuidedHunt(
-      subject, options, [](const HuntResult&) { return true; },
-      [&](const SeedReport& report, const Scenario& scenario) {
-        ++failures;
-        const auto read = ParseScenario(ScenarioText(scenario));
-        EXPECT_TRUE(read.ok()) << read.status();
-        EXPECT_EQ(CauseOf(RunInChild(subject, read.value())), CauseOf(report));
-        return true;
-      });
-  EXPECT_EQ(result.seeds, 12u);
-  EXPECT_GT(result.states, 50u);
-  EXPECT_GT(failures, 4);
 }
 
 // Corruption may hit files that are empty because the disk ignored their syncs.

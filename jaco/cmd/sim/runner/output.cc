@@ -56,7 +56,9 @@ std::string ResultJson(const HuntResult& result, const Reproduction& again) {
       ",\"wall_seconds\":", SecondsText(result.wall_ns), ",\"failures\":[",
       failures, "],\"causes\":[", causes,
       "],\"finished\":", result.interrupted ? "false" : "true",
-      ",\"next\":", result.next, ",\"states\":", result.states,
+      ",\"next\":", result.next,
+      // Scripts written for earlier releases may read this field.
+      ",\"states\":0",
       result.situations.empty()
           ? ""
           : ",\"situations\":" + SituationsJson(result.situations),
@@ -106,10 +108,9 @@ void PrintCauses(const std::vector<Cause>& causes) {
 }
 
 std::string RatesText(const HuntResult& result) {
-  return absl::StrCat(
-      result.seeds, " seeds, ", PerSecond(result.seeds, result.wall_ns), "/s, ",
-      result.states == 0 ? "" : absl::StrCat(result.states, " states, "),
-      result.failures.size(), " failed");
+  return absl::StrCat(result.seeds, " seeds, ",
+                      PerSecond(result.seeds, result.wall_ns), "/s, ",
+                      result.failures.size(), " failed");
 }
 
 void PrintRates(const HuntResult& result, std::FILE* out) {
