@@ -42,10 +42,10 @@ void CheckBulkEvents(const BulkModel& model,
   const int64_t last = response.events().empty()
                            ? response.header().revision()
                            : response.events().rbegin()->kv().mod_revision();
-  const std::vector<const mvccpb::Event*> expected = model.Events(
+  const std::vector<mvccpb::Event> expected = model.Events(
       watch.key(), watch.range_end(), watch.start_revision(), last);
-  const auto same = [](const mvccpb::Event* a, const mvccpb::Event& b) {
-    return a->SerializeAsString() == b.SerializeAsString();
+  const auto same = [](const mvccpb::Event& a, const mvccpb::Event& b) {
+    return a.SerializeAsString() == b.SerializeAsString();
   };
   if (!std::equal(expected.begin(), expected.end(), response.events().begin(),
                   response.events().end(), same)) {

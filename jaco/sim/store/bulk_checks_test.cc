@@ -47,9 +47,9 @@ TEST_F(BulkChecksTest, ReportsASkippedRevision) {
   watch.set_key(request_.key());
   watch.set_range_end(request_.range_end());
   etcdserverpb::WatchResponse response;
-  for (const auto* event :
+  for (const auto& event :
        model_.Events(watch.key(), watch.range_end(), 3, 3)) {
-    *response.add_events() = *event;
+    *response.add_events() = event;
   }
   watch.set_start_revision(3);
   CheckBulkEvents(model_, response, watch, findings_);

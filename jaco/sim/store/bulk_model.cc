@@ -16,9 +16,10 @@ etcdserverpb::TxnRequest BulkModel::NextWrite(Prng& prng) {
   etcdserverpb::Compare& compare = *txn.add_compare();
   compare.set_key(kGuard);
   compare.set_target(etcdserverpb::Compare::VERSION);
-  compare.set_version(revision_ - 1);
+  compare.set_version(revision() - 1);
   txn.add_success()->mutable_request_put()->set_key(kGuard);
-  ++revision_;
+  const int64_t next = revision() + 1;
+  space_.Put(txn.success(0).request_put(), next);
 
   int first = filled_;
   int count = kPutsMax;
@@ -31,86 +32,32 @@ etcdserverpb::TxnRequest BulkModel::NextWrite(Prng& prng) {
     auto& range = *txn.add_success()->mutable_request_delete_range();
     range.set_key(Key(first));
     range.set_range_end(Key(end));
-    for (int i = first; i < end; ++i) Delete(Key(i));
+    space_.Delete(range, next);
     return txn;
   }
   filled_ = std::max(filled_, end);
   for (int i = first; i < end; ++i) {
     etcdserverpb::PutRequest& put = *txn.add_success()->mutable_request_put();
     put.set_key(Key(i));
-    put.set_value(absl::StrCat(revision_, ".", i));
+    put.set_value(absl::StrCat(next, ".", i));
     // The store treats values of 8 KiB or more specially.
     if (count == 1 && prng.Chance(1, 2)) put.mutable_value()->append(8192, 'x');
-    Put(put.key(), put.value());
+    space_.Put(put, next);
   }
   return txn;
 }
 
-void BulkModel::Put(const std::string& key, const std::string& value) {
-  mvccpb::Event event;
-  mvccpb::KeyValue& row = *event.mutable_kv();
-  std::vector<size_t>& changes = changes_[key];
-  const mvccpb::KeyValue* before = Find(changes, revision_);
-  row.set_key(key);
-  row.set_value(value);
-  row.set_mod_revision(revision_);
-  row.set_create_revision(before != nullptr ? before->create_revision()
-                                            : revision_);
-  row.set_version(before != nullptr ? before->version() + 1 : 1);
-  changes.push_back(events_.size());
-  events_.push_back(std::move(event));
-}
-
-void BulkModel::Delete(const std::string& key) {
-  std::vector<size_t>& changes = changes_[key];
-  if (Find(changes, revision_) == nullptr) return;
-  changes.push_back(events_.size());
-  mvccpb::Event& event = events_.emplace_back();
-  event.set_type(mvccpb::Event::DELETE);
-  event.mutable_kv()->set_key(key);
-  event.mutable_kv()->set_mod_revision(revision_);
-}
-
-const mvccpb::KeyValue* BulkModel::Find(const std::vector<size_t>& changes,
-                                        int64_t revision) const {
-  for (size_t i = changes.size(); i-- > 0;) {
-    const mvccpb::Event& event = events_[changes[i]];
-    if (event.kv().mod_revision() > revision) continue;
-    return event.type() == mvccpb::Event::PUT ? &event.kv() : nullptr;
-  }
-  return nullptr;
-}
-
-etcdserverpb::RangeResponse BulkModel::Range(
-    const etcdserverpb::RangeRequest& request, int64_t revision) const {
-  etcdserverpb::RangeResponse response;
-  for (auto it = changes_.lower_bound(request.key());
-       it != changes_.end() && it->first < request.range_end(); ++it) {
-    const mvccpb::KeyValue* row = Find(it->second, revision);
-    if (row == nullptr) continue;
-    response.set_count(response.count() + 1);
-    if (request.count_only()) continue;
-    if (request.limit() > 0 && response.count() > request.limit()) {
-      response.set_more(true);
-      continue;
+std::vector<mvccpb::Event> BulkModel::Events(const std::string& key,
+                                             const std::string& end,
+                                             int64_t first,
+                                             int64_t last) const {
+  std::vector<mvccpb::Event> events;
+  last = std::min(last, revision());
+  for (int64_t at = std::max<int64_t>(first, 1); at <= last; ++at) {
+    for (const mvccpb::Event& event : space_.EventsOf(at)) {
+      if (event.kv().key() < key || event.kv().key() >= end) continue;
+      events.emplace_back(event).clear_prev_kv();
     }
-    mvccpb::KeyValue& copy = *response.add_kvs();
-    copy = *row;
-    if (request.keys_only()) copy.clear_value();
-  }
-  return response;
-}
-
-std::vector<const mvccpb::Event*> BulkModel::Events(const std::string& key,
-                                                    const std::string& end,
-                                                    int64_t first,
-                                                    int64_t last) const {
-  std::vector<const mvccpb::Event*> events;
-  auto it = std::partition_point(
-      events_.begin(), events_.end(),
-      [first](const auto& event) { return event.kv().mod_revision() < first; });
-  for (; it != events_.end() && it->kv().mod_revision() <= last; ++it) {
-    if (it->kv().key() >= key && it->kv().key() < end) events.push_back(&*it);
   }
   return events;
 }

@@ -6,12 +6,12 @@
 #define JACO_SIM_STORE_BULK_MODEL_H_
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "jaco/base/prng.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/keys/model/key_space.h"
 
 namespace jaco::sim {
 
@@ -26,7 +26,7 @@ class BulkModel {
   static std::string Key(int number);
   int keys() const { return keys_; }
   // Returns the revision that the last transaction creates.
-  int64_t revision() const { return revision_; }
+  int64_t revision() const { return space_.revision(); }
   // Returns true once every key has been written.
   bool filled() const { return filled_ == keys_; }
 
@@ -34,26 +34,21 @@ class BulkModel {
   // it is repeated.
   etcdserverpb::TxnRequest NextWrite(Prng& prng);
 
-  // Returns the response to an ascending range at `revision`, without a header.
+  // Returns the response to a range at `revision`, without a header.
   etcdserverpb::RangeResponse Range(const etcdserverpb::RangeRequest& request,
-                                    int64_t revision) const;
-  // Returns the events of keys in [key, end) from revision `first` to `last`.
-  std::vector<const mvccpb::Event*> Events(const std::string& key,
-                                           const std::string& end,
-                                           int64_t first, int64_t last) const;
+                                    int64_t revision) const {
+    return space_.Range(request, revision);
+  }
+  // Returns the events of keys in [key, end) from revision `first` to `last`,
+  // without previous values.
+  std::vector<mvccpb::Event> Events(const std::string& key,
+                                    const std::string& end, int64_t first,
+                                    int64_t last) const;
 
  private:
-  const mvccpb::KeyValue* Find(const std::vector<size_t>& changes,
-                               int64_t revision) const;
-  void Put(const std::string& key, const std::string& value);
-  void Delete(const std::string& key);
-
   const int keys_;
   int filled_ = 0;
-  int64_t revision_ = 1;
-  std::vector<mvccpb::Event> events_;
-  // The positions in `events_` of each key's changes.
-  std::map<std::string, std::vector<size_t>> changes_;
+  key_api::KeySpace space_;
 };
 
 }  // namespace jaco::sim

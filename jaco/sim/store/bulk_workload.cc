@@ -254,9 +254,9 @@ bool BulkWorkload::Recover(Runner& runner) {
   // Replaying a change reads its history row, an index entry and the new row.
   // Over a byte stream, watches may arrive too far apart to share a pass.
   uint64_t pass = 0;
-  for (const mvccpb::Event* event :
+  for (const mvccpb::Event& event :
        model_.Events(page.key(), page.range_end(), 1, acknowledged_)) {
-    pass += 2 * event->ByteSizeLong() + 64;
+    pass += 2 * event.ByteSizeLong() + 64;
   }
   const auto resume = [&] { return ResumeWatches(runner, kWatches); };
   return world_.options().client_streams
