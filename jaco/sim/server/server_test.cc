@@ -171,6 +171,11 @@ INSTANTIATE_TEST_SUITE_P(Stores, ServerTest, ::testing::Bool(),
                            return info.param ? "RocksDb" : "MemoryOnly";
                          });
 
+// The cases that need a state store on disk.
+class ServerWithStoreTest : public ServerTest {};
+
+INSTANTIATE_TEST_SUITE_P(RocksDb, ServerWithStoreTest, ::testing::Values(true));
+
 TEST_P(ServerTest, IsUninitializedAtFirst) {
   StartProcess();
   EXPECT_TRUE(process_->started->ok());
@@ -379,8 +384,7 @@ TEST_P(ServerTest, ADiskThatIsFullStopsWritesOnly) {
   EXPECT_THAT(List()->tokens, SizeIs(1 + acknowledged.size() + 2));
 }
 
-TEST_P(ServerTest, TheStateStoreComesBackWhenThereIsRoom) {
-  if (!GetParam()) GTEST_SKIP() << "there is none";
+TEST_P(ServerWithStoreTest, TheStateStoreComesBackWhenThereIsRoom) {
   StartProcess();
   ASSERT_TRUE(Init().ok());
   const auto tables = [this] {
@@ -444,8 +448,7 @@ TEST_P(ServerTest, ADamagedLogStopsTheStart) {
   EXPECT_EQ(CodeNameOf(Issue("bob").status()), "data_loss");
 }
 
-TEST_P(ServerTest, ALogThatHasGoneIsNoFreshStart) {
-  if (!GetParam()) GTEST_SKIP() << "nothing but the log tells";
+TEST_P(ServerWithStoreTest, ALogThatHasGoneIsNoFreshStart) {
   StartProcess();
   ASSERT_TRUE(Init().ok());
   // Enough for the store to be made durable.
