@@ -3,11 +3,15 @@
 #ifndef JACO_SIM_RUNNER_H_
 #define JACO_SIM_RUNNER_H_
 
+#include <string>
+
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 
 namespace jaco::sim {
+
+class World;
 
 class Runner {
  public:
@@ -19,6 +23,13 @@ class Runner {
  protected:
   ~Runner() = default;
 };
+
+// Runs events and calls `missing` every `interval`, until it returns an empty
+// string. After `timeout`, reports its result as a liveness violation. Returns
+// false if the run must end.
+bool PollUntil(Runner& runner, World& world, Duration timeout,
+               Duration interval, absl::string_view goal,
+               absl::FunctionRef<std::string()> missing);
 
 }  // namespace jaco::sim
 

@@ -1,11 +1,9 @@
 #include "jaco/sim/simulation.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
@@ -13,35 +11,22 @@
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/service/replicated_kv.h"
-#include "jaco/sim/api/api_workload.h"
-#include "jaco/sim/dns/dns_workload.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/env/stream.h"
-#include "jaco/sim/etcd_wire/etcd_wire_workload.h"
 #include "jaco/sim/faults/loss.h"
 #include "jaco/sim/faults/nemesis.h"
 #include "jaco/sim/faults/schedule.h"
-#include "jaco/sim/jobs/job_workload.h"
-#include "jaco/sim/jobs/mesh/mesh_jobs.h"
-#include "jaco/sim/jobs/mesh/mesh_rollback.h"
-#include "jaco/sim/keys/integrity_workload.h"
-#include "jaco/sim/keys/key_workload.h"
-#include "jaco/sim/lifecycle/drill.h"
-#include "jaco/sim/lifecycle/rolling_upgrade.h"
 #include "jaco/sim/node_table.h"
 #include "jaco/sim/runner.h"
 #include "jaco/sim/service_options.h"
 #include "jaco/sim/settled.h"
-#include "jaco/sim/store/bulk_workload.h"
 #include "jaco/sim/text_trace.h"
 #include "jaco/sim/trace.h"
-#include "jaco/sim/variables/variable_workload.h"
-#include "jaco/sim/wire/http/http_wire_workload.h"
 #include "jaco/sim/workload/bearer.h"
-#include "jaco/sim/workload/cluster_client_kinds.h"
-#include "jaco/sim/workload/extra_workload.h"
 #include "jaco/sim/workload/fault_free_checks.h"
 #include "jaco/sim/workload/growth.h"
 #include "jaco/sim/workload/workload.h"
+#include "jaco/sim/workload_list.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
@@ -64,56 +49,33 @@ class Simulation final : public Runner {
         workload_(world_, scenario.operations),
         bearer_(world_, workload_, scenario.operations),
         nemesis_(world_, scenario.faults),
-        loss_(MakeStream(scenario.seed, Stream::kLoss)) {
-    if (scenario.options.keys && scenario.options.bulk_keys == 0) {
-      keys_.emplace(world_, scenario.seed, scenario.operations);
-    }
-    if (scenario.options.integrity) integrity_.emplace(world_);
-    if (scenario.options.keys && scenario.options.bulk_keys > 0) {
-      extras_.push_back(std::make_unique<BulkWorkload>(
-          world_, scenario.operations,
-          integrity_.has_value() ? &*integrity_ : nullptr));
-    }
-    if (scenario.options.hosts > 0) jobs_.emplace(world_, scenario.operations);
-    if (scenario.options.variables)
-      variables_.emplace(world_, scenario.operations);
-    if (scenario.options.client_streams && scenario.options.keys) {
-      extras_.push_back(MakeEtcdWireWorkload(world_, scenario.operations));
-    }
-    if (scenario.options.client_streams && scenario.options.hosts > 0) {
-      extras_.push_back(MakeDnsWorkload(world_, scenario.operations));
-    }
-    if (scenario.options.http_api) {
-      extras_.push_back(api::NewApiWorkload(world_, scenario.operations,
-                                            workload_.history()));
-    }
-    if (scenario.options.upgrade_from > 0) {
-      upgrade_.emplace(world_, scenario.operations);
-    }
-    if (scenario.options.restore || scenario.options.idle_days > 0) {
-      drill_.emplace(world_, scenario.operations);
-    }
-    if (scenario.options.client_streams) {
-      extras_.push_back(
-          std::make_unique<HttpWireWorkload>(world_, scenario.operations));
-    }
-  }
+        workloads_(world_, scenario.operations, workload_.history()),
+        loss_(MakeStream(scenario.seed, Stream::kLoss)) {}
 
   RunResult Run();
 
  private:
   bool RunUntil(Instant deadline, absl::string_view goal,
                 absl::FunctionRef<bool()> done) override;
+  // Runs one phase of every workload. Returns false if the run must end.
+  template <typename... Args>
+  bool RunPhase(bool (ClusterWorkload::*phase)(Runner&, Args...),
+                Args... args) {
+    for (const auto& workload : workloads_) {
+      if (!(*workload.*phase)(*this, args...)) return false;
+    }
+    return true;
+  }
   bool RunFaults();
   bool RunLiveness();
-  void RollBackMesh();
+  void CheckFinal();
+  Instant RunEpilogues();
+  bool Failed() { return world_.findings().first().has_value(); }
+  bool FailedLiveness() {
+    return Failed() && world_.findings().first()->invariant == "liveness";
+  }
   bool RunWithoutSome();
   bool GetWell();
-  bool KeysAreWell(Instant deadline);
-  bool CorruptionIsRepaired();
-  bool DivergenceIsRepaired();
-  bool JobsAreWell();
-  bool RunJobsUntil(std::string (JobWorkload::*why_not)());
   bool NothingLeaks();
   bool SpaceAlarmsClear();
   bool AllHaveKeys();
@@ -128,13 +90,7 @@ class Simulation final : public Runner {
   Workload workload_;
   Bearer bearer_;
   Nemesis nemesis_;
-  std::optional<KeyWorkload> keys_;
-  std::optional<IntegrityWorkload> integrity_;
-  std::optional<JobWorkload> jobs_;
-  std::optional<VariableWorkload> variables_;
-  std::vector<std::unique_ptr<ExtraWorkload>> extras_;
-  std::optional<RollingUpgrade> upgrade_;
-  std::optional<Drill> drill_;
+  WorkloadList workloads_;
   Prng loss_;
   Loss lost_;
   // Who leads in which term, and since when.
@@ -147,54 +103,33 @@ class Simulation final : public Runner {
 
 RunResult Simulation::Run() {
   const bool settled = RunFaults() && RunLiveness();
-  if (settled) {
-    nemesis_.departures().CheckFinal(*world_.node(world_.Leader()).server(),
-                                     world_.findings());
-    workload_.history().CheckFinal(world_.checkers().state().machine(),
-                                   world_.findings());
-    if (keys_.has_value()) keys_->CheckFinal();
-    if (jobs_.has_value() && HasMesh(world_.options())) RollBackMesh();
-  }
-  const bool passed = settled && !world_.findings().first().has_value();
-  Instant end = world_.now();
-  if (passed && drill_.has_value()) {
-    drill_->Run(last_event_);
-    const auto& violation = world_.findings().first();
-    liveness_ = violation.has_value() && violation->invariant == "liveness";
-    // The years that drills skip would distort the speed of a hunt.
-    if (violation.has_value()) end = drill_->now();
-  }
+  if (settled) CheckFinal();
+  const bool passed = settled && !Failed();
+  const Instant end = passed ? RunEpilogues() : world_.now();
   // Servers that end with their world have not crashed.
   trace_.SetObserver(nullptr);
-  std::optional<Violation> violation = world_.findings().first();
-  if (violation.has_value() && jobs_.has_value())
-    jobs_->AddEvidence(*violation);
-  return {
-      .violation = std::move(violation),
-      .liveness = liveness_,
-      .events = trace_.events(),
-      .simulated = end - Instant(),
-      .hash = trace_.hash(),
-      .nodes = passed ? "" : DescribeNodes(world_),
-      .calls = workload_.calls(),
-      .operations = workload_.completed(),
-      .committed = world_.checkers().committed().last().value(),
-      .leaders = world_.checkers().elections().leaders(),
-      .crashes = world_.crashes(),
-      .installs = world_.installs(),
-      .leases = world_.leases(),
-      .damages = world_.damages(),
-      .wipes = world_.wipes(),
-      .skips = world_.skips(),
-      .repairs = world_.repairs(),
-      .steps = nemesis_.steps(),
-      .walked = nemesis_.walked(),
-      .refusals = nemesis_.joiners().refused(),
-      .key_calls = keys_.has_value() ? keys_->answered() : 0,
-      .revisions = keys_.has_value() ? keys_->revisions() : 0,
-      .locks = keys_.has_value() ? keys_->locks() : 0,
-      .tasks = jobs_.has_value() ? jobs_->tasks() : 0,
-      .variable_changes = variables_.has_value() ? variables_->changes() : 0};
+  RunResult result = {.violation = world_.findings().first(),
+                      .liveness = liveness_,
+                      .events = trace_.events(),
+                      .simulated = end - Instant(),
+                      .hash = trace_.hash(),
+                      .nodes = passed ? "" : DescribeNodes(world_),
+                      .calls = workload_.calls(),
+                      .operations = workload_.completed(),
+                      .committed = world_.checkers().committed().last().value(),
+                      .leaders = world_.checkers().elections().leaders(),
+                      .crashes = world_.crashes(),
+                      .installs = world_.installs(),
+                      .leases = world_.leases(),
+                      .damages = world_.damages(),
+                      .wipes = world_.wipes(),
+                      .skips = world_.skips(),
+                      .repairs = world_.repairs(),
+                      .steps = nemesis_.steps(),
+                      .walked = nemesis_.walked(),
+                      .refusals = nemesis_.joiners().refused()};
+  for (const auto& workload : workloads_) workload->AddResults(result);
+  return result;
 }
 
 bool Simulation::RunUntil(Instant deadline, absl::string_view goal,
@@ -210,12 +145,7 @@ bool Simulation::RunUntil(Instant deadline, absl::string_view goal,
                                                workload_.Unfinished()));
       return false;
     }
-    if (keys_.has_value()) keys_->AfterEvent();
-    if (integrity_.has_value()) integrity_->AfterEvent();
-    if (jobs_.has_value()) jobs_->AfterEvent();
-    if (variables_.has_value()) variables_->AfterEvent();
-    if (upgrade_.has_value()) upgrade_->AfterEvent();
-    for (const auto& extra : extras_) extra->AfterEvent();
+    for (const auto& workload : workloads_) workload->AfterEvent();
     if (findings.first().has_value()) return false;
   }
   return true;
@@ -233,22 +163,34 @@ bool Simulation::RunLiveness() {
   world_.HealAll();
   workload_.Finish();
   bearer_.Stop();
-  if (keys_.has_value()) keys_->Finish();
-  if (integrity_.has_value()) integrity_->Finish();
-  if (jobs_.has_value()) jobs_->Finish();
-  if (variables_.has_value()) variables_->Finish();
-  for (const auto& extra : extras_) extra->Finish();
-  if (drill_.has_value()) drill_->Finish();
-  if (upgrade_.has_value() && !upgrade_->Complete(*this)) return false;
-  return (!world_.options().lose_some || RunWithoutSome()) && GetWell() &&
-         (!integrity_.has_value() || DivergenceIsRepaired());
+  for (const auto& workload : workloads_) workload->Finish();
+  return RunPhase(&ClusterWorkload::Complete) &&
+         (!world_.options().lose_some || RunWithoutSome()) && GetWell() &&
+         RunPhase(&ClusterWorkload::InjectLateFaults);
 }
 
-void Simulation::RollBackMesh() {
-  const auto& violation = world_.findings().first();
-  if (violation.has_value()) return;
-  RunMeshRollback(world_, last_event_);
-  liveness_ = violation.has_value() && violation->invariant == "liveness";
+void Simulation::CheckFinal() {
+  nemesis_.departures().CheckFinal(*world_.node(world_.Leader()).server(),
+                                   world_.findings());
+  workload_.history().CheckFinal(world_.checkers().state().machine(),
+                                 world_.findings());
+  for (const auto& workload : workloads_) {
+    if (Failed()) return;
+    workload->CheckFinal(last_event_);
+    liveness_ = FailedLiveness();
+  }
+}
+
+// Returns the end of the run. An epilogue counts only if it fails, because the
+// years that drills skip would distort the speed of a hunt.
+Instant Simulation::RunEpilogues() {
+  const Instant world_end = world_.now();
+  for (const auto& workload : workloads_) {
+    const std::optional<Instant> end = workload->RunEpilogue(last_event_);
+    liveness_ = FailedLiveness();
+    if (Failed()) return end.value_or(world_end);
+  }
+  return world_end;
 }
 
 // Nobody may have to wait for servers that the rest can do without.
@@ -269,46 +211,14 @@ bool Simulation::RunWithoutSome() {
   return true;
 }
 
-bool Simulation::CorruptionIsRepaired() {
-  constexpr Duration kLookEvery = Milliseconds(500);
-  const Instant deadline = world_.now() + world_.options().liveness_time * 2;
-  for (;;) {
-    const std::string what = integrity_->Unrepaired();
-    if (what.empty()) return true;
-    if (world_.now() >= deadline) {
-      return RunUntil(deadline,
-                      absl::StrCat("corruption is repaired (", what, ")"),
-                      [] { return false; });
-    }
-    const Instant next = world_.now() + kLookEvery;
-    world_.queue().Schedule(next, kWorldOwner, {EventKind::kPhase}, [] {});
-    if (!RunUntil(next, "", [] { return false; })) return false;
-  }
-}
-
-// This comes last, when no client can see the difference. KeyDigests judges the
-// result of the repair.
-bool Simulation::DivergenceIsRepaired() {
-  if (!keys_.has_value()) return true;
-  keys_->StopSampling();
-  if (!integrity_->DivergeOneMember()) return true;
-  return CorruptionIsRepaired() &&
-         KeysAreWell(world_.now() + world_.options().liveness_time);
-}
-
 bool Simulation::GetWell() {
-  if (integrity_.has_value() && lost_.servers.empty() &&
-      !CorruptionIsRepaired()) {
+  const bool all_servers = lost_.servers.empty();
+  if (all_servers &&
+      !(RunPhase(&ClusterWorkload::AwaitRepair) && SpaceAlarmsClear() &&
+        RunPhase(&ClusterWorkload::Recover))) {
     return false;
   }
-  if (lost_.servers.empty() && !SpaceAlarmsClear()) return false;
-  if (lost_.servers.empty() && keys_.has_value() && !keys_->Recover(*this)) {
-    return false;
-  }
-  for (const auto& extra : extras_) {
-    if (lost_.servers.empty() && !extra->Recover(*this)) return false;
-  }
-  if (jobs_.has_value() && !JobsAreWell()) return false;
+  if (!RunPhase(&ClusterWorkload::Converge, all_servers)) return false;
   // A server that hears and is not heard keeps its callers waiting.
   const Instant deadline = world_.now() + world_.options().liveness_time *
                                               (lost_.servers.empty() ? 1 : 3);
@@ -323,12 +233,7 @@ bool Simulation::GetWell() {
   if (!RunUntil(deadline, "a new token is issued", idle)) return false;
   workload_.ListOnceMore();
   if (!RunUntil(deadline, "all tokens are listed", idle)) return false;
-  if (keys_.has_value() && !KeysAreWell(deadline)) return false;
-  if (variables_.has_value() &&
-      !RunUntil(deadline, "locks expire, and one key encrypts all variables",
-                [this] { return variables_->IsAtRest(); })) {
-    return false;
-  }
+  if (!RunPhase(&ClusterWorkload::Settle, deadline)) return false;
   if (!lost_.partly &&
       !RunUntil(deadline, "all members follow one leader with one log",
                 [this] { return Settled(); })) {
@@ -426,47 +331,6 @@ bool Simulation::RunFaultFreeChecks() {
                   [this] { return Settled(); });
 }
 
-// With all servers back, jobs and hosts go, so that the cluster can be quiet.
-bool Simulation::JobsAreWell() {
-  if (!RunJobsUntil(&JobWorkload::WhyNotConverged)) return false;
-  return !lost_.servers.empty() ||
-         (RunJobsUntil(&JobWorkload::WhyNotDrained) &&
-          RunJobsUntil(&JobWorkload::WhyNotStopped) &&
-          RunJobsUntil(&JobWorkload::WhyNotCollected));
-}
-
-// Rolling updates, reschedules and drains take their turns, each for seconds.
-bool Simulation::RunJobsUntil(std::string (JobWorkload::*why_not)()) {
-  constexpr Duration kLookEvery = Milliseconds(250);
-  const Instant deadline = world_.now() + world_.options().liveness_time * 4;
-  for (;;) {
-    const std::string why = ((*jobs_).*why_not)();
-    if (why.empty()) return true;
-    if (world_.now() >= deadline) {
-      return RunUntil(deadline,
-                      absl::StrCat("jobs reach a steady state (", why, ")"),
-                      [] { return false; });
-    }
-    const Instant next = world_.now() + kLookEvery;
-    world_.queue().Schedule(next, kWorldOwner, {EventKind::kPhase}, [] {});
-    if (!RunUntil(next, "", [] { return false; })) return false;
-  }
-}
-
-bool Simulation::KeysAreWell(Instant deadline) {
-  const auto idle = [this] { return keys_->Idle(); };
-  if (!RunUntil(deadline, "every call for keys ends", idle)) return false;
-  keys_->ReadAll();
-  if (!RunUntil(deadline, "all keys are read", idle)) return false;
-  if (!RunUntil(deadline, "watches report all key changes",
-                [this] { return keys_->AllTold(); })) {
-    return false;
-  }
-  keys_->Compare();
-  return RunUntil(deadline, "all members report their key digests",
-                  [this] { return keys_->Compared(); });
-}
-
 // Servers keep less and less while they work. With keys, a log has all that
 // came since these were flushed: so work pauses after enough for a snapshot.
 bool Simulation::Small() {
@@ -476,7 +340,7 @@ bool Simulation::Small() {
   if (what.empty()) return true;
   if (world_.now() < next_write_) return false;
   trace_.Note({EventKind::kPhase}, what);
-  const bool has_keys = world_.options().keys || jobs_.has_value();
+  const bool has_keys = world_.options().keys || world_.options().hosts > 0;
   if (has_keys && ++writes_ % world_.options().snapshot_entries == 0) {
     next_write_ = world_.now() + kKeysFlushed;
   }
@@ -529,39 +393,12 @@ absl::Status ClusterSubject::Check(const Scenario& scenario) const {
         "job_files cannot be combined with upgrade_from, because the job "
         "models describe only the newest feature level");
   }
-  return CheckOperations(scenario.operations,
-                         ClusterClientKinds(scenario.options).All());
+  return CheckOperations(scenario.operations, AllClusterClientKinds(options));
 }
 
 std::string ClusterSubject::MissingOption(const SwarmOptions& options,
                                           const std::string& what) const {
-  const ClusterClientKinds kinds(options);
-  const std::pair<std::vector<ClientKind>, const char*> needs[] = {
-      {{kinds.keys, kinds.sessions, kinds.lockers, kinds.watchers},
-       "keys: true, without key_api, key_auth or bulk_keys"},
-      {{kinds.etcd.keys, kinds.etcd.leases, kinds.etcd.locks,
-        kinds.etcd.watches, kinds.etcd.operators},
-       "key_api: true, with keys"},
-      {{kinds.etcd.accounts}, "key_auth: true, with keys"},
-      {{kinds.bulk_writes, kinds.bulk_reads}, "bulk_keys, with keys"},
-      {{kinds.jobs, kinds.mishaps}, "hosts"},
-      {{kinds.variables}, "variables: true"},
-      {{kinds.wire}, "client_streams: true"},
-      {{kinds.etcd_wire}, "client_streams: true, with keys"},
-      {{kinds.dns}, "client_streams: true, with hosts"},
-      {{kinds.api, kinds.api_watchers}, "http_api: true"},
-      {{kinds.upgrades}, "upgrade_from"},
-      {{kinds.backups, kinds.drill}, "restore: true"}};
-  const auto includes = [&](const ClientKind& kind) {
-    return kind.Includes(what);
-  };
-  const auto runs = [](const ClientKind& kind) { return kind.clients > 0; };
-  for (const auto& [group, option] : needs) {
-    if (std::ranges::any_of(group, includes) &&
-        std::ranges::none_of(group, runs))
-      return option;
-  }
-  return "";
+  return MissingClusterOption(options, what);
 }
 
 RunResult ClusterSubject::Run(const Scenario& scenario, Observer* observer,

@@ -15,8 +15,8 @@
 #include "jaco/sim/sim_node.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
-#include "jaco/sim/workload/cluster_client_kinds.h"
 #include "jaco/sim/workload/workload.h"
+#include "jaco/sim/workload_list.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {

@@ -10,7 +10,7 @@
 #include "jaco/sim/env/sim_clock.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/frame_text.h"
-#include "jaco/sim/lifecycle/rolling_upgrade.h"
+#include "jaco/sim/initial_level.h"
 
 namespace jaco::sim {
 namespace {

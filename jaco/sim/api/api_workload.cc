@@ -44,12 +44,12 @@
 #include "jaco/sim/api/state_history.h"
 #include "jaco/sim/checkers/history/token_history.h"
 #include "jaco/sim/checkers/state_limits.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/runner.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
-#include "jaco/sim/workload/extra_workload.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 #include "jaco/variables/variable_state.h"
@@ -74,7 +74,7 @@ void AddDefaultParameters(bool blocks, Prng& prng, CallPlan& plan) {
   }
 }
 
-class ApiWorkload final : public ExtraWorkload {
+class ApiWorkload final : public ClusterWorkload {
  public:
   ApiWorkload(World& world, const std::vector<Operation>& operations,
               TokenHistory& tokens)
@@ -366,7 +366,7 @@ class ApiWorkload final : public ExtraWorkload {
 
 }  // namespace
 
-std::unique_ptr<ExtraWorkload> NewApiWorkload(
+std::unique_ptr<ClusterWorkload> NewApiWorkload(
     World& world, const std::vector<Operation>& operations,
     TokenHistory& tokens) {
   return std::make_unique<ApiWorkload>(world, operations, tokens);

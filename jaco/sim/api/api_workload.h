@@ -7,14 +7,14 @@
 #include <vector>
 
 #include "jaco/sim/checkers/history/token_history.h"
-#include "jaco/sim/workload/extra_workload.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim::api {
 
 // `world` and `tokens` must outlive the result.
-std::unique_ptr<ExtraWorkload> NewApiWorkload(
+std::unique_ptr<ClusterWorkload> NewApiWorkload(
     World& world, const std::vector<Operation>& operations,
     TokenHistory& tokens);
 

@@ -58,7 +58,7 @@ std::vector<jobs::DnsInstance> RandomDnsInstances(Prng& prng) {
   return instances;
 }
 
-class DnsWorkload final : public ExtraWorkload {
+class DnsWorkload final : public ClusterWorkload {
  public:
   DnsWorkload(World& world, const std::vector<Operation>& operations)
       : world_(world),
@@ -173,7 +173,7 @@ ClientKind DnsClientKind(const SwarmOptions& options) {
           {{"dns-lookup", 7}, {"dns-random-zone", 1}}};
 }
 
-std::unique_ptr<ExtraWorkload> MakeDnsWorkload(
+std::unique_ptr<ClusterWorkload> MakeDnsWorkload(
     World& world, const std::vector<Operation>& operations) {
   return std::make_unique<DnsWorkload>(world, operations);
 }

@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/swarm_options.h"
-#include "jaco/sim/workload/extra_workload.h"
 #include "jaco/sim/workload/operations.h"
 
 namespace jaco::sim {
@@ -19,7 +19,7 @@ class World;
 ClientKind DnsClientKind(const SwarmOptions& options);
 
 // `world` must outlive the workload.
-std::unique_ptr<ExtraWorkload> MakeDnsWorkload(
+std::unique_ptr<ClusterWorkload> MakeDnsWorkload(
     World& world, const std::vector<Operation>& operations);
 
 }  // namespace jaco::sim

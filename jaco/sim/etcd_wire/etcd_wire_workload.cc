@@ -54,7 +54,7 @@ constexpr WireProbe kWireProbes[] = {
     {"wire-shutdown", 12, etcd_wire::ProbeShutdown},
 };
 
-class EtcdWireWorkload final : public ExtraWorkload {
+class EtcdWireWorkload final : public ClusterWorkload {
  public:
   EtcdWireWorkload(World& world, const std::vector<Operation>& operations)
       : world_(world),
@@ -246,7 +246,7 @@ ClientKind EtcdWireClientKind(const SwarmOptions& options) {
   return kind;
 }
 
-std::unique_ptr<ExtraWorkload> MakeEtcdWireWorkload(
+std::unique_ptr<ClusterWorkload> MakeEtcdWireWorkload(
     World& world, const std::vector<Operation>& operations) {
   return std::make_unique<EtcdWireWorkload>(world, operations);
 }

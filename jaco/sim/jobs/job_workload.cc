@@ -34,6 +34,7 @@
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/jobs/job_tracks.h"
 #include "jaco/sim/jobs/mesh/mesh_jobs.h"
+#include "jaco/sim/jobs/mesh/mesh_rollback.h"
 #include "jaco/sim/jobs/mesh/mesh_rules.h"
 #include "jaco/sim/jobs/models/health_goal.h"
 #include "jaco/sim/jobs/models/job_models.h"
@@ -45,6 +46,7 @@
 #include "jaco/sim/jobs/service_rules.h"
 #include "jaco/sim/jobs/sim_processes.h"
 #include "jaco/sim/jobs/uploads/upload_workload.h"
+#include "jaco/sim/runner.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
 
@@ -522,7 +524,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
 };
 
 JobWorkload::JobWorkload(World& world, const std::vector<Operation>& operations)
-    : impl_(std::make_unique<Impl>(world, operations)) {}
+    : world_(world), impl_(std::make_unique<Impl>(world, operations)) {}
 
 JobWorkload::~JobWorkload() = default;
 
@@ -530,19 +532,28 @@ void JobWorkload::AfterEvent() { impl_->AfterEvent(); }
 
 void JobWorkload::Finish() { impl_->Finish(); }
 
-std::string JobWorkload::WhyNotConverged() { return impl_->WhyNotConverged(); }
+bool JobWorkload::Converge(Runner& runner, bool all_servers) {
+  // Rolling updates, reschedules and drains take their turns, each for seconds.
+  const auto reach = [&](auto why_not) {
+    return PollUntil(runner, world_, world_.options().liveness_time * 4,
+                     Milliseconds(250), "jobs reach a steady state",
+                     [&] { return (*impl_.*why_not)(); });
+  };
+  if (!reach(&Impl::WhyNotConverged)) return false;
+  return !all_servers ||
+         (reach(&Impl::WhyNotDrained) && reach(&Impl::WhyNotStopped) &&
+          reach(&Impl::WhyNotCollected));
+}
 
-std::string JobWorkload::WhyNotDrained() { return impl_->WhyNotDrained(); }
+void JobWorkload::CheckFinal(uint64_t last_event) {
+  if (HasMesh(world_.options())) RunMeshRollback(world_, last_event);
+}
 
-std::string JobWorkload::WhyNotStopped() { return impl_->WhyNotStopped(); }
-
-std::string JobWorkload::WhyNotCollected() { return impl_->WhyNotCollected(); }
-
-uint64_t JobWorkload::tasks() const { return impl_->tasks(); }
-
-void JobWorkload::AddEvidence(Violation& violation) const {
-  if (!violation.evidence.empty()) return;
-  violation.evidence = impl_->tracks().EvidenceFor(violation.detail);
+void JobWorkload::AddResults(RunResult& result) const {
+  result.tasks = impl_->tasks();
+  auto& violation = result.violation;
+  if (!violation.has_value() || !violation->evidence.empty()) return;
+  violation->evidence = impl_->tracks().EvidenceFor(violation->detail);
 }
 
 }  // namespace jaco::sim

@@ -5,50 +5,42 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
 #include <vector>
 
-#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
-class JobWorkload {
+class JobWorkload final : public ClusterWorkload {
  public:
   // `world` must outlive this object, and its options().hosts must be nonzero.
   JobWorkload(World& world, const std::vector<Operation>& operations);
-  ~JobWorkload();
+  ~JobWorkload() override;
   JobWorkload(const JobWorkload&) = delete;
   JobWorkload& operator=(const JobWorkload&) = delete;
 
   // Checks newly committed entries. Must be called after each event.
-  void AfterEvent();
+  void AfterEvent() override;
 
   // Stops new operator requests, heals all hosts and stops programs from
   // failing.
-  void Finish();
+  void Finish() override;
 
-  // The next four functions are the final phases of a run, in order. Each is
-  // polled until it returns an empty string; otherwise it returns what is still
-  // missing. This phase waits until all jobs reach their desired state.
-  std::string WhyNotConverged();
-  // Drains the host of a waiting canary, and waits until all jobs reach their
-  // desired state again.
-  std::string WhyNotDrained();
-  // Purges all jobs and waits until their processes exit.
-  std::string WhyNotStopped();
-  // Stops the agents and waits until all rows are garbage-collected.
-  std::string WhyNotCollected();
-
-  // Returns the number of processes that were started.
-  uint64_t tasks() const;
-  // Adds the latest changes of the nodes, allocations and deployments that the
+  // Waits until all jobs reach their desired state. With all servers, then
+  // drains the host of a waiting canary, purges all jobs, stops the agents, and
+  // waits until all rows are garbage-collected.
+  bool Converge(Runner& runner, bool all_servers) override;
+  // Restores snapshots under running stacks, in a world with the mesh.
+  void CheckFinal(uint64_t last_event) override;
+  // Adds the latest changes of the nodes, allocations and deployments that a
   // violation mentions, unless it already has evidence.
-  void AddEvidence(Violation& violation) const;
+  void AddResults(RunResult& result) const override;
 
  private:
   class Impl;
+  World& world_;
   std::unique_ptr<Impl> impl_;
 };
 

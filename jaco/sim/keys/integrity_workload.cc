@@ -10,6 +10,8 @@
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/faults/loss.h"
 #include "jaco/sim/keys/corruption.h"
+#include "jaco/sim/keys/key_workload.h"
+#include "jaco/sim/runner.h"
 
 namespace jaco::sim {
 namespace {
@@ -28,8 +30,9 @@ std::string DataPath(absl::string_view store) {
 
 }  // namespace
 
-IntegrityWorkload::IntegrityWorkload(World& world)
+IntegrityWorkload::IntegrityWorkload(World& world, KeyWorkload* keys)
     : world_(world),
+      keys_(keys),
       owner_(world.queue().NewOwner()),
       prng_(MakeStream(world.seed(), Stream::kIntegrity, 1)) {
   FlipBitLater();
@@ -164,6 +167,20 @@ std::string IntegrityWorkload::Unrepaired() {
     }
   }
   return "";
+}
+
+bool IntegrityWorkload::AwaitRepair(Runner& runner) {
+  return PollUntil(runner, world_, world_.options().liveness_time * 2,
+                   Milliseconds(500), "corruption is repaired",
+                   [this] { return Unrepaired(); });
+}
+
+bool IntegrityWorkload::InjectLateFaults(Runner& runner) {
+  if (keys_ == nullptr) return true;
+  keys_->StopSampling();
+  if (!DivergeOneMember()) return true;
+  return AwaitRepair(runner) &&
+         keys_->Settle(runner, world_.now() + world_.options().liveness_time);
 }
 
 }  // namespace jaco::sim

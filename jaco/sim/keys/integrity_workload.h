@@ -11,6 +11,7 @@
 
 #include "jaco/base/prng.h"
 #include "jaco/sim/checkers/false_alarms.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/world.h"
 
@@ -20,27 +21,24 @@ class IntegrityMonitor;
 
 namespace jaco::sim {
 
-class IntegrityWorkload {
+class KeyWorkload;
+
+class IntegrityWorkload final : public ClusterWorkload {
  public:
-  // Starts flipping bits. `world` must outlive this object.
-  explicit IntegrityWorkload(World& world);
-  ~IntegrityWorkload() { Finish(); }
+  // Starts flipping bits. `world` and `keys` must outlive this object. `keys`
+  // is null in a world without that workload.
+  IntegrityWorkload(World& world, KeyWorkload* keys);
+  ~IntegrityWorkload() override { Finish(); }
   IntegrityWorkload(const IntegrityWorkload&) = delete;
   IntegrityWorkload& operator=(const IntegrityWorkload&) = delete;
 
   // Checks for false alarms. Must be called after each event.
-  void AfterEvent();
+  void AfterEvent() override;
   // Stops flipping bits.
-  void Finish() { world_.queue().CancelAll(owner_); }
-
-  // Restarts a random member of a healthy cluster with a key store that differs
-  // from the others. Returns false if the other members would not be a
-  // majority.
-  bool DivergeOneMember();
-
-  // Returns the corruption that a member still has or reports, or "" if all of
-  // it has been repaired.
-  std::string Unrepaired();
+  void Finish() override { world_.queue().CancelAll(owner_); }
+  bool AwaitRepair(Runner& runner) override;
+  // Makes one member's keys differ. KeyDigests checks the result of the repair.
+  bool InjectLateFaults(Runner& runner) override;
 
   // Flips a bit in a table file of `store`, "keys" or "state", if the node
   // could repair that store.
@@ -52,6 +50,13 @@ class IntegrityWorkload {
     const server::IntegrityMonitor* monitor = nullptr;
   };
 
+  // Restarts a random member of a healthy cluster with a key store that differs
+  // from the others. Returns false if the other members would not be a
+  // majority.
+  bool DivergeOneMember();
+  // Returns the corruption that a member still has or reports, or "" if all of
+  // it has been repaired.
+  std::string Unrepaired();
   // Returns the monitor of a node that is up. Looks it up once per start.
   const server::IntegrityMonitor& MonitorOf(NodeNumber number);
   // Returns false if a scrub may find faults that this workload did not cause.
@@ -61,6 +66,7 @@ class IntegrityWorkload {
   std::vector<NodeNumber> Members();
 
   World& world_;
+  KeyWorkload* const keys_;
   const EventOwner owner_;
   Prng prng_;
   FalseAlarms false_alarms_;

@@ -75,13 +75,30 @@ bool KeyWorkload::Recover(Runner& runner) {
   return full_ == nullptr || full_->Recover(runner);
 }
 
-uint64_t KeyWorkload::answered() const {
-  return full_ != nullptr ? full_->responses() : basic_->clients.answered();
+bool KeyWorkload::Settle(Runner& runner, Instant deadline) {
+  const auto idle = [this] { return Idle(); };
+  if (!runner.RunUntil(deadline, "every call for keys ends", idle))
+    return false;
+  ReadAll();
+  if (!runner.RunUntil(deadline, "all keys are read", idle)) return false;
+  if (!runner.RunUntil(deadline, "watches report all key changes",
+                       [this] { return AllTold(); })) {
+    return false;
+  }
+  Compare();
+  return runner.RunUntil(deadline, "all members report their key digests",
+                         [this] { return Compared(); });
 }
 
-uint64_t KeyWorkload::revisions() const {
-  return static_cast<uint64_t>(full_ != nullptr ? full_->revision()
-                                                : history_.told());
+void KeyWorkload::AddResults(RunResult& result) const {
+  if (full_ != nullptr) {
+    result.key_calls = full_->responses();
+    result.revisions = static_cast<uint64_t>(full_->revision());
+    return;
+  }
+  result.key_calls = basic_->clients.answered();
+  result.revisions = static_cast<uint64_t>(history_.told());
+  result.locks = basic_->lockers.acquired();
 }
 
 // ---- The committed log.

@@ -13,6 +13,7 @@
 #include "jaco/sim/checkers/history/key_digests.h"
 #include "jaco/sim/checkers/history/key_history.h"
 #include "jaco/sim/checkers/history/lease_history.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/keys/key_auditor.h"
 #include "jaco/sim/keys/key_clients.h"
@@ -28,49 +29,36 @@ namespace key_api {
 class EtcdWorkload;
 }  // namespace key_api
 
-class KeyWorkload {
+class KeyWorkload final : public ClusterWorkload {
  public:
   // `world` must outlive this object and must have options().keys set.
   KeyWorkload(World& world, uint64_t seed,
               const std::vector<Operation>& operations);
-  ~KeyWorkload();
+  ~KeyWorkload() override;
   KeyWorkload(const KeyWorkload&) = delete;
   KeyWorkload& operator=(const KeyWorkload&) = delete;
 
   // Processes newly committed entries. Must be called after each event.
-  void AfterEvent();
+  void AfterEvent() override;
 
   // Lets clients finish their current operations, and starts no new ones.
-  void Finish();
-  bool Idle() const;
-  // Makes one client read all keys. The read has finished when Idle() is true.
-  void ReadAll();
-  // Returns true if the auditor and all watchers have received every revision
-  // that any client has seen.
-  bool AllTold();
+  void Finish() override;
   // Makes the final checks of key_api and key_auth. Call this once, when all
   // servers are back. Returns false if the run must end.
-  bool Recover(Runner& runner);
-  // Compares the keys of all running members. The comparison has finished when
-  // Compared() is true.
-  void Compare();
-  // Stops the comparisons at random times. `Compare` still works.
+  bool Recover(Runner& runner) override;
+  // Reads all keys, waits for the watchers, and compares the members' keys.
+  bool Settle(Runner& runner, Instant deadline) override;
+  // Stops the comparisons at random times. `Settle` still compares.
   void StopSampling() {
     world_.queue().CancelAll(owner_);
     members_only_ = true;
   }
-  bool Compared() const { return comparing_ == 0; }
 
-  // Checks the complete client history. Call this once AllTold() is true.
-  void CheckFinal() const { history_.Check(world_.findings()); }
-
-  // Statistics: the number of calls that got a response, the latest revision,
-  // and the number of lock acquisitions.
-  uint64_t answered() const;
-  uint64_t revisions() const;
-  uint64_t locks() const {
-    return basic_.has_value() ? basic_->lockers.acquired() : 0;
+  // Checks the complete client history.
+  void CheckFinal(uint64_t /*last_event*/) override {
+    history_.Check(world_.findings());
   }
+  void AddResults(RunResult& result) const override;
 
  private:
   // The clients of worlds without key_api and key_auth.
@@ -86,6 +74,16 @@ class KeyWorkload {
     KeyLockers lockers;
   };
 
+  bool Idle() const;
+  // Makes one client read all keys. The read has finished when Idle() is true.
+  void ReadAll();
+  // Returns true if the auditor and all watchers have received every revision
+  // that any client has seen.
+  bool AllTold();
+  // Compares the keys of all running members. The comparison has finished when
+  // Compared() is true.
+  void Compare();
+  bool Compared() const { return comparing_ == 0; }
   void Rest();
   void AskDigest(NodeNumber node);
   void OnCommitted(const raft::Entry& entry);

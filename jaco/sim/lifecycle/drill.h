@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "jaco/base/time.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/lifecycle/backup_client.h"
 #include "jaco/sim/lifecycle/drill_context.h"
 #include "jaco/sim/swarm_options.h"
@@ -21,22 +22,23 @@ namespace jaco::sim {
 // The times of these operations determine only the order of the steps.
 ClientKind DrillClientKind(const SwarmOptions& options);
 
-class Drill {
+class Drill final : public ClusterWorkload {
  public:
   // `world` must outlive the drill.
   Drill(World& world, const std::vector<Operation>& operations);
 
   // Called when the world's faults end.
-  void Finish();
+  void Finish() override;
   // Runs the drill, at most until `last_event`. The world must not run
   // afterwards. Violations go to its findings.
-  void Run(uint64_t last_event);
-  // Returns the time of the last event of the world or the drill.
-  Instant now() const {
-    return context_ == nullptr ? world_.now() : context_->site.now();
+  std::optional<Instant> RunEpilogue(uint64_t last_event) override {
+    Run(last_event);
+    return context_->site.now();
   }
 
  private:
+  void Run(uint64_t last_event);
+
   World& world_;
   std::vector<Operation> steps_;
   std::optional<BackupClient> backups_;

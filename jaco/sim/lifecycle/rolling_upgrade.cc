@@ -22,6 +22,7 @@
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/env/sim_computer.h"
+#include "jaco/sim/initial_level.h"
 #include "jaco/sim/runner.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/wire/api_client.h"
@@ -41,12 +42,6 @@ constexpr LevelProbe kLevelProbes[] = {
     {8, "/v1/etcd/kv/import", "{}", "invalid import"},
 };
 
-// Without the voter policy, a removed server stays in the node table, where it
-// can hold the level back permanently.
-bool MayStayAtOldLevel(const SwarmOptions& options) {
-  return options.MembersChange() && !options.voter_policy;
-}
-
 }  // namespace
 
 bool LevelProbe::Allows(const ApiResponse& response, uint32_t lowest,
@@ -57,15 +52,6 @@ bool LevelProbe::Allows(const ApiResponse& response, uint32_t lowest,
   const bool is_accepted =
       response.status == 200 || absl::StrContains(response.body, accepted);
   return (!is_refused || lowest < level) && (!is_accepted || highest >= level);
-}
-
-uint32_t InitialFeatureLevel(const SwarmOptions& options) {
-  if (options.upgrade_from == 0) return kFeatureLevel;
-  const auto level = static_cast<uint32_t>(options.upgrade_from);
-  const bool uses_features =
-      options.keys || options.hosts > 0 || options.variables;
-  return uses_features && MayStayAtOldLevel(options) ? std::max(level, 7u)
-                                                     : level;
 }
 
 ClientKind UpgradeClientKind(const SwarmOptions& options) {

@@ -14,6 +14,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
 #include "jaco/raft/types.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/lifecycle/level_rules.h"
@@ -24,9 +25,6 @@
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
-
-// Returns the feature level at which the servers of a world start.
-uint32_t InitialFeatureLevel(const SwarmOptions& options);
 
 ClientKind UpgradeClientKind(const SwarmOptions& options);
 
@@ -42,18 +40,18 @@ struct LevelProbe {
   const char* accepted;  // A part of the response at that level.
 };
 
-class RollingUpgrade {
+class RollingUpgrade final : public ClusterWorkload {
  public:
   // `world` must outlive this object.
   RollingUpgrade(World& world, const std::vector<Operation>& operations);
-  ~RollingUpgrade() { world_.SetFrameObserver(nullptr); }
+  ~RollingUpgrade() override { world_.SetFrameObserver(nullptr); }
 
-  void AfterEvent();
+  void AfterEvent() override;
   // Checks a frame that a server sends.
   void OnFrame(NodeNumber from, absl::string_view frame);
   // Upgrades the remaining servers of the healed world, and waits until the
   // cluster's level has risen. Returns false if the run must end.
-  bool Complete(Runner& runner);
+  bool Complete(Runner& runner) override;
 
  private:
   void Perform(const Operation& operation);

@@ -12,18 +12,18 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/keys/integrity_workload.h"
 #include "jaco/sim/keys/key_caller.h"
 #include "jaco/sim/runner.h"
 #include "jaco/sim/store/bulk_model.h"
-#include "jaco/sim/workload/extra_workload.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
-class BulkWorkload final : public ExtraWorkload {
+class BulkWorkload final : public ClusterWorkload {
  public:
   // No other client may write keys in `world`. `integrity` may be null.
   BulkWorkload(World& world, const std::vector<Operation>& operations,

@@ -238,4 +238,10 @@ void VariableWorkload::LookAtEvents(server::Server& server) {
                     indexes);
 }
 
+bool VariableWorkload::Settle(Runner& runner, Instant deadline) {
+  return runner.RunUntil(deadline,
+                         "locks expire, and one key encrypts all variables",
+                         [this] { return IsAtRest(); });
+}
+
 }  // namespace jaco::sim

@@ -14,6 +14,7 @@
 #include "jaco/app/state_resources.h"
 #include "jaco/base/prng.h"
 #include "jaco/fsm/cluster_state.h"
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/variables/variable_history.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
@@ -22,31 +23,32 @@
 namespace jaco::sim {
 
 // Clients neither wait for responses nor retry.
-class VariableWorkload {
+class VariableWorkload final : public ClusterWorkload {
  public:
   // `world` must outlive this object.
   VariableWorkload(World& world, const std::vector<Operation>& operations);
-  ~VariableWorkload() { Finish(); }
+  ~VariableWorkload() override { Finish(); }
   VariableWorkload(const VariableWorkload&) = delete;
   VariableWorkload& operator=(const VariableWorkload&) = delete;
 
   // Checks new commits and then new responses. Must be called after each event.
-  void AfterEvent();
+  void AfterEvent() override;
   // Stops clients from starting new operations.
-  void Finish() {
+  void Finish() override {
     finished_ = true;
     world_.queue().CancelAll(owner_);
   }
-  // Returns true if all locks have expired and all key rotations have finished.
-  bool IsAtRest() const;
-
-  // Returns the number of changes acknowledged to clients.
-  uint64_t changes() const { return changes_; }
+  bool Settle(Runner& runner, Instant deadline) override;
+  void AddResults(RunResult& result) const override {
+    result.variable_changes = changes_;
+  }
 
  private:
   using Call = absl::AnyInvocable<void(server::Server&)>;
   using Changed = absl::AnyInvocable<void(const server::VariableChange&)>;
 
+  // Returns true if all locks have expired and all key rotations have finished.
+  bool IsAtRest() const;
   void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes);
   void Do(const Operation& operation);
   // Runs `call` on a random server after `delay`, if that server is up then.
@@ -69,7 +71,7 @@ class VariableWorkload {
   // Responses received during the current event.
   std::vector<absl::AnyInvocable<void()>> answers_;
   uint64_t values_ = 0;
-  uint64_t changes_ = 0;
+  uint64_t changes_ = 0;  // Acknowledged to clients.
   bool finished_ = false;
 };
 

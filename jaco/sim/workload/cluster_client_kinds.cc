@@ -1,11 +1,8 @@
 #include "jaco/sim/workload/cluster_client_kinds.h"
 
-#include "jaco/sim/dns/dns_workload.h"
-#include "jaco/sim/etcd_wire/etcd_wire_workload.h"
-#include "jaco/sim/lifecycle/backup_client.h"
-#include "jaco/sim/lifecycle/drill.h"
-#include "jaco/sim/lifecycle/rolling_upgrade.h"
-#include "jaco/sim/wire/http/http_wire_workload.h"
+#include <cstdint>
+
+#include "jaco/base/time.h"
 
 namespace jaco::sim {
 namespace {
@@ -113,8 +110,6 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
                 {"var-lock", 8},
                 {"var-rotate", 1},
                 {"var-events", 2}}};
-  etcd_wire = EtcdWireClientKind(options);
-  dns = DnsClientKind(options);
   const int with_api = options.http_api ? 1 : 0;
   const uint64_t job_reads = options.hosts > 0 ? 1 : 0;
   api = {"api",
@@ -148,16 +143,6 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
                    {"api-events", 7},
                    {"api-task-log", 3 * job_reads},
                    {"api-server-log", 1}}};
-  upgrades = UpgradeClientKind(options);
-  backups = BackupClientKind(options);
-  drill = DrillClientKind(options);
-  wire = HttpWireClientKind(options);
-}
-
-std::vector<Operation> DrawClusterOperations(uint64_t seed,
-                                             const SwarmOptions& options) {
-  return DrawOperations(seed, options.fault_time,
-                        ClusterClientKinds(options).All());
 }
 
 }  // namespace jaco::sim

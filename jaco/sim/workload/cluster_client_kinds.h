@@ -1,10 +1,8 @@
 // The kinds of clients of a simulated jaco cluster, and their request rates.
+// Workloads that are not listed here define their own kind.
 
 #ifndef JACO_SIM_WORKLOAD_CLUSTER_CLIENT_KINDS_H_
 #define JACO_SIM_WORKLOAD_CLUSTER_CLIENT_KINDS_H_
-
-#include <cstdint>
-#include <vector>
 
 #include "jaco/sim/keys/clients/profile.h"
 #include "jaco/sim/swarm_options.h"
@@ -14,16 +12,6 @@ namespace jaco::sim {
 
 struct ClusterClientKinds {
   explicit ClusterClientKinds(const SwarmOptions& options);
-
-  std::vector<ClientKind> All() const {
-    return {tokens,        bearer,       keys,         sessions,
-            lockers,       watchers,     jobs,         mishaps,
-            variables,     bulk_writes,  bulk_reads,   etcd.keys,
-            etcd.leases,   etcd.locks,   etcd.watches, etcd.operators,
-            etcd.accounts, wire,         etcd_wire,    dns,
-            api,           api_watchers, upgrades,     backups,
-            drill};
-  }
 
   ClientKind tokens;       // Issue, revoke and list tokens, and take backups.
   ClientKind bearer;       // Authenticates to servers with tokens.
@@ -38,20 +26,10 @@ struct ClusterClientKinds {
   ClientKind bulk_reads;   // Lists and watches those keys.
   // Replace the four kinds of key store clients with key_api or key_auth.
   key_api::ClientKinds etcd;
-  ClientKind wire;       // Checks the HTTP layer.
-  ClientKind etcd_wire;  // Probes the etcd port and breaks its connections.
-  ClientKind dns;        // Looks up services.
-  ClientKind api;        // Call the routes of the HTTP API.
+  ClientKind api;  // Call the routes of the HTTP API.
   // Wait in blocking queries, and read streams of events and logs.
   ClientKind api_watchers;
-  ClientKind upgrades;  // Upgrades servers and rolls them back.
-  ClientKind backups;   // Takes backups for the drill.
-  ClientKind drill;     // Rehearses procedures after the final checks.
 };
-
-// Returns all client operations of the cluster simulation for `seed`.
-std::vector<Operation> DrawClusterOperations(uint64_t seed,
-                                             const SwarmOptions& options);
 
 }  // namespace jaco::sim
 

@@ -16,8 +16,8 @@
 #include "jaco/sim/store/small_tables.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
-#include "jaco/sim/workload/cluster_client_kinds.h"
 #include "jaco/sim/workload/workload.h"
+#include "jaco/sim/workload_list.h"
 #include "jaco/sim/world.h"
 #include "jaco/storage/atomic_file.h"
 

@@ -5,11 +5,11 @@
 
 #include <vector>
 
+#include "jaco/sim/cluster_workload.h"
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/runner.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/wire/api_client.h"
-#include "jaco/sim/workload/extra_workload.h"
 #include "jaco/sim/workload/operations.h"
 
 namespace jaco::sim {
@@ -18,7 +18,7 @@ ClientKind HttpWireClientKind(const SwarmOptions& options);
 
 // "wire-call" sends a harmless request to a server of the world, and
 // "wire-scenario" runs a scenario of http_scenarios.h.
-class HttpWireWorkload final : public ExtraWorkload {
+class HttpWireWorkload final : public ClusterWorkload {
  public:
   // `world` must outlive this object.
   HttpWireWorkload(World& world, const std::vector<Operation>& operations);
