@@ -39,6 +39,21 @@ LAYERS = [
 SUBFOLDERS = [['cli'], ['http', 'etcd', 'transport'], ['service']]
 FEATURES = ['ops', 'compose', 'jobs', 'kv', 'auth', 'cluster', 'variables']
 
+# The folders below jaco/sim/cluster, from the top down. The rest of jaco/sim is
+# the framework, which may include neither these nor a layer above `server`.
+SIM_CLUSTER = [
+    ['run'],
+    ['api', 'lifecycle'],
+    ['kv', 'jobs'],
+    ['members', 'wire'],
+    ['world'],
+]
+# The public headers that forward to jaco/sim/cluster, and their library.
+SIM_FORWARDING = [
+    'jaco/sim/sim_node.h', 'jaco/sim/simulation.h', 'jaco/sim/world.h',
+    'jaco/sim/:sim', 'jaco/sim/:simulation', 'jaco/sim/:world',
+]
+
 # In the patterns below, `*` stays within a folder and `**` does not. The first
 # row of a table that matches a file applies to it.
 
@@ -87,8 +102,9 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/variables/**', ['sodium.h'] + _PROTOBUF + _JSON),
     ('jaco/jobs/certificates/**', ['openssl/*'] + _PROTOBUF),
     ('jaco/jobs/dns/**', ['arpa/*']),
-    ('jaco/sim/dns/**', ['arpa/*'] + _PROTOBUF),
-    ('jaco/sim/etcd_wire/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF + _JSON),
+    ('jaco/sim/cluster/jobs/dns/**', ['arpa/*'] + _PROTOBUF),
+    ('jaco/sim/cluster/*/etcd/**',
+     ['nghttp2/*', 'zlib.h'] + _PROTOBUF + _JSON),
     ('jaco/jobs/template/**',
      ['openssl/evp.h', 'openssl/hmac.h', 're2/re2.h'] + _PROTOBUF),
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
@@ -154,15 +170,35 @@ def is_test(path: str) -> bool:
           stem.endswith(('_test', '_benchmark', '_fuzz')))
 
 
+def _is_above(order: list[list[str]], source: str, target: str) -> bool:
+  source_line, target_line = _line_of(order, source), _line_of(order, target)
+  return (source_line is not None and target_line is not None and
+          source_line < target_line)
+
+
+def _sim_points_down(path: str, included: str) -> bool:
+  """Returns true if `path`, which is in jaco/sim, may include `included`."""
+  if path in SIM_FORWARDING or included in SIM_FORWARDING:
+    return path in SIM_FORWARDING
+  source, target = path.split('/'), included.split('/')
+  in_cluster = source[2] == 'cluster'
+  if target[1] != 'sim':
+    return _is_above(LAYERS, 'sim' if in_cluster else 'net', target[1])
+  if target[2] != 'cluster':
+    return True
+  return in_cluster and (source[3] == target[3] or
+                         _is_above(SIM_CLUSTER, source[3], target[3]))
+
+
 def points_down(path: str, included: str) -> bool:
   """Returns true if the order of folders lets `path` include `included`."""
   source, target = path.split('/')[1], included.split('/')[1]
+  if source == 'sim':
+    return _sim_points_down(path, included)
   if source == target:
     return (source not in FEATURES or
             _subfolder_line(path) <= _subfolder_line(included))
-  source_line, target_line = _line_of(LAYERS, source), _line_of(LAYERS, target)
-  return (source_line is not None and target_line is not None and
-          source_line < target_line)
+  return _is_above(LAYERS, source, target)
 
 
 def _check_project_include(path: str, included: str) -> Optional[str]:

@@ -13,7 +13,7 @@
 #include "jaco/cmd/sim/main.h"
 #include "jaco/cmd/sim/replay_command.h"
 #include "jaco/server/crypto/crypto_library.h"
-#include "jaco/sim/simulation.h"
+#include "jaco/sim/cluster/run/simulation.h"
 
 // Replaces glibc's function, which reads a file in /sys on every call. RocksDB
 // calls it for every memtable, through std::thread::hardware_concurrency, and a

@@ -30,7 +30,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/server/apply_batch_limit.h"
-#include "jaco/sim/sim_node.h"
+#include "jaco/sim/cluster/world/sim_node.h"
 
 namespace jaco {
 namespace {

@@ -13,7 +13,7 @@ import json
 import resource
 import subprocess
 
-# See jaco/sim/service_options.h.
+# See jaco/sim/cluster/run/service_options.h.
 SEEDS_PER_ROUND = 24
 COMPARABLE_SEEDS = 7
 

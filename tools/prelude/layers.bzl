@@ -54,6 +54,20 @@ LAYERS = {
     ),
 }
 
+# clang 14 crashes on a chain of six precompiled headers, and tests add one. So
+# this layer repeats the headers of two layers instead of continuing them.
+LAYERS["world"] = struct(
+    base = "messages",
+    deps = ["//jaco/sim/cluster/world"],
+    includes = LAYERS["features"].includes + LAYERS["app"].includes + [
+        "jaco/sim/cluster/world/cluster_workload.h",
+        "jaco/sim/cluster/world/http/api_client.h",
+        "jaco/sim/cluster/world/world.h",
+        "jaco/sim/env/stream.h",
+        "jaco/sim/workload/operations.h",
+    ],
+)
+
 # The layer of a package and of the packages below it. The longest path applies.
 _USERS = {
     "jaco/agent": "messages",
@@ -77,7 +91,11 @@ _USERS = {
     "jaco/net": "server",
     "jaco/net/api": "prelude",
     "jaco/ops": "features",
-    "jaco/sim": "app",
+    "jaco/sim/cluster": "world",
+    "jaco/sim/cluster/formats": "features",
+    "jaco/sim/cluster/world": "app",
+    "jaco/sim/process": "server",
+    "jaco/sim/replica": "server",
     "jaco/variables": "server",
     "tools/bench": "app",
 }

@@ -2,8 +2,8 @@
 
 #include "jaco/base/check.h"
 #include "jaco/server/crypto/crypto_library.h"
+#include "jaco/sim/cluster/run/simulation.h"
 #include "jaco/sim/make_subject.h"
-#include "jaco/sim/simulation.h"
 
 std::unique_ptr<jaco::sim::Subject> jaco::sim::MakeSubject() {
   const absl::Status crypto = server::PrepareCryptoLibrary();

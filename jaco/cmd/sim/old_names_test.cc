@@ -7,6 +7,8 @@
 #include "jaco/sim/operations.h"
 #include "jaco/sim/sim_computer.h"
 #include "jaco/sim/sim_node.h"
+#include "jaco/sim/simulation.h"
+#include "jaco/sim/world.h"
 
 namespace jaco::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include "jaco/env/draw_seed.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/describe.h"
-#include "jaco/sim/random_limits.h"
+#include "jaco/sim/replica/random_limits.h"
 
 namespace jaco::sim {
 namespace {

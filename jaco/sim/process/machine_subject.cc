@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
-#include "jaco/sim/frame_text.h"
 #include "jaco/sim/process/machine_server.h"
 #include "jaco/sim/process/process_subject.h"
 #include "jaco/sim/process/process_world.h"
+#include "jaco/sim/replica/frame_text.h"
 
 namespace jaco::sim {
 namespace {

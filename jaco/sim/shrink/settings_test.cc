@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
-#include "jaco/sim/simulation.h"
+#include "jaco/sim/faults/schedule.h"
+#include "jaco/sim/scenario.h"
+#include "jaco/sim/swarm_options.h"
 
 namespace jaco::sim {
 namespace {
@@ -51,19 +53,6 @@ TEST(SettingsTest, LivenessTimeIsNotShrunk) {
   SwarmOptions options = CalmOptions();
   options.liveness_time = Seconds(60);
   EXPECT_TRUE(SettingsOf(options).empty());
-}
-
-TEST(SettingsTest, AllThatSeedsDrawIsFair) {
-  const ClusterSubject subject;
-  for (uint64_t seed = 1; seed <= 500; ++seed) {
-    SwarmOptions options = subject.DrawOptions(seed);
-    // One second already generates enough faults and operations.
-    options.fault_time = Seconds(1);
-    EXPECT_TRUE(IsFair(subject.Draw(seed, options))) << seed;
-    subject.MakeWalk(seed, options);
-    options.fault_time = Seconds(1);
-    EXPECT_TRUE(IsFair(subject.Draw(seed, options))) << seed << " walks";
-  }
 }
 
 TEST(SettingsTest, WorldsThatNoClusterCanStandAreNotFair) {

@@ -17,7 +17,7 @@
 #include "jaco/base/error.h"
 #include "jaco/cmd/sim/history/key_replay.h"
 #include "jaco/fsm/validate.h"
-#include "jaco/sim/checkers/history/token_history.h"
+#include "jaco/sim/cluster/members/token_history.h"
 
 namespace jaco::sim {
 namespace {

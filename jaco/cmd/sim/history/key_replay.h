@@ -15,8 +15,8 @@
 
 #include "jaco/cmd/sim/history/history_file.h"
 #include "jaco/sim/checkers/findings.h"
-#include "jaco/sim/checkers/history/key_history.h"
-#include "jaco/sim/checkers/history/watch_history.h"
+#include "jaco/sim/cluster/kv/history/key_history.h"
+#include "jaco/sim/cluster/kv/history/watch_history.h"
 
 namespace jaco::sim {
 

@@ -4,8 +4,8 @@
 
 #include "jaco/base/check.h"
 #include "jaco/cmd/sim/runner/verdict.h"
+#include "jaco/sim/cluster/run/simulation.h"
 #include "jaco/sim/shrink/shrinker.h"
-#include "jaco/sim/simulation.h"
 
 namespace jaco::sim {
 namespace {

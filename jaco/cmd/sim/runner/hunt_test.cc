@@ -5,7 +5,7 @@
 
 #include "jaco/base/check.h"
 #include "jaco/cmd/sim/runner/child.h"
-#include "jaco/sim/simulation.h"
+#include "jaco/sim/cluster/run/simulation.h"
 
 namespace jaco::sim {
 namespace {

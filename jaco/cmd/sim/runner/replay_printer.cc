@@ -9,7 +9,7 @@
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/operator_api.h"
 #include "jaco/net/api/json_fields.h"
-#include "jaco/sim/frame_text.h"
+#include "jaco/sim/replica/frame_text.h"
 #include "jaco/sim/trace.h"
 
 namespace jaco::sim {

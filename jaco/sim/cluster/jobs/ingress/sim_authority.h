@@ -1,0 +1,54 @@
+// A simulated ACME server, which checks how the nodes use it.
+
+#ifndef JACO_SIM_CLUSTER_JOBS_INGRESS_SIM_AUTHORITY_H_
+#define JACO_SIM_CLUSTER_JOBS_INGRESS_SIM_AUTHORITY_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "jaco/agent/env/task_ingress.h"
+#include "jaco/base/time.h"
+#include "jaco/sim/checkers/findings.h"
+
+namespace jaco::sim {
+
+// Reports ingress_certificate if two orders of a domain overlap or lack a pause
+// between them, or if a node serves a pair that was not issued for the domain.
+class SimAuthority {
+ public:
+  static constexpr Duration kOrderTimeout = Seconds(2);
+
+  // `findings` must outlive this object.
+  explicit SimAuthority(Findings& findings) : findings_(findings) {}
+
+  // Makes all later orders succeed, with certificates that outlast the run.
+  void Heal();
+
+  void OnOrderStart(const std::string& domain, Instant now);
+  // Is also called if the node dies.
+  void OnOrderEnd(const std::string& domain, Instant now);
+  absl::StatusOr<agent::IssuedCertificate> Issue(const std::string& domain,
+                                                 int64_t now_unix_ms);
+  void OnServed(const agent::IngressSecrets& secrets);
+
+  int orders() const { return orders_; }
+
+  int fails_one_in = 3;  // 0 means never.
+  Duration lifetime = Seconds(6);
+
+ private:
+  void Fail(const std::string& domain, absl::string_view what);
+
+  Findings& findings_;
+  // When each domain's last order ended, or nullopt while one is in progress.
+  std::map<std::string, std::optional<Instant>> ends_;
+  std::map<std::string, std::string> keys_;  // By chain.
+  int orders_ = 0;
+};
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_CLUSTER_JOBS_INGRESS_SIM_AUTHORITY_H_

@@ -1,0 +1,1 @@
+#include "jaco/sim/cluster/kv/key_workload.h"

@@ -1,0 +1,3 @@
+#include "jaco/kv/store/store.h"
+#include "jaco/sim/cluster/world/world.h"
+#include "jaco/sim/world.h"
