@@ -3,9 +3,8 @@
 //   if (start == compacted) JACO_RARE("watch: starts at the compacted
 //   revision");
 //
-// The simulator reports which of them a hunt has reached, and a guided hunt
-// prefers runs that reach them. Marked code never reads the counts, so a mark
-// does not change a run.
+// The simulator reports which of them a hunt has reached. Marked code never
+// reads the counts, so a mark does not change a run.
 
 #ifndef JACO_BASE_RARE_H_
 #define JACO_BASE_RARE_H_

@@ -42,24 +42,24 @@ LAYERS = {
             "jaco/kv/service/replicated_kv.h",
         ],
     ),
-    "app": struct(
-        base = "features",
-        deps = ["//jaco/app"],
-        includes = [
-            "jaco/app/server.h",
-            "jaco/app/server_app.h",
-            "jaco/jobs/service/jobs.h",
-            "jaco/variables/variable_state.h",
-        ],
-    ),
 }
 
 # clang 14 crashes on a chain of six precompiled headers, and tests add one. So
-# this layer repeats the headers of two layers instead of continuing them.
+# these layers repeat the headers of the layer below instead of continuing it.
+LAYERS["app"] = struct(
+    base = "messages",
+    deps = ["//jaco/app"],
+    includes = LAYERS["features"].includes + [
+        "jaco/app/server.h",
+        "jaco/app/server_app.h",
+        "jaco/jobs/service/jobs.h",
+        "jaco/variables/variable_state.h",
+    ],
+)
 LAYERS["world"] = struct(
     base = "messages",
     deps = ["//jaco/sim/cluster/world"],
-    includes = LAYERS["features"].includes + LAYERS["app"].includes + [
+    includes = LAYERS["app"].includes + [
         "jaco/sim/cluster/world/cluster_workload.h",
         "jaco/sim/cluster/world/http/api_client.h",
         "jaco/sim/cluster/world/world.h",

@@ -11,12 +11,12 @@
 #include "jaco/jobs/dns/dns_zone.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  namespace net = jaco::net;
-  std::vector<net::DnsInstance> instances = {{"::1", 1, {"a"}}, {"a.b", 2}};
+  namespace jobs = jaco::jobs;
+  std::vector<jobs::DnsInstance> instances = {{"::1", 1, {"a"}}, {"a.b", 2}};
   for (int i = 0; i < 50; ++i) {
     instances.push_back({"10.0.0." + std::to_string(i), 80});
   }
-  net::DnsZone zone(
+  jobs::DnsZone zone(
       "jaco", [&](const std::string&) { return &instances; }, jaco::Prng(size));
   for (const bool over_tcp : {false, true}) {
     const std::string answer =

@@ -1,5 +1,5 @@
 // What the peer protocol needs from sockets, name lookup and TLS. Twins:
-// net/peer and sim/wire.
+// net/peer and sim/cluster/world.
 
 #ifndef JACO_NET_PEER_PROTOCOL_PEER_LINK_H_
 #define JACO_NET_PEER_PROTOCOL_PEER_LINK_H_
