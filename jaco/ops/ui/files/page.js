@@ -75,6 +75,13 @@ function enter() {
   byId('frame').hidden = false;
   window.addEventListener('popstate', open, {signal});
   window.addEventListener('keydown', onShortcut, {signal});
+  const refused = (/** @type {unknown} */ error) => {
+    forgetSession();
+    showSignIn(messageOf(error));
+  };
+  window.addEventListener(
+      'tokenrefused',
+      (event) => event instanceof ErrorEvent && refused(event.error), {signal});
   keepRefreshing(signal);
   onRefresh(async () => {
     try {
@@ -89,8 +96,7 @@ function enter() {
     } catch (error) {
       connection.failure = messageOf(error);
       if (error instanceof ApiError && error.badToken && !signal.aborted) {
-        forgetSession();
-        showSignIn(connection.failure);
+        refused(error);
       }
     }
     if (!signal.aborted) draw();

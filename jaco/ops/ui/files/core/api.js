@@ -94,8 +94,14 @@ export async function request(path, options = {}) {
         ['PUT', 'DELETE'].includes(method) ? ', so the outcome is unknown' : '';
     throw new ApiError(0, `the server does not respond${doubt}`);
   }
-  if (!response.ok) throw await errorOf(response);
-  return response;
+  if (response.ok) return response;
+  const error = await errorOf(response);
+  // After a 401, a browser forgets the password of a reverse proxy, so no later
+  // request may get through to report the same.
+  if (error.status === 401 && token && token === socketToken()) {
+    window.dispatchEvent(new ErrorEvent('tokenrefused', {error}));
+  }
+  throw error;
 }
 
 /**
