@@ -46,6 +46,8 @@ class PackagesTest(unittest.TestCase):
     scratch = tempfile.TemporaryDirectory()
     cls.addClassCleanup(scratch.cleanup)
     directory = pathlib.Path(scratch.name)
+    # xz would take minutes for programs that are not optimised.
+    os.environ['DPKG_DEB_COMPRESSOR_TYPE'] = 'none'
     paths = _output('packaging/make-packages', '.', _PROGRAMS, directory)
     cls.packages = {
         pathlib.Path(path).name.split('_')[0]: pathlib.Path(path)

@@ -57,11 +57,17 @@ class Member:
   def __init__(self, program: str, name: str, root: str) -> None:
     self.program, self.name = program, name
     self.client_port, self.peer_port = free_port(), free_port()
-    self.url = f'http://127.0.0.1:{self.client_port}'
-    self.peer_url = f'http://127.0.0.1:{self.peer_port}'
     self.data = os.path.join(root, name)
     self._log = Path(root, name + '.log')
     self.process: Optional[subprocess.Popen] = None
+
+  @property
+  def url(self) -> str:
+    return f'http://127.0.0.1:{self.client_port}'
+
+  @property
+  def peer_url(self) -> str:
+    return f'http://127.0.0.1:{self.peer_port}'
 
   def start(self, *flags: str, scheme: str = 'http', peer_scheme: str = 'http',
             program: str = '') -> None:

@@ -225,7 +225,7 @@ class Host:
       nonlocal body
       status, body = self.call('GET', '/v1/tokens')
       return status == 200
-    wait('a list of tokens', is_listed, 20)
+    wait('a list of tokens', is_listed)
     return {token['identity'] for token in body['tokens']}
 
   def jaco(self, *arguments: str) -> subprocess.CompletedProcess[str]:

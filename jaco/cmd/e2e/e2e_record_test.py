@@ -160,8 +160,9 @@ class RecordTest(ClusterTest):
     self.form([node])
     Filler(node.data).fill()
     large = {'Items': {'a': 'x' * 60000}}
-    wait('a refusal', lambda: node.ask(self.operator, 'PUT', '/v1/var/a',
-                                       large).status != 200)
+    self.assertTrue(any(
+        node.ask(self.operator, 'PUT', '/v1/var/a', large).status != 200
+        for _ in range(2000)))
     node.kill()
     done = replay(node.recordings)
     self.assertEqual(done.returncode, 0, done.stdout)

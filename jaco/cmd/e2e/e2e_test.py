@@ -156,7 +156,7 @@ class EndToEndTest(HostTest):
           s.connect(host.socket)
           # Gone before, within, and after a request.
           s.sendall((b'', b'POST /v1/token HTT',
-                     b'GET /v1/tokens HTTP/1.1\r\nHost: x\r\n\r\n')[i % 3])
+                     b'GET /v1/users HTTP/1.1\r\nHost: x\r\n\r\n')[i % 3])
 
     connect(500)
     self.wait_until(lambda: count() < 40)

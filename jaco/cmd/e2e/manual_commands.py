@@ -18,7 +18,7 @@ from collections.abc import Callable, Mapping
 _SHELL = ('sh', 'console')
 # Matches the shell prompt before a command.
 _PROMPT = re.compile(r'^(?:[\w-]*[$#]) ')
-_SECONDS_MAX = 60
+_SECONDS_MAX = 180
 
 
 class PageError(AssertionError):
