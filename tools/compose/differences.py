@@ -25,7 +25,7 @@ class Difference:
   ours: Any
 
   def intention(self) -> Optional[str]:
-    """Returns the reason if docs/manual/reference/compose-projects.md gives one."""
+    """Returns the reason if docs/manual/compose/differences.md gives one."""
     theirs, ours = self.theirs, self.ours
     if isinstance(theirs, str) and isinstance(ours, str):
       if _DATA.search(self.path) and theirs == _retyped(ours):
