@@ -119,6 +119,15 @@ class ManualTest(unittest.TestCase):
     self.assertNotEqual(host.attempt('systemctl restart jacod').returncode, 0)
     host.expect('journalctl -u jacod', 'ReadWritePaths=/srv/jaco')
 
+  def test_seal_key(self) -> None:
+    host, = self.cluster(1)
+    self.follow(host, 'operate/security.md', 'Secrets on the disk')
+    host.reboot()
+    host.expect('jaco kv get color', 'blue')
+    host.expect('jaco node status', 'ready')
+    host.run('systemctl revert jacod')
+    self.assertNotEqual(host.attempt('systemctl restart jacod').returncode, 0)
+
   def test_scheduled_backup_restores(self) -> None:
     host, = self.cluster(1)
     self.follow(host, 'operate/backup.md', 'Enable scheduled backups')

@@ -127,10 +127,11 @@ class SecurityTest(PageTest):
     def seal(self, page: ManualPage, host: Host) -> None:
         """Configures the seal key directly, as systemd-creds needs systemd."""
         key = os.path.join(self.desk, 'jaco-seal-key')
-        page.run('(umask 077; openssl rand -hex 32 >/root/jaco-seal-key)',
-                 self.on(host), {'/root/jaco-seal-key': key})
-        sealing = next(c for c in page.commands if 'systemd-creds' in c)
-        page.do(sealing, lambda: host.configure(seal_key_file=key))
+        page.run('(umask 077; openssl rand -hex 32 >/run/jaco-seal-key)',
+                 self.on(host), {'/run/jaco-seal-key': key})
+        for command in page.commands:
+            if 'systemd' in command or 'systemctl' in command:
+                page.do(command, lambda: host.configure(seal_key_file=key))
         host.stop()
         host.start()
         self.assertIn('bootstrap', host.identities())
