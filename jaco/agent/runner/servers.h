@@ -18,7 +18,7 @@ struct Destination {
 };
 
 // The interface through which an agent calls servers. It is implemented by
-// net::AgentLink and by the simulator. Must be used on the event loop thread.
+// AgentLink and by the simulator. Must be used on the event loop thread.
 class Servers {
  public:
   // The maximum number of calls that an agent has in flight.

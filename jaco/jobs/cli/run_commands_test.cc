@@ -7,6 +7,8 @@
 namespace jaco::jobs::cli {
 namespace {
 
+using cmd::JobCliTest;
+
 using testing::HasSubstr;
 using testing::Not;
 using testing::SizeIs;
@@ -390,7 +392,7 @@ TEST_F(JobRunTest, EscapesTerminalControlCharacters) {
   EXPECT_EQ(err_.str(), "Error: internal: b\\x1b\n");
 }
 
-TEST_F(cmd::JobCliTest, AnOlderServerDoesNotKnowJobs) {
+TEST_F(JobCliTest, AnOlderServerDoesNotKnowJobs) {
   On(kHosts, {"{'nodes':[]}"});
   for (const char* const group : {"job", "alloc", "node"}) {
     EXPECT_EQ(Run({group, "status", "web"}), 1);

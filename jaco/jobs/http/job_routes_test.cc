@@ -10,6 +10,8 @@
 namespace jaco::jobs::http {
 namespace {
 
+using net::JobRoutesTest;
+
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Not;
@@ -18,7 +20,7 @@ using ::testing::StartsWith;
 
 static_assert(net::kRouteWaitMax >= Jobs::kWaitMax);
 
-TEST_F(net::JobRoutesTest, AJobIsRegisteredByPutAndPost) {
+TEST_F(JobRoutesTest, AJobIsRegisteredByPutAndPost) {
   net::Got got =
       Put("/v1/jobs", Body(R"(,"enforceindex":true,"JobModifyIndex":7,
       "PreserveCounts":true,"Region":null,
@@ -35,7 +37,7 @@ TEST_F(net::JobRoutesTest, AJobIsRegisteredByPutAndPost) {
   EXPECT_EQ(Put("/v1/job/a%2Fb", Body()).status, 200);
 }
 
-TEST_F(net::JobRoutesTest, RejectsBadJobsWithNomadErrors) {
+TEST_F(JobRoutesTest, RejectsBadJobsWithNomadErrors) {
   EXPECT_EQ(Put("/v1/jobs", "{}").Said(), "400 Job must be specified");
   EXPECT_EQ(Put("/v1/jobs", R"({"Job":{}})").Said(),
             "400 Job ID hasn't been provided");
@@ -52,13 +54,13 @@ TEST_F(net::JobRoutesTest, RejectsBadJobsWithNomadErrors) {
   EXPECT_TRUE(jobs_.commands.empty());
 }
 
-TEST_F(net::JobRoutesTest, ADenialOfAJobReportsWhy) {
+TEST_F(JobRoutesTest, ADenialOfAJobReportsWhy) {
   jobs_.failure = MakeError(ErrorCode::kPermissionDenied, "it names a user");
   EXPECT_EQ(Put("/v1/jobs", Body()).Said(),
             "403 it names a user: Permission denied");
 }
 
-TEST_F(net::JobRoutesTest, TokensForReadingMayAskAndNotChange) {
+TEST_F(JobRoutesTest, TokensForReadingMayAskAndNotChange) {
   caller_.read_only = true;
   const net::Got plan = Put("/v1/job/a/b/plan", Body(R"(,"Diff":true)"));
   EXPECT_EQ(plan.At("/Annotations/DesiredTGUpdates/g/Place"), "2");
@@ -75,7 +77,7 @@ TEST_F(net::JobRoutesTest, TokensForReadingMayAskAndNotChange) {
   }
 }
 
-TEST_F(net::JobRoutesTest, AnAgentMayCallAndNothingElse) {
+TEST_F(JobRoutesTest, AnAgentMayCallAndNothingElse) {
   caller_.agent = server::Caller::Agent::kHost;
   AgentCall call;
   call.set_host_id("h");
@@ -88,7 +90,7 @@ TEST_F(net::JobRoutesTest, AnAgentMayCallAndNothingElse) {
   EXPECT_EQ(Get("/v1/jobs").status, 403);
 }
 
-TEST_F(net::JobRoutesTest, AReadWaitsAsAsked) {
+TEST_F(JobRoutesTest, AReadWaitsAsAsked) {
   net::Got got = Get("/v1/job/web?index=5&wait=1m30s&stale");
   EXPECT_EQ(got.At("/Status"), R"("running")");
   EXPECT_EQ(got.headers["X-Nomad-Index"], "77");
@@ -104,7 +106,7 @@ TEST_F(net::JobRoutesTest, AReadWaitsAsAsked) {
   EXPECT_TRUE(net::ServerRoutes().MayWait("POST", "/v1/search"));
 }
 
-TEST_F(net::JobRoutesTest, AbsentThingsAre404) {
+TEST_F(JobRoutesTest, AbsentThingsAre404) {
   EXPECT_EQ(Get("/v1/job/x").Said(), "404 job not found");
   EXPECT_EQ(Get("/v1/job/x").headers["X-Nomad-Index"], "77");
   EXPECT_EQ(Get("/v1/evaluation/x").Said(), "404 eval not found");
@@ -115,7 +117,7 @@ TEST_F(net::JobRoutesTest, AbsentThingsAre404) {
   EXPECT_EQ(Get("/v1/job/web?region=eu").status, 200);
 }
 
-TEST_F(net::JobRoutesTest, NothingIsIgnoredInSilence) {
+TEST_F(JobRoutesTest, NothingIsIgnoredInSilence) {
   for (const char* target : {"/v1/job/web?filter=a", "/v1/services?filter=a"}) {
     const net::Got got = Get(target);
     EXPECT_GE(got.status, 400) << target;
@@ -126,7 +128,7 @@ TEST_F(net::JobRoutesTest, NothingIsIgnoredInSilence) {
   EXPECT_EQ(Get("/v1/jobs?namespace=*&filter=").status, 200);
 }
 
-TEST_F(net::JobRoutesTest, AnEarlierJobOfTheSameIdDoesNotCount) {
+TEST_F(JobRoutesTest, AnEarlierJobOfTheSameIdDoesNotCount) {
   EXPECT_EQ(Get("/v1/job/web/summary").At("/Summary/g/Running"), "1");
   jobs_.AddJob("web", 20);
   EXPECT_EQ(Get("/v1/job/web/summary").At("/Summary/g/Running"), "0");
@@ -137,7 +139,7 @@ TEST_F(net::JobRoutesTest, AnEarlierJobOfTheSameIdDoesNotCount) {
             R"("dead")");
 }
 
-TEST_F(net::JobRoutesTest, OpenEvaluationsExplainWhatIsMissing) {
+TEST_F(JobRoutesTest, OpenEvaluationsExplainWhatIsMissing) {
   Evaluation blocked;
   blocked.set_id("b");
   blocked.set_job_id("web");
@@ -166,7 +168,7 @@ TEST_F(net::JobRoutesTest, OpenEvaluationsExplainWhatIsMissing) {
   EXPECT_EQ(page.headers.count("X-Nomad-NextToken"), 0u);
 }
 
-TEST_F(net::JobRoutesTest, PagesHaveEveryRowOnce) {
+TEST_F(JobRoutesTest, PagesHaveEveryRowOnce) {
   uint64_t index = 20;
   for (const char* id : {"a", "b\r\n1", "b%2", "b3", "c"}) {
     jobs_.AddJob(id, index++);
@@ -192,7 +194,7 @@ TEST_F(net::JobRoutesTest, PagesHaveEveryRowOnce) {
               ElementsAre(allocation_, "|", "x", "|"));
 }
 
-TEST_F(net::JobRoutesTest, StreamsLongListDuringChanges) {
+TEST_F(JobRoutesTest, StreamsLongListDuringChanges) {
   for (int i = 1000; i < 2000; ++i) jobs_.AddAllocation(absl::StrCat("a", i));
   const net::Got whole = Get("/v1/allocations");
   EXPECT_GT(whole.pieces, 3);
@@ -209,7 +211,7 @@ TEST_F(net::JobRoutesTest, StreamsLongListDuringChanges) {
   }
 }
 
-TEST_F(net::JobRoutesTest, ANodeShowsNoSecretAndNoAddressToCall) {
+TEST_F(JobRoutesTest, ANodeShowsNoSecretAndNoAddressToCall) {
   const net::Got got = Get(host_);
   EXPECT_EQ(got.At("/Status"), R"("ready")");
   EXPECT_EQ(got.At("/HTTPAddr"), R"("")");
@@ -217,7 +219,7 @@ TEST_F(net::JobRoutesTest, ANodeShowsNoSecretAndNoAddressToCall) {
   EXPECT_EQ(Get(host_ + "/allocations").At("/0/Job/ID"), R"("web")");
 }
 
-TEST_F(net::JobRoutesTest, DrainsInBothForms) {
+TEST_F(JobRoutesTest, DrainsInBothForms) {
   const auto drain = [this](const char* query, const char* body) {
     EXPECT_EQ(Put(host_ + "/drain" + query, body).status, 200);
     const HostDrain& d = jobs_.commands.back().host_drain();
@@ -232,7 +234,7 @@ TEST_F(net::JobRoutesTest, DrainsInBothForms) {
             R"(400 invalid scheduling eligibility "x")");
 }
 
-TEST_F(net::JobRoutesTest, TheListOfNodesServesBothKindsOfClient) {
+TEST_F(JobRoutesTest, TheListOfNodesServesBothKindsOfClient) {
   server::StatusResponse status;
   status.nodes.resize(2);
   status.nodes[0].hostname = "n1";
@@ -253,7 +255,7 @@ TEST_F(net::JobRoutesTest, TheListOfNodesServesBothKindsOfClient) {
   }
 }
 
-TEST_F(net::JobRoutesTest, SignalsAreChecked) {
+TEST_F(JobRoutesTest, SignalsAreChecked) {
   const std::string target = "/v1/client/allocation/" + allocation_ + "/signal";
   EXPECT_EQ(Put(target, R"({"Task":"t","Signal":"sighup"})").Said(), "200 {}");
   EXPECT_EQ(jobs_.agent_requests.at(0).signal(), "SIGHUP");
@@ -261,7 +263,7 @@ TEST_F(net::JobRoutesTest, SignalsAreChecked) {
   EXPECT_EQ(Put(target, R"({"Signal":"x"})").status, 400);
 }
 
-TEST_F(net::JobRoutesTest, ALogEndsWhereItEndedWhenItWasAskedFor) {
+TEST_F(JobRoutesTest, ALogEndsWhereItEndedWhenItWasAskedFor) {
   jobs_.results = {RouteJobs::Piece(4, "ab", 8), RouteJobs::Piece(6, "cd", 99)};
   EXPECT_EQ(Get(log_ + "&origin=end&offset=4").body,
             R"({"File":"alloc/logs/t.stdout.0","Offset":6,"Data":"YWI="})"
@@ -272,7 +274,7 @@ TEST_F(net::JobRoutesTest, ALogEndsWhereItEndedWhenItWasAskedFor) {
   EXPECT_EQ(jobs_.agent_requests[1].log().offset(), 6u);
 }
 
-TEST_F(net::JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
+TEST_F(JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
   jobs_.results = {
       RouteJobs::Piece(0, "a", 1), MakeError(ErrorCode::kNoLeader, "none"),
       RouteJobs::Piece(1, "", 1), RouteJobs::Piece(1, "b", 3, true),
@@ -283,14 +285,14 @@ TEST_F(net::JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
   EXPECT_EQ(jobs_.waits.size(), 3u);
 }
 
-TEST_F(net::JobRoutesTest, UsageIsEmptyOnAnOlderAgent) {
+TEST_F(JobRoutesTest, UsageIsEmptyOnAnOlderAgent) {
   jobs_.results = {
       MakeError(ErrorCode::kValidationFailed, "the agent does not know this")};
   EXPECT_EQ(Get("/v1/client/allocation/" + allocation_ + "/stats").At("/Tasks"),
             "{}");
 }
 
-TEST_F(net::JobRoutesTest, ALogThatCannotBeReadSaysSo) {
+TEST_F(JobRoutesTest, ALogThatCannotBeReadSaysSo) {
   const absl::Status gone = MakeError(ErrorCode::kPeerUnreachable, "gone");
   jobs_.results = {gone};
   EXPECT_EQ(Get(log_).Said(), "500 gone");

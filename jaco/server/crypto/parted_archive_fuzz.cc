@@ -39,7 +39,7 @@ bool Read(absl::string_view archive, size_t step, Parts* parts) {
   return reader.Finish().ok();
 }
 
-std::string Edit(std::string bytes, absl::string_view edits) {
+std::string EditParts(std::string bytes, absl::string_view edits) {
   for (size_t i = 0; i + 3 <= edits.size(); i += 3) {
     const size_t at = static_cast<uint8_t>(edits[i]) * size_t{256} +
                       static_cast<uint8_t>(edits[i + 1]);
@@ -57,7 +57,7 @@ void Check(absl::string_view input, size_t step) {
   static const auto& good = *new Parts{"head", std::string(600, 'x'), "end"};
   static const auto& archive = *new std::string(Write(good));
   Parts edited;
-  JACO_CHECK(!Read(Edit(archive, input), step, &edited) || edited == good);
+  JACO_CHECK(!Read(EditParts(archive, input), step, &edited) || edited == good);
 }
 
 }  // namespace

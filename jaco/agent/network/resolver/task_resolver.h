@@ -40,7 +40,7 @@ class TaskResolver {
 
   void set_clients(ResolverClients clients) { clients_ = std::move(clients); }
 
-  // Has the contract of a net::DnsHandler.
+  // Has the contract of a jobs::DnsHandler.
   void Answer(jobs::DnsRequest request, jobs::DnsReply reply);
 
   // Returns a hosts file with the cached services that are in only one job

@@ -235,7 +235,7 @@ TEST(DrillTest, EveryStepPasses) {
        DrillClientKind(world.options()).shares) {
     steps.push_back({.what = std::string(share.what), .draw = steps.size()});
   }
-  Drill(world, steps).Run(UINT64_MAX);
+  Drill(world, steps).RunEpilogue(UINT64_MAX);
   EXPECT_FALSE(world.findings().first().has_value())
       << world.findings().first()->detail;
 }
