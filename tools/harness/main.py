@@ -102,4 +102,7 @@ def main(*kinds: str, names: list[str] | None = None) -> NoReturn:
   del tests  # Frees each case, and its sockets, as soon as it has run.
   result = unittest.TextTestRunner(verbosity=2, resultclass=_Result).run(suite)
   report.write_bytes(_report(selected, result))
+  if 'XML_OUTPUT_FILE' not in os.environ:
+    for test, reason in result.skipped:
+      print(f'SKIPPED: {_name(test)}: {reason}')
   sys.exit(0 if result.wasSuccessful() else 1)
