@@ -91,7 +91,7 @@ def jaco_cc_binary(name, srcs = [], copts = [], deps = [], visibility = _PRIVATE
         **kwargs
     )
 
-def jaco_cc_test(name, copts = [], deps = [], size = "small", main = True, tags = [], **kwargs):
+def jaco_cc_test(name, copts = [], deps = [], size = "small", main = True, tags = [], long_cases = [], **kwargs):
     """A cc_test with GoogleTest, GoogleMock and their main().
 
     Args:
@@ -100,19 +100,30 @@ def jaco_cc_test(name, copts = [], deps = [], size = "small", main = True, tags 
       deps: added to GoogleTest and GoogleMock.
       size: as in cc_test.
       main: whether GoogleMock's main() is linked; False when srcs has one.
-      tags: as in cc_test. With `long`, tools/test runs the test without sanitizers.
+      tags: as in cc_test.
+      long_cases: patterns of the cases that take too long under sanitizers.
+        tools/test runs these in a build without them.
       **kwargs: handed on to cc_test.
     """
     _layers_test()
     prelude = prelude_of(native.package_name(), uses_gtest = True)
     gtest = Label("//third_party:gtest_main") if main else Label("//third_party:gmock")
+    tags = tags + ["long" if long_cases else "sanitized_only"]
+    if long_cases != ["*"]:
+        tags.append("sanitized")
+    if long_cases:
+        kwargs["env"] = select({
+            str(Label("//tools:long_cases")): {"GTEST_FILTER": ":".join(long_cases)},
+            str(Label("//tools:short_cases")): {"GTEST_FILTER": "-" + ":".join(long_cases)},
+            "//conditions:default": {},
+        })
     cc_test(
         name = name,
         copts = JACO_COPTS + prelude.copts + copts,
         # As with --dynamic_mode=off.
         linkstatic = True,
         size = size,
-        tags = tags + ([] if "long" in tags else ["sanitized"]),
+        tags = tags,
         deps = deps + [gtest] + prelude.deps,
         **kwargs
     )

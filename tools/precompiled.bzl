@@ -82,7 +82,7 @@ def _precompiled_files_impl(ctx):
             ctx,
             header,
             objects[0],
-            _OBJECT_FLAGS + ["-include-pch", precompiled.path],
+            _OBJECT_FLAGS + ["-include-pch", precompiled.path] + ctx.var.get("jaco_pch_object", "").splitlines(),
             depset([precompiled], transitive = [inputs]),
         )
     if is_clang:
