@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kBytesMax = 10'000;
 
-void Run(absl::string_view input) {
+void ReadMessages(absl::string_view input) {
   // The whole input also serves as a compressed message.
   JACO_CHECK(GunzipMessage(input, kBytesMax).value_or("").size() <= kBytesMax);
   if (input.empty()) return;
@@ -55,6 +55,6 @@ void Run(absl::string_view input) {
 }  // namespace jaco::net
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  jaco::net::Run({reinterpret_cast<const char*>(data), size});
+  jaco::net::ReadMessages({reinterpret_cast<const char*>(data), size});
   return 0;
 }
