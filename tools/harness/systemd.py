@@ -25,6 +25,7 @@ _SKELETON = '''cd "$0"
 mkdir -p etc root var/lib usr/local/bin
 cp -a /bin /sbin /lib* .
 cp -a /etc/alternatives /etc/ld.so.cache /etc/os-release etc
+if [ -d /etc/containers ]; then cp -a /etc/containers etc; fi
 cp usr/share/base-passwd/passwd.master etc/passwd
 cp usr/share/base-passwd/group.master etc/group
 systemd-sysusers --root "$0"'''
