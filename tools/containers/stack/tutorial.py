@@ -1,4 +1,4 @@
-"""Runs the commands of docs/manual/compose/start.md on the hosts of their prompts.
+"""Runs each command of docs/manual/compose/start.md on its prompt's host.
 
 The lines below a command must be in its output. There, `...` matches any text,
 and TOKEN matches a word that later commands use.
