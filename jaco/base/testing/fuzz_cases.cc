@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/base/config.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
 
@@ -63,11 +62,7 @@ void FeedCorpus(FuzzTarget target, const std::string& directory) {
 }
 
 void FeedMutations(FuzzTarget target, const std::string& directory) {
-#ifdef ABSL_HAVE_ADDRESS_SANITIZER
-  constexpr int kRounds = 2'000;  // Each round takes ten times as long.
-#else
   constexpr int kRounds = 20'000;
-#endif
   const std::vector<std::string> corpus = Corpus(directory);
   Prng prng(20'26);
   for (int i = 0; i < kRounds; ++i) {
