@@ -288,14 +288,6 @@ absl::StatusOr<server::IssueJoinTokenResponse> DecodeIssueJoinTokenResponse(
       });
 }
 
-absl::StatusOr<server::JoinResponse> DecodeJoinResponse(
-    absl::string_view body) {
-  return DecodeResponse<server::JoinResponse>(
-      body, [](ResponseReader& reader) -> server::JoinResponse {
-        return {reader.String("cluster_id")};
-      });
-}
-
 absl::StatusOr<server::AdmitResponse> DecodeAdmitResponse(
     absl::string_view body) {
   auto response = DecodeResponse<server::AdmitResponse>(

@@ -45,7 +45,6 @@ absl::StatusOr<server::StatusResponse> DecodeStatusResponse(
     absl::string_view body);
 absl::StatusOr<server::IssueJoinTokenResponse> DecodeIssueJoinTokenResponse(
     absl::string_view body);
-absl::StatusOr<server::JoinResponse> DecodeJoinResponse(absl::string_view body);
 absl::StatusOr<server::AdmitResponse> DecodeAdmitResponse(
     absl::string_view body);
 absl::StatusOr<server::JoinServersResponse> DecodeJoinServersResponse(

@@ -66,7 +66,6 @@ class PeerMonitor final : public Service {
   void Review();
   void AskLeader();
   void Learn(const std::string& reply);
-  void LearnOwn();
   std::optional<Duration> SilenceHere(raft::NodeId member, Instant now) const;
   std::string Describe(const CloneConflict& twins) const;
   bool IsMember() const;

@@ -125,12 +125,6 @@ void ServeRow(net::RouteCall call, const JobTopic& topic,
   handler(std::move(call));
 }
 
-absl::Status CheckRowAccess(const net::RouteCall& call, const JobTopic& topic) {
-  const auto* const jobs = call.services().Find<Jobs>();
-  if (jobs == nullptr) return net::NoService();
-  return CheckTopicAccess(jobs->tables(), topic, call.access, call.caller);
-}
-
 NamespaceFilter::NamespaceFilter(const net::RouteCall& call,
                                  server::TokenPermission right)
     : gate_(&call.Get<server::RequestGate>()),

@@ -54,9 +54,6 @@ void OfJob(net::RouteCall call) {
   ServeRow(std::move(call), topic, kHandler);
 }
 
-// Returns permission_denied unless the caller has the route's access to the
-// job of the row that `topic` names. A missing row is not an error.
-absl::Status CheckRowAccess(const net::RouteCall& call, const JobTopic& topic);
 // Wraps the handler of a path with the ID of an allocation or a deployment.
 template <Topic kKind, net::Handler kHandler>
 void OfRow(net::RouteCall call) {

@@ -34,11 +34,6 @@ struct FeatureTarget {
                  "r${meta.rack}", "${NOMAD_PORT_my-admin}",
                  "${env[\"NOMAD_DC\"]}"});
   }
-  void SetPair(std::initializer_list<const char*> keys,
-               jobs::Pairs* pairs) const {
-    const std::string key = Word(keys);
-    jobs::SetValue(key, Text(), pairs);
-  }
   // Calls `change` for the job, the group or the task.
   template <typename Change>
   void AtAnyLevel(Change change) const {
