@@ -12,7 +12,7 @@ inline constexpr absl::string_view kVersion = "0.4.0-dev";
 
 // What this build can do that older ones cannot; see fsm/feature.h. It rises
 // with every feature there.
-inline constexpr uint32_t kFeatureLevel = 9;
+inline constexpr uint32_t kFeatureLevel = 10;
 
 }  // namespace jaco
 

@@ -58,6 +58,9 @@ enum class Feature : uint32_t {
   kOperations = 9,
   // One log entry may hold several writes to the key store.
   kWriteGroups = 9,
+  // Volumes have labels, copies and backups. Jobs may name exact images, and
+  // keep the files of their containers.
+  kDataSafety = 10,
 };
 
 }  // namespace jaco::fsm
