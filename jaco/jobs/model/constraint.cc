@@ -250,7 +250,7 @@ std::string Describe(const Constraint& constraint) {
                    Shortened(constraint.right()))));
 }
 
-bool MatchesDatacenter(absl::string_view pattern, absl::string_view name) {
+bool MatchesWildcards(absl::string_view pattern, absl::string_view name) {
   size_t star = pattern.find('*');
   if (star == pattern.npos) return pattern == name;
   if (!absl::ConsumePrefix(&name, pattern.substr(0, star))) return false;

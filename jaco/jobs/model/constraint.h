@@ -67,7 +67,7 @@ bool WantsDistinctHosts(
 std::string Describe(const Constraint& constraint);
 
 // Returns true if `name` matches `pattern`, in which `*` is a wildcard.
-bool MatchesDatacenter(absl::string_view pattern, absl::string_view name);
+bool MatchesWildcards(absl::string_view pattern, absl::string_view name);
 
 }  // namespace jaco::jobs
 

@@ -55,7 +55,6 @@ class Level8Finder {
     if (is_new && found_.empty()) found_ = absl::StrCat(words...);
   }
 
- private:
   void AddFieldsAfter(int last, const google::protobuf::Message& message) {
     std::vector<const google::protobuf::FieldDescriptor*> fields;
     message.GetReflection()->ListFields(message, &fields);
@@ -65,6 +64,7 @@ class Level8Finder {
     }
   }
 
+ private:
   void AddTask(const Task& task) {
     Note(IsContainer(task), "the ", task.driver(), " driver");
     AddFieldsAfter(Task::kPayloadFileFieldNumber, task);
@@ -163,6 +163,22 @@ std::string WhyLevel8IsNeeded(const Job& job) {
     finder.AddGroup(group);
     finder.Note(HasSystemDeployments(job, group),
                 "a deployment of a system job");
+  }
+  return finder.found();
+}
+
+std::string WhyLevel10IsNeeded(const Group& group) {
+  Level8Finder finder;
+  finder.AddFieldsAfter(Group::kEveryNodeFieldNumber, group);
+  for (const Service& service : group.services()) {
+    for (const Check& check : service.checks())
+      finder.AddFieldsAfter(Check::kStartIntervalNsFieldNumber, check);
+  }
+  for (const Task& task : group.tasks()) {
+    if (!task.has_container()) continue;
+    finder.AddFieldsAfter(Container::kDeviceRulesFieldNumber, task.container());
+    for (const Mount& mount : task.container().mounts())
+      finder.AddFieldsAfter(Mount::kOwnedByUserFieldNumber, mount);
   }
   return finder.found();
 }

@@ -20,6 +20,10 @@ inline bool IsContainer(const Task& task) {
 // driver", or an empty string if older servers accept and understand the job.
 std::string WhyLevel8IsNeeded(const Job& job);
 
+// Returns the first setting of the group that needs servers and agents of
+// feature level 10, or an empty string.
+std::string WhyLevel10IsNeeded(const Group& group);
+
 // Returns true if an agent from before level 8 would not run the group as
 // specified. The settings that DropWhatLevel7Ignores removes do not count.
 // This compiles templates, so call it once per group and not once per node.

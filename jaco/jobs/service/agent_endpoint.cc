@@ -215,6 +215,7 @@ void AgentEndpoint::TakePoll(LeaderCall call, server::ProposeDone done) {
   leader_->OnHeartbeat(host_id);
   Poll poll = std::move(*call.mutable_agent()->mutable_poll());
   poll.clear_facts();
+  volumes_.OnPoll(host_id, poll);
   if (!poll.usage().empty())
     usage_.Put(host_id, poll.usage(), node_->env().clock->Now());
   std::sort(poll.mutable_marks()->begin(), poll.mutable_marks()->end());
@@ -256,7 +257,8 @@ bool AgentEndpoint::HasUpdates(const std::string& host_id,
   const HostIndex& host = JobTablesOf(*node_).IndexOfHost(host_id);
   return !leader_->IsLeader() || host.host == nullptr ||
          host.host->down_index() != poll.down_index() ||
-         unsent_.contains(host_id) || !HasCurrentAssignments(host, poll);
+         unsent_.contains(host_id) || !HasCurrentAssignments(host, poll) ||
+         volumes_.HasUpdates(*host.host, poll);
 }
 
 bool AgentEndpoint::HasNewView(const std::string& host_id,
@@ -282,6 +284,7 @@ void AgentEndpoint::AnswerPoll(const std::string& host_id) {
   if (host.host == nullptr) return waiting.done(UnknownHost(host_id));
   Work work;
   FillWork(tables, host, waiting.poll, &work);
+  volumes_.Fill(*host.host, waiting.poll, &work);
   if (work.has_view())
     effort_ += work.view().ByteSizeLong() / kViewBytesPerEffort;
   TellServers(&work);
@@ -317,7 +320,9 @@ void AgentEndpoint::OnHostChanged(const std::string& host_id) {
 void AgentEndpoint::OnStateMoved() {
   if (!leader_->IsLeader()) {
     for (const auto& [host_id, waiting] : polls_) changed_.insert(host_id);
+    volumes_.OnLeadershipLost();
   }
+  for (const std::string& id : volumes_.TakeBusyHosts()) OnHostChanged(id);
   const uint64_t mark = JobTablesOf(*node_).index().mesh.mark;
   if (std::exchange(mesh_mark_, mark) != mark && view_timer_ == 0 &&
       has_polls()) {

@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "jaco/jobs/model/agent.pb.h"
+#include "jaco/jobs/service/copies/volume_orders.h"
 #include "jaco/jobs/service/job_leader.h"
 #include "jaco/jobs/service/usage_table.h"
 #include "jaco/server/node_handle.h"
@@ -80,6 +81,7 @@ class AgentEndpoint {
   server::NodeHandle* const node_;
   JobLeader* const leader_;
   UsageTable usage_;
+  VolumeOrderSource volumes_{node_};
   std::map<std::string, WaitingPoll> polls_;  // Keyed by node ID.
   std::set<std::string> changed_;  // Changed nodes that have a waiting poll.
   // Calls whose linearizable read has completed.

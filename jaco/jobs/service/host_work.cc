@@ -52,6 +52,11 @@ void Assign(const JobTables& tables, const Allocation& allocation,
   assignment->set_slot(allocation.slot());
   *assignment->mutable_ports() = allocation.ports();
   *assignment->mutable_volumes() = allocation.volumes();
+  // Agents know a volume by its directory.
+  for (VolumeBinding& binding : *assignment->mutable_volumes()) {
+    if (const Volume* row = tables.FindVolume(binding.id()))
+      binding.set_id(DirectoryOf(*row));
+  }
   *assignment->mutable_cores() = allocation.cores();
   *assignment->mutable_devices() = allocation.devices();
   *assignment->mutable_disk_sources() = allocation.disk_sources();

@@ -75,6 +75,10 @@ std::optional<Command> JobLeader::NextCommand(LeaderState& leader_state) {
     *command.mutable_expiries() = std::move(due.expiries);
     return command;
   }
+  if (auto copy = leader_state.copies.Next(tables, now, wall_ms)) {
+    *command.mutable_volume() = *std::move(copy);
+    return command;
+  }
   // Alternate between launches and plans, so that neither starves the other.
   if (!std::exchange(leader_state.has_launched, false)) {
     if (auto launch = NextLaunch(leader_state)) return launch;

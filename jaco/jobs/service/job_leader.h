@@ -8,6 +8,7 @@
 #include <string>
 
 #include "jaco/jobs/service/collector.h"
+#include "jaco/jobs/service/copies/copy_schedule.h"
 #include "jaco/jobs/service/job_timers.h"
 #include "jaco/jobs/service/launcher.h"
 #include "jaco/jobs/service/planner.h"
@@ -47,6 +48,7 @@ class JobLeader {
     Planner planner;
     Collector collector;
     Launcher launcher;
+    CopySchedule copies;
     // True if the last command was a periodic launch.
     bool has_launched = false;
   };

@@ -54,7 +54,8 @@ absl::Status CheckProposal(const server::NodeHandle& node,
   const Job& job = command.job_register().job();
   absl::Status status;
   if (is_mixed) status = CheckOverwrite(JobTablesOf(node), command);
-  if (command.has_job_register() && (is_mixed || HasPatterns(job))) {
+  if (command.has_job_register() &&
+      (!node.state().Has(fsm::Feature::kDataSafety) || HasPatterns(job))) {
     status.Update(CheckJob(job, node.state().feature_level()));
   }
   return status;
@@ -74,6 +75,10 @@ int64_t WallMs(const server::NodeHandle& node) {
 // create the job's deployment. So do the commands and options that an older
 // server does not know. All other newer state results from these commands.
 fsm::Feature FeatureOf(const Command& command) {
+  if (command.has_volume() || command.volume_delete().purge() ||
+      command.host_drain().moves_volumes()) {
+    return fsm::Feature::kDataSafety;
+  }
   if (command.has_job_tag() || command.has_host_meta() ||
       command.job_stop().no_shutdown_delay() ||
       command.allocation_stop().no_shutdown_delay()) {

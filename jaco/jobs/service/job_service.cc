@@ -44,12 +44,13 @@ bool IsForOperators(Command::ChangeCase change) {
   return (change >= Command::kJobRegister && change <= Command::kHostPurge) ||
          (change >= Command::kJobRevert &&
           change <= Command::kSchedulerChange) ||
-         (change >= Command::kVolumePut && change <= Command::kHostMeta);
+         (change >= Command::kVolumePut && change <= Command::kVolume);
 }
 
 absl::Status CheckChange(const fsm::ClusterState& state,
                          const Command& command) {
-  if (!IsForOperators(command.change_case())) {
+  if (!IsForOperators(command.change_case()) ||
+      command.volume().change_case() >= VolumeCommand::kReport) {
     return Invalid("operators cannot request this change");
   }
   if (command.ByteSizeLong() > kJobBytesMax + kSubmissionBytesMax) {
@@ -93,6 +94,8 @@ absl::Status CheckCall(const AgentCall& call) {
   const bool within_limits =
       call.poll().marks_size() <= kMarksMax &&
       call.poll().ended_size() <= kMarksMax &&
+      call.volume_report().directories_size() <= kReportDirectoriesMax &&
+      call.volume_report().ByteSizeLong() <= kVolumeReportBytesMax &&
       call.lookup().known_size() <= kLookupInputsMax &&
       reports.size() <= kChangesPerCommand / 2 &&
       std::all_of(reports.begin(), reports.end(), IsWellFormed) &&
@@ -185,10 +188,10 @@ bool JobService::DropUnsupported(Job& job) const {
 
 absl::Status JobService::CheckSupports(Job job) const {
   const fsm::ClusterState& state = node_->KnownState();
-  if (!state.cluster().has_value() || state.Has(fsm::Feature::kContainers)) {
+  if (!state.cluster().has_value() || state.Has(fsm::Feature::kDataSafety)) {
     return absl::OkStatus();
   }
-  DropWhatLevel7Ignores(job);
+  DropUnsupported(job);
   return CheckJob(job, state.feature_level());
 }
 
@@ -207,6 +210,9 @@ void JobService::Change(const server::Caller& caller, Command command,
         status.Update(
             AuthorizeJobCommand(node_->state(), access_, caller, change));
         status.Update(CheckZone(change.job_register().job()));
+        if (status.ok() && change.volume().has_repository_put())
+          status = SealSecrets(
+              node_, *change.mutable_volume()->mutable_repository_put());
         if (!status.ok()) return node_->Refuse(status, std::move(done));
         ProposeJobs(*node_, caller, std::move(change), std::move(done));
       },
@@ -320,10 +326,13 @@ void JobService::Serve(const server::Caller& caller, AgentCall call,
   call.DiscardUnknownFields();
   if (call.has_poll() && !node_->state().Has(fsm::Feature::kOperations))
     call.mutable_poll()->clear_usage();
+  if (call.has_poll() && !node_->state().Has(fsm::Feature::kDataSafety))
+    call.mutable_poll()->clear_volumes();
   absl::Status status = ending_ ? Stopping() : CheckCall(call);
   if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
   call.set_secret(server::HashToken(call.secret()));
-  if (call.has_reports()) return Report(std::move(call), std::move(reply));
+  if (call.has_reports() || call.has_volume_report())
+    return Report(std::move(call), std::move(reply));
   if (call.has_lookup())
     return lookups_.Serve(std::move(call), std::move(reply));
   if (call.has_ingress()) return ingress_.Serve(call, std::move(reply));
@@ -378,6 +387,16 @@ void JobService::Report(AgentCall call, server::Reply<Work> reply) {
         MakeError(ErrorCode::kPermissionDenied,
                   "this server does not know a node with this ID and secret"),
         std::move(reply));
+  }
+  if (call.has_volume_report()) {
+    Command command;
+    VolumeReport& report = *command.mutable_volume()->mutable_report() =
+        call.volume_report();
+    report.set_host_id(call.host_id());
+    return ProposeJobs(*node_, {.identity = "system"}, std::move(command),
+                       [reply = std::move(reply)](const auto& outcome) mutable {
+                         outcome.ok() ? reply(Work()) : reply(outcome.status());
+                       });
   }
   for (jobs::Report& report : *call.mutable_reports()->mutable_reports()) {
     report.set_host_id(call.host_id());

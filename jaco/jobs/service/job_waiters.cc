@@ -45,6 +45,9 @@ ChangedRow Describe(const JobTables& tables, const fsm::RowChange& change) {
   const std::string& id = row.topic.id;
   if (row.topic.kind == Kind::kHost) {
     row.host_id = id;
+  } else if (IsRowOf<Volume>(key)) {
+    std::optional<Volume> gone;
+    row.host_id = RowOf(tables.FindVolume(id), change, gone).host_id();
   } else if (row.topic.kind == Kind::kEvaluation) {
     std::optional<Evaluation> gone;
     row.job_id = RowOf(tables.FindEvaluation(id), change, gone).job_id();

@@ -21,7 +21,7 @@ void CreateVolumeDirectory(Jobs& jobs, const std::string& id,
   AgentRequest request;
   request.set_host_id(row->host_id());
   VolumeBinding& binding = *request.mutable_create_volume();
-  binding.set_id(id);
+  binding.set_id(DirectoryOf(*row));
   binding.set_name(row->name());
   *binding.mutable_owner() = row->owner();
   jobs.Send(std::move(request),
@@ -95,7 +95,8 @@ void RemoveVolume(Jobs& jobs, const server::Caller& caller,
   jobs.Change(caller, VolumeDeletion(volume.id(), /*forget=*/false),
               [&jobs, caller, volume, force, reply = std::move(reply)](
                   const absl::StatusOr<Outcome>& marked) mutable {
-                if (!marked.ok()) return reply(marked.status());
+                if (!marked.ok() || !marked->volume_id().empty())
+                  return reply(marked);
                 DeleteVolumeData(jobs, caller, volume, force, std::move(reply));
               });
 }

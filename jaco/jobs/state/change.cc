@@ -8,6 +8,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/state/copies/copy_change.h"
 #include "jaco/jobs/state/garbage.h"
 #include "jaco/jobs/state/machine.h"
 
@@ -40,6 +41,7 @@ absl::Status Change::Run() {
   absl::Status status = CheckOverwrite(tables_, command_);
   if (status.ok()) status = RunCommand();
   if (!status.ok()) return status;
+  CopyChange(*this).AdvanceAll();
   // A wait for a group on every node also depends on nodes and their volumes.
   if (!command_.has_reports()) {
     for (const std::string& job_id : tables_.index().waiting) {
@@ -117,6 +119,8 @@ absl::Status Change::RunCommand() {
       return DeletePool(command_.pool_delete());
     case Command::kJobTag:
       return SetTag(command_.job_tag());
+    case Command::kVolume:
+      return CopyChange(*this).Run(command_.volume());
     case Command::kHostMeta:
       return SetMeta(command_.host_meta());
     case Command::CHANGE_NOT_SET:

@@ -45,6 +45,8 @@ class Change {
   Outcome& outcome() { return outcome_; }
 
  private:
+  friend class CopyChange;
+
   uint64_t index() const { return context_.index.value(); }
   int64_t now() const { return context_.time_unix_ms; }
   bool has_containers() const {

@@ -12,6 +12,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/copies/copy_change.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/jobs/state/mesh/addresses.h"
@@ -236,6 +237,7 @@ absl::Status Change::SetDrain(const HostDrain& request) {
     drain.set_forced(request.deadline_ns() < 0);
     drain.set_index(index());
     drain.set_ignore_system_jobs(request.ignore_system_jobs());
+    drain.set_moves_volumes(request.moves_volumes());
     if (!drained) host.mutable_last_drain()->set_start_unix_ms(now());
   } else {
     host.clear_drain();
@@ -323,6 +325,7 @@ absl::Status Change::Purge(const HostPurge& request) {
   context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, "purged", host->facts().name());
   LoseAllOf(request.host_id());
   tables_.Remove(*host);
+  CopyChange(*this).ForgetCopiesOn(request.host_id());
   return absl::OkStatus();
 }
 

@@ -249,14 +249,21 @@ absl::Status CheckOverwrite(const JobTables& tables, const Command& command) {
 absl::Status CheckJob(const Job& job, uint32_t feature_level) {
   const std::vector<std::string> problems = ValidationErrorsOf(job);
   if (!problems.empty()) return Refused(DescribeProblems(problems));
-  if (feature_level >= kContainersLevel) return absl::OkStatus();
-  const std::string why = WhyLevel8IsNeeded(job);
+  if (feature_level >= kDataSafetyLevel) return absl::OkStatus();
+  uint32_t needed = kDataSafetyLevel;
+  std::string why;
+  for (const Group& group : job.groups()) {
+    if (why.empty()) why = WhyLevel10IsNeeded(group);
+  }
+  if (why.empty() && feature_level < kContainersLevel) {
+    needed = kContainersLevel;
+    why = WhyLevel8IsNeeded(job);
+  }
   if (why.empty()) return absl::OkStatus();
-  return MakeError(
-      ErrorCode::kConfigMismatch,
-      absl::StrCat("the job needs feature level ", kContainersLevel,
-                   ", the cluster is at ", feature_level, " (", why,
-                   "): upgrade all servers"));
+  return MakeError(ErrorCode::kConfigMismatch,
+                   absl::StrCat("the job needs feature level ", needed,
+                                ", the cluster is at ", feature_level, " (",
+                                why, "): upgrade all servers"));
 }
 
 absl::Status CheckRegister(const JobTables& tables, const JobRegister& request,

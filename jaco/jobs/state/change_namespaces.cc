@@ -83,9 +83,17 @@ absl::Status Change::DeleteNamespace(const std::string& name) {
     }
   }
   const auto volume = tables_.index().volumes.lower_bound({name, ""});
-  if (volume != tables_.index().volumes.end() && volume->first.first == name) {
-    return Refused("namespace \"", name, "\" has volumes, such as \"",
-                   volume->first.second, "\"; delete them first");
+  std::string kept =
+      volume != tables_.index().volumes.end() && volume->first.first == name
+          ? volume->first.second
+          : "";
+  for (const auto& [id, operation] : tables_.copies().active) {
+    if (operation->name_space() == name && !operation->items().empty())
+      kept = operation->items(0).name();
+  }
+  if (!kept.empty()) {
+    return Refused("namespace \"", name, "\" has volumes, such as \"", kept,
+                   "\"; delete them first");
   }
   tables_.Remove(*row);
   context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "namespace_deleted", name);

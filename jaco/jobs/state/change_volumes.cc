@@ -12,19 +12,11 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/copies/copy_change.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
 namespace {
-
-absl::Status NoSuchVolume() {
-  return MakeError(ErrorCode::kNotFound, "volume not found");
-}
-
-absl::Status VolumeConflict(const Volume& volume, absl::string_view text) {
-  return MakeError(ErrorCode::kConflict,
-                   absl::StrCat("volume \"", volume.name(), "\" ", text));
-}
 
 absl::Status CheckUnused(const JobTables& tables, const Volume& volume) {
   const std::vector<const Allocation*> users = tables.UsersOf(volume);
@@ -33,6 +25,55 @@ absl::Status CheckUnused(const JobTables& tables, const Volume& volume) {
       volume,
       absl::StrCat("is in use by allocation ", users.front()->id(), " (",
                    NameOf(*users.front()), "); stop its job first"));
+}
+
+absl::Status CheckNewVolume(const JobTables& tables, const Volume& volume) {
+  const Host* host = tables.FindHost(volume.host_id());
+  if (host == nullptr) return MakeError(ErrorCode::kNotFound, "node not found");
+  if (!tables.HasNamespace(volume.name_space())) {
+    return Refused("nonexistent namespace \"", volume.name_space(), "\"");
+  }
+  if (tables.VolumesNamed(volume.name_space(), volume.name())
+          .contains(host->id()) ||
+      FindStaticVolume(host->facts(), volume.name()) != nullptr) {
+    return VolumeConflict(volume,
+                          "already exists on node " + host->facts().name());
+  }
+  if (const std::string why = WhyNotEmpty(tables, volume); !why.empty())
+    return VolumeConflict(volume, why);
+  if (tables.volumes().size() < kVolumeRowsMax) return absl::OkStatus();
+  return MakeError(ErrorCode::kTooLarge,
+                   absl::StrCat("the cluster has reached the limit of ",
+                                kVolumeRowsMax, " volumes"));
+}
+
+absl::Status CheckVolumeUpdate(const JobTables& tables, const Volume& wanted) {
+  const Volume* known = tables.FindVolume(wanted.id());
+  if (known == nullptr || !IsCurrent(*known) ||
+      known->name_space() != wanted.name_space()) {
+    return NoSuchVolume();
+  }
+  if (known->deleting()) return VolumeConflict(*known, "is being deleted");
+  if (wanted.name() != known->name() ||
+      (!wanted.host_id().empty() && wanted.host_id() != known->host_id()) ||
+      wanted.owner().SerializeAsString() !=
+          known->owner().SerializeAsString()) {
+    return Refused("the name, node and parameters of a volume cannot change");
+  }
+  return absl::c_is_permutation(wanted.access_modes(), known->access_modes())
+             ? absl::OkStatus()
+             : CheckUnused(tables, *known);
+}
+
+}  // namespace
+
+absl::Status NoSuchVolume() {
+  return MakeError(ErrorCode::kNotFound, "volume not found");
+}
+
+absl::Status VolumeConflict(const Volume& volume, absl::string_view text) {
+  return MakeError(ErrorCode::kConflict,
+                   absl::StrCat("volume \"", volume.name(), "\" ", text));
 }
 
 absl::Status CheckVolumeSettings(const Volume& volume) {
@@ -59,43 +100,6 @@ absl::Status CheckVolumeSettings(const Volume& volume) {
              : absl::OkStatus();
 }
 
-absl::Status CheckNewVolume(const JobTables& tables, const Volume& volume) {
-  const Host* host = tables.FindHost(volume.host_id());
-  if (host == nullptr) return MakeError(ErrorCode::kNotFound, "node not found");
-  if (!tables.HasNamespace(volume.name_space())) {
-    return Refused("nonexistent namespace \"", volume.name_space(), "\"");
-  }
-  if (tables.VolumesNamed(volume.name_space(), volume.name())
-          .contains(host->id()) ||
-      FindStaticVolume(host->facts(), volume.name()) != nullptr) {
-    return VolumeConflict(volume,
-                          "already exists on node " + host->facts().name());
-  }
-  if (tables.volumes().size() < kVolumeRowsMax) return absl::OkStatus();
-  return MakeError(ErrorCode::kTooLarge,
-                   absl::StrCat("the cluster has reached the limit of ",
-                                kVolumeRowsMax, " volumes"));
-}
-
-absl::Status CheckVolumeUpdate(const JobTables& tables, const Volume& wanted) {
-  const Volume* known = tables.FindVolume(wanted.id());
-  if (known == nullptr || known->name_space() != wanted.name_space()) {
-    return NoSuchVolume();
-  }
-  if (known->deleting()) return VolumeConflict(*known, "is being deleted");
-  if (wanted.name() != known->name() ||
-      (!wanted.host_id().empty() && wanted.host_id() != known->host_id()) ||
-      wanted.owner().SerializeAsString() !=
-          known->owner().SerializeAsString()) {
-    return Refused("the name, node and parameters of a volume cannot change");
-  }
-  return absl::c_is_permutation(wanted.access_modes(), known->access_modes())
-             ? absl::OkStatus()
-             : CheckUnused(tables, *known);
-}
-
-}  // namespace
-
 std::string Change::Save(Volume volume) {
   if (volume.id().empty()) {
     volume.set_id(NewId());
@@ -120,11 +124,15 @@ absl::Status Change::PutVolume(Volume volume) {
   volume.clear_deleting();
   volume.clear_implicit();
   if (const Volume* known = tables_.FindVolume(volume.id())) {
-    volume.set_host_id(known->host_id());
-    volume.set_implicit(known->implicit());
-    volume.set_create_index(known->create_index());
-    volume.set_create_unix_ms(known->create_unix_ms());
+    const Volume wanted = std::exchange(volume, *known);
+    *volume.mutable_access_modes() = wanted.access_modes();
+    volume.set_capacity_min_bytes(wanted.capacity_min_bytes());
+    volume.set_capacity_max_bytes(wanted.capacity_max_bytes());
+    // Older servers keep an empty owner only if the request has one.
+    volume.clear_owner();
+    if (wanted.has_owner()) *volume.mutable_owner() = wanted.owner();
   }
+  CopyChange(*this).MarkRestored(volume);
   context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, "volume", volume.name());
   WakeSystemJobs(volume.host_id());
   outcome_.set_volume_id(Save(std::move(volume)));
@@ -137,6 +145,14 @@ absl::Status Change::DeleteVolume(const VolumeDelete& request) {
   if (absl::Status status = CheckUnused(tables_, *known); !status.ok()) {
     return status;
   }
+  const Host* host = tables_.FindHost(known->host_id());
+  const bool is_reachable = host != nullptr && IsReady(*host);
+  const bool has_label = context_.feature_level >= kDataSafetyLevel &&
+                         (host == nullptr || HasLevel10Agent(*host));
+  if (!IsCurrent(*known) ||
+      (has_label && !known->deleting() && (is_reachable || request.forget()))) {
+    return CopyChange(*this).Delete(*known, request);
+  }
   if (request.forget()) {
     context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, "volume_deleted",
                    known->name());
@@ -146,8 +162,7 @@ absl::Status Change::DeleteVolume(const VolumeDelete& request) {
     return absl::OkStatus();
   }
   // Lost allocations may still be writing on a node that is down.
-  const Host* host = tables_.FindHost(known->host_id());
-  if (host == nullptr || !IsReady(*host)) {
+  if (!is_reachable) {
     return VolumeConflict(
         *known,
         "is on a node that is down or purged; --force removes the volume from "
@@ -187,6 +202,8 @@ void Change::CreateNamedVolumes(Allocation& allocation) {
     volume.set_name_space(std::string(NamespaceOf(allocation.job_id())));
     volume.set_host_id(allocation.host_id());
     volume.set_implicit(true);
+    volume.set_per_node(context_.feature_level >= kDataSafetyLevel &&
+                        allocation.host_seat() != 0);
     // Two mounts can spell the same name differently.
     const VolumesByHost& rows =
         tables_.VolumesNamed(volume.name_space(), volume.name());

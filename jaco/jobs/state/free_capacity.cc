@@ -9,6 +9,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -57,7 +58,8 @@ std::string UnmetRequirement(const Job& job, const Group& group,
       (NeedsNewAgent(job, group) &&
        FindValue(host.facts().attributes(), kKnowsServices) == nullptr) ||
       (FindValue(host.facts().attributes(), kAgentLevel) == nullptr &&
-       NeedsLevel8Agent(job, group));
+       NeedsLevel8Agent(job, group)) ||
+      (!HasLevel10Agent(host) && !WhyLevel10IsNeeded(group).empty());
   return too_old ? kAgentTooOld : "";
 }
 
@@ -100,8 +102,8 @@ std::string MissingSupport(const Group& group, const Task& task,
 bool IsInDatacenters(const Job& job, const Host& host) {
   return std::any_of(job.datacenters().begin(), job.datacenters().end(),
                      [&host](const std::string& pattern) {
-                       return MatchesDatacenter(pattern,
-                                                host.facts().datacenter());
+                       return MatchesWildcards(pattern,
+                                               host.facts().datacenter());
                      });
 }
 
@@ -165,6 +167,8 @@ DrainRemainder RemainderOfDrain(const JobTables& tables,
       return DrainRemainder::kOthers;
     }
   }
+  if (!VolumesToDrain(tables, *host.host).empty())
+    return DrainRemainder::kOthers;
   return host.unfinished.empty() || host.host->drain().ignore_system_jobs()
              ? DrainRemainder::kNothing
              : DrainRemainder::kSystemJobs;

@@ -323,14 +323,17 @@ void Index::Remove(const Host& host) {
 }
 
 void Index::Add(const Volume& volume) {
-  volumes[{volume.name_space(), volume.name()}][volume.host_id()] = &volume;
+  copies.Count(volume, 1);
+  if (IsCurrent(volume))
+    volumes[{volume.name_space(), volume.name()}][volume.host_id()] = &volume;
   AddToCount(data_on_host, volume.host_id(), 1);
   ++capacity_epoch;
 }
 
 void Index::Remove(const Volume& volume) {
   const std::pair key(volume.name_space(), volume.name());
-  volumes[key].erase(volume.host_id());
+  copies.Count(volume, -1);
+  if (IsCurrent(volume)) volumes[key].erase(volume.host_id());
   if (volumes[key].empty()) volumes.erase(key);
   AddToCount(data_on_host, volume.host_id(), -1);
   ++capacity_epoch;

@@ -16,6 +16,7 @@
 #include "absl/container/node_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/state/copies/copy_index.h"
 #include "jaco/jobs/state/mesh/mesh_index.h"
 
 namespace jaco::jobs {
@@ -177,6 +178,10 @@ struct Index {
   void Remove(const Volume& volume);
   void Add(const VolumeClaim& claim);
   void Remove(const VolumeClaim& claim);
+  void Add(const VolumeOperation& operation) { copies.Count(operation, 1); }
+  void Remove(const VolumeOperation& operation) { copies.Count(operation, -1); }
+  void Add(const BackupRepository& /*repository*/) {}
+  void Remove(const BackupRepository& /*repository*/) { ++capacity_epoch; }
   // These erase the entry for `id` if it is empty.
   void PruneJob(const std::string& id);
   void PruneHost(const std::string& id);
@@ -207,10 +212,11 @@ struct Index {
   // collection.
   std::map<std::string, std::pair<uint32_t, uint64_t>> service_changes;
   std::map<std::string, HostsOfMachine> machines;
-  // Keyed by namespace and name.
+  // The current volumes, keyed by namespace and name.
   std::map<std::pair<std::string, std::string>, VolumesByHost> volumes;
   // The number of volumes and claims, keyed by the ID of their node.
   std::map<std::string, uint32_t> data_on_host;
+  CopyIndex copies;
   MeshIndex mesh;
   AllocationList fenced;
   EvaluationQueue due, delayed, blocked;

@@ -52,6 +52,8 @@ template class JobTables::Indexed<Deployment>;
 template class JobTables::Indexed<SchedulerConfig>;
 template class JobTables::Indexed<Volume>;
 template class JobTables::Indexed<VolumeClaim>;
+template class JobTables::Indexed<VolumeOperation>;
+template class JobTables::Indexed<BackupRepository>;
 
 JobTables::JobTables(fsm::Tables* tables)
     : jobs_(tables, &index_),
@@ -65,7 +67,9 @@ JobTables::JobTables(fsm::Tables* tables)
       claims_(tables, &index_),
       namespaces_(tables, fsm::OnRestore::kReplaced),
       pools_(tables, fsm::OnRestore::kReplaced),
-      blobs_(tables) {}
+      blobs_(tables),
+      operations_(tables, &index_),
+      repositories_(tables, &index_) {}
 
 const SchedulerConfig& JobTables::config() const {
   const auto& rows = configs_.rows();

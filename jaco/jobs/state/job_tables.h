@@ -75,6 +75,20 @@ struct RowTraits<jobs::VolumeClaim> {
   static Key KeyOf(const jobs::VolumeClaim& row) { return row.id(); }
 };
 template <>
+struct RowTraits<jobs::VolumeOperation> {
+  using Key = std::string;
+  static constexpr absl::string_view kPrefix = "job/w/";
+  static Key KeyOf(const jobs::VolumeOperation& row) { return row.id(); }
+};
+
+template <>
+struct RowTraits<jobs::BackupRepository> {
+  using Key = std::string;
+  static constexpr absl::string_view kPrefix = "job/r/";
+  static Key KeyOf(const jobs::BackupRepository& row) { return row.name(); }
+};
+
+template <>
 struct RowTraits<jobs::Namespace> {
   using Key = std::string;
   static constexpr absl::string_view kPrefix = "job/n/";
@@ -136,6 +150,7 @@ class JobTables {
   const std::map<uint64_t, JobVersion>& versions() const {
     return versions_.rows();
   }
+  // Includes the copies that are not current.
   const std::map<std::string, Volume>& volumes() const {
     return volumes_.rows();
   }
@@ -146,6 +161,13 @@ class JobTables {
     return namespaces_.rows();
   }
   const std::map<std::string, NodePool>& pools() const { return pools_.rows(); }
+  const std::map<std::string, VolumeOperation>& operations() const {
+    return operations_.rows();
+  }
+  const std::map<std::string, BackupRepository>& repositories() const {
+    return repositories_.rows();
+  }
+  const CopyIndex& copies() const { return index_.copies; }
   const BlobTable& blobs() const { return blobs_; }
   const SchedulerConfig& config() const;
   const Index& index() const { return index_; }
@@ -182,6 +204,12 @@ class JobTables {
   const Volume* FindVolume(const std::string& id) const {
     return volumes_.Find(id);
   }
+  const VolumeOperation* FindOperation(const std::string& id) const {
+    return operations_.Find(id);
+  }
+  const BackupRepository* FindRepository(const std::string& name) const {
+    return repositories_.Find(name);
+  }
   const VolumeClaim* FindClaim(const std::string& id) const {
     return claims_.Find(id);
   }
@@ -191,7 +219,7 @@ class JobTables {
   const NodePool* FindPool(const std::string& name) const {
     return pools_.Find(name);
   }
-  // Returns the volumes with this name, keyed by the ID of their node.
+  // Returns the current volumes with this name, keyed by the ID of their node.
   const VolumesByHost& VolumesNamed(absl::string_view name_space,
                                     absl::string_view name) const;
   // Returns the unfinished allocations that use the volume, oldest first.
@@ -233,6 +261,8 @@ class JobTables {
   void Put(SchedulerConfig config) { configs_.Put(std::move(config)); }
   void Put(Volume row) { volumes_.Put(std::move(row)); }
   void Put(VolumeClaim row) { claims_.Put(std::move(row)); }
+  void Put(VolumeOperation row) { operations_.Put(std::move(row)); }
+  void Put(BackupRepository row) { repositories_.Put(std::move(row)); }
   void Put(Namespace row) { namespaces_.Put(std::move(row)); }
   void Put(NodePool row) { pools_.Put(std::move(row)); }
   // Stores the edited allocation with this modify index and time.
@@ -249,6 +279,8 @@ class JobTables {
   void Remove(const Deployment& deployment);
   void Remove(const Volume& row) { volumes_.Remove(row.id()); }
   void Remove(const VolumeClaim& row) { claims_.Remove(row.id()); }
+  void Remove(const VolumeOperation& row) { operations_.Remove(row.id()); }
+  void Remove(const BackupRepository& row) { repositories_.Remove(row.name()); }
   void Remove(const Namespace& row) { namespaces_.Remove(row.name()); }
   void Remove(const NodePool& row) { pools_.Remove(row.name()); }
 
@@ -283,6 +315,8 @@ class JobTables {
   fsm::Table<Namespace> namespaces_;
   fsm::Table<NodePool> pools_;
   BlobTable blobs_;
+  Indexed<VolumeOperation> operations_;
+  Indexed<BackupRepository> repositories_;
 };
 
 }  // namespace jaco::jobs

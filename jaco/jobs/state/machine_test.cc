@@ -233,8 +233,8 @@ TEST(ConstraintTest, Operands) {
   EXPECT_FALSE(holds("${meta.s}", "set_contains", "b,c"));
   EXPECT_TRUE(holds("${meta.s}", "set_contains_any", "b,c"));
   EXPECT_TRUE(holds("${attr.n}", "is_not_set", ""));
-  EXPECT_TRUE(MatchesDatacenter("eu-*-*1", "eu-west-a1"));
-  EXPECT_FALSE(MatchesDatacenter("ab*ba", "aba"));
+  EXPECT_TRUE(MatchesWildcards("eu-*-*1", "eu-west-a1"));
+  EXPECT_FALSE(MatchesWildcards("ab*ba", "aba"));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/state/copies/copy_queries.h"
 
 namespace jaco::jobs {
 namespace {
@@ -59,6 +60,17 @@ struct VolumeBinder {
   std::string IsElsewhere(const VolumeBinding& binding,
                           const std::string& host_id) const {
     const Host* other = tables.FindHost(host_id);
+    for (const auto& [id, copy] :
+         tables.copies().Named(NamespaceOf(job.id()), binding.name())) {
+      if (IsHostReady(tables, host_id)) break;
+      if (copy->state() != VOLUME_STATE_FOUND) continue;
+      return AboutVolume(
+          binding,
+          absl::StrCat("belongs to the former node ", host_id,
+                       ", and was found on node ",
+                       HostNameOf(tables, copy->host_id()),
+                       "; run `jaco volume adopt ", binding.name(), "`"));
+    }
     return AboutVolume(binding, other == nullptr
                                     ? "is on the purged node " + host_id
                                     : "is on node " + other->facts().name());
@@ -109,6 +121,14 @@ struct VolumeBinder {
         return IsElsewhere(binding, plan->second);
       }
     }
+    Volume empty;
+    empty.set_name(binding.name());
+    empty.set_name_space(std::string(name_space));
+    empty.set_host_id(host.id());
+    empty.set_implicit(true);
+    empty.set_per_node(IsOnEveryHost(job, group));
+    if (const std::string why = WhyNotEmpty(tables, empty); !why.empty())
+      return AboutVolume(binding, why);
     if (FindStaticVolume(host.facts(), binding.name()) != nullptr) {
       return AboutVolume(binding, "is static: mount it with a volume block");
     }
@@ -205,6 +225,13 @@ VolumeFit BindVolumes(const JobTables& tables, const Job& job,
                       const PlannedVolumes& planned) {
   const VolumeBinder binder{tables, job, group, host, planned};
   VolumeFit fit{.bindings = WantedVolumes(group, slot)};
+  for (const VolumeBinding& one : fit.bindings) {
+    const std::string why =
+        WhyVolumeIsPaused(tables, NamespaceOf(job.id()), one.name());
+    if (why.empty()) continue;
+    fit.unmet = AboutVolume(one, why);
+    return fit;
+  }
   auto binding = fit.bindings.begin();
   for (const VolumeRequest& request : group.volumes()) {
     if (request.sticky() && !IsOnEveryHost(job, group)) {

@@ -1,0 +1,180 @@
+#include "jaco/jobs/scheduler/volume_moves.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/state/free_capacity.h"
+#include "jaco/jobs/state/volumes.h"
+
+namespace jaco::jobs {
+namespace {
+
+// Slots of a group that mount the same volumes.
+struct VolumeUse {
+  const Job* job = nullptr;
+  const Group* group = nullptr;
+  uint32_t count = 0;
+  std::set<std::string> names;
+};
+
+std::vector<VolumeUse> VolumeUsesIn(const JobTables& tables,
+                                    const std::string& name_space) {
+  std::vector<VolumeUse> uses;
+  for (const auto& [id, record] : tables.jobs()) {
+    const JobVersion* version =
+        NamespaceOf(id) == name_space && record.parent_id().empty()
+            ? tables.FindCurrent(id)
+            : nullptr;
+    if (version == nullptr) continue;
+    for (const Group& group : version->job().groups()) {
+      const uint32_t slots =
+          VolumesDependOnSlot(group) ? std::max(group.count(), 1U) : 1;
+      for (uint32_t slot = 0; slot < slots; ++slot) {
+        VolumeUse use{&version->job(),
+                      &group,
+                      version->stop() ? 0 : group.count() / slots,
+                      {}};
+        for (const VolumeBinding& one : WantedVolumes(group, slot))
+          use.names.insert(one.name());
+        if (!use.names.empty()) uses.push_back(std::move(use));
+      }
+    }
+  }
+  return uses;
+}
+
+std::vector<VolumeUse> UsesOfVolumes(
+    const JobTables& tables, const std::vector<const Volume*>& volumes) {
+  std::vector<VolumeUse> uses =
+      VolumeUsesIn(tables, volumes.front()->name_space());
+  std::erase_if(uses, [&](const VolumeUse& use) {
+    return absl::c_none_of(volumes, [&](const Volume* one) {
+      return use.names.contains(one->name());
+    });
+  });
+  return uses;
+}
+
+std::string WhyHostCannotRun(const std::vector<VolumeUse>& uses,
+                             const HostIndex& index) {
+  const Host& host = *index.host;
+  Reservation all;
+  for (const VolumeUse& use : uses) {
+    const std::string why = IsInDatacenters(*use.job, host)
+                                ? FirstUnmet(*use.job, *use.group, host)
+                                : "another datacenter or pool";
+    if (!why.empty())
+      return absl::StrCat("cannot run ", JobLabel(use.job->id()), ".",
+                          use.group->name(), " (", why, ")");
+    all.usage.Add(ResourcesOn(host.facts(), ResourcesOf(*use.group)),
+                  use.count);
+    for (const Port& port : use.group->ports()) {
+      if (index.ports.contains(port.number()))
+        return absl::StrCat("already uses port ", port.number());
+    }
+  }
+  const auto lacking = FreeCapacity(index, &all, {}).Lacks(Resources());
+  return lacking.empty() ? "" : absl::StrCat("lacks ", lacking);
+}
+
+// Returns data that the group would leave behind, or an empty string.
+std::string OtherDataOf(const VolumeUse& use, const Host* host) {
+  for (const std::string& name : use.names) {
+    if (name.ends_with(".host-paths")) return "paths of its node";
+    if (host != nullptr && FindStaticVolume(host->facts(), name) != nullptr)
+      return "the static volume " + name;
+  }
+  for (const std::string& path : WrittenHostPaths(*use.group)) {
+    if (path != "/etc/localtime" && path != "/etc/timezone")
+      return "the node's path " + path;
+  }
+  return IsOnEveryHost(*use.job, *use.group) ? "a volume on every node" : "";
+}
+
+}  // namespace
+
+std::vector<const Volume*> ConnectedVolumes(const JobTables& tables,
+                                            const Volume& volume) {
+  std::vector<VolumeUse> uses = VolumeUsesIn(tables, volume.name_space());
+  std::vector<const Volume*> connected = {&volume};
+  std::set<std::string> seen = {volume.name()};
+  for (size_t next = 0; next < connected.size(); ++next) {
+    for (VolumeUse& use : uses) {
+      if (!use.names.contains(connected[next]->name())) continue;
+      for (const std::string& name : std::exchange(use.names, {})) {
+        const VolumesByHost& rows =
+            tables.VolumesNamed(volume.name_space(), name);
+        const auto row = rows.find(volume.host_id());
+        if (row != rows.end() && seen.insert(name).second)
+          connected.push_back(row->second);
+      }
+    }
+  }
+  return connected;
+}
+
+absl::StatusOr<std::string> ChooseCopyHost(
+    const JobTables& tables, const std::vector<const Volume*>& volumes,
+    const std::string& host_id) {
+  constexpr int kReasonsMax = 3;
+  const std::vector<VolumeUse> uses = UsesOfVolumes(tables, volumes);
+  std::string text;
+  int reasons = 0;
+  for (const HostRank& rank : tables.index().by_load) {
+    const Host& host = *rank.index->host;
+    if (!host_id.empty() && host_id != host.id()) continue;
+    std::string why = HasLevel10Agent(host)
+                          ? WhyHostCannotRun(uses, *rank.index)
+                          : "has an agent that is too old";
+    for (const Volume* one : volumes) {
+      if (tables.VolumesNamed(one->name_space(), one->name())
+              .contains(host.id()))
+        why = "already has volume " + one->name();
+    }
+    if (why.empty()) return host.id();
+    if (++reasons <= kReasonsMax)
+      absl::StrAppend(&text, "; ", host.facts().name(), " ", why);
+  }
+  if (text.empty() && !host_id.empty())
+    text = absl::StrCat("; ", HostNameOf(tables, host_id),
+                        " is down or ineligible");
+  return MakeError(ErrorCode::kConflict,
+                   absl::StrCat("no node can take volume \"",
+                                volumes.front()->name(), "\"", text));
+}
+
+absl::StatusOr<VolumeStart> PlanMove(const JobTables& tables,
+                                     const Volume& volume,
+                                     const std::string& host_id) {
+  const std::vector<const Volume*> volumes = ConnectedVolumes(tables, volume);
+  for (const VolumeUse& use : UsesOfVolumes(tables, volumes)) {
+    const std::string data =
+        OtherDataOf(use, tables.FindHost(volume.host_id()));
+    if (data.empty()) continue;
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat("volume \"", volume.name(), "\" cannot move, because ",
+                     JobLabel(use.job->id()), ".", use.group->name(), " uses ",
+                     data));
+  }
+  const auto host = ChooseCopyHost(tables, volumes, host_id);
+  if (!host.ok()) return host.status();
+  VolumeStart start;
+  start.set_kind(COPY_KIND_MOVE);
+  start.set_name_space(volume.name_space());
+  start.set_host_id(*host);
+  for (const Volume* one : volumes) start.add_items()->set_id(one->id());
+  return start;
+}
+
+}  // namespace jaco::jobs

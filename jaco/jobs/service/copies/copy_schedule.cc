@@ -1,0 +1,232 @@
+#include "jaco/jobs/service/copies/copy_schedule.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/scheduler/volume_moves.h"
+#include "jaco/jobs/state/copies/copy_queries.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr Duration kCopyLookPause = Milliseconds(250);
+constexpr Duration kCopyRetryPause = Seconds(60);
+constexpr Duration kPruneInterval = Seconds(24 * 3600);
+constexpr int kVolumesPerLook = 1'000;
+constexpr int kScheduledPerHostMax = 2;
+
+// A time in the future came from a wrong clock, and must not stop the copies.
+bool IsCopyDue(const CopyStatus& status, Duration interval, int64_t wall_ms) {
+  const auto has_passed = [&](int64_t since_ms, Duration wait) {
+    return since_ms == 0 || std::max(wall_ms - since_ms, since_ms - wall_ms) >=
+                                wait.milliseconds();
+  };
+  return has_passed(status.success_unix_ms(), interval) &&
+         has_passed(status.failure_unix_ms(),
+                    std::min(interval, kCopyRetryPause));
+}
+
+struct DueCopies {
+  bool CanWork(const std::string& host_id) const {
+    return WhyHostCannotCopy(tables, host_id).empty() &&
+           absl::c_count_if(tables.copies().active, [&](const auto& one) {
+             return one.second->host_id() == host_id && one.second->scheduled();
+           }) < kScheduledPerHostMax;
+  }
+
+  bool CanRead(const Volume& volume) const {
+    return IsCurrent(volume) && !volume.deleting() && !volume.missing() &&
+           volume.has_labelled_event() &&
+           WhyHostCannotCopy(tables, volume.host_id()).empty() &&
+           tables.copies().OperationOn(volume.name_space(), volume.name()) ==
+               nullptr;
+  }
+
+  // Pruning needs the repository for itself.
+  bool IsFree(const BackupRepository& repository, CopyKind kind) const {
+    if (!repository.host_id().empty() &&
+        !WhyHostCannotCopy(tables, repository.host_id()).empty())
+      return false;
+    if (kind != COPY_KIND_OPEN &&
+        StatusOf(repository.statuses(), COPY_KIND_OPEN).success_unix_ms() == 0)
+      return false;
+    return absl::c_none_of(tables.copies().active, [&](const auto& one) {
+      return one.second->repository() == repository.name() &&
+             (kind == COPY_KIND_PRUNE ||
+              one.second->kind() == COPY_KIND_PRUNE ||
+              (kind != COPY_KIND_BACKUP && one.second->kind() == kind));
+    });
+  }
+
+  std::optional<VolumeStart> Of(const BackupRepository& repository) const {
+    const CopyStatuses& statuses = repository.statuses();
+    const Duration interval = Nanoseconds(repository.interval_ns());
+    const CopyStatus& opened = StatusOf(statuses, COPY_KIND_OPEN);
+    CopyKind kind = COPY_KIND_PRUNE;
+    if (interval == Duration()) return std::nullopt;
+    if (opened.success_unix_ms() == 0) {
+      kind = COPY_KIND_OPEN;
+      // The client that adds a repository makes the first attempt.
+      if (opened.failure_unix_ms() == 0 ||
+          !IsCopyDue(opened, kCopyRetryPause, wall_ms))
+        return std::nullopt;
+    } else if (repository.backs_up_cluster() &&
+               IsCopyDue(StatusOf(statuses, COPY_KIND_CLUSTER_BACKUP), interval,
+                         wall_ms)) {
+      kind = COPY_KIND_CLUSTER_BACKUP;
+    } else if (!IsCopyDue(opened, kPruneInterval, wall_ms) ||
+               !IsCopyDue(StatusOf(statuses, kind), kPruneInterval, wall_ms)) {
+      return std::nullopt;
+    }
+    VolumeStart start;
+    start.set_kind(kind);
+    start.set_repository(repository.name());
+    start.set_host_id(HostForRepository(tables, repository, kind));
+    if (!IsFree(repository, kind) || !CanWork(start.host_id()))
+      return std::nullopt;
+    return start;
+  }
+
+  // The volumes of one service are copied as of the same instant.
+  template <typename Belongs>
+  std::optional<VolumeStart> Together(CopyKind kind, const Volume& volume,
+                                      Belongs belongs) const {
+    VolumeStart start;
+    start.set_kind(kind);
+    start.set_name_space(volume.name_space());
+    for (const Volume* one : ConnectedVolumes(tables, volume)) {
+      if (!belongs(*one) || one->missing() || one->deleting() ||
+          start.items_size() == kOperationItemsMax)
+        continue;
+      if (!CanRead(*one)) return std::nullopt;
+      start.add_items()->set_id(one->id());
+    }
+    return start;
+  }
+
+  std::optional<VolumeStart> MoveOf(const Volume& volume) const {
+    if (!tables.FindHost(volume.host_id())->drain().moves_volumes() ||
+        IsPerNode(tables, volume))
+      return std::nullopt;
+    CopyStatus status = StatusOf(volume.statuses(), COPY_KIND_MOVE);
+    status.clear_success_unix_ms();
+    // One move at a time limits the outage, and sees the capacity that is left.
+    const bool is_moving =
+        absl::c_any_of(tables.copies().active, [](const auto& one) {
+          return one.second->kind() == COPY_KIND_MOVE &&
+                 one.second->scheduled();
+        });
+    if (is_moving || !IsCopyDue(status, kCopyRetryPause, wall_ms))
+      return std::nullopt;
+    auto start = PlanMove(tables, volume, "");
+    if (!start.ok() || start->items_size() > kOperationItemsMax)
+      return std::nullopt;
+    for (const VolumeStart::Item& item : start->items()) {
+      if (!CanRead(*tables.FindVolume(item.id()))) return std::nullopt;
+    }
+    return *std::move(start);
+  }
+
+  std::optional<VolumeStart> Of(const Volume& volume) const {
+    if (!CanRead(volume)) return std::nullopt;
+    std::optional<VolumeStart> start = MoveOf(volume);
+    if (start.has_value()) return start;
+    // Of the copies that are due, the one that was tried longest ago is next.
+    int64_t oldest_ms = INT64_MAX;
+    const auto is_next = [&](const CopyStatus& status, int64_t interval_ns) {
+      const int64_t tried_ms =
+          std::max(status.success_unix_ms(), status.failure_unix_ms());
+      if (tried_ms >= oldest_ms ||
+          !IsCopyDue(status, Nanoseconds(interval_ns), wall_ms))
+        return false;
+      oldest_ms = tried_ms;
+      return true;
+    };
+    for (const auto& entry : tables.repositories()) {
+      const BackupRepository& repository = entry.second;
+      if (!IsScheduledIn(repository, volume) ||
+          !IsFree(repository, COPY_KIND_BACKUP) || !CanWork(volume.host_id()) ||
+          !is_next(StatusOf(volume.statuses(), COPY_KIND_BACKUP, entry.first),
+                   repository.interval_ns()))
+        continue;
+      start = Together(COPY_KIND_BACKUP, volume, [&](const Volume& one) {
+        return IsScheduledIn(repository, one);
+      });
+      if (start.has_value()) start->set_repository(entry.first);
+    }
+    const std::string& standby = volume.standby().host_id();
+    if (volume.has_standby() && CanWork(standby) &&
+        !tables.VolumesNamed(volume.name_space(), volume.name())
+             .contains(standby) &&
+        is_next(StatusOf(volume.statuses(), COPY_KIND_REFRESH),
+                volume.standby().interval_ns())) {
+      start = Together(COPY_KIND_REFRESH, volume, [&](const Volume& one) {
+        return one.standby().host_id() == standby;
+      });
+      if (start.has_value()) start->set_host_id(standby);
+    }
+    return start;
+  }
+
+  const JobTables& tables;
+  const int64_t wall_ms;
+};
+
+VolumeCommand ScheduledCopy(VolumeStart start) {
+  start.set_scheduled(true);
+  VolumeCommand command;
+  *command.mutable_start() = std::move(start);
+  return command;
+}
+
+}  // namespace
+
+std::string HostForRepository(const JobTables& tables,
+                              const BackupRepository& repository,
+                              CopyKind kind) {
+  const Host* best = nullptr;
+  for (const auto& [id, host] : tables.hosts()) {
+    if (!IsReady(host) || !HasLevel10Agent(host) ||
+        (kind == COPY_KIND_CLUSTER_BACKUP && host.server_address().empty()))
+      continue;
+    if (id == repository.host_id()) return id;
+    if (best == nullptr || host.create_index() < best->create_index())
+      best = &host;
+  }
+  return best == nullptr ? "" : best->id();
+}
+
+std::optional<VolumeCommand> CopySchedule::Next(const JobTables& tables,
+                                                Instant now, int64_t wall_ms) {
+  if (now < next_look_) return std::nullopt;
+  next_look_ = now + kCopyLookPause;
+  // The other half is left for requests.
+  const bool may_start =
+      tables.copies().active.size() < kActiveOperationsMax / 2;
+  const DueCopies due{tables, wall_ms};
+  for (const auto& [name, repository] : tables.repositories()) {
+    if (auto start = may_start ? due.Of(repository) : std::nullopt)
+      return ScheduledCopy(*std::move(start));
+  }
+  auto it = tables.volumes().upper_bound(cursor_);
+  for (int i = 0; i < kVolumesPerLook && i < std::ssize(tables.volumes());
+       ++i, ++it) {
+    if (it == tables.volumes().end()) it = tables.volumes().begin();
+    cursor_ = it->first;
+    if (HasExpired(tables, it->second, wall_ms)) {
+      VolumeCommand command;
+      command.set_expire(it->first);
+      return command;
+    }
+    if (auto start = may_start ? due.Of(it->second) : std::nullopt)
+      return ScheduledCopy(*std::move(start));
+  }
+  return std::nullopt;
+}
+
+}  // namespace jaco::jobs

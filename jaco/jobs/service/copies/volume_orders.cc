@@ -1,0 +1,211 @@
+#include "jaco/jobs/service/copies/volume_orders.h"
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/hash.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/service/job_log.h"
+#include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/server/crypto/keyring.h"
+#include "jaco/variables/variable_cipher.h"
+
+namespace jaco::jobs {
+namespace {
+
+absl::StatusOr<server::Keyring> BackupKeysOf(server::NodeHandle* node) {
+  const auto keys = server::VariableCipher(node).OpenIdentityKeys();
+  if (!keys.ok()) return keys.status();
+  return server::Keyring::FromText(keys->StateKey("backup repositories"));
+}
+
+TransferPeer TransferPeerOf(const JobTables& tables,
+                            const std::string& host_id) {
+  TransferPeer peer;
+  const Host* host = tables.FindHost(host_id);
+  if (host == nullptr) return peer;
+  const Pairs& attributes = host->facts().attributes();
+  peer.set_name(host->facts().name());
+  if (const auto* address = FindValue(attributes, kTransferAddress))
+    peer.set_address(*address);
+  if (const auto* key = FindValue(attributes, kTransferKey)) peer.set_key(*key);
+  return peer;
+}
+
+VolumeGrant GrantFor(const JobTables& tables,
+                     const VolumeOperation& operation) {
+  VolumeGrant grant;
+  grant.set_operation_id(operation.id());
+  grant.set_kind(operation.kind());
+  *grant.mutable_peer() = TransferPeerOf(tables, operation.host_id());
+  grant.set_repository(operation.repository());
+  if (!CopiesFromPeer(operation.kind())) return grant;
+  for (const VolumeOperation::Item& item : operation.items())
+    grant.add_directories(DirectoryOf(*tables.FindVolume(item.source_id())));
+  return grant;
+}
+
+VolumeStep::Item StepItemOf(const JobTables& tables,
+                            const VolumeOperation& operation,
+                            const VolumeOperation::Item& item) {
+  VolumeStep::Item result;
+  result.set_snapshot(item.snapshot());
+  const Volume* local = tables.FindVolume(
+      item.target_id().empty() ? item.source_id() : item.target_id());
+  if (local == nullptr) {
+    result.mutable_volume()->set_name(item.name());
+    return result;
+  }
+  *result.mutable_volume() = LabelOf(*local);
+  if (CopiesFromPeer(operation.kind()))
+    result.set_peer_directory(
+        DirectoryOf(*tables.FindVolume(item.source_id())));
+  if (operation.kind() != COPY_KIND_REFRESH) return result;
+  for (const Volume* base : CopiesOf(tables, *local, VOLUME_STATE_STANDBY)) {
+    if (base->host_id() == local->host_id() && !base->missing())
+      result.set_base_directory(DirectoryOf(*base));
+  }
+  return result;
+}
+
+}  // namespace
+
+absl::Status SealSecrets(server::NodeHandle* node,
+                         BackupRepository& repository) {
+  if (repository.secrets().empty()) return absl::OkStatus();
+  const auto keys = BackupKeysOf(node);
+  if (!keys.ok()) return keys.status();
+  repository.set_secrets(keys->Seal(*node->env().entropy, repository.name(),
+                                    repository.secrets()));
+  return absl::OkStatus();
+}
+
+void VolumeOrderSource::OnPoll(const std::string& host_id, const Poll& poll) {
+  const JobTables& tables = JobTablesOf(*node_);
+  if (labels_.size() > 2 * tables.hosts().size() + 16) {
+    std::erase_if(labels_, [&](const auto& one) {
+      return tables.FindHost(one.first) == nullptr;
+    });
+  }
+  if (!poll.volumes().has_scanned()) return;
+  std::vector<uint64_t>& labels = labels_[host_id];
+  labels.assign(poll.volumes().labels().begin(), poll.volumes().labels().end());
+  absl::c_sort(labels);
+}
+
+std::set<std::string> VolumeOrderSource::TakeBusyHosts() {
+  std::set<std::string> hosts = std::exchange(busy_hosts_, {});
+  for (const auto& [id, operation] : JobTablesOf(*node_).copies().active)
+    busy_hosts_.insert({operation->host_id(), operation->peer_id()});
+  hosts.insert(busy_hosts_.begin(), busy_hosts_.end());
+  return hosts;
+}
+
+uint64_t VolumeOrderSource::MarkOf(const Host& host) const {
+  if (!node_->state().Has(fsm::Feature::kDataSafety) || !HasLevel10Agent(host))
+    return 0;
+  const JobTables& tables = JobTablesOf(*node_);
+  uint64_t mark = 0;
+  for (const auto& [directory, row] : tables.copies().On(host.id()))
+    mark += Murmur3(directory, {row->modify_index(), LastEventOf(*row)}).low;
+  for (const auto& [id, operation] : tables.copies().active) {
+    const bool works = operation->host_id() == host.id();
+    if (!works && operation->peer_id() != host.id()) continue;
+    const Host* other =
+        tables.FindHost(works ? operation->peer_id() : operation->host_id());
+    mark += Murmur3(id, {static_cast<uint64_t>(operation->phase()),
+                         other == nullptr ? 0 : other->modify_index()})
+                .low;
+  }
+  return mark | 1;
+}
+
+bool VolumeOrderSource::HasUpdates(const Host& host, const Poll& poll) const {
+  return poll.has_volumes() && poll.volumes().mark() != MarkOf(host);
+}
+
+std::string VolumeOrderSource::RefusalFor(const Volume& row) const {
+  const JobTables& tables = JobTablesOf(*node_);
+  if (std::string why = WhyNotEmpty(tables, row); !why.empty()) return why;
+  const uint64_t name = LabelKey(row) >> 32;
+  const auto is_known = [&](const std::string& host_id, uint64_t key) {
+    return absl::c_any_of(tables.copies().NamedLike(row), [&](const auto& one) {
+      const Volume& copy = *one.second;
+      return copy.host_id() == host_id && LabelKey(copy) == key &&
+             (copy.state() != VOLUME_STATE_DELETED || !IsLabelled(copy));
+    });
+  };
+  for (const auto& [id, host] : tables.hosts()) {
+    if (!IsReady(host) || !HasLevel10Agent(host) ||
+        (row.per_node() && id != row.host_id()))
+      continue;
+    const auto labels = labels_.find(id);
+    bool has_reported = labels != labels_.end();
+    if (has_reported) {
+      for (auto key = absl::c_lower_bound(labels->second, name << 32);
+           key != labels->second.end() && *key >> 32 == name; ++key)
+        has_reported &= is_known(id, *key);
+    }
+    if (!has_reported)
+      return absl::StrCat("may have data on node ", host.facts().name(),
+                          ", which has yet to report its volumes");
+  }
+  return "";
+}
+
+void VolumeOrderSource::AddStep(const VolumeOperation& operation,
+                                VolumeOrders& orders) const {
+  const JobTables& tables = JobTablesOf(*node_);
+  VolumeStep& step = *orders.add_steps();
+  step.set_operation_id(operation.id());
+  step.set_kind(operation.kind());
+  step.set_name_space(operation.name_space());
+  step.set_is_final(operation.phase() == VolumeOperation::PHASE_FINISHING);
+  for (const auto& item : operation.items())
+    *step.add_items() = StepItemOf(tables, operation, item);
+  if (!operation.peer_id().empty())
+    *step.mutable_peer() = TransferPeerOf(tables, operation.peer_id());
+  const BackupRepository* row = tables.FindRepository(operation.repository());
+  if (row == nullptr) return;
+  BackupRepository& repository = *step.mutable_repository() = *row;
+  repository.clear_unrestored();
+  // Without secrets, the step fails on the node.
+  const auto keys = BackupKeysOf(node_);
+  repository.set_secrets(
+      keys.ok() ? keys->Open(row->name(), row->secrets()).value_or("") : "");
+}
+
+// The state machine fails an operation that has lost a copy before it switches.
+void VolumeOrderSource::Fill(const Host& host, const Poll& poll,
+                             Work* work) const {
+  const uint64_t mark = MarkOf(host);
+  if (mark == poll.volumes().mark() && !poll.volumes().wants_orders()) return;
+  VolumeOrders& orders = *work->mutable_volumes();
+  orders.set_mark(mark);
+  if (mark == 0) return;
+  const JobTables& tables = JobTablesOf(*node_);
+  for (const auto& [directory, row] : tables.copies().On(host.id())) {
+    VolumeOrders::Copy& copy = *orders.add_copies();
+    *copy.mutable_row() = *row;
+    copy.mutable_row()->clear_statuses();
+    if (IsCurrent(*row) && !row->has_labelled_event())
+      copy.set_refusal(RefusalFor(*row));
+  }
+  for (const auto& [id, operation] : tables.copies().active) {
+    if (operation->phase() == VolumeOperation::PHASE_SWITCHING) continue;
+    if (operation->peer_id() == host.id())
+      *orders.add_grants() = GrantFor(tables, *operation);
+    if (operation->host_id() == host.id() &&
+        operation->phase() != VolumeOperation::PHASE_STOPPING)
+      AddStep(*operation, orders);
+  }
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,50 @@
+#ifndef JACO_JOBS_SERVICE_COPIES_VOLUME_ORDERS_H_
+#define JACO_JOBS_SERVICE_COPIES_VOLUME_ORDERS_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "jaco/jobs/model/agent.pb.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/server/node_handle.h"
+
+namespace jaco::jobs {
+
+// Encrypts the secrets of a repository for the log.
+absl::Status SealSecrets(server::NodeHandle* node,
+                         BackupRepository& repository);
+
+// Gives agents their VolumeOrders, on the leader. Must be used on the event
+// loop thread.
+class VolumeOrderSource {
+ public:
+  // `node` must outlive this object.
+  explicit VolumeOrderSource(server::NodeHandle* node) : node_(node) {}
+
+  void OnPoll(const std::string& host_id, const Poll& poll);
+  void OnLeadershipLost() { labels_.clear(); }
+  // Returns the nodes that are in an operation, or were at the last call.
+  std::set<std::string> TakeBusyHosts();
+
+  bool HasUpdates(const Host& host, const Poll& poll) const;
+  void Fill(const Host& host, const Poll& poll, Work* work) const;
+
+ private:
+  uint64_t MarkOf(const Host& host) const;
+  std::string RefusalFor(const Volume& row) const;
+  void AddStep(const VolumeOperation& operation, VolumeOrders& orders) const;
+
+  server::NodeHandle* const node_;
+  // The sorted `labels` of each node's last poll. After a restore, they reveal
+  // data that the state does not have yet.
+  std::map<std::string, std::vector<uint64_t>> labels_;
+  std::set<std::string> busy_hosts_;
+};
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_JOBS_SERVICE_COPIES_VOLUME_ORDERS_H_

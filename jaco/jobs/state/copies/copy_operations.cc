@@ -1,0 +1,288 @@
+// Takes operations on volumes through their phases.
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/state/copies/copy_change.h"
+
+namespace jaco::jobs {
+namespace {
+
+// Requested and scheduled operations are counted separately, so that frequent
+// backups do not remove a result before its client has read it.
+constexpr size_t kFinishedOperationsKept = kActiveOperationsMax;
+
+// An agent labels a copy as retired only after its tasks have exited.
+bool AreSourcesOutOfUse(const JobTables& tables,
+                        const VolumeOperation& operation) {
+  return absl::c_all_of(operation.items(), [&](const auto& item) {
+    const Volume* source = tables.FindVolume(item.source_id());
+    return source == nullptr || !IsHostReady(tables, source->host_id()) ||
+           (tables.UsersOf(*source).empty() &&
+            (IsLabelled(*source) || source->missing()));
+  });
+}
+
+void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
+                   const std::string& repository, CopyStatuses& statuses) {
+  const auto known = absl::c_find_if(statuses, [&](const CopyStatus& one) {
+    return one.kind() == operation.kind() && one.repository() == repository;
+  });
+  CopyStatus& status = known == statuses.end() ? *statuses.Add() : *known;
+  const bool failed = operation.phase() == VolumeOperation::PHASE_FAILED;
+  status.set_kind(operation.kind());
+  status.set_repository(repository);
+  status.set_error(operation.result().error());
+  status.set_failure_unix_ms(failed ? now_ms : 0);
+  if (!failed) status.set_success_unix_ms(operation.create_unix_ms());
+}
+
+std::string DescribeArrival(const JobTables& tables,
+                            const VolumeOperation& operation) {
+  if (operation.kind() == COPY_KIND_MOVE)
+    return "Moved from node " + HostNameOf(tables, operation.peer_id());
+  if (operation.kind() == COPY_KIND_RESTORE)
+    return "Restored from repository " + operation.repository();
+  return operation.kind() == COPY_KIND_IMPORT ? "Imported" : "Adopted";
+}
+
+}  // namespace
+
+void CopyChange::Save(VolumeOperation operation) {
+  operation.set_modify_index(change_.index());
+  operation.set_modify_unix_ms(change_.now());
+  tables_.Put(std::move(operation));
+}
+
+std::string CopyChange::ObstacleTo(const VolumeOperation& operation) const {
+  const bool reads_sources =
+      CopiesFromPeer(operation.kind()) || operation.kind() == COPY_KIND_BACKUP;
+  for (const std::string& id : {operation.host_id(), operation.peer_id()}) {
+    std::string why = id.empty() ? "" : WhyHostCannotCopy(tables_, id);
+    if (!why.empty()) return why;
+  }
+  if (UsesRepository(operation.kind()) &&
+      tables_.FindRepository(operation.repository()) == nullptr)
+    return "the repository was removed";
+  for (const VolumeOperation::Item& item : operation.items()) {
+    for (const std::string& id :
+         {reads_sources ? item.source_id() : "", item.target_id()}) {
+      const Volume* copy = tables_.FindVolume(id);
+      if (id.empty() || (copy != nullptr && !copy->missing())) continue;
+      return absl::StrCat(
+          "a directory of volume ", item.name(),
+          " is missing or cannot be created; check the node's disk");
+    }
+  }
+  return "";
+}
+
+void CopyChange::AdvanceAll() {
+  const auto& active = tables_.copies().active;
+  for (auto it = active.begin(); it != active.end();) Advance(*(it++)->second);
+}
+
+void CopyChange::Advance(const VolumeOperation& known) {
+  if (known.phase() == VolumeOperation::PHASE_SWITCHING) {
+    if (AreSourcesOutOfUse(tables_, known)) Switch(known);
+  } else if (const std::string why = ObstacleTo(known); !why.empty()) {
+    Fail(known, why);
+  } else if (known.phase() == VolumeOperation::PHASE_STOPPING &&
+             AreSourcesOutOfUse(tables_, known)) {
+    VolumeOperation operation = known;
+    operation.set_phase(VolumeOperation::PHASE_FINISHING);
+    Save(std::move(operation));
+  }
+}
+
+absl::Status CopyChange::EndOnRequest(const std::string& id,
+                                      bool has_imported) {
+  const VolumeOperation* known = tables_.FindOperation(id);
+  if (known == nullptr || (has_imported && known->kind() != COPY_KIND_IMPORT))
+    return MakeError(ErrorCode::kNotFound, "operation not found");
+  if (known->phase() < VolumeOperation::PHASE_SWITCHING) {
+    has_imported ? OnCopied(*known) : Fail(*known, "cancelled");
+    return absl::OkStatus();
+  }
+  const bool failed = known->phase() == VolumeOperation::PHASE_FAILED;
+  if (failed != has_imported) return absl::OkStatus();
+  return MakeError(ErrorCode::kConflict,
+                   failed ? "the import has failed: " + known->result().error()
+                          : "it is too late to cancel the operation");
+}
+
+void CopyChange::OnCopied(VolumeOperation operation) {
+  if (operation.kind() == COPY_KIND_MOVE &&
+      operation.phase() == VolumeOperation::PHASE_COPYING) {
+    return RetireSources(std::move(operation), VolumeOperation::PHASE_STOPPING);
+  }
+  if (operation.kind() == COPY_KIND_REFRESH) {
+    for (const VolumeOperation::Item& item : operation.items()) {
+      Volume copy = *tables_.FindVolume(item.target_id());
+      for (const Volume* old : CopiesOf(tables_, copy, VOLUME_STATE_STANDBY))
+        Erase(*old);
+      copy.set_data_unix_ms(operation.create_unix_ms());
+      SetState(std::move(copy), VOLUME_STATE_STANDBY,
+               "Copied from node " + HostNameOf(tables_, operation.peer_id()));
+    }
+  } else if (!operation.items().empty() &&
+             !operation.items(0).target_id().empty()) {
+    return RetireSources(std::move(operation),
+                         VolumeOperation::PHASE_SWITCHING);
+  }
+  End(std::move(operation), VolumeOperation::PHASE_DONE);
+}
+
+// A move retires its sources a second time before it switches. Servers that are
+// restored to the middle of the move then cannot put the sources back in use.
+void CopyChange::RetireSources(VolumeOperation operation,
+                               VolumeOperation::Phase phase) {
+  operation.set_phase(phase);
+  if (operation.stop_unix_ms() == 0) operation.set_stop_unix_ms(change_.now());
+  Save(operation);
+  const bool is_final = phase == VolumeOperation::PHASE_SWITCHING;
+  for (const VolumeOperation::Item& item : operation.items()) {
+    const Volume* row = tables_.FindVolume(item.source_id());
+    if (row == nullptr) continue;
+    Volume source = *row;
+    if (is_final) source.set_data_unix_ms(change_.now());
+    SetState(source, VOLUME_STATE_RETIRED,
+             absl::StrCat(is_final ? "Replaced by the copy on node "
+                                   : "Stopped for a move to node ",
+                          HostNameOf(tables_, operation.host_id())));
+    StopUsersOf(source);
+  }
+}
+
+void CopyChange::Switch(VolumeOperation operation) {
+  for (const VolumeOperation::Item& item : operation.items()) {
+    if (tables_.FindVolume(item.target_id()) == nullptr ||
+        tables_.VolumesNamed(operation.name_space(), item.name())
+            .contains(operation.host_id())) {
+      return Fail(operation,
+                  "another volume has taken the place of " + item.name());
+    }
+  }
+  for (const VolumeOperation::Item& item : operation.items())
+    Activate(operation, item);
+  change_.WakeSystemJobs(operation.host_id());
+  End(std::move(operation), VolumeOperation::PHASE_DONE);
+}
+
+void CopyChange::Activate(const VolumeOperation& operation,
+                          const VolumeOperation::Item& item) {
+  Volume target = *tables_.FindVolume(item.target_id());
+  target.clear_data_unix_ms();
+  target.clear_expire_unix_ms();
+  if (const Volume* row = tables_.FindVolume(item.source_id())) {
+    Volume source = *row;
+    StopUsersOf(source);
+    if (source.has_standby()) *target.mutable_standby() = source.standby();
+    if (target.standby().host_id() == target.host_id())
+      target.mutable_standby()->set_host_id(source.host_id());
+    *target.mutable_statuses() = source.statuses();
+    source.clear_standby();
+    source.clear_statuses();
+    if (operation.kind() == COPY_KIND_MOVE)
+      source.set_expire_unix_ms(change_.now() +
+                                kDeletedVolumeTime.milliseconds());
+    if (source.missing() && !source.has_labelled_event()) {
+      tables_.Remove(*row);
+    } else {
+      RemoveIfOrphaned(change_.Save(std::move(source)));
+    }
+    for (auto it = tables_.claims().begin(); it != tables_.claims().end();) {
+      const VolumeClaim& known = (it++)->second;
+      if (known.volume_id() != item.source_id()) continue;
+      VolumeClaim claim = known;
+      claim.set_volume_id(target.id());
+      claim.set_host_id(target.host_id());
+      tables_.Put(std::move(claim));
+    }
+  }
+  MarkRestored(target);
+  SetState(std::move(target), VOLUME_STATE_CURRENT,
+           DescribeArrival(tables_, operation));
+}
+
+void CopyChange::Fail(VolumeOperation operation, const std::string& error) {
+  const bool has_stopped =
+      operation.phase() == VolumeOperation::PHASE_STOPPING ||
+      operation.phase() == VolumeOperation::PHASE_FINISHING;
+  for (const VolumeOperation::Item& item : operation.items()) {
+    const Volume* source = tables_.FindVolume(item.source_id());
+    const Volume* target = tables_.FindVolume(item.target_id());
+    // Without a source, the target keeps services from starting empty.
+    if (source == nullptr) continue;
+    if (target != nullptr && target->state() == VOLUME_STATE_INCOMING &&
+        operation.phase() != VolumeOperation::PHASE_SWITCHING)
+      Erase(*target);
+    // A restore may have changed the source since the move stopped it.
+    if (has_stopped && source->state() == VOLUME_STATE_RETIRED &&
+        source->data_unix_ms() == 0 &&
+        ReplacedBy(tables_, *source) == nullptr) {
+      change_.WakeSystemJobs(source->host_id());
+      SetState(*source, VOLUME_STATE_CURRENT, "The move has failed");
+    }
+  }
+  operation.mutable_result()->set_error(error);
+  End(std::move(operation), VolumeOperation::PHASE_FAILED);
+}
+
+void CopyChange::End(VolumeOperation operation, VolumeOperation::Phase phase) {
+  operation.set_phase(phase);
+  NoteOutcome(operation);
+  std::vector<const VolumeOperation*> finished;
+  for (const auto& [id, other] : tables_.operations()) {
+    if (!IsActive(other) && other.scheduled() == operation.scheduled())
+      finished.push_back(&other);
+  }
+  if (finished.size() >= kFinishedOperationsKept) {
+    tables_.Remove(
+        **absl::c_min_element(finished, [](const auto* a, const auto* b) {
+          return a->modify_index() < b->modify_index();
+        }));
+  }
+  const std::string peer_id = operation.peer_id();
+  Save(std::move(operation));
+  change_.EndDrainIfEmpty(peer_id);
+}
+
+void CopyChange::NoteOutcome(const VolumeOperation& operation) {
+  if (CopiesFromPeer(operation.kind()) ||
+      operation.kind() == COPY_KIND_BACKUP) {
+    for (const VolumeOperation::Item& item : operation.items()) {
+      for (const std::string& id : {item.source_id(), item.target_id()}) {
+        const Volume* row = tables_.FindVolume(id);
+        if (row == nullptr || !IsCurrent(*row)) continue;
+        Volume volume = *row;
+        SetCopyStatus(operation, change_.now(), operation.repository(),
+                      *volume.mutable_statuses());
+        change_.Save(std::move(volume));
+      }
+    }
+  }
+  const BackupRepository* known =
+      tables_.FindRepository(operation.repository());
+  if (known == nullptr || operation.kind() < COPY_KIND_OPEN) return;
+  BackupRepository repository = *known;
+  if (operation.kind() == COPY_KIND_OPEN &&
+      StatusOf(known->statuses(), COPY_KIND_OPEN).success_unix_ms() == 0) {
+    std::set<std::string> names;
+    for (const VolumeSnapshot& one : operation.result().snapshots()) {
+      if (one.has_volume() && tables_.copies().NamedLike(one.volume()).empty())
+        names.insert(FullNameOf(one.volume()));
+    }
+    repository.mutable_unrestored()->Assign(names.begin(), names.end());
+  }
+  SetCopyStatus(operation, change_.now(), "", *repository.mutable_statuses());
+  tables_.Put(std::move(repository));
+}
+
+}  // namespace jaco::jobs

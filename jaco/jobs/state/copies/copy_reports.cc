@@ -1,0 +1,128 @@
+// Applies what agents find on their disks, and the results of their steps.
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/state/copies/copy_change.h"
+#include "jaco/jobs/state/volumes.h"
+
+namespace jaco::jobs {
+namespace {
+
+// Keeps one agent from filling the table of volumes.
+constexpr size_t kFoundPerHostMax = 5'000;
+
+bool IsValidLabel(const Volume& label) {
+  return CheckVolumeSettings(label).ok() &&
+         IsPoolOrNamespaceName(label.name_space()) && IsUuid(label.origin_id());
+}
+
+// Only an operator puts data into use that the servers did not know.
+VolumeState StateOfUnknown(const Volume& label, const std::string& host_id) {
+  if (label.state() == VOLUME_STATE_INCOMING ||
+      label.state() == VOLUME_STATE_DELETED)
+    return label.state();
+  return IsCurrent(label) || label.host_id() != host_id ? VOLUME_STATE_FOUND
+                                                        : label.state();
+}
+
+}  // namespace
+
+void CopyChange::Take(const std::string& host_id,
+                      const VolumeReport::Directory& found) {
+  const Volume& label = found.label();
+  if (!IsUuid(found.name()) || label.ByteSizeLong() > kLabelBytesMax ||
+      !VolumeState_IsValid(label.state()))
+    return;
+  const Copies& copies = tables_.copies().On(host_id);
+  const auto known = copies.find(found.name());
+  if (known == copies.end()) {
+    if (found.row_index() == 0 && found.has_label() &&
+        copies.size() < kFoundPerHostMax &&
+        tables_.volumes().size() < kVolumeRowsMax)
+      AddFound(host_id, found);
+    return;
+  }
+  // The agent compares again when it receives the newer row.
+  if (known->second->modify_index() != found.row_index()) return;
+  Volume row = *known->second;
+  row.set_missing(!found.has_label());
+  if (found.has_label()) {
+    if (!LabelFits(row, label)) return YieldToLabel(std::move(row), label);
+    row.set_labelled_event(LastEventOf(label));
+  } else if (row.deleting() && !IsCurrent(row)) {
+    return tables_.Remove(*known->second);
+  }
+  change_.Save(std::move(row));
+}
+
+void CopyChange::AddFound(const std::string& host_id,
+                          const VolumeReport::Directory& found) {
+  const Volume& label = found.label();
+  const Volume* same = tables_.FindVolume(found.name());
+  Volume copy;
+  copy.set_name_space(std::string(kDefaultNamespace));
+  if (IsValidLabel(label)) {
+    copy = LabelOf(label);
+  } else if (same != nullptr) {
+    copy = LabelOf(*same);  // Agents below level 10 wrote no labels.
+  }
+  copy.set_id(same == nullptr ? found.name() : change_.NewId());
+  copy.set_directory(found.name());
+  copy.set_host_id(host_id);
+  copy.set_create_index(change_.index());
+  copy.set_state(StateOfUnknown(label, host_id));
+  *copy.mutable_history() = label.history();
+  copy.set_labelled_event(LastEventOf(label));
+  if (copy.state() == VOLUME_STATE_DELETED && label.host_id() == host_id)
+    copy.set_expire_unix_ms(change_.now() + kDeletedVolumeTime.milliseconds());
+  change_.Save(std::move(copy));
+}
+
+// Whatever the servers have decided about the copy rested on wrong knowledge.
+void CopyChange::YieldToLabel(Volume row, const Volume& label) {
+  const bool stays = row.state() == label.state();
+  if (!stays) {
+    // A deleted copy would let the restored jobs start with an empty volume.
+    row.set_state(label.state() == VOLUME_STATE_DELETED
+                      ? VOLUME_STATE_FOUND
+                      : StateOfUnknown(label, row.host_id()));
+    row.clear_expire_unix_ms();
+  }
+  row.clear_deleting();
+  row.set_data_unix_ms(label.data_unix_ms());
+  *row.mutable_history() = label.history();
+  row.set_labelled_event(LastEventOf(label));
+  change_.Save(row);
+  if (!IsCurrent(row)) StopUsersOf(row);
+  if (const auto* busy =
+          tables_.copies().OperationOn(row.name_space(), row.name())) {
+    Fail(*busy, absl::StrCat("volume ", row.name(), " has changed on node ",
+                             HostNameOf(tables_, row.host_id()),
+                             " in a way that the servers did not know"));
+  }
+}
+
+void CopyChange::Take(const std::string& host_id, const VolumeResult& result) {
+  const VolumeOperation* known = tables_.FindOperation(result.operation_id());
+  if (known == nullptr || known->host_id() != host_id ||
+      result.error().size() > kEventBytesMax ||
+      result.snapshots_size() > kSnapshotsMax ||
+      known->phase() != (result.is_final() ? VolumeOperation::PHASE_FINISHING
+                                           : VolumeOperation::PHASE_COPYING)) {
+    return;
+  }
+  VolumeOperation operation = *known;
+  *operation.mutable_result() = result;
+  if (!result.finished()) return Save(std::move(operation));
+  const std::string error =
+      result.error().empty() ? ObstacleTo(operation) : result.error();
+  error.empty() ? OnCopied(std::move(operation))
+                : Fail(std::move(operation), error);
+}
+
+}  // namespace jaco::jobs
