@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/agent_request_runner.h"
 #include "jaco/agent/alloc_table.h"
+#include "jaco/agent/copies/volume_keeper.h"
 #include "jaco/agent/env/task_networks.h"
 #include "jaco/agent/exec_requests.h"
 #include "jaco/agent/input_fetcher.h"
@@ -66,7 +67,10 @@ class Agent::Impl final : AgentServices {
         prng_(env::DrawSeed(*outside.entropy)),
         nonce_(env::DrawSeed(*outside.entropy)),
         started_at_(outside.clock->Now()),
-        alloc_table_(context_, [this] { ReportSoon(kReportPause); }) {}
+        alloc_table_(context_, [this] {
+          ReportSoon(kReportPause);
+          if (volumes_.has_value()) volumes_->OnAllocationChanged();
+        }) {}
   ~Impl() override {
     outside_.networks->SetServiceSource(nullptr);
     outside_.loop->Cancel(poll_timer_);
@@ -119,6 +123,8 @@ class Agent::Impl final : AgentServices {
     outside_.networks->SetServiceSource(ServiceSourceOf(*server_selector_));
     views_.emplace(context_, *server_selector_,
                    [this] { alloc_table_.OnView(); });
+    if (outside_.labels != nullptr && outside_.copier != nullptr)
+      volumes_.emplace(context_, alloc_table_, *server_selector_);
     alloc_table_.Restore(std::move(records));
     views_->Restore(view);
     if (outside_.inspector != nullptr)
@@ -174,6 +180,10 @@ class Agent::Impl final : AgentServices {
     return views_->Contains(id);
   }
 
+  absl::Status CheckVolume(const std::string& directory) const override {
+    return volumes_.has_value() ? volumes_->CheckUsable(directory)
+                                : absl::OkStatus();
+  }
   const AllocRunner* FindRunner(const std::string& id) override {
     return alloc_table_.Find(id);
   }
@@ -226,6 +236,7 @@ class Agent::Impl final : AgentServices {
     poll.set_down_index(down_index_);
     alloc_table_.Describe(&poll);
     views_->Describe(&poll);
+    if (volumes_.has_value()) volumes_->Describe(&poll);
     if (outside_.inspector != nullptr)
       poll.set_usage(outside_.inspector->TakeReport());
     // The marks are the fingerprints of the agent's assignments. No assignment
@@ -234,7 +245,9 @@ class Agent::Impl final : AgentServices {
       poll.add_marks(0);
     }
     Duration wait = in_touch_ ? Wait() : Duration();
-    if (alloc_table_.HasUnlistedTasks()) wait = wait / 8;
+    if (alloc_table_.HasUnlistedTasks() ||
+        (volumes_.has_value() && volumes_->IsImpatient()))
+      wait = wait / 8;
     poll.set_wait_ns(wait.nanoseconds());
     server_selector_->Call(
         std::move(call), wait + Timeout(),
@@ -255,6 +268,7 @@ class Agent::Impl final : AgentServices {
     down_index_ = work.down_index();
     Learn(work);
     if (work.has_view()) views_->Take(std::move(*work.mutable_view()));
+    if (volumes_.has_value()) volumes_->Take(work);
     alloc_table_.Take(work, asked);
     fetcher_->OnWork(wait_ / kLookupsPerPoll);
     for (jobs::AgentRequest& agent_request : *work.mutable_agent_requests()) {
@@ -290,6 +304,7 @@ class Agent::Impl final : AgentServices {
     if (displaced || (is_ours && CodeOf(error) == ErrorCode::kNotFound)) {
       registered_ = false;
       alloc_table_.AbandonAll();
+      if (volumes_.has_value()) volumes_->Abandon();
       views_->Take(jobs::MeshView());
     }
     if (displaced && alloc_table_.IsEmpty()) return BecomeAnotherHost();
@@ -363,6 +378,7 @@ class Agent::Impl final : AgentServices {
   std::optional<ExecRequests> exec_;
   std::optional<InputFetcher> fetcher_;
   std::optional<ViewTracker> views_;
+  std::optional<VolumeKeeper> volumes_;
   std::deque<std::pair<jobs::AgentCall, Servers::Done>> transfers_;
 
   // The longest time that a poll may wait for changes. The initial value is

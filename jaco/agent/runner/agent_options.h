@@ -20,6 +20,8 @@ class TaskIngress;
 class TaskNetworks;
 class TaskStorage;
 class TaskVault;
+class VolumeCopier;
+class VolumeLabels;
 }  // namespace jaco::agent
 
 namespace jaco::inspect {
@@ -70,6 +72,9 @@ struct AgentDeps {
   TaskVault* vault = nullptr;      // Null if the node has no Vault.
   TaskIngress* ingress = nullptr;  // Null if the node serves no ingress.
   inspect::Inspector* inspector = nullptr;  // Null on a simulated node.
+  // If these two are null, the agent treats volumes as below level 10.
+  VolumeLabels* labels = nullptr;
+  VolumeCopier* copier = nullptr;
   // Called before the agent becomes a new node because a clone has taken over
   // its identity. May be null.
   std::function<void()> displaced = {};

@@ -322,6 +322,30 @@ const jobs::TaskState* AllocRunner::FindTask(const std::string& name) const {
   return nullptr;
 }
 
+std::vector<ProcessId> AllocRunner::BegunProcesses() const {
+  std::vector<ProcessId> ids;
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    if (record_.tasks(i).begun()) ids.push_back(alloc_.IdOf(i));
+  }
+  return ids;
+}
+
+std::vector<std::pair<ProcessId, Probe>> AllocRunner::ActionsNamed(
+    absl::string_view name) const {
+  std::vector<std::pair<ProcessId, Probe>> scripts;
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    for (const jobs::Action& action : group().tasks(i).actions()) {
+      if (action.name() != name || !tasks_[i].is_running()) continue;
+      scripts.emplace_back(
+          alloc_.IdOf(i),
+          Probe{.kind = Probe::Kind::kScript,
+                .command = action.command(),
+                .args = {action.args().begin(), action.args().end()}});
+    }
+  }
+  return scripts;
+}
+
 jobs::InputNames AllocRunner::WantedInputs() const {
   jobs::InputNames names;
   for (int i = 0; i < record_.tasks_size(); ++i) {

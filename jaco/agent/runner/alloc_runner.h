@@ -75,6 +75,11 @@ class AllocRunner final : AllocSetup::Listener,
   // Stops all tasks, and starts them again in order, including the completed
   // hooks. Returns conflict if the allocation is stopping or over.
   absl::Status RestartAll();
+  // Returns the attempts that may have a process.
+  std::vector<ProcessId> BegunProcesses() const;
+  // Returns the scripts for the running tasks' actions of this name.
+  std::vector<std::pair<ProcessId, Probe>> ActionsNamed(
+      absl::string_view name) const;
   // See Processes::Exec. Returns null unless the task is running.
   std::unique_ptr<env::ByteStream> Exec(const std::string& task) const;
 

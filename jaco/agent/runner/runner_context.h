@@ -32,6 +32,8 @@ class AgentServices {
   virtual std::set<std::string>& BlobDownloads() = 0;
   // Returns true if the node's networks know the allocation as a mesh member.
   virtual bool IsInMesh(const std::string& id) const = 0;
+  // See VolumeKeeper::CheckUsable.
+  virtual absl::Status CheckVolume(const std::string& directory) const = 0;
   // Returns null if the allocation is not on this node.
   virtual const AllocRunner* FindRunner(const std::string& id) = 0;
   // Returns a stopping allocation that can still write to the volume, or null.

@@ -22,11 +22,11 @@ struct Destination {
 class Servers {
  public:
   // The maximum number of calls that an agent has in flight.
-  static constexpr int kCallsMax = 11;
+  static constexpr int kCallsMax = 12;
   // How many of those may be results of client requests. The others are a poll,
-  // a report, a transfer, an exec step, a call about certificates, and lookups
-  // for templates, DNS and the catalog.
-  static constexpr int kResultsMax = kCallsMax - 8;
+  // two reports, a transfer, an exec step, a call about certificates, and
+  // lookups for templates, DNS and the catalog.
+  static constexpr int kResultsMax = kCallsMax - 9;
 
   using Done = absl::AnyInvocable<void(absl::StatusOr<jobs::Work>)>;
 

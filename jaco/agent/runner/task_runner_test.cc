@@ -49,6 +49,9 @@ class TaskRunnerTest : public ::testing::Test,
   void OnInputsWanted() override {}
   void Transfer(jobs::AgentCall, Servers::Done) override {}
   std::set<std::string>& BlobDownloads() override { return downloads_; }
+  absl::Status CheckVolume(const std::string&) const override {
+    return absl::OkStatus();
+  }
   bool IsInMesh(const std::string&) const override { return false; }
   const AllocRunner* FindRunner(const std::string&) override { return nullptr; }
   const AllocRunner* FindStoppingWriter(const std::string&) override {

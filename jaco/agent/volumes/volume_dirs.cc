@@ -81,6 +81,7 @@ absl::Status DeleteVolumeDir(const StorageOptions& options,
                   ? SyncDirectory(parent) && RemoveTree(deleted)
                   : errno == ENOENT;
   }
+  is_gone = is_gone && RemoveTree(absl::StrCat(parent, "/.label-", id));
   return is_gone ? absl::OkStatus()
                  : env::ErrnoStatus("delete the volume", path, errno);
 }

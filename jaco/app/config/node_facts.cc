@@ -140,7 +140,7 @@ void AddFeatures(const AgentConfig& agent, const Machine& machine,
   if (machine.bridge.ok()) {
     SetAttribute("driver.docker.bridge_ip", machine.bridge_address, facts);
   }
-  SetAttribute(jobs::kAgentLevel, static_cast<int>(fsm::Feature::kContainers),
+  SetAttribute(jobs::kAgentLevel, static_cast<int>(fsm::Feature::kDataSafety),
                facts);
   const std::pair<absl::string_view, bool> features[] = {
       {jobs::kAllowsHostPaths, agent.allow_host_paths},

@@ -24,6 +24,7 @@
 #include "jaco/agent/transport/agent_link.h"
 #include "jaco/agent/transport/http_vault.h"
 #include "jaco/agent/volumes/posix_task_storage.h"
+#include "jaco/agent/volumes/volume_labels.h"
 #include "jaco/app/config/settings_jobs.h"
 #include "jaco/base/error.h"
 #include "jaco/base/secret_text.h"
@@ -188,6 +189,7 @@ class AgentProgram {
                                               .vault = vault_.get(),
                                               .ingress = ingress_.get(),
                                               .inspector = inspector_.get(),
+                                              .labels = labels_.get(),
                                               .displaced = [this] {
                                                 monitor_->ReplaceMeshKey();
                                               }});
@@ -204,6 +206,8 @@ class AgentProgram {
     auto storage = agent::OpenPosixTaskStorage(StorageOf(config_), &loop_);
     if (!storage.ok()) return storage.status();
     storage_ = *std::move(storage);
+    labels_ =
+        agent::NewPosixVolumeLabels(StorageOf(config_).volume_dir, &loop_);
     inspector_ = agent::NewPosixInspector(
         directory_, StorageOf(config_).volume_dir, &loop_);
     networks_ =
@@ -318,6 +322,7 @@ class AgentProgram {
   env::PosixDisk disk_{&loop_, &files_};
   std::unique_ptr<agent::Processes> processes_;
   std::unique_ptr<agent::TaskStorage> storage_;
+  std::unique_ptr<agent::VolumeLabels> labels_;
   std::unique_ptr<agent::TaskNetworks> networks_;
   std::unique_ptr<agent::TaskIngress> ingress_;
   std::unique_ptr<agent::TaskVault> vault_;

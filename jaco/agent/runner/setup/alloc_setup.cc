@@ -98,11 +98,29 @@ void AllocSetup::FailSoon(int task, absl::string_view type,
       Duration(), [this, task, type, error] { Finish(task, type, "", error); });
 }
 
+bool AllocSetup::AwaitVolume(const jobs::VolumeBinding& binding) {
+  const absl::Status status = context_.agent.CheckVolume(binding.id());
+  awaits_view_ = absl::IsUnavailable(status);
+  if (status.ok()) return true;
+  const std::string volume = absl::StrCat("volume \"", binding.name(), "\"");
+  if (!awaits_view_) {
+    FailSoon(kGroup, kSetupFailure,
+             {status.code(), absl::StrCat(volume, ": ", status.message())});
+  } else if (!status.message().empty() && status.message() != volume_wait_) {
+    volume_wait_ = std::string(status.message());
+    listener_.OnSetupEvent(
+        kGroup, kTaskSetup,
+        absl::StrCat("Waiting, because ", volume, " ", volume_wait_));
+  }
+  return false;
+}
+
 bool AllocSetup::PrepareVolumes() {
   while (static_cast<int>(volumes_.size()) < assignment().volumes_size()) {
     const jobs::VolumeBinding& binding =
         assignment().volumes(static_cast<int>(volumes_.size()));
     if (!binding.id().empty()) {
+      if (!AwaitVolume(binding)) return false;
       group_.busy = true;
       TaskStorage& storage = *context_.outside.storage;
       storage.MakeVolume(

@@ -53,7 +53,8 @@ class AllocSetup {
   // Returns true if the task has everything that it needs to start. Otherwise
   // begins the next step, unless one is in progress.
   bool Prepare(int task);
-  // Returns true if Prepare should be called again when the view changes.
+  // Returns true if Prepare should be called again when the view of the
+  // mesh or of the volumes changes.
   bool awaits_view() const { return awaits_view_; }
   // Like Prepare, but for the sources of the task's templates only.
   bool ReadSources(int task);
@@ -93,6 +94,7 @@ class AllocSetup {
               const absl::Status& status);
   void FailSoon(int task, absl::string_view type, const absl::Status& error);
   // These return true if the step is complete, and otherwise begin it.
+  bool AwaitVolume(const jobs::VolumeBinding& binding);
   bool PrepareVolumes();
   bool PrepareDisk();
   bool PrepareMesh();
@@ -109,6 +111,7 @@ class AllocSetup {
   std::unique_ptr<DiskTransfer> transfer_;
   bool may_have_networks_;
   bool awaits_view_ = false;
+  std::string volume_wait_;  // The last reason that AwaitVolume reported.
 };
 
 // Returns true if every task of the allocation is dead.
