@@ -37,6 +37,8 @@ struct ComposeFiles {
   // The named volumes that the deployed job mounts. A directory that has become
   // one of these remains a volume, whatever it contains now.
   std::set<std::string> deployed_volumes;
+  // If false, the job must run on servers and agents below feature level 10.
+  bool keeps_data = true;
 };
 
 struct ComposeConfig {

@@ -138,8 +138,8 @@ ComposedJob JobOf(const Document& document, const Project& project,
   if (overlay.form.value_or(files.form) == ComposeForm::kHost) {
     AddHostGroups(document, project.root, overlay, usual, job);
   } else {
-    AddMeshGroups(Stack(document, project, overlay), files.deployed_volumes,
-                  usual, composed);
+    AddMeshGroups(Stack(document, project, overlay, files),
+                  files.deployed_volumes, usual, composed);
   }
   if (!document.reading().ok()) return {};
   KeepServicesApart(job);

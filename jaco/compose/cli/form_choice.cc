@@ -7,7 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/model/volume_copies.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -48,6 +51,29 @@ std::string WhyNoNodeHasMesh(jobs::cli::JobClient& client) {
                         host["Name"].Text(), ": ", why, ")");
   }
   return text;
+}
+
+bool UsesLevel10(const cmd::Json& deployed) {
+  const auto read = jobs::ReadJobFile(
+      "job.json", absl::StrCat(R"({"Job":)", deployed.Serialize(), "}"));
+  return read.ok() &&
+         absl::c_any_of(read->job.groups(), [](const jobs::Group& group) {
+           return !jobs::WhyLevel10IsNeeded(group).empty();
+         });
+}
+
+// Returns true if a server, or a ready node that runs containers, is known to
+// be below feature level 10.
+bool LacksLevel10(jobs::cli::JobClient& client) {
+  const int64_t level =
+      client.GetIfAllowed("/v1/cluster/status")["feature_level"].Number();
+  if (level < jobs::kDataSafetyLevel) return level != 0;
+  return absl::c_any_of(
+      client.GetIfAllowed("/v1/nodes?prefix=&resources=true").Items(),
+      [](const cmd::Json& host) {
+        return host["Status"].Text() == "ready" &&
+               WhyNodeLacksMesh(host).empty() && host["AgentLevel"].IsNull();
+      });
 }
 
 MaybeComposed ReadInForm(ComposeFiles files, ComposeForm form) {
@@ -129,12 +155,13 @@ std::optional<ChosenForm> ChooseForm(jobs::cli::JobClient& client,
     if (!one["Deleting"].IsTrue())
       files.deployed_volumes.insert(one["Name"].Text());
   }
+  files.keeps_data = !LacksLevel10(client) || UsesLevel10(*deployed);
   auto composed =
       client.Take(config->form ? ReadInNamedForm(client, files, *config->form)
                   : deployed->IsNull() ? ReadNewDeployment(client, files)
                                        : ReadUpdate(files, *deployed));
   if (!composed) return std::nullopt;
-  return ChosenForm{*std::move(composed), *deployed};
+  return ChosenForm{*std::move(composed), *deployed, files.keeps_data};
 }
 
 }  // namespace jaco::compose::cli

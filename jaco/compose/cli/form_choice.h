@@ -13,7 +13,8 @@ namespace jaco::compose::cli {
 
 struct ChosenForm {
   ComposedJob composed;
-  cmd::Json deployed;  // The deployment's current job, or null.
+  cmd::Json deployed;      // The deployment's current job, or null.
+  bool keeps_data = true;  // As in ComposeFiles.
 };
 
 // Translates the files into the form that the overlay names, or else into the

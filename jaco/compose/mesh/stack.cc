@@ -10,10 +10,11 @@
 namespace jaco::compose {
 
 Stack::Stack(const Document& document, const Project& project,
-             const Overlay& overlay)
+             const Overlay& overlay, const ComposeFiles& files)
     : document_(document),
       project_(project),
       overlay_(overlay),
+      files_(files),
       name_(TextAt(project.root, "name")),
       services_(ByName(ItemsAt(project.root, "services"))) {
   for (const Value& section : project.root.items)

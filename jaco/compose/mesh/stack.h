@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "jaco/compose/compose.h"
 #include "jaco/compose/loader/project.h"
 #include "jaco/compose/overlay.h"
 
@@ -20,11 +21,14 @@ class Stack {
 
   // The arguments must outlive the object.
   Stack(const Document& document, const Project& project,
-        const Overlay& overlay);
+        const Overlay& overlay, const ComposeFiles& files);
 
   const Document& document() const { return document_; }
   const Project& project() const { return project_; }
   const Overlay& overlay() const { return overlay_; }
+  const ComposeFiles& files() const { return files_; }
+  // Returns true if the job may use feature level 10.
+  bool keeps_data() const { return files_.keeps_data; }
   const std::string& name() const { return name_; }
   const Index& services() const { return services_; }
 
@@ -54,6 +58,7 @@ class Stack {
   const Document& document_;
   const Project& project_;
   const Overlay& overlay_;
+  const ComposeFiles& files_;
   const std::string name_;
   const Index services_;
   std::map<std::string, Index> sections_;

@@ -10,6 +10,7 @@
 #include "jaco/jobs/http/volume_json.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/model/volume_copies.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -136,6 +137,8 @@ json::object NodeStubValue(const Host& host, HostParts parts) {
   json::object stub = NodeValue(host);
   stub["Address"] = host.facts().address();
   stub["Version"] = AttributeOf(host, "nomad.version");
+  if (HasLevel10Agent(host))
+    stub["AgentLevel"] = AttributeOf(host, kAgentLevel);
   if (parts.resources) AddResources(host.facts(), stub);
   if (parts.os) {
     stub["Attributes"].emplace_object()["os.name"] =
