@@ -194,7 +194,8 @@ int Apply(jobs::cli::JobClient& client, const ComposeOptions& options) {
   }
   auto chosen = ChooseForm(client, ComposeFilesOf(client, options));
   if (!chosen) return 1;
-  auto& [composed, was] = *chosen;
+  ComposedJob& composed = chosen->composed;
+  const cmd::Json& was = chosen->deployed;
   const jobs::Job& job = composed.job;
   TellWarnings(client, composed.warnings);
   if (!KnowsHosts(client, composed.hosts)) return 1;
