@@ -17,6 +17,8 @@
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/volumes/blob_cache.h"
+#include "jaco/agent/volumes/volume_labels.h"
+#include "jaco/base/uuid.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/posix_event_loop.h"
 
@@ -260,6 +262,33 @@ TEST_F(TaskStorageTest, StalledFetchesBlockNothingAndCanBeCancelled) {
     loop_.Run();
     EXPECT_TRUE(absl::IsCancelled(result)) << result;
   }
+}
+
+TEST_F(TaskStorageTest, AVolumeIsListedWithOrWithoutItsLabel) {
+  const auto labels = NewPosixVolumeLabels(root_ + "/volumes", &loop_);
+  const auto scan = [&] {
+    std::string names;
+    labels->Scan([&](const std::vector<jobs::Volume>& found) {
+      for (const jobs::Volume& one : found) names += "[" + one.name() + "]";
+      loop_.Stop();
+    });
+    loop_.Run();
+    return names;
+  };
+  jobs::Volume label;
+  label.set_directory(UuidOf(1, 2));
+  Shell("mkdir -p volumes/lost+found volumes/" + label.directory());
+  EXPECT_EQ(scan(), "[]");
+  for (const std::string name : {"a long name", "b", "c"}) {
+    label.set_name(name);
+    labels->Write(label,
+                  [](const absl::Status& status) { EXPECT_TRUE(status.ok()); });
+    EXPECT_EQ(scan(), "[" + name + "]");
+  }
+  Shell("truncate -s 20 volumes/.label-" + label.directory());
+  EXPECT_EQ(scan(), "[]");
+  EXPECT_TRUE(Call(&TaskStorage::DeleteVolume, label.directory()).ok());
+  EXPECT_EQ(Shell("ls -A volumes"), ".label-spare\nlost+found\n");
 }
 
 }  // namespace

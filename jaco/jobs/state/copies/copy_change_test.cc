@@ -1,0 +1,260 @@
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/testing/job_rig.h"
+
+namespace jaco::jobs {
+namespace {
+
+using ::testing::HasSubstr;
+using testing::JobOf;
+using testing::JobRig;
+using testing::Parsed;
+using testing::WithTask;
+
+// Three nodes, and a job "db" whose volume "data" is on the first.
+class CopyChangeTest : public ::testing::Test, public JobRig {
+ protected:
+  CopyChangeTest() {
+    for (int i = 0; i < 3; ++i) {
+      AddHostWith(
+          "attributes { key: 'jaco.agent_level' value: '10' } "
+          "attributes { key: 'driver.docker' value: '1' }");
+    }
+    Launch(JobWithVolume("db", "data"));
+    Converge();
+    first_ = Current().id();
+  }
+
+  static Job JobWithVolume(const std::string& id, const std::string& volume) {
+    return WithTask(JobOf(id, 1),
+                    "driver: 'docker' image: 'db' container { network_mode: "
+                    "'host' mounts { kind: KIND_VOLUME target: '/d' source: '" +
+                        volume + "' } }");
+  }
+
+  const Volume& Current() const {
+    const VolumesByHost& rows = tables.VolumesNamed("default", "data");
+    JACO_CHECK(rows.size() == 1);
+    return *rows.begin()->second;
+  }
+  const Volume& First() const { return *tables.FindVolume(first_); }
+
+  // Returns the node and state of each copy, such as "h1:retired h2:current".
+  std::string States() const {
+    std::multiset<std::string> states;
+    for (const auto& [id, copy] : tables.volumes())
+      states.insert(HostNameOf(tables, copy.host_id()) + ":" +
+                    StateName(copy.state()));
+    return absl::StrJoin(states, " ");
+  }
+
+  void ReportLabel(const std::string& host_id, const Volume& label,
+                   uint64_t row_index, bool exists = true) {
+    Command command;
+    VolumeReport& report = *command.mutable_volume()->mutable_report();
+    report.set_host_id(host_id);
+    VolumeReport::Directory& found = *report.add_directories();
+    found.set_name(label.directory());
+    found.set_row_index(row_index);
+    if (exists) *found.mutable_label() = label;
+    Do(command);
+  }
+
+  // Acts as the scheduler, and as the agents of the ready nodes.
+  void Converge() {
+    for (int round = 0; round < 3; ++round) {
+      Settle();
+      Obey();
+      for (const auto& [id, row] : std::map(tables.volumes())) {
+        if (IsHostReady(tables, row.host_id()))
+          ReportLabel(row.host_id(), LabelOf(row), row.modify_index(),
+                      !row.deleting());
+      }
+    }
+  }
+
+  // Returns the error, or an empty string.
+  std::string Start(const std::string& kind, const std::string& id, int host,
+                    const std::string& more = "") {
+    const auto outcome = Try(Parsed<Command>(absl::StrCat(
+        "volume { start { name_space: 'default' kind: COPY_KIND_", kind,
+        " host_id: '", HostId(host), "' ",
+        id.empty() ? "" : "items { id: '" + id + "' } ", more, " } }")));
+    if (outcome.ok()) operation_ = outcome->operation_id();
+    return std::string(outcome.status().message());
+  }
+  VolumeOperation::Phase Phase() const {
+    return tables.FindOperation(operation_)->phase();
+  }
+  void FinishStep(const std::string& fields = "") {
+    Do(absl::StrCat("volume { report { host_id: '",
+                    tables.FindOperation(operation_)->host_id(),
+                    "' results { finished: true operation_id: '", operation_,
+                    "' ", fields, " } } }"));
+  }
+  void MoveUntilLastChanges() {
+    ASSERT_EQ(Start("MOVE", first_, 2), "");
+    Converge();
+    FinishStep();
+    Converge();
+    ASSERT_EQ(Phase(), VolumeOperation::PHASE_FINISHING);
+  }
+  void MarkDown(int host) {
+    Do("expiries { silent_hosts: '" + HostId(host) + "' }");
+  }
+
+  std::string first_;
+  std::string operation_;
+};
+
+TEST_F(CopyChangeTest, AMoveStopsTheJobOnlyForTheLastChanges) {
+  ASSERT_EQ(Start("MOVE", first_, 2), "");
+  Converge();
+  EXPECT_EQ(Layout("db"), "h1");
+  FinishStep();
+  FinishStep("is_final: true");
+  Obey();
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_STOPPING);
+  Converge();
+  EXPECT_THAT(WhyBlocked("db"), HasSubstr("switching to its copy on node h2"));
+  FinishStep();  // A repeated result of the first pass.
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_FINISHING);
+  FinishStep("is_final: true");
+  EXPECT_THAT(ErrorOf("volume { cancel: '" + operation_ + "' }"),
+              HasSubstr("too late"));
+  Converge();
+  EXPECT_EQ(States(), "h1:retired h2:current");
+  EXPECT_EQ(Layout("db"), "h2");
+}
+
+TEST_F(CopyChangeTest, TheSourceOfAMoveOutlastsItsTimeIfTheTargetIsDown) {
+  MoveUntilLastChanges();
+  FinishStep("is_final: true");
+  Converge();
+  EXPECT_FALSE(HasExpired(tables, First(), now_ms));
+  now_ms += kDeletedVolumeTime.milliseconds();
+  EXPECT_TRUE(HasExpired(tables, First(), now_ms));
+  MarkDown(2);
+  EXPECT_FALSE(HasExpired(tables, First(), now_ms));
+}
+
+TEST_F(CopyChangeTest, AFailedMoveReturnsTheJobToItsData) {
+  MoveUntilLastChanges();
+  FinishStep("is_final: true error: 'no space'");
+  Converge();
+  EXPECT_EQ(States(), "h1:current");
+  EXPECT_EQ(Layout("db"), "h1");
+  EXPECT_EQ(StatusOf(First().statuses(), COPY_KIND_MOVE).error(), "no space");
+}
+
+TEST_F(CopyChangeTest, ADrainLastsUntilTheVolumesOfStoppedJobsHaveMoved) {
+  Do("job_stop { job_id: 'db' }");
+  Do("host_drain { enable: true moves_volumes: true host_id: '" + HostId(1) +
+     "' }");
+  MoveUntilLastChanges();
+  EXPECT_TRUE(tables.FindHost(HostId(1))->has_drain());
+  FinishStep("is_final: true");
+  Converge();
+  EXPECT_FALSE(tables.FindHost(HostId(1))->has_drain());
+}
+
+TEST_F(CopyChangeTest, PromotingAStandbyNeedsConsentAndKeepsTheOldCopy) {
+  for (const char* result : {"", "", "error: 'cut off'"}) {
+    ASSERT_EQ(Start("REFRESH", first_, 3), "");
+    FinishStep(result);
+    Converge();
+    ASSERT_EQ(States(), "h1:current h3:standby");
+  }
+  MarkDown(1);
+  const std::string id =
+      CopiesOf(tables, First(), VOLUME_STATE_STANDBY)[0]->id();
+  EXPECT_THAT(Start("ADOPT", id, 3), HasSubstr("--accept-loss"));
+  ASSERT_EQ(Start("ADOPT", id, 3, "accepts_loss: true"), "");
+  Converge();
+  EXPECT_EQ(States(), "h1:retired h3:current");
+  EXPECT_EQ(Layout("db"), "h3");
+  EXPECT_EQ(First().expire_unix_ms(), 0);
+}
+
+TEST_F(CopyChangeTest, ADeletedVolumeComesBackUntilItExpires) {
+  Do("job_stop { job_id: 'db' }");
+  Converge();
+  const std::string deletion = "volume_delete { id: '" + first_ + "' }";
+  const std::string expiry = "volume { expire: '" + first_ + "' }";
+  Do(deletion);
+  Do(expiry);
+  Converge();
+  ASSERT_EQ(States(), "h1:deleted");
+  EXPECT_EQ(Start("ADOPT", first_, 1), "");
+  EXPECT_EQ(States(), "h1:current");
+  Do(deletion);
+  now_ms += kDeletedVolumeTime.milliseconds();
+  Do(expiry);
+  Converge();
+  EXPECT_EQ(States(), "");
+}
+
+TEST_F(CopyChangeTest, AJobWaitsForFoundDataOfItsVolume) {
+  Volume label = LabelOf(First());
+  label.set_name("other");
+  label.set_directory(UuidOf(7, 7));
+  ReportLabel(HostId(3), label, 0);
+  Launch(JobWithVolume("app", "other"));
+  EXPECT_THAT(WhyBlocked("app"), HasSubstr("jaco volume adopt other"));
+  ASSERT_EQ(Start("ADOPT", label.directory(), 3), "");
+  Converge();
+  EXPECT_EQ(Layout("app"), "h3");
+}
+
+TEST_F(CopyChangeTest, AReinstalledNodeAdoptsItsDirectory) {
+  MarkDown(1);
+  ReportLabel(HostId(2), LabelOf(First()), 0);
+  Converge();
+  EXPECT_THAT(WhyBlocked("db"), HasSubstr("was found on node h2"));
+  ASSERT_EQ(Start("ADOPT", tables.copies().On(HostId(2)).at(first_)->id(), 2),
+            "");
+  Converge();
+  EXPECT_EQ(Layout("db"), "h2");
+  EXPECT_EQ(DirectoryOf(Current()), first_);
+}
+
+TEST_F(CopyChangeTest, RestoredServersFollowALabelThatTheyHaveForgotten) {
+  Volume label = LabelOf(First());
+  label.set_state(VOLUME_STATE_RETIRED);
+  label.add_history()->set_id(5);
+  ReportLabel(HostId(1), label, First().modify_index() - 1);
+  EXPECT_EQ(States(), "h1:current");
+  ReportLabel(HostId(1), label, First().modify_index());
+  Converge();
+  EXPECT_EQ(States(), "h1:retired");
+  EXPECT_EQ(Layout("db"), "");
+}
+
+TEST_F(CopyChangeTest, AJobWaitsForBackupsFromAnotherCluster) {
+  Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
+  ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
+  FinishStep("snapshots { volume { name: 'old' name_space: 'default' } }");
+  Launch(JobWithVolume("app", "old"));
+  EXPECT_THAT(WhyBlocked("app"), HasSubstr("jaco volume restore old"));
+  for (const char* result : {"error: 'no space'", ""}) {
+    EXPECT_EQ(Layout("app"), "");
+    ASSERT_EQ(Start("RESTORE", "", 3,
+                    "repository: 'r' items { volume { name: 'old' } }"),
+              "");
+    FinishStep(result);
+    Converge();
+  }
+  EXPECT_EQ(Layout("app"), "h3");
+  EXPECT_EQ(States(), "h1:current h3:current");
+}
+
+}  // namespace
+
+}  // namespace jaco::jobs
