@@ -86,6 +86,10 @@ class DependencyTranslation {
     }
     WarnOfRestart(service, given);
     MergeDependency(dependency, group);
+    // Docker Compose starts the exited containers that a service depends on.
+    jobs::Group& awaited = *groups_.at(dependency.group());
+    awaited.set_rerun_for_dependents(stack_.keeps_data() &&
+                                     awaited.may_complete());
   }
 
  private:

@@ -200,6 +200,7 @@ constexpr Key kGroupKeys[] = {
     Nested("ingress_port", Key::kBlocks, kIngressPortKeys, "IngressPorts"),
     Nested("depends_on", Key::kNamedBlocks, kDependencyKeys),
     Plain("may_complete", Key::kBool),
+    Plain("rerun_for_dependents", Key::kBool),
     Plain("every_node", Key::kBool),
     Only("max_client_disconnect", Key::kTime, "0s"),
     Only("max_run_duration", Key::kTime, "0s"),

@@ -1,6 +1,9 @@
 #include "jaco/jobs/model/dry_run_result.h"
 
 #include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "jaco/jobs/model/facts.h"
@@ -89,6 +92,31 @@ std::string Demands(const Job& job, const std::string& name) {
   return demands.SerializeAsString();
 }
 
+// Returns the groups on which a new or replaced group depends through any
+// chain.
+std::set<std::string> DependenciesOfChanges(const Job& before,
+                                            const Job& after) {
+  std::set<std::string> names;
+  if (std::ranges::none_of(after.groups(), &Group::rerun_for_dependents))
+    return names;
+  std::vector<const Group*> open;
+  for (const Group& group : after.groups()) {
+    if (!group.dependencies().empty() && group.count() > 0 &&
+        (FindGroup(before, group.name()) == nullptr ||
+         NeedsReplacing(before, after, group.name())))
+      open.push_back(&group);
+  }
+  while (!open.empty()) {
+    const Group& group = *open.back();
+    open.pop_back();
+    for (const Dependency& one : group.dependencies()) {
+      if (names.insert(one.group()).second)
+        open.push_back(FindGroup(after, one.group()));
+    }
+  }
+  return names;
+}
+
 }  // namespace
 
 bool MayNeedReplacing(const Job& before, const Job& after,
@@ -112,11 +140,13 @@ void CarryOverFinishedWork(const JobVersion& before, JobVersion& next) {
       absl::c_none_of(job.groups(), may_complete)) {
     return;
   }
+  const std::set<std::string> needed = DependenciesOfChanges(before.job(), job);
   for (const Group& group : job.groups()) {
     uint64_t since = next.index();
     for (int i = 0; i < before.job().groups_size(); ++i) {
       if (before.job().groups(i).name() != group.name() ||
           !may_complete(group) ||
+          (group.rerun_for_dependents() && needed.contains(group.name())) ||
           NeedsReplacing(before.job(), job, group.name())) {
         continue;
       }

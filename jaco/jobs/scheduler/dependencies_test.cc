@@ -135,6 +135,24 @@ TEST_F(DependenciesTest, ThePlanThatEndsAWaitPlacesNoOldVersion) {
   EXPECT_EQ(tables.AllocationsIn("a", "web", 0).size(), 2U);
 }
 
+TEST_F(DependenciesTest, RerunsAMigrationBeforeItsDependentIsReplaced) {
+  Job job = Stack("COMPLETED", "1");
+  job.mutable_groups(0)->set_rerun_for_dependents(true);
+  Launch(job);
+  Tell(Newest("a"), kDone);
+  Step();
+  job.mutable_groups(1)->mutable_tasks(0)->set_args(0, "2");
+  Launch(job);
+  EXPECT_EQ(Running(), "g:1 web:1");
+  Tell(Newest("a"), kDone);
+  for (int i = 0; i < 3; ++i) Step();
+  EXPECT_EQ(Running(), "web:2");
+  EXPECT_EQ(Latest().status(), DEPLOYMENT_STATUS_SUCCESSFUL);
+  job.mutable_groups(1)->set_count(2);
+  Launch(job);
+  EXPECT_EQ(Running(), "web:2 web:2");
+}
+
 TEST_F(DependenciesTest, RunsTheOldVersionUntilAMigrationSucceeds) {
   const auto launch = [this](int version, bool deploys) {
     Job job = Stack("COMPLETED", absl::StrCat(version));

@@ -74,6 +74,7 @@ void WriteIngress(const Group& group, Members& members) {
 void WriteDependencies(const Group& group, Members& members) {
   members.IfSet("DependsOn", JsonOfEach(group.dependencies(), JsonOfDependency))
       .IfSet("MayComplete", group.may_complete())
+      .IfSet("RerunForDependents", group.rerun_for_dependents())
       .IfSet("EveryNode", group.every_node());
 }
 
