@@ -199,6 +199,8 @@ int64_t JobService::NextLaunch(const Job& job) const {
   return LaunchAfter(job, WallMs(*node_), *node_->env().clock);
 }
 
+int64_t JobService::NowUnixMs() const { return WallMs(*node_); }
+
 void JobService::Change(const server::Caller& caller, Command command,
                         server::Reply<Outcome> reply) {
   hold_.Run<Outcome>(

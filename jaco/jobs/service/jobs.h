@@ -85,6 +85,8 @@ class Jobs : public server::Service {
   // Returns the next launch time of a periodic job in Unix milliseconds, or 0
   // if there is none.
   virtual int64_t NextLaunch(const Job& job) const = 0;
+  // Returns this server's time in Unix milliseconds.
+  virtual int64_t NowUnixMs() const { return 0; }
 
   // Fills in the request's ID and forwards it to the agent that runs the
   // allocation. Fails with not_found for an unknown allocation or task, with

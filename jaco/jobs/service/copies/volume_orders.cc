@@ -176,6 +176,7 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
   if (row == nullptr) return;
   BackupRepository& repository = *step.mutable_repository() = *row;
   repository.clear_unrestored();
+  repository.clear_undo();
   // Without secrets, the step fails on the node.
   const auto keys = BackupKeysOf(node_);
   repository.set_secrets(

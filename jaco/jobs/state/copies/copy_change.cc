@@ -228,6 +228,7 @@ absl::Status CopyChange::SetStandby(const VolumeCommand::SetStandby& request) {
 absl::Status CopyChange::PutRepository(BackupRepository repository) {
   repository.clear_statuses();
   repository.clear_unrestored();
+  if (repository.has_undo()) repository.set_undo("");
   if (absl::Status status = CheckRepository(tables_, repository); !status.ok())
     return status;
   if (const BackupRepository* known =
@@ -242,6 +243,9 @@ absl::Status CopyChange::PutRepository(BackupRepository repository) {
     if (repository.secrets().empty()) repository.set_secrets(known->secrets());
     *repository.mutable_statuses() = known->statuses();
     *repository.mutable_unrestored() = known->unrestored();
+    if (repository.has_undo())
+      repository.set_undo(known->has_undo() ? known->undo()
+                                            : known->SerializeAsString());
   }
   repository.set_modify_index(change_.index());
   Audit("repository", repository.name());

@@ -272,6 +272,16 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
       tables_.FindRepository(operation.repository());
   if (known == nullptr || operation.kind() < COPY_KIND_OPEN) return;
   BackupRepository repository = *known;
+  if (operation.kind() == COPY_KIND_OPEN && known->has_undo() &&
+      operation.create_index() > known->modify_index()) {
+    repository.clear_undo();
+    if (operation.phase() == VolumeOperation::PHASE_FAILED) {
+      if (known->undo().empty()) return tables_.Remove(*known);
+      repository.ParseFromString(known->undo());
+      *repository.mutable_unrestored() = known->unrestored();
+      return tables_.Put(std::move(repository));
+    }
+  }
   if (operation.kind() == COPY_KIND_OPEN &&
       StatusOf(known->statuses(), COPY_KIND_OPEN).success_unix_ms() == 0) {
     std::set<std::string> names;
