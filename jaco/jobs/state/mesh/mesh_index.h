@@ -42,6 +42,7 @@ struct MeshIndex {
   // name. The other two are keyed by ID.
   MembersByKey networks, of_job, on_host;
   std::map<std::string, const Host*> by_subnet, by_key;
+  std::map<std::string, const Host*> down;  // Keyed by ID.
   int64_t view_bytes = 0;   // The sum over all JobRecords.
   uint64_t peers_mark = 0;  // Covers the nodes that are ready.
   // Changes whenever a view may change, other than with the row of its node.
