@@ -184,6 +184,33 @@ TEST_F(MeshTest, RoutesOnlyToLiveAllocationsThatPassTheirChecks) {
   EXPECT_EQ(View().networks(0).absent(0).aliases(0), "web");
 }
 
+TEST_F(MeshTest, OnlyThePortOfAStackFallsBackToUnhealthyReplicas) {
+  Do(Joining(1, "ingress: true"));
+  Job job = Meshed(
+      "a", 2,
+      absl::StrCat(kRoute,
+                   "ingress_ports { published: 81 target: 80 count: 1 } "
+                   "services { name: 's' port: '80' checks { name: 'c' "
+                   "interval_ns: 2000000000 timeout_ns: 1000000000 } }"));
+  for (const bool is_stack : {false, true}) {
+    if (is_stack) SetValue(kComposeMeta, "true", job.mutable_meta());
+    Launch(job);
+    EXPECT_EQ(View().ports(0).backends_size(), 0);
+    Obey();
+    EXPECT_EQ(View().ports(0).backends_size(), is_stack ? 2 : 0);
+    EXPECT_EQ(BackendPorts(), "");
+    Report(
+        Newest("a", 1),
+        "status: CLIENT_STATUS_RUNNING checks { status: CHECK_STATUS_PASSING } "
+        "tasks { name: 't' phase: TASK_PHASE_RUNNING }");
+    ASSERT_EQ(View().ports(0).backends_size(), 1);
+    EXPECT_EQ(View().ports(0).backends(0).allocation_id(), Newest("a", 1).id());
+    Do("job_stop { job_id: 'a' purge: true }");
+    Settle();
+    Obey();
+  }
+}
+
 TEST_F(MeshTest, KeepsTheNetworksOfNamespacesApart) {
   Do(Joining(1));
   Do("namespace_put { name: 'x' }");

@@ -14,10 +14,16 @@ bool TakesRequests(const Allocation& allocation) {
   return AnswersToAliases(allocation) && allocation.mesh_ready();
 }
 
+bool RunsButIsNotReady(const Allocation& allocation) {
+  return AnswersToAliases(allocation) && !allocation.mesh_ready() &&
+         allocation.status() == CLIENT_STATUS_RUNNING;
+}
+
 uint64_t MemberMarkOf(const Allocation& allocation) {
   if (allocation.mesh_address().empty() || IsFinished(allocation)) return 0;
   const uint64_t state = (AnswersToAliases(allocation) ? 1U : 0U) +
-                         (TakesRequests(allocation) ? 1U : 0U);
+                         (TakesRequests(allocation) ? 1U : 0U) +
+                         (RunsButIsNotReady(allocation) ? 2U : 0U);
   return Murmur3(allocation.id(), {allocation.version_index(), state}).low | 1;
 }
 

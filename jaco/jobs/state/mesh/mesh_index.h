@@ -15,6 +15,9 @@ namespace jaco::jobs {
 bool AnswersToAliases(const Allocation& allocation);
 // Returns true if a mesh allocation should receive requests.
 bool TakesRequests(const Allocation& allocation);
+// Returns true if only its checks or tasks keep a running mesh allocation from
+// receiving requests.
+bool RunsButIsNotReady(const Allocation& allocation);
 // Returns a fingerprint of what views show of the allocation, or 0 if it is in
 // no view.
 uint64_t MemberMarkOf(const Allocation& allocation);
@@ -43,8 +46,8 @@ struct MeshIndex {
   MembersByKey networks, of_job, on_host;
   std::map<std::string, const Host*> by_subnet, by_key;
   std::map<std::string, const Host*> down;  // Keyed by ID.
-  int64_t view_bytes = 0;   // The sum over all JobRecords.
-  uint64_t peers_mark = 0;  // Covers the nodes that are ready.
+  int64_t view_bytes = 0;                   // The sum over all JobRecords.
+  uint64_t peers_mark = 0;                  // Covers the nodes that are ready.
   // Changes whenever a view may change, other than with the row of its node.
   uint64_t mark = 0;
 };

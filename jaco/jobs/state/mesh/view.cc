@@ -18,6 +18,10 @@ namespace {
 
 using ViewBackends = google::protobuf::RepeatedPtrField<MeshView::Backend>;
 
+bool IsComposeStack(const Job& job) {
+  return FindValue(job.meta(), kComposeMeta) != nullptr;
+}
+
 // Returns the keys of the networks that have a member on the node.
 std::set<std::string> NetworksOn(const MeshIndex& mesh, const Host& host) {
   std::set<std::string> keys;
@@ -92,27 +96,35 @@ std::string FrontendKey(const IngressPort& port) {
 }
 
 // Each allocation serves what its own version publishes. A route therefore
-// stays up while an update changes its target port.
+// stays up while an update changes its target port. Docker's ports ignore
+// health checks, so a stack's port without a healthy replica leads to the
+// running ones.
 std::map<std::string, ViewBackends> BackendsOf(const JobTables& tables,
                                                const JobVersion& current) {
   std::map<std::string, ViewBackends> backends;
+  std::map<std::string, ViewBackends> unhealthy;
+  const bool falls_back = IsComposeStack(current.job());
   for (const auto& entry :
        MeshIndex::Find(tables.index().mesh.of_job, current.job().id()).all) {
     const Allocation& one = *entry.second;
-    if (!TakesRequests(one) ||
+    const bool is_healthy = TakesRequests(one);
+    if (!(is_healthy || (falls_back && RunsButIsNotReady(one))) ||
         one.version_index() < current.job_create_index()) {
       continue;
     }
     const auto add = [&](const auto& frontend, uint32_t target) {
-      MeshView::Backend& backend = *backends[FrontendKey(frontend)].Add();
+      MeshView::Backend& backend =
+          *(is_healthy ? backends : unhealthy)[FrontendKey(frontend)].Add();
       backend.set_allocation_id(one.id());
       backend.set_address(one.mesh_address());
       backend.set_port(target);
     };
     const Group& group = tables.GroupOf(one);
-    for (const auto& route : group.routes()) add(route, route.port());
     for (const auto& port : group.ingress_ports()) add(port, port.target());
+    if (!is_healthy) continue;
+    for (const auto& route : group.routes()) add(route, route.port());
   }
+  backends.merge(unhealthy);
   return backends;
 }
 
