@@ -211,6 +211,21 @@ TEST_F(MeshTest, OnlyThePortOfAStackFallsBackToUnhealthyReplicas) {
   }
 }
 
+TEST_F(MeshTest, NumbersTheReplicasOfAStack) {
+  Do(Joining(1));
+  Job job = Meshed("a", 2);
+  SetValue(kComposeMeta, "true", job.mutable_meta());
+  for (const char* alias : {"a-t-1", "db-1"})
+    job.mutable_groups(0)->mutable_network()->mutable_meshes(0)->add_aliases(
+        alias);
+  Launch(job);
+  const MeshView::Network network = View().networks(0);
+  EXPECT_THAT(network.members(0).aliases(),
+              ElementsAre("web", "a-t-1", "db-1"));
+  EXPECT_THAT(network.members(1).aliases(),
+              ElementsAre("web", "a-t-2", "db-1"));
+}
+
 TEST_F(MeshTest, KeepsTheNetworksOfNamespacesApart) {
   Do(Joining(1));
   Do("namespace_put { name: 'x' }");

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/agent/network/mesh/mesh_hosts.h"
@@ -24,7 +25,10 @@ TEST(FixedAddressesTest, ANameGetsTheAddressOnlyIfThatLeadsToItsMembers) {
        {"172.20.0.5 web\n", "10.0.0.4 tasks.web\n", "10.0.0.3 first\n",
         "10.0.0.5 blog\n", "10.0.0.6 odd\n"})
     EXPECT_THAT(hosts, testing::HasSubstr(line));
-  EXPECT_EQ(hosts.find("172."), hosts.rfind("172."));
+  EXPECT_THAT(absl::StrReplaceAll(hosts, {{"172.20.0.5 web\n", ""},
+                                          {"172.20.0.5 web.n\n", ""}}),
+              testing::Not(testing::HasSubstr("172.")));
+  EXPECT_EQ(hosts.find(" web\n"), hosts.rfind(" web\n"));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -49,6 +50,11 @@ void AppendAlias(const MeshSpec& client, const std::string& alias,
   }
 }
 
+// Returns ".NAME" for the key NAMESPACE/NAME of a network.
+std::string DomainSuffixOf(const std::string& network) {
+  return "." + absl::AsciiStrToLower(network.substr(network.find('/') + 1));
+}
+
 }  // namespace
 
 // Host names come first, because reverse lookups return the first name.
@@ -56,13 +62,21 @@ std::string MeshHostsOf(const MeshSpec& client,
                         const std::vector<MeshMember>& members) {
   std::map<std::string, std::vector<const MeshMember*>> aliases;
   std::vector<const MeshMember*> visible;
+  std::vector<std::pair<const MeshMember*, std::string>> qualified;
   for (const MeshMember& member : members) {
     std::set<std::string> names;
     bool is_visible = false;
     for (const MeshMembership& membership : member.networks) {
       if (!absl::c_linear_search(client.networks, membership.network)) continue;
       is_visible = true;
-      names.insert(membership.aliases.begin(), membership.aliases.end());
+      const std::string suffix = DomainSuffixOf(membership.network);
+      for (const std::string& alias : membership.aliases) {
+        names.insert(alias);
+        if (!ParseIpv4(alias) && !ParseIpv4(alias + suffix))
+          names.insert(alias + suffix);
+      }
+      if (!member.hostname.empty())
+        qualified.emplace_back(&member, member.hostname + suffix);
     }
     if (is_visible) visible.push_back(&member);
     for (const std::string& name : names) aliases[name].push_back(&member);
@@ -79,6 +93,10 @@ std::string MeshHostsOf(const MeshSpec& client,
         aliases.contains(std::string(rest)))
       continue;
     AppendAlias(client, alias, named, hosts);
+  }
+  for (const auto& [member, name] : qualified) {
+    if (!aliases.contains(name) && !ParseIpv4(name))
+      AppendHostsLine(*member, name, hosts);
   }
   return hosts;
 }

@@ -13,7 +13,8 @@ namespace jaco::agent {
 //
 // An alias of the client's own job hides the same alias of other jobs. It leads
 // to the healthy members, or to all if none is healthy. tasks.ALIAS always
-// leads to all. Malformed names and addresses are skipped.
+// leads to all. As in Docker, each name also exists as NAME.NETWORK. Malformed
+// names and addresses are skipped.
 std::string MeshHostsOf(const MeshSpec& client,
                         const std::vector<MeshMember>& members);
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
@@ -63,6 +64,21 @@ void AddAbsentGroups(const JobTables& tables, const Host& host,
   }
 }
 
+// In a stack, the alias PROJECT-SERVICE-1 stands for the container name that
+// Docker Compose gives to each replica.
+std::string AliasOfReplica(const JobTables& tables, const Allocation& one,
+                           const std::string& alias) {
+  if (one.slot() == 0 || !alias.ends_with("-1") ||
+      !IsComposeStack(tables.VersionOf(one).job()))
+    return alias;
+  for (const Task& task : tables.GroupOf(one).tasks()) {
+    const std::string stem = absl::AsciiStrToLower(
+        absl::StrCat(JobIdOf(one.job_id()), "-", task.name(), "-"));
+    if (alias == stem + "1") return absl::StrCat(stem, one.slot() + 1);
+  }
+  return alias;
+}
+
 void AddNetwork(const JobTables& tables, const Host& host,
                 const std::string& key, MeshView& view) {
   const MeshIndex::Members& members = tables.index().mesh.networks.at(key);
@@ -79,7 +95,8 @@ void AddNetwork(const JobTables& tables, const Host& host,
     const Group& group = tables.GroupOf(*one);
     for (const std::string& alias :
          MembershipOf(group, network.name()).aliases()) {
-      if (answers || IsListenAddress(alias)) member.add_aliases(alias);
+      if (answers || IsListenAddress(alias))
+        member.add_aliases(AliasOfReplica(tables, *one, alias));
     }
     if (answers) member.set_hostname(group.network().hostname());
   }
