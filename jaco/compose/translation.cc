@@ -13,6 +13,7 @@
 #include "jaco/compose/host/groups.h"
 #include "jaco/compose/loader/values.h"
 #include "jaco/compose/mesh/groups.h"
+#include "jaco/compose/mesh/literals.h"
 #include "jaco/compose/mesh/stack.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/facts.h"
@@ -143,6 +144,8 @@ ComposedJob JobOf(const Document& document, const Project& project,
   }
   if (!document.reading().ok()) return {};
   KeepServicesApart(job);
+  if (overlay.form.value_or(files.form) != ComposeForm::kHost)
+    EscapeForeignReferences(document, *Find(project.root, "services"), job);
   for (const std::string& problem : jobs::ValidationErrorsOf(job))
     RefuseInvalid(document, project.root, problem);
   return composed;
