@@ -241,6 +241,27 @@ class ProxyTest(unittest.TestCase):
         self.assertEqual(slow.result()['at'], A)
         self.assertEqual(loaded.result(), {A, B})
 
+    def test_only_the_url_may_have_raw_bytes(self) -> None:
+        self.apply(f'route plain.test off {A} 81')
+        self.until(backends, {A})
+
+        def respond(line: str, header: str = 'A_b: c') -> bytes:
+            with socket.create_connection((NODE, 80), 20) as link:
+                link.sendall(f'GET {line}\r\nHost: plain.test\r\n{header}\r\n'
+                             'Connection: close\r\n\r\n'.encode())
+                return link.makefile('rb').read()
+
+        for url in ('/ä?q=ä', '//a@ä', 'http://plain.test/ä'):
+            self.assertIn(rb'\u00c3\u00a4"', respond(url + ' HTTP/1.1'))
+        refusal = b'Your browser sent an invalid request'
+        for line in ('/#a HTTP/1.1', '/ HTTP/1.10',
+                     'http://other.test/ HTTP/1.1',
+                     'http://plain.test:x@other.test/ HTTP/1.1'):
+            self.assertIn(refusal, respond(line), line)
+        for name in ('Host', 'A ', 'A\t', 'A\rB', 'A\0B', 'A,B', 'ä', '', ':a',
+                     'A: \0'):
+            self.assertIn(refusal, respond('/ HTTP/1.1', name + ': x'), name)
+
     def test_requests_stay_within_their_route(self) -> None:
         self.apply(f'route plain.test off {A} 81',
                    f'route plain.test/public off {B} 81')

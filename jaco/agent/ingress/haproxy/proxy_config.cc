@@ -60,6 +60,17 @@ frontend routes
   acl relayed so_name -m str relay
   acl challenge path_reg ^/[.]well-known/acme-challenge/[-_A-Za-z0-9]+\z
   http-request set-var(txn.domain) req.hdr(host),field(1,:),lower,rtrim(.)
+  # Clients send URLs with raw UTF-8. The rules restore the other checks that
+  # this option turns off, except that of the protocol's name.
+  option accept-invalid-http-request
+  acl malformed req.hdr_names(:) -m reg '[^-:!\x23-\x27*+.0-9A-Z^-z|~]'
+  acl malformed req.hdrs -m reg '\x00'
+  acl malformed req.hdr_cnt(host) gt 1
+  acl malformed url_reg '\x23|^[^/]+//[^/]*@'
+  acl known_version req.ver 1.0 1.1 2.0
+  acl same_host url_reg '^(/|[*]\z)'
+  acl same_host url,field(3,/),field(1,:?),lower,rtrim(.),strcmp(txn.domain) eq 0
+  http-request deny deny_status 400 if malformed || !known_version || !same_host
   acl trusted src -f $1
   acl hop1 req.hdr_ip(x-forwarded-for,-1) -f $1
   acl hop2 req.hdr_ip(x-forwarded-for,-2) -f $1
