@@ -100,7 +100,8 @@ class PrivilegeChooser {
           !host_.allow_host_paths) {
         Forbid("the network share " + mount.source, "agent_allow_host_paths");
       }
-      if (mount.kind == TaskMount::Kind::kHostPath && !host_.allow_host_paths) {
+      if (mount.kind == TaskMount::Kind::kHostPath && !mount.time_zone &&
+          !host_.allow_host_paths) {
         Forbid("the host path " + mount.source, "agent_allow_host_paths");
       }
     }

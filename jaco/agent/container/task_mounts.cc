@@ -163,6 +163,7 @@ absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
   absl::Status status = MakeSystemDirectories(rootfs);
   std::multimap<std::string, const TaskMount*> by_target;
   for (TaskMount& mount : mounts) {
+    if (mount.time_zone && !FindInRoot("/", mount.source).ok()) continue;
     if (status.ok()) status = PrepareMount(rootfs, home, user, mount);
     by_target.emplace(mount.target, &mount);
   }

@@ -154,8 +154,9 @@ absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
                         const Account& user, const TaskMount& mount) {
   if (mount.seed.empty()) {
     // The token of a reader may lack permission to write to the volume.
-    const bool fills =
-        mount.fills_from_image && !mount.read_only && mount.subpath.empty();
+    const bool fills = mount.fills_from_image &&
+                       (!mount.read_only || mount.fills_read_only) &&
+                       mount.subpath.empty();
     return fills ? FillIfEmpty({rootfs, mount.target}, mount)
                  : absl::OkStatus();
   }

@@ -75,10 +75,14 @@ struct TaskMount {
   // A kTmpfs may have the options exec, uid=N and gid=N.
   std::string file_system = {};
   std::vector<std::string> options = {};
-  // These three are for a kVolume. See `Mount` in job.proto.
+  // The rest but `time_zone` is for a kVolume. See `Mount` in job.proto.
   std::string subpath = {};
   std::string seed = {};
   bool owned_by_user = false;
+  std::string project = {};
+  std::string former_seed = {};
+  bool fills_read_only = false;
+  bool time_zone = false;
 };
 
 // The settings of a sandbox that behaves like a Docker container, with their

@@ -227,6 +227,9 @@ HostAccess HostAccessOf(const Task& task) {
       access.paths = "the network share " + mount.source();
       break;
     }
+    if (mount.time_zone() && mount.read_only() &&
+        IsTimeZoneFile(mount.source()))
+      continue;
     if (mount.kind() == Mount::KIND_BIND && IsHostPath(mount.source())) {
       access.paths = "the host path " + mount.source();
       break;

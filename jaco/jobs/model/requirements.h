@@ -39,6 +39,11 @@ bool DropWhatLevel7Ignores(Job& job);
 // source can change the result, so the agent asks again after substitution.
 bool IsHostPath(absl::string_view source);
 
+// Returns true for the node's files that every task may read.
+inline bool IsTimeZoneFile(absl::string_view path) {
+  return path == "/etc/localtime" || path == "/etc/timezone";
+}
+
 // The ways in which a task reaches beyond its sandbox. Each member names the
 // first setting of its kind, for use in messages, or is empty.
 struct HostAccess {

@@ -120,7 +120,17 @@ void CheckVolumeContent(const Mount& mount, ValidationContext& in) {
               (mount.subpath().empty() && mount.seed().empty() &&
                !mount.owned_by_user()),
           "subpath, seed and owned_by_user need a named volume");
-  for (const std::string* path : {&mount.subpath(), &mount.seed()}) {
+  in.Want(mount.kind() == Mount::KIND_VOLUME ||
+              (mount.project().empty() && mount.former_seed().empty() &&
+               !mount.fills_read_only()),
+          "project, former_seed and fill_readonly need a named volume");
+  in.CheckText("The project of a volume", mount.project());
+  in.Want(
+      !mount.time_zone() ||
+          (mount.read_only() && IsTimeZoneFile(mount.source())),
+      "time_zone needs a read-only mount of /etc/localtime or /etc/timezone");
+  for (const std::string* path :
+       {&mount.subpath(), &mount.seed(), &mount.former_seed()}) {
     in.Want(path->empty() ||
                 (StaysWithin(*path) && !absl::StrContains(*path, "${")),
             "The subpath or seed ", *path,

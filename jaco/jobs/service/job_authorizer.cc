@@ -77,7 +77,8 @@ absl::Status CheckMounts(const server::Caller& caller, const Group& group) {
       if (mount.kind() != Mount::KIND_VOLUME) continue;
       // These change the volume even through a read-only mount.
       const bool prepares = !mount.seed().empty() || !mount.subpath().empty() ||
-                            mount.owned_by_user();
+                            mount.owned_by_user() || !mount.project().empty() ||
+                            mount.fills_read_only();
       status.Update(
           CheckMount(caller, mount.source(), mount.read_only() && !prepares));
     }

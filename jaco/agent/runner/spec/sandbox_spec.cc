@@ -104,6 +104,8 @@ absl::Status AddMounts(const TaskContext& context,
                     .tmpfs_bytes = one.tmpfs_bytes(),
                     .tmpfs_mode = one.tmpfs_mode()};
     if (one.kind() == jobs::Mount::KIND_BIND) {
+      mount.time_zone = one.time_zone() && one.read_only() &&
+                        jobs::IsTimeZoneFile(one.source());
       status.Update(SetBindSource(context, one.source(), variables, mount));
     } else if (one.kind() == jobs::Mount::KIND_FILE_SYSTEM) {
       status.Update(SetShare(one, variables, mount));
@@ -111,6 +113,9 @@ absl::Status AddMounts(const TaskContext& context,
       mount.fills_from_image = !one.no_copy();
       mount.subpath = one.subpath();
       mount.seed = one.seed();
+      mount.project = one.project();
+      mount.former_seed = one.former_seed();
+      mount.fills_read_only = one.fills_read_only();
       mount.owned_by_user = one.owned_by_user();
       status.Update(SetVolumeSource(resources, "", one.source(), mount));
     } else {

@@ -130,6 +130,10 @@ Mount MountOfBlock(const Assembly& assembly, const Setting& given) {
   mount.set_subpath(volume.Text("subpath"));
   mount.set_seed(volume.Text("seed"));
   mount.set_owned_by_user(volume.Flag("owned_by_user"));
+  mount.set_project(volume.Text("project"));
+  mount.set_former_seed(volume.Text("former_seed"));
+  mount.set_fills_read_only(volume.Flag("fill_readonly"));
+  mount.set_time_zone(given.Block("bind_options").Flag("time_zone"));
   const Setting& tmpfs = given.Block("tmpfs_options");
   mount.set_tmpfs_bytes(static_cast<uint64_t>(tmpfs.Block("size").number));
   mount.set_tmpfs_mode(tmpfs.Count("mode"));

@@ -49,11 +49,15 @@ json::object JsonOfVolumeDriver(const Mount& mount) {
 
 json::object JsonOfMount(const Mount& mount) {
   Members bind;
-  bind.IfSet("propagation", mount.propagation());
+  bind.IfSet("propagation", mount.propagation())
+      .IfSet("time_zone", mount.time_zone());
   Members volume;
   volume.IfSet("no_copy", mount.no_copy())
       .IfSet("subpath", mount.subpath())
       .IfSet("seed", mount.seed())
+      .IfSet("project", mount.project())
+      .IfSet("former_seed", mount.former_seed())
+      .IfSet("fill_readonly", mount.fills_read_only())
       .IfSet("owned_by_user", mount.owned_by_user());
   if (mount.kind() == Mount::KIND_FILE_SYSTEM) {
     volume.Add("driver_config", ConfigBlock(JsonOfVolumeDriver(mount)));

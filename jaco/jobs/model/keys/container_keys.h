@@ -37,7 +37,10 @@ inline constexpr Key kRegistryKeys[] = {
     Only("tls_verify", Key::kBool, "true"),
 };
 
-inline constexpr Key kBindKeys[] = {Plain("propagation", Key::kText)};
+inline constexpr Key kBindKeys[] = {
+    Plain("propagation", Key::kText),
+    Plain("time_zone", Key::kBool),
+};
 
 inline constexpr Key kVolumeDriverKeys[] = {
     Only("name", Key::kText, "local"),
@@ -49,6 +52,9 @@ inline constexpr Key kNamedVolumeKeys[] = {
     Plain("subpath", Key::kText),
     Plain("seed", Key::kText),
     Plain("owned_by_user", Key::kBool),
+    Plain("project", Key::kText),
+    Plain("former_seed", Key::kText),
+    Plain("fill_readonly", Key::kBool),
     Harmless("labels", Key::kAny, ""),
     Nested("driver_config", Key::kBlock, kVolumeDriverKeys),
 };
