@@ -16,6 +16,7 @@
 #include "jaco/jobs/model/rows.pb.h"
 
 namespace jaco::agent {
+class NodeImages;
 class TaskIngress;
 class TaskNetworks;
 class TaskStorage;
@@ -75,6 +76,7 @@ struct AgentDeps {
   // If these two are null, the agent treats volumes as below level 10.
   VolumeLabels* labels = nullptr;
   VolumeCopier* copier = nullptr;
+  NodeImages* images = nullptr;  // If null, no task waits for its image.
   // Called before the agent becomes a new node because a clone has taken over
   // its identity. May be null.
   std::function<void()> displaced = {};

@@ -20,6 +20,9 @@ void ClearPullSettings(Container& container) {
   container.clear_registry_password();
   container.clear_auth_soft_fail();
   container.clear_labels();
+  container.clear_image_volumes();
+  container.clear_image_user();
+  container.clear_image_healthcheck();
 }
 
 // Returns the serialized settings of a group that cannot change while its tasks

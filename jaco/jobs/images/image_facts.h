@@ -1,0 +1,35 @@
+// What a job records about an image.
+
+#ifndef JACO_JOBS_IMAGES_IMAGE_FACTS_H_
+#define JACO_JOBS_IMAGES_IMAGE_FACTS_H_
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/model/job.pb.h"
+
+namespace jaco::images {
+
+// Returns the name under which nodes keep an image for one job. The image may
+// be private, so its digest alone gives no other job access to it.
+inline std::string PinnedName(absl::string_view job_key,
+                              absl::string_view digest) {
+  return absl::StrCat(digest, " ", job_key);
+}
+
+// Returns the key of the job for which nodes keep the images of `job`.
+inline const std::string& OwnerOf(const jobs::Job& job) {
+  return job.parent_id().empty() ? job.id() : job.parent_id();
+}
+
+// Returns true if the image's name refers to a file on the nodes.
+bool IsLocalFile(absl::string_view name);
+
+// Returns `image_volumes`, `image_user` and `image_healthcheck` for an image's
+// JSON configuration, which is untrusted. Malformed members are ignored.
+jobs::Container FactsOfConfig(absl::string_view config);
+
+}  // namespace jaco::images
+
+#endif  // JACO_JOBS_IMAGES_IMAGE_FACTS_H_
