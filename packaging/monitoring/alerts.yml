@@ -236,3 +236,19 @@ groups:
           summary: 'The scheduled backup of {{ $labels.subject }} has failed or is overdue.'
           next: 'Run jaco doctor to see the error and the age of the last backup.'
           link: *problem
+      - alert: JacoVolumeData
+        expr: max without (level) (jaco_problem{code=~"volume_missing|volume_found"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The data of {{ $labels.subject }} is missing, or was found but is not in use.'
+          next: 'Run jaco doctor, and see "Volume alerts" in the runbook.'
+          link: *problem
+      - alert: JacoVolumeCopyFailing
+        expr: max without (level) (jaco_problem{code=~"volume_backup|volume_standby|backup_repository"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A backup, standby copy or check of {{ $labels.subject }} has failed or is overdue.'
+          next: 'Run jaco doctor, and see "Volume alerts" in the runbook.'
+          link: *problem

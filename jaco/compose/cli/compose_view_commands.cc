@@ -146,6 +146,7 @@ std::string StateOf(const jobs::cli::JobStatusView& view) {
 
 std::string StateOfReplica(const cmd::Json& allocation, const cmd::Json& task) {
   if (!jobs::cli::IsWanted(allocation)) return "stopping";
+  if (allocation["NodeDown"].IsTrue()) return "node down";
   const std::string state = task["State"].Text();
   if (jobs::cli::HasEnded(allocation) || state.empty())
     return allocation["ClientStatus"].Text();

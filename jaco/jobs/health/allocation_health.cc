@@ -231,6 +231,8 @@ AllocationHealth AssessAllocation(const JobTables& tables,
   if (allocation.succeeded()) return {Health::kComplete};
   if (allocation.status() == CLIENT_STATUS_LOST)
     return {Health::kFailing, "", "was lost with its node"};
+  if (allocation.node_down())
+    return {Health::kFailing, "", "waits for its node, which is down"};
   const Group& group = tables.GroupOf(allocation);
   const std::vector<Crash> crashes = CrashesOf(tables, allocation, group);
   const bool serves = RunsAndPassesChecks(allocation, group);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/health/allocation_health.h"
+#include "jaco/jobs/health/group_data.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/state/catalog.h"
@@ -66,7 +67,8 @@ std::vector<const Allocation*> ReplicasOf(const JobTables& tables,
   // A node that is down needs no replica of a system job, unless it was the
   // last node.
   const auto left_with_node = [](const Allocation* one) {
-    return one->host_seat() != 0 && one->status() == CLIENT_STATUS_LOST;
+    return one->host_seat() != 0 &&
+           (one->status() == CLIENT_STATUS_LOST || one->node_down());
   };
   if (!absl::c_all_of(replicas, left_with_node))
     std::erase_if(replicas, left_with_node);
@@ -156,6 +158,7 @@ class JobAssessor {
     bool crash_loops = false;
     std::vector<ReplicaHealth> examples;
     std::string why_unplaced;
+    GroupData data;
     // The services that lack an instance because it fails or has no node.
     std::set<std::string> impaired;
   };
@@ -163,10 +166,13 @@ class JobAssessor {
   GroupTally CountGroup(const Group& group) {
     GroupTally tally;
     tally.name = group.name();
-    for (const Allocation* one : ReplicasOf(tables_, version_, group))
-      CountReplica(*one, tally);
+    const auto replicas = ReplicasOf(tables_, version_, group);
+    for (const Allocation* one : replicas) CountReplica(*one, tally);
     tally.count.desired = std::max(group.count(), tally.placed);
     tally.why_unplaced = WhyUnplaced(tables_.IndexOfJob(key_), group);
+    tally.data = AssessGroupData(tables_, version_.job(), group, replicas,
+                                 !tally.why_unplaced.empty(), now_ms_);
+    if (!tally.data.blocked.empty()) tally.why_unplaced = tally.data.blocked;
     const uint32_t missing = tally.count.desired - tally.placed;
     for (const Service& service : group.services()) {
       if (missing == 0 || IsOneShotHook(group, service.task()) ||
@@ -210,7 +216,8 @@ class JobAssessor {
       const std::string& name = ServiceNameOf(one, group, i);
       HealthCount& count = result_.services[name];
       ++count.desired;
-      count.healthy += IsHealthyInstance(one, group, i) ? 1 : 0;
+      count.healthy +=
+          !one.node_down() && IsHealthyInstance(one, group, i) ? 1 : 0;
       if (fails && !IsServiceCanary(one)) tally.impaired.insert(name);
     }
   }
@@ -248,10 +255,22 @@ class JobAssessor {
     return true;
   }
 
+  // Groups may share a volume.
+  void ReportOnce(Severity severity, const std::string& code,
+                  const std::string& what) {
+    if (!what.empty() && reported_.insert(what).second)
+      Report(severity, code, what);
+  }
+
   void ReportGroup(const GroupTally& group) {
+    ReportOnce(Severity::kBroken, "volume_missing", group.data.missing);
+    ReportOnce(Severity::kWarning, "volume_found", group.data.rival);
     const bool is_service_down = !is_batch_ && ReportServices(group);
     const Severity severity =
         is_batch_ || group.has_healthy ? Severity::kWarning : Severity::kBroken;
+    // job_blocked would give the same advice.
+    if (group.data.blocked.empty())
+      ReportOnce(severity, "node_wait", group.data.node_wait);
     if (!group.why_unplaced.empty()) {
       Report(group.placed > group.failing ? Severity::kWarning : severity,
              "job_blocked",
@@ -333,6 +352,7 @@ class JobAssessor {
   const int64_t now_ms_;
   std::vector<ReplicaHealth>* const replicas_;
   JobHealth result_;
+  std::set<std::string> reported_;
   uint32_t complete_ = 0;
   bool has_rejected_replica_ = false;
 };
@@ -429,7 +449,8 @@ bool IsLatestFailedRun(const JobTables& tables, const JobRecord& job) {
 JobHealth JobHealthCache::Assess(const JobTables& tables, const JobRecord& job,
                                  int64_t now_unix_ms) {
   const JobIndex& rows = tables.IndexOfJob(job.id());
-  if (rows.unfinished < kCachedAllocationsMin)
+  if (rows.unfinished < kCachedAllocationsMin ||
+      HealthDependsOnVolumes(tables.FindCurrent(job.id())->job()))
     return AssessJob(tables, job, now_unix_ms);
   const std::pair indexes(job.modify_index(), rows.changed);
   const auto known = entries_.find(job.id());

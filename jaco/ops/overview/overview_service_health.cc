@@ -13,6 +13,7 @@
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/ops/overview/overview_service.h"
 #include "jaco/ops/overview/resource_problems.h"
+#include "jaco/ops/overview/volume_problems.h"
 
 namespace jaco::server {
 namespace {
@@ -26,6 +27,7 @@ void AddProblemGauges(const char* name, const char* help,
                       const std::vector<Problem>& problems, Metrics* metrics) {
   std::set<Metric::Labels> series;
   for (const Problem& problem : problems) {
+    if (problem.severity == Problem::Severity::kNote) continue;
     Metric::Labels labels = {
         {"code", problem.code},
         {"level", std::string(SeverityName(problem.severity))},
@@ -119,7 +121,11 @@ void OverviewService::FillWorkloads(const jobs::HealthSummary& summary,
   view.workload_problems.insert(view.workload_problems.end(),
                                 summary.problems.begin(),
                                 summary.problems.end());
-  view.omitted_problems = summary.omitted_problems;
+  VolumeSafety safety = AssessVolumeSafety(
+      tables, absl::ToUnixMillis(parts_.node->env().clock->WallNow()));
+  std::ranges::move(safety.problems,
+                    std::back_inserter(view.workload_problems));
+  view.omitted_problems = summary.omitted_problems + safety.omitted_problems;
 }
 
 // Only the leader reports what is replicated, so that each alert fires once.
@@ -127,6 +133,11 @@ void OverviewService::CollectHealth(Metrics* metrics) {
   std::vector<Problem> problems = LocalProblems();
   if (parts_.node->raft()->leader() == parts_.node->raft()->id()) {
     AddNodeAndIngressProblems(problems);
+    const jobs::JobTables& tables = parts_.job_service->tables();
+    VolumeSafety safety = AssessVolumeSafety(
+        tables, absl::ToUnixMillis(parts_.node->env().clock->WallNow()));
+    CollectVolumeSafety(tables, safety, metrics);
+    std::ranges::move(safety.problems, std::back_inserter(problems));
     if (const jobs::HealthSummary* summary = job_health_.Read())
       CollectJobHealth(*summary, metrics);
   }

@@ -47,6 +47,10 @@ std::string FormatJobHealth(const cmd::Json& entry);
 std::string FormatJobProblems(const cmd::Json& entry,
                               const std::string& details);
 
+// Prints the outcome for a job whose replicas have all become healthy, which
+// its data or a node that is down may contradict. Returns the exit code.
+int TellJobIsUp(JobClient& client, const std::string& id);
+
 }  // namespace jaco::jobs::cli
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_HEALTH_H_

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_health.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_rollout.h"
 
@@ -333,8 +334,8 @@ std::optional<int> TellOutcome(JobClient& client, const JobStatusView& view) {
     return kExitUnplaced;
   }
   if (!IsThrough(view)) return std::nullopt;
-  return client.Say(
-      cmd::Line("Job \"", id, batch ? "\" is complete." : "\" is healthy."));
+  return batch ? client.Say(cmd::Line("Job \"", id, "\" is complete."))
+               : TellJobIsUp(client, id);
 }
 
 // Explains why allocations cannot be placed. Returns false after printing an

@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
+#include "jaco/jobs/cli/output/command_health.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::jobs::cli {
@@ -231,8 +232,7 @@ int FollowDeployment(JobClient& client, const std::string& id) {
   if (!end) return 1;
   const std::string status = (*end)["Status"].Text();
   if (status == "successful") {
-    return client.Say(
-        cmd::Line("Job \"", (*end)["JobID"].Text(), "\" is healthy."));
+    return TellJobIsUp(client, (*end)["JobID"].Text());
   }
   if (status == "failed") FollowRevert(client, *end);
   return IsWell(*end) ? 0 : 1;

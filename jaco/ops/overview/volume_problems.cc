@@ -1,0 +1,345 @@
+#include "jaco/ops/overview/volume_problems.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/health/health_sweep.h"
+#include "jaco/jobs/health/volume_health.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/copies/copy_queries.h"
+
+namespace jaco::server {
+namespace {
+
+constexpr int64_t kCopyGraceMs = 300'000;
+// Repositories are checked at this interval, and copies without a schedule are
+// judged as if they had it.
+constexpr Duration kDailyInterval = Seconds(24 * 3600);
+constexpr int64_t kMovesStuckAfterMs = 120'000;
+constexpr int64_t kDrainStuckAfterMs = 3'600'000;
+constexpr size_t kUnprotectedNamesMax = 20;
+
+// The state of something that should be repeated.
+struct CopyRoutine {
+  std::string noun;         // For example, "backup of volume db".
+  int64_t interval_ns = 0;  // 0 if it only happens on request.
+  int64_t success_ms = 0;
+  int64_t expected_since_ms = 0;  // Counts until the first success.
+  std::string error;
+};
+
+// Operators cause the errors that this leaves out.
+std::string FailureOfCopy(const jobs::CopyStatus& status) {
+  const std::string& error = status.error();
+  return error == "cancelled" || error.starts_with("interrupted by") ? ""
+                                                                     : error;
+}
+
+class VolumeAssessor {
+ public:
+  VolumeAssessor(const jobs::JobTables& tables, int64_t now_ms)
+      : tables_(tables), now_ms_(now_ms) {}
+
+  VolumeSafety Run() && {
+    for (const auto& [id, copy] : tables_.volumes()) {
+      if (jobs::IsStrayCopy(tables_, copy)) ReportFound(copy);
+      // A stack's .host-paths only ties services to a node, and holds no data.
+      if (jobs::IsCurrent(copy) && !copy.deleting() &&
+          !copy.name().ends_with(".host-paths"))
+        AssessCurrent(copy);
+    }
+    for (const auto& [name, one] : tables_.repositories())
+      AssessRepository(one);
+    for (const auto& [id, host] : tables_.hosts()) {
+      if (host.has_drain()) AssessDrain(host);
+    }
+    for (const auto& [name_space, names] : unprotected_)
+      NoteUnprotected(name_space, names);
+    return std::move(result_);
+  }
+
+ private:
+  using Level = Problem::Severity;
+
+  void Add(Problem problem) {
+    if (++seen_[{problem.code, problem.severity}] >
+        jobs::HealthSummary::kOfOneKindMax) {
+      result_.omitted_problems += problem.severity == Level::kNote ? 0 : 1;
+    } else {
+      result_.problems.push_back(std::move(problem));
+    }
+  }
+
+  std::string SubjectOf(const jobs::Volume& copy) const {
+    return absl::StrCat(copy.name().empty()
+                            ? "the unnamed volume " + copy.id()
+                            : "volume " + jobs::FullNameOf(copy),
+                        " on ", jobs::HostNameOf(tables_, copy.host_id()));
+  }
+
+  Problem About(const jobs::Volume& copy, const char* code,
+                absl::string_view verb,
+                absl::string_view predicate = "") const {
+    return {
+        Level::kWarning,
+        code,
+        absl::StrCat(SubjectOf(copy), " ", predicate),
+        jobs::VolumeCommandText(verb, copy.name_space(),
+                                copy.name().empty() ? copy.id() : copy.name()),
+        jobs::VolumeLink(copy),
+        SubjectOf(copy),
+        copy.name().empty() ? "" : copy.name_space()};
+  }
+
+  bool IsRecent(int64_t unix_ms, int64_t interval_ns) const {
+    const Duration interval =
+        interval_ns > 0 ? Nanoseconds(interval_ns) : kDailyInterval;
+    return unix_ms != 0 &&
+           unix_ms >= now_ms_ - 2 * interval.milliseconds() - kCopyGraceMs;
+  }
+
+  // Adds `problem` with its text and severity if the routine fails or is late.
+  void Judge(const CopyRoutine& routine, Problem problem) {
+    const bool has_succeeded = routine.success_ms != 0;
+    const bool is_overdue = routine.interval_ns > 0 &&
+                            !IsRecent(has_succeeded ? routine.success_ms
+                                                    : routine.expected_since_ms,
+                                      routine.interval_ns);
+    if (!is_overdue && routine.error.empty()) return;
+    problem.severity = is_overdue ? Level::kBroken : Level::kWarning;
+    problem.what =
+        has_succeeded
+            ? absl::StrCat("the last ", routine.noun, " is ",
+                           jobs::CopyAgeText(routine.success_ms, now_ms_),
+                           " old")
+            : "there is no " + routine.noun;
+    if (!routine.error.empty())
+      absl::StrAppend(&problem.what,
+                      "; the last attempt failed: ", routine.error);
+    Add(std::move(problem));
+  }
+
+  // Nothing is attempted while a node cannot take part.
+  std::string ErrorOf(const jobs::CopyStatus& status,
+                      const std::string& host_id) const {
+    const std::string why =
+        host_id.empty() ? "" : jobs::WhyHostCannotCopy(tables_, host_id);
+    return why.empty() ? FailureOfCopy(status) : why;
+  }
+
+  void ReportFound(const jobs::Volume& copy) {
+    Problem problem =
+        About(copy, "volume_found", "status", "was found, but is not in use");
+    absl::StrAppend(&problem.next, ", then ",
+                    jobs::VolumeCommandText(
+                        copy.name().empty() ? "adopt --name NAME" : "adopt",
+                        copy.name_space(), copy.id()),
+                    " or delete that ID");
+    Add(std::move(problem));
+  }
+
+  // A directory is on the volume's own node, as far as the servers know.
+  bool IsElsewhere(const jobs::BackupRepository& repository,
+                   const jobs::Volume& volume) const {
+    if (repository.host_id().empty())
+      return !repository.location().starts_with("/");
+    return repository.host_id() != volume.host_id() &&
+           tables_.FindHost(repository.host_id()) != nullptr;
+  }
+
+  CopyRoutine BackupsOf(const jobs::Volume& volume,
+                        const jobs::BackupRepository& repository) const {
+    const jobs::CopyStatus& status = jobs::StatusOf(
+        volume.statuses(), jobs::COPY_KIND_BACKUP, repository.name());
+    const int64_t opened_ms =
+        jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_OPEN)
+            .success_unix_ms();
+    const bool is_scheduled =
+        opened_ms != 0 && jobs::IsScheduledIn(repository, volume);
+    return {absl::StrCat("backup of ", SubjectOf(volume), " in repository ",
+                         repository.name()),
+            is_scheduled ? repository.interval_ns() : 0,
+            status.success_unix_ms(),
+            std::max(opened_ms, volume.create_unix_ms()),
+            ErrorOf(status, is_scheduled ? repository.host_id() : "")};
+  }
+
+  CopyRoutine RefreshesOf(const jobs::Volume& volume,
+                          const jobs::Volume* standby) const {
+    return {"standby copy of " + SubjectOf(volume),
+            volume.standby().interval_ns(),
+            standby == nullptr ? 0 : standby->data_unix_ms(),
+            volume.modify_unix_ms(),
+            ErrorOf(jobs::StatusOf(volume.statuses(), jobs::COPY_KIND_REFRESH),
+                    volume.standby().host_id())};
+  }
+
+  void AssessCurrent(const jobs::Volume& volume) {
+    // A job reports the volumes that it uses.
+    if (jobs::HasLostDirectory(volume) && tables_.UsersOf(volume).empty()) {
+      Problem problem = About(volume, "volume_missing", "status",
+                              "is missing from the node's disk");
+      problem.next =
+          "mount that disk" + jobs::RecoveryAdvice(tables_, volume, now_ms_);
+      Add(std::move(problem));
+    }
+    int64_t newest_ms = 0;
+    bool is_protected = false;
+    const auto count = [&](int64_t unix_ms, int64_t interval_ns) {
+      newest_ms = std::max(newest_ms, unix_ms);
+      is_protected |= IsRecent(unix_ms, interval_ns);
+    };
+    for (const auto& [name, repository] : tables_.repositories()) {
+      const CopyRoutine backups = BackupsOf(volume, repository);
+      Judge(backups, About(volume, "volume_backup",
+                           "backup --repository " + jobs::WordForShell(name)));
+      if (IsElsewhere(repository, volume))
+        count(backups.success_ms, backups.interval_ns);
+    }
+    if (volume.has_standby()) {
+      const CopyRoutine refreshes =
+          RefreshesOf(volume, jobs::NewestStandbyOf(tables_, volume));
+      Judge(refreshes, About(volume, "volume_standby", "status"));
+      count(refreshes.success_ms, refreshes.interval_ns);
+    }
+    if (newest_ms != 0 &&
+        result_.copied.size() < jobs::HealthSummary::kOfOneKindMax)
+      result_.copied.emplace_back(&volume, newest_ms);
+    if (is_protected) return;
+    ++result_.unprotected;
+    unprotected_[volume.name_space()].insert(volume.name());
+  }
+
+  // This is only a note, because the operator may have other backups.
+  void NoteUnprotected(const std::string& name_space,
+                       const std::set<absl::string_view>& names) {
+    std::string what = absl::StrCat(
+        "volumes in namespace ", name_space,
+        " without a recent backup or standby copy outside their node");
+    size_t listed = 0;
+    for (const absl::string_view name : names) {
+      if (listed == kUnprotectedNamesMax) break;
+      absl::StrAppend(&what, listed++ == 0 ? ": " : ", ", name);
+    }
+    if (listed < names.size())
+      absl::StrAppend(&what, " and ", names.size() - listed, " more");
+    Add({Level::kNote, "volume_unprotected", what,
+         "`jaco volume repository add` or `jaco volume standby`", "/ui/volumes",
+         "", name_space});
+  }
+
+  void AssessRepository(const jobs::BackupRepository& repository) {
+    const std::string subject = "repository " + repository.name();
+    const int64_t opened_ms =
+        jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_OPEN)
+            .success_unix_ms();
+    const auto judge = [&](jobs::CopyKind kind, const char* noun,
+                           int64_t interval_ns) {
+      const jobs::CopyStatus& status =
+          jobs::StatusOf(repository.statuses(), kind);
+      const bool is_scheduled = opened_ms != 0 && repository.interval_ns() > 0;
+      Judge({noun + subject, is_scheduled ? interval_ns : 0,
+             status.success_unix_ms(), opened_ms, FailureOfCopy(status)},
+            {.code = "backup_repository",
+             .next = absl::StrCat("`jaco volume repository check ",
+                                  jobs::WordForShell(repository.name()), "`"),
+             .link = "/ui/volumes",
+             .subject = subject});
+    };
+    if (opened_ms == 0) judge(jobs::COPY_KIND_OPEN, "connection to ", 0);
+    judge(jobs::COPY_KIND_PRUNE, "successful check of ",
+          kDailyInterval.nanoseconds());
+    if (repository.backs_up_cluster())
+      judge(jobs::COPY_KIND_CLUSTER_BACKUP, "backup of the cluster in ",
+            repository.interval_ns());
+  }
+
+  // Drains move one set of volumes at a time, so any move is progress.
+  bool AreVolumesMoving(const jobs::Drain& drain) const {
+    const int64_t since_ms = now_ms_ - kMovesStuckAfterMs;
+    return drain.start_unix_ms() > since_ms ||
+           absl::c_any_of(tables_.operations(), [&](const auto& entry) {
+             const jobs::VolumeOperation& one = entry.second;
+             return one.kind() == jobs::COPY_KIND_MOVE &&
+                    (jobs::IsActive(one) || one.modify_unix_ms() > since_ms);
+           });
+  }
+
+  void AssessDrainOf(const jobs::Volume& volume, const jobs::Drain& drain,
+                     bool is_moving) {
+    const jobs::CopyStatus& move =
+        jobs::StatusOf(volume.statuses(), jobs::COPY_KIND_MOVE);
+    if (move.failure_unix_ms() >= drain.start_unix_ms()) {
+      Add(About(
+          volume, "drain_stuck", "move",
+          "blocks the node's drain, because its move failed: " + move.error()));
+    } else if (!is_moving &&
+               tables_.copies().OperationOn(volume.name_space(),
+                                            volume.name()) == nullptr) {
+      Problem problem =
+          About(volume, "drain_stuck", "move",
+                "blocks the node's drain, because it cannot move");
+      problem.next += " shows the reason";
+      Add(std::move(problem));
+    }
+  }
+
+  void AssessDrain(const jobs::Host& host) {
+    const jobs::Drain& drain = host.drain();
+    const auto volumes = jobs::VolumesToDrain(tables_, host);
+    const bool is_moving = AreVolumesMoving(drain);
+    for (const jobs::Volume* volume : volumes)
+      AssessDrainOf(*volume, drain, is_moving);
+    const int64_t deadline_ms =
+        std::max<int64_t>(0, Nanoseconds(drain.deadline_ns()).milliseconds());
+    if (!volumes.empty() ||
+        now_ms_ - drain.start_unix_ms() < deadline_ms + kDrainStuckAfterMs)
+      return;
+    const std::string& name = host.facts().name();
+    Add({Level::kWarning, "drain_stuck",
+         absl::StrCat("the drain of node ", name, " has not finished after ",
+                      jobs::CopyAgeText(drain.start_unix_ms(), now_ms_)),
+         absl::StrCat("`jaco node status ", jobs::WordForShell(name),
+                      "` shows what remains; services with volumes need a "
+                      "drain with --move-volumes"),
+         jobs::NodeLink(host.id()), name});
+  }
+
+  const jobs::JobTables& tables_;
+  const int64_t now_ms_;
+  VolumeSafety result_;
+  std::map<std::pair<std::string, Level>, size_t> seen_;
+  std::map<std::string, std::set<absl::string_view>> unprotected_;
+};
+
+}  // namespace
+
+VolumeSafety AssessVolumeSafety(const jobs::JobTables& tables, int64_t now_ms) {
+  return VolumeAssessor(tables, now_ms).Run();
+}
+
+void CollectVolumeSafety(const jobs::JobTables& tables,
+                         const VolumeSafety& safety, Metrics* metrics) {
+  AddGauge(
+      "jaco_volumes_unprotected",
+      "Volumes without a recent backup or standby copy outside their node.",
+      safety.unprotected, metrics);
+  AddGauge("jaco_volume_operations",
+           "Unfinished backups, moves and other operations on volumes.",
+           tables.copies().active.size(), metrics);
+  for (const auto& [volume, unix_ms] : safety.copied) {
+    AddGauge("jaco_volume_last_copy_timestamp_seconds",
+             "Unix time of a volume's newest backup or standby copy outside "
+             "its node.",
+             unix_ms / 1000, metrics,
+             {{"namespace", volume->name_space()},
+              {"volume", volume->name()},
+              {"node_id", volume->host_id()}});
+  }
+}
+
+}  // namespace jaco::server
