@@ -221,10 +221,10 @@ TEST_F(PosixProcessesTest, RootRunsTasksAsAnotherUserBelowAClosedDirectory) {
       "id -un; id -G; [ $HOME = $PWD ] && echo $USER; grep NoNewPrivs "
       "/proc/self/status; cat ",
       root_,
-      "/secret ../../../secret; ls ../../../tasks/a1; mv ../alloc/logs gone;"
-      "touch ../alloc/logs/x || echo closed; touch local/x ../alloc/x && "
+      "/secret ../../../secret; ls ../../../tasks/a1;"
+      "touch ../alloc/logs/x && echo logs; touch local/x ../alloc/x && "
       "echo open")));
-  EXPECT_EQ(Output(), "nobody\n65534\nnobody\nNoNewPrivs:\t1\nclosed\nopen\n");
+  EXPECT_EQ(Output(), "nobody\n65534\nnobody\nNoNewPrivs:\t1\nlogs\nopen\n");
 }
 
 // Drops CAP_SYS_ADMIN in a separate thread, so that other tests keep it.

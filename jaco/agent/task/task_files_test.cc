@@ -59,6 +59,15 @@ TEST_F(TaskFilesTest, OffsetsCountOnAcrossRotationAndAttempts) {
   EXPECT_THAT(Read(99, 100), FieldsAre("", 14, 14));
 }
 
+TEST_F(TaskFilesTest, AHardLinkIsNotTakenForALog) {
+  LogWriter(place_, 9, 100).Append("abc");
+  fs::remove(logs_ + "/web.stdout.0");
+  fs::create_hard_link(root_ + "/secret", logs_ + "/web.stdout.0");
+  LogWriter(place_, 9, 100).Append("de");
+  EXPECT_THAT(Read(0, 100), FieldsAre("de", 3, 5));
+  EXPECT_EQ(ReadOrEmpty(root_ + "/secret"), "secret");
+}
+
 TEST_F(TaskFilesTest, OutputContinuesAfterItsFileWasDeletedCutOrMoved) {
   {
     LogWriter writer(place_, 9, 100);

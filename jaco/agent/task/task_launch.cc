@@ -398,10 +398,10 @@ absl::Status MakeTaskDirectories(const LaunchSpec& launch_spec,
   if (!top.ok()) return Cannot("create the directory", path);
   absl::Status admitted = Admit(user, top.get(), path);
   if (!admitted.ok()) return admitted;
-  const env::Descriptor shared = MakeDirectoryAt(top.get(), "alloc", 01777);
+  const env::Descriptor shared = MakeDirectoryAt(top.get(), "alloc", 0777);
   if (!shared.ok()) return Cannot("create the directory", path + "/alloc");
   const std::pair<const char*, mode_t> directories[] = {
-      {"logs", 0755}, {"data", 0777}, {"tmp", 01777}};
+      {"logs", 0777}, {"data", 0777}, {"tmp", 01777}};
   for (const auto& [name, mode] : directories) {
     if (mkdirat(shared.get(), name, mode) != 0 && errno != EEXIST) {
       return Cannot("create the directory",

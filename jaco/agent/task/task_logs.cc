@@ -35,6 +35,18 @@ env::Descriptor OpenLogs(const LogLocation& place) {
   return env::OpenDirectoryAt(shared.get(), "logs");
 }
 
+// Tasks can write to the directory, so a name may be a hard link to a file that
+// they could not open themselves.
+env::Descriptor OpenLogFile(int logs, const std::string& name, int flags) {
+  env::Descriptor file = env::OpenRegularAt(logs, name, flags);
+  struct stat own = {}, named = {};
+  if (!file.ok() || fstat(file.get(), &own) != 0 ||
+      fstatat(logs, name.c_str(), &named, AT_SYMLINK_NOFOLLOW) != 0 ||
+      named.st_ino != own.st_ino || named.st_nlink != 1)
+    return {};
+  return file;
+}
+
 struct LogList {
   std::vector<LogFileStart> files;
   uint64_t end = 0;  // A lower bound on the stream's end offset.
@@ -91,9 +103,8 @@ LogWriter::LogWriter(LogLocation place, uint32_t files_max,
   LogList list = ReadLogList(place_);
   files_ = std::move(list.files);
   if (!files_.empty()) {
-    file_ = env::OpenRegularAt(logs_.get(),
-                               LogFileName(place_, files_.back().number),
-                               O_WRONLY | O_APPEND);
+    file_ = OpenLogFile(logs_.get(), LogFileName(place_, files_.back().number),
+                        O_WRONLY | O_APPEND);
     size_ = std::max(SizeOfLog(file_), list.end - files_.back().offset);
   }
   if (!file_.ok()) Rotate();
@@ -113,7 +124,7 @@ bool LogWriter::IsIntact() const {
   return file_.ok() && fstat(file_.get(), &own) == 0 &&
          fstatat(logs_.get(), LogFileName(place_, files_.back().number).c_str(),
                  &named, AT_SYMLINK_NOFOLLOW) == 0 &&
-         named.st_ino == own.st_ino &&
+         named.st_ino == own.st_ino && named.st_nlink == 1 &&
          static_cast<uint64_t>(own.st_size) >= size_;
 }
 
@@ -162,8 +173,7 @@ LogPiece ReadTaskLog(const LogLocation& place, const LogRange& range) {
   if (files.empty()) return {};
   const env::Descriptor logs = OpenLogs(place);
   const auto open = [&](const LogFileStart& file) {
-    return env::OpenRegularAt(logs.get(), LogFileName(place, file.number),
-                              O_RDONLY);
+    return OpenLogFile(logs.get(), LogFileName(place, file.number), O_RDONLY);
   };
   LogPiece piece = {.end =
                         std::max(list.end, files.back().offset +

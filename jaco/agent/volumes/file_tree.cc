@@ -14,8 +14,9 @@ namespace jaco::agent {
 namespace {
 
 mode_t ModeOfAllocPath(absl::string_view path) {
-  if (path == "alloc" || path == "alloc/tmp") return 01777;
-  return path == "alloc/data" ? 0777 : 0755;
+  if (path == "alloc/tmp") return 01777;
+  return path == "alloc" || path == "alloc/data" || path == "alloc/logs" ? 0777
+                                                                         : 0755;
 }
 
 absl::StatusOr<env::Descriptor> Descend(const std::string& top,
