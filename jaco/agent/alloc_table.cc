@@ -25,6 +25,9 @@ bool IsUsable(const jobs::Assignment& assignment) {
   for (const jobs::DiskSource& source : assignment.disk_sources()) {
     if (!IsUuid(source.allocation_id())) return false;
   }
+  for (const jobs::Predecessor& one : assignment.predecessors()) {
+    if (!IsUuid(one.allocation_id())) return false;
+  }
   const auto& tasks = assignment.job().groups(0).tasks();
   return !tasks.empty() &&
          std::all_of(tasks.begin(), tasks.end(), [](const jobs::Task& task) {
@@ -40,14 +43,17 @@ uint64_t AllocTable::NextRevision() {
   return context_.identity.start_count() << 32 | ++revisions_;
 }
 
+void AllocTable::MarkChanged(Entry& entry) {
+  entry.revision = NextRevision();
+  entry.unreported = true;
+  has_updates_();
+}
+
 AllocTable::Entry& AllocTable::Add(const std::string& id) {
   Entry& entry = entries_[id];
   entry.revision = NextRevision();
-  entry.runner = std::make_unique<AllocRunner>(context_, [this, &entry] {
-    entry.revision = NextRevision();
-    entry.unreported = true;
-    has_updates_();
-  });
+  entry.runner = std::make_unique<AllocRunner>(
+      context_, [this, &entry] { MarkChanged(entry); });
   return entry;
 }
 
@@ -73,12 +79,16 @@ void AllocTable::Describe(jobs::Poll* poll) const {
     if (entry.runner->is_unsaved())
       jobs::WithdrawDrivers(poll->mutable_facts());
   }
-  poll->set_empty(IsEmpty());
+  // The servers list only durable replicas for a node that is down.
+  poll->set_empty(is_down_ ? !HasUnlistedTasks() : IsEmpty());
 }
 
 void AllocTable::Take(jobs::Work& work, Instant asked) {
   if (!work.unchanged()) TakeList(work);
+  const bool was_down = std::exchange(is_down_, work.down_index() != 0);
   for (auto& [id, entry] : entries_) {
+    // The servers have ignored the replica's reports while the node was down.
+    if (was_down && !is_down_ && entry.listed) MarkChanged(entry);
     if (!entry.listed) entry.runner->Abandon();
     entry.runner->SaveAgain();
   }

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -87,12 +88,14 @@ class AllocTable {
 
   Entry& Add(const std::string& id);
   uint64_t NextRevision();
+  void MarkChanged(Entry& entry);
   void TakeList(jobs::Work& work);
 
   // Defined in alloc_table_disks.cc.
   static bool IsCollectable(const Entry& entry);
   int64_t WallMs() const;
   bool IsAwaited(const std::string& id) const;
+  std::set<std::string> KeptReplicas() const;
   std::vector<std::string> Garbage() const;
   void CollectGarbage(const jobs::Work& work);
   void RelieveDisk();
@@ -105,6 +108,7 @@ class AllocTable {
   uint32_t revisions_ = 0;
   int removals_ = 0;  // The number of allocations being deleted.
   bool measuring_ = false;
+  bool is_down_ = false;  // According to the last response.
 };
 
 }  // namespace jaco::agent

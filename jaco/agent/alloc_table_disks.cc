@@ -21,6 +21,15 @@ constexpr Duration kStickyDiskGrace = Seconds(2 * 3600);
 constexpr Duration kLogGrace = Seconds(60);
 constexpr uint32_t kCriticalPercent = 90;
 
+// Each task takes over its predecessors' files before it starts.
+bool HasStartedAllTasks(const AllocRunner& runner) {
+  return absl::c_all_of(
+      runner.assignment().job().groups(0).tasks(), [&](const jobs::Task& task) {
+        const jobs::TaskState* state = runner.FindTask(task.name());
+        return state != nullptr && state->start_unix_ms() != 0;
+      });
+}
+
 }  // namespace
 
 int64_t AllocTable::WallMs() const {
@@ -37,12 +46,33 @@ bool AllocTable::IsCollectable(const Entry& entry) {
 
 bool AllocTable::IsAwaited(const std::string& id) const {
   for (const auto& [other, entry] : entries_) {
-    if (!entry.runner->AwaitsDisk() || entry.runner->IsOver()) continue;
+    if (entry.runner->IsOver()) continue;
+    for (const auto& one : entry.runner->assignment().predecessors()) {
+      if (one.allocation_id() == id && !HasStartedAllTasks(*entry.runner))
+        return true;
+    }
+    if (!entry.runner->AwaitsDisk()) continue;
     for (const auto& source : entry.runner->assignment().disk_sources()) {
       if (source.allocation_id() == id) return true;
     }
   }
   return false;
+}
+
+// Returns the allocations that may have the files of a durable replica. Only
+// the servers can release them, by purging them.
+std::set<std::string> AllocTable::KeptReplicas() const {
+  std::set<std::string> kept, superseded;
+  for (const auto& [id, entry] : entries_) {
+    const jobs::Assignment& assignment = entry.runner->assignment();
+    if (!assignment.job().groups(0).durable()) continue;
+    kept.insert(id);
+    auto& ids = HasStartedAllTasks(*entry.runner) ? superseded : kept;
+    for (const auto& one : assignment.predecessors())
+      ids.insert(one.allocation_id());
+  }
+  for (const std::string& id : superseded) kept.erase(id);
+  return kept;
 }
 
 // Returns the allocations whose files may be deleted, oldest first.
@@ -54,9 +84,10 @@ std::vector<std::string> AllocTable::Garbage() const {
       taken_over.insert(source.allocation_id());
     }
   }
+  const std::set<std::string> kept = KeptReplicas();
   std::set<std::pair<int64_t, std::string>> ended;
   for (const auto& [id, entry] : entries_) {
-    if (!IsCollectable(entry)) continue;
+    if (!IsCollectable(entry) || kept.contains(id)) continue;
     const jobs::Group& group = entry.runner->assignment().job().groups(0);
     const int64_t used_ms =
         std::max(entry.runner->ended_unix_ms(), entry.exported_unix_ms);

@@ -45,6 +45,8 @@ void AddOverride(const Document& document, const Value& given,
   service.placement =
       document.Choice(keys["placement"], {"spread", "pack", "hosts", "global"});
   AddHosts(document, keys["hosts"], service);
+  service.waits_for_node =
+      document.Flag(MeshKey(keys, "wait_for_node", overlay), false);
   for (const Value& one : document.Items(MeshKey(keys, "networks", overlay)))
     service.networks.insert(document.Text(&one));
   keys.RefuseRest();

@@ -23,6 +23,7 @@ struct Override {
   std::optional<uint32_t> replicas;
   std::string placement;  // spread, pack, hosts or global. Empty if not set.
   std::set<std::string> hosts;
+  bool waits_for_node = false;
   std::set<std::string> networks;  // If not empty, replaces the service's.
 };
 

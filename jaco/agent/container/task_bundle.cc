@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/agent/container/inherited_files.h"
 #include "jaco/agent/container/privileges.h"
 #include "jaco/agent/container/runc_config.h"
 #include "jaco/agent/container/task_devices.h"
@@ -115,10 +116,11 @@ class BundleMaker {
                    .network_namespace = spec_.network_namespace} {}
 
   absl::StatusOr<ImageConfig> Make(const std::string& config_path) {
+    absl::Status status = InheritContainer(launch_spec_);
     mkdir(bundle_.c_str(), 0700);
     MakeEmpty(bundle_ + "/runc");
     // Refuse a task before its image is pulled, if even root could not run it.
-    absl::Status status = ChoosePrivileges(/*is_root=*/true);
+    if (status.ok()) status = ChoosePrivileges(/*is_root=*/true);
     if (status.ok()) status = EnterMountNamespace();
     if (status.ok()) status = has_image() ? UseImage() : UseHost();
     if (status.ok()) status = ChoosePrivileges(container_.account.uid == 0);
@@ -333,7 +335,8 @@ class BundleMaker {
                  container_.account.gid) != 0) {
         return env::ErrnoStatus("change the owner of the task's", name, errno);
       }
-      if (docker_ && absl::string_view(name) == "tmp") continue;
+      if (isolation_.durable || (docker_ && absl::string_view(name) == "tmp"))
+        continue;
       mounts_.push_back({.source = name, .target = name});
     }
     return absl::OkStatus();
@@ -382,9 +385,10 @@ class BundleMaker {
           KeepInOuterMount(target)) {
         continue;
       }
-      const std::string path =
-          absl::StrCat(bundle_, "/volumes/", Murmur3(target).low);
+      const std::string path = ImageVolumePath(bundle_, target);
       status.Update(MakePrivateDirectory(bundle_ + "/volumes"));
+      status.Update(InheritImageVolume(launch_spec_, target));
+      if (!status.ok()) return status;
       if (mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) {
         status.Update(env::ErrnoStatus("create the volume for", target, errno));
       }
@@ -400,11 +404,13 @@ class BundleMaker {
     const TaskDirectory home(
         AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
         launch_spec_.id.task);
+    absl::Status status =
+        FillFromPredecessors(launch_spec_, home, container_.account);
     if (uses_tini()) Bind(kTiniOnNode, kTiniInTask);
     if (isolation_.host_ipc) Bind("/dev/shm", "/dev/shm", /*read_only=*/false);
     mounts_.insert(mounts_.end(), isolation_.mounts.begin(),
                    isolation_.mounts.end());
-    absl::Status status = home.GiveToUser(spec_.chown_paths);
+    if (status.ok()) status = home.GiveToUser(spec_.chown_paths);
     if (status.ok()) status = home.Write(spec_.files);
     if (status.ok() && docker_) status = AddImageVolumes();
     if (!status.ok()) return status;

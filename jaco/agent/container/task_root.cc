@@ -1,5 +1,7 @@
 #include "jaco/agent/container/task_root.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -18,6 +20,23 @@
 
 namespace jaco::agent {
 namespace {
+
+constexpr char kAnyBoot[] = "durable";
+
+bool HasDurableRoot(const std::string& bundle) {
+  return ReadOrEmpty(bundle + "/overlay/boot") == kAnyBoot ||
+         ReadOrEmpty(bundle + "/boot") == kAnyBoot;
+}
+
+// Syncs `path` and the directories that lead to it from `root`.
+absl::Status SyncUpTo(const std::string& root, std::string path) {
+  for (; path.size() > root.size(); path.resize(path.rfind('/'))) {
+    const env::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file.ok() || fsync(file.get()) != 0)
+      return env::ErrnoStatus("sync", path, errno);
+  }
+  return absl::OkStatus();
+}
 
 // Writes a layer to `directory` that gives all files of `layers` to root. The
 // layer holds only metadata.
@@ -42,12 +61,33 @@ TaskRoot::TaskRoot(const LaunchSpec& launch_spec, std::string bundle)
       rootfs_(bundle_ + "/rootfs"),
       overlay_(bundle_ + "/overlay"),
       scratch_(bundle_ + "/scratch"),
-      boot_(ReadOrEmpty("/proc/sys/kernel/random/boot_id") +
-            launch_spec.spec.isolation->image),
+      boot_(is_durable() ? kAnyBoot
+                         : ReadOrEmpty("/proc/sys/kernel/random/boot_id") +
+                               launch_spec.spec.isolation->image),
       store_(launch_spec.root) {}
+
+absl::Status TaskRoot::TakeOver(const std::string& earlier) const {
+  if (HasDurableRoot(bundle_) || !HasDurableRoot(earlier))
+    return absl::OkStatus();
+  RemoveTree(bundle_);
+  {
+    // An eviction could miss the pins while they move.
+    const auto lock = LockDirectory(store_.LayersPath(), LOCK_EX);
+    if (!lock.ok() && !PinnedLayers(earlier).empty()) return lock.status();
+    if (rename(earlier.c_str(), bundle_.c_str()) != 0)
+      return env::ErrnoStatus("take over", earlier, errno);
+  }
+  return SyncUpTo(launch_spec_.root, bundle_);
+}
 
 absl::StatusOr<std::string> TaskRoot::Open() {
   absl::Status status = Reopen();
+  if (!status.ok() && HasDurableRoot(bundle_)) {
+    return absl::UnavailableError(
+        absl::StrCat("cannot open the container's files, which `jaco apply "
+                     "--recreate` would discard: ",
+                     status.message()));
+  }
   if (absl::IsNotFound(status)) status = Create();
   if (!status.ok()) return Explain(status);
   return ReadOrEmpty(bundle_ + "/image.json");
@@ -55,7 +95,8 @@ absl::StatusOr<std::string> TaskRoot::Open() {
 
 // Returns kNotFound if no earlier attempt has left a usable rootfs/.
 absl::Status TaskRoot::Reopen() const {
-  if (is_docker()) return absl::NotFoundError("a container keeps no changes");
+  if (!keeps_changes())
+    return absl::NotFoundError("a container keeps no changes");
   if (ReadOrEmpty(bundle_ + "/boot") == boot_) return absl::OkStatus();
   if (ReadOrEmpty(overlay_ + "/boot") != boot_) {
     return absl::NotFoundError("the task has no root file system");
@@ -63,7 +104,8 @@ absl::Status TaskRoot::Reopen() const {
   uint32_t owner = 0;
   return absl::SimpleAtoi(ReadOrEmpty(overlay_ + "/owner"), &owner)
              ? MountMapped(owner)
-             : MountOverlay(LayerDirectories(), overlay_, rootfs_);
+             : MountOverlay(LayerDirectories(), overlay_, rootfs_,
+                            is_durable());
 }
 
 absl::Status TaskRoot::Create() {
@@ -101,7 +143,7 @@ absl::StatusOr<std::string> TaskRoot::CreateOverlay(
   Unmount(rootfs_);
   const auto image = PullImage(launch_spec_.root, source, bundle_);
   if (!image.ok()) return image.status();
-  status = MountOverlay(LayerDirectories(), overlay_, rootfs_);
+  status = MountOverlay(LayerDirectories(), overlay_, rootfs_, is_durable());
   if (!status.ok()) return status;
   return image->config;
 }
@@ -167,7 +209,8 @@ absl::Status TaskRoot::GiveTo(uint32_t owner) const {
     }
     // Overlays of ID-mapped layers need Linux 5.19 and user namespaces.
     if (absl::IsUnimplemented(status)) {
-      status = MountOverlay(LayerDirectories(), overlay_, rootfs_);
+      status =
+          MountOverlay(LayerDirectories(), overlay_, rootfs_, is_durable());
     }
     if (!status.ok()) return status;
     HideStrayWhiteouts(rootfs_);
@@ -176,11 +219,24 @@ absl::Status TaskRoot::GiveTo(uint32_t owner) const {
       .status();
 }
 
+absl::Status TaskRoot::SyncNewFiles() const {
+  if (is_new_overlay_) {
+    absl::Status status = SyncUpTo(bundle_, bundle_ + "/layers");
+    status.Update(SyncUpTo(launch_spec_.root, bundle_ + "/image.json"));
+    return status;
+  }
+  return syncfs(env::OpenDirectoryAt(AT_FDCWD, bundle_).get()) == 0
+             ? absl::OkStatus()
+             : env::ErrnoStatus("sync", rootfs_, errno);
+}
+
 absl::Status TaskRoot::Finish(std::optional<uint32_t> owner) const {
   if (is_new_) {
     const std::string mark = (is_new_overlay_ ? overlay_ : bundle_) + "/boot";
     absl::Status status = owner ? GiveTo(*owner) : absl::OkStatus();
+    if (status.ok() && is_durable()) status = SyncNewFiles();
     if (status.ok()) status = ReplaceContents(mark, boot_);
+    if (status.ok() && is_durable()) status = SyncUpTo(launch_spec_.root, mark);
     if (!status.ok()) return Explain(status);
     if (!is_new_overlay_ || store_.MayHaveGrown()) {
       store_.Trim(launch_spec_.host.image_cache_bytes);
@@ -211,8 +267,8 @@ void TaskRoot::Discard() const {
 }
 
 void TaskRoot::CleanUp() const {
-  if (is_docker() || (ReadOrEmpty(bundle_ + "/boot") != boot_ &&
-                      ReadOrEmpty(overlay_ + "/boot") != boot_)) {
+  if (!keeps_changes() || (ReadOrEmpty(bundle_ + "/boot") != boot_ &&
+                           ReadOrEmpty(overlay_ + "/boot") != boot_)) {
     DeleteFiles();
   }
   RemoveTree(scratch_);

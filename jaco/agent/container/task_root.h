@@ -10,6 +10,8 @@
 //   overlay/diff/  the task's changes
 //   overlay/owner  the user to which the layers' files are mapped, if any
 //   scratch/       temporary files
+//
+// The files of a durable container are synced, and its `boot` says "durable".
 
 #ifndef JACO_AGENT_CONTAINER_TASK_ROOT_H_
 #define JACO_AGENT_CONTAINER_TASK_ROOT_H_
@@ -33,9 +35,13 @@ class TaskRoot {
   // `launch_spec` must outlive this object.
   TaskRoot(const LaunchSpec& launch_spec, std::string bundle);
 
+  // Replaces the bundle with the bundle `earlier`, if only that one has a
+  // durable container. The container must not be running.
+  absl::Status TakeOver(const std::string& earlier) const;
+
   // Provides rootfs/ as the task's last attempt left it, or else from the
-  // image. A Docker container always starts from the image. Returns the image's
-  // configuration as JSON. Call EnterMountNamespace first.
+  // image. A container that is not durable always starts from the image.
+  // Returns the image's configuration as JSON. Call EnterMountNamespace first.
   absl::StatusOr<std::string> Open();
 
   // Completes rootfs/ after Open. If rootfs/ is new and `owner` is set, that
@@ -55,6 +61,9 @@ class TaskRoot {
   bool is_docker() const {
     return launch_spec_.spec.isolation->docker.has_value();
   }
+  bool is_durable() const { return launch_spec_.spec.isolation->durable; }
+  bool keeps_changes() const { return !is_docker() || is_durable(); }
+  absl::Status SyncNewFiles() const;
   void DeleteFiles() const;
   absl::Status Reopen() const;
   absl::Status Create();

@@ -97,6 +97,14 @@ using DockerOptions = jobs::Container;
 using TaskHook = jobs::ContainerHook;
 using TaskHooks = google::protobuf::RepeatedPtrField<TaskHook>;
 
+// A finished allocation in which the same task may have left files.
+struct EarlierTask {
+  std::string allocation = {};
+  bool is_same = false;  // If true, its container is taken over.
+  // The targets and sources of its writable kOwnFile mounts.
+  std::vector<std::pair<std::string, std::string>> copies = {};
+};
+
 // The sandbox of a process: namespaces and resource limits. Without `docker`,
 // the user is not root unless root is requested. The process sees its
 // directories as /alloc, /local and /secrets.
@@ -124,6 +132,10 @@ struct Isolation {
   // Tasks with the same key get the same generated user, and can therefore use
   // each other's files. Empty means the allocation's name.
   std::string user_key = {};
+  // If true, a container's changes to its image survive restarts and reboots,
+  // and /local and /secrets are the image's.
+  bool durable = false;
+  std::vector<EarlierTask> predecessors = {};  // Newest first.
   // The supervisor sets these to the paths of the namespaces of `pid_task` and
   // `ipc_task`.
   std::string pid_namespace = {};

@@ -25,10 +25,8 @@ namespace jaco::agent {
 namespace {
 
 // With metacopy, chown copies no data. With redirect_dir, a task can rename the
-// image's directories. Without volatile, every task's exit would sync the whole
-// file system below the overlay.
-constexpr char kOverlayFeatures[] =
-    "metacopy=on,redirect_dir=on,index=off,volatile";
+// image's directories.
+constexpr char kOverlayFeatures[] = "metacopy=on,redirect_dir=on,index=off";
 constexpr char kTrialAttribute[] = "trusted.jaco";
 
 // Returns an error for the system call that has just failed.
@@ -118,7 +116,7 @@ absl::Status EnterMountNamespace() {
 
 absl::Status MountOverlay(const std::vector<std::string>& layers,
                           const std::string& directory,
-                          const std::string& target) {
+                          const std::string& target, bool is_durable) {
   absl::Status status = PrepareOverlay(directory, target);
   // Paths of descriptors are short and contain no commas or colons.
   std::vector<env::Descriptor> opened;
@@ -133,10 +131,11 @@ absl::Status MountOverlay(const std::vector<std::string>& layers,
   for (const std::string& layer : layers) {
     lower = absl::StrCat(short_path(layer), ":", lower);
   }
-  const std::string options =
-      absl::StrCat(kOverlayFeatures, ",lowerdir=", lower,
-                   ",upperdir=", short_path(directory + "/diff"),
-                   ",workdir=", short_path(directory + "/work"));
+  // Without volatile, a task's exit syncs the whole file system below.
+  const std::string options = absl::StrCat(
+      kOverlayFeatures, is_durable ? "" : ",volatile", ",lowerdir=", lower,
+      ",upperdir=", short_path(directory + "/diff"),
+      ",workdir=", short_path(directory + "/work"));
   if (!status.ok()) return status;
   if (!MountVolatile(target, options)) {
     return MountError("mount an overlay on", target);

@@ -18,14 +18,14 @@ namespace jaco::agent {
 absl::Status EnterMountNamespace();
 
 // Mounts a writable overlay of the directories `layers`, lowest first, on
-// `target`. Changes go to `directory`/diff and are never synced. Creates
-// `directory` and `target`, which must be on one file system, if necessary.
-// Returns kNotFound if a layer is missing, kResourceExhausted if the disk is
-// full, and kUnimplemented if the kernel or the file system does not support
-// the mount.
+// `target`. Changes go to `directory`/diff and are synced only if `is_durable`.
+// Creates `directory` and `target`, which must be on one file system, if
+// necessary. Returns kNotFound if a layer is missing, kResourceExhausted if the
+// disk is full, and kUnimplemented if the kernel or the file system does not
+// support the mount.
 absl::Status MountOverlay(const std::vector<std::string>& layers,
                           const std::string& directory,
-                          const std::string& target);
+                          const std::string& target, bool is_durable = false);
 
 // Hides the whiteouts below `directory` that delete no file of a lower layer.
 // An overlay lists them if only one layer has their directory, and tools such

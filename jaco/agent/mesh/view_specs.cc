@@ -16,9 +16,10 @@ namespace {
 MeshMember MeshMemberOf(const jobs::MeshView::Member& member) {
   using State = MeshMember::State;
   // A host name with variables is known only on the member's node.
-  const std::string hostname = member.hostname().empty()
-                                   ? DefaultHostnameOf(member.allocation_id())
-                                   : absl::AsciiStrToLower(member.hostname());
+  const std::string hostname =
+      member.hostname().empty()
+          ? jobs::DefaultHostnameOf(member.allocation_id())
+          : absl::AsciiStrToLower(member.hostname());
   return {.address = member.address(),
           .job = member.job_id(),
           .hostname = jobs::IsMeshAlias(hostname) ? hostname : "",

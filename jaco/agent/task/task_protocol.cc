@@ -169,6 +169,12 @@ void VisitIsolation(auto& sandbox, auto& lines, const auto& values) {
            mount.former_seed, mount.fills_read_only, mount.time_zone);
     lines.List(mount.options, values);
   });
+  values(sandbox.durable);
+  lines.List(sandbox.predecessors, [&](auto& earlier) {
+    values(earlier.allocation, earlier.is_same);
+    lines.List(earlier.copies,
+               [&](auto& copy) { values(copy.first, copy.second); });
+  });
   if (lines.Has(sandbox.docker)) VisitDocker(*sandbox.docker, lines);
 }
 

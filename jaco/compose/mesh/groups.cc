@@ -45,6 +45,7 @@ class MeshTranslation {
       jobs::Group& group = *composed_.job.add_groups() = usual_;
       group.set_name(name);
       group.clear_tasks();
+      MakeDurable(group);
       Add(*service, group);
     }
     composed_.job.set_type(placer_.Finish());
@@ -64,6 +65,16 @@ class MeshTranslation {
         return false;
     }
     return true;
+  }
+
+  void MakeDurable(jobs::Group& group) const {
+    const Override entry = stack_.overlay().Of(group.name());
+    group.set_durable(stack_.keeps_data());
+    group.set_waits_for_node(entry.waits_for_node && group.durable());
+    if (entry.waits_for_node && !group.durable())
+      document_.Refuse(entry.line,
+                       "wait_for_node needs feature level 10; upgrade all "
+                       "servers and agents first");
   }
 
   void Add(const Value& value, jobs::Group& group) {

@@ -202,6 +202,8 @@ constexpr Key kGroupKeys[] = {
     Plain("may_complete", Key::kBool),
     Plain("rerun_for_dependents", Key::kBool),
     Plain("every_node", Key::kBool),
+    Plain("durable", Key::kBool),
+    Plain("wait_for_node", Key::kBool),
     Only("max_client_disconnect", Key::kTime, "0s"),
     Only("max_run_duration", Key::kTime, "0s"),
     Only("prevent_reschedule_on_lost", Key::kBool, "false"),

@@ -401,6 +401,7 @@ json::object StubValue(const JobTables& tables, const Allocation& allocation,
       version->job().type() == JOB_TYPE_SERVICE) {
     stub["EveryNode"] = true;
   }
+  if (allocation.node_down()) stub["NodeDown"] = true;
   if (parts.resources) {
     stub["AllocatedResources"] = AllocatedValue(tables, allocation);
   }

@@ -47,6 +47,7 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
   *kept.mutable_volumes() = group.volumes();
   // An agent that missed an update in place would not keep the disk.
   kept.set_sticky_disk(HasStickyDisk(group));
+  kept.set_durable(group.durable());
   kept.set_disk_mb(group.disk_mb());
   kept.set_stop_on_client_after_ns(group.stop_on_client_after_ns());
   // Changing a check replaces the allocations gradually, so that a wrong check

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/validation_context.h"
@@ -72,6 +73,13 @@ bool IsAddressWithPrefix(absl::string_view text) {
   return parts.size() == 2 && IsListenAddress(parts[0]) &&
          IsDecimalOctet(parts[1]) && absl::SimpleAtoi(parts[1], &bits) &&
          bits >= 8 && bits <= 30;
+}
+
+std::string DefaultHostnameOf(absl::string_view allocation) {
+  // The length of the host name that Docker gives a container.
+  constexpr size_t kDefaultHostnameBytes = 12;
+  return absl::StrReplaceAll(allocation, {{"-", ""}})
+      .substr(0, kDefaultHostnameBytes);
 }
 
 }  // namespace jaco::jobs

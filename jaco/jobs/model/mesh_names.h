@@ -30,6 +30,9 @@ bool IsListenAddress(absl::string_view address);
 // Returns true for ADDRESS/BITS, with an IPv4 address and 8 to 30 bits.
 bool IsAddressWithPrefix(absl::string_view text);
 
+// Returns the host name of a container that sets none.
+std::string DefaultHostnameOf(absl::string_view allocation);
+
 }  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_MODEL_MESH_NAMES_H_

@@ -91,6 +91,10 @@ void CheckKind(const Job& job, const Group& group,
                   "Only a service is rebalanced");
   inspection.Want(is_service || !group.may_complete(),
                   "may_complete needs a service job");
+  inspection.Want(!group.durable() || !IsBatch(job.type()),
+                  "durable needs a service or system job");
+  inspection.Want(group.durable() || !group.waits_for_node(),
+                  "wait_for_node needs durable");
   inspection.Want(!group.every_node() ||
                       (is_service && !group.may_complete() &&
                        !group.rebalance() && group.update().canaries() == 0),

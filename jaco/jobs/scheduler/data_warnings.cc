@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mounts.h"
+#include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -80,7 +81,10 @@ void WarnAboutData(const JobTables& tables, const Allocation& allocation,
            "\" is a directory of the allocation and not a named volume");
     }
   }
-  if (!KeepsData(group) && absl::c_any_of(group.tasks(), HasImageButNoShare)) {
+  const bool inherits = next.group != nullptr && !next.moves &&
+                        !InheritedPath(tables, allocation, *next.group).empty();
+  if (!KeepsData(group) && !inherits &&
+      absl::c_any_of(group.tasks(), HasImageButNoShare)) {
     warn(
         "has no volume or sticky disk, so any data that its containers wrote "
         "will be lost");

@@ -9,6 +9,7 @@
 
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/scheduler/placement_hints.h"
 #include "jaco/jobs/scheduler/reschedule.h"
 #include "jaco/jobs/scheduler/system_deployment.h"
 #include "jaco/jobs/scheduler/vacancy.h"
@@ -199,7 +200,8 @@ class GroupScheduler {
       const uint64_t oldest =
           key.is_canary() ? version_.index() : version_.job_create_index();
       if (wanted && allocation.version_index() >= oldest)
-        return ReconcileLive(key);
+        return allocation.node_down() ? ReconcileWaiting(key)
+                                      : ReconcileLive(key);
       builder_.Stop(allocation, STOP_REASON_NOT_NEEDED);
       ++counts_.stop;
     }
@@ -212,6 +214,24 @@ class GroupScheduler {
       return ReconcileFailed(key);
     }
     Lacks(key);
+  }
+
+  // Looks for another node for a durable replica whose node is down. The
+  // replica is lost only if there is one, or if a drain ends it.
+  void ReconcileWaiting(const Vacancy& key) {
+    const Allocation& allocation = *key.previous.allocation;
+    const Host& host = *key.previous.host->host;
+    const bool drained = IsDrained(*key.previous.host);
+    if (drained && (key.host != nullptr || IsForced(host)))
+      builder_.Stop(allocation, STOP_REASON_MIGRATION);
+    const bool stays = group_.waits_for_node() && !drained &&
+                       !Differs(allocation) &&
+                       MayKeep(version_.job(), group_, host);
+    if (key.host != nullptr || stays) {
+      ++counts_.ignore;
+    } else if (VersionFor(key) != nullptr && !FallbackRepeatsWork(key)) {
+      Lacks(key);
+    }
   }
 
   void Lacks(const Vacancy& vacancy) {
@@ -382,16 +402,9 @@ class GroupScheduler {
       predecessors =
           tables_.AllocationsIn(previous->job_id(), group_.name(), vacancy.key);
     }
-    Placer::Hints hints{.predecessors = predecessors,
-                        .only = vacancy.host,
-                        .slot = vacancy.slot};
-    if (vacancy.cause == CAUSE_UPDATE) hints.preferred = vacancy.previous.host;
-    if (vacancy.cause == CAUSE_RESCHEDULE ||
-        (previous != nullptr && previous->stop() == STOP_REASON_REBALANCED)) {
-      hints.avoided = vacancy.previous.host;
-    }
-    if (keeps_data_ && vacancy.cause != CAUSE_REBALANCE)
-      hints.preferred = HostOfData(vacancy);
+    Placer::Hints hints =
+        HintsFor(tables_, *VersionFor(vacancy), group_, vacancy);
+    hints.predecessors = predecessors;
     if (const std::optional<Placer::Choice> choice = placer->Place(hints)) {
       used_placer_ = placer;
       Add(vacancy, *choice);
@@ -406,16 +419,6 @@ class GroupScheduler {
       builder_.Stop(*previous, STOP_REASON_MIGRATION);
     }
     return false;
-  }
-
-  // Returns the node on which the slot last ran, or null. A canary goes to the
-  // data of the allocation that it will replace.
-  const HostIndex* HostOfData(const Vacancy& vacancy) const {
-    if (!vacancy.is_canary()) return vacancy.previous.host;
-    const auto regular =
-        tables_.AllocationsIn(version_.job().id(), group_.name(), vacancy.slot);
-    return regular.empty() ? nullptr
-                           : &tables_.IndexOfHost(regular.back()->host_id());
   }
 
   bool Rebalances() const {
@@ -436,7 +439,7 @@ class GroupScheduler {
     constexpr uint32_t kMovesMax = kChangesPerCommand / 2;
     if (movable_.empty() || !builder_.HasRoom()) return;
     // A better node is no reason to leave data behind.
-    if (keeps_data_ || !WantedVolumes(group_, 0).empty()) return;
+    if (KeepsData(group_) || !WantedVolumes(group_, 0).empty()) return;
     const uint32_t max = group_.migrate().max_parallel();
     for (const auto& [entry, choice] : placer_.Rebalance(
              movable_, max == 0 ? kMovesMax : std::min(max, kMovesMax))) {
@@ -474,7 +477,6 @@ class GroupScheduler {
   const int position_;
   const Group& group_;
   const JobType type_;
-  const bool keeps_data_ = KeepsData(group_);
   PlanBuilder& builder_;
   const JobTables& tables_;
   const Rollout rollout_;

@@ -123,6 +123,7 @@ bool Placer::MayStay(const GroupIndex::Entry& entry) {
 std::optional<Placer::Choice> Placer::Place(const Hints& hints) {
   slot_ = hints.slot;
   if (hints.only != nullptr) return TryOnly(hints);
+  if (!hints.inherited.empty()) return TryInherited(hints);
   if (pinned_ || !shared_volumes_.has_value()) {
     shared_volumes_.emplace(round_, job_, group_);
   }

@@ -64,6 +64,9 @@ class Placer {
     // If set, the only node to try. `Admits` must have accepted it.
     const HostIndex* only = nullptr;
     uint32_t slot = 0;
+    // If set, the path of files that tie the allocation to its predecessor's
+    // node.
+    std::string inherited = {};
   };
 
   // All arguments must outlive the placer.
@@ -150,6 +153,9 @@ class Placer {
                                    const std::vector<uint32_t>& taken);
   void Take(Choice& choice);
   Choice Take(Pick pick);
+
+  // Defined in placer_inherited.cc.
+  std::optional<Choice> TryInherited(const Hints& hints);
 
   // Defined in placer_scores.cc.
   void RecordScores(Choice& choice);

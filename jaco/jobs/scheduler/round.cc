@@ -81,7 +81,7 @@ bool Round::IsTakenOnMachine(
     absl::Span<const Allocation* const> leaving) const {
   if (host.machine == nullptr) return false;
   for (const auto& [order, other] : *host.machine) {
-    if (other != &host &&
+    if (other != &host && IsReady(*other->host) &&
         !FreeCapacity(*other, ReservationOf(*other), leaving).IsFree(port)) {
       return true;
     }

@@ -8,6 +8,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/state/replicas.h"
 
 namespace jaco::jobs {
 namespace {
@@ -38,10 +39,35 @@ SharedVolumes::SharedVolumes(const Round& round, const Job& job,
     anchor_ = *name;
     return;
   }
+  if (group.durable()) ChooseHome(group);
   if (groups_.size() < 2) return;
   for (const HostRank& rank : round.tables().index().by_load) {
     best_ = std::max(best_, SuitabilityOf(*rank.index));
     if (best_ == Suitability::kHasCapacity) break;
+  }
+}
+
+void SharedVolumes::ChooseHome(const Group& group) {
+  const JobTables& tables = round_.tables();
+  for (const Group* other : groups_) {
+    for (const auto& [key, entry] :
+         tables.IndexOfGroup(job_.id(), other->name()).slots) {
+      if (entry.allocation->next_id().empty() &&
+          !InheritedPath(tables, *entry.allocation, *other).empty()) {
+        home_ = entry.allocation->host_id();
+        return;
+      }
+    }
+  }
+  if (!group.affinities().empty() || !group.spreads().empty()) return;
+  for (const Group& other : job_.groups()) {
+    if (other.every_node()) continue;
+    for (const std::string& name : CommonVolumesOf(other)) {
+      if (const auto hosts = HostsWith(name); !hosts.empty()) {
+        home_ = *hosts.begin();
+        return;
+      }
+    }
   }
 }
 
@@ -97,6 +123,8 @@ SharedVolumes::Suitability SharedVolumes::SuitabilityOf(
 }
 
 std::string SharedVolumes::Unmet(const Host& host) const {
+  if (!home_.empty() && host.id() != home_)
+    return "the job's data is on another node";
   if (!anchor_.empty() && !HostsWith(anchor_).contains(host.id())) {
     return absl::StrCat("the group's volumes must be on the node of volume \"",
                         anchor_, "\", because groups share them");
@@ -108,6 +136,7 @@ std::string SharedVolumes::Unmet(const Host& host) const {
 }
 
 bool SharedVolumes::Relax() {
+  if (!std::exchange(home_, "").empty()) return true;
   if (best_ == Suitability::kHasCapacity) {
     best_ = Suitability::kMeetsConstraints;
     return true;

@@ -30,6 +30,9 @@ class SharedVolumes {
   // How well a node suits the connected groups, from worst to best.
   enum class Suitability { kNone, kMeetsConstraints, kHasCapacity };
 
+  // Prefers the node where a replica has files for the volumes, or else that of
+  // the job's other volumes, which a later group may mount together with these.
+  void ChooseHome(const Group& group);
   // Returns the volumes of all groups that are connected to `names`.
   std::set<std::string> Connect(std::set<std::string> names);
   // Returns the IDs of the nodes that have or will have the volume.
@@ -43,6 +46,7 @@ class SharedVolumes {
   const bool is_strict_;
   std::vector<const Group*> groups_;  // The connected groups.
   std::string anchor_;  // A volume of theirs that has a node, if there is one.
+  std::string home_;    // The ID of the node to try first, if any.
   Suitability best_ = Suitability::kNone;
 };
 

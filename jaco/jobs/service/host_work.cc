@@ -8,6 +8,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/mesh/view.h"
+#include "jaco/jobs/state/replicas.h"
 
 namespace jaco::jobs {
 namespace {
@@ -59,7 +60,10 @@ void Assign(const JobTables& tables, const Allocation& allocation,
   }
   *assignment->mutable_cores() = allocation.cores();
   *assignment->mutable_devices() = allocation.devices();
-  *assignment->mutable_disk_sources() = allocation.disk_sources();
+  if (HasStickyDisk(group))
+    *assignment->mutable_disk_sources() = allocation.disk_sources();
+  if (group.durable()) ListPredecessors(tables, allocation, *assignment);
+  assignment->set_hostname(allocation.hostname());
   assignment->set_mesh_address(allocation.mesh_address());
   assignment->set_stop(allocation.stop() != STOP_REASON_NONE);
   const bool on_trial = !allocation.deployment_id().empty() &&

@@ -31,6 +31,7 @@ bool DependsOnTask(const Service& service, const Group& group,
 }
 
 bool IsHealthy(const Allocation& allocation, const Group& group, int position) {
+  if (allocation.node_down()) return false;
   const Service& service = group.services(position);
   for (const TaskState& task : allocation.tasks()) {
     const bool counts = DependsOnTask(service, group, task.name());
@@ -262,7 +263,8 @@ bool RunsAndPassesChecks(const Allocation& allocation, const Group& group) {
       return false;
     }
   }
-  return allocation.status() == CLIENT_STATUS_RUNNING;
+  return allocation.status() == CLIENT_STATUS_RUNNING &&
+         !allocation.node_down();
 }
 
 bool IsHealthyInstance(const Allocation& allocation, const Group& group,

@@ -158,7 +158,9 @@ class Change {
   absl::Status Purge(const HostPurge& request);
   void Expire(const Expiries& expiries);
   void TouchServicesOn(const std::string& host_id);
-  void LoseAllOf(const std::string& host_id);
+  // If the node may return, its durable replicas wait instead.
+  void LoseAllOf(const std::string& host_id, bool may_return);
+  void ResumeAllOf(const std::string& host_id);
   void WakeAllOf(const std::string& host_id, absl::string_view trigger);
   void WakeSystemJobs(const std::string& host_id);
   void EndDrainIfEmpty(const std::string& host_id);

@@ -12,6 +12,7 @@
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
+#include "jaco/jobs/state/replicas.h"
 
 namespace jaco::jobs {
 namespace {
@@ -74,6 +75,13 @@ absl::Status Change::StopAllocation(const AllocationStop& request) {
     stopped->set_no_shutdown_delay(request.no_shutdown_delay());
     Halt(stopped, STOP_REASON_OPERATOR);
     context_.Audit(fsm::AUDIT_TYPE_ALLOCATION_STOP, "allocation", request.id());
+  } else if (const JobVersion* current = tables_.FindCurrent(job_id);
+             current != nullptr && HasDurableGroup(current->job()) &&
+             IsFinished(*allocation)) {
+    // The successor then no longer waits for this allocation's files.
+    const AllocationEdit stopped(*allocation);
+    stopped->set_stop(STOP_REASON_OPERATOR);
+    Save(stopped);
   }
   Ask(NewEvaluation(job_id, "alloc-stop"));
   return absl::OkStatus();
@@ -90,7 +98,9 @@ void Change::Take(const Report& report) {
   if (host == nullptr || report.revision() >> 32 != host->start_count()) return;
   if (IsFinished(*known) && known->status() != CLIENT_STATUS_LOST) return;
   if (!IsFinished(report.status())) {
-    if (!IsFinished(*known)) TakeProgress(*known, report);
+    // The agent reports again once its node is ready.
+    if (!IsFinished(*known) && !known->node_down())
+      TakeProgress(*known, report);
     return;
   }
   const AllocationEdit allocation(*known);
@@ -216,6 +226,8 @@ void Change::Halt(AllocationEdit allocation, StopReason reason) {
   allocation->set_order_index(index());
   if (allocation->held()) {
     Finish(allocation, CLIENT_STATUS_COMPLETE);
+  } else if (allocation->node_down()) {
+    Lose(allocation);
   } else {
     Save(allocation);
   }
@@ -234,6 +246,7 @@ void Change::Lose(AllocationEdit allocation) {
 void Change::Finish(AllocationEdit allocation, ClientStatus status) {
   allocation->set_status(status);
   allocation->set_held(false);
+  allocation->clear_node_down();
   allocation->set_healthy(false);
   allocation->set_finish_unix_ms(now());
   Save(allocation);

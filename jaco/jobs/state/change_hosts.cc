@@ -17,6 +17,7 @@
 #include "jaco/jobs/state/machine.h"
 #include "jaco/jobs/state/mesh/addresses.h"
 #include "jaco/jobs/state/node_meta.h"
+#include "jaco/jobs/state/replicas.h"
 
 namespace jaco::jobs {
 namespace {
@@ -190,6 +191,7 @@ absl::Status Change::Register(const HostRegister& request) {
       host.set_down_index(0);
       host.set_status_unix_ms(now());
       Note(host, "Cluster", "Node reregistered by heartbeat");
+      ResumeAllOf(host.id());
     }
   } else {
     host.set_id(request.host_id());
@@ -323,7 +325,7 @@ absl::Status Change::Purge(const HostPurge& request) {
   const Host* host = tables_.FindHost(request.host_id());
   if (host == nullptr) return NoSuchHost();
   context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, "purged", host->facts().name());
-  LoseAllOf(request.host_id());
+  LoseAllOf(request.host_id(), /*may_return=*/false);
   tables_.Remove(*host);
   CopyChange(*this).ForgetCopiesOn(request.host_id());
   return absl::OkStatus();
@@ -338,7 +340,7 @@ void Change::Expire(const Expiries& expiries) {
     host.set_status_unix_ms(now());
     Note(host, "Cluster", "Node heartbeat missed");
     Save(std::move(host));
-    LoseAllOf(id);
+    LoseAllOf(id, /*may_return=*/true);
   }
   for (const std::string& id : expiries.fences()) {
     const Allocation* allocation = tables_.FindAllocation(id);
@@ -364,11 +366,34 @@ void Change::Expire(const Expiries& expiries) {
 
 // Marks the newest allocations as lost first. Otherwise, finishing an older
 // allocation would release its held successor to the agent.
-void Change::LoseAllOf(const std::string& host_id) {
+void Change::LoseAllOf(const std::string& host_id, bool may_return) {
   WakeAllOf(host_id, "node-update");
-  const AllocationList& unfinished = tables_.IndexOfHost(host_id).unfinished;
-  while (!unfinished.empty())
-    Lose(AllocationEdit(*unfinished.rbegin()->second));
+  std::vector<const Allocation*> unfinished;
+  for (const auto& [serial, one] : tables_.IndexOfHost(host_id).unfinished)
+    unfinished.push_back(one);
+  std::ranges::reverse(unfinished);
+  for (const Allocation* one : unfinished) {
+    if (IsFinished(*one)) continue;
+    const AllocationEdit allocation(*one);
+    if (may_return && OutlastsItsNode(tables_, *one)) {
+      allocation->set_node_down(true);
+      allocation->set_healthy(false);
+      Save(allocation);
+    } else {
+      Lose(allocation);
+    }
+  }
+}
+
+// The allocations become healthy again with the agent's next report.
+void Change::ResumeAllOf(const std::string& host_id) {
+  const AllocationList waiting = tables_.IndexOfHost(host_id).unfinished;
+  for (const auto& [serial, one] : waiting) {
+    const AllocationEdit allocation(*one);
+    allocation->clear_node_down();
+    Save(allocation);
+  }
+  WakeAllOf(host_id, "node-update");
 }
 
 void Change::WakeAllOf(const std::string& host_id, absl::string_view trigger) {

@@ -17,6 +17,7 @@
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/mesh/addresses.h"
+#include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/rollout.h"
 #include "jaco/jobs/state/sticky_disk.h"
 #include "jaco/jobs/state/volumes.h"
@@ -41,7 +42,9 @@ bool NameAllows(const Placement& placement, const Predecessors& predecessors,
   }
   const bool replaces = placement.cause() != CAUSE_MISSING &&
                         placement.cause() != CAUSE_RESCHEDULE;
-  if (replaces != (previous != nullptr && IsLive(*previous))) return false;
+  const bool runs =
+      previous != nullptr && IsLive(*previous) && !previous->node_down();
+  if (replaces != runs) return false;
   return std::none_of(predecessors.begin(), predecessors.end(),
                       [&version](const Allocation* one) {
                         return HasDoneWorkOf(*one, version);
@@ -202,8 +205,8 @@ uint64_t Change::NewSerial() { return index() << kSerialBits | ++made_; }
 
 bool Change::Update(const std::string& id, const JobVersion& version) {
   const Allocation* known = tables_.FindAllocation(id);
-  if (known == nullptr || !IsLive(*known) || IsServiceCanary(*known) ||
-      known->job_id() != version.job().id()) {
+  if (known == nullptr || !IsLive(*known) || known->node_down() ||
+      IsServiceCanary(*known) || known->job_id() != version.job().id()) {
     return false;
   }
   const Group* group = FindGroup(version.job(), known->group());
@@ -310,6 +313,10 @@ bool Change::Place(const Placement& placement, const Plan& plan,
   next.set_order_index(index());
   next.set_create_unix_ms(now());
   if (version == &current) JoinDeployment(next, rollout.active());
+  if (group.durable()) {
+    next.set_hostname(ReplicaHostname(
+        tables_, predecessors.empty() ? nullptr : predecessors.back(), next));
+  }
   if (!predecessors.empty()) Succeed(*predecessors.back(), placement, next);
   Preempt(placement, next);
   next.set_held(!leaving.empty() && MustWait(next));
@@ -323,8 +330,10 @@ void Change::Succeed(const Allocation& previous, const Placement& placement,
   InheritDisk(tables_, previous, next);
   const AllocationEdit replaced(previous);
   replaced->set_next_id(next.id());
-  if (replaced->stop() == STOP_REASON_NONE &&
-      placement.cause() != CAUSE_MISSING) {
+  if (previous.node_down()) {
+    Lose(replaced);
+  } else if (replaced->stop() == STOP_REASON_NONE &&
+             placement.cause() != CAUSE_MISSING) {
     Halt(replaced, ReasonFor(placement.cause()));
   } else {
     Save(replaced);

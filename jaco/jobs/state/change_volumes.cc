@@ -142,7 +142,9 @@ absl::Status Change::PutVolume(Volume volume) {
 absl::Status Change::DeleteVolume(const VolumeDelete& request) {
   const Volume* known = tables_.FindVolume(request.id());
   if (known == nullptr) return NoSuchVolume();
-  if (absl::Status status = CheckUnused(tables_, *known); !status.ok()) {
+  // A forced deletion gives up the replicas that wait for the node.
+  if (absl::Status status = CheckUnused(tables_, *known);
+      !status.ok() && !tables_.UsersOf(*known).front()->node_down()) {
     return status;
   }
   const Host* host = tables_.FindHost(known->host_id());

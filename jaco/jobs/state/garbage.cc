@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/rollout.h"
 #include "jaco/jobs/state/sticky_disk.h"
 
@@ -65,14 +66,18 @@ bool IsGarbage(const JobTables& tables, const Evaluation& evaluation) {
 bool IsGarbage(const JobTables& tables, const JobRecord& job) {
   if (!job.tags().empty()) return false;
   const JobVersion* current = tables.FindCurrent(job.id());
+  // The replicas of a stopped job keep their files until the job is purged.
+  if (current != nullptr && HasDurableGroup(current->job())) return false;
   return tables.StatusOf(job.id()) == JobStatus::kDead &&
          (current == nullptr || current->stop() ||
           IsBatch(current->job().type()));
 }
 
-// A node with volumes is kept, so that its agent can return with them.
+// A node with volumes or waiting replicas is kept, so that its agent can return
+// with them.
 bool IsGarbage(const JobTables& tables, const Host& host) {
-  return !IsReady(host) && !tables.index().data_on_host.contains(host.id());
+  return !IsReady(host) && !tables.index().data_on_host.contains(host.id()) &&
+         tables.IndexOfHost(host.id()).unfinished.empty();
 }
 
 // A deployment of an older version has always finished.

@@ -62,7 +62,7 @@ bool HasRegressed(const JobTables& tables, const Deployment& deployment,
                   const GroupDeployment& stage) {
   const auto all = tables.AllocationsOf(deployment.job_id());
   return std::any_of(all.begin(), all.end(), [&](const Allocation* one) {
-    return one->verdict() == VERDICT_HEALTHY &&
+    return one->verdict() == VERDICT_HEALTHY && !one->node_down() &&
            (IsLive(*one) ? !one->healthy()
                          : one->status() == CLIENT_STATUS_FAILED) &&
            one->stop() == STOP_REASON_NONE && one->next_id().empty() &&

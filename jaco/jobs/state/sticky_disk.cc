@@ -11,11 +11,14 @@ namespace {
 
 constexpr int kDiskSourcesMax = 4;
 
-// An agent takes over the disk before it starts a task.
-bool OwnsItsDisk(const Allocation& allocation) {
-  return absl::c_any_of(allocation.tasks(), [](const TaskState& task) {
-    return task.start_unix_ms() != 0;
-  });
+// An agent takes over the disk before it starts a task. In a durable group,
+// each task takes over its own files.
+bool OwnsItsDisk(const JobTables& tables, const Allocation& allocation) {
+  const Group& group = tables.GroupOf(allocation);
+  const auto started = absl::c_count_if(
+      allocation.tasks(),
+      [](const TaskState& task) { return task.start_unix_ms() != 0; });
+  return started >= (group.durable() ? group.tasks_size() : 1);
 }
 
 bool NeverReachedAgent(const Allocation& allocation) {
@@ -28,7 +31,7 @@ bool NeverReachedAgent(const Allocation& allocation) {
 void InheritDisk(const JobTables& tables, const Allocation& previous,
                  Allocation& next) {
   const Group& group = tables.GroupOf(next);
-  if (!HasStickyDisk(group) || IsServiceCanary(next) ||
+  if ((!HasStickyDisk(group) && !group.durable()) || IsServiceCanary(next) ||
       previous.version_index() < tables.VersionOf(next).job_create_index()) {
     return;
   }
@@ -43,7 +46,7 @@ void InheritDisk(const JobTables& tables, const Allocation& previous,
     source.set_host_id(host_id);
   };
   if (!NeverReachedAgent(previous)) add(previous.id(), previous.host_id());
-  if (OwnsItsDisk(previous)) return;
+  if (OwnsItsDisk(tables, previous)) return;
   for (const DiskSource& source : previous.disk_sources()) {
     add(source.allocation_id(), source.host_id());
   }
@@ -52,7 +55,8 @@ void InheritDisk(const JobTables& tables, const Allocation& previous,
 bool LeadsToData(const JobTables& tables, const JobVersion& current,
                  const Allocation& allocation) {
   const Group* group = FindGroup(current.job(), allocation.group());
-  if (group == nullptr || IsServiceCanary(allocation) || !KeepsData(*group) ||
+  if (group == nullptr || IsServiceCanary(allocation) ||
+      (!KeepsData(*group) && !group->durable()) ||
       allocation.version_index() < current.job_create_index()) {
     return false;
   }
@@ -62,7 +66,7 @@ bool LeadsToData(const JobTables& tables, const JobVersion& current,
                           PlacementKeyOf(allocation))
            .back();
   if (&newest == &allocation) return true;
-  return !OwnsItsDisk(newest) &&
+  return !OwnsItsDisk(tables, newest) &&
          absl::c_any_of(newest.disk_sources(), [&](const DiskSource& source) {
            return source.allocation_id() == allocation.id();
          });

@@ -1,4 +1,5 @@
-// Tracks which earlier allocations may have the sticky disk of a slot.
+// Tracks which earlier allocations may have the sticky disk of a slot, or
+// the files of a durable replica.
 
 #ifndef JACO_JOBS_STATE_STICKY_DISK_H_
 #define JACO_JOBS_STATE_STICKY_DISK_H_

@@ -76,6 +76,21 @@ struct VolumeBinder {
                                     : "is on node " + other->facts().name());
   }
 
+  // Returns how to bring a volume to this node, if it has another of the
+  // group's.
+  std::string HowToGather(const VolumeBinding& binding) const {
+    if (!HasLevel10Agent(host)) return "";
+    for (const VolumeBinding& other : WantedVolumes(group, slot)) {
+      if (!tables.VolumesNamed(NamespaceOf(job.id()), other.name())
+               .contains(host.id()))
+        continue;
+      return absl::StrCat(", but \"", other.name(), "\" is on node ",
+                          host.facts().name(), "; run `jaco volume move ",
+                          binding.name(), " --node ", host.facts().name(), "`");
+    }
+    return "";
+  }
+
   std::string CheckClaim(const VolumeClaim& wanted,
                          const VolumeBinding& binding) const {
     if (const VolumeClaim* claim = tables.FindClaim(wanted.id())) {
@@ -115,7 +130,11 @@ struct VolumeBinder {
       return BindToRow(*row->second, "", binding);
     }
     if (!IsOnEveryHost(job, group)) {
-      if (!rows.empty()) return IsElsewhere(binding, rows.begin()->first);
+      if (!rows.empty()) {
+        const std::string& holder = rows.begin()->first;
+        return IsElsewhere(binding, holder) +
+               (IsHostReady(tables, holder) ? HowToGather(binding) : "");
+      }
       const auto plan = planned.find(JobKey(name_space, binding.name()));
       if (plan != planned.end() && plan->second != host.id()) {
         return IsElsewhere(binding, plan->second);
@@ -140,6 +159,7 @@ struct VolumeBinder {
   const JobTables& tables;
   const Job& job;
   const Group& group;
+  uint32_t slot;
   const Host& host;
   const PlannedVolumes& planned;
 };
@@ -223,7 +243,7 @@ VolumeClaim ClaimFor(const Job& job, const Group& group, uint32_t slot,
 VolumeFit BindVolumes(const JobTables& tables, const Job& job,
                       const Group& group, uint32_t slot, const Host& host,
                       const PlannedVolumes& planned) {
-  const VolumeBinder binder{tables, job, group, host, planned};
+  const VolumeBinder binder{tables, job, group, slot, host, planned};
   VolumeFit fit{.bindings = WantedVolumes(group, slot)};
   for (const VolumeBinding& one : fit.bindings) {
     const std::string why =

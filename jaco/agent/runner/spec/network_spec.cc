@@ -10,11 +10,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/model/mesh_names.h"
 #include "jaco/jobs/model/requirements.h"
 
 namespace jaco::agent {
@@ -22,8 +22,6 @@ namespace {
 
 using NetworkMode = NetworkSpec::Mode;
 
-// The length of the host name that Docker gives a container.
-constexpr size_t kDefaultHostnameBytes = 12;
 constexpr size_t kAliasBytesMax = 253;  // The limit of DNS.
 
 std::optional<NetworkMode> NetworkModeNamed(absl::string_view name) {
@@ -101,7 +99,9 @@ std::string HostnameOf(const TaskContext& context, bool has_namespace) {
   if (!shared.empty() || !has_namespace || !jobs::IsContainer(context.task)) {
     return shared;
   }
-  return DefaultHostnameOf(context.assignment.id());
+  const std::string& lasting = context.assignment.hostname();
+  return lasting.empty() ? jobs::DefaultHostnameOf(context.assignment.id())
+                         : lasting;
 }
 
 // The tasks share one resolver, so the first list of DNS servers applies.
@@ -215,11 +215,6 @@ std::optional<NetworkSpec> OwnNetworkOf(const TaskContext& context) {
 std::string MeshNetworkKey(absl::string_view job_namespace,
                            absl::string_view name) {
   return absl::StrCat(job_namespace, "/", name);
-}
-
-std::string DefaultHostnameOf(absl::string_view allocation) {
-  return absl::StrReplaceAll(allocation, {{"-", ""}})
-      .substr(0, kDefaultHostnameBytes);
 }
 
 absl::Status SetNameResolution(const TaskContext& context,

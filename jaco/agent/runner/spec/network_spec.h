@@ -24,8 +24,6 @@ std::optional<NetworkSpec> OwnNetworkOf(const TaskContext& context);
 // Returns the name of a mesh network for env::TaskNetworks.
 std::string MeshNetworkKey(absl::string_view job_namespace,
                            absl::string_view name);
-// Returns the host name of a container that sets none.
-std::string DefaultHostnameOf(absl::string_view allocation);
 
 // Sets the host name, hosts file and resolver of a sandbox in `network`. Fails
 // if a setting is not a single word once its variables are replaced.

@@ -205,6 +205,19 @@ std::string UserKeyOf(const TaskContext& context) {
                       group.name());
 }
 
+std::vector<EarlierTask> EarlierTasksOf(const TaskContext& context) {
+  std::vector<EarlierTask> found;
+  for (const jobs::Predecessor& one : context.assignment.predecessors()) {
+    for (const jobs::Task& task : one.tasks()) {
+      if (task.name() != context.task.name()) continue;
+      found.push_back({one.allocation_id(), one.same_tasks()});
+      for (const jobs::Mount& mount : task.container().mounts())
+        found.back().copies.emplace_back(mount.target(), mount.source());
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 absl::StatusOr<Isolation> SandboxOf(const TaskContext& context,
@@ -226,6 +239,8 @@ absl::StatusOr<Isolation> SandboxOf(const TaskContext& context,
       .user_key = UserKeyOf(context)};
   if (jobs::IsContainer(task)) {
     sandbox.docker = DockerOptionsOf(container, variables);
+    sandbox.durable = context.group().durable();
+    sandbox.predecessors = EarlierTasksOf(context);
     for (const jobs::DeviceGroup* reserved : jobs::DevicesOfTask(
              context.group(), task, context.assignment.devices())) {
       for (const std::string& name : reserved->instances()) {

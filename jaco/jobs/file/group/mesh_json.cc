@@ -75,6 +75,8 @@ void WriteDependencies(const Group& group, Members& members) {
   members.IfSet("DependsOn", JsonOfEach(group.dependencies(), JsonOfDependency))
       .IfSet("MayComplete", group.may_complete())
       .IfSet("RerunForDependents", group.rerun_for_dependents())
+      .IfSet("Durable", group.durable())
+      .IfSet("WaitForNode", group.waits_for_node())
       .IfSet("EveryNode", group.every_node());
 }
 

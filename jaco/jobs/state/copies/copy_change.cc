@@ -178,6 +178,7 @@ absl::Status CopyChange::Delete(const Volume& row,
     SetState(std::move(copy), VOLUME_STATE_DELETED, "Deleted");
     RemoveIfOrphaned(id);
   }
+  StopUsersOf(volume);
   Audit("volume_deleted", volume.name());
   change_.RemoveClaims(&VolumeClaim::volume_id, volume.id());
   change_.WakeSystemJobs(volume.host_id());

@@ -11,7 +11,8 @@ bool AnswersToAliases(const Allocation& allocation) {
 }
 
 bool TakesRequests(const Allocation& allocation) {
-  return AnswersToAliases(allocation) && allocation.mesh_ready();
+  return AnswersToAliases(allocation) && allocation.mesh_ready() &&
+         !allocation.node_down();
 }
 
 bool RunsButIsNotReady(const Allocation& allocation) {
@@ -23,7 +24,8 @@ uint64_t MemberMarkOf(const Allocation& allocation) {
   if (allocation.mesh_address().empty() || IsFinished(allocation)) return 0;
   const uint64_t state = (AnswersToAliases(allocation) ? 1U : 0U) +
                          (TakesRequests(allocation) ? 1U : 0U) +
-                         (RunsButIsNotReady(allocation) ? 2U : 0U);
+                         (RunsButIsNotReady(allocation) ? 2U : 0U) +
+                         (allocation.node_down() ? 4U : 0U);
   return Murmur3(allocation.id(), {allocation.version_index(), state}).low | 1;
 }
 
@@ -57,13 +59,15 @@ void MeshIndex::Count(const Host& host, int sign) {
   const MeshPeer& peer = host.mesh();
   if (sign > 0) {
     by_subnet[peer.subnet()] = by_key[peer.public_key()] = &host;
+    if (!IsReady(host)) down[host.id()] = &host;
   } else {
     by_subnet.erase(peer.subnet());
     by_key.erase(peer.public_key());
+    down.erase(host.id());
   }
-  if (!IsReady(host)) return;
-  const uint64_t fingerprint = Murmur3(peer.SerializeAsString(), {0, 0}).low;
-  peers_mark ^= fingerprint;
+  const uint64_t fingerprint =
+      Murmur3(peer.SerializeAsString(), {host.down_index(), 0}).low;
+  if (IsReady(host)) peers_mark ^= fingerprint;
   mark ^= fingerprint;
 }
 

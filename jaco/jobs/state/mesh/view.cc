@@ -98,7 +98,8 @@ void AddNetwork(const JobTables& tables, const Host& host,
       if (answers || IsListenAddress(alias))
         member.add_aliases(AliasOfReplica(tables, *one, alias));
     }
-    if (answers) member.set_hostname(group.network().hostname());
+    const std::string& chosen = group.network().hostname();
+    if (answers) member.set_hostname(chosen.empty() ? one->hostname() : chosen);
   }
   AddAbsentGroups(tables, host, members, network);
 }
@@ -115,7 +116,8 @@ std::string FrontendKey(const IngressPort& port) {
 // Each allocation serves what its own version publishes. A route therefore
 // stays up while an update changes its target port. Docker's ports ignore
 // health checks, so a stack's port without a healthy replica leads to the
-// running ones.
+// running ones. A replica on a node that is down may still be running, so it is
+// a last resort too.
 std::map<std::string, ViewBackends> BackendsOf(const JobTables& tables,
                                                const JobVersion& current) {
   std::map<std::string, ViewBackends> backends;
@@ -125,7 +127,8 @@ std::map<std::string, ViewBackends> BackendsOf(const JobTables& tables,
        MeshIndex::Find(tables.index().mesh.of_job, current.job().id()).all) {
     const Allocation& one = *entry.second;
     const bool is_healthy = TakesRequests(one);
-    if (!(is_healthy || (falls_back && RunsButIsNotReady(one))) ||
+    const bool was_healthy = AnswersToAliases(one) && one.mesh_ready();
+    if (!(was_healthy || (falls_back && RunsButIsNotReady(one))) ||
         one.version_index() < current.job_create_index()) {
       continue;
     }
@@ -138,7 +141,7 @@ std::map<std::string, ViewBackends> BackendsOf(const JobTables& tables,
     };
     const Group& group = tables.GroupOf(one);
     for (const auto& port : group.ingress_ports()) add(port, port.target());
-    if (!is_healthy) continue;
+    if (!was_healthy) continue;
     for (const auto& route : group.routes()) add(route, route.port());
   }
   backends.merge(unhealthy);
@@ -202,6 +205,10 @@ uint64_t MeshViewMark(const JobTables& tables, const Host& host) {
   };
   mix(MeshPoolOf(tables.config()), 0);
   mix(host.mesh().SerializeAsString(), index.mesh.peers_mark);
+  for (const auto& [id, down] : index.mesh.down) {
+    if (index.mesh.on_host.contains(id))
+      mix(down->mesh().SerializeAsString(), 0);
+  }
   for (const std::string& key : NetworksOn(index.mesh, host)) {
     mix(key, index.mesh.networks.at(key).mark);
   }
@@ -224,7 +231,8 @@ MeshView MeshViewOf(const JobTables& tables, const Host& host) {
   view.set_pool(std::string(MeshPoolOf(tables.config())));
   *view.mutable_self() = host.mesh();
   for (const auto& [subnet, other] : index.mesh.by_subnet) {
-    if (other->id() == host.id() || !IsReady(*other)) continue;
+    if (other->id() == host.id()) continue;
+    if (!IsReady(*other) && !index.mesh.on_host.contains(other->id())) continue;
     *view.add_peers() = other->mesh();
   }
   for (const std::string& key : NetworksOn(index.mesh, host)) {

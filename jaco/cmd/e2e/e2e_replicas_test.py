@@ -1,0 +1,99 @@
+#!/usr/bin/env python3
+"""Tests that a Compose replica lasts as a Docker container does.
+
+    e2e_replicas_test.py JACOD JACO
+"""
+
+import os
+import pathlib
+import signal
+
+from harness.containers import ContainersTest
+from harness.images import Image
+from harness.main import main
+from harness.probe import require_programs
+from harness.server import agent_in
+from harness.wait import expect, wait
+
+# Each start appends a letter to a file of the container and of its VOLUME.
+COMPOSE = '''
+name: shop
+services:
+  app:
+    image: ${REGISTRY}/busybox:1
+    entrypoint: [sh, -ec]
+    command:
+      - printf x >>/local/starts; printf x >>/store/starts;
+        until rm /crash 2>/dev/null; do sleep 0.1; done; exit 1
+    restart: always
+    stop_signal: SIGKILL
+    volumes: [./motto:/motto:ro]
+    deploy: {update_config: {monitor: 100ms}}
+'''
+
+
+class ReplicasTest(ContainersTest):
+
+  def setUp(self) -> None:
+    require_programs('wg', 'dnsmasq')
+    super().setUp()
+    self.registry.image = Image({'local/starts': 'i', 'secrets/key': 'k'},
+                                Volumes={'/store': {}})
+    self.begin(heartbeat_ttl='1s', heartbeat_grace='1s')
+    (self.files / 'compose.yaml').write_text(COMPOSE)
+    (self.files / 'motto').write_text('a')
+    os.environ['REGISTRY'] = self.registry.address
+
+  def apply(self, *flags: str) -> None:
+    self.jaco('apply', '--project-directory', str(self.files), '--wait', *flags)
+
+  def inside(self, script: str) -> str:
+    return self.node.jaco('exec', '-n', 'shop/app', 'sh', '-c', script).stdout
+
+  def expect_starts(self, container: int, volume: int) -> None:
+    expect('the files', lambda: self.inside(
+        'cat /local/starts /secrets/key /store/starts'),
+        f'i{"x" * container}k{"x" * volume}')
+
+  def silence_agent(self) -> None:
+    agent = agent_in(self.node.agent_dir)
+    assert agent is not None
+    os.kill(agent, signal.SIGSTOP)
+    try:
+      wait('the replica to wait',
+           lambda: self.running('shop')[0].get('NodeDown'))
+    finally:
+      os.kill(agent, signal.SIGCONT)
+    wait('the node', lambda: self.get('/v1/nodes')[0]['Status'] == 'ready')
+
+  def test_files_and_name_last(self) -> None:
+    self.apply()
+    name = self.inside('hostname')
+    self.assertRegex(name, '^[0-9a-f]{12}$')
+    self.assertNotIn('volatile', self.inside('grep " / " /proc/mounts'))
+    self.inside('touch /crash')
+    self.expect_starts(2, 2)
+    self.silence_agent()
+    self.expect_starts(2, 2)
+
+    self.jaco('job', 'stop', 'shop')
+    wait('the stop', lambda: self.get('/v1/job/shop')['Status'] == 'dead')
+    self.node.call('PUT', '/v1/system/gc')
+    self.apply()
+    self.expect_starts(3, 3)
+    (self.files / 'motto').write_text('b')
+    self.apply()
+    self.expect_starts(4, 4)
+    self.apply('--recreate', 'app')
+    self.expect_starts(1, 5)
+    self.assertEqual(self.inside('hostname'), name)
+
+    tasks = pathlib.Path(self.node.agent_dir, 'tasks')
+    self.assertTrue(list(tasks.glob('*/app')))
+    self.jaco('delete', 'shop', '--wait')
+    self.node.call('PUT', '/v1/system/gc')
+    expect('the deletion', lambda: list(tasks.glob('*/app')), [])
+
+
+if __name__ == '__main__':
+  main('mount', 'net')
