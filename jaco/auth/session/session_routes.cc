@@ -92,6 +92,7 @@ constexpr NamedCapability kWriteCapabilities[] = {
     {"alloc-exec", server::kExecTasks},
     {"alloc-node-exec", server::kExecOnNodes},
     {"run-action", server::kRunActions},
+    {"host-volume-create", server::kCreateVolumes},
     {"node:write", server::kWriteHosts},
     {"agent:write", server::kWriteServer},
     {"operator:write", server::kWriteCluster}};

@@ -230,6 +230,23 @@ class AlertsTest(JobsTest):
     os.kill(agent, signal.SIGCONT)
     self.quiet('JacoAgentDown', 'JacoBackupFailing')
 
+  @covers('JacoVolumeData', 'JacoVolumeCopyFailing')
+  def test_volumes(self):
+    passphrase = self.dir / 'passphrase'
+    passphrase.touch(0o600)
+    passphrase.write_text('a long passphrase')
+    self.begin(agent_allow_host_paths='true')
+    self.jaco('volume', 'create', '-', given='name = "data"')
+    self.jaco('volume', 'repository', 'add', 'safe', str(self.dir / 'safe'),
+              '--every=0', f'--passphrase-file={passphrase}')
+    self.watch([self.node])
+    subject = 'volume default/data on node-1'
+    with self.causes('JacoVolumeCopyFailing', subject=subject):
+      (self.dir / 'safe/config').unlink()
+      self.jaco('volume', 'backup', 'data', code=1)
+    with self.causes('JacoVolumeData', subject=subject):
+      os.rmdir(self.get('/v1/volumes')[0]['HostPath'])
+
   @covers('JacoLeaderFlapping', 'JacoSlowDisk', 'JacoMemberBehind',
           'JacoServerDown', 'JacoMemberDown', 'JacoNoReserve', 'JacoNoLeader',
           'JacoApiErrors', 'JacoRepairing')

@@ -13,8 +13,9 @@ import {jobsPage} from './pages/jobs.js';
 import {nodePage, nodesPage} from './pages/nodes.js';
 import {overviewPage} from './pages/overview.js';
 import {serverLogPage, serversPage, timelinePage} from './pages/servers.js';
-import {ingressPage, servicePage, servicesPage, volumesPage} from './pages/services.js';
+import {ingressPage, servicePage, servicesPage} from './pages/services.js';
 import {topologyPage} from './pages/topology.js';
+import {volumePage, volumesPage} from './pages/volumes.js';
 import {mountKeys} from './tools/keys.js';
 import {mountVariables} from './tools/variables.js';
 
@@ -49,6 +50,7 @@ const PAGES = [
   [/^topology$/, topologyPage],
   [/^administration\b/, administrationPage],
   [/^volumes$/, volumesPage],
+  [/^volumes\//, volumePage],
   [/^ingress$/, ingressPage],
   [/^keys$/, mountKeys],
   [/^variables$/, mountVariables],

@@ -90,9 +90,11 @@ export function nodesPage(root, place, signal) {
 
 /** @param {any} node */
 async function drain(node) {
-  /** @type {string[]} */
-  const warnings =
-      (await read(`node/${node.ID}/drain/plan`)).DataWarnings ?? [];
+  /** @type {{DataWarnings: string[]?, Dependents: any[]?}} */
+  const {DataWarnings, Dependents} = await read(`node/${node.ID}/drain/plan`);
+  const warnings = DataWarnings ?? [];
+  const held = Dependents?.map(({Text}) => Text).join(', ');
+  if (held) warnings.push(`The node holds ${held}.`);
   return confirmAction({
     title: `Drain ${node.Name}?`,
     body: [
@@ -103,13 +105,15 @@ async function drain(node) {
           'Stop allocations that have not moved',
           picker('deadline', DEADLINES, '')),
       checkbox('keep', 'Keep system jobs running'),
+      checkbox('volumes', 'Move volumes to other nodes'),
     ],
     verb: 'Drain',
     danger: true,
     run: async (form) => {
       const DrainSpec = {
         Deadline: Number(form.get('deadline')) * 1e9,
-        IgnoreSystemJobs: form.has('keep')
+        IgnoreSystemJobs: form.has('keep'),
+        MoveVolumes: form.has('volumes') || undefined,
       };
       await send('PUT', `node/${node.ID}/drain`, {DrainSpec});
       return `Draining ${node.Name}.`;

@@ -1,4 +1,4 @@
-// Services, volumes and the ingress.
+// Services and the ingress.
 
 import {read} from '../core/api.js';
 import {h} from '../core/dom.js';
@@ -97,25 +97,6 @@ export function servicePage(root, {id, namespace}, signal) {
       root, signal,
       () => read(`service/${encodeURIComponent(id)}`, {namespace}),
       instanceList);
-}
-
-/** @type {import('../router.js').Page} */
-export function volumesPage(root, place, signal) {
-  root.append(heading('Volumes'));
-  /** @type {Omit<import('../core/list.js').List, 'items'>} */
-  const list = {
-    noun: 'volumes',
-    text: (one) => `${one.Name} ${one.ID}`,
-    filters: {namespace: (one) => one.Namespace, node: (one) => one.NodeName},
-    columns: ['Name', 'State', 'Node', 'Path', 'Created'],
-    row: (one) =>
-        [qualified(one.Name, one.Namespace), badge(one.State),
-         link(`clients/${one.NodeID}`, one.NodeName), one.HostPath,
-         age(one.CreateTime)],
-  };
-  return live(
-      root, signal, () => read('volumes', {type: 'host', namespace: '*'}),
-      (items, redraw) => listCard({...list, items}, redraw));
 }
 
 /** @param {{Certificates: any[], Problems: any[]}} ingress */
