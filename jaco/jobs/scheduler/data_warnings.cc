@@ -1,7 +1,10 @@
 #include "jaco/jobs/scheduler/data_warnings.h"
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -20,6 +23,8 @@ struct Successor {
   const Group* group = nullptr;  // Null if the allocation only stops.
   bool moves = false;
   bool is_canary = false;
+  bool has_same_containers = false;
+  bool takes_volumes = false;  // True if the volumes move with it.
 };
 
 std::string GroupLabel(const Allocation& allocation) {
@@ -27,9 +32,15 @@ std::string GroupLabel(const Allocation& allocation) {
                       JobLabel(allocation.job_id()), "\" ");
 }
 
-bool KeepsVolume(const Successor& next, const Allocation& allocation,
-                 const VolumeBinding& binding) {
-  return next.group != nullptr && !next.moves &&
+bool KeepsVolume(const JobTables& tables, const Successor& next,
+                 const Allocation& allocation, const VolumeBinding& binding) {
+  // A move, a restore or a promotion has put another copy into use.
+  const Volume* row = tables.FindVolume(binding.id());
+  const bool is_replaced =
+      !binding.id().empty() &&
+      (row == nullptr || row->state() == VOLUME_STATE_RETIRED);
+  return next.group != nullptr &&
+         (!next.moves || next.takes_volumes || is_replaced) &&
          absl::c_any_of(WantedVolumes(*next.group, allocation.slot()),
                         [&](const VolumeBinding& wanted) {
                           return wanted.name() == binding.name();
@@ -63,7 +74,8 @@ void WarnAboutData(const JobTables& tables, const Allocation& allocation,
     warnings.insert(absl::StrCat(GroupLabel(allocation), words..., "."));
   };
   for (const VolumeBinding& binding : allocation.volumes()) {
-    if (binding.read_only() || KeepsVolume(next, allocation, binding)) continue;
+    if (binding.read_only() || KeepsVolume(tables, next, allocation, binding))
+      continue;
     warn("leaves the data of volume \"", binding.name(), "\" behind on node ",
          node);
   }
@@ -83,8 +95,19 @@ void WarnAboutData(const JobTables& tables, const Allocation& allocation,
   }
   const bool inherits = next.group != nullptr && !next.moves &&
                         !InheritedPath(tables, allocation, *next.group).empty();
-  if (!KeepsData(group) && !inherits &&
-      absl::c_any_of(group.tasks(), HasImageButNoShare)) {
+  if (group.durable()) {
+    // As in Docker, those files are expected to last until an update.
+    if (next.moves) {
+      warn(
+          "gets new containers on another node, so files outside its volumes "
+          "will be lost");
+    } else if (!KeepsData(group) && !inherits &&
+               (next.is_canary || !next.has_same_containers)) {
+      warn(
+          "has no volume, so the files in its present containers will be lost");
+    }
+  } else if (!KeepsData(group) && !inherits &&
+             absl::c_any_of(group.tasks(), HasImageButNoShare)) {
     warn(
         "has no volume or sticky disk, so any data that its containers wrote "
         "will be lost");
@@ -103,6 +126,13 @@ bool HasVolumesElsewhere(const JobTables& tables,
   });
 }
 
+// Static volumes and paths of the node stay where they are.
+bool HasMovableVolumes(const Allocation& allocation) {
+  return absl::c_none_of(allocation.volumes(), [](const VolumeBinding& one) {
+    return one.id().empty() || one.name().ends_with(".host-paths");
+  });
+}
+
 std::string CannotMove(const Allocation& allocation) {
   std::string names;
   for (const VolumeBinding& binding : allocation.volumes()) {
@@ -113,7 +143,10 @@ std::string CannotMove(const Allocation& allocation) {
       GroupLabel(allocation),
       "cannot move, because its data stays on this node in volume ", names,
       ". It stops at the drain's deadline and waits until the node is eligible "
-      "again.");
+      "again.",
+      HasMovableVolumes(allocation)
+          ? " A drain with --move-volumes moves it with its data."
+          : "");
 }
 
 }  // namespace
@@ -125,6 +158,8 @@ std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
     const Allocation& stopped = *tables.FindAllocation(stop.id());
     if (!IsServiceCanary(stopped)) WarnAboutData(tables, stopped, {}, warnings);
   }
+  std::map<std::pair<uint64_t, uint32_t>, bool>
+      compared;  // By version and group.
   for (const Placement& placement : plan.placements()) {
     const Allocation* previous = tables.FindAllocation(placement.previous_id());
     if (previous == nullptr || IsServiceCanary(*previous) ||
@@ -133,12 +168,18 @@ std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
       continue;
     }
     const Group& group = job.groups(static_cast<int>(placement.group()));
+    const auto [same, is_new] =
+        compared.try_emplace({previous->version_index(), placement.group()});
+    if (is_new && group.durable())
+      same->second = HasSameContainers(tables.VersionOf(*previous).job(), job,
+                                       group.name());
     WarnAboutData(tables, *previous,
                   {.group = &group,
                    .moves = placement.host_id() != previous->host_id(),
                    .is_canary = previous->host_seat() == 0 &&
                                 placement.cause() == CAUSE_UPDATE &&
-                                placement.slot() < group.update().canaries()},
+                                placement.slot() < group.update().canaries(),
+                   .has_same_containers = same->second},
                   warnings);
   }
   std::vector<std::string> list(warnings.begin(), warnings.end());
@@ -151,16 +192,22 @@ std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
 }
 
 std::vector<DrainWarning> DrainWarnings(const JobTables& tables,
-                                        const std::string& host_id) {
+                                        const std::string& host_id,
+                                        bool moves_volumes) {
   std::vector<DrainWarning> list;
   std::set<std::string> seen;
   for (const auto& [serial, one] : tables.IndexOfHost(host_id).unfinished) {
     // A job that runs on every node returns to its data.
     if (!IsLive(*one) || one->host_seat() != 0) continue;
     std::set<std::string> warnings;
-    if (one->volumes().empty() || HasVolumesElsewhere(tables, *one)) {
+    const bool takes_volumes = moves_volumes && HasMovableVolumes(*one);
+    if (takes_volumes || one->volumes().empty() ||
+        HasVolumesElsewhere(tables, *one)) {
       WarnAboutData(tables, *one,
-                    {.group = &tables.GroupOf(*one), .moves = true}, warnings);
+                    {.group = &tables.GroupOf(*one),
+                     .moves = true,
+                     .takes_volumes = takes_volumes},
+                    warnings);
     } else {
       warnings.insert(CannotMove(*one));
     }

@@ -23,7 +23,8 @@ struct DrainWarning {
 
 // Returns sentences about the data of the live allocations on a node.
 std::vector<DrainWarning> DrainWarnings(const JobTables& tables,
-                                        const std::string& host_id);
+                                        const std::string& host_id,
+                                        bool moves_volumes = false);
 
 }  // namespace jaco::jobs
 

@@ -265,6 +265,7 @@ TEST_F(VolumesTest, WarnsOnlyWhenDataIsLostOrLeft) {
               ElementsAre(HasSubstr("\"data\" behind on node h1")));
   EXPECT_THAT(DrainWarnings(tables, HostId(1)).at(0).text,
               HasSubstr("cannot move"));
+  EXPECT_TRUE(DrainWarnings(tables, HostId(1), /*moves_volumes=*/true).empty());
   Launch(Docker("b", 2));
   EXPECT_THAT(warnings(Docker("b", 3)), ElementsAre());
   EXPECT_THAT(warnings(WithTask(Docker("b", 2), "image: 'new'")),
@@ -275,6 +276,24 @@ TEST_F(VolumesTest, WarnsOnlyWhenDataIsLostOrLeft) {
   Launch(mistaken);
   EXPECT_THAT(warnings(WithTask(mistaken, "args: '2'")),
               ElementsAre(HasSubstr("loses the data in /x")));
+}
+
+TEST_F(VolumesTest, WarnsWhenADurableReplicaLosesItsContainers) {
+  AddHostWith(
+      "attributes { key: 'jaco.agent_level' value: '10' } attributes { key: "
+      "'driver.docker' value: '1' }");
+  Job job =
+      WithTask(Docker("a", 1),
+               "templates { text: '1' destination: 'local/f' mode: 420 }");
+  job.mutable_groups(0)->set_durable(true);
+  Launch(job);
+  Start("a");
+  job.mutable_groups(0)->mutable_tasks(0)->mutable_templates(0)->set_text("2");
+  EXPECT_THAT(DryRun(tables, job, now_ms).warnings, ElementsAre());
+  EXPECT_THAT(DryRun(tables, WithTask(job, "args: '2'"), now_ms).warnings,
+              ElementsAre(HasSubstr("its present containers")));
+  EXPECT_THAT(DrainWarnings(tables, Newest("a").host_id(), true).at(0).text,
+              HasSubstr("outside its volumes"));
 }
 
 TEST_F(VolumesTest, ASnapshotHasVolumesClaimsNamespacesAndPools) {

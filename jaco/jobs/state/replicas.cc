@@ -37,12 +37,12 @@ bool MayHoldDataFor(const JobTables& tables, const Allocation& previous,
          tables.VolumesNamed(NamespaceOf(previous.job_id()), name).empty();
 }
 
-// Returns the allocation's group without the contents of mounted files. As in
+// Returns a job's group without the contents of mounted files. As in
 // Docker, editing such a file does not discard the container.
-Job ContainerSettingsOf(const JobTables& tables, const Allocation& allocation) {
+Job ContainerSettingsOf(const Job& whole, const std::string& name) {
   Job job;
-  *job.mutable_meta() = tables.VersionOf(allocation).job().meta();
-  Group& group = *job.add_groups() = tables.GroupOf(allocation);
+  *job.mutable_meta() = whole.meta();
+  Group& group = *job.add_groups() = *FindGroup(whole, name);
   for (Task& task : *group.mutable_tasks()) {
     for (Upload& upload : *task.mutable_uploads()) {
       if (upload.kind() == Upload::KIND_FILES) upload.clear_digests();
@@ -101,6 +101,12 @@ std::string InheritedPath(const JobTables& tables, const Allocation& previous,
   return "";
 }
 
+bool HasSameContainers(const Job& before, const Job& after,
+                       const std::string& group) {
+  return !NeedsReplacing(ContainerSettingsOf(before, group),
+                         ContainerSettingsOf(after, group), group);
+}
+
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,
                       Assignment& assignment) {
   for (const DiskSource& source : allocation.disk_sources()) {
@@ -108,9 +114,9 @@ void ListPredecessors(const JobTables& tables, const Allocation& allocation,
     if (row == nullptr || row->host_id() != allocation.host_id()) continue;
     Predecessor& predecessor = *assignment.add_predecessors();
     predecessor.set_allocation_id(row->id());
-    predecessor.set_same_tasks(!NeedsReplacing(
-        ContainerSettingsOf(tables, *row),
-        ContainerSettingsOf(tables, allocation), allocation.group()));
+    predecessor.set_same_tasks(HasSameContainers(
+        tables.VersionOf(*row).job(), tables.VersionOf(allocation).job(),
+        allocation.group()));
     for (const Task& task : tables.GroupOf(*row).tasks()) {
       Task& part = *predecessor.add_tasks();
       part.set_name(task.name());

@@ -153,7 +153,7 @@ function stop(job) {
     title: `${verb} ${job.ID}?`,
     body: job.Stop ?
         'This permanently deletes the definition and all its versions. ' +
-            'Volumes and variables remain, but files in its containers do not.' :
+            'Volumes and variables remain, but its containers do not.' :
         'All replicas stop. You can start the job again later.',
     verb,
     danger: true,
