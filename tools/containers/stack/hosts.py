@@ -56,6 +56,7 @@ class Host(BareMachine):
       (self.home / name).mkdir(parents=True)
     (self.home / 'var/tmp').chmod(0o1777)
     files = Layer(self.home)
+    files.write('/etc/fstab', '')
     files.write('/etc/hosts', '127.0.0.1 localhost\n')
     files.write('/etc/resolv.conf', f'nameserver {internet.GATEWAY}\n')
     files.write('/etc/ssl/certs/ca-certificates.crt',
@@ -71,7 +72,7 @@ class Host(BareMachine):
     run(*self.enter, 'mount', '-t', 'overlay', 'etc', '/etc', '-o',
         f'lowerdir=/etc,upperdir={self.home}/etc,workdir={self.home}/overlay')
     self.bind(self.home, *PRIVATE_DIRECTORIES)
-    self.shell(f'hostname {self.name}\n'
+    self.shell(f'mount --all; hostname {self.name}\n'
                f'ip route add default via {internet.GATEWAY}')
     # systemd sets up the mounts in this way.
     self.shell('mount -o remount,noexec,nosuid,nodev /run\n'
@@ -112,6 +113,13 @@ class Host(BareMachine):
     self.start(*UNITS)
     expect(f'{self.name} has jaco',
            lambda: 'uninitialized' in self.shell('jaco cluster status'), True)
+
+  def upgrade(self, programs: Path) -> None:
+    self.programs = programs
+    self.kill(*UNITS)
+    run('install', programs / 'jacod', programs / 'jaco',
+        self.home / 'usr/local/bin')
+    self.start(*UNITS)
 
   def start(self, *units: str) -> None:
     for unit in units:
