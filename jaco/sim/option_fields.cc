@@ -247,7 +247,7 @@ constexpr OptionField kOptionFields[] = {
     Field(
         "http_api", 0, 1, 0, [](Options& o) -> auto& { return o.http_api; }),
     Field(
-        "upgrade_from", 0, 8, 0,
+        "upgrade_from", 0, 9, 0,
         [](Options& o) -> auto& { return o.upgrade_from; }),
     Field(
         "restore", 0, 1, 0, [](Options& o) -> auto& { return o.restore; }),
@@ -265,6 +265,8 @@ constexpr OptionField kOptionFields[] = {
     Field(
         "loop_appends", 0, 1, 0,
         [](Options& o) -> auto& { return o.disk.appends; }),
+    Field(
+        "volumes", 0, 1, 0, [](Options& o) -> auto& { return o.volumes; }),
 };
 
 }  // namespace

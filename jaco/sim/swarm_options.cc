@@ -397,7 +397,7 @@ SwarmOptions DrawSwarmOptions(uint64_t seed) {
 }
 
 void MakeJobs(uint64_t seed, SwarmOptions& options) {
-  if (IsSlow(options)) options = DrawWorld(seed);
+  if (IsSlow(options) || options.volumes) options = DrawWorld(seed);
   options.keys = false;
   options.integrity = false;
   options.hosts =
@@ -407,12 +407,38 @@ void MakeJobs(uint64_t seed, SwarmOptions& options) {
   if (prng.Chance(1, 2)) options.plan_changes = uint64_t{1} << prng.Below(4);
 }
 
+SwarmOptions DrawVolumeWorld(uint64_t seed) {
+  Prng prng = MakeStream(seed, Stream::kVolumes);
+  SwarmOptions options;
+  options.volumes = true;
+  options.servers = prng.Chance(1, 4) ? 3 : 1;
+  options.heartbeat_interval = Milliseconds(75);
+  options.lose_some = false;
+  options.clients = 1;
+  options.link = DrawLink(prng);
+  options.disk = {.job_base = Microseconds(100),
+                  .job_tail = DrawScaled(prng, Microseconds(100), 5)};
+  for (const FaultKind kind :
+       {FaultKind::kCrash, FaultKind::kPause, FaultKind::kIsolate}) {
+    if (prng.Chance(1, 3))
+      options.FaultsOf(kind) = {Seconds(10), Milliseconds(500)};
+  }
+  return options;
+}
+
+bool HasVolumes(const SwarmOptions& options) {
+  return options.volumes && options.hosts == 0 && !options.keys &&
+         !options.variables && !options.http_api && !options.client_streams &&
+         !options.restore && options.upgrade_from == 0 &&
+         !options.MembersChange();
+}
+
 bool IsSlow(const SwarmOptions& options) {
   return options.election_timeout > kTimeoutMax;
 }
 
 void MakeWalk(uint64_t seed, SwarmOptions& options) {
-  if (IsSlow(options)) options = DrawWorld(seed);
+  if (IsSlow(options) || options.volumes) options = DrawWorld(seed);
   options.wishes = false;
   options.hosts = 0;
   options.walk = true;

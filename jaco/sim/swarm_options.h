@@ -201,6 +201,9 @@ struct SwarmOptions {
   // Jobs also use the mesh, routes, dependencies and uploads. Needs
   // `containers`.
   bool mesh = false;
+  // Services write to volumes, which move, are copied and are restored. See
+  // HasVolumes.
+  bool volumes = false;
   // Clients use the remaining routes of the HTTP API, under ACL policies.
   bool http_api = false;
   // The feature level of the servers before a rolling upgrade. 0 means no
@@ -250,6 +253,13 @@ bool IsSlow(const SwarmOptions& options);
 
 // The same world with hosts and jobs, and without keys.
 void MakeJobs(uint64_t seed, SwarmOptions& options);
+
+// Returns a small cluster with few faults, whose only workload is `volumes`.
+SwarmOptions DrawVolumeWorld(uint64_t seed);
+
+// Returns true if `volumes` is set and no other workload is. The others assume
+// that the state of the servers is never rolled back.
+bool HasVolumes(const SwarmOptions& options);
 
 // The same with a cluster that grows from one member to nine and shrinks again.
 void MakeWalk(uint64_t seed, SwarmOptions& options);

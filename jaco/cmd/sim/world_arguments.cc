@@ -159,6 +159,8 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   const bool sets_servers = servers_.has_value() || sets("servers=");
   // In a walk, each initial server would start a cluster of its own.
   if (options.walk && sets_servers) options = DrawSwarmOptions(seed);
+  if (sets("volumes=1") || sets("volumes=true"))
+    options = DrawVolumeWorld(seed);
   if (walk_) program_.subject.MakeWalk(seed, options);
   if (with_jobs_) MakeJobs(seed, options);
   options.servers = servers_.value_or(options.servers);
@@ -173,6 +175,7 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
         .IgnoreError();
   }
   // Where two options exclude each other, the seed's choice gives way.
+  if (!sets("volumes=")) options.volumes = HasVolumes(options);
   if (options.job_files && !sets("upgrade_from=")) options.upgrade_from = 0;
   if (options.upgrade_from > 0 && !sets("job_files="))
     options.job_files = false;

@@ -39,6 +39,7 @@ enum class Stream : uint64_t {
   kHttpApi,    // what clients of the HTTP API do
   kLifecycle,  // upgrades, restores and idle time
   kServices,   // which parts of the server a world exercises
+  kVolumes,    // what nodes with volumes, and their operator, do
 };
 
 constexpr uint64_t StreamSeed(uint64_t seed, Stream stream, uint64_t a = 0,

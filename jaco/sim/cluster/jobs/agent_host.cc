@@ -42,22 +42,24 @@ struct AgentHost::Incarnation {
         logger(host.world_.trace(), kWorld),
         processes(host.supervisors_, loop, Prng(prng.Next())),
         agent(host.options_,
-              {.clock = &clock,
-               .loop = &loop,
-               .disk = host.monitor_ != nullptr
-                           ? static_cast<env::Disk*>(host.monitor_)
-                           : &disk,
-               .entropy = &entropy,
-               .logger = &logger,
-               .processes = host.monitor_ != nullptr
-                                ? static_cast<agent::Processes*>(host.monitor_)
-                                : &processes,
-               .servers = host.monitor_ != nullptr
-                              ? static_cast<agent::Servers*>(host.monitor_)
-                              : &host.route_,
-               .networks = &host.networks_,
-               .storage = &host.storage_,
-               .ingress = &host.ingress_}) {
+              host.WithDevices(
+                  {.clock = &clock,
+                   .loop = &loop,
+                   .disk = host.monitor_ != nullptr
+                               ? static_cast<env::Disk*>(host.monitor_)
+                               : &disk,
+                   .entropy = &entropy,
+                   .logger = &logger,
+                   .processes =
+                       host.monitor_ != nullptr
+                           ? static_cast<agent::Processes*>(host.monitor_)
+                           : &processes,
+                   .servers = host.monitor_ != nullptr
+                                  ? static_cast<agent::Servers*>(host.monitor_)
+                                  : &host.route_,
+                   .networks = &host.networks_,
+                   .storage = &host.storage_,
+                   .ingress = &host.ingress_})) {
     host.ingress_.OnAgentStart(clock, loop);
     host.networks_.OnAgentStart(clock, loop, Prng(prng.Next()));
     host.storage_.OnAgentStart(loop, Prng(prng.Next()));
@@ -139,6 +141,7 @@ void AgentHost::Stop(Outage outage) {
   world_.queue().CancelAll(owner_);
   if (monitor_ != nullptr) monitor_->OnAgentExit();
   incarnation_.reset();
+  if (devices_ != nullptr) devices_->Detach();
   ingress_.OnAgentExit();
   route_.HangUp();
   files_.FailAt(std::numeric_limits<uint64_t>::max(),
@@ -152,6 +155,7 @@ void AgentHost::Stop(Outage outage) {
   if (outage == Outage::kPower) return;
   supervisors_.Wipe();
   storage_.Wipe();
+  if (outage == Outage::kDisk) storage_.WipeVolumes();
   if (monitor_ != nullptr) monitor_->OnDiskLost();
   files_.Replace();
   MakeDirectory();

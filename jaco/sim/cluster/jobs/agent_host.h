@@ -21,12 +21,23 @@
 
 namespace jaco::sim {
 
+// Optional dependencies of a host's agent.
+class HostDevices {
+ public:
+  virtual ~HostDevices() = default;
+  // Returns `deps` with the devices added.
+  virtual agent::AgentDeps Attach(agent::AgentDeps deps) = 0;
+  // Called after the agent and its event loop are gone.
+  virtual void Detach() = 0;
+};
+
 class AgentHost {
  public:
   enum class Outage {
-    kAgent,  // The agent dies and its tasks keep running.
-    kPower,  // Everything dies, and unsynced data may be lost.
-    kDisk,   // Everything dies, and the host returns with an empty disk.
+    kAgent,      // The agent dies and its tasks keep running.
+    kPower,      // Everything dies, and unsynced data may be lost.
+    kDisk,       // Everything dies, and the host returns with an empty disk.
+    kReinstall,  // Like kDisk, but the volumes remain.
   };
 
   // `world`, `processes` and `polls` must outlive the host. The agent is not
@@ -39,6 +50,9 @@ class AgentHost {
   ~AgentHost();
   AgentHost(const AgentHost&) = delete;
   AgentHost& operator=(const AgentHost&) = delete;
+
+  // `devices` must outlive the host, and apply from the next start.
+  void set_devices(HostDevices* devices) { devices_ = devices; }
 
   // Start has no effect if the agent is already running.
   void Start();
@@ -69,6 +83,9 @@ class AgentHost {
   struct Incarnation;
 
   void MakeDirectory();
+  agent::AgentDeps WithDevices(const agent::AgentDeps& deps) {
+    return devices_ == nullptr ? deps : devices_->Attach(deps);
+  }
 
   World& world_;
   const uint32_t number_;
@@ -81,6 +98,7 @@ class AgentHost {
   SimTaskStorage storage_;
   SimIngress ingress_;
   AgentRoute route_;
+  HostDevices* devices_ = nullptr;
   uint64_t starts_ = 0;
   bool disk_may_fail_ = false;
   std::unique_ptr<Incarnation> incarnation_;

@@ -46,7 +46,7 @@ void AgentRoute::HangUp() {
 }
 
 bool AgentRoute::IsLost(bool is_answer) {
-  if (world_.now() < cut_until_ && (is_answer || !one_way_)) return true;
+  if (IsCut() && (is_answer || !one_way_)) return true;
   return unreliable_ && prng_.Chance(1, 30);
 }
 
@@ -86,13 +86,14 @@ void AgentRoute::Arrive(uint64_t number, NodeNumber server,
   server::Server* asked = world_.node(server).server();
   if (asked == nullptr) return Answer(number, NoAnswer("nobody listens"));
   world_.trace().Note({EventKind::kCall, server},
-                      call.has_poll()           ? "poll"
-                      : call.has_reports()      ? "reports"
-                      : call.has_lookup()       ? "lookup"
-                      : call.has_disk_request() ? "disk"
-                      : call.has_blob_read()    ? "blob"
-                      : call.has_ingress()      ? "ingress"
-                                                : "result");
+                      call.has_poll()            ? "poll"
+                      : call.has_reports()       ? "reports"
+                      : call.has_lookup()        ? "lookup"
+                      : call.has_disk_request()  ? "disk"
+                      : call.has_blob_read()     ? "blob"
+                      : call.has_ingress()       ? "ingress"
+                      : call.has_volume_report() ? "volumes"
+                                                 : "result");
   auto serve = [this, number, asked, call = std::move(call)](
                    const absl::StatusOr<server::Caller>& caller) mutable {
     if (!caller.ok()) return Answer(number, caller.status());

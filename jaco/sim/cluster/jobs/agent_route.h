@@ -44,6 +44,7 @@ class AgentRoute final : public agent::Servers {
   // Drops all traffic for `length`. If `one_way` is true, drops only responses.
   void Cut(Duration length, bool one_way);
   void Heal();
+  bool IsCut() const { return world_.now() < cut_until_; }
 
  private:
   struct Waiting {

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "jaco/base/check.h"
+#include "jaco/jobs/state/job_state.h"
 
 namespace jaco::sim {
 
@@ -35,6 +36,13 @@ JobRowChange::JobRowChange(const jobs::JobTables& tables,
   FindAfter(tables.deployments(), is_last);
   FindAfter(tables.jobs(), is_last);
   FindAfter(tables.hosts(), is_last);
+}
+
+bool ReadJobCommand(const fsm::Command& outer, jobs::Command& command) {
+  const auto& fields = fsm::Command::GetReflection()->GetUnknownFields(outer);
+  return fields.field_count() == 1 &&
+         fields.field(0).number() == jobs::JobState::kCommand &&
+         command.ParseFromString(fields.field(0).length_delimited());
 }
 
 std::vector<JobRowChange> ReadJobChanges(

@@ -13,7 +13,9 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "google/protobuf/message_lite.h"
+#include "jaco/fsm/command.pb.h"
 #include "jaco/fsm/row_set.h"
+#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::sim {
@@ -68,6 +70,9 @@ class JobRowChange {
   // Owns `after_` if a later change has overwritten the row.
   std::unique_ptr<google::protobuf::MessageLite> overwritten_;
 };
+
+// Extracts the command about jobs. Returns false if `outer` has none.
+bool ReadJobCommand(const fsm::Command& outer, jobs::Command& command);
 
 // `tables` must already include the changes.
 std::vector<JobRowChange> ReadJobChanges(

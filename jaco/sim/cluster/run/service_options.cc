@@ -47,6 +47,9 @@ void DrawLifecycle(Prng& prng, SwarmOptions& options) {
   if (has_model || prng.Chance(options.containers ? 3 : 1, 4)) return;
   options.upgrade_from =
       prng.Chance(1, 2) ? 7 : static_cast<int>(prng.Between(1, 6));
+  // Levels 7 to 9 are those of releases.
+  if (options.upgrade_from == 7)
+    options.upgrade_from = static_cast<int>(prng.Between(7, 9));
 }
 
 }  // namespace
@@ -57,6 +60,8 @@ SwarmOptions DrawServiceOptions(uint64_t seed) {
   options.disk.appends = seed / kWorldKinds % 2 == 1;
   if ((kind >= 1 && kind <= 7) || IsSlow(options)) return options;
 
+  if (kind == 14) return DrawVolumeWorld(seed);
+
   Prng prng = MakeStream(seed, Stream::kServices);
   // A service gets far only if the cluster often has a leader, and the token
   // clients would take most of the time.
@@ -64,12 +69,12 @@ SwarmOptions DrawServiceOptions(uint64_t seed) {
   for (FaultOptions& faults : options.faults)
     faults.interval = faults.interval * calmer;
   options.clients = 1;
-  if (kind < 8 || kind > 14) options.client_pause = Milliseconds(500);
+  if (kind < 8 || kind > 13) options.client_pause = Milliseconds(500);
   options.hosts = 0;
 
   if (kind == 0) {
     MakeWalk(seed, options);
-  } else if (kind <= 14) {
+  } else if (kind <= 13) {
     DrawEtcdWorld(prng, options);
   } else if (kind == 15) {
     options.bulk_keys = static_cast<int>(prng.Between(300, 1200));

@@ -13,7 +13,8 @@ namespace jaco::sim {
 // the seed selects the kind:
 //
 //   1 to 7    Raft and storage, exactly as DrawSwarmOptions draws them
-//   8 to 14   the whole etcd API
+//   8 to 13   the whole etcd API
+//   14        volumes with contents
 //   15        many keys on disk
 //   16 to 20  job files
 //   21        containers

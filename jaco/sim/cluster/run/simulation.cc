@@ -393,6 +393,11 @@ absl::Status ClusterSubject::Check(const Scenario& scenario) const {
         "job_files cannot be combined with upgrade_from, because the job "
         "models describe only the newest feature level");
   }
+  if (options.volumes && !HasVolumes(options)) {
+    return absl::InvalidArgumentError(
+        "volumes cannot be combined with another workload, because it rolls "
+        "the servers back");
+  }
   return CheckOperations(scenario.operations, AllClusterClientKinds(options));
 }
 

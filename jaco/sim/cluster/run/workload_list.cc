@@ -8,6 +8,7 @@
 #include "jaco/sim/cluster/api/variables/variable_workload.h"
 #include "jaco/sim/cluster/jobs/dns/dns_workload.h"
 #include "jaco/sim/cluster/jobs/job_workload.h"
+#include "jaco/sim/cluster/jobs/volumes/volume_workload.h"
 #include "jaco/sim/cluster/kv/integrity_workload.h"
 #include "jaco/sim/cluster/kv/key_workload.h"
 #include "jaco/sim/cluster/kv/store/bulk_workload.h"
@@ -67,6 +68,7 @@ WorkloadList::WorkloadList(World& world,
   if (options.client_streams) {
     Add(std::make_unique<HttpWireWorkload>(world, operations));
   }
+  if (HasVolumes(options)) Add(MakeVolumeWorkload(world, operations));
 }
 
 // A workload may refer to earlier ones.
@@ -100,7 +102,8 @@ std::vector<ClientKind> AllClusterClientKinds(const SwarmOptions& options) {
           kinds.api_watchers,
           UpgradeClientKind(options),
           BackupClientKind(options),
-          DrillClientKind(options)};
+          DrillClientKind(options),
+          VolumeClientKind(options)};
 }
 
 std::vector<Operation> DrawClusterOperations(uint64_t seed,
@@ -121,6 +124,7 @@ std::string MissingClusterOption(const SwarmOptions& options,
       {{kinds.etcd.accounts}, "key_auth: true, with keys"},
       {{kinds.bulk_writes, kinds.bulk_reads}, "bulk_keys, with keys"},
       {{kinds.jobs, kinds.mishaps}, "hosts"},
+      {{VolumeClientKind(options)}, "volumes: true"},
       {{kinds.variables}, "variables: true"},
       {{HttpWireClientKind(options)}, "client_streams: true"},
       {{EtcdWireClientKind(options)}, "client_streams: true, with keys"},

@@ -38,6 +38,7 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
             pause,
             {{"issue", 450}, {"revoke", 300}, {"list", 246}, {"backup", 4}}};
   bearer = {"bearer", 1, pause, {{"show"}}};
+  if (HasVolumes(options)) tokens.clients = bearer.clients = 0;
   keys = {"keys",
           options.clients * with_keys,
           pause,

@@ -31,7 +31,7 @@ server::Founding MakeFounding(const SwarmOptions& options) {
   founding.time_unix_ms = absl::ToUnixMillis(SimClock::WallOrigin());
   for (int i = 1; i <= options.servers; ++i) {
     founding.members.push_back(MemberOf(static_cast<NodeNumber>(i)));
-    if (options.hosts > 0 || options.upgrade_from > 0) {
+    if (options.hosts > 0 || options.volumes || options.upgrade_from > 0) {
       founding.members.back().feature_level = InitialFeatureLevel(options);
     }
   }

@@ -26,7 +26,6 @@ void SimTaskStorage::Wipe() {
   files_.clear();
   imports_.clear();
   pins_.clear();
-  volumes_.clear();
 }
 
 void SimTaskStorage::Fail(absl::string_view invariant,
@@ -136,7 +135,9 @@ std::string SimTaskStorage::VolumePath(absl::string_view id) const {
 
 void SimTaskStorage::MakeVolume(agent::VolumeSpec volume, Done done) {
   const std::string path = VolumePath(volume.id);
-  if (!volumes_.contains(path) && observer_.FailsSetup("")) {
+  if (!volumes_.contains(path) &&
+      (observer_.FailsSetup("") ||
+       (hooks_.make != nullptr && !hooks_.make(volume.id)))) {
     return Respond("", std::move(done), NoSpaceForTask());
   }
   volumes_.try_emplace(path);
@@ -148,6 +149,7 @@ void SimTaskStorage::DeleteVolume(const std::string& id, Done done) {
     if (!supervisors_.IsRunning(user, "")) continue;
     Fail("task_volume", user, "runs while its volume is deleted");
   }
+  if (hooks_.erase != nullptr) hooks_.erase(id);
   volumes_.erase(VolumePath(id));
   Respond("", std::move(done), absl::OkStatus());
 }

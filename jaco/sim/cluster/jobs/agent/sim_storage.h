@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "jaco/agent/env/task_storage.h"
@@ -30,7 +31,15 @@ class SimTaskStorage final : public agent::TaskStorage {
 
   // `loop` runs the calls of the current agent.
   void OnAgentStart(env::EventLoop& loop, Prng prng);
+  // Deletes everything but the volumes.
   void Wipe();
+  void WipeVolumes() { volumes_.clear(); }
+  // Connects the directories of volumes to their contents.
+  struct VolumeHooks {
+    absl::AnyInvocable<bool(const std::string& id)> make;  // May fail.
+    absl::AnyInvocable<void(const std::string& id)> erase;
+  };
+  void set_volume_hooks(VolumeHooks hooks) { hooks_ = std::move(hooks); }
   void OnProcessStart(const agent::ProcessId& id,
                       const agent::ProcessSpec& spec);
   void OnRemove(const std::string& allocation);
@@ -79,6 +88,7 @@ class SimTaskStorage final : public agent::TaskStorage {
   Findings& findings_;
   env::EventLoop* loop_ = nullptr;
   Prng prng_{0};
+  VolumeHooks hooks_;
   std::map<std::string, AllocationFiles> files_;
   std::map<std::string, std::string> imports_;
   // The allocations that pin each blob, and unfinished blobs, both by digest.

@@ -3,10 +3,8 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/app/state_resources.h"
@@ -14,8 +12,6 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/state/job_state.h"
-#include "jaco/ops/backup/backup_api.h"
-#include "jaco/ops/backup/backup_format.h"
 #include "jaco/sim/cluster/jobs/files/draw_from.h"
 #include "jaco/sim/cluster/jobs/job_goals.h"
 #include "jaco/sim/cluster/jobs/job_rows.h"
@@ -23,6 +19,7 @@
 #include "jaco/sim/cluster/jobs/mesh/mesh_jobs.h"
 #include "jaco/sim/cluster/jobs/mesh/mesh_rules.h"
 #include "jaco/sim/cluster/jobs/random_jobs.h"
+#include "jaco/sim/cluster/jobs/state_rollback.h"
 #include "jaco/sim/cluster/world/checkers/state_limits.h"
 #include "jaco/sim/env/stream.h"
 
@@ -52,12 +49,13 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
       Disturb();
       ChangeStacks();
       Disturb();
-      Await([this, before = restores_] { return TryRestore(before); });
+      Await(
+          [this, before = rollback_.restores()] { return TryRestore(before); });
       Disturb();
       if (prng_.Chance(1, 2)) ChangeStacks();
     }
     Await([this] { return WhyNotSettled(); });
-    return restores_;
+    return rollback_.restores();
   }
 
  private:
@@ -105,11 +103,10 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
         continue;
       }
       state_.DiscardRowEdits();
-      // The state fits in one piece.
-      if (fsm::Command command; command.ParseFromString(entry.data) &&
-                                command.state_restore().piece().total() > 0) {
+      if (fsm::Command command;
+          command.ParseFromString(entry.data) && CompletesRestore(command)) {
         world_.trace().Note({EventKind::kPhase}, "restored");
-        ++restores_;
+        rollback_.OnRestored();
         rules_.OnRestore(tables());
       }
       rules_.OnEntry(tables());
@@ -132,21 +129,10 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
     hosts_.back()->Heal();
   }
 
-  // Runs `call` in an event of the leader, if there is one.
-  void AtLeader(absl::AnyInvocable<void(server::Server&)> call) {
-    const NodeNumber leader = world_.Leader();
-    if (leader == kWorld) return;
-    world_.queue().Schedule(
-        world_.now(), kWorldOwner, {EventKind::kClient, leader},
-        [this, leader, call = std::move(call)]() mutable {
-          if (server::Server* up = world_.node(leader).server()) call(*up);
-        });
-  }
-
   void Submit(const jobs::Command& command) {
     if (world_.trace().watched())
       world_.trace().Show({EventKind::kCall}, command.ShortDebugString());
-    AtLeader([command](server::Server& leader) {
+    AtLeader(world_, [command](server::Server& leader) {
       leader.Get<jobs::Jobs>().Change(server::Caller::Local(), command,
                                       [](const auto&) {});
     });
@@ -217,43 +203,16 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
     }
   }
 
-  // Reads the rest of a snapshot, and keeps it without the key-value store.
-  void Download(server::ArchiveResponse saved) {
-    if (const auto parts = saved.parts) {
-      return parts->Next([this, saved](const auto& next) mutable {
-        if (!next.ok()) return;
-        if (next->empty()) saved.parts = nullptr;
-        saved.archive += *next;
-        Download(saved);
-      });
-    }
-    const auto content = server::DecodeBackup(saved.archive);
-    if (!content.ok()) {
-      return world_.findings().Report("backup_is_whole",
-                                      content.status().ToString());
-    }
-    archive_ = server::EncodeBackup(*content).value();
-  }
-
   std::string TrySave() {
-    if (!archive_.empty()) return "";
-    AtLeader([this](server::Server& leader) {
-      leader.Get<server::BackupApi>().SaveSnapshot(
-          server::Caller::Local(), /*stale=*/false, [this](const auto& saved) {
-            if (saved.ok()) Download(*saved);
-          });
-    });
+    if (rollback_.has_snapshot()) return "";
+    rollback_.Save();
     return "no snapshot is saved";
   }
 
   std::string TryRestore(int restores_before) {
-    if (restores_ > restores_before) return "";
-    AtLeader([this](server::Server& leader) {
-      leader.Get<server::BackupApi>().RestoreSnapshot(
-          server::Caller::Local(), {.archive = archive_},
-          [this](const auto& restored) { refusal_ = restored.status(); });
-    });
-    return "the snapshot is not restored: " + refusal_.ToString();
+    if (rollback_.restores() > restores_before) return "";
+    rollback_.Restore();
+    return "the snapshot is not restored: " + rollback_.refusal().ToString();
   }
 
   std::string WhyNotSettled() {
@@ -306,9 +265,7 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
   std::set<std::string> running_;  // Allocation IDs.
   std::vector<std::unique_ptr<AgentHost>> hosts_;
   MeshRules rules_{world_, hosts_};
-  std::string archive_;
-  absl::Status refusal_;
-  int restores_ = 0;
+  StateRollback rollback_{world_};
 };
 
 }  // namespace

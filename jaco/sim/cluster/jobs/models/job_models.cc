@@ -11,6 +11,7 @@
 #include "jaco/fsm/command.pb.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/raft/raft.h"
+#include "jaco/sim/cluster/jobs/job_rows.h"
 #include "jaco/sim/cluster/jobs/job_tracks.h"
 #include "jaco/sim/cluster/jobs/launch_rules.h"
 #include "jaco/sim/cluster/jobs/models/command_model.h"
@@ -31,15 +32,12 @@ GarbageModel::Retention RetentionIn(const SwarmOptions& options) {
 }
 
 // Fills in the command and its time. Returns false if it is not about jobs.
-bool ReadJobCommand(absl::string_view bytes, JobEntry& entry) {
+bool ReadJobEntry(absl::string_view bytes, JobEntry& entry) {
   fsm::Command outer;
   if (!outer.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return false;
   entry.unix_ms = outer.time_unix_ms();
-  const auto& fields = fsm::Command::GetReflection()->GetUnknownFields(outer);
-  return fields.field_count() == 1 &&
-         fields.field(0).number() == jobs::JobState::kCommand &&
-         entry.command.ParseFromString(fields.field(0).length_delimited());
+  return ReadJobCommand(outer, entry.command);
 }
 
 }  // namespace
@@ -69,7 +67,7 @@ void JobModels::OnEntry(const raft::Entry& entry,
   const bool unsupported =
       !job.status.ok() && CodeOf(job.status) == ErrorCode::kConfigMismatch;
   if (!unsupported && !world_.findings().first().has_value() &&
-      ReadJobCommand(entry.data, job) &&
+      ReadJobEntry(entry.data, job) &&
       job.outcome.ParseFromString(result->reply)) {
     job.command.clear_seed();
     job.command.clear_powers();
@@ -114,7 +112,7 @@ void JobModels::CheckProposal() {
                  .index = last.index.value()};
   const raft::Entry& proposed = *log.At(last.index);
   if (proposed.kind != raft::EntryKind::kCommand ||
-      !ReadJobCommand(proposed.data, entry))
+      !ReadJobEntry(proposed.data, entry))
     return;
   const jobs::Command& command = entry.command;
   if (command.has_plans())

@@ -1,0 +1,86 @@
+#include "jaco/sim/cluster/jobs/volumes/replica_rules.h"
+
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/volume_copies.h"
+
+namespace jaco::sim {
+
+void ReplicaRules::Fail(const std::string& allocation, absl::string_view what) {
+  findings_.Report("job_replica",
+                   absl::StrCat("allocation ", allocation, " ", what));
+}
+
+// Returns true if the replica can run nowhere else, and nothing asks it to
+// stop.
+bool ReplicaRules::MustWait(const jobs::Allocation& one) const {
+  const jobs::Group& group = tables_.GroupOf(one);
+  const jobs::Host* host = tables_.FindHost(one.host_id());
+  const jobs::JobVersion* current = tables_.FindCurrent(one.job_id());
+  if (!group.durable() || one.held() || host == nullptr || host->has_drain() ||
+      current != &tables_.VersionOf(one) || current->stop())
+    return false;
+  for (const jobs::VolumeBinding& binding : one.volumes()) {
+    const jobs::Volume* row = tables_.FindVolume(binding.id());
+    if (row == nullptr || !jobs::IsCurrent(*row)) return false;
+  }
+  return group.waits_for_node() || !one.volumes().empty();
+}
+
+void ReplicaRules::BeforeEntry() {
+  waiting_.clear();
+  draining_.clear();
+  for (const auto& [id, one] : tables_.allocations()) {
+    if (jobs::IsLive(one) && MustWait(one)) waiting_.push_back(id);
+  }
+  for (const auto& [id, host] : tables_.hosts()) {
+    if (host.drain().moves_volumes()) draining_.push_back(id);
+  }
+}
+
+void ReplicaRules::AfterEntry(const jobs::Command& command) {
+  if (command.job_stop().purge()) hostnames_.erase(command.job_stop().job_id());
+  for (const auto& [id, one] : tables_.allocations()) {
+    const jobs::Host* host = tables_.FindHost(one.host_id());
+    const bool is_down = host == nullptr || !jobs::IsReady(*host);
+    if (one.node_down() != (is_down && !jobs::IsFinished(one)))
+      Fail(id, "misstates whether it waits for its node");
+    if (one.node_down() && (one.healthy() || !jobs::IsLive(one) ||
+                            !tables_.GroupOf(one).durable()))
+      Fail(id, "waits for its node, but is healthy, stopped or not durable");
+    if (is_down && !jobs::IsLive(one) && !command.has_reports() &&
+        absl::c_linear_search(waiting_, id) && MustWait(one))
+      Fail(id, "is given up instead of waiting for its node");
+  }
+  if (draining_.empty() || command.has_host_drain()) return;
+  for (const auto& [id, row] : tables_.volumes()) {
+    const jobs::Host* host = tables_.FindHost(row.host_id());
+    if (jobs::IsCurrent(row) && host != nullptr && !host->has_drain() &&
+        absl::c_linear_search(draining_, host->id()))
+      findings_.Report(
+          "volume_drain",
+          absl::StrCat("the drain of node ", host->id(),
+                       " ends without moving volume ", row.name()));
+  }
+}
+
+void ReplicaRules::OnStart(const agent::ProcessId& id,
+                           const agent::ProcessSpec& spec) {
+  const jobs::Allocation* one = tables_.FindAllocation(id.allocation);
+  if (one == nullptr || !jobs::IsLive(*one) ||
+      !tables_.GroupOf(*one).durable() ||
+      tables_.FindCurrent(one->job_id()) != &tables_.VersionOf(*one))
+    return;
+  const std::string& name = spec.isolation->hostname;
+  const std::string& first =
+      hostnames_.emplace(one->job_id(), name).first->second;
+  if (name.empty() || name != first)
+    Fail(id.allocation, absl::StrCat("has the host name \"", name,
+                                     "\" instead of \"", first, "\""));
+}
+
+}  // namespace jaco::sim
