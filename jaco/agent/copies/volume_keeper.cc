@@ -57,6 +57,11 @@ void VolumeKeeper::Describe(jobs::Poll* poll) const {
     if (label.state() != jobs::VOLUME_STATE_DELETED)
       volumes.add_labels(jobs::LabelKey(label));
   }
+  // These labels may be written while the poll waits.
+  for (const auto& [directory, copy] : copies_) {
+    if (jobs::IsCurrent(copy->row()) && !jobs::IsLabelled(copy->row()))
+      volumes.add_labels(jobs::LabelKey(copy->row()));
+  }
 }
 
 bool VolumeKeeper::AwaitsPermission() const {

@@ -95,9 +95,8 @@ void VolumeOrderSource::OnPoll(const std::string& host_id, const Poll& poll) {
     });
   }
   if (!poll.volumes().has_scanned()) return;
-  std::vector<uint64_t>& labels = labels_[host_id];
-  labels.assign(poll.volumes().labels().begin(), poll.volumes().labels().end());
-  absl::c_sort(labels);
+  const auto& labels = poll.volumes().labels();
+  labels_[host_id] = {labels.begin(), labels.end()};
 }
 
 std::set<std::string> VolumeOrderSource::TakeBusyHosts() {
@@ -139,7 +138,7 @@ std::string VolumeOrderSource::RefusalFor(const Volume& row) const {
     return absl::c_any_of(tables.copies().NamedLike(row), [&](const auto& one) {
       const Volume& copy = *one.second;
       return copy.host_id() == host_id && LabelKey(copy) == key &&
-             (copy.state() != VOLUME_STATE_DELETED || !IsLabelled(copy));
+             copy.state() != VOLUME_STATE_DELETED && !copy.deleting();
     });
   };
   for (const auto& [id, host] : tables.hosts()) {
@@ -149,7 +148,7 @@ std::string VolumeOrderSource::RefusalFor(const Volume& row) const {
     const auto labels = labels_.find(id);
     bool has_reported = labels != labels_.end();
     if (has_reported) {
-      for (auto key = absl::c_lower_bound(labels->second, name << 32);
+      for (auto key = labels->second.lower_bound(name << 32);
            key != labels->second.end() && *key >> 32 == name; ++key)
         has_reported &= is_known(id, *key);
     }
@@ -184,8 +183,7 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
 }
 
 // The state machine fails an operation that has lost a copy before it switches.
-void VolumeOrderSource::Fill(const Host& host, const Poll& poll,
-                             Work* work) const {
+void VolumeOrderSource::Fill(const Host& host, const Poll& poll, Work* work) {
   const uint64_t mark = MarkOf(host);
   if (mark == poll.volumes().mark() && !poll.volumes().wants_orders()) return;
   VolumeOrders& orders = *work->mutable_volumes();
@@ -196,6 +194,8 @@ void VolumeOrderSource::Fill(const Host& host, const Poll& poll,
     VolumeOrders::Copy& copy = *orders.add_copies();
     *copy.mutable_row() = *row;
     copy.mutable_row()->clear_statuses();
+    if (IsCurrent(*row) && labels_.contains(host.id()))
+      labels_[host.id()].insert(LabelKey(*row));
     if (IsCurrent(*row) && !row->has_labelled_event())
       copy.set_refusal(RefusalFor(*row));
   }

@@ -5,7 +5,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "jaco/jobs/model/agent.pb.h"
@@ -31,7 +30,7 @@ class VolumeOrderSource {
   std::set<std::string> TakeBusyHosts();
 
   bool HasUpdates(const Host& host, const Poll& poll) const;
-  void Fill(const Host& host, const Poll& poll, Work* work) const;
+  void Fill(const Host& host, const Poll& poll, Work* work);
 
  private:
   uint64_t MarkOf(const Host& host) const;
@@ -39,9 +38,9 @@ class VolumeOrderSource {
   void AddStep(const VolumeOperation& operation, VolumeOrders& orders) const;
 
   server::NodeHandle* const node_;
-  // The sorted `labels` of each node's last poll. After a restore, they reveal
-  // data that the state does not have yet.
-  std::map<std::string, std::vector<uint64_t>> labels_;
+  // The `labels` of each node's last poll, and those that it was told to write
+  // since. After a restore, they reveal data that the state does not have yet.
+  std::map<std::string, std::set<uint64_t>> labels_;
   std::set<std::string> busy_hosts_;
 };
 

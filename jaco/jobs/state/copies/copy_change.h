@@ -71,6 +71,8 @@ class CopyChange {
   void AddFound(const std::string& host_id,
                 const VolumeReport::Directory& found);
   void YieldToLabel(Volume row, const Volume& label);
+  void SuspendOlderThan(const Volume& label);
+  void FailOperationOn(const Volume& copy);
 
   Change& change_;
   JobTables& tables_;

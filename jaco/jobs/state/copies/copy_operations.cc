@@ -220,11 +220,13 @@ void CopyChange::Fail(VolumeOperation operation, const std::string& error) {
     const Volume* target = tables_.FindVolume(item.target_id());
     // Without a source, the target keeps services from starting empty.
     if (source == nullptr) continue;
-    if (target != nullptr && target->state() == VOLUME_STATE_INCOMING &&
+    const bool was_used =
+        target != nullptr && target->state() != VOLUME_STATE_INCOMING;
+    if (target != nullptr && !was_used &&
         operation.phase() != VolumeOperation::PHASE_SWITCHING)
       Erase(*target);
-    // A restore may have changed the source since the move stopped it.
-    if (has_stopped && source->state() == VOLUME_STATE_RETIRED &&
+    // After a restore, either label may show that the move has completed.
+    if (has_stopped && !was_used && source->state() == VOLUME_STATE_RETIRED &&
         source->data_unix_ms() == 0 &&
         ReplacedBy(tables_, *source) == nullptr) {
       change_.WakeSystemJobs(source->host_id());

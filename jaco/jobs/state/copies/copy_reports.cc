@@ -1,5 +1,6 @@
 // Applies what agents find on their disks, and the results of their steps.
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -28,6 +29,10 @@ VolumeState StateOfUnknown(const Volume& label, const std::string& host_id) {
     return label.state();
   return IsCurrent(label) || label.host_id() != host_id ? VOLUME_STATE_FOUND
                                                         : label.state();
+}
+
+int64_t ChangeTimeOf(const Volume& copy) {
+  return copy.history().empty() ? 0 : copy.history().rbegin()->unix_ms();
 }
 
 }  // namespace
@@ -81,6 +86,24 @@ void CopyChange::AddFound(const std::string& host_id,
   if (copy.state() == VOLUME_STATE_DELETED && label.host_id() == host_id)
     copy.set_expire_unix_ms(change_.now() + kDeletedVolumeTime.milliseconds());
   change_.Save(std::move(copy));
+  SuspendOlderThan(label);
+}
+
+// A copy that was replaced while its node was down still has a fitting label
+// after a restore. Only the label of its successor shows that it is out of
+// date.
+void CopyChange::SuspendOlderThan(const Volume& label) {
+  if (!IsCurrent(label) && label.state() != VOLUME_STATE_RETIRED) return;
+  const auto current = CopiesOf(tables_, label, VOLUME_STATE_CURRENT);
+  if (current.empty() || DirectoryOf(*current[0]) == label.directory() ||
+      ChangeTimeOf(*current[0]) >= ChangeTimeOf(label))
+    return;
+  Volume older = *current[0];
+  older.set_state(VOLUME_STATE_FOUND);
+  change_.Save(older);
+  StopUsersOf(older);
+  FailOperationOn(label);
+  RemoveIfOrphaned(older.id());
 }
 
 // Whatever the servers have decided about the copy rested on wrong knowledge.
@@ -99,10 +122,15 @@ void CopyChange::YieldToLabel(Volume row, const Volume& label) {
   row.set_labelled_event(LastEventOf(label));
   change_.Save(row);
   if (!IsCurrent(row)) StopUsersOf(row);
+  SuspendOlderThan(label);
+  FailOperationOn(row);
+}
+
+void CopyChange::FailOperationOn(const Volume& copy) {
   if (const auto* busy =
-          tables_.copies().OperationOn(row.name_space(), row.name())) {
-    Fail(*busy, absl::StrCat("volume ", row.name(), " has changed on node ",
-                             HostNameOf(tables_, row.host_id()),
+          tables_.copies().OperationOn(copy.name_space(), copy.name())) {
+    Fail(*busy, absl::StrCat("volume ", copy.name(), " has changed on node ",
+                             HostNameOf(tables_, copy.host_id()),
                              " in a way that the servers did not know"));
   }
 }

@@ -207,7 +207,9 @@ class StartCheck {
       return NeedsConsent(copy, "may have had writes that this copy lacks");
     for (const auto& [id, other] : tables_.copies().NamedLike(copy)) {
       if (id != copy.id() && other->state() == VOLUME_STATE_FOUND &&
-          other->data_unix_ms() == 0 && OriginOf(*other) == OriginOf(copy)) {
+          other->data_unix_ms() == 0 &&
+          (OriginOf(*other) == OriginOf(copy) ||
+           (copy.implicit() && !copy.per_node()))) {
         return NeedsConsent(copy, "was also found on node " +
                                       HostNameOf(tables_, other->host_id()));
       }
