@@ -51,6 +51,9 @@ constexpr Sentence kSentences[] = {
     {"job_dependency", "A group starts once its dependencies allow it."},
     {"mesh_address", "A subnet, address, domain or port has one owner."},
     {"mesh_view", "Names and routes lead to the live replicas."},
+    {"task_image",
+     "A task runs the image that its version names, and nodes keep that "
+     "image."},
     {"task_upload",
      "A task starts with its uploads intact, and a node downloads each once."},
     {"upload_lost", "Every blob that a job version names is complete."},

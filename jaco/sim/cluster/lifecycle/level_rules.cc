@@ -67,6 +67,19 @@ bool HasLevel9JobFields(const jobs::Command& command) {
          command.allocation_stop().no_shutdown_delay();
 }
 
+bool HasLevel10JobFields(const jobs::Command& command) {
+  for (const jobs::Group& group : command.job_register().job().groups()) {
+    if (group.durable() || group.waits_for_node() ||
+        group.rerun_for_dependents())
+      return true;
+    for (const jobs::Task& task : group.tasks()) {
+      if (!task.container().image_digest().empty()) return true;
+    }
+  }
+  return command.has_volume() || command.volume_delete().purge() ||
+         command.host_drain().moves_volumes();
+}
+
 uint32_t LevelOfFeatureField(int number, const std::string& payload) {
   if (number == 1001) return LevelOfAccessChange(payload);
   if (number == 1002) {
@@ -76,6 +89,7 @@ uint32_t LevelOfFeatureField(int number, const std::string& payload) {
   if (number == 1003) {
     jobs::Command command;
     command.ParseFromString(payload);
+    if (HasLevel10JobFields(command)) return 10;
     if (HasLevel9JobFields(command)) return 9;
     return command.has_job_register() || command.change_case() >= 15 ||
                    command.host_drain().ignore_system_jobs()
@@ -84,6 +98,7 @@ uint32_t LevelOfFeatureField(int number, const std::string& payload) {
   }
   if (number == 1004) return LevelOfPolicyChange(payload);
   if (number == 1006 || number == 1007) return 8;
+  if (number == 1008) return 9;
   return number == 1005 ? 6 : kFeatureLevel;
 }
 

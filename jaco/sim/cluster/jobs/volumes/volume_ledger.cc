@@ -267,7 +267,7 @@ void VolumeLedger::CheckServed(VolumeDirectory& directory) {
   // Neither the label nor the restored servers know that the copy was replaced.
   if (directory.has_stale_label && rolled_back_at_ != Instant()) {
     NoteKnowledge(name);
-    if (Lacks(directory.data, name) == 0 ||
+    if (directory.is_deleted || Lacks(directory.data, name) == 0 ||
         directory.node->MayNotKnow(accounts_[name].forgotten_at, now_))
       AcceptLoss(name, directory);
   }

@@ -50,6 +50,8 @@ VolumeNode::VolumeNode(VolumeSite& site, uint32_t number)
     : site_(site),
       prng_(MakeStream(site.world.seed(), Stream::kVolumes, number)),
       copier_(site, *this, Prng(prng_.Next())),
+      images_(site.registry, site.tables, site.world.findings(),
+              Prng(prng_.Next())),
       host_(site.world, *this, *this, number,
             DrawVolumeAgent(site.world, number, prng_)) {
   host_.set_devices(this);
@@ -75,6 +77,7 @@ void VolumeNode::Interrupt(AgentHost::Outage outage, Duration down_for) {
   contacts_.back().OnPowerLoss();
   if (outage == AgentHost::Outage::kPower) return;
   contacts_.back().OnIdentityLost();
+  images_.Wipe();
   if (outage == AgentHost::Outage::kReinstall) return;
   contacts_.emplace_back();
   directories_.clear();
@@ -83,6 +86,8 @@ void VolumeNode::Interrupt(AgentHost::Outage outage, Duration down_for) {
 agent::AgentDeps VolumeNode::Attach(agent::AgentDeps deps) {
   loop_ = deps.loop;
   copier_.Reset(loop_);
+  images_.OnAgentStart(*loop_);
+  deps.images = &images_;
   deps.labels = this;
   deps.copier = &copier_;
   return deps;
@@ -146,6 +151,7 @@ ProgramBehavior VolumeNode::OnStart(const agent::ProcessId& id,
   ++site_.starts;
   site_.tracks.Note(id.allocation, "task starts");
   site_.replicas.OnStart(id, spec);
+  images_.OnProcessStart(id.allocation, spec.isolation->docker->image_digest());
   std::vector<std::string>& mounted = processes_[id];
   for (const agent::TaskMount& mount : spec.isolation->mounts) {
     const std::string directory(

@@ -19,6 +19,7 @@
 #include "jaco/sim/cluster/jobs/job_tracks.h"
 #include "jaco/sim/cluster/jobs/volumes/replica_rules.h"
 #include "jaco/sim/cluster/jobs/volumes/sim_copier.h"
+#include "jaco/sim/cluster/jobs/volumes/sim_images.h"
 #include "jaco/sim/cluster/jobs/volumes/volume_ledger.h"
 
 namespace jaco::sim {
@@ -43,6 +44,7 @@ struct VolumeSite {
   JobTracks tracks{world, tables};
   VolumeLedger ledger{tables, world.findings()};
   ReplicaRules replicas{tables, world.findings()};
+  SimRegistry registry = {};
   std::vector<VolumeBackup> backups = {};  // Oldest first.
   std::vector<std::unique_ptr<VolumeNode>> nodes = {};
   bool is_healed = false;
@@ -74,6 +76,7 @@ class VolumeNode final : HostDevices,
   const auto& processes() const { return processes_; }
   AgentHost& host() { return host_; }
   SimCopier& copier() { return copier_; }
+  SimImages& images() { return images_; }
 
  private:
   agent::AgentDeps Attach(agent::AgentDeps deps) override;
@@ -99,6 +102,7 @@ class VolumeNode final : HostDevices,
   std::set<std::string> directories_;
   std::map<agent::ProcessId, std::vector<std::string>> processes_;
   SimCopier copier_;
+  SimImages images_;
   AgentHost host_;
 };
 

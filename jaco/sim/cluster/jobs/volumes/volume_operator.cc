@@ -60,7 +60,7 @@ VolumeService DrawVolumeService(const std::string& id,
   policy.set_delay_ns(Seconds(1).nanoseconds());
   policy.set_max_delay_ns(Seconds(2).nanoseconds());
   FillVolumeTask(volumes, *group.add_tasks());
-  return {std::move(job), std::move(volumes)};
+  return {std::move(job), std::move(volumes), prng.Chance(1, 2)};
 }
 
 jobs::VolumeStart StartWithRows(const std::vector<const jobs::Volume*>& rows) {
@@ -185,7 +185,31 @@ void VolumeOperator::Apply(const VolumeService& service) {
   jobs::Job& job = *command.mutable_job_register()->mutable_job() = service.job;
   if (prng_.Chance(1, 4))
     job.mutable_groups(0)->mutable_tasks(0)->add_args("changed");
+  if (service.pins_image) {
+    // Without a registry, or without --pull, a job keeps its image.
+    const jobs::JobVersion* last = tables_.FindCurrent(job.id());
+    auto& container =
+        *job.mutable_groups(0)->mutable_tasks(0)->mutable_container();
+    if (last != nullptr && HasImage(last->job()) &&
+        (!site_.registry.is_up || prng_.Chance(1, 2))) {
+      container = last->job().groups(0).tasks(0).container();
+    } else if (site_.registry.is_up || site_.is_healed) {
+      container.set_image_digest(site_.registry.Digest());
+      site_.nodes[prng_.Below(site_.nodes.size())]->images().Store(
+          PinnedImageOf(job));
+    } else {
+      return;
+    }
+  }
   Submit(command);
+}
+
+bool VolumeOperator::HasImage(const jobs::Job& job) const {
+  const std::string& digest = job.groups(0).tasks(0).container().image_digest();
+  return digest.empty() || site_.registry.Serves(digest) ||
+         absl::c_any_of(site_.nodes, [&](const auto& node) {
+           return node->images().Has(PinnedImageOf(job));
+         });
 }
 
 void VolumeOperator::Stop(const VolumeService& service) {
@@ -198,7 +222,8 @@ void VolumeOperator::Stop(const VolumeService& service) {
 void VolumeOperator::StartServices() {
   for (const VolumeService& service : services_) {
     const jobs::JobVersion* version = tables_.FindCurrent(service.job.id());
-    if (version == nullptr || version->stop()) Apply(service);
+    if (version == nullptr || version->stop() || !HasImage(version->job()))
+      Apply(service);
   }
 }
 

@@ -18,6 +18,7 @@ namespace jaco::sim {
 struct VolumeService {
   jobs::Job job;
   std::vector<std::string> volumes;
+  bool pins_image = false;
 };
 
 // Sends each request to the leader once. Many are refused.
@@ -28,7 +29,7 @@ class VolumeOperator {
 
   // Carries out an operation whose name begins with "volume-".
   void Do(absl::string_view what, Prng prng);
-  // Submits the jobs that are missing or stopped.
+  // Submits the jobs that are missing or stopped, or whose image is lost.
   void StartServices();
   void AddRepository();
   void EndDrains();
@@ -52,6 +53,8 @@ class VolumeOperator {
   bool IsUsable(const jobs::Volume& row) const;
 
   void Apply(const VolumeService& service);
+  // Returns true if a node or the registry has the image of the job.
+  bool HasImage(const jobs::Job& job) const;
   void Stop(const VolumeService& service);
   void Move(const Rows& rows, const std::string& host_id);
   void Restore(const std::vector<std::string>& names, bool accepts_loss);

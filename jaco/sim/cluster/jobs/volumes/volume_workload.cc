@@ -63,6 +63,7 @@ class VolumeWorkload final : public ClusterWorkload {
       Apply(*log.At(state_.applied().Next()).entry);
   }
 
+  // A registry that is down stays down for the agents.
   void Finish() override {
     site_.is_healed = true;
     healed_index_ = state_.applied().value();
@@ -142,6 +143,10 @@ class VolumeWorkload final : public ClusterWorkload {
       rollback_.Save();
     } else if (what == "state-roll-back") {
       if (rollback_.has_snapshot()) rollback_.Restore();
+    } else if (what == "registry-push") {
+      ++site_.registry.pushes;
+    } else if (what == "registry-outage") {
+      site_.registry.is_up = !site_.registry.is_up;
     } else if (what == "state-age") {
       world_.SkipTime({1}, Seconds(4 * 24 * 3600), Milliseconds(10));
     } else {
@@ -185,6 +190,7 @@ class VolumeWorkload final : public ClusterWorkload {
     ReadJobCommand(outer, command);
     site_.Ledger().BeforeEntry(command);
     site_.replicas.BeforeEntry();
+    for (const auto& node : site_.nodes) node->images().NoteUnused();
     if (!state_.Apply(index, entry.data).ok()) return state_.AdvanceTo(index);
     state_.DiscardRowEdits();
     if (CompletesRestore(outer)) return OnRestored();
@@ -272,7 +278,8 @@ ClientKind VolumeClientKind(const SwarmOptions& options) {
        {"volume-adopt", 12},  {"volume-purge-node", 2}, {"node-agent-crash", 3},
        {"node-crash", 3},     {"node-cut", 6},          {"node-disk-full", 2},
        {"node-task-kill", 2}, {"node-wipe", 1},         {"node-reinstall", 2},
-       {"state-save", 5},     {"state-roll-back", 4},   {"state-age", 2}}};
+       {"state-save", 5},     {"state-roll-back", 4},   {"state-age", 2},
+       {"registry-push", 3},  {"registry-outage", 2}}};
 }
 
 std::unique_ptr<ClusterWorkload> MakeVolumeWorkload(
