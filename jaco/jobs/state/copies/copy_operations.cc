@@ -186,7 +186,9 @@ void CopyChange::Activate(const VolumeOperation& operation,
     if (source.has_standby()) *target.mutable_standby() = source.standby();
     if (target.standby().host_id() == target.host_id())
       target.mutable_standby()->set_host_id(source.host_id());
-    *target.mutable_statuses() = source.statuses();
+    // Other data has no backup or standby yet.
+    if (operation.kind() == COPY_KIND_MOVE)
+      *target.mutable_statuses() = source.statuses();
     source.clear_standby();
     source.clear_statuses();
     if (operation.kind() == COPY_KIND_MOVE)
