@@ -6,6 +6,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh_names.h"
+#include "jaco/jobs/model/volume_copies.h"
 
 namespace jaco::compose {
 namespace {
@@ -35,6 +36,16 @@ void AddHosts(const Document& document, const Value* hosts, Override& service) {
     document.Refuse(service.line, "placement: hosts needs a list of hosts");
 }
 
+void AddBackupHook(const Document& document, const Value* script,
+                   absl::string_view name, Override& service) {
+  if (script == nullptr) return;
+  jobs::Action& action = service.backup_hooks.emplace_back();
+  action.set_name(std::string(name));
+  action.set_command("/bin/sh");
+  action.add_args("-c");
+  action.add_args(document.Text(script));
+}
+
 void AddOverride(const Document& document, const Value& given,
                  Overlay& overlay) {
   Keys keys(document, &given, "an entry of services");
@@ -49,6 +60,10 @@ void AddOverride(const Document& document, const Value& given,
       document.Flag(MeshKey(keys, "wait_for_node", overlay), false);
   for (const Value& one : document.Items(MeshKey(keys, "networks", overlay)))
     service.networks.insert(document.Text(&one));
+  AddBackupHook(document, MeshKey(keys, "pre_backup", overlay),
+                jobs::kPreBackupAction, service);
+  AddBackupHook(document, MeshKey(keys, "post_backup", overlay),
+                jobs::kPostBackupAction, service);
   keys.RefuseRest();
   if (service.placement == "global" && service.replicas.has_value()) {
     document.Refuse(given.line, "service ", Quoted(name),

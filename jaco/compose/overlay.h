@@ -25,6 +25,7 @@ struct Override {
   std::set<std::string> hosts;
   bool waits_for_node = false;
   std::set<std::string> networks;  // If not empty, replaces the service's.
+  std::vector<jobs::Action> backup_hooks;
 };
 
 // An entry of `routes`.

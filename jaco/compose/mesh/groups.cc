@@ -121,6 +121,8 @@ class MeshTranslation {
     FillIngress(service);
     FillHealth(service);
     FillRestarts(service);
+    for (const jobs::Action& hook : stack_.overlay().Of(name).backup_hooks)
+      *service.task.add_actions() = hook;
   }
 
   void CompleteGroup(MeshService& owner) {
@@ -159,8 +161,10 @@ class MeshTranslation {
       guest.Refuse(*count, Quoted(count->name), reason);
     for (const char* key : {"mode", "update_config", "rollback_config"})
       guest.NoEffect(guest.deploy[key], reason);
-    if (const int line = stack_.overlay().Of(guest.value.name).line; line != 0)
-      document_.Refuse(line, reason, "; name that service instead");
+    const Override given = stack_.overlay().Of(guest.value.name);
+    if (given.replicas || given.waits_for_node || !given.placement.empty() ||
+        !given.networks.empty())
+      document_.Refuse(given.line, reason, "; name that service instead");
   }
 
   const Stack& stack_;
