@@ -121,6 +121,7 @@ class ExamplesTest(unittest.TestCase):
         'DEPLOYMENT': lambda: self.first('/v1/deployments')['ID'],
         'PERIODIC_JOB': lambda: self.first('/v1/jobs?prefix=report/')['ID'],
         'VOLUME': lambda: self.first('/v1/volumes')['ID'],
+        'OPERATION': lambda: self.first('/v1/volumes/operations')['ID'],
         'HOST': lambda: self.first('/v1/nodes?prefix=')['ID'],
         'ALLOCATION': lambda: self.first(
             '/v1/allocations',

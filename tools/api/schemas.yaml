@@ -47,7 +47,8 @@ parameters:
   per_page: [int, The maximum number of results per page.]
   plain: [bool, Return raw bytes instead of JSON frames.]
   prefix: [text, Return only results that begin with this prefix.]
-  purge: [bool, Remove the job from the state immediately.]
+  purge: [bool, 'Remove the job from the state, or erase the data of the volume, immediately.']
+  move_volumes: [bool, Plan a drain that moves the node's volumes.]
   related: [bool, Include the preceding and following evaluations.]
   replicas: [bool, Include the health of every replica. This is implied by `job`.]
   resources: [bool, Include resource information.]
@@ -178,6 +179,29 @@ schemas:
     Problems: [{NodeID: text, NodeName: text, Problem: text}]
   Named: {Name: text, Description: text, Meta: 'Items?'}
   NamedRequest: {Name: text, Description: 'text?', Meta: 'Items?'}
+  CopyStatus: {Kind: text, Repository: text, SuccessTime: int, FailureTime: int, Error: text}
+  VolumeCopy:
+    {ID: text, Name: text, Namespace: text, NodeID: text, HostPath: text, Copy: text, OriginID: text,
+     Missing: bool, DataTime: int, ExpireTime: int, Standby: 'any?', Statuses: [CopyStatus],
+     History: [{Time: int, Message: text}]}
+  VolumeOperationRequest:
+    {Kind: text, Volume: 'text?', Node: 'text?', Repository: 'text?', Listing: 'text?', Backup: 'text?',
+     Name: 'text?', Interval: 'int?', All: 'bool?', Alone: 'bool?', 'Off': 'bool?', AcceptLoss: 'bool?',
+     After: 'int?'}
+  VolumeBackups: [{ID: text, Time: int, Name: text, Namespace: text, NodeName: text}]
+  VolumeOperation:
+    {ID: text, Kind: text, Phase: text, Namespace: text, NodeID: text, NodeName: text, PeerName: text,
+     Items: [{Name: text, SourceID: text, TargetID: text, Backup: text}], Repository: text,
+     Scheduled: bool, BytesDone: int, BytesTotal: int, Pause: int, Error: text, CreateIndex: int,
+     CreateTime: int, ModifyTime: int, StopTime: int, Backups: 'VolumeBackups?'}
+  VolumeOperations: {Operations: [VolumeOperation], Notes: [text], Errors: [text]}
+  RepositoryRequest:
+    {Location: text, Passphrase: 'text?', AccessKeyID: 'text?', SecretAccessKey: 'text?', Region: 'text?',
+     CACertificate: 'text?', Interval: 'int?', Volumes: 'Names?', Cluster: 'bool?', KeepLast: 'int?',
+     KeepDaily: 'int?', KeepWeekly: 'int?', KeepMonthly: 'int?'}
+  Repository:
+    {Name: text, Location: text, Interval: int, Volumes: [text], Cluster: bool, KeepLast: int,
+     KeepDaily: int, KeepWeekly: int, KeepMonthly: int, Statuses: [CopyStatus], Unrestored: [text]}
   VolumeRequest:
     {Name: text, ID: 'text?', Namespace: 'text?', NodeID: 'text?', NodePool: 'text?',
      Constraints: 'any?', RequestedCapabilities: 'any?', Parameters: 'Items?'}

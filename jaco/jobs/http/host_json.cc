@@ -56,6 +56,7 @@ json::value DrainValue(const Host& host) {
           : 0;
   return json::object{{"Deadline", drain.deadline_ns()},
                       {"IgnoreSystemJobs", drain.ignore_system_jobs()},
+                      {"MoveVolumes", drain.moves_volumes()},
                       {"ForceDeadline", TimeOrNull(end_unix_ms)},
                       {"StartedAt", TimeOrNull(drain.start_unix_ms())}};
 }
@@ -177,12 +178,6 @@ json::object HostNetworksValue(const HostFacts& facts) {
 }
 
 }  // namespace
-
-std::string EncodeDrainPlan(const std::vector<std::string>& warnings) {
-  json::object plan;
-  plan["DataWarnings"] = TextsValue(warnings);
-  return json::serialize(plan);
-}
 
 std::string EncodeHost(const Host& host,
                        const std::vector<const Volume*>& volumes) {

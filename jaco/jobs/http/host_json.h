@@ -16,8 +16,6 @@ namespace jaco::jobs::http {
 std::string EncodeHost(const Host& host,
                        const std::vector<const Volume*>& volumes = {});
 
-std::string EncodeDrainPlan(const std::vector<std::string>& warnings);
-
 // Selects the optional members of an entry in the node list.
 struct HostParts {
   bool resources = false;

@@ -11,8 +11,9 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_lists.h"
 #include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/http/volumes/drain_plan.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/jobs/scheduler/data_warnings.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::jobs::http {
@@ -26,10 +27,9 @@ std::vector<const Volume*> VolumesOn(const JobTables& tables,
                                      const std::string& host_id,
                                      const NamespaceFilter& filter) {
   std::vector<const Volume*> volumes;
-  for (const auto& [id, volume] : tables.volumes()) {
-    if (volume.host_id() == host_id && filter.Has(volume.name_space())) {
-      volumes.push_back(&volume);
-    }
+  for (const auto& [directory, copy] : tables.copies().On(host_id)) {
+    if (IsCurrent(*copy) && filter.Has(copy->name_space()))
+      volumes.push_back(copy);
   }
   return volumes;
 }
@@ -69,31 +69,6 @@ void ListAllocationsOfHost(net::RouteCall call) {
         return EncodeAllocation(tables, *row);
       },
       std::move(keep));
-}
-
-void PlanDrain(net::RouteCall call) {
-  const std::string id = call.argument;
-  const auto readable = NamespaceFilter::All(call, server::kReadJobs);
-  AnswerRead(
-      std::move(call), {Topic::kHost, id},
-      [id, readable](Jobs& jobs) -> net::Shown {
-        if (jobs.tables().FindHost(id) == nullptr)
-          return net::NotFound(kNoHost);
-        std::vector<std::string> warnings;
-        bool has_hidden = false;
-        for (const DrainWarning& one : DrainWarnings(jobs.tables(), id)) {
-          if (readable.HasJob(one.job_id)) {
-            warnings.push_back(one.text);
-          } else {
-            has_hidden = true;
-          }
-        }
-        if (has_hidden) {
-          warnings.emplace_back(
-              "Jobs that this token may not read have data on the node.");
-        }
-        return net::HttpResponse{.body = EncodeDrainPlan(warnings)};
-      });
 }
 
 // ---- Changes.

@@ -398,7 +398,7 @@ net::RouteList JobRoutes() {
        RoutesOfLogs(), RoutesOfInspection(), RoutesOfCatalog(),
        RoutesOfSystem(), RoutesOfNamespaces(), RoutesOfVolumes(),
        RoutesOfUploads(), RoutesOfIngress(), RoutesOfLabels(),
-       RoutesOfScaling()});
+       RoutesOfScaling(), RoutesOfCopies()});
   return {&net::kJobPaths, kAll};
 }
 

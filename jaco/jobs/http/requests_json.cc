@@ -95,6 +95,7 @@ absl::StatusOr<HostDrain> ReadDrainRequest(const Members& members) {
     return Invalid("the Deadline of a drain must be at most ten years");
   }
   drain.set_ignore_system_jobs(spec.Bool("IgnoreSystemJobs"));
+  drain.set_moves_volumes(spec.Bool("MoveVolumes"));
   drain.set_mark_eligible(members.Bool("MarkEligible"));
   members.ReadPairs("Meta", drain.mutable_meta());
   return drain;

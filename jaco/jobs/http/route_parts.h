@@ -9,6 +9,7 @@
 namespace jaco::jobs::http {
 
 absl::Span<const net::Route> RoutesOfAllocations();
+absl::Span<const net::Route> RoutesOfCopies();
 absl::Span<const net::Route> RoutesOfDeployments();
 absl::Span<const net::Route> RoutesOfEvaluations();
 absl::Span<const net::Route> RoutesOfHosts();

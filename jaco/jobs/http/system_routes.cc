@@ -12,6 +12,7 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::jobs::http {
@@ -67,7 +68,7 @@ std::vector<SearchMatches> MatchesOf(const JobTables& tables,
     return scope.jobs.HasJob(row.job_id());
   };
   const auto volume = [&scope](const Volume& row) {
-    return scope.volumes.Has(row.name_space());
+    return IsCurrent(row) && scope.volumes.Has(row.name_space());
   };
   const auto host = [may = May(scope.caller, server::kReadHosts)](const auto&) {
     return may;

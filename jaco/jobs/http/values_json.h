@@ -83,6 +83,8 @@ boost::json::object JobValue(const JobTables& tables, const JobVersion& version,
 // plan.
 boost::json::object StubValue(const JobTables& tables,
                               const Allocation& allocation, StubParts parts);
+// Returns the object that EncodeVolume serializes, without allocations.
+boost::json::object VolumeValue(const JobTables& tables, const Volume& volume);
 // Returns Nomad's AllocMetric, for embedding in a plan or an allocation.
 // Defined in evaluation_json.cc.
 boost::json::object MetricValue(const Unplaced& unplaced,

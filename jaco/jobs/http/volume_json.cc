@@ -11,6 +11,7 @@
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/net/api/nomad_calls.h"
 
 namespace jaco::jobs::http {
@@ -115,7 +116,9 @@ absl::StatusOr<VolumeSpec> ReadVolumeSpec(const Members& request) {
 std::string PathOfVolume(const Host& host, const Volume& volume) {
   const std::string* const directory =
       FindValue(host.facts().attributes(), "unique.storage.volume_dir");
-  return directory == nullptr ? "" : absl::StrCat(*directory, "/", volume.id());
+  return directory == nullptr
+             ? ""
+             : absl::StrCat(*directory, "/", DirectoryOf(volume));
 }
 
 absl::string_view PoolOfVolume(const JobTables& tables, const Volume& volume) {
@@ -123,36 +126,40 @@ absl::string_view PoolOfVolume(const JobTables& tables, const Volume& volume) {
   return host == nullptr ? "" : PoolOf(host->facts());
 }
 
-std::string EncodeVolume(const JobTables& tables, const Volume& volume,
-                         bool with_allocations) {
+json::object VolumeValue(const JobTables& tables, const Volume& volume) {
   const Host* const host = tables.FindHost(volume.host_id());
-  const bool ready = host != nullptr && IsReady(*host) && !volume.deleting();
+  const bool ready = host != nullptr && IsReady(*host) && !volume.deleting() &&
+                     !(volume.missing() && volume.has_labelled_event());
   json::array capabilities;
   for (const std::string& mode : volume.access_modes()) {
     capabilities.push_back(
         json::object{{"AttachmentMode", "file-system"}, {"AccessMode", mode}});
   }
-  json::object object{
-      {"ID", volume.id()},
-      {"Name", volume.name()},
-      {"Namespace", volume.name_space()},
-      {"PluginID", "mkdir"},
-      {"NodeID", volume.host_id()},
-      {"NodeName", host == nullptr ? "" : host->facts().name()},
-      {"NodePool", net::Text(PoolOfVolume(tables, volume))},
-      {"HostPath", host == nullptr ? "" : PathOfVolume(*host, volume)},
-      {"State", ready ? "ready" : "unavailable"},
-      {"Named", volume.implicit()},
-      {"Deleting", volume.deleting()},
-      {"CapacityBytes", 0},
-      {"RequestedCapacityMinBytes", volume.capacity_min_bytes()},
-      {"RequestedCapacityMaxBytes", volume.capacity_max_bytes()},
-      {"RequestedCapabilities", std::move(capabilities)},
-      {"Parameters", ParametersValue(volume.owner())},
-      {"CreateIndex", volume.create_index()},
-      {"ModifyIndex", volume.modify_index()},
-      {"CreateTime", UnixNanos(volume.create_unix_ms())},
-      {"ModifyTime", UnixNanos(volume.modify_unix_ms())}};
+  return {{"ID", volume.id()},
+          {"Name", volume.name()},
+          {"Namespace", volume.name_space()},
+          {"PluginID", "mkdir"},
+          {"NodeID", volume.host_id()},
+          {"NodeName", host == nullptr ? "" : host->facts().name()},
+          {"NodePool", net::Text(PoolOfVolume(tables, volume))},
+          {"HostPath", host == nullptr ? "" : PathOfVolume(*host, volume)},
+          {"State", ready ? "ready" : "unavailable"},
+          {"Named", volume.implicit()},
+          {"Deleting", volume.deleting()},
+          {"CapacityBytes", 0},
+          {"RequestedCapacityMinBytes", volume.capacity_min_bytes()},
+          {"RequestedCapacityMaxBytes", volume.capacity_max_bytes()},
+          {"RequestedCapabilities", std::move(capabilities)},
+          {"Parameters", ParametersValue(volume.owner())},
+          {"CreateIndex", volume.create_index()},
+          {"ModifyIndex", volume.modify_index()},
+          {"CreateTime", UnixNanos(volume.create_unix_ms())},
+          {"ModifyTime", UnixNanos(volume.modify_unix_ms())}};
+}
+
+std::string EncodeVolume(const JobTables& tables, const Volume& volume,
+                         bool with_allocations) {
+  json::object object = VolumeValue(tables, volume);
   if (with_allocations) {
     json::array& users = object["Allocations"].emplace_array();
     for (const Allocation* user : tables.UsersOf(volume)) {

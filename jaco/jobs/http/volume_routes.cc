@@ -9,8 +9,10 @@
 #include "jaco/jobs/http/route_lists.h"
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/http/volume_json.h"
+#include "jaco/jobs/http/volumes/volume_access.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/scheduler/volume_host.h"
 #include "jaco/jobs/service/volume_changes.h"
 #include "jaco/server/permissions.h"
@@ -19,27 +21,6 @@ namespace jaco::jobs::http {
 namespace {
 
 constexpr absl::string_view kNoVolume = "volume not found";
-
-absl::Status CheckVolumeAccess(const server::Caller& caller,
-                               absl::string_view name_space,
-                               server::TokenPermission right) {
-  if (MayIn(caller, name_space, right)) return absl::OkStatus();
-  const char* const verb = right == server::kReadVolumes     ? "read"
-                           : right == server::kCreateVolumes ? "create"
-                                                             : "delete";
-  return MakeError(ErrorCode::kPermissionDenied,
-                   absl::StrCat("the token of ", caller.identity, " may not ",
-                                verb, " volumes in the namespace ",
-                                net::QuotedForMessage(name_space)));
-}
-
-// Checks the permission in the request's namespace before calling the handler.
-template <server::TokenPermission kRight, net::Handler kHandler>
-void Needing(net::RouteCall call) {
-  const absl::Status may = CheckVolumeAccess(
-      call.caller, net::RequestedNamespace(call.query), kRight);
-  may.ok() ? kHandler(std::move(call)) : call.answer.Fail(may);
-}
 
 bool IsEmptyOr(const std::string& wanted, absl::string_view value) {
   return wanted.empty() || wanted == value;
@@ -59,7 +40,7 @@ void ListVolumes(net::RouteCall call) {
                   pool = parameter("node_pool")](const JobTables& tables,
                                                  const std::string& id) {
     const Volume* const row = tables.FindVolume(id);
-    return row != nullptr && filter.Has(row->name_space()) &&
+    return row != nullptr && IsCurrent(*row) && filter.Has(row->name_space()) &&
            (id.starts_with(prefix) || row->name().starts_with(prefix)) &&
            IsEmptyOr(host, row->host_id()) &&
            (pool == kAllPools || IsEmptyOr(pool, PoolOfVolume(tables, *row)));
@@ -83,7 +64,7 @@ void ShowVolume(net::RouteCall call) {
                users = NamespaceFilter::All(call, server::kReadJobs)](
                   Jobs& jobs) -> net::Shown {
     const Volume* const row = jobs.tables().FindVolume(id);
-    if (row == nullptr || !volumes.Has(row->name_space())) {
+    if (row == nullptr || !IsCurrent(*row) || !volumes.Has(row->name_space())) {
       return net::NotFound(kNoVolume);
     }
     return net::HttpResponse{
@@ -117,20 +98,6 @@ void ListClaims(net::RouteCall call) {
 
 // ---- Changes.
 
-// Calls `then` once this server's tables include every acknowledged change.
-template <typename Then>
-void WithCurrentTables(net::RouteCall call, Then then) {
-  Jobs* const jobs = JobsOf(call);
-  if (jobs == nullptr) return;
-  jobs->Await(
-      {Topic::kJob}, 0, Duration(), /*stale=*/false,
-      [jobs, caller = call.caller, answer = std::move(call.answer),
-       then = std::move(then)](const absl::StatusOr<uint64_t>& read) mutable {
-        read.ok() ? then(*jobs, caller, std::move(answer))
-                  : answer.Fail(read.status());
-      });
-}
-
 absl::StatusOr<std::string> HostForVolume(const JobTables& tables,
                                           const VolumeSpec& spec) {
   const Volume& volume = spec.volume;
@@ -138,7 +105,8 @@ absl::StatusOr<std::string> HostForVolume(const JobTables& tables,
     return ChooseVolumeHost(tables, volume, spec.pool, spec.constraints);
   }
   const Volume* const known = tables.FindVolume(volume.id());
-  if (known == nullptr || known->name_space() != volume.name_space()) {
+  if (known == nullptr || !IsCurrent(*known) ||
+      known->name_space() != volume.name_space()) {
     return net::NotFound(kNoVolume);
   }
   return volume.host_id().empty() ? known->host_id() : volume.host_id();
@@ -194,21 +162,38 @@ server::Reply<Outcome> EmptyResponse(net::Answer answer) {
   });
 }
 
+absl::Status CheckDeletion(const server::Caller& caller, const Volume* row,
+                           bool any_copy) {
+  if (row == nullptr || (!any_copy && !IsCurrent(*row)) ||
+      (row->name().empty() && caller.rights != nullptr))
+    return net::NotFound(kNoVolume);
+  return CheckVolumeAccess(caller, row->name_space(), server::kDeleteVolumes);
+}
+
+template <bool kAnyCopy>
 void DeleteVolume(net::RouteCall call) {
-  const auto force = call.query.Flag("force");
-  if (!force.ok()) return call.answer.Fail(force.status());
+  absl::Status status;
+  const VolumeRemoval removal{.force = net::FlagOf(call, "force", &status),
+                              .purge = net::FlagOf(call, "purge", &status)};
+  if (!status.ok()) return call.answer.Fail(status);
   const std::string id = call.argument;
-  WithCurrentTables(std::move(call), [id, force = *force](
-                                         Jobs& jobs,
-                                         const server::Caller& caller,
-                                         net::Answer answer) {
-    const Volume* const row = jobs.tables().FindVolume(id);
-    if (row == nullptr) return answer.Fail(net::NotFound(kNoVolume));
-    const absl::Status may =
-        CheckVolumeAccess(caller, row->name_space(), server::kDeleteVolumes);
-    if (!may.ok()) return answer.Fail(may);
-    RemoveVolume(jobs, caller, *row, force, EmptyResponse(std::move(answer)));
-  });
+  WithCurrentTables(
+      std::move(call), [id, removal](Jobs& jobs, const server::Caller& caller,
+                                     net::Answer answer) {
+        const Volume* const row = jobs.tables().FindVolume(id);
+        const absl::Status may = CheckDeletion(caller, row, kAnyCopy);
+        if (!may.ok()) return answer.Fail(may);
+        const bool may_keep = !removal.purge &&
+                              row->state() != VOLUME_STATE_INCOMING &&
+                              jobs.tables().FindHost(row->host_id()) != nullptr;
+        RemoveVolume(
+            jobs, caller, *row, removal,
+            std::move(answer).Then<Outcome>([may_keep](const Outcome& outcome) {
+              const bool kept = may_keep && !outcome.volume_id().empty();
+              return net::Changed(outcome.index(), kept ? R"({"Kept":true})"
+                                                        : R"({"Kept":false})");
+            }));
+      });
 }
 
 void DeleteClaim(net::RouteCall call) {
@@ -237,7 +222,11 @@ constexpr net::Route kVolumeRoutes[] = {
     net::PutRoute("/v1/volume/host/create", CreateVolume,
                   net::Access::kByPermissions),
     {"DELETE", "/v1/volume/host/{id}", net::Access::kByPermissions,
-     net::ReadFrom::kNothing, Needing<server::kDeleteVolumes, DeleteVolume>},
+     net::ReadFrom::kNothing,
+     Needing<server::kDeleteVolumes, DeleteVolume<false>>},
+    {"DELETE", "/v1/volumes/copy/{id}", net::Access::kByPermissions,
+     net::ReadFrom::kNothing,
+     Needing<server::kDeleteVolumes, DeleteVolume<true>>},
     net::ReadRoute("/v1/volumes/claims",
                    Needing<server::kReadVolumes, ListClaims>,
                    net::Access::kByPermissions),

@@ -7,6 +7,7 @@
 
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/volume_copies.h"
 
 namespace jaco::jobs {
 namespace {
@@ -44,8 +45,8 @@ std::optional<FullDisk> FullnessOf(const JobTables& tables, const Host& host,
     disk.volume_name = fixed->name();
     return disk;
   }
-  const Volume* volume = tables.FindVolume(usage.id());
-  if (volume == nullptr || volume->host_id() != host.id()) return std::nullopt;
+  const Volume* volume = MeasuredVolume(tables, host.id(), usage.id());
+  if (volume == nullptr) return std::nullopt;
   disk.volume_id = volume->id();
   disk.volume_name = volume->name();
   if (const uint64_t limit = volume->capacity_max_bytes(); limit > 0) {
@@ -105,7 +106,7 @@ class UsageGauges {
                  Metric::Labels labels) {
     const auto disk = FullnessOf(tables_, host, usage);
     if (!disk) return;
-    const Volume* row = tables_.FindVolume(usage.id());
+    const Volume* row = tables_.FindVolume(disk->volume_id);
     labels.emplace_back("namespace", row == nullptr ? "" : row->name_space());
     labels.emplace_back("volume", disk->volume_name);
     Add("jaco_volume_used_ratio", "How full a volume is, from 0 to 1.",
@@ -153,6 +154,15 @@ class UsageGauges {
 };
 
 }  // namespace
+
+const Volume* MeasuredVolume(const JobTables& tables,
+                             const std::string& host_id,
+                             const std::string& directory) {
+  const Copies& copies = tables.copies().On(host_id);
+  const auto copy = copies.find(directory);
+  return copy != copies.end() && IsCurrent(*copy->second) ? copy->second
+                                                          : nullptr;
+}
 
 void UsageTable::Put(const std::string& host_id, const std::string& report,
                      Instant now) {

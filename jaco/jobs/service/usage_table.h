@@ -39,6 +39,12 @@ class UsageTable {
   Instant next_sweep_;
 };
 
+// Returns the current volume in a directory that an agent has measured, or
+// null.
+const Volume* MeasuredVolume(const JobTables& tables,
+                             const std::string& host_id,
+                             const std::string& directory);
+
 }  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SERVICE_USAGE_TABLE_H_

@@ -41,7 +41,7 @@ void DeleteVolumeData(Jobs& jobs, const server::Caller& caller,
                       server::Reply<Outcome> reply) {
   AgentRequest request;
   request.set_host_id(volume.host_id());
-  request.set_delete_volume(volume.id());
+  request.set_delete_volume(DirectoryOf(volume));
   jobs.Send(
       std::move(request),
       [&jobs, caller, id = volume.id(), force, reply = std::move(reply)](
@@ -85,20 +85,20 @@ void PutVolume(Jobs& jobs, const server::Caller& caller, const Volume& volume,
 }
 
 void RemoveVolume(Jobs& jobs, const server::Caller& caller,
-                  const Volume& volume, bool force,
+                  const Volume& volume, VolumeRemoval removal,
                   server::Reply<Outcome> reply) {
   const Host* const host = jobs.tables().FindHost(volume.host_id());
-  if (force && (host == nullptr || !IsReady(*host))) {
-    return jobs.Change(caller, VolumeDeletion(volume.id(), /*forget=*/true),
-                       std::move(reply));
-  }
-  jobs.Change(caller, VolumeDeletion(volume.id(), /*forget=*/false),
-              [&jobs, caller, volume, force, reply = std::move(reply)](
-                  const absl::StatusOr<Outcome>& marked) mutable {
-                if (!marked.ok() || !marked->volume_id().empty())
-                  return reply(marked);
-                DeleteVolumeData(jobs, caller, volume, force, std::move(reply));
-              });
+  const bool forget = removal.force && (host == nullptr || !IsReady(*host));
+  Command command = VolumeDeletion(volume.id(), forget);
+  command.mutable_volume_delete()->set_purge(removal.purge);
+  if (forget) return jobs.Change(caller, std::move(command), std::move(reply));
+  jobs.Change(
+      caller, std::move(command),
+      [&jobs, caller, volume, force = removal.force, reply = std::move(reply)](
+          const absl::StatusOr<Outcome>& marked) mutable {
+        if (!marked.ok() || !marked->volume_id().empty()) return reply(marked);
+        DeleteVolumeData(jobs, caller, volume, force, std::move(reply));
+      });
 }
 
 }  // namespace jaco::jobs

@@ -15,11 +15,16 @@ namespace jaco::jobs {
 void PutVolume(Jobs& jobs, const server::Caller& caller, const Volume& volume,
                server::Reply<Volume> reply);
 
-// Deletes the volume's data and then its row. With `force`, removes the row
-// even if the data cannot be deleted. The errors are those of VolumeDelete and
-// Jobs::Send, and the call can be repeated after any of them.
+struct VolumeRemoval {
+  bool force = false;  // Removes the volume even if its node cannot be reached.
+  bool purge = false;  // Erases the data now, not after kDeletedVolumeTime.
+};
+
+// Marks a copy as deleted. Below feature level 10, deletes the volume's data
+// and then its row. The errors are those of VolumeDelete and Jobs::Send, and
+// the call can be repeated after any of them.
 void RemoveVolume(Jobs& jobs, const server::Caller& caller,
-                  const Volume& volume, bool force,
+                  const Volume& volume, VolumeRemoval removal,
                   server::Reply<Outcome> reply);
 
 }  // namespace jaco::jobs

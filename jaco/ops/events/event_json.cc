@@ -24,6 +24,7 @@
 #include "jaco/jobs/http/volume_json.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/net/api/json_fields.h"
@@ -242,7 +243,11 @@ MaybeEvent Of(const Tables& /*tables*/, const Changed<jobs::Host>& change) {
 }
 
 MaybeEvent Of(const Tables& tables, const Changed<jobs::Volume>& change) {
-  return Event{change.is_gone ? "HostVolumeDeleted" : "HostVolumeRegistered",
+  // For Nomad's clients, only a current copy is a volume.
+  const bool exists = !change.is_gone && IsCurrent(change.row);
+  if (!exists && (change.is_new || !IsCurrent(change.before)))
+    return std::nullopt;
+  return Event{exists ? "HostVolumeRegistered" : "HostVolumeDeleted",
                change.row.id(),
                [&tables, row = change.row] {
                  return jobs::http::EncodeVolume(tables, row,

@@ -13,6 +13,7 @@
 #include "jaco/jobs/http/client/inspect_json.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/service/usage_table.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -67,6 +68,19 @@ void InspectAllocation(net::RouteCall call, const inspect::Request& request) {
       });
 }
 
+// An agent measures every copy, and knows only its directory.
+void KeepCurrentVolumes(const JobTables& tables, const std::string& host_id,
+                        std::string& report) {
+  inspect::NodeUsage usage;
+  if (!usage.ParseFromString(report)) return;
+  for (auto& volume : std::exchange(*usage.mutable_volumes(), {})) {
+    const Volume* row = MeasuredVolume(tables, host_id, volume.id());
+    if (row != nullptr) volume.set_id(row->id());
+    if (row != nullptr || volume.id().empty()) *usage.add_volumes() = volume;
+  }
+  report = usage.SerializeAsString();
+}
+
 template <typename Message>
 void InspectNode(net::RouteCall call, const inspect::Request& request) {
   Jobs* const jobs = JobsOf(call);
@@ -80,8 +94,10 @@ void InspectNode(net::RouteCall call, const inspect::Request& request) {
   AgentRequest wrapped;
   wrapped.set_host_id(id);
   wrapped.set_inspect(request.SerializeAsString());
-  jobs->Send(std::move(wrapped), [answer = std::move(call.answer)](
-                                     const AgentResult& result) mutable {
+  jobs->Send(std::move(wrapped), [jobs, id, answer = std::move(call.answer)](
+                                     AgentResult result) mutable {
+    if (result.ok() && std::is_same_v<Message, inspect::NodeUsage>)
+      KeepCurrentVolumes(jobs->tables(), id, *result->mutable_data());
     // An older agent looks for an allocation in every request.
     if (!result.ok() && CodeOf(result.status()) == ErrorCode::kNotFound) {
       return answer.Fail(BadInspectQuery(

@@ -1,0 +1,224 @@
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/app/testing/route_fixture.h"
+#include "jaco/base/error.h"
+#include "jaco/server/permissions.h"
+
+namespace jaco::jobs::http {
+namespace {
+
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Not;
+
+// The nodes a and b are ready, and c is down. The volume "db" is on a.
+class CopyRoutesTest : public net::JobRoutesTest {
+ protected:
+  static constexpr char kOperations[] = "/v1/volumes/operations";
+  static constexpr char kRepository[] = "/v1/volumes/repository/r";
+
+  CopyRoutesTest() {
+    for (const std::string name : {"a", "b", "c"}) {
+      PutRow(Host(), absl::StrCat("id: '", name, "' secret_hash: '", name,
+                                  "' down_index: ", name == "c",
+                                  " facts { name: '", name,
+                                  "' cpu_mhz: 1000 memory_mb: 1000 attributes "
+                                  "{ key: 'jaco.agent_level' value: '10' } }"));
+    }
+    AddCopy("db-current", "");
+    PutRow(BackupRepository(),
+           "name: 'r' host_id: 'b' secrets: 'hunter2' undo: 'hunter2'");
+  }
+
+  void AddCopy(const std::string& id, const std::string& text) {
+    Volume copy;
+    copy.set_id(id);
+    copy.set_name("db");
+    copy.set_name_space("default");
+    copy.set_origin_id("db-current");
+    copy.set_host_id("a");
+    copy.set_implicit(true);
+    PutRow(copy, text);
+  }
+
+  static std::string Saved(const char* id, const char* name, const char* host,
+                           const char* name_space = "default") {
+    return absl::StrCat("snapshots { id: '", id, "' unix_ms: ", id,
+                        " volume { implicit: true name: '", name,
+                        "' host_id: '", host, "' name_space: '", name_space,
+                        "' } }");
+  }
+  void AddListing(const std::string& backups) {
+    PutRow(VolumeOperation(),
+           "id: 'list' kind: COPY_KIND_LIST phase: PHASE_DONE name_space: "
+           "'default' repository: 'r' result {" +
+               backups + "}");
+  }
+
+  void Grant(uint64_t granted) {
+    caller_.rights = std::make_shared<server::Permissions>(server::Permissions{
+        .granted = server::kReadHosts, .namespaces = {{"default", granted}}});
+  }
+
+  std::string Start(const char* kind, const char* volume,
+                    const char* more = "") {
+    return Asked(kOperations,
+                 absl::StrCat(R"({"Listing":"list","Kind":")", kind,
+                              R"(","Volume":")", volume, "\"", more, "}"));
+  }
+};
+
+TEST_F(CopyRoutesTest, NomadsRoutesHaveOnlyCurrentCopies) {
+  AddCopy("db-retired", "state: VOLUME_STATE_RETIRED");
+  EXPECT_THAT(Get("/v1/volumes").Ids(), ElementsAre("db-current"));
+  EXPECT_EQ(Get("/v1/volume/host/db-retired").status, 404);
+  EXPECT_EQ(Ask({"DELETE", "/v1/volume/host/db-retired", ""}).status, 404);
+  const auto only_current =
+      AllOf(HasSubstr("db-current"), Not(HasSubstr("db-retired")));
+  EXPECT_THAT(Get("/v1/node/a").body, only_current);
+  EXPECT_THAT(Put("/v1/search", R"({"Prefix":"db"})").body, only_current);
+  EXPECT_THAT(Get("/v1/volumes/copies").Ids(),
+              ElementsAre("db-current", "db-retired"));
+}
+
+TEST_F(CopyRoutesTest, ATenantReachesNoForeignOrNamelessData) {
+  AddCopy("secret-copy", "name: 'secret' name_space: 'dev'");
+  AddCopy("secret-found", "name: '' state: VOLUME_STATE_FOUND");
+  PutRow(VolumeOperation(), "id: 'secret-copy' name_space: 'dev'");
+  PutRow(VolumeOperation(), "id: 'secret-found' kind: COPY_KIND_OPEN");
+  AddListing(Saved("1", "secret", "a", "dev"));
+  EXPECT_THAT(Start("adopt", "secret-found", R"(,"Name":"x")"),
+              HasSubstr("COPY_KIND_ADOPT"));
+  Grant(~server::kClusterWide);
+  for (const char* path :
+       {"/v1/volumes/copies", kOperations, "/v1/volumes/operation/list",
+        "/v1/node/a/drain/plan"}) {
+    EXPECT_THAT(Get(absl::StrCat(path, "?namespace=*")).Said(),
+                AllOf(HasSubstr("200 "), Not(HasSubstr("secret"))));
+  }
+  EXPECT_THAT(Start("adopt", "", R"(,"All":true)"), Not(HasSubstr("secret")));
+  EXPECT_THAT(Start("restore", "", R"(,"All":true)"), Not(HasSubstr("secret")));
+  EXPECT_THAT(Start("move", "secret", R"(,"Namespace":"dev")"),
+              HasSubstr("403 "));
+  for (const char* id : {"secret-copy", "secret-found"}) {
+    for (const char* kind : {"adopt", "move", "backup", "restore", "standby"})
+      EXPECT_THAT(Start(kind, id, R"(,"Name":"x")"), HasSubstr("404 "));
+    EXPECT_EQ(Get(absl::StrCat("/v1/volumes/operation/", id)).status, 404);
+    Ask({"DELETE", absl::StrCat("/v1/volumes/operation/", id), ""});
+    Ask({"DELETE", absl::StrCat("/v1/volumes/copy/", id), ""});
+    EXPECT_TRUE(jobs_.commands.empty());
+  }
+}
+
+TEST_F(CopyRoutesTest, ReplacingDataNeedsThePermissionToDelete) {
+  Grant(server::kReadVolumes);
+  EXPECT_THAT(Start("list", "db"), HasSubstr("COPY_KIND_LIST"));
+  EXPECT_THAT(Start("backup", "db"), HasSubstr("403 "));
+  Grant(server::kReadVolumes | server::kCreateVolumes);
+  EXPECT_THAT(
+      Start("backup", "db", R"(,"Scheduled":true)"),
+      AllOf(HasSubstr("COPY_KIND_BACKUP"), Not(HasSubstr("scheduled"))));
+  EXPECT_THAT(Start("restore", "db", R"(,"AcceptLoss":true)"),
+              HasSubstr("403 "));
+  EXPECT_THAT(Start("standby", "db", R"(,"Off":true)"), HasSubstr("403 "));
+  EXPECT_THAT(Start("check", ""), HasSubstr("403 "));
+  PutRow(*jobs_.rows.FindRepository("r"), "volumes: 'dev/*'");
+  EXPECT_THAT(Start("backup", "db"), HasSubstr("403 "));
+}
+
+TEST_F(CopyRoutesTest, RepositoriesGuardSecretsAndPrivileges) {
+  const auto put = [this](const char* members) {
+    return Asked(kRepository, absl::StrCat(R"({"Passphrase":"p","Location":)",
+                                           members, "}"));
+  };
+  EXPECT_THAT(Get("/v1/volumes/repositories").body,
+              AllOf(HasSubstr("node:b"), Not(HasSubstr("hunter2"))));
+  EXPECT_THAT(put(R"("s3:https://s3.test/b")"),
+              HasSubstr("needs an access key"));
+  EXPECT_THAT(put(R"("s3:https://u:p@s3.test/b")"),
+              HasSubstr("must not contain credentials"));
+  EXPECT_THAT(put(R"("sftp:host:/b")"), HasSubstr("400 "));
+  EXPECT_THAT(put(R"("node:c")"), HasSubstr("is down"));
+  EXPECT_THAT(put(R"("node:b")"), HasSubstr("keep_daily: 7"));
+  EXPECT_THAT(put(R"("node:b","KeepLast":0)"), Not(HasSubstr("keep")));
+  EXPECT_THAT(put(R"("/backups")"), HasSubstr("403 "));
+  EXPECT_THAT(put(R"("node:b","Cluster":true)"), HasSubstr("403 "));
+  caller_.privileged = true;
+  EXPECT_THAT(put(R"("/backups","Cluster":true)"), HasSubstr("repository_put"));
+}
+
+TEST_F(CopyRoutesTest, ARepeatedRequestStartsNothing) {
+  PutRow(
+      VolumeOperation(),
+      "id: 'first' name_space: 'default' create_index: 9 items { name: 'db' }");
+  EXPECT_THAT(Start("move", "db"), HasSubstr(R"("ID":"first")"));
+  PutRow(*jobs_.rows.FindOperation("first"), "phase: PHASE_DONE");
+  EXPECT_THAT(Start("move", "db", R"(,"After":8)"),
+              HasSubstr(R"("ID":"first")"));
+  EXPECT_THAT(Start("move", "db", R"(,"After":9)"),
+              HasSubstr(R"(host_id: "b")"));
+  AddCopy("db-retired", "state: VOLUME_STATE_RETIRED data_unix_ms: 5");
+  AddCopy("db-deleted", "state: VOLUME_STATE_DELETED");
+  EXPECT_THAT(Start("adopt", "db"), HasSubstr("already in use"));
+  EXPECT_THAT(Start("undelete", "db"), HasSubstr("is not deleted"));
+}
+
+TEST_F(CopyRoutesTest, AdoptionDoesNotGuessBetweenFoundCopies) {
+  AddCopy("db-current", "state: VOLUME_STATE_FOUND");
+  AddCopy("db-another", "state: VOLUME_STATE_FOUND host_id: 'b'");
+  EXPECT_THAT(Start("adopt", "db"), HasSubstr("select one by its ID"));
+  EXPECT_THAT(Start("adopt", "", R"(,"All":true)"),
+              HasSubstr("select one by its ID"));
+  AddCopy("db-current", "state: VOLUME_STATE_FOUND data_unix_ms: 5");
+  EXPECT_THAT(Start("adopt", "db"), HasSubstr(R"(id: "db-another")"));
+}
+
+TEST_F(CopyRoutesTest, ARefusalNamesTheAgeAndANewerCopy) {
+  AddCopy("db-current",
+          "host_id: 'c' statuses { kind: COPY_KIND_BACKUP repository: 'r' "
+          "success_unix_ms: 9000 }");
+  AddCopy("db-standby", "state: VOLUME_STATE_STANDBY data_unix_ms: 5000");
+  jobs_.failure = MakeError(ErrorCode::kDataLoss, "give --accept-loss");
+  EXPECT_THAT(
+      Put(kOperations, R"({"Kind":"promote","Volume":"db"})").Said(),
+      AllOf(HasSubstr("409 give --accept-loss"), HasSubstr("00:00:05Z"),
+            HasSubstr("must really be off"), HasSubstr("A backup is newer")));
+}
+
+TEST_F(CopyRoutesTest, ARestoreStaysOnItsNodeUnlessThatIsDown) {
+  AddListing(Saved("22", "db", "a") + Saved("21", "db", "a"));
+  EXPECT_THAT(Start("restore", "db"),
+              HasSubstr(R"(snapshot: "22" } host_id: "a")"));
+  EXPECT_THAT(Start("restore", "db", R"(,"Backup":"2")"),
+              HasSubstr("several backups"));
+  AddCopy("db-current", "host_id: 'c'");
+  PutRow(*jobs_.rows.FindHost("a"), "ineligible: true");
+  EXPECT_THAT(Start("restore", "db", R"(,"Backup":"21")"),
+              HasSubstr(R"(snapshot: "21" } host_id: "b")"));
+}
+
+TEST_F(CopyRoutesTest, RestoringAllKeepsTheVolumesOfANodeTogether) {
+  AddCopy("deleted-copy", "name: 'old' state: VOLUME_STATE_DELETED");
+  AddListing(Saved("6", "db", "a") + Saved("5", "x", "one") +
+             Saved("4", "y", "two") + Saved("3", "z", "one") +
+             Saved("2", "x", "two") + Saved("1", "old", "one"));
+  Start("restore", "", R"(,"All":true,"AcceptLoss":true)");
+  std::map<std::string, std::string> by_host;
+  for (const Command& command : jobs_.commands) {
+    const VolumeStart& start = command.volume().start();
+    for (const auto& item : start.items())
+      by_host[start.host_id()] += item.volume().name() + item.snapshot();
+  }
+  EXPECT_THAT((std::set{by_host["a"], by_host["b"]}),
+              ElementsAre("x5z3", "y4"));
+}
+
+}  // namespace
+
+}  // namespace jaco::jobs::http
