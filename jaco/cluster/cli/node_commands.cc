@@ -12,6 +12,7 @@
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/io/input_file.h"
+#include "jaco/cli/node_dependents.h"
 #include "jaco/cluster/cli/cli_nodes.h"
 #include "jaco/cluster/cli/cluster_output.h"
 #include "jaco/cluster/cli/join_outcome.h"
@@ -118,12 +119,36 @@ int JoinCluster(CliSession& session, const JoinOptions& options) {
   return session.Say(AwaitMembership(session));
 }
 
+// Reads stale state and ignores errors, because nothing may delay the removal
+// of a server from a cluster in trouble.
+std::string DependentsOfServer(CliSession& session, const std::string& name) {
+  const auto get = [&session](const std::string& target) {
+    return Json::Parse(session.Call({"GET", target, "", absl::Seconds(2)}).body)
+        .value_or(Json());
+  };
+  std::string text;
+  for (const Json& node : get("/v1/nodes?prefix=&stale").Items()) {
+    if (node["Name"].Text() != name) continue;
+    text += FormatDependents(
+        get(absl::StrCat("/v1/node/", node["ID"].Text(), "/drain/plan?stale")));
+  }
+  return text;
+}
+
 int RemoveNode(CliSession& session, const RemoveOptions& options) {
+  const std::string dependents = DependentsOfServer(session, options.name);
   const auto outcome = session.CallLeader(
       {"POST", "/v1/node/remove",
        net::EncodeRemoveNodeRequest(
            {.node_name = options.name, .force = options.force})});
   if (outcome.error) return session.Fail(*outcome.error);
+  if (!dependents.empty()) {
+    session.Tell(Line("Warning: do not wipe ", options.name,
+                      ". The cluster still depends on it for:") +
+                 dependents +
+                 Line("`jaco node drain ", options.name,
+                      " --move-volumes` moves its volumes."));
+  }
   return session.Say(absl::StrCat("Removed node ", options.name, "\n"));
 }
 

@@ -201,7 +201,7 @@ EOT
           one['ClientStatus'] == 'complete'
           for one in self.get('/v1/allocations')))
       self.jaco('system', 'gc')
-    self.jaco('volume', 'delete', 'rows')
+    self.jaco('volume', 'delete', 'rows', '--purge')
     wait('the deletion',
          lambda: not os.listdir(f'{self.node.agent_dir}/volumes'))
 

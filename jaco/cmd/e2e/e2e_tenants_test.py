@@ -201,9 +201,11 @@ class CommandsTest(JobsTest):
     claim = self.jaco('volume', 'claim', 'list').splitlines()[1].split()[0]
     self.jaco('volume', 'claim', 'delete', claim)
     self.assertTrue(path.exists())
-    self.jaco('volume', 'delete', 'data')
+    self.assertIn('seven days', self.jaco('volume', 'delete', 'data'))
+    self.assertTrue(path.exists())
+    self.jaco('volume', 'delete', 'data', '--purge')
+    wait('the purge', lambda: self.jaco('volume', 'status') == 'No volumes.\n')
     self.assertFalse(path.exists())
-    self.assertEqual(self.jaco('volume', 'status'), 'No volumes.\n')
 
 
 if __name__ == '__main__':

@@ -9,10 +9,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/time_argument.h"
+#include "jaco/cli/node_dependents.h"
 #include "jaco/jobs/cli/output/command_plan.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/client/command_client.h"
@@ -32,6 +34,7 @@ struct HostOptions {
   bool no_deadline = false;
   bool force = false;
   bool ignore_system = false;
+  bool move_volumes = false;
   bool detach = false;
   bool dry_run = false;
 };
@@ -50,8 +53,14 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
     return MakeError(ErrorCode::kValidationFailed,
                      "give either --ignore-system or --disable");
   }
-  if (options.no_deadline) return 0;
+  if (options.move_volumes && options.disable) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "give either --move-volumes or --disable");
+  }
   if (options.force) return -1;
+  // A deadline would stop a service whose large volume is still being copied.
+  if (options.no_deadline || (options.move_volumes && !options.deadline))
+    return 0;
   const std::string text = options.deadline.value_or("1h");
   absl::Duration time;
   if (!absl::ParseDuration(cmd::TimeForServer(text), &time) ||
@@ -135,6 +144,19 @@ class DrainReport {
                         ": any remaining allocations will be stopped then."));
   }
 
+  void TellMoves(const cmd::Json& plan) {
+    std::set<std::string> gone = std::exchange(volumes_, {});
+    for (const cmd::Json& one : plan["Dependents"].Items()) {
+      const std::string text = one["Text"].Text();
+      gone.erase(text);
+      if (one["Move"].Text().empty()) continue;
+      volumes_.insert(text);
+      TellOnce(text, cmd::Line("The ", text, " ", one["Move"].Text()));
+    }
+    for (const std::string& text : gone)
+      TellOnce(text, cmd::Line("The ", text, " has left the node"));
+  }
+
   // Prints what delays the drain. If `end` is true, also repeats earlier
   // messages about replacements that could not be placed, because their jobs
   // are left short of allocations. Returns false after printing an error.
@@ -173,12 +195,65 @@ class DrainReport {
   JobClient* const client_;
   const std::string host_id_;
   std::map<std::string, std::string> told_;
+  std::set<std::string> volumes_;  // Those of the last TellMoves.
   std::set<std::pair<std::string, std::string>> jobs_;  // Namespace and ID.
 };
 
+std::string DrainPlanPath(const std::string& id, bool move_volumes) {
+  return PathOf("node", id,
+                move_volumes ? "/drain/plan?move_volumes=true" : "/drain/plan");
+}
+
+// Returns a null value if the server is too old to have the route.
+std::optional<cmd::Json> FetchDrainPlan(JobClient& client,
+                                        const std::string& id,
+                                        bool move_volumes) {
+  const auto outcome = client.Repeat({"GET", DrainPlanPath(id, move_volumes)});
+  return HasCode(outcome, ErrorCode::kNotFound) ? cmd::Json()
+                                                : client.Read(outcome);
+}
+
+bool AreVolumesStuck(const cmd::Json& plan) {
+  std::vector<cmd::Json> volumes = plan["Dependents"].Items();
+  std::erase_if(volumes, [](const cmd::Json& one) {
+    return one["Kind"].Text() != "volume";
+  });
+  return !volumes.empty() && absl::c_all_of(volumes, [](const cmd::Json& one) {
+    return one["Stuck"].IsTrue();
+  });
+}
+
+int EndDrain(JobClient& client, const std::string& name, const cmd::Json& plan,
+             bool move_volumes) {
+  const std::string eligible = absl::StrCat(
+      "`jaco node eligibility ", name, " --enable` makes it eligible again.");
+  std::set<std::string> kinds;
+  for (const cmd::Json& one : plan["Dependents"].Items())
+    kinds.insert(one["Kind"].Text());
+  if (kinds.empty())
+    return client.Say(cmd::Line("Drained node ", name, ". ", eligible));
+  const int code = client.Say(
+      cmd::Line("The allocations have left ", name,
+                ", but the cluster still depends on it for:") +
+      cmd::FormatDependents(plan) +
+      (kinds.contains("volume")
+           ? cmd::Line("`jaco node drain ", name,
+                       " --move-volumes` moves its volumes.")
+           : "") +
+      (kinds.contains("standby") ? cmd::Line("`jaco volume standby NAME --node "
+                                             "NODE` puts a standby elsewhere.")
+                                 : "") +
+      cmd::Line("The node can be rebooted, but must not be wiped. ", eligible));
+  kinds.erase("node_volume");
+  if (!move_volumes || kinds.empty()) return code;
+  return client.Fail(ErrorCode::kConflict,
+                     absl::StrCat("node ", name, " still holds data"));
+}
+
 int FollowDrain(JobClient& client, const std::string& id,
-                const std::string& name, bool ignore_system) {
+                const std::string& name, const HostOptions& options) {
   DrainReport report(&client, id);
+  absl::Duration last_progress;
   absl::Duration next_look = client.world().follow_every;
   for (PollBackoff pace(client.world());; pace.Pause()) {
     const auto host = client.Get(PathOf("node", id));
@@ -190,34 +265,38 @@ int FollowDrain(JobClient& client, const std::string& id,
       return client.Fail(ErrorCode::kConflict,
                          absl::StrCat("the drain of ", name, " was canceled"));
     }
-    const bool busy = report.Tell(*all, ignore_system);
+    const bool busy = report.Tell(*all, options.ignore_system);
     if (busy && draining) report.TellDeadline((*host)["DrainStrategy"]);
     const bool done = !busy && !draining;
     if (done || pace.waited() > next_look) {
       if (!report.TellHoldUps(done)) return 1;
       next_look = pace.waited() + client.world().retry_for;
     }
-    if (!done) continue;
-    return client.Say(cmd::Line("Drained node ", name,
-                                ". `jaco node eligibility ", name,
-                                " --enable` makes it eligible again."));
+    if (!done && !options.move_volumes) continue;
+    const auto plan = FetchDrainPlan(client, id, options.move_volumes);
+    if (!plan) return 1;
+    if (options.move_volumes) report.TellMoves(*plan);
+    if (done) return EndDrain(client, name, *plan, options.move_volumes);
+    // Capacity may be short only while other allocations move.
+    if (!AreVolumesStuck(*plan)) last_progress = pace.waited();
+    if (pace.waited() - last_progress < client.world().retry_for) continue;
+    return client.Fail(ErrorCode::kConflict,
+                       absl::StrCat("the remaining volumes of ", name,
+                                    " cannot move. The drain stays active, and "
+                                    "moves them when it can; `jaco node drain ",
+                                    name, " --disable` cancels it"));
   }
 }
 
-int PlanDrain(JobClient& client, const std::string& id) {
-  const auto plan = client.Get(PathOf("node", id, "/drain/plan"));
+int PlanDrain(JobClient& client, const std::string& id, bool move_volumes) {
+  const auto plan = client.Get(DrainPlanPath(id, move_volumes));
   if (!plan) return 1;
-  const std::string warnings = FormatDataWarnings(*plan);
-  return client.Say(warnings.empty() ? "A drain would leave no data behind.\n"
-                                     : warnings);
-}
-
-// Ignores errors, because older servers lack the route and the drain itself
-// reports the others.
-void WarnOfDrain(JobClient& client, const std::string& id) {
-  const auto plan = cmd::Json::Parse(
-      client.session().Call({"GET", PathOf("node", id, "/drain/plan")}).body);
-  if (plan) client.Say(FormatDataWarnings(*plan));
+  const std::string dependents = cmd::FormatDependents(*plan);
+  const std::string text =
+      absl::StrCat(FormatDataWarnings(*plan),
+                   dependents.empty() ? "" : "The node holds:\n", dependents);
+  return client.Say(text.empty() ? "A drain would leave no data behind.\n"
+                                 : text);
 }
 
 int Drain(cmd::CliSession& session, const HostOptions& options) {
@@ -229,15 +308,23 @@ int Drain(cmd::CliSession& session, const HostOptions& options) {
   const auto host = client.FindHost(options.node);
   if (!host) return 1;
   const std::string id = (*host)["ID"].Text(), name = (*host)["Name"].Text();
-  if (options.dry_run) return PlanDrain(client, id);
-  if (!options.disable) WarnOfDrain(client, id);
+  if (options.dry_run) return PlanDrain(client, id, options.move_volumes);
+  if (!options.disable) {
+    const auto plan = FetchDrainPlan(client, id, options.move_volumes);
+    if (!plan) return 1;
+    // An older server would ignore the option.
+    if (options.move_volumes && !(*plan)["Dependents"].IsList())
+      return client.Fail(ErrorCode::kConfigMismatch,
+                         "the server cannot move volumes; upgrade the servers");
+    client.Say(FormatDataWarnings(*plan));
+  }
   const std::string body =
       options.disable
           ? R"({"DrainSpec":null,"MarkEligible":true})"
           : absl::StrCat(
                 R"({"DrainSpec":{"Deadline":)", *deadline,
                 options.ignore_system ? R"(,"IgnoreSystemJobs":true)" : "",
-                "}}");
+                options.move_volumes ? R"(,"MoveVolumes":true)" : "", "}}");
   if (!client.Put(PathOf("node", id, "/drain"), body)) return 1;
   if (options.disable) {
     return client.Say(
@@ -245,8 +332,7 @@ int Drain(cmd::CliSession& session, const HostOptions& options) {
                   " is not draining and is eligible for new allocations."));
   }
   client.Say(cmd::Line("Draining node ", name));
-  return options.detach ? 0
-                        : FollowDrain(client, id, name, options.ignore_system);
+  return options.detach ? 0 : FollowDrain(client, id, name, options);
 }
 
 int SetEligibility(cmd::CliSession& session, const HostOptions& options) {
@@ -278,10 +364,18 @@ int Purge(cmd::CliSession& session, const HostOptions& options) {
   JobClient client(&session);
   const auto host = client.FindHost(options.node, /*rather_down=*/true);
   if (!host) return 1;
+  const std::string dependents = cmd::FormatDependents(client.GetIfAllowed(
+      DrainPlanPath((*host)["ID"].Text(), /*move_volumes=*/false)));
   const auto outcome =
       client.Repeat({"PUT", PathOf("node", (*host)["ID"].Text(), "/purge")});
   const bool gone = client.repeated() && HasCode(outcome, ErrorCode::kNotFound);
   if (!gone && !client.Read(outcome)) return 1;
+  if (!dependents.empty()) {
+    session.Tell(absl::StrCat(
+        "Warning: the node's disk holds:\n", dependents,
+        "If that disk joins the cluster again, run `jaco volume adopt --all`. "
+        "Otherwise use `jaco volume promote` or `jaco volume restore`.\n"));
+  }
   return client.Say(cmd::Line("Purged node ", (*host)["Name"].Text()));
 }
 
@@ -303,11 +397,14 @@ void AddDrainCommands(cmd::CommandLine& line) {
       .Flag("--disable", &options->disable,
             "Cancel the drain and make the node eligible again")
       .Option("--deadline", &options->deadline,
-              "Stop any remaining allocations after this time (default: 1h)")
+              "Stop any remaining allocations after this time (default: 1h, or "
+              "none with --move-volumes)")
       .Flag("--no-deadline", &options->no_deadline, "Drain without a deadline")
       .Flag("--force", &options->force, "Stop all allocations immediately")
       .Flag("--ignore-system", &options->ignore_system,
             "Leave system jobs running")
+      .Flag("--move-volumes", &options->move_volumes,
+            "Move the node's volumes to other nodes as well")
       .Flag("--dry-run", &options->dry_run,
             "Only show which data the drain would leave behind")
       .Flag("--detach", &options->detach,

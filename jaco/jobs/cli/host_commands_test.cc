@@ -84,6 +84,21 @@ TEST_F(HostCommandsTest, ADrainIsFollowedUntilTheTasksHaveEnded) {
   EXPECT_EQ(Run({"node", "drain", "node-2"}), 1);
 }
 
+TEST_F(HostCommandsTest, ADrainThatLeavesDataBehindSaysSo) {
+  const std::string plan = "GET /v1/node/n2/drain/plan";
+  On("GET /v1/node/n2", {"{}"});
+  On("GET /v1/node/n2/allocations", {"[]"});
+  EXPECT_EQ(Run({"node", "drain", "n2", "--move-volumes"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("upgrade the servers"));
+  for (const char* query : {"", "?move_volumes=true"})
+    On(plan + query,
+       {"{'Dependents':[{'Kind':'repository','Text':'backups'}]}"});
+  EXPECT_EQ(Run({"node", "drain", "n2"}), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("still depends on it for:\n  backups\n"));
+  EXPECT_EQ(Run({"node", "drain", "n2", "--move-volumes"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("still holds data"));
+}
+
 TEST_F(HostCommandsTest, ADrainNamesWhatHoldsItUp) {
   // The command checks the jobs only after several polls.
   std::deque<std::string> host(

@@ -7,7 +7,7 @@
 
 namespace jaco::jobs::cli {
 
-// Adds `volume create`, `status`, `delete` and `claim`.
+// Adds the group `volume`.
 void AddVolumeCommands(cmd::CommandLine& line);
 
 }  // namespace jaco::jobs::cli

@@ -172,7 +172,7 @@ def volumes(s: Session) -> None:
     s.run('job stop -detach db')
     s.allocation('db', 'complete')
     s.run(f'volume delete -type host {volume}')
-    assert not path.exists()
+    assert not s.get('volumes?type=host')
   with s.check('volume register'):
     s.run('volume register -', given=common + (
         f'name = "own"\nnode_id = "{s.node}"\nhost_path = "{s.directory}"'))
