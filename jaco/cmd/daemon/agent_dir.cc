@@ -6,7 +6,9 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <filesystem>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/app/config/settings_jobs.h"
 #include "jaco/base/error.h"
@@ -69,6 +71,31 @@ absl::Status MakeAgentDirectory(const Config& config) {
                                   ": set agent_dir to another directory"));
   }
   return MakeWithMode(path + "/state", 0700);
+}
+
+std::string PlaceVolumes(const Config& config) {
+  std::string inside = VolumeDirectoryOf(config);
+  if (!config.agent.volume_dir.empty()) return inside;
+  std::error_code error;
+  const std::string data = std::filesystem::canonical(config.data_dir, error);
+  const std::string agent =
+      std::filesystem::canonical(AgentDirectoryOf(config), error);
+  if (data.empty() || !absl::StartsWith(agent + "/", data + "/")) return inside;
+  std::string outside = data + "-volumes";
+  const auto target = std::filesystem::read_symlink(inside, error);
+  if (!error) return target == outside ? outside : inside;
+  // Anyone may have created the directory if its parent is like /tmp.
+  struct stat info = {};
+  const bool exists = lstat(outside.c_str(), &info) == 0;
+  if (exists && info.st_uid != geteuid()) return inside;
+  mkdir(inside.c_str(), 0700);
+  // Neither call can remove a volume. Running containers keep their mounts.
+  if (!(exists && rmdir(inside.c_str()) == 0) &&
+      rename(inside.c_str(), outside.c_str()) != 0)
+    return inside;
+  fsync(env::OpenDirectoryAt(AT_FDCWD, data + "/..").get());
+  std::filesystem::create_symlink(outside, inside, error);
+  return outside;
 }
 
 absl::StatusOr<AgentLock> AgentLock::Take(const std::string& directory) {

@@ -28,6 +28,13 @@ namespace jaco::cmd {
 // to another user, or a file system error.
 absl::Status MakeAgentDirectory(const Config& config);
 
+// Returns the directory for the volumes. Operators wipe data_dir to rebuild a
+// server, so a default directory inside it is renamed to DATA_DIR-volumes, and
+// a symlink takes its place. It stays if data_dir is a mount point, whose
+// parent may be small or temporary, or if the parent is not writable. The
+// caller must hold the AgentLock.
+std::string PlaceVolumes(const Config& config);
+
 // An exclusive lock on the agent directory. The lock belongs to the process,
 // and child processes do not inherit it.
 class AgentLock {
