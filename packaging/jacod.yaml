@@ -357,6 +357,14 @@
 # to it. If you change it, move the existing volumes.
 #agent_volume_dir: /srv/jaco-volumes   # example
 
+# TCP port on which other nodes copy volumes from this node, or use its backup
+# repository.
+#agent_transfer_port: 7002
+
+# Maximum time for which a backup or a standby copy of a volume pauses its
+# tasks, `1s` to `24h`. A copy that needs longer fails.
+#agent_pause_limit: 1m
+
 # Disk usage above which the agent deletes the files of finished allocations, 1
 # to 100.
 #agent_gc_disk_percent: 80

@@ -66,7 +66,7 @@ IMPURE = [
     'jaco/agent/checks/**', 'jaco/agent/container/**', 'jaco/agent/host/**',
     'jaco/agent/images/**', 'jaco/agent/ingress/**', 'jaco/agent/inspect/**',
     'jaco/agent/network/**', 'jaco/agent/supervisor/**', 'jaco/agent/task/**',
-    'jaco/agent/volumes/**', 'jaco/net/*',
+    'jaco/agent/copier/**', 'jaco/agent/volumes/**', 'jaco/net/*',
     'jaco/net/http/**', 'jaco/net/peer/**', 'jaco/net/pki/**',
     'jaco/net/tls/**',
 ]

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
+#include "jaco/agent/copier/worker_main.h"
 #include "jaco/agent/supervisor/supervisor.h"
 #include "jaco/app/config/config.h"
 #include "jaco/app/config/server_options.h"
@@ -177,5 +178,6 @@ const char* malloc_conf = "dirty_decay_ms:2000";
 
 int main(int argc, char** argv) {
   jaco::agent::SuperviseIfAsked(argc, argv);
+  jaco::agent::copier::WorkIfAsked(argc, argv);
   return jaco::cmd::Run(argc, argv);
 }

@@ -32,11 +32,14 @@
 namespace jaco::agent {
 namespace {
 
+constexpr Duration kPausePollInterval = Milliseconds(100);
+
 class PosixProcesses final : public Processes {
  public:
   PosixProcesses(PosixProcessesOptions options, env::PosixEventLoop* loop,
                  env::Disk* disk, Logger* logger)
       : task_user_(geteuid() == 0 ? options.task_user : ""),
+        paused_until_(std::move(options.paused_until)),
         disk_(disk),
         logger_(logger),
         outside_{std::move(options.root), std::move(options.isolation), loop,
@@ -121,12 +124,16 @@ class PosixProcesses final : public Processes {
 
   void Ask(const ProcessId& id, Probe probe,
            absl::AnyInvocable<void(ProbeResult)> done) override {
-    if (probe.kind != Probe::Kind::kScript) {
-      return probes_.Connect(probe, std::move(done));
-    }
-    env::Descriptor launch_spec = probes_.OrderScript(probe, std::move(done));
-    if (SupervisorClient* follower = Find(id))
-      follower->Script(std::move(launch_spec));
+    const Instant start = env::PosixClock().Now();
+    if (IsPausedAfter(id, start))
+      return AskLater(id, std::move(probe), std::move(done));
+    AskOnce(id, probe,
+            [this, id, probe, start,
+             done = std::move(done)](ProbeResult result) mutable {
+              if (result.passed || !IsPausedAfter(id, start))
+                return done(std::move(result));
+              AskLater(id, std::move(probe), std::move(done));
+            });
   }
 
   void Remove(absl::string_view allocation,
@@ -153,6 +160,28 @@ class PosixProcesses final : public Processes {
   }
 
  private:
+  bool IsPausedAfter(const ProcessId& id, Instant time) const {
+    return paused_until_ && paused_until_(id.allocation) > time;
+  }
+
+  void AskLater(const ProcessId& id, Probe probe, Probes::Done done) {
+    outside_.loop->After(
+        kPausePollInterval,
+        [this, alive = std::weak_ptr(alive_), id, probe = std::move(probe),
+         done = std::move(done)]() mutable {
+          if (!alive.expired()) Ask(id, std::move(probe), std::move(done));
+        });
+  }
+
+  void AskOnce(const ProcessId& id, const Probe& probe, Probes::Done done) {
+    if (probe.kind != Probe::Kind::kScript) {
+      return probes_.Connect(probe, std::move(done));
+    }
+    env::Descriptor launch_spec = probes_.OrderScript(probe, std::move(done));
+    if (SupervisorClient* follower = Find(id))
+      follower->Script(std::move(launch_spec));
+  }
+
   void Follow(const ProcessId& id, std::optional<ProcessSpec> spec,
               Observer observer) {
     observer.ended =
@@ -176,6 +205,7 @@ class PosixProcesses final : public Processes {
   }
 
   const std::string task_user_;
+  const std::function<Instant(const std::string&)> paused_until_;
   env::Disk* const disk_;
   Logger* const logger_;
   SupervisorClient::Outside outside_;

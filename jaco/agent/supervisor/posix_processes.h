@@ -1,6 +1,7 @@
 #ifndef JACO_AGENT_SUPERVISOR_POSIX_PROCESSES_H_
 #define JACO_AGENT_SUPERVISOR_POSIX_PROCESSES_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -24,6 +25,9 @@ struct PosixProcessesOptions {
   // such tasks run as the agent's user.
   std::string task_user = "nobody";
   IsolationOptions isolation = {};
+  // If set, returns when an allocation's last pause for a copy of its volumes
+  // ends. A probe that fails during a pause is repeated after the pause.
+  std::function<Instant(const std::string&)> paused_until = {};
 };
 
 // Returns a `Processes` that runs real processes. Each has a supervisor, which

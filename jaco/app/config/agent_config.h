@@ -51,6 +51,8 @@ struct AgentConfig {
   bool legacy_seccomp = false;
   bool secrets_on_disk = false;
   std::map<std::string, HostVolumeConfig> host_volumes;
+  int64_t transfer_port = 7002;
+  Duration pause_limit = Seconds(60);
   std::string volume_dir;
   int64_t gc_disk_percent = 80;
   int64_t gc_inode_percent = 70;

@@ -53,6 +53,8 @@ agent_legacy_seccomp: on
 agent_secrets_on_disk: on
 agent_host_volumes: ['data[0]=/srv/a b', certs=/etc/ssl:ro]
 agent_volume_dir: /v
+agent_transfer_port: 9
+agent_pause_limit: 2.5s
 agent_gc_disk_percent: 5
 agent_gc_inode_percent: 6
 agent_artifact_mb: 7

@@ -114,14 +114,18 @@ absl::Status SetPercent(const std::string& value, Config* config) {
   return ParseNumber(value, 1, 100, &(config->agent.*kField));
 }
 
-absl::Status SetArtifactTimeout(const std::string& value, Config* config) {
+absl::Status SetTransferPort(const std::string& value, Config* config) {
+  return ParseNumber(value, 1, UINT16_MAX, &config->agent.transfer_port);
+}
+
+template <Duration AgentConfig::*kField>
+absl::Status SetAgentTimeout(const std::string& value, Config* config) {
   absl::Duration time;
   if (!absl::ParseDuration(value, &time) || time < absl::Seconds(1) ||
       time > absl::Hours(24)) {
     return NotA(value, "a duration from 1s to 24h, such as 30m");
   }
-  config->agent.artifact_timeout =
-      Milliseconds(absl::ToInt64Milliseconds(time));
+  config->agent.*kField = Milliseconds(absl::ToInt64Milliseconds(time));
   return absl::OkStatus();
 }
 
@@ -187,6 +191,16 @@ constexpr Setting kTaskSettings[] = {
      .example = "/srv/jaco-volumes",
      .help = "Directory that holds dynamic and named volumes. Only root should "
              "have access to it. If you change it, move the existing volumes"},
+    {.key = "agent_transfer_port",
+     .parse = SetTransferPort,
+     .fallback = "`7002`",
+     .help = "TCP port on which other nodes copy volumes from this node, or "
+             "use its backup repository"},
+    {.key = "agent_pause_limit",
+     .parse = SetAgentTimeout<&AgentConfig::pause_limit>,
+     .fallback = "`1m`",
+     .help = "Maximum time for which a backup or a standby copy of a volume "
+             "pauses its tasks, `1s` to `24h`. A copy that needs longer fails"},
     {.key = "agent_gc_disk_percent",
      .parse = SetPercent<&AgentConfig::gc_disk_percent>,
      .fallback = "`80`",
@@ -205,7 +219,7 @@ constexpr Setting kTaskSettings[] = {
              "Both the "
              "download and the unpacked files count"},
     {.key = "agent_artifact_timeout",
-     .parse = SetArtifactTimeout,
+     .parse = SetAgentTimeout<&AgentConfig::artifact_timeout>,
      .fallback = "`30m`",
      .help = "Maximum time to download and unpack one artifact, `1s` to `24h`"},
     {.key = "agent_host_networks",

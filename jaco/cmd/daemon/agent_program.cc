@@ -16,6 +16,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/agent.h"
+#include "jaco/agent/copier/posix_volume_copier.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/ingress/posix_task_ingress.h"
 #include "jaco/agent/inspect/posix_inspector.h"
@@ -168,38 +169,45 @@ class AgentProgram {
     auto lock = AgentLock::Take(directory_);
     if (!lock.ok()) return lock.status();
     lock_.emplace(*std::move(lock));
+    if (!dev_) config_.agent.volume_dir = PlaceVolumes(config_);
     status = OpenTaskInterfaces();
     if (!status.ok()) return status;
-    options_.facts = monitor_->facts();
+    options_.facts = copier_->Advertise(monitor_->facts());
     if (options_.facts.ByteSizeLong() > jobs::kHostFactsBytesMax) {
       return BadSetting(
           "node_meta, agent_host_volumes and agent_host_networks",
           absl::StrCat("exceed ", jobs::kHostFactsBytesMax,
                        " bytes together with the node's attributes"));
     }
-    agent_.emplace(options_, agent::AgentDeps{.clock = &clock_,
-                                              .loop = &loop_,
-                                              .disk = &disk_,
-                                              .entropy = &entropy_,
-                                              .logger = &logger_,
-                                              .processes = processes_.get(),
-                                              .servers = &link_,
-                                              .networks = networks_.get(),
-                                              .storage = storage_.get(),
-                                              .vault = vault_.get(),
-                                              .ingress = ingress_.get(),
-                                              .inspector = inspector_.get(),
-                                              .labels = labels_.get(),
-                                              .displaced = [this] {
-                                                monitor_->ReplaceMeshKey();
-                                              }});
+    agent_.emplace(options_,
+                   agent::AgentDeps{.clock = &clock_,
+                                    .loop = &loop_,
+                                    .disk = &disk_,
+                                    .entropy = &entropy_,
+                                    .logger = &logger_,
+                                    .processes = processes_.get(),
+                                    .servers = &link_,
+                                    .networks = networks_.get(),
+                                    .storage = storage_.get(),
+                                    .vault = vault_.get(),
+                                    .ingress = ingress_.get(),
+                                    .inspector = inspector_.get(),
+                                    .labels = labels_.get(),
+                                    .copier = copier_.get(),
+                                    .displaced = [this] {
+                                      monitor_->ReplaceMeshKey();
+                                      copier_->ReplaceKey();
+                                      loop_.Post([this] { PublishFacts(); });
+                                    }});
     return absl::OkStatus();
   }
 
   absl::Status OpenTaskInterfaces() {
     const Machine machine = MeasureMachine(host_, directory_);
+    OpenCopier();
     const agent::PosixProcessesOptions tasks = {
-        directory_, config_.agent.task_user, IsolationOf(config_, machine)};
+        directory_, config_.agent.task_user, IsolationOf(config_, machine),
+        [this](const std::string& id) { return copier_->PausedUntil(id); }};
     auto processes = agent::OpenPosixProcesses(tasks, &loop_, &disk_, &logger_);
     if (!processes.ok()) return processes.status();
     processes_ = *std::move(processes);
@@ -214,10 +222,25 @@ class AgentProgram {
         agent::OpenPosixTaskNetworks(NetworkOf(config_), &loop_, &logger_);
     monitor_.emplace(
         FactsMonitor::Parts{&config_, &host_, &loop_, &disk_, &logger_}, tasks,
-        machine,
-        [this](const jobs::HostFacts& facts) { agent_->SetFacts(facts); });
+        machine, [this](const jobs::HostFacts&) { PublishFacts(); });
     OpenIngress();
     return OpenVault();
+  }
+
+  void OpenCopier() {
+    copier_ = agent::NewPosixVolumeCopier(
+        {.root = directory_,
+         .volume_dir = VolumeDirectoryOf(config_),
+         .node_name = config_.node_name,
+         .server_socket = config_.unix_socket,
+         .port = static_cast<uint16_t>(config_.agent.transfer_port),
+         .pause_limit = config_.agent.pause_limit,
+         .port_changed = [this] { PublishFacts(); }},
+        &loop_, &logger_);
+  }
+
+  void PublishFacts() {
+    agent_->SetFacts(copier_->Advertise(monitor_->facts()));
   }
 
   void OpenIngress() {
@@ -303,7 +326,7 @@ class AgentProgram {
     logger_.Write(LogLevel::kInfo, "agent", message);
   }
 
-  const Config config_;
+  Config config_;
   const std::string directory_;
   const bool dev_;
   pid_t parent_ = 0;  // The jacod that started this agent, or 0.
@@ -320,6 +343,7 @@ class AgentProgram {
   env::PosixEventLoop loop_;
   boost::asio::signal_set signals_{loop_.io_context(), SIGINT, SIGTERM};
   env::PosixDisk disk_{&loop_, &files_};
+  std::unique_ptr<agent::PosixVolumeCopier> copier_;
   std::unique_ptr<agent::Processes> processes_;
   std::unique_ptr<agent::TaskStorage> storage_;
   std::unique_ptr<agent::VolumeLabels> labels_;

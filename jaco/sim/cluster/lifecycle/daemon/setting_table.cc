@@ -226,6 +226,9 @@ struct SettingRowBuilder {
     Add("agent_host_volumes", "a=/a b|b=/b:ro|!c|!d=relative|!e=/e:rx",
         cmd::HostVolumeItems(agent));
     Add("agent_volume_dir", kPath, agent.volume_dir);
+    Add("agent_transfer_port", "#1 65535", agent.transfer_port, "7002");
+    Add("agent_pause_limit", "1s>1000|24h>86400000|!999ms|!25h|!5",
+        agent.pause_limit, "60000");
     Add("agent_gc_disk_percent", "#1 100", agent.gc_disk_percent, "80");
     Add("agent_gc_inode_percent", "#1 100", agent.gc_inode_percent, "70");
     Add("agent_artifact_mb", kCapacity, agent.artifact_mb, "102400");

@@ -1,0 +1,269 @@
+#include "jaco/agent/copier/repository.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/agent/copier/confined_tool.h"
+#include "jaco/agent/copier/copier.pb.h"
+#include "jaco/agent/copier/disk_space.h"
+#include "jaco/agent/copier/peer_calls.h"
+#include "jaco/agent/copier/snapshots.h"
+#include "jaco/agent/copier/worker.h"
+#include "jaco/agent/host/store_files.h"
+#include "jaco/base/time.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/model/volume.pb.h"
+#include "jaco/jobs/model/volume_copies.h"
+
+namespace jaco::agent::copier {
+namespace {
+
+constexpr int kResticIncomplete = 3;
+constexpr int kLockAttemptsMax = 5;
+constexpr Duration kLockRetryPause = Seconds(3);
+constexpr uint64_t kCacheSpaceBytesMin = 256 << 20;
+
+bool FailedWith(const absl::StatusOr<ToolExit>& exit, absl::string_view text) {
+  return exit.ok() && exit->code != 0 && absl::StrContains(exit->errors, text);
+}
+
+bool IsLockedOut(const absl::StatusOr<ToolExit>& exit) {
+  return FailedWith(exit, "repository is already locked");
+}
+
+}  // namespace
+
+std::string HostedRepository(const Worker& worker, const std::string& name) {
+  return worker.PathOf("repositories/" + name);
+}
+
+absl::Status MakeHostedRepository(const Worker& worker,
+                                  const std::string& name) {
+  absl::Status status = MakePrivateDirectory(worker.order().volume_dir());
+  status.Update(MakePrivateDirectory(HostedRepository(worker, "")));
+  status.Update(MakePrivateDirectory(HostedRepository(worker, name)));
+  return status;
+}
+
+absl::Status FindRepository(const Worker& worker, const std::string& path) {
+  if (access((path + "/config").c_str(), R_OK) == 0) return absl::OkStatus();
+  const bool is_absent = errno == ENOENT && access(path.c_str(), F_OK) == 0;
+  const std::string cause = env::ErrnoText(errno);
+  const std::string place =
+      absl::StrCat(path, " on node ", worker.order().node_name());
+  if (!is_absent)
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot use the directory ", place, ": ", cause,
+                     "; create or mount it"));
+  if (!NamesInPath(path + "/snapshots").empty())
+    return absl::DataLossError(
+        absl::StrCat("the repository in ", place, " has lost its config file"));
+  return absl::NotFoundError(
+      absl::StrCat("there is no repository in ", place,
+                   "; check that its disk is mounted, and that all nodes share "
+                   "a repository's directory"));
+}
+
+absl::Status Repository::Open() {
+  if (!IsPlainName(row_.name()) || !secrets_.ParseFromString(row_.secrets()) ||
+      passphrase().empty())
+    return absl::FailedPreconditionError(
+        absl::StrCat("the passphrase of repository ", row_.name(),
+                     " is unavailable; add the repository again"));
+  absl::Status status = Locate();
+  if (status.ok() && AddsBackup(worker_.step().kind())) return CheckFreeSpace();
+  if (worker_.step().kind() != jobs::COPY_KIND_OPEN ||
+      jobs::StatusOf(row_.statuses(), jobs::COPY_KIND_OPEN).success_unix_ms() !=
+          0) {
+    return status;
+  }
+  if (status.ok() && !is_on_peer_ && directory_.empty())
+    status = Run({{"cat", "config", "--no-lock"}});
+  if (!absl::IsNotFound(status)) return status;
+  status = Run({{"init"}});
+  return status.ok() ? Sync() : status;
+}
+
+absl::Status Repository::Locate() {
+  const jobs::VolumeStep& step = worker_.step();
+  if (!row_.host_id().empty()) {
+    is_on_peer_ = step.has_peer();
+    if (is_on_peer_) return AskPeer(PeerRequest::KIND_FIND_REPOSITORY);
+    directory_ = HostedRepository(worker_, row_.name());
+    if (step.kind() == jobs::COPY_KIND_OPEN)
+      MakeHostedRepository(worker_, row_.name()).IgnoreError();
+  } else if (absl::StartsWith(row_.location(), "/")) {
+    directory_ = row_.location();
+  }
+  if (!directory_.empty()) return FindRepository(worker_, directory_);
+  if (!absl::StartsWith(row_.location(), "s3:"))
+    return absl::InvalidArgumentError("invalid location of repository " +
+                                      row_.name());
+  // Without keys, restic would ask a metadata service for the node's own.
+  if (*secrets_.access_key_id().c_str() == '\0' ||
+      *secrets_.secret_access_key().c_str() == '\0')
+    return absl::InvalidArgumentError(
+        "an S3 repository needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+  if (secrets_.ca_certificate().empty()) return absl::OkStatus();
+  ca_file_ = worker_.Scratch() + "/ca.pem";
+  return ReplaceContents(ca_file_, secrets_.ca_certificate());
+}
+
+absl::Status Repository::AskPeer(PeerRequest::Kind kind) const {
+  const auto tunnel = CallPeer(worker_, kind);
+  return tunnel.ok() ? ReceiveResponse(worker_, tunnel->fd()).status()
+                     : tunnel.status();
+}
+
+absl::Status Repository::CheckFreeSpace() const {
+  if (is_on_peer_) return AskPeer(PeerRequest::KIND_CHECK_SPACE);
+  return directory_.empty() ? absl::OkStatus()
+                            : CheckSpace(worker_, directory_);
+}
+
+absl::Status Repository::Sync() const {
+  return is_on_peer_ ? AskPeer(PeerRequest::KIND_SYNC_REPOSITORY)
+                     : absl::OkStatus();
+}
+
+void Repository::AddAccess(Tool& tool) const {
+  std::vector<std::string> first = {"restic"};
+  std::string location = row_.location();
+  if (is_on_peer_) {
+    location = "sftp:peer:.";
+    first.push_back(
+        absl::StrCat("--option=\"sftp.command=", kConnectCommand, "\""));
+  } else if (!directory_.empty()) {
+    location = directory_;
+    (OnlyReads(worker_.step().kind()) ? tool.readable : tool.writable)
+        .push_back(directory_);
+  } else if (!ca_file_.empty()) {
+    first.push_back("--cacert=" + ca_file_);
+    tool.readable.push_back(worker_.Scratch());
+  }
+  const std::string cache =
+      absl::StrCat(worker_.order().root(), kCopierDirectory, "/cache");
+  if (MakePrivateDirectory(cache).ok() &&
+      FreeBytes(cache) > kCacheSpaceBytesMin) {
+    first.insert(first.end(), {"--cache-dir=" + cache, "--cleanup-cache"});
+    tool.writable.push_back(cache);
+  } else {
+    first.emplace_back("--no-cache");
+  }
+  tool.arguments.insert(tool.arguments.begin(), first.begin(), first.end());
+  tool.variables = {"RESTIC_REPOSITORY=" + location,
+                    "RESTIC_PASSWORD=" + passphrase(),
+                    "RESTIC_PROGRESS_FPS=2",
+                    "AWS_ACCESS_KEY_ID=" + secrets_.access_key_id(),
+                    "AWS_SECRET_ACCESS_KEY=" + secrets_.secret_access_key(),
+                    "AWS_DEFAULT_REGION=" + secrets_.region()};
+}
+
+absl::StatusOr<ToolExit> Repository::RunOnce(Tool tool) const {
+  AddAccess(tool);
+  if (!is_on_peer_) return RunConfined(worker_, tool);
+  const auto tunnel = CallPeer(worker_, PeerRequest::KIND_SFTP);
+  if (!tunnel.ok()) return tunnel.status();
+  tool.connection = tunnel->fd();
+  return RunConfined(worker_, tool);
+}
+
+absl::Status Repository::Run(const Tool& tool) {
+  auto exit = RunOnce(tool);
+  for (int i = 0; i < kLockAttemptsMax && IsLockedOut(exit); ++i) {
+    const absl::Status slept = worker_.Sleep(kLockRetryPause * i);
+    if (!slept.ok()) return slept;
+    RunOnce({{"unlock"}}).IgnoreError();
+    exit = RunOnce(tool);
+  }
+  return Explain(exit);
+}
+
+absl::Status Repository::Explain(const absl::StatusOr<ToolExit>& exit) const {
+  const absl::Status status = StatusOfExit("restic", exit);
+  if (status.ok() || !exit.ok()) return status;
+  if (exit->code == kResticIncomplete)
+    return absl::AbortedError(status.message());
+  if (FailedWith(exit, "wrong password or no key found"))
+    return absl::PermissionDeniedError("wrong passphrase for repository " +
+                                       row_.name());
+  if (IsLockedOut(exit))
+    return absl::UnavailableError(
+        absl::StrCat("another restic has locked repository ", row_.name(),
+                     "; try again later. The lock of a process that was killed "
+                     "expires after 30 minutes"));
+  if (FailedWith(exit, "unable to open config file") &&
+      (FailedWith(exit, "specified key does not exist") ||
+       FailedWith(exit, "specified bucket does not exist")))
+    return absl::NotFoundError("there is no repository at the location of " +
+                               row_.name());
+  // SFTP has no error code for a full disk.
+  if (is_on_peer_ && !OnlyReads(worker_.step().kind())) {
+    if (const absl::Status space = CheckFreeSpace(); !space.ok()) return space;
+  }
+  return status;
+}
+
+absl::StatusOr<Backups> Repository::List() {
+  std::string json;
+  const auto exit = RunOnce(
+      {.arguments = {"snapshots", "--json", "--no-lock"},
+       .on_line = [&](absl::string_view line) { json = std::string(line); }});
+  if (const absl::Status status = Explain(exit); !status.ok()) return status;
+  return ParseBackups(json);
+}
+
+absl::Status Repository::WriteDraft(Tool tool, std::string& id) {
+  id.clear();
+  tool.arguments.insert(tool.arguments.begin(),
+                        {"backup", "--json", "--tag", kDraftTag,
+                         "--host=" + worker_.order().node_name()});
+  tool.on_line = [&](absl::string_view line) {
+    line.remove_prefix(std::min(line.find('{'), line.size()));
+    uint64_t bytes = 0;
+    if (absl::SimpleAtoi(JsonField(line, "bytes_done"), &bytes))
+      worker_.SetProgress(bytes);
+    if (id.empty()) id = JsonField(line, "snapshot_id");
+  };
+  tool.watch = [this, watch = tool.watch] {
+    const absl::Status status = watch ? watch() : absl::OkStatus();
+    return status.ok() && !is_on_peer_ ? CheckFreeSpace() : status;
+  };
+  const absl::Status status = Run(tool);
+  return status.ok() && id.empty()
+             ? absl::InternalError("restic reported no snapshot")
+             : status;
+}
+
+// The lock of `restic tag` would be exclusive, and so fail during any other
+// backup. The command stores the new snapshot before it removes the draft.
+absl::Status Repository::Commit(const std::string& draft_id,
+                                const std::string& tags) {
+  absl::Status status = Sync();
+  if (status.ok())
+    status = Run({{"tag", "--no-lock", "--set", tags, draft_id}});
+  if (status.ok()) status = Sync();
+  if (!status.ok()) return status;
+  const auto all = List();
+  if (!all.ok()) return all.status();
+  for (const Backup& backup : *all) {
+    if (!backup.series.empty() && absl::StartsWith(backup.draft_id, draft_id))
+      *worker_.result().add_snapshots() = backup.snapshot;
+  }
+  if (!worker_.result().snapshots().empty()) return absl::OkStatus();
+  return absl::DataLossError("the new backup is missing from repository " +
+                             row_.name());
+}
+
+}  // namespace jaco::agent::copier

@@ -1,0 +1,175 @@
+// The steps that use a repository and pause no tasks.
+
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "jaco/agent/copier/confined_tool.h"
+#include "jaco/agent/copier/disk_space.h"
+#include "jaco/agent/copier/repository.h"
+#include "jaco/agent/copier/snapshots.h"
+#include "jaco/agent/copier/steps.h"
+#include "jaco/agent/copier/worker.h"
+#include "jaco/agent/host/host_tool.h"
+#include "jaco/base/time.h"
+#include "jaco/env/posix/program/run_program.h"
+#include "jaco/jobs/model/volume.pb.h"
+
+namespace jaco::agent::copier {
+namespace {
+
+constexpr char kClusterBackupFile[] = "cluster.backup";
+constexpr size_t kForgetBatchMax = 1000;
+// Each day's check reads another part of the data, unless there is little.
+constexpr int64_t kCheckParts = 7;
+constexpr uint64_t kFullCheckBytesMax = uint64_t{10} << 30;
+
+// Runs the command-line client against this node's server.
+absl::StatusOr<std::string> RunClient(const Worker& worker,
+                                      std::vector<std::string> arguments,
+                                      const std::string& passphrase = "") {
+  std::error_code ignored;
+  std::string path =
+      FindTool("jaco", std::filesystem::read_symlink("/proc/self/exe", ignored)
+                           .parent_path()
+                           .native());
+  if (path.empty()) {
+    const auto installed = FindProgram(worker, "jaco");
+    if (!installed.ok()) return installed;
+    path = *installed;
+  }
+  arguments.insert(arguments.begin(), "jaco");
+  const auto result = env::RunProgram(
+      {.path = path,
+       .arguments = arguments,
+       .variables = {"JACO_SOCKET=" + worker.order().server_socket(),
+                     "JACO_BACKUP_PASSPHRASE=" + passphrase},
+       .watch = [&] {
+         const absl::Status status = worker.Sleep(Duration());
+         return status.ok() ? CheckSpace(worker, worker.order().volume_dir())
+                            : status;
+       }});
+  if (!result.ok()) return result.status();
+  if (result->succeeded) return result->output;
+  return absl::UnknownError("cannot back up the cluster: " + result->errors);
+}
+
+// restic 0.14 reports no progress, so the disk's free space stands in for it.
+absl::Status RestoreOne(Worker& worker, Repository& repository,
+                        const Backup& backup, const std::string& target,
+                        uint64_t free_before) {
+  const std::string& disk = worker.order().volume_dir();
+  const std::string top = "/" + backup.snapshot.volume().directory();
+  const absl::Status status = repository.Run(
+      {.arguments = {"restore", backup.snapshot.id(), "--no-lock", "--verify",
+                     "--include", top, "--target", worker.Scratch()},
+       .writable = {worker.Scratch()},
+       .watch = [&] {
+         worker.SetProgress(free_before -
+                            std::min(free_before, FreeBytes(disk)));
+         return CheckSpace(worker, disk);
+       }});
+  return status.ok() ? ReplaceDirectory(worker.Scratch() + top, target)
+                     : status;
+}
+
+std::string ReadDataOption(const Backups& all, int64_t now_ms) {
+  std::set<std::string> seen;
+  uint64_t bytes = 0;
+  for (const Backup& backup : all) {
+    if (seen.insert(backup.series).second) bytes += backup.bytes;
+  }
+  if (bytes <= kFullCheckBytesMax) return "--read-data";
+  const int64_t day = now_ms / Seconds(24 * 3600).milliseconds();
+  return absl::StrCat("--read-data-subset=", day % kCheckParts + 1, "/",
+                      kCheckParts);
+}
+
+}  // namespace
+
+// The client verifies the backup, and creates the file only if it is complete.
+absl::Status BackUpCluster(Worker& worker, Repository& repository) {
+  const auto cluster = RunClient(worker, {"cluster", "status", "-o", "json"});
+  if (!cluster.ok()) return cluster.status();
+  const std::string scratch = worker.Scratch();
+  absl::Status status =
+      RunClient(worker,
+                {"backup", "--output",
+                 absl::StrCat(scratch, "/", kClusterBackupFile)},
+                repository.passphrase())
+          .status();
+  std::string draft;
+  if (status.ok())
+    status =
+        repository.WriteDraft({.arguments = {"--force", kClusterBackupFile},
+                               .readable = {scratch},
+                               .directory = scratch},
+                              draft);
+  if (!status.ok()) return status;
+  return repository.Commit(draft,
+                           absl::StrCat(kClusterTag, ",", kClusterIdTag,
+                                        JsonField(*cluster, "cluster_id")));
+}
+
+absl::Status RestoreVolumes(Worker& worker, Repository& repository) {
+  const auto all = repository.List();
+  if (!all.ok()) return all.status();
+  jobs::VolumeResult& result = worker.result();
+  std::map<std::string, Backup> targets;
+  for (const auto& item : worker.step().items()) {
+    const auto backup = ChooseBackup(*all, worker.step(), item);
+    if (!backup.ok()) return backup.status();
+    targets[worker.PathOf(item.volume().directory())] = *backup;
+    result.set_bytes_total(result.bytes_total() + backup->bytes);
+    *result.add_snapshots() = backup->snapshot;
+  }
+  absl::c_stable_sort(
+      *result.mutable_snapshots(),
+      [](const auto& a, const auto& b) { return a.unix_ms() > b.unix_ms(); });
+  const std::string& disk = worker.order().volume_dir();
+  const uint64_t free_before = FreeBytes(disk);
+  absl::Status status = CheckSpace(worker, disk, result.bytes_total());
+  for (const auto& [target, backup] : targets) {
+    if (status.ok())
+      status = RestoreOne(worker, repository, backup, target, free_before);
+  }
+  return status.ok() ? SyncDisk(disk) : status;
+}
+
+absl::Status ListBackups(Worker& worker, Repository& repository) {
+  const auto all = repository.List();
+  if (all.ok()) AddListed(*all, worker.step(), worker.result());
+  return all.status();
+}
+
+// The check comes first, so that a corrupt backup does not displace a good one.
+absl::Status PruneBackups(Worker& worker, Repository& repository) {
+  const auto all = repository.List();
+  if (!all.ok()) return all.status();
+  const int64_t now_ms =
+      Nanoseconds(absl::GetCurrentTimeNanos()).milliseconds();
+  absl::Status status =
+      repository.Run({{"check", ReadDataOption(*all, now_ms)}});
+  std::vector<std::string> expired =
+      ExpiredSnapshots(*all, worker.step().repository(), now_ms);
+  while (status.ok() && !expired.empty()) {
+    Tool forget = {{"forget"}};
+    for (; !expired.empty() && forget.arguments.size() <= kForgetBatchMax;
+         expired.pop_back())
+      forget.arguments.push_back(expired.back());
+    status = repository.Run(forget);
+  }
+  if (status.ok()) status = repository.Run({{"prune"}});
+  return status.ok() ? repository.Sync() : status;
+}
+
+}  // namespace jaco::agent::copier

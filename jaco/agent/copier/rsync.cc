@@ -1,0 +1,101 @@
+#include "jaco/agent/copier/rsync.h"
+
+#include <cstdint>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/agent/copier/confined_tool.h"
+#include "jaco/agent/copier/copier.pb.h"
+#include "jaco/agent/copier/disk_space.h"
+#include "jaco/agent/copier/peer_calls.h"
+#include "jaco/agent/copier/worker.h"
+
+namespace jaco::agent::copier {
+namespace {
+
+constexpr int kRsyncSocketError = 10;
+constexpr int kRsyncStreamError = 12;
+constexpr int kRsyncPartial = 23;
+constexpr int kRsyncVanished = 24;
+constexpr char kRsyncTimeout[] = "--timeout=600";
+
+// Returns true if stopping the tasks would not make these errors go away.
+bool HasLastingError(absl::string_view errors) {
+  constexpr const char* kCauses[] = {
+      "Permission denied",     "not permitted", "not supported",
+      "Input/output error",    "No space left", "quota exceeded",
+      "Read-only file system", "too long"};
+  return absl::c_any_of(kCauses, [&](const char* cause) {
+    return absl::StrContains(errors, cause);
+  });
+}
+
+}  // namespace
+
+// These are the options that the client below would pass to a remote shell.
+absl::Status SendWithRsync(const Worker& worker, int connection,
+                           const std::string& path) {
+  Tool tool = {
+      .arguments = {"rsync", "--server", "--sender", "-lHogDtpAXrSe.LsfxCIvu",
+                    "--numeric-ids", kRsyncTimeout},
+      .readable = {path},
+      .directory = path,
+      .connection = connection,
+      .is_server = true,
+      .has_own_pids = true};
+  tool.arguments.insert(tool.arguments.end(), {"--inplace", ".", "./"});
+  return StatusOfExit("rsync", RunConfined(worker, tool));
+}
+
+absl::StatusOr<bool> ReceiveWithRsync(Worker& worker, const RsyncPass& pass) {
+  auto tunnel =
+      CallPeer(worker, PeerRequest::KIND_RSYNC, {pass.peer_directory});
+  if (!tunnel.ok()) return tunnel.status();
+  const auto exit = RunConfined(
+      worker,
+      {.arguments = {"rsync", "-aHAXS", "--numeric-ids", "--modify-window=-1",
+                     "--delete-before", "--no-inc-recursive",
+                     "--info=progress2", "--no-human-readable", kRsyncTimeout,
+                     absl::StrCat("--rsh=sh -c 'exec ", kConnectCommand, "'"),
+                     pass.links ? "--link-dest=" + pass.path + "/old"
+                                : "--inplace",
+                     "peer:./", pass.links ? "new/" : "./"},
+       .writable = {pass.path},
+       .directory = pass.path,
+       .connection = tunnel->fd(),
+       .has_own_pids = true,
+       .on_line =
+           [&](absl::string_view line) {
+             line = absl::StripAsciiWhitespace(line);
+             uint64_t bytes = 0;
+             if (absl::SimpleAtoi(line.substr(0, line.find(' ')), &bytes))
+               worker.SetProgress(pass.bytes_done + bytes);
+           },
+       .watch =
+           [&] { return CheckSpace(worker, worker.order().volume_dir()); }});
+  const absl::Status status = StatusOfExit("rsync", exit);
+  if (status.ok()) {
+    tunnel->Close();
+    return true;
+  }
+  if (!exit.ok() || HasLastingError(exit->errors)) return status;
+  if (exit->code == kRsyncStreamError || exit->code == kRsyncSocketError ||
+      absl::StrContains(exit->errors, "connection unexpectedly closed")) {
+    return absl::UnavailableError(absl::StrCat("lost the connection to node ",
+                                               worker.step().peer().name(),
+                                               ": ", status.message()));
+  }
+  if (exit->code != kRsyncPartial && exit->code != kRsyncVanished)
+    return status;
+  if (pass.is_live) return false;
+  return absl::AbortedError(status.message());
+}
+
+}  // namespace jaco::agent::copier

@@ -1,0 +1,239 @@
+#include "jaco/agent/copier/snapshots.h"
+
+#include <boost/json.hpp>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "absl/time/time.h"
+#include "jaco/base/time.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/volume.pb.h"
+#include "jaco/jobs/model/volume_copies.h"
+
+namespace jaco::agent::copier {
+namespace {
+
+constexpr char kLabelTag[] = "label=";
+constexpr size_t kSnapshotIdBytes = 64;
+constexpr size_t kHostNameBytesMax = 128;
+// A younger draft may belong to a backup that is still running.
+constexpr Duration kDraftTime = Seconds(7 * 24 * 3600);
+
+boost::json::value ParseOrNull(absl::string_view json) {
+  boost::json::error_code ignored;
+  return boost::json::parse({json.data(), json.size()}, ignored);
+}
+
+const boost::json::value* MemberOf(const boost::json::value& object,
+                                   const char* key) {
+  return object.is_object() ? object.get_object().if_contains(key) : nullptr;
+}
+
+std::string TextOf(const boost::json::value* value) {
+  if (value == nullptr) return "";
+  if (value->is_int64()) return absl::StrCat(value->get_int64());
+  return value->is_string() ? value->get_string().c_str() : "";
+}
+
+std::vector<std::string> TextsOf(const boost::json::value* array) {
+  std::vector<std::string> texts;
+  if (array == nullptr || !array->is_array()) return texts;
+  for (const auto& value : array->get_array()) texts.push_back(TextOf(&value));
+  return texts;
+}
+
+bool ParseLabelTag(absl::string_view tag, Backup& backup) {
+  if (!absl::ConsumePrefix(&tag, kLabelTag)) return false;
+  const std::pair<std::string, std::string> parts = absl::StrSplit(tag, ':');
+  jobs::Volume& label = *backup.snapshot.mutable_volume();
+  std::string bytes;
+  if (!absl::SimpleAtoi(parts.first, &backup.bytes) ||
+      !absl::WebSafeBase64Unescape(parts.second, &bytes) ||
+      bytes.size() > jobs::kLabelBytesMax || !label.ParseFromString(bytes)) {
+    return false;
+  }
+  // The servers refuse the fields of later versions.
+  label.DiscardUnknownFields();
+  backup.series = absl::StrCat(jobs::FullNameOf(label), "/", label.origin_id());
+  return IsUuid(label.directory()) && !label.name().empty() &&
+         !label.name_space().empty();
+}
+
+void AddBackupsOf(const boost::json::value& snapshot, Backups& all) {
+  const std::string id = TextOf(MemberOf(snapshot, "id"));
+  absl::Time time;
+  if (id.size() != kSnapshotIdBytes ||
+      !absl::c_all_of(id, absl::ascii_isxdigit) ||
+      !absl::ParseTime(absl::RFC3339_full, TextOf(MemberOf(snapshot, "time")),
+                       &time, nullptr)) {
+    return;
+  }
+  Backup common = {
+      .draft_id = TextOf(MemberOf(snapshot, "original")),
+      .paths = absl::StrJoin(TextsOf(MemberOf(snapshot, "paths")), ":")};
+  common.snapshot.set_id(id);
+  common.snapshot.set_unix_ms(absl::ToUnixMillis(time));
+  const std::string host = TextOf(MemberOf(snapshot, "hostname"));
+  if (host.size() <= kHostNameBytesMax) common.snapshot.set_host_name(host);
+  const std::vector<std::string> tags = TextsOf(MemberOf(snapshot, "tags"));
+  if (absl::c_linear_search(tags, kDraftTag)) return all.push_back(common);
+  for (const std::string& tag : tags) {
+    Backup backup = common;
+    backup.series = tag;
+    if (absl::StartsWith(tag, kClusterIdTag)
+            ? absl::c_linear_search(tags, kClusterTag)
+            : ParseLabelTag(tag, backup) &&
+                  absl::c_linear_search(tags, kVolumeTag)) {
+      all.push_back(std::move(backup));
+    }
+  }
+}
+
+bool IsAskedFor(const Backup& backup, const jobs::VolumeStep& step) {
+  if (backup.series.empty()) return false;
+  if (step.kind() == jobs::COPY_KIND_OPEN) return true;
+  const jobs::Volume& label = backup.snapshot.volume();
+  return label.name_space() == step.name_space() &&
+         (step.items().empty() ||
+          absl::c_any_of(step.items(), [&](const auto& item) {
+            return item.volume().name() == label.name();
+          }));
+}
+
+// Keeps the newest backup of each series in its last `count` periods that have
+// one, as restic does. `format` names a period; without it, each backup is one.
+void KeepPeriods(const Backups& all, uint32_t count, absl::string_view format,
+                 std::set<std::string>& kept) {
+  std::map<std::string, std::set<std::string>> periods;
+  for (const Backup& backup : all) {
+    std::set<std::string>& seen = periods[backup.series];
+    if (backup.series.empty() || seen.size() >= count) continue;
+    const std::string& id = backup.snapshot.id();
+    const absl::Time time = absl::FromUnixMillis(backup.snapshot.unix_ms());
+    if (seen.insert(format.empty()
+                        ? id
+                        : absl::FormatTime(format, time, absl::UTCTimeZone()))
+            .second)
+      kept.insert(id);
+  }
+}
+
+}  // namespace
+
+std::string TagsOf(jobs::Volume label, uint64_t bytes) {
+  label.clear_history();
+  // The first tag is for people, and must not be able to add other tags.
+  std::string name = jobs::FullNameOf(label);
+  std::erase(name, ',');
+  return absl::StrCat("volume=", name, ",directory=", name, ":",
+                      label.directory(), ",", kLabelTag, bytes, ":",
+                      absl::WebSafeBase64Escape(label.SerializeAsString()));
+}
+
+absl::StatusOr<Backups> ParseBackups(absl::string_view json) {
+  const boost::json::value list = ParseOrNull(json == "null" ? "[]" : json);
+  if (!list.is_array())
+    return absl::DataLossError("restic printed an invalid list of snapshots");
+  Backups all;
+  for (const auto& snapshot : list.get_array()) AddBackupsOf(snapshot, all);
+  absl::c_stable_sort(all, [](const Backup& a, const Backup& b) {
+    return a.snapshot.unix_ms() > b.snapshot.unix_ms();
+  });
+  return all;
+}
+
+std::string JsonField(absl::string_view json, const char* key) {
+  return TextOf(MemberOf(ParseOrNull(json), key));
+}
+
+void AddListed(const Backups& all, const jobs::VolumeStep& step,
+               jobs::VolumeResult& result) {
+  // The newest of each series come first, then the second newest, and so on.
+  std::map<std::string, size_t> counts;
+  std::set<std::pair<size_t, size_t>> ranked;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (IsAskedFor(all[i], step)) ranked.emplace(counts[all[i].series]++, i);
+  }
+  std::set<size_t> chosen;
+  size_t bytes = 0;
+  for (const auto& [rank, i] : ranked) {
+    bytes += all[i].snapshot.ByteSizeLong();
+    if (chosen.size() == size_t{jobs::kSnapshotsMax} ||
+        bytes > jobs::kVolumeReportBytesMax / 2)
+      break;
+    chosen.insert(i);
+  }
+  for (const size_t i : chosen) *result.add_snapshots() = all[i].snapshot;
+}
+
+absl::StatusOr<Backup> ChooseBackup(const Backups& all,
+                                    const jobs::VolumeStep& step,
+                                    const jobs::VolumeStep::Item& item) {
+  const jobs::Volume& wanted = item.volume();
+  Backups found;
+  for (const Backup& backup : all) {
+    const jobs::Volume& label = backup.snapshot.volume();
+    if (backup.snapshot.has_volume() &&
+        label.name_space() == step.name_space() &&
+        label.name() == wanted.name() &&
+        absl::StartsWith(backup.snapshot.id(), item.snapshot())) {
+      found.push_back(backup);
+    }
+  }
+  if (found.empty()) {
+    return absl::NotFoundError(absl::StrCat(
+        "repository ", step.repository().name(), " has no backup ",
+        item.snapshot(), item.snapshot().empty() ? "" : " ", "of volume ",
+        wanted.name(), " in namespace ", step.name_space()));
+  }
+  if (!item.snapshot().empty() && found.size() > 1)
+    return absl::InvalidArgumentError("the IDs of several backups begin with " +
+                                      item.snapshot());
+  // The volumes of the same name on other nodes hold different data.
+  for (const Backup& backup : found) {
+    if (wanted.per_node() &&
+        backup.snapshot.volume().origin_id() == wanted.origin_id())
+      return backup;
+  }
+  return found[0];
+}
+
+std::vector<std::string> ExpiredSnapshots(const Backups& all,
+                                          const jobs::BackupRepository& policy,
+                                          int64_t now_ms) {
+  std::set<std::string> kept;
+  KeepPeriods(all, policy.keep_last(), "", kept);
+  KeepPeriods(all, policy.keep_daily(), "%Y-%m-%d", kept);
+  KeepPeriods(all, policy.keep_weekly(), "%G-%V", kept);
+  KeepPeriods(all, policy.keep_monthly(), "%Y-%m", kept);
+  std::set<std::string> expired, finished_paths;
+  for (const Backup& backup : all) {
+    const std::string& id = backup.snapshot.id();
+    if (!backup.series.empty()) {
+      finished_paths.insert(backup.paths);
+      if (!kept.empty() && !kept.contains(id)) expired.insert(id);
+    } else if (finished_paths.contains(backup.paths) ||
+               backup.snapshot.unix_ms() < now_ms - kDraftTime.milliseconds()) {
+      expired.insert(id);
+    }
+  }
+  return {expired.begin(), expired.end()};
+}
+
+}  // namespace jaco::agent::copier
