@@ -79,6 +79,15 @@ class ComposeMeshTest : public ::testing::Test {
       {"/src/shop/pipe", PathKind::kSpecial}};
 };
 
+TEST_F(ComposeMeshTest, BackupHooksBecomeActions) {
+  ExpectJob(
+      {"network_mode: 'service:db'",
+       {"name: pre-backup command: /bin/sh args: -c args: dump $DB",
+        "name: post-backup command: /bin/sh args: -c args: rm x"},
+       "  db: {image: i}",
+       "services: [{name: web, pre_backup: dump $DB, post_backup: rm x}]"});
+}
+
 TEST_F(ComposeMeshTest, ProcessAndLimits) {
   ExpectJobs({
       {"",
