@@ -27,8 +27,8 @@ SPECIFICATION = ('type = "host"\nname = "files"\ncapacity_max = "4MiB"\n'
                  'parameters {\nmode = "0750"\n}\n')
 
 
-@unittest.skipUnless(all(map(shutil.which, ['restic', 'rsync'])),
-                     'needs restic and rsync')
+@unittest.skipUnless(all(map(shutil.which, ['restic', 'rsync', 'socat'])),
+                     'needs restic, rsync and socat')
 class VolumesTest(ContainersTest):
   """The job "db" has two volumes, and prints their contents when it starts."""
 
@@ -195,6 +195,7 @@ class VolumesTest(ContainersTest):
 
   def check_new_cluster(self) -> None:
     directory = str(self.files / 'backups')
+    pathlib.Path(directory).mkdir()
     self.jaco('namespace', 'apply', 'shop')
     self.jaco('volume', 'create', '-', '--namespace=shop', given=SPECIFICATION)
     self.add_repository(directory)

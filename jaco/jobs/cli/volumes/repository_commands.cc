@@ -186,7 +186,7 @@ void AddRepositoryCommands(cmd::CommandLine& line) {
            "volume repository list", WithClient(options, ShowRepositories))
       .Output();
   line.Add("volume repository check",
-           "Prune the expired backups of a repository, and verify the others",
+           "Verify a repository, and prune its expired backups",
            "volume repository check main", WithClient(options, CheckRepository))
       .Required("name", &options->name, kName)
       .Flag("--detach", &options->detach, kDetach)

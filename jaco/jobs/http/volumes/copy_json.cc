@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "jaco/base/unicode.h"
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
@@ -149,6 +150,12 @@ absl::Status ReadBackupSecrets(const Members& members,
     return Invalid(
         "the passphrase and the keys must each be one line without control "
         "characters");
+  // `jaco backup` has the same minimum.
+  constexpr size_t kPassphraseCharactersMin = 8;
+  if (!secrets.passphrase().empty() &&
+      CountCharacters(secrets.passphrase()) < kPassphraseCharactersMin)
+    return Invalid(absl::StrCat("the passphrase needs at least ",
+                                kPassphraseCharactersMin, " characters"));
   repository.set_secrets(secrets.SerializeAsString());
   return absl::OkStatus();
 }

@@ -134,8 +134,9 @@ TEST_F(CopyRoutesTest, ReplacingDataNeedsThePermissionToDelete) {
 
 TEST_F(CopyRoutesTest, RepositoriesGuardSecretsAndPrivileges) {
   const auto put = [this](const char* members) {
-    return Asked(kRepository, absl::StrCat(R"({"Passphrase":"p","Location":)",
-                                           members, "}"));
+    return Asked(
+        kRepository,
+        absl::StrCat(R"({"Passphrase":"12345678","Location":)", members, "}"));
   };
   EXPECT_THAT(Get("/v1/volumes/repositories").body,
               AllOf(HasSubstr("node:b"), Not(HasSubstr("hunter2"))));
