@@ -13,6 +13,7 @@
 #include "jaco/agent/copies/volume_keeper.h"
 #include "jaco/agent/env/task_networks.h"
 #include "jaco/agent/exec_requests.h"
+#include "jaco/agent/image_keeper.h"
 #include "jaco/agent/input_fetcher.h"
 #include "jaco/agent/mesh/view_tracker.h"
 #include "jaco/agent/server_selector.h"
@@ -125,6 +126,7 @@ class Agent::Impl final : AgentServices {
                    [this] { alloc_table_.OnView(); });
     if (outside_.labels != nullptr && outside_.copier != nullptr)
       volumes_.emplace(context_, alloc_table_, *server_selector_);
+    if (outside_.images != nullptr) images_.emplace(context_);
     alloc_table_.Restore(std::move(records));
     views_->Restore(view);
     if (outside_.inspector != nullptr)
@@ -175,6 +177,8 @@ class Agent::Impl final : AgentServices {
   void OnInputsWanted() override { fetcher_->OnWanted(); }
 
   std::set<std::string>& BlobDownloads() override { return blob_downloads_; }
+
+  ImageKeeper* Images() override { return images_ ? &*images_ : nullptr; }
 
   bool IsInMesh(const std::string& id) const override {
     return views_->Contains(id);
@@ -378,6 +382,7 @@ class Agent::Impl final : AgentServices {
   std::optional<ExecRequests> exec_;
   std::optional<InputFetcher> fetcher_;
   std::optional<ViewTracker> views_;
+  std::optional<ImageKeeper> images_;
   std::optional<VolumeKeeper> volumes_;
   std::deque<std::pair<jobs::AgentCall, Servers::Done>> transfers_;
 

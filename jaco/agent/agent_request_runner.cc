@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/image_keeper.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/inspect/inspector.h"
 #include "jaco/jobs/model/limits.h"
@@ -40,6 +41,14 @@ void AgentRequestRunner::RunNext() {
 void AgentRequestRunner::Run(const jobs::AgentRequest& agent_request) {
   if (agent_request.has_create_volume() || agent_request.has_delete_volume()) {
     return ChangeVolume(agent_request);
+  }
+  if (agent_request.has_image() && context_.agent.Images() != nullptr) {
+    return context_.agent.Images()->Serve(
+        agent_request.image(), [this, result = ResultOf(agent_request)](
+                                   const images::Response& response) mutable {
+          result.set_data(response.SerializeAsString());
+          Answer(std::move(result), absl::OkStatus());
+        });
   }
   AllocRunner* runner = alloc_table_.Find(agent_request.allocation_id());
   if (agent_request.has_inspect() && context_.outside.inspector != nullptr &&

@@ -26,6 +26,7 @@
 #include "jaco/cluster/membership/removal_guard.h"
 #include "jaco/cluster/operator_service.h"
 #include "jaco/jobs/service/exec_service.h"
+#include "jaco/jobs/service/images/image_service.h"
 #include "jaco/jobs/service/job_service.h"
 #include "jaco/jobs/service/parse_queue.h"
 #include "jaco/jobs/service/uploads/upload_service.h"
@@ -89,6 +90,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   services->Add<RoleService>(node);
   auto& alarms = services->Add<AlarmService>(node);
   services->Add<jobs::JobService>(node, keys, access);
+  services->Add<jobs::ImageService>(node, &services->Get<jobs::Jobs>(), access);
   services->Add<jobs::ParseQueue>(node->env().disk);
   services->Add<AclService>(node);
   services->Add<SessionService>(node);

@@ -4,6 +4,7 @@
 #ifndef JACO_COMPOSE_COMPOSE_H_
 #define JACO_COMPOSE_COMPOSE_H_
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -39,6 +40,10 @@ struct ComposeFiles {
   std::set<std::string> deployed_volumes;
   // If false, the job must run on servers and agents below feature level 10.
   bool keeps_data = true;
+  // The `image_*` settings of the services whose images are known.
+  std::map<std::string, jobs::Container> images;
+  // The mounts and `inner_volumes` of the deployed services.
+  std::map<std::string, jobs::Container> deployed_containers;
 };
 
 struct ComposeConfig {
@@ -56,6 +61,7 @@ struct ComposedJob {
   std::vector<ComposePack> packs;
   std::vector<ComposeBuild> builds;
   std::vector<ComposeSecret> secrets;
+  std::vector<ComposeImage> pulls;
 };
 
 // Reads the files and returns the job. A validation_failed error lists all

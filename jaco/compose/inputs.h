@@ -4,6 +4,7 @@
 #ifndef JACO_COMPOSE_INPUTS_H_
 #define JACO_COMPOSE_INPUTS_H_
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -64,6 +65,16 @@ struct ComposeBuild {
   std::string image;    // That service's name for the image.
   ComposeRecipe recipe;
   std::vector<ComposeSlot> uploads;
+};
+
+// An image that nodes pull, for which the client must choose a digest.
+struct ComposeImage {
+  ComposeSlot slot;
+  bool may_pull = true;
+  // If set, the name is pulled again once its last pull is this old.
+  std::optional<int64_t> age_max_ms;
+  // True if the cluster may have volumes for the VOLUMEs of the service.
+  bool has_volumes = false;
 };
 
 // A secret to store for one task. Its template has a placeholder as text.

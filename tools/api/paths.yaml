@@ -141,6 +141,7 @@ jobs:
     PUT /v1/compose/parse: ['Converts a Compose file without builds, secrets or mounted project files to a job.', {in: {Name: text, Compose: text, Overlay: text, Env: text, HostNetwork: bool}, body: '{"Name": "shop", "Compose": "services: {web: {image: nginx}}", "Overlay": "", "Env": "", "HostNetwork": false}', out: {Job: Job}}]
     PUT /v1/validate/job: [Validates a job., {query: namespace, in: JobRequest, curl: -d @web.json, out: {Error: text}}]
     PUT /v1/job/{id}/plan: ['Shows what registering a job would change, as a dry run.', {query: namespace, at: /v1/job/web/plan, in: JobRequest, curl: -d @web.json, out: {JobModifyIndex: int}}]
+    PUT /v1/jobs/images: ['Has nodes find, pull or fetch the images of a job before it is registered.', {query: namespace, in: {Job: Job, Images: 'any?'}, curl: -d @web.json, out: [any]}]
     PUT /v1/jobs: [Registers a job., {query: namespace, in: JobRequest, curl: -d @web.json, out: JobOutcome}]
     PUT /v1/job/{id}: [Registers the job with this ID., {query: namespace, at: /v1/job/report, in: JobRequest, curl: -d @report.json, out: JobOutcome}]
     GET /v1/jobs/health: ['Returns the health and the problems of the jobs that the token may list or read.', {query: namespace job node_id replicas read, out: {jobs: [JobHealth]}}]

@@ -368,6 +368,27 @@ class BundleMaker {
     return true;
   }
 
+  // Removes the mount of one of the job's `inner_volumes` whose data belongs in
+  // the mount around it. A mark keeps that choice if the image changes.
+  void DropInnerVolume(const std::string& target) {
+    const auto mount = std::ranges::find(mounts_, target, &TaskMount::target);
+    if (mount == mounts_.end() || mount->kind != TaskMount::Kind::kVolume)
+      return;
+    constexpr char kMark[] = ".jaco-data-is-in-the-enclosing-volume";
+    const std::string mark = absl::StrCat(mount->source, "/", kMark);
+    if (std::ranges::count(docker_->inner_volumes(), target) == 0 ||
+        !IsInLastingMount(target)) {
+      if (!mount->read_only) rmdir(mark.c_str());
+      return;
+    }
+    const std::vector<std::string> names = NamesInPath(mount->source);
+    const bool is_marked = names.size() == 1 && names[0] == kMark;
+    if (mount->read_only || (!is_marked && !names.empty())) return;
+    if (!KeepInOuterMount(target) && !is_marked) return;
+    mkdir(mark.c_str(), 0700);
+    mounts_.erase(mount);
+  }
+
   // Adds a volume for each VOLUME of the image that has no mount yet.
   absl::Status AddImageVolumes() {
     if (image_.volumes.size() > kImageVolumesMax) {
@@ -377,7 +398,9 @@ class BundleMaker {
     absl::Status status;
     for (const std::string& volume : image_.volumes) {
       const std::string target = NormalTarget(volume);
+      DropInnerVolume(target);
       if (IsSystemTarget(target) ||
+          std::ranges::count(docker_->inner_volumes(), target) > 0 ||
           std::ranges::any_of(mounts_,
                               [&](const TaskMount& mount) {
                                 return NormalTarget(mount.target) == target;

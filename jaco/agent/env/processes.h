@@ -93,6 +93,8 @@ struct TaskMount {
 // The process counts as running once the `post_start` hooks have succeeded, and
 // is killed if one fails. The `pre_stop` hooks delay the stop signal by at most
 // half of the stop policy's timeout.
+//
+// `image_digest` is an images::PinnedName, which NodeImages must hold.
 using DockerOptions = jobs::Container;
 using TaskHook = jobs::ContainerHook;
 using TaskHooks = google::protobuf::RepeatedPtrField<TaskHook>;

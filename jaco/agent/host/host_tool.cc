@@ -34,8 +34,10 @@ constexpr char kReachableDirectory[] = "/var/tmp";
 constexpr int kInMemory = env::Program::kInMemory;
 
 absl::StatusOr<env::ProgramResult> RunToEnd(
-    const std::vector<std::string>& arguments,
-    const std::vector<int>& streams) {
+    const std::vector<std::string>& arguments, const std::vector<int>& streams,
+    const std::function<absl::Status()>& watch = {}) {
+  std::function<bool()> confine;
+  if (watch) confine = [] { return prctl(PR_SET_PDEATHSIG, SIGKILL) == 0; };
   const std::string path = FindTool(arguments[0]);
   if (path.empty()) {
     return absl::NotFoundError(arguments[0] + " is not installed on this host");
@@ -46,7 +48,9 @@ absl::StatusOr<env::ProgramResult> RunToEnd(
                        .variables = env::WithFetchVariables(
                            {absl::StrCat("PATH=", kSystemPath)}),
                        .streams = {streams[0], streams[1], streams[2]},
-                       .output_bytes_max = kToolOutputBytesMax});
+                       .output_bytes_max = kToolOutputBytesMax,
+                       .watch = watch,
+                       .confine = confine});
   if (!result.ok()) return absl::UnknownError(result.status().message());
   return result;
 }
@@ -138,8 +142,11 @@ std::string FindTool(absl::string_view name, absl::string_view path) {
   return "";
 }
 
-absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments) {
-  const auto result = RunToEnd(arguments, {-1, kInMemory, kInMemory});
+absl::StatusOr<std::string> RunTool(
+    const std::vector<std::string>& arguments,
+    const std::function<absl::Status()>& watch) {
+  const auto result = RunToEnd(
+      arguments, {watch ? kInMemory : -1, kInMemory, kInMemory}, watch);
   if (!result.ok()) return result.status();
   if (result->succeeded) return result->output;
   return LastErrorOf(arguments[0], result->errors);

@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <sys/types.h>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,8 +32,11 @@ std::string FindTool(absl::string_view name,
 // They return kNotFound if it is not installed, and kUnknown with its last
 // error message if it fails.
 
-// Runs a program and returns the beginning of its output.
-absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments);
+// Runs a program and returns the beginning of its output. With `watch`, the
+// program is killed when that function fails or the calling thread exits.
+absl::StatusOr<std::string> RunTool(
+    const std::vector<std::string>& arguments,
+    const std::function<absl::Status()>& watch = {});
 
 // Runs the runc command `verb`, "run" or "exec", for the container in `bundle`.
 // Returns the pid of the started process. `streams` are its standard input,

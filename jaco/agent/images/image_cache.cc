@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -16,7 +18,9 @@
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/images/image_text.h"
+#include "jaco/agent/images/tag_check.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/errno_status.h"
 
 namespace jaco::agent {
 namespace {
@@ -26,6 +30,7 @@ constexpr char kCacheDirectory[] = "/image-cache";
 constexpr char kWholeName[] = "whole";
 // The configuration before its conversion to OCI, which drops the HEALTHCHECK.
 constexpr char kOriginalConfig[] = "/original.json";
+constexpr char kOriginalDigest[] = "/digest";
 
 // One image directory in the cache.
 class CachedImage {
@@ -66,9 +71,34 @@ class CachedImage {
     status = take({.arguments = {"oci:" + tag()},
                    .key = source_.key,
                    .is_accepted = true,
-                   .scope = source_.scope});
+                   .scope = source_.scope,
+                   .manifests = std::vector<std::string>(),
+                   .watch = source_.watch});
     if (status.ok()) Delete();
     return status;
+  }
+
+  std::optional<CachedLayout> Describe() {
+    if (access(path_.c_str(), F_OK) != 0 || !Lock(LOCK_SH).ok() ||
+        FetchTime() == absl::UnixEpoch())
+      return std::nullopt;
+    std::string config = ReadOrEmpty(path_ + kOriginalConfig);
+    if (config.empty())
+      config = InspectImage("--raw", {"--config", "oci:" + tag()}).value_or("");
+    if (config.empty()) return std::nullopt;
+    return CachedLayout{config, ReadOrEmpty(path_ + kOriginalDigest),
+                        FetchTime()};
+  }
+
+  absl::Status CopyTo(const CachedImage& other, const std::string& scratch) {
+    if (!Describe()) return absl::AbortedError("the image was evicted");
+    const auto copied = RunTool({"cp", "-a", "--reflink=auto", path_, scratch});
+    if (!copied.ok()) return copied.status();
+    RemoveTree(other.path_);
+    if (syncfs(lock_.get()) == 0 &&
+        rename(scratch.c_str(), other.path_.c_str()) == 0)
+      return absl::OkStatus();
+    return env::ErrnoStatus("create", other.path_, errno);
   }
 
  private:
@@ -97,9 +127,15 @@ class CachedImage {
   // Pulls the image. Falls back to the cached copy if the registry fails.
   absl::Status Fetch(const std::string& scratch) {
     const bool is_there = FetchTime() > absl::UnixEpoch();
-    absl::Status status;
-    if (is_there) status = InspectImage("--raw", source_.arguments).status();
-    if (status.ok()) status = Copy(scratch);
+    absl::StatusOr<std::string> digest = "";
+    if (is_there || source_.must_refresh) digest = CurrentDigestOf(source_);
+    absl::Status status = digest.status();
+    if (status.ok() &&
+        (!is_there || *digest != ReadOrEmpty(path_ + kOriginalDigest))) {
+      status = Copy(scratch);
+      if (status.ok())
+        status = ReplaceContents(path_ + kOriginalDigest, *digest);
+    }
     if (!status.ok() && (!is_there || source_.must_refresh)) return status;
     if (is_there) std::ignore = RunTool({"umoci", "gc", "--layout", path_});
     futimens(
@@ -118,11 +154,10 @@ class CachedImage {
     absl::Status copied = CopyImage(
         source_, {"--dest-compress-format=gzip", "oci:" + tag()}, scratch);
     if (!copied.ok()) return copied;
-    std::vector<std::string> arguments = source_.arguments;
-    arguments.insert(arguments.begin(), "--config");
     // The image is usable without it.
-    return ReplaceContents(path_ + kOriginalConfig,
-                           InspectImage("--raw", arguments).value_or(""));
+    return ReplaceContents(
+        path_ + kOriginalConfig,
+        InspectSource(source_, /*config=*/true).value_or(""));
   }
 
   const ImageSource source_;
@@ -155,13 +190,32 @@ absl::StatusOr<std::string> UnpackImage(const std::string& root,
   return status.ok() ? image.Unpack(rootfs) : status;
 }
 
+absl::Status CacheLayout(const std::string& root, const ImageSource& source,
+                         const std::string& scratch) {
+  const absl::Status made = MakePrivateDirectory(root + kCacheDirectory);
+  return made.ok() ? CachedImage(root, source).Get(scratch) : made;
+}
+
+std::optional<CachedLayout> FindCachedLayout(const std::string& root,
+                                             const std::string& key) {
+  return CachedImage(root, {.key = key}).Describe();
+}
+
+absl::Status CopyCachedLayout(const std::string& root, const std::string& from,
+                              const std::string& to,
+                              const std::string& scratch) {
+  return CachedImage(root, {.key = from})
+      .CopyTo(CachedImage(root, {.key = to}), scratch);
+}
+
 absl::Status TakeCachedLayout(
     const std::string& root, const ImageSource& source,
     absl::FunctionRef<absl::Status(const ImageSource& layout)> take) {
   return CachedImage(root, source).Take(take);
 }
 
-void TrimCachedLayouts(const std::string& root, uint64_t bytes_max) {
+uint64_t TrimCachedLayouts(const std::string& root, uint64_t bytes_max,
+                           const std::map<std::string, std::string>& held) {
   const std::string cache = root + kCacheDirectory;
   std::vector<std::pair<absl::Time, std::string>> layouts;
   const env::Descriptor all = env::OpenDirectoryAt(AT_FDCWD, cache);
@@ -177,13 +231,15 @@ void TrimCachedLayouts(const std::string& root, uint64_t bytes_max) {
     const uint64_t bytes = BytesOfLayout(path);
     const env::Descriptor lock = env::OpenDirectoryAt(AT_FDCWD, path);
     const bool is_idle = LockExisting(lock, LOCK_EX | LOCK_NB);
-    if (is_idle && (kept + bytes > bytes_max ||
+    const bool is_held = held.contains(path.substr(cache.size() + 1));
+    if (is_idle && ((kept + bytes > bytes_max && !is_held) ||
                     faccessat(lock.get(), kWholeName, F_OK, 0) != 0)) {
       RemoveTree(path);
     } else {
       kept += bytes;
     }
   }
+  return kept;
 }
 
 }  // namespace jaco::agent

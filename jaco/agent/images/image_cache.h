@@ -8,6 +8,8 @@
 #define JACO_AGENT_IMAGES_IMAGE_CACHE_H_
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -25,6 +27,24 @@ absl::StatusOr<std::string> UnpackImage(const std::string& root,
                                         const std::string& rootfs,
                                         const std::string& scratch);
 
+// Like UnpackImage, but only pulls.
+absl::Status CacheLayout(const std::string& root, const ImageSource& source,
+                         const std::string& scratch);
+
+struct CachedLayout {
+  std::string config;
+  std::string digest;  // The registry's, if it is known.
+  absl::Time pulled;
+};
+// Returns nullopt if the cache does not have the image.
+std::optional<CachedLayout> FindCachedLayout(const std::string& root,
+                                             const std::string& key);
+
+// Copies a layout to another key. `scratch` must not exist.
+absl::Status CopyCachedLayout(const std::string& root, const std::string& from,
+                              const std::string& to,
+                              const std::string& scratch);
+
 // If the image is cached, passes its layout to `take` and deletes the layout if
 // `take` succeeds. Returns the error of `take`.
 absl::Status TakeCachedLayout(
@@ -32,8 +52,10 @@ absl::Status TakeCachedLayout(
     absl::FunctionRef<absl::Status(const ImageSource& layout)> take);
 
 // Deletes incomplete layouts, and the least recently used ones until the cache
-// fits in `bytes_max`. Layouts that are being read or written are kept.
-void TrimCachedLayouts(const std::string& root, uint64_t bytes_max);
+// fits in `bytes_max`. Layouts that are being read or written are kept, as are
+// those whose keys are in `held`. Returns the remaining bytes.
+uint64_t TrimCachedLayouts(const std::string& root, uint64_t bytes_max,
+                           const std::map<std::string, std::string>& held);
 
 }  // namespace jaco::agent
 

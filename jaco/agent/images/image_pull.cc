@@ -4,18 +4,22 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 #include <map>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/images/image_cache.h"
 #include "jaco/agent/images/layer_text.h"
+#include "jaco/agent/images/manifest_text.h"
+#include "jaco/agent/images/tag_check.h"
 #include "jaco/env/posix/errno_status.h"
 
 namespace jaco::agent {
@@ -77,9 +81,7 @@ class PullDirectory {
     if (path_.find_first_of("+:]$") != std::string::npos) {
       return absl::UnimplementedError("skopeo cannot use the path " + path_);
     }
-    const std::string name =
-        absl::StrCat("containers-storage:[overlay@", path_, "+", path_,
-                     "/run:overlay.skip_mount_home=true]localhost/image");
+    const std::string name = Name();
     absl::Status status = Create(known);
     if (status.ok()) status = CopyImage(source, {name}, path_);
     if (RejectsLayers(status)) {
@@ -95,6 +97,15 @@ class PullDirectory {
     return config.ok() ? Commit(source, *config, bundle) : config.status();
   }
 
+  absl::Status Export(const StoredImage& image, ImageSource outline,
+                      const std::string& directory) {
+    absl::Status status = Create(image.layers);
+    if (status.ok()) status = CopyImage(outline, {Name()}, path_);
+    outline.arguments = {Name()};
+    return status.ok() ? CopyImage(outline, {"dir:" + directory}, path_)
+                       : status;
+  }
+
   bool HasLostLayer() const {
     for (const std::string& id : linked_) {
       if (!store_.HasLayer(id)) return true;
@@ -103,6 +114,10 @@ class PullDirectory {
   }
 
  private:
+  std::string Name() const {
+    return absl::StrCat("containers-storage:[overlay@", path_, "+", path_,
+                        "/run:overlay.skip_mount_home=true]localhost/image");
+  }
   std::string IndexPath() const {
     return path_ + "/overlay-layers/layers.json";
   }
@@ -167,6 +182,20 @@ class PullDirectory {
     return status;
   }
 
+  // Returns the image's manifest, and its index if it has one.
+  std::vector<std::string> Manifests() const {
+    const std::string images = path_ + "/overlay-images/";
+    const std::string prefix = "=" + absl::Base64Escape("manifest-");
+    std::vector<std::string> manifests;
+    for (const std::string& id : NamesInPath(images)) {
+      for (const std::string& name : NamesInPath(images + id)) {
+        if (name.starts_with(prefix))
+          manifests.push_back(ReadOrEmpty(absl::StrCat(images, id, "/", name)));
+      }
+    }
+    return manifests;
+  }
+
   absl::Status Commit(const ImageSource& source, const std::string& config,
                       const std::string& bundle) const {
     const auto chain =
@@ -175,7 +204,8 @@ class PullDirectory {
     if (!chain) {
       return absl::UnimplementedError("skopeo wrote an unknown list of layers");
     }
-    StoredImage image = {.config = config};
+    StoredImage image = {.config = config,
+                         .manifests = source.manifests.value_or(Manifests())};
     std::vector<std::string> directories;
     std::map<std::string, std::string> added;
     absl::Status status;
@@ -256,8 +286,12 @@ class ImagePuller {
 
   // Pulls a stored image again. Keeps the stored version if the pull fails.
   absl::Status Refresh(const std::string& scratch) const {
-    absl::Status status = InspectImage("--raw", source_.arguments).status();
-    if (status.ok()) status = Pull(source_, scratch);
+    const auto digest = CurrentDigestOf(source_);
+    const StoredImage stored = Pin().value_or(StoredImage());
+    absl::Status status = digest.status();
+    if (status.ok() &&
+        *digest != DigestsOfImage(stored.config, stored.manifests).back())
+      status = Pull(source_, scratch);
     if (absl::IsUnimplemented(status)) {
       store_.Remove(source_.key);
       return status;
@@ -267,9 +301,20 @@ class ImagePuller {
     return absl::OkStatus();
   }
 
+  absl::Status Pull(const ImageSource& from, const std::string& scratch) const {
+    const absl::Status status = PullOnce(from, scratch);
+    if (!ReportsFullDisk(status)) return status;
+    const uint64_t missing = store_.MissingSpace();
+    const uint64_t used = store_.Trim(UINT64_MAX);
+    const bool has_freed =
+        store_.Trim(0) < used || store_.MissingSpace() < missing;
+    return has_freed ? PullOnce(from, scratch) : status;
+  }
+
   // A pull does not pin the layers that it might reuse, because a slow registry
   // would then prevent all evictions. If it loses one, it starts again without.
-  absl::Status Pull(const ImageSource& from, const std::string& scratch) const {
+  absl::Status PullOnce(const ImageSource& from,
+                        const std::string& scratch) const {
     std::vector<std::string> known = NamesInPath(store_.LayersPath());
     std::erase_if(known, [&](const std::string& id) {
       return !MayReuseLayer(store_.LayerPath(id), from.scope);
@@ -293,6 +338,14 @@ absl::StatusOr<StoredImage> PullImage(const std::string& root,
                                       const ImageSource& source,
                                       const std::string& bundle) {
   return ImagePuller(root, source, bundle).Get();
+}
+
+absl::Status ExportLayers(const std::string& root, const StoredImage& image,
+                          const ImageSource& outline,
+                          const std::string& scratch,
+                          const std::string& directory) {
+  const ImageStore store(root);
+  return PullDirectory(&store, scratch).Export(image, outline, directory);
 }
 
 }  // namespace jaco::agent

@@ -22,6 +22,15 @@ absl::StatusOr<StoredImage> PullImage(const std::string& root,
                                       const ImageSource& source,
                                       const std::string& bundle);
 
+// Rebuilds the uncompressed layers of a pinned image, as files in `directory`
+// that are named after their digests. `outline` has the image's configuration
+// and its UncompressedManifest, but no layers. Blocks and mounts like
+// PullImage.
+absl::Status ExportLayers(const std::string& root, const StoredImage& image,
+                          const ImageSource& outline,
+                          const std::string& scratch,
+                          const std::string& directory);
+
 }  // namespace jaco::agent
 
 #endif  // JACO_AGENT_IMAGES_IMAGE_PULL_H_

@@ -1,6 +1,5 @@
 #include "jaco/agent/images/image_source.h"
 
-#include <sodium.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,6 +17,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/host/upload_paths.h"
 #include "jaco/agent/images/image_text.h"
+#include "jaco/agent/images/manifest_text.h"
 #include "jaco/agent/task/task_inputs.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
@@ -25,19 +25,10 @@
 namespace jaco::agent {
 namespace {
 
-// The longest that an unresponsive registry delays a task whose image is
-// cached.
-constexpr char kRefreshTimeout[] = "--command-timeout=10s";
-
 // Uses SHA-256, because a hash collision would let one job choose the image of
-// another. OpenSSL would spend 2 ms of each start on loading its providers.
+// another.
 std::string ImageKeyOf(const std::string& identity) {
-  unsigned char digest[crypto_hash_sha256_BYTES];
-  crypto_hash_sha256(digest,
-                     reinterpret_cast<const unsigned char*>(identity.data()),
-                     identity.size());
-  return absl::BytesToHexString(
-      {reinterpret_cast<char*>(digest), sizeof(digest)});
+  return HexDigestOf(identity);
 }
 
 // Returns the source for a local image. Errors do not reveal whether a file
@@ -111,12 +102,12 @@ absl::StatusOr<ImageSource> UploadedSource(const std::string& path) {
 // task without them does not find the image in a cache.
 absl::Status UseTaskCredentials(const DockerOptions& docker,
                                 const ImageName& name, ImageSource& source) {
+  source.login = absl::Base64Escape(
+      absl::StrCat(docker.registry_user(), ":", docker.registry_password()));
   // ParseImageName allows no character that JSON would have to escape.
   const std::string text =
       absl::StrCat(R"({"auths":{")", name.registry, R"(":{"auth":")",
-                   absl::Base64Escape(absl::StrCat(docker.registry_user(), ":",
-                                                   docker.registry_password())),
-                   R"("}}})");
+                   source.login, R"("}}})");
   source.file =
       std::make_shared<env::Descriptor>(memfd_create("auth", MFD_CLOEXEC));
   if (!source.file->ok() || !env::WriteAll(source.file->get(), text)) {
@@ -138,6 +129,18 @@ constexpr std::pair<const char*, const char*> kPullHints[] = {
     {"signed by unknown authority",
      "the node does not trust the registry's CA"}};
 
+absl::Status WithPullHint(const absl::Status& status) {
+  for (const auto& [text, hint] : kPullHints) {
+    if (absl::StrContains(status.message(), text))
+      return {status.code(), absl::StrCat(hint, ": ", status.message())};
+  }
+  return status;
+}
+
+std::string SkopeoTimeout(Duration timeout) {
+  return absl::StrCat("--command-timeout=", timeout.nanoseconds(), "ns");
+}
+
 }  // namespace
 
 absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
@@ -148,13 +151,28 @@ absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
   const Isolation& isolation = *launch_spec.spec.isolation;
   const DockerOptions docker = isolation.docker.value_or(DockerOptions());
   if (!docker.load().empty()) return LoadedSource(launch_spec, docker.load());
-  const auto name = ParseImageName(isolation.image);
+  if (!docker.image_digest().empty()) {
+    const std::string key = PinnedKeyOf(docker.image_digest());
+    return ImageSource{.key = key, .scope = key};
+  }
+  return FindNamedSource(isolation.image, docker, launch_spec.host, request);
+}
+
+std::string PinnedKeyOf(const std::string& pinned_name) {
+  return ImageKeyOf("pinned image " + pinned_name);
+}
+
+absl::StatusOr<ImageSource> FindNamedSource(const std::string& image,
+                                            const DockerOptions& docker,
+                                            const IsolationOptions& host,
+                                            ImageRequest request) {
+  const auto name = ParseImageName(image);
   if (!name.ok()) return name.status();
-  const IsolationOptions& host = launch_spec.host;
   if (!name->path.empty()) return LocalSource(*name, host.image_dir);
   ImageSource source = {.arguments = {"--no-creds"},
                         .key = ImageKeyOf(name->reference),
-                        .must_refresh = docker.force_pull()};
+                        .must_refresh = docker.force_pull(),
+                        .name = *name};
   if (!request.is_anonymous && !docker.registry_user().empty()) {
     const absl::Status status = UseTaskCredentials(docker, *name, source);
     if (!status.ok()) return status;
@@ -171,28 +189,38 @@ absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
   // decides whether TLS is verified.
   if (std::ranges::count(host.insecure_registries, name->registry) > 0) {
     source.arguments.emplace_back("--tls-verify=false");
+    source.is_insecure = true;
   }
   source.arguments.push_back("docker://" + name->reference);
   return source;
 }
 
+absl::StatusOr<std::string> InspectSource(const ImageSource& source,
+                                          bool config) {
+  std::vector<std::string> arguments = {
+      "skopeo", SkopeoTimeout(source.check_timeout), "inspect", "--raw"};
+  if (config) arguments.emplace_back("--config");
+  arguments.insert(arguments.end(), source.arguments.begin(),
+                   source.arguments.end());
+  auto text = RunTool(arguments, source.watch);
+  return text.ok() ? text : WithPullHint(text.status());
+}
+
 absl::StatusOr<std::string> InspectImage(const std::string& option,
                                          std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(),
-                   {"skopeo", kRefreshTimeout, "inspect", option});
+                   {"skopeo", SkopeoTimeout(Seconds(10)), "inspect", option});
   return RunTool(arguments);
 }
 
 absl::Status CopyImage(const ImageSource& source,
                        const std::vector<std::string>& destination,
                        const std::string& scratch) {
+  if (source.arguments.empty())
+    return absl::UnavailableError("the image is no longer on this node");
   std::vector<std::string> arguments = {
-      "skopeo",
-      absl::StrCat("--command-timeout=", source.timeout.nanoseconds(), "ns"),
-      "--tmpdir=" + scratch,
-      "copy",
-      "--quiet",
-      "--remove-signatures"};
+      "skopeo",  SkopeoTimeout(source.timeout), "--tmpdir=" + scratch, "copy",
+      "--quiet", "--remove-signatures"};
   if (source.is_accepted) arguments.emplace_back("--insecure-policy");
   for (const std::string& argument : source.arguments) {
     arguments.push_back(absl::StartsWith(argument, "--")
@@ -200,11 +228,7 @@ absl::Status CopyImage(const ImageSource& source,
                             : argument);
   }
   arguments.insert(arguments.end(), destination.begin(), destination.end());
-  absl::Status status = RunTool(arguments).status();
-  for (const auto& [text, hint] : kPullHints) {
-    if (absl::StrContains(status.message(), text))
-      return {status.code(), absl::StrCat(hint, ": ", status.message())};
-  }
+  absl::Status status = WithPullHint(RunTool(arguments, source.watch).status());
   if (absl::StartsWith(source.arguments.back(), "oci-archive:") &&
       absl::StrContains(status.message(), "index.json: no such file")) {
     return absl::InvalidArgumentError(

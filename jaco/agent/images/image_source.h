@@ -3,13 +3,16 @@
 #ifndef JACO_AGENT_IMAGES_IMAGE_SOURCE_H_
 #define JACO_AGENT_IMAGES_IMAGE_SOURCE_H_
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "jaco/agent/images/image_text.h"
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
@@ -17,7 +20,8 @@
 namespace jaco::agent {
 
 struct ImageSource {
-  // Arguments for `skopeo inspect`, with the image name last.
+  // Arguments for `skopeo inspect`, with the image name last. Empty for an
+  // image that only the agent can fetch.
   std::vector<std::string> arguments;
   // The image's file name in caches. For a local file, it changes with the
   // contents.
@@ -35,6 +39,16 @@ struct ImageSource {
   std::string scope = {};
   // The open credentials or archive that `arguments` refer to, if any.
   std::shared_ptr<env::Descriptor> file = {};
+  // The next three members repeat `arguments` for an image in a registry.
+  ImageName name = {};
+  std::string login = {};  // USER:PASSWORD in base64.
+  bool is_insecure = false;
+  // The longest that an unresponsive registry delays a task whose image is
+  // cached.
+  Duration check_timeout = Seconds(10);
+  // If set, these are stored instead of the source's own manifests.
+  std::optional<std::vector<std::string>> manifests = {};
+  std::function<absl::Status()> watch = {};  // As for RunTool.
 };
 
 struct ImageRequest {
@@ -47,7 +61,20 @@ struct ImageRequest {
 absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
                                             ImageRequest request);
 
-// Both functions block and return the errors of RunTool.
+// Like FindImageSource, for the name of an image in a registry or a file.
+absl::StatusOr<ImageSource> FindNamedSource(const std::string& image,
+                                            const DockerOptions& docker,
+                                            const IsolationOptions& host,
+                                            ImageRequest request);
+
+// Returns the key of the image with this images::PinnedName.
+std::string PinnedKeyOf(const std::string& pinned_name);
+
+// The next three functions block and return the errors of RunTool.
+
+// Returns the source's index or manifest, or else its configuration.
+absl::StatusOr<std::string> InspectSource(const ImageSource& source,
+                                          bool config);
 
 // Returns the output of `skopeo inspect`. Gives up after a few seconds.
 absl::StatusOr<std::string> InspectImage(const std::string& option,

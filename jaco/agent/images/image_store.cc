@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,6 +26,8 @@ namespace jaco::agent {
 namespace {
 
 constexpr char kPinsFile[] = "/layers";
+// Unused images make way until a tenth of the disk, or this much, is free.
+constexpr uint64_t kFreeBytesWanted = uint64_t{2} << 30;
 
 absl::Status WritePins(const StoredImage& image, const std::string& bundle) {
   return ReplaceContents(bundle + kPinsFile, absl::StrJoin(image.layers, " "));
@@ -83,7 +86,8 @@ bool ImageStore::HasLayer(const std::string& id) const {
 
 absl::Status ImageStore::MakeDirectories() const {
   absl::Status status;
-  for (const char* name : {"", "/images", "/work", "/layers"}) {
+  for (const char* name :
+       {"", "/images", "/work", "/layers", "/manifests", "/held"}) {
     status.Update(MakePrivateDirectory(path_ + name));
   }
   return status;
@@ -115,8 +119,11 @@ absl::StatusOr<StoredImage> ImageStore::Pin(const std::string& key,
                                             const std::string& bundle) const {
   const auto lock = Lock();
   if (!lock.ok()) return lock.status();
-  const auto image = Read(key);
+  auto image = Read(key);
   if (!image) return absl::NotFoundError("the image is not in the store");
+  image->manifests =
+      absl::StrSplit(ReadOrEmpty(absl::StrCat(path_, "/manifests/", key)), '\0',
+                     absl::SkipEmpty());
   chmod(ImagePath(key).c_str(), 0600);  // Updates the ctime.
   const absl::Status pinned = WritePins(*image, bundle);
   if (!pinned.ok()) return pinned;
@@ -175,6 +182,11 @@ absl::Status ImageStore::Add(const std::string& key, const StoredImage& image,
       draft,
       absl::StrCat(absl::StrJoin(image.layers, " "), "\n", image.config));
   if (status.ok()) status = SyncStorePath(draft);
+  const std::string manifests = absl::StrCat(path_, "/manifests/", key);
+  if (status.ok())
+    status = ReplaceContents(
+        manifests, absl::StrJoin(image.manifests, std::string(1, '\0')));
+  if (status.ok()) status = SyncStorePath(manifests);
   if (status.ok()) status = SyncStorePath(LayersPath());
   if (status.ok() && rename(draft.c_str(), ImagePath(key).c_str()) != 0) {
     status = env::ErrnoStatus("create", ImagePath(key), errno);
@@ -189,6 +201,31 @@ void ImageStore::MarkPulled(const std::string& key) const {
 
 void ImageStore::Remove(const std::string& key) const {
   unlink(ImagePath(key).c_str());
+  unlink(absl::StrCat(path_, "/manifests/", key).c_str());
+}
+
+// A full disk must not keep a task from using an image that is here.
+bool ImageStore::Hold(const std::string& key,
+                      const std::string& pinned_name) const {
+  const auto lock = Lock();
+  if (symlink(pinned_name.c_str(),
+              absl::StrCat(path_, "/held/", key).c_str()) == 0)
+    SyncStorePath(path_ + "/held").IgnoreError();
+  return Read(key).has_value();
+}
+
+void ImageStore::Release(const std::string& key) const {
+  unlink(absl::StrCat(path_, "/held/", key).c_str());
+}
+
+std::map<std::string, std::string> ImageStore::Held() const {
+  std::map<std::string, std::string> names;
+  for (const std::string& key : NamesInPath(path_ + "/held")) {
+    std::error_code error;
+    names[key] = std::filesystem::read_symlink(
+        absl::StrCat(path_, "/held/", key), error);
+  }
+  return names;
 }
 
 // Returns the keys of all images, the most recently used first.
@@ -217,7 +254,13 @@ uint64_t ImageStore::BytesOf(const std::string& id) const {
 uint64_t ImageStore::Evict(uint64_t bytes_max) const {
   const auto lock = Lock();
   std::set<std::string> kept;
-  if (!lock.ok() || !CollectPins(root_ + "/tasks", 2, &kept)) return 0;
+  if (!lock.ok() || !CollectPins(root_ + "/tasks", 2, &kept) ||
+      !CollectPins(root_ + kImageWorkDirectory, 1, &kept))
+    return 0;
+  for (const auto& [key, name] : Held()) {
+    if (const auto image = Read(key))
+      kept.insert(image->layers.begin(), image->layers.end());
+  }
   uint64_t bytes = 0;
   for (const std::string& id : kept) bytes += BytesOf(id);
   for (const std::string& key : KeysByLastUse()) {
@@ -261,10 +304,25 @@ bool ImageStore::MayHaveGrown() const {
   return !NamesInPath(path_ + "/work").empty();
 }
 
-void ImageStore::Trim(uint64_t bytes_max) const {
+uint64_t ImageStore::TrimTo(uint64_t bytes_max) const {
   const uint64_t used = access(path_.c_str(), F_OK) == 0 ? Evict(bytes_max) : 0;
   DeleteGarbage();
-  TrimCachedLayouts(root_, bytes_max - std::min(used, bytes_max));
+  return used + TrimCachedLayouts(root_, bytes_max - std::min(used, bytes_max),
+                                  Held());
+}
+
+uint64_t ImageStore::MissingSpace() const {
+  struct statvfs disk = {};
+  if (statvfs(root_.c_str(), &disk) != 0) return 0;
+  const uint64_t wanted =
+      std::min<uint64_t>(disk.f_blocks * disk.f_frsize / 10, kFreeBytesWanted);
+  return wanted - std::min<uint64_t>(disk.f_bavail * disk.f_frsize, wanted);
+}
+
+uint64_t ImageStore::Trim(uint64_t bytes_max) const {
+  const uint64_t used = TrimTo(bytes_max);
+  const uint64_t excess = std::min(used, MissingSpace());
+  return excess == 0 ? used : TrimTo(used - excess);
 }
 
 }  // namespace jaco::agent

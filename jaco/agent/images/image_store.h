@@ -2,6 +2,8 @@
 //
 //   images/KEY        an image: a line of layer IDs, then its configuration.
 //                     Its mtime is the last pull, and its ctime the last use.
+//   manifests/KEY     its manifests, separated by null characters
+//   held/KEY          prevents its eviction; a symlink to its pinned name
 //   layers/ID/diff/   the layer's files, in the format of overlayfs
 //   layers/ID/bytes   the disk space that the layer takes
 //   layers/ID/owner/  a layer above ID that gives all files to root
@@ -31,10 +33,15 @@
 
 namespace jaco::agent {
 
+// The directory in ROOT for the agent's own work on images. The bundles in its
+// subdirectories pin layers like those of tasks.
+inline constexpr char kImageWorkDirectory[] = "/image-work";
+
 struct StoredImage {
   std::vector<std::string> layers;  // IDs, lowest first.
   std::string config;               // JSON.
   absl::Time pulled;
+  std::vector<std::string> manifests;  // Empty if an older agent pulled it.
 };
 
 // Returns the IDs of the layers that `bundle` pins, lowest first.
@@ -77,10 +84,20 @@ class ImageStore {
   void MarkPulled(const std::string& key) const;
   void Remove(const std::string& key) const;
 
+  // Prevents the eviction of an image or layout, which need not exist yet.
+  // Returns true if the store has the image.
+  bool Hold(const std::string& key, const std::string& pinned_name) const;
+  void Release(const std::string& key) const;
+  // Returns the pinned names of the held images by key.
+  std::map<std::string, std::string> Held() const;
+
   // Deletes garbage, and evicts the least recently used images until the store
   // and the cache of layouts (image_cache.h) together fit in `bytes_max`.
-  // Pinned layers count toward the limit but are never evicted.
-  void Trim(uint64_t bytes_max) const;
+  // Evicts more while the disk is nearly full. Pinned layers and held images
+  // count toward the limit but are never evicted. Returns the remaining bytes.
+  uint64_t Trim(uint64_t bytes_max) const;
+  // Returns how many more bytes should be free on the store's file system.
+  uint64_t MissingSpace() const;
   // Returns true if WithScratch has been used since the last Trim. This is much
   // cheaper than Trim, which reads the pins of all tasks.
   bool MayHaveGrown() const;
@@ -92,6 +109,7 @@ class ImageStore {
   std::optional<StoredImage> Read(const std::string& key) const;
   std::vector<std::string> KeysByLastUse() const;
   uint64_t BytesOf(const std::string& id) const;
+  uint64_t TrimTo(uint64_t bytes_max) const;
   uint64_t Evict(uint64_t bytes_max) const;
   void EvictLayersExcept(const std::set<std::string>& kept) const;
   void DeleteGarbage() const;

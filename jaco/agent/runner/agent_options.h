@@ -56,6 +56,10 @@ struct AgentOptions {
   // more than this share of the file system's bytes or inodes is in use.
   uint32_t gc_disk_percent = 80;
   uint32_t gc_inode_percent = 70;
+  Duration image_sweep_every = Seconds(60);
+  // How long an image is kept before the leader is asked whether a job names
+  // it. A client fetches images before it submits their job.
+  Duration image_unused_time = Seconds(3600);
 };
 
 // The agent's dependencies, all of which must outlive it. The agent submits its

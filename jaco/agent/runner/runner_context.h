@@ -16,6 +16,7 @@
 namespace jaco::agent {
 
 class AllocRunner;
+class ImageKeeper;
 
 // What an allocation needs from the rest of the agent. No method calls back
 // before it returns.
@@ -30,6 +31,8 @@ class AgentServices {
   virtual void Transfer(jobs::AgentCall call, Servers::Done done) = 0;
   // Returns the digests of the blobs that tasks are downloading.
   virtual std::set<std::string>& BlobDownloads() = 0;
+  // Returns null if the agent has no NodeImages.
+  virtual ImageKeeper* Images() { return nullptr; }
   // Returns true if the node's networks know the allocation as a mesh member.
   virtual bool IsInMesh(const std::string& id) const = 0;
   // See VolumeKeeper::CheckUsable.

@@ -133,13 +133,20 @@ Instant TaskRunner::Prepare() {
   }
   if (!rendered.ok()) return AwaitInputs();
   give_up_at_.reset();
-  templates_.OnAttempt(*rendered, hooks_.CheckVariablesOf(index_));
-  auto spec = SpecOf(setup_.ContextOf(index_), setup_.ResourcesOf(index_),
-                     *std::move(rendered));
+  auto spec =
+      SpecOf(setup_.ContextOf(index_), setup_.ResourcesOf(index_), *rendered);
   if (!spec.ok()) {
     Fail("Setup Failure", spec.status().message());
     return Instant::Never();
   }
+  const std::optional<absl::Status> image =
+      image_.Poll(alloc_, config(), *spec);
+  if (!image.has_value()) return Instant::Never();
+  if (!image->ok()) {
+    OnSetupFailed("Driver Failure", *image);
+    return start_at_;
+  }
+  templates_.OnAttempt(*rendered, hooks_.CheckVariablesOf(index_));
   record_.set_attempt(record_.attempt() + 1);
   if (spec->network_namespace.empty() &&
       absl::c_none_of(alloc_.record().tasks(),

@@ -13,6 +13,7 @@
 #include "jaco/agent/env/processes.h"
 #include "jaco/agent/runner/alloc_state.h"
 #include "jaco/agent/runner/setup/alloc_setup.h"
+#include "jaco/agent/runner/setup/image_wait.h"
 #include "jaco/agent/runner/setup/port_check.h"
 #include "jaco/agent/runner/template_runner.h"
 #include "jaco/base/time.h"
@@ -127,6 +128,7 @@ class TaskRunner final : TemplateRunner::Task {
   TaskRecord& record_;
   Hooks& hooks_;
   TemplateRunner templates_;
+  ImageWait image_;
   TaskRunState state_ = TaskRunState::kPending;
   std::optional<Attempt> attempt_;  // Set in kPrepared.
   // Set in kDraining and kRestarting, and kept if kStopping follows them.

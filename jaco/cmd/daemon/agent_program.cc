@@ -18,6 +18,7 @@
 #include "jaco/agent/agent.h"
 #include "jaco/agent/copier/posix_volume_copier.h"
 #include "jaco/agent/host/store_files.h"
+#include "jaco/agent/images/posix_node_images.h"
 #include "jaco/agent/ingress/posix_task_ingress.h"
 #include "jaco/agent/inspect/posix_inspector.h"
 #include "jaco/agent/network/posix_task_networks.h"
@@ -194,6 +195,7 @@ class AgentProgram {
                                     .inspector = inspector_.get(),
                                     .labels = labels_.get(),
                                     .copier = copier_.get(),
+                                    .images = images_.get(),
                                     .displaced = [this] {
                                       monitor_->ReplaceMeshKey();
                                       copier_->ReplaceKey();
@@ -216,6 +218,7 @@ class AgentProgram {
     storage_ = *std::move(storage);
     labels_ =
         agent::NewPosixVolumeLabels(StorageOf(config_).volume_dir, &loop_);
+    images_ = agent::NewPosixNodeImages(directory_, tasks.isolation, &loop_);
     inspector_ = agent::NewPosixInspector(
         directory_, StorageOf(config_).volume_dir, &loop_);
     networks_ =
@@ -347,6 +350,7 @@ class AgentProgram {
   std::unique_ptr<agent::Processes> processes_;
   std::unique_ptr<agent::TaskStorage> storage_;
   std::unique_ptr<agent::VolumeLabels> labels_;
+  std::unique_ptr<agent::NodeImages> images_;
   std::unique_ptr<agent::TaskNetworks> networks_;
   std::unique_ptr<agent::TaskIngress> ingress_;
   std::unique_ptr<agent::TaskVault> vault_;

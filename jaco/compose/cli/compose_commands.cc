@@ -11,6 +11,8 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/deletion.h"
 #include "jaco/compose/cli/form_choice.h"
+#include "jaco/compose/cli/images/deployed_images.h"
+#include "jaco/compose/cli/images/image_choice.h"
 #include "jaco/compose/cli/job_inputs.h"
 #include "jaco/compose/cli/registry_auth.h"
 #include "jaco/compose/cli/revisions.h"
@@ -37,6 +39,7 @@ struct ComposeOptions {
   std::string deployment;
   std::vector<std::string> recreate;
   std::optional<uint64_t> revision;
+  std::string pull;
   bool dry_run = false;
   bool wait = false;
   bool with_registry_auth = false;
@@ -187,18 +190,49 @@ int ApplyContainers(jobs::cli::JobClient& client, const ComposeOptions& options,
   return RegisterCompose(client, options, job, was);
 }
 
+// Translates the files again with what their images declare. Returns false
+// after printing an error.
+bool PinImages(jobs::cli::JobClient& client, const ComposeOptions& options,
+               ComposeFiles files, ChosenForm& chosen) {
+  ComposedJob& composed = chosen.composed;
+  if (!chosen.keeps_data ||
+      !jobs::IsContainer(composed.job.groups(0).tasks(0))) {
+    if (options.pull.empty() || options.pull == "missing") return true;
+    client.Fail(ErrorCode::kConfigMismatch,
+                "--pull needs `network: mesh`, and feature level 10 on all "
+                "servers and nodes");
+    return false;
+  }
+  if (!options.dry_run && !composed.builds.empty() &&
+      IsRefused(client, composed.job))
+    return false;
+  ImageChoice choice(
+      &client, {options.pull, options.with_registry_auth, options.dry_run},
+      chosen.deployed);
+  if (!choice.Choose(composed)) return false;
+  if (choice.images().empty()) return true;
+  files.images = choice.images();
+  files.deployed_containers = DeployedContainersOf(chosen.deployed);
+  auto second = ChooseForm(client, std::move(files));
+  if (!second) return false;
+  composed = std::move(second->composed);
+  return choice.Deliver(composed);
+}
+
 int Apply(jobs::cli::JobClient& client, const ComposeOptions& options) {
   if (options.dry_run && options.wait) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "give either --dry-run or --wait");
   }
-  auto chosen = ChooseForm(client, ComposeFilesOf(client, options));
-  if (!chosen) return 1;
+  const ComposeFiles files = ComposeFilesOf(client, options);
+  auto chosen = ChooseForm(client, files);
+  if (!chosen || !KnowsHosts(client, chosen->composed.hosts) ||
+      !PinImages(client, options, files, *chosen))
+    return 1;
   ComposedJob& composed = chosen->composed;
   const cmd::Json& was = chosen->deployed;
   const jobs::Job& job = composed.job;
   TellWarnings(client, composed.warnings);
-  if (!KnowsHosts(client, composed.hosts)) return 1;
   if (!was.IsNull() && was["Type"].Text() != jobs::TypeName(job.type())) {
     return client.Fail(ErrorCode::kConflict,
                        absl::StrCat("a deployment cannot switch between global "
@@ -296,6 +330,9 @@ int RollBack(jobs::cli::JobClient& client, const ComposeOptions& options) {
   const std::vector<cmd::Json> versions = (*history)["Versions"].Items();
   const auto previous = ChooseRevision(client, options, versions);
   if (!previous) return 1;
+  if (const std::string why = WhyRollbackHidesData(versions[0], *previous);
+      !why.empty())
+    return client.Fail(ErrorCode::kConflict, why);
   const cmd::Json version = (*previous)["Version"];
   // Versions of a global deployment are never marked stable, so do not warn.
   if (!options.revision && !(*previous)["Stable"].IsTrue() &&
@@ -366,6 +403,9 @@ void AddComposeCommands(cmd::CommandLine& line) {
       .Each("--recreate", &options->recreate,
             "Restart this service with new replicas, even if it is unchanged; "
             "repeatable")
+      .Choice(
+          "--pull", &options->pull, {"always", "missing", "never"},
+          "Pull images with this policy instead of each service's pull_policy")
       .Flag("--dry-run", &options->dry_run, "Only show what would change")
       .Flag("--wait", &options->wait, wait_help);
   WithProjectOptions(

@@ -23,6 +23,7 @@ class ComposeCommandsTest : public cmd::JobCliTest {
     std::ofstream(overlay_) << "deployment: web";
     std::ofstream(root_ + "/compose.yaml") << "services: {g: {image: i}}";
     On(kJob, {Composed(1)});
+    On("PUT /v1/jobs/images", {"[]"});
     On("PUT /v1/jobs", {"{'EvalID':'e'}"});
   }
 

@@ -18,6 +18,7 @@
 #include "jaco/cli/io/interruption.h"
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/endpoints.h"
+#include "jaco/compose/cli/images/deployed_images.h"
 #include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
@@ -182,6 +183,7 @@ void AddReplicaRows(const jobs::cli::JobStatusView& view,
 std::string FormatTables(const std::vector<jobs::cli::JobStatusView>& views,
                          const ViewOptions& options) {
   if (views.empty()) return "No deployments\n";
+  std::string digests;
   cmd::Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS", "HEALTH"}};
   cmd::Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
                          "HEALTH", "RESTARTS", "ADDRESS"}};
@@ -191,6 +193,8 @@ std::string FormatTables(const std::vector<jobs::cli::JobStatusView>& views,
          StateOf(view),
          jobs::cli::FormatJobHealth(view.health.OfJob(view.job))});
     AddReplicaRows(view, options, replicas);
+    if (!options.target.empty())
+      digests = FormatImages(view.job, options.service());
   }
   if (views.front().health.jobs().empty()) {
     for (auto& row : deployments) row.pop_back();
@@ -202,7 +206,8 @@ std::string FormatTables(const std::vector<jobs::cli::JobStatusView>& views,
   return absl::StrCat(
       "Deployments\n", cmd::Columns(deployments),
       jobs::cli::Section("Replicas",
-                         replicas.size() == 1 ? "" : cmd::Columns(replicas)));
+                         replicas.size() == 1 ? "" : cmd::Columns(replicas)),
+      digests);
 }
 
 // Returns the endpoints of each job, or nullopt after an error.

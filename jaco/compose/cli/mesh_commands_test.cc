@@ -37,8 +37,9 @@ class MeshCommandsTest : public cmd::JobCliTest {
     };
     Write("jaco.yaml", "deployment: web");
     WriteService("");
-    for (const char* request : {"PUT /v1/jobs", "PUT /v1/job/web/plan",
-                                kPutVariable, "DELETE /v1/job/web", kPurge}) {
+    for (const char* request :
+         {"PUT /v1/jobs", "PUT /v1/jobs/images", "PUT /v1/job/web/plan",
+          kPutVariable, "DELETE /v1/job/web", kPurge}) {
       On(request, {"{}"});
     }
     On(kAllocs, {"[]"});

@@ -43,6 +43,7 @@ bool IsVariablePath(const std::string& path) {
 
 // Different names must not share an item, and a template can name an item only
 // with letters, digits and underscores.
+// The servers also read these items; see jobs/images/stored_login.h.
 std::string SharedItemOf(const std::string& name) {
   return absl::StrCat(kSecretItemPrefix, "x", absl::BytesToHexString(name));
 }

@@ -34,7 +34,8 @@ TEST_F(SecretStoreTest, TheOldestValueThatIsNotNeededMakesRoom) {
      {"{'ModifyIndex':5,'Items':{" + absl::StrJoin(items, ",") + "}}"});
   On(kAllocs, {List({Alloc("a", 0, 1, "running", "'JobVersion':1")})});
   On(kEvals, {"[]"});
-  for (const char* request : {"PUT /v1/jobs", "PUT /v1/job/web/plan", kPut})
+  for (const char* request :
+       {"PUT /v1/jobs", "PUT /v1/jobs/images", "PUT /v1/job/web/plan", kPut})
     On(request, {"{}"});
   std::ofstream(root_ + "/jaco.yaml") << "deployment: web";
   std::ofstream(root_ + "/compose.yaml")

@@ -376,7 +376,7 @@ TEST_F(ComposeMeshTest, ListsWhatTheClientMustStore) {
   ASSERT_EQ(read.secrets.size(), 1);
   EXPECT_EQ(read.secrets[0].source.value, "hunter2");
   EXPECT_EQ(read.secrets[0].slot.index, 2);
-  ExpectJob({"build: ., pull_policy: always", {"force_pull", "!uploads"}});
+  ExpectJob({"build: ., pull_policy: always", {"!force_pull", "!uploads"}});
 }
 
 TEST_F(ComposeMeshTest, RefusesByNameAndLine) {

@@ -90,6 +90,15 @@ bool CoversData(const jobs::Task& task, absl::string_view target,
 
 }  // namespace
 
+std::vector<std::string> AllDataDirectories() {
+  std::vector<std::string> all;
+  for (const KnownImage& known : kKnownImages) {
+    for (const absl::string_view one : absl::StrSplit(known.directories, ' '))
+      all.emplace_back(one);
+  }
+  return all;
+}
+
 std::vector<std::string> DataDirectoriesOf(absl::string_view image) {
   const KnownImage* known = FindKnownImage(image);
   if (known == nullptr) return {};

@@ -1,6 +1,5 @@
-// Where common images keep their data. Docker Compose keeps an image's VOLUMEs
-// across updates. Here a volume affects placement and the update order, which
-// are decided before any node has the image, so this goes by the image's name.
+// Where common images keep their data, going by their names. This stands in for
+// the VOLUMEs of an image that no node can inspect, as below feature level 10.
 
 #ifndef JACO_COMPOSE_MESH_KNOWN_IMAGES_H_
 #define JACO_COMPOSE_MESH_KNOWN_IMAGES_H_
@@ -12,6 +11,8 @@
 #include "jaco/compose/mesh/service.h"
 
 namespace jaco::compose {
+
+std::vector<std::string> AllDataDirectories();
 
 // Returns the data directories of an image, or none if it is unknown.
 std::vector<std::string> DataDirectoriesOf(absl::string_view image);

@@ -19,7 +19,7 @@
 #include "jaco/compose/loader/scope.h"
 #include "jaco/compose/loader/values.h"
 #include "jaco/compose/mesh/bind_sources.h"
-#include "jaco/compose/mesh/known_images.h"
+#include "jaco/compose/mesh/image_settings.h"
 #include "jaco/compose/mesh/service.h"
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/limits.h"
@@ -137,28 +137,15 @@ class MountTranslation {
       service_.Refuse(given, "the mount type " + Quoted(type),
                       "use bind, volume or tmpfs");
     } else if (volume == nullptr) {
-      FillNamed(given, AnonymousName(*entry.service, target), mount);
+      FillNamed(given,
+                AnonymousVolumeOf(service_.stack, *entry.service, target),
+                mount);
     } else if (TextAt(*volume, "external") == "true") {
       return RequestExternal(given, TextAt(*volume, "name"), mount);
     } else {
       FillDeclared(given, *volume, mount);
     }
     *service_.container().add_mounts() = std::move(mount);
-  }
-
-  // Adds the volumes that the image is known to declare. Listing one in the
-  // file later keeps its data.
-  void AddImageVolumes() {
-    for (const std::string& target : UnmountedDataOf(service_)) {
-      jobs::Mount& mount = *service_.container().add_mounts();
-      mount.set_kind(jobs::Mount::KIND_VOLUME);
-      mount.set_source(AnonymousName(service_.value, target));
-      mount.set_target(target);
-      document_.Warn(service_.value.line, "service ",
-                     Quoted(service_.value.name), " gets a volume for ", target,
-                     ", which keeps it on one node; list that path in volumes "
-                     "to confirm this");
-    }
   }
 
   // Keeps the services with host paths on one node, by giving them a volume in
@@ -182,13 +169,6 @@ class MountTranslation {
   }
 
  private:
-  // As in Docker Compose, an anonymous volume outlives updates.
-  std::string AnonymousName(const Value& owner,
-                            const std::string& target) const {
-    return VolumeNameFor(service_.stack, owner.name + target) +
-           "-${NOMAD_ALLOC_INDEX}";
-  }
-
   bool SelectsNodes() const {
     return absl::c_any_of(
         service_.group.constraints(), [](const jobs::Constraint& one) {
@@ -353,7 +333,7 @@ void FillMounts(MeshService& service, const BindSources& sources) {
     mount.set_target(WithoutDots(parts.first));
     ApplyTmpfsOptions(service, given, parts.second, mount);
   }
-  translation.AddImageVolumes();
+  AddImageVolumes(service);
   // This is the order in which the servers read the mounts of a job.
   std::stable_partition(
       mounts.pointer_begin(), mounts.pointer_end(),

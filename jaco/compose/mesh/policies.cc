@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "jaco/compose/loader/values.h"
+#include "jaco/compose/mesh/image_settings.h"
 #include "jaco/compose/mesh/service.h"
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/constraint.h"
@@ -227,7 +228,8 @@ void FillUpdateOrder(MeshService& service, const Value* given, bool global) {
 
 void FillHealth(MeshService& service) {
   const Document& document = service.document;
-  const Value* given = service.keys["healthcheck"];
+  const auto merged = HealthCheckOf(service);
+  const Value* given = merged ? &*merged : nullptr;
   Keys keys(document, given, "healthcheck");
   jobs::Check check = TimedCheck(document, keys);
   if (document.Flag(keys["disable"], false)) return;

@@ -1,14 +1,21 @@
 // Converts `image` and `build`, and lists what the client must upload.
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "absl/time/time.h"
 #include "jaco/compose/loader/values.h"
+#include "jaco/compose/mesh/image_settings.h"
 #include "jaco/compose/mesh/service.h"
 #include "jaco/compose/mesh/stack.h"
 #include "jaco/compose/settings.h"
@@ -135,18 +142,57 @@ ComposeRecipe RecipeOf(const Stack& stack, const Value& service) {
   return recipe;
 }
 
+// Parses a period such as 12h or 1w2d.
+int64_t PeriodMsOf(const Document& document, const Value& given,
+                   absl::string_view text) {
+  absl::Duration days, rest;
+  bool is_valid = !text.empty();
+  for (const auto& [unit, hours] : {std::pair{'w', 168}, {'d', 24}}) {
+    const size_t end = text.find(unit);
+    if (end == text.npos) continue;
+    uint32_t count = 0;
+    is_valid &= absl::SimpleAtoi(text.substr(0, end), &count);
+    days += absl::Hours(hours) * count;
+    text.remove_prefix(end + 1);
+  }
+  if (!is_valid || (!text.empty() && !absl::ParseDuration(text, &rest)))
+    document.Misfit(given, "a period such as 12h or 2d", given.text);
+  return absl::ToInt64Milliseconds(days + rest);
+}
+
+// Returns how long the last pull of an image counts, or nullopt for no limit.
+std::optional<int64_t> ImageAgeMaxMs(MeshService& service,
+                                     const Value& policy) {
+  const Document& document = service.document;
+  absl::string_view text = policy.text;
+  if (IsOneOf(text, "missing if_not_present build never")) return std::nullopt;
+  if (IsOneOf(text, "daily weekly"))
+    return PeriodMsOf(document, policy, text == "daily" ? "1d" : "1w");
+  if (absl::ConsumePrefix(&text, "every_"))
+    return PeriodMsOf(document, policy, text);
+  if (const Value* after = service.Given("pull_refresh_after");
+      after != nullptr && text == "refresh")
+    return PeriodMsOf(document, *after, after->text);
+  if (!IsOneOf(text, "always refresh"))
+    document.Misfit(policy, "always, missing, build or never", text);
+  return 0;
+}
+
 void FillPullPolicy(MeshService& service) {
+  ComposeImage image{.slot = service.slot,
+                     .has_volumes = MayHaveAnonymousVolumes(service)};
   const Value* policy = service.Given("pull_policy");
-  if (policy == nullptr ||
-      IsOneOf(policy->text, "missing if_not_present build"))
-    return;
-  if (policy->text == "never")
-    return service.NoEffect(policy, "a node pulls an image that it lacks");
-  if (!IsOneOf(policy->text, "always daily weekly refresh") &&
-      !policy->text.starts_with("every_"))
-    service.document.Misfit(*policy, "always, missing, build or never",
-                            policy->text);
-  service.container().set_force_pull(true);
+  if (policy != nullptr) {
+    image.may_pull = policy->text != "never";
+    image.age_max_ms = ImageAgeMaxMs(service, *policy);
+  }
+  // A variable in the name may choose another image on each node.
+  if (service.stack.keeps_data() &&
+      !absl::StrContains(service.task.image(), "${"))
+    return service.composed.pulls.push_back(image);
+  if (!image.may_pull)
+    service.NoEffect(policy, "a node pulls an image that it lacks");
+  service.container().set_force_pull(image.age_max_ms.has_value());
 }
 
 }  // namespace
@@ -156,6 +202,9 @@ void FillImage(MeshService& service) {
     service.keys[key];
   const Value* build = service.keys["build"];
   service.task.set_image(ImageNameOf(service.stack, service.value));
+  const auto& images = service.stack.files().images;
+  if (images.contains(service.value.name))
+    service.container().MergeFrom(images.at(service.value.name));
   const Value* builder = BuilderOf(service);
   if (builder == nullptr) {
     service.NoEffect(build,

@@ -9,6 +9,7 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/http/consul/consul_warning.h"
 #include "jaco/jobs/http/deployment_json.h"
+#include "jaco/jobs/http/image_calls.h"
 #include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/http/job_json.h"
 #include "jaco/jobs/http/parse_calls.h"
@@ -100,6 +101,11 @@ void RegisterJob(net::RouteCall call) {
   Command command;
   *command.mutable_job_register() = std::move(request->registration);
   ChangeJob(std::move(call), std::move(command), std::move(request->warnings));
+}
+
+void PrepareImages(net::RouteCall call) {
+  const std::optional<JobRequest> request = ValidJobOf(call);
+  if (request) AnswerImageQueries(std::move(call), request->registration.job());
 }
 
 void StopJob(net::RouteCall call) {
@@ -352,6 +358,7 @@ constexpr net::Route kJobRoutes[] = {
     net::ReadRoute("/v1/node/pool/{name}/jobs", ListJobs,
                    net::Access::kListJobs),
     net::PutRoute("/v1/jobs", RegisterJob, net::Access::kRegisterJobs),
+    net::PutRoute("/v1/jobs/images", PrepareImages, net::Access::kRegisterJobs),
     net::ReadOnlyPutRoute("/v1/jobs/parse", AnswerParsed<ParseJob>,
                           net::Access::kParseJobs),
     net::ReadOnlyPutRoute("/v1/validate/job", ValidateJob,

@@ -3,6 +3,7 @@
 #ifndef JACO_JOBS_IMAGES_IMAGE_FACTS_H_
 #define JACO_JOBS_IMAGES_IMAGE_FACTS_H_
 
+#include <cstddef>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,9 @@
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::images {
+
+// The number of images that one request to the API may ask about.
+inline constexpr size_t kQueriesMax = 8;
 
 // Returns the name under which nodes keep an image for one job. The image may
 // be private, so its digest alone gives no other job access to it.

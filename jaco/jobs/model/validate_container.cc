@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/jobs/model/blob_digest.h"
 #include "jaco/jobs/model/keys/container_keys.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validation_context.h"
@@ -353,6 +354,11 @@ void CheckContainer(const Group& group, const Task& task,
   const Container& container = task.container();
   inspection.Want(FitsDriver(task), "config has a key that the ", task.driver(),
                   " driver does not support");
+  inspection.Want(
+      container.image_digest().empty() ||
+          (IsBlobDigest(container.image_digest()) && container.load().empty()),
+      "image_digest must be sha256: and 64 hexadecimal digits, and cannot be "
+      "used with load");
   CheckContainerNetwork(group, container, inspection);
   CheckNamedNetwork(group, container, inspection);
   CheckContainerLimits(task, inspection);

@@ -183,7 +183,10 @@ void AgentEndpoint::ServeNow(LeaderCall call, server::ProposeDone done) {
   }
   if (call.agent().has_disk_request())
     return RelayDiskRequest(call.agent(), std::move(done));
+  if (call.agent().has_images())
+    return ServeImageCall(call.agent(), std::move(done));
   if (call.has_agent_request()) {
+    images_.OnRequest(call.agent_request(), node_->env().clock->Now());
     return AcceptAgentRequest(std::move(*call.mutable_agent_request()),
                               std::move(done));
   }
@@ -412,6 +415,24 @@ void AgentEndpoint::RelayDiskRequest(const AgentCall& call,
         work.mutable_result()->ParseFromString(result->result.reply);
         done(Answer(work.SerializeAsString()));
       });
+}
+
+// The failure of another node is a result, so that the agent keeps its server.
+void AgentEndpoint::ServeImageCall(const AgentCall& call,
+                                   server::ProposeDone done) {
+  auto [request, result] =
+      images_.Decide(JobTablesOf(*node_), call, node_->env().clock->Now());
+  auto respond = [done = std::move(done)](
+                     const absl::StatusOr<server::Applied>& applied) mutable {
+    Work work;
+    work.mutable_result()->set_error(std::string(applied.status().message()));
+    if (applied.ok())
+      work.mutable_result()->ParseFromString(applied->result.reply);
+    done(Answer(work.SerializeAsString()));
+  };
+  if (request.host_id().empty())
+    return respond(Answer(result.SerializeAsString()));
+  AcceptAgentRequest(std::move(request), std::move(respond));
 }
 
 void AgentEndpoint::TakeResult(const AgentCall& call,

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/service/copies/volume_orders.h"
+#include "jaco/jobs/service/images/image_relay.h"
 #include "jaco/jobs/service/job_leader.h"
 #include "jaco/jobs/service/usage_table.h"
 #include "jaco/server/node_handle.h"
@@ -74,6 +75,7 @@ class AgentEndpoint {
   void TellServers(Work* work) const;
   void AcceptAgentRequest(AgentRequest agent_request, server::ProposeDone done);
   void RelayDiskRequest(const AgentCall& call, server::ProposeDone done);
+  void ServeImageCall(const AgentCall& call, server::ProposeDone done);
   void TakeResult(const AgentCall& call, server::ProposeDone done);
   void FinishAgentRequest(uint64_t id, absl::StatusOr<server::Applied> result);
   Duration LongestWait() const;
@@ -81,6 +83,7 @@ class AgentEndpoint {
   server::NodeHandle* const node_;
   JobLeader* const leader_;
   UsageTable usage_;
+  ImageRelay images_;
   VolumeOrderSource volumes_{node_};
   std::map<std::string, WaitingPoll> polls_;  // Keyed by node ID.
   std::set<std::string> changed_;  // Changed nodes that have a waiting poll.

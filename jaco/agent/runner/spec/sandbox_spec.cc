@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "jaco/agent/runner/spec/network_spec.h"
+#include "jaco/jobs/images/image_facts.h"
 #include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/keys/container_keys.h"
 #include "jaco/jobs/model/requirements.h"
@@ -163,6 +164,9 @@ void ClearAgentFields(DockerOptions& options) {
   options.clear_host_pid();
   options.clear_host_ipc();
   options.clear_labels();
+  options.clear_image_volumes();
+  options.clear_image_user();
+  options.clear_image_healthcheck();
   options.clear_memory_hard_limit_mb();
 }
 
@@ -239,6 +243,10 @@ absl::StatusOr<Isolation> SandboxOf(const TaskContext& context,
       .user_key = UserKeyOf(context)};
   if (jobs::IsContainer(task)) {
     sandbox.docker = DockerOptionsOf(container, variables);
+    if (!container.image_digest().empty()) {
+      sandbox.docker->set_image_digest(images::PinnedName(
+          images::OwnerOf(context.assignment.job()), container.image_digest()));
+    }
     sandbox.durable = context.group().durable();
     sandbox.predecessors = EarlierTasksOf(context);
     for (const jobs::DeviceGroup* reserved : jobs::DevicesOfTask(

@@ -136,6 +136,7 @@ constexpr RouteRule kRouteRules[] = {
     {"PUT /v1/validate/job", "read-job", 400, kReadOnly},
     {"PUT /v1/job/{}/plan", "plan-job", 400, kReadOnly},
     {"PUT /v1/jobs", "register-job", 400},
+    {"PUT /v1/jobs/images", "register-job", 400},
     {"PUT /v1/job/{}", "register-job", 400},
     {"GET /v1/jobs", "list-jobs"},
     {"GET /v1/job/{}", "read-job", 404},
