@@ -68,7 +68,7 @@ IMPURE = [
     'jaco/agent/network/**', 'jaco/agent/supervisor/**', 'jaco/agent/task/**',
     'jaco/agent/copier/**', 'jaco/agent/volumes/**', 'jaco/net/*',
     'jaco/net/http/**', 'jaco/net/peer/**', 'jaco/net/pki/**',
-    'jaco/net/tls/**',
+    'jaco/net/tls/**', 'jaco/jobs/files/**',
 ]
 
 # Headers of jaco/raft that storage and fsm may use: they know the types of the
