@@ -276,8 +276,9 @@ class Agent::Impl final : AgentServices {
     alloc_table_.Take(work, asked);
     fetcher_->OnWork(wait_ / kLookupsPerPoll);
     for (jobs::AgentRequest& agent_request : *work.mutable_agent_requests()) {
-      agent_request.has_exec() ? exec_->Add(agent_request)
-                               : agent_requests_->Add(std::move(agent_request));
+      agent_request.has_exec()
+          ? exec_->Add(agent_request, volumes_ ? &*volumes_ : nullptr)
+          : agent_requests_->Add(std::move(agent_request));
     }
     if (!std::exchange(registered_, true)) ReportSoon(Duration());
     // A pause would delay the keystrokes of exec sessions.

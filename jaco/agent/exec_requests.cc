@@ -8,12 +8,16 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/env/draw_seed.h"
+#include "jaco/jobs/exec/volume_actions.h"
 
 namespace jaco::agent {
 
-void ExecRequests::Add(const jobs::AgentRequest& request) {
+void ExecRequests::Add(const jobs::AgentRequest& request,
+                       const VolumeKeeper* volumes) {
   if (request.exec().kind() == jobs::ExecStep::KIND_OPEN)
-    return Answer(request.id(), Open(request));
+    return Answer(request.id(), request.exec().volume_directory().empty()
+                                    ? Open(request)
+                                    : OpenVolume(request.exec(), volumes));
   relay_.Serve(request.exec(), [this, id = request.id()](Result result) {
     Answer(id, std::move(result));
   });
@@ -27,6 +31,28 @@ ExecRequests::Result ExecRequests::Open(const jobs::AgentRequest& request) {
         ErrorCode::kConflict,
         absl::StrCat("task \"", request.task(), "\" is not running"));
   }
+  return Relay(std::move(stream));
+}
+
+ExecRequests::Result ExecRequests::OpenVolume(const jobs::ExecStep& step,
+                                              const VolumeKeeper* volumes) {
+  const std::string& directory = step.volume_directory();
+  const std::string& action = step.volume_action();
+  if (volumes == nullptr || !jobs::IsVolumeAction(action) ||
+      !(action == jobs::kImportAction ? volumes->IsImporting(directory)
+                                      : volumes->IsReadable(directory))) {
+    return MakeError(ErrorCode::kConflict,
+                     "the volume is not ready on its node; try again");
+  }
+  auto stream = context_.outside.processes->ExecInVolume(
+      context_.outside.storage->VolumePath(directory), action);
+  if (stream != nullptr) return Relay(std::move(stream));
+  return MakeError(ErrorCode::kConflict,
+                   "the node cannot start a process for the volume");
+}
+
+ExecRequests::Result ExecRequests::Relay(
+    std::unique_ptr<env::ByteStream> stream) {
   jobs::AgentRequestResult result;
   result.set_offset(env::DrawSeed(*context_.outside.entropy));
   const absl::Status opened = relay_.Open(result.offset(), std::move(stream));

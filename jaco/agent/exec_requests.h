@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "jaco/agent/alloc_table.h"
+#include "jaco/agent/copies/volume_keeper.h"
 #include "jaco/agent/server_selector.h"
 #include "jaco/jobs/exec/exec_relay.h"
 
@@ -25,13 +26,16 @@ class ExecRequests {
         server_selector_(*server_selector),
         relay_(context.outside.loop) {}
 
-  void Add(const jobs::AgentRequest& request);
+  // `volumes` may be null.
+  void Add(const jobs::AgentRequest& request, const VolumeKeeper* volumes);
   bool has_sessions() const { return !relay_.empty(); }
 
  private:
   using Result = absl::StatusOr<jobs::AgentRequestResult>;
 
   Result Open(const jobs::AgentRequest& request);
+  Result OpenVolume(const jobs::ExecStep& step, const VolumeKeeper* volumes);
+  Result Relay(std::unique_ptr<env::ByteStream> stream);
   void Answer(uint64_t id, Result result);
   void SendNext();
 

@@ -48,6 +48,23 @@ absl::Status FillFromImageVolume(const LaunchSpec& launch_spec,
   return FillVolume(earlier, home, user, mount);
 }
 
+absl::Status FillFromCopy(const LaunchSpec& launch_spec,
+                          const TaskDirectory& home, const Account& user,
+                          const TaskMount& mount) {
+  const std::string& task = launch_spec.id.task;
+  for (const EarlierTask& earlier : launch_spec.spec.isolation->predecessors) {
+    const TaskDirectory files(
+        AllocationPath(launch_spec.root, earlier.allocation), task);
+    for (const auto& [target, source] : earlier.copies) {
+      if (NormalTarget(target) == NormalTarget(mount.target) &&
+          files.Find(source, /*creates=*/false).ok())
+        return RescueCopy(files, source, earlier.allocation + task, home, user,
+                          mount);
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::string ImageVolumePath(const std::string& bundle,
@@ -83,7 +100,10 @@ absl::Status FillFromPredecessors(const LaunchSpec& launch_spec,
                                   const Account& user) {
   for (const TaskMount& mount : launch_spec.spec.isolation->mounts) {
     if (mount.kind != TaskMount::Kind::kVolume) continue;
-    absl::Status status = FillFromImageVolume(launch_spec, home, user, mount);
+    absl::Status status =
+        mount.project.empty() || mount.former_seed.empty()
+            ? FillFromImageVolume(launch_spec, home, user, mount)
+            : FillFromCopy(launch_spec, home, user, mount);
     if (status.ok()) continue;
     return absl::UnavailableError(
         absl::StrCat("cannot keep the previous container's data in ",

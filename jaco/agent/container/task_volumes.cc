@@ -10,11 +10,13 @@
 #include <cstdio>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/mounts.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/images/image_root.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/files/project_volume.h"
 
 namespace jaco::agent {
 namespace {
@@ -148,10 +150,90 @@ Account SeedOwner(const std::string& rootfs, Account user, std::string target) {
   return user;
 }
 
+std::string ScopeOfMount(const TaskMount& mount) {
+  return jobs::files::ScopeOf(
+      absl::StrJoin(ComponentsOfPath(mount.subpath), "/"));
+}
+
+absl::Status MergeSeed(const TaskDirectory& home, const Account& owner,
+                       const TaskMount& mount) {
+  using jobs::files::ProjectVolume;
+  using jobs::files::VolumeFiles;
+  if (mount.seed.empty())
+    return ProjectVolume::Open(mount.source, mount.project).status();
+  const auto seed = home.Find(mount.seed, /*creates=*/false);
+  if (!seed.ok()) return seed.status();
+  const auto changes = jobs::files::DecodeChanges(
+      env::ReadAt(seed->get(), jobs::files::kChangesFile,
+                  jobs::files::kManifestBytesMax)
+          .value_or(""));
+  if (!changes.ok()) return changes.status();
+  if (changes->import_id == jobs::files::kNoChanges)
+    return ProjectVolume::Open(mount.source, mount.project).status();
+  // A volume that should have had an import stays empty, and so gets one.
+  auto volume = ProjectVolume::Open(
+      mount.source, changes->import_id.empty() ? mount.project : "");
+  if (!volume.ok() || volume->layout() == VolumeFiles::kPlain ||
+      volume->layout() == VolumeFiles::kUntracked)
+    return volume.status();
+  return volume->Merge(ScopeOfMount(mount), *changes, seed->get(),
+                       {owner.uid, owner.gid});
+}
+
+// Opens the parent of a path of the task, and leaves only the name in `path`.
+absl::StatusOr<env::Descriptor> FindParent(const TaskDirectory& home,
+                                           std::string& path) {
+  const std::string parent = path.substr(0, path.rfind('/') + 1);
+  path.erase(0, parent.size());
+  if (!IsPlainName(path))
+    return absl::InvalidArgumentError("the copy has no name");
+  return home.Find(parent, /*creates=*/false);
+}
+
 }  // namespace
+
+absl::Status RescueCopy(const TaskDirectory& earlier, std::string source,
+                        const std::string& key, const TaskDirectory& home,
+                        const Account& user, const TaskMount& mount) {
+  std::string seed = mount.former_seed;
+  const auto original = FindParent(home, seed);
+  const auto copy = FindParent(earlier, source);
+  if (!original.ok()) return original.status();
+  if (!copy.ok()) return copy.status();
+  auto volume = jobs::files::ProjectVolume::Open(mount.source, mount.project);
+  if (!volume.ok()) return volume.status();
+  if (volume->layout() == jobs::files::VolumeFiles::kPlain)
+    return absl::FailedPreconditionError("the volume already has other data");
+  const std::string scope = ScopeOfMount(mount);
+  return volume->Rescue(
+      key, {original->get(), seed, scope}, {copy->get(), source, scope},
+      {user.uid, user.gid},
+      [&](const env::Descriptor& directory, const std::string& name) {
+        // A task may have planted links in the volume, so the copy is made
+        // beside it.
+        std::string stage = mount.source;
+        stage.insert(stage.rfind('/') + 1, ".fill-");
+        const std::string draft = stage + "/rescued";
+        RemoveTree(draft);
+        absl::Status status = MakePrivateDirectory(stage);
+        status.Update(
+            RunTool({"cp", "-aT",
+                     absl::StrCat(SharedPathOf(*copy), "/", source), draft})
+                .status());
+        if (status.ok() &&
+            renameat(AT_FDCWD, draft.c_str(), directory.get(), name.c_str()) !=
+                0 &&
+            errno != ENOTEMPTY)
+          status = env::ErrnoStatus("keep", draft, errno);
+        RemoveTree(stage);
+        return status;
+      });
+}
 
 absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
                         const Account& user, const TaskMount& mount) {
+  if (!mount.project.empty() && !(mount.fills_from_image && mount.seed.empty()))
+    return MergeSeed(home, SeedOwner(rootfs, user, mount.target), mount);
   if (mount.seed.empty()) {
     // The token of a reader may lack permission to write to the volume.
     const bool fills = mount.fills_from_image &&
@@ -178,7 +260,10 @@ absl::StatusOr<env::Descriptor> OpenVolume(const Account& user,
   absl::StatusOr<env::Descriptor> found = FindInRoot("/", mount.source);
   if (!found->ok()) return env::ErrnoStatus("open", mount.source, errno);
   const bool gives = mount.owned_by_user && !mount.read_only;
-  for (const std::string& name : ComponentsOfPath(mount.subpath)) {
+  const std::string subpath = jobs::files::IsProjectVolume(found->get())
+                                  ? ScopeOfMount(mount)
+                                  : mount.subpath;
+  for (const std::string& name : ComponentsOfPath(subpath)) {
     // The subpath's parents will not be empty for a later mount.
     absl::Status given = gives ? GiveIfUnused(*found, user) : absl::OkStatus();
     if (!given.ok()) return given;

@@ -15,8 +15,16 @@
 namespace jaco::agent {
 
 // Fills an empty volume from its seed in `home` or from the image in `rootfs`,
-// if `mount` asks for that. `user` is the task's user. Blocks.
+// if `mount` asks for that. `user` is the task's user. The seed of a project's
+// volume is merged into it instead. Blocks.
 absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
+                        const Account& user, const TaskMount& mount);
+
+// Merges what an exited task has written to its copy `source` into the volume
+// of `mount`, which needs a `project` and a `former_seed`. Does so only once
+// for each `key`. Blocks.
+absl::Status RescueCopy(const TaskDirectory& earlier, std::string source,
+                        const std::string& key, const TaskDirectory& home,
                         const Account& user, const TaskMount& mount);
 
 // Returns an O_PATH descriptor of the volume or of its subpath, which becomes a

@@ -286,6 +286,11 @@ class Processes {
   virtual std::unique_ptr<env::ByteStream> Exec(const ProcessId& /*id*/) {
     return nullptr;
   }
+  // Like Exec, for one of jobs/exec/volume_actions.h in a volume's directory.
+  virtual std::unique_ptr<env::ByteStream> ExecInVolume(
+      const std::string& /*path*/, const std::string& /*action*/) {
+    return nullptr;
+  }
 
   // Reads part of a task's output. A stream without a file reads as empty.
   virtual void ReadLog(

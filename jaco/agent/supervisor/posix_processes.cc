@@ -20,6 +20,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/images/image_store.h"
 #include "jaco/agent/supervisor/supervisor_client.h"
+#include "jaco/agent/supervisor/volume_helper.h"
 #include "jaco/agent/task/task_inputs.h"
 #include "jaco/agent/task/task_logs.h"
 #include "jaco/agent/task/task_protocol.h"
@@ -75,6 +76,10 @@ class PosixProcesses final : public Processes {
   std::unique_ptr<env::ByteStream> Exec(const ProcessId& id) override {
     SupervisorClient* const follower = Find(id);
     return follower == nullptr ? nullptr : follower->Exec();
+  }
+  std::unique_ptr<env::ByteStream> ExecInVolume(
+      const std::string& path, const std::string& action) override {
+    return StartVolumeHelper(outside_.loop->io_context(), path, action);
   }
 
   void ReadLog(

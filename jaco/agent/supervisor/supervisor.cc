@@ -33,6 +33,7 @@
 #include "jaco/agent/supervisor/sandbox.h"
 #include "jaco/agent/supervisor/secrets_directory.h"
 #include "jaco/agent/supervisor/task_script.h"
+#include "jaco/agent/supervisor/volume_helper.h"
 #include "jaco/agent/task/task_inputs.h"
 #include "jaco/agent/task/task_launch.h"
 #include "jaco/agent/task/task_protocol.h"
@@ -474,6 +475,7 @@ class Supervisor {
 }  // namespace
 
 void SuperviseIfAsked(int argc, char** argv) {
+  ServeVolumeIfAsked(argc, argv);
   if (argc < 2 || argv[1] != kSupervisorArgument) return;
   prctl(PR_SET_NAME, kSupervisorName);
   umask(0);

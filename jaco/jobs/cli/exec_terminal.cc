@@ -28,7 +28,7 @@ constexpr absl::Duration kExecSilenceMax = absl::Seconds(60);
 
 class ExecTerminal {
  public:
-  ExecTerminal(net::WebSocketClient& socket, TerminalOptions options)
+  ExecTerminal(net::WebSocketClient& socket, const TerminalOptions& options)
       : socket_(socket), options_(options) {
     sigset_t signals;
     sigemptyset(&signals);
@@ -55,7 +55,7 @@ class ExecTerminal {
   absl::StatusOr<int> Run() {
     SendSize();
     // If standard input was closed, the socket has taken its number.
-    if (!options_.reads_stdin || socket_.fd() == STDIN_FILENO) CloseStdin();
+    if (!options_.reads_stdin || socket_.fd() == options_.in) CloseStdin();
     for (TakeMessages(); !result_; TakeMessages()) Step();
     socket_.codec().Close("");
     socket_.Flush();
@@ -71,7 +71,7 @@ class ExecTerminal {
         {signals_.get(), POLLIN},
         {output_.empty() ? socket_.fd() : -1, POLLIN},
         {output_.empty() ? -1 : output_fd_, POLLOUT},
-        {flushed && options_.reads_stdin ? STDIN_FILENO : -1, POLLIN},
+        {flushed && options_.reads_stdin ? options_.in : -1, POLLIN},
         {flushed ? -1 : socket_.fd(), POLLOUT}};
     poll(entries, std::size(entries), kPollMilliseconds);
     const absl::Time now = absl::Now();
@@ -102,9 +102,10 @@ class ExecTerminal {
 
   void Handle(const cmd::Json& message) {
     const bool is_stderr = message["stdout"].IsNull();
-    output_fd_ = is_stderr ? STDERR_FILENO : STDOUT_FILENO;
+    output_fd_ = is_stderr ? options_.err : options_.out;
     absl::Base64Unescape(
         message[is_stderr ? "stderr" : "stdout"]["data"].Text(), &output_);
+    options_.on_bytes(output_.size());
     if (message["exited"].IsTrue()) {
       result_ = static_cast<int>(message["result"]["exit_code"].Number());
     } else if (!message["error"].IsNull()) {
@@ -129,11 +130,12 @@ class ExecTerminal {
 
   void ReadStdin() {
     char space[64 << 10];
-    const ssize_t size = read(STDIN_FILENO, space, sizeof(space));
+    const ssize_t size = read(options_.in, space, sizeof(space));
     // nohup leaves a standard input that is not open for reading.
     if (size == 0 || (size < 0 && errno == EBADF)) return CloseStdin();
     if (size > 0) {
       std::string bytes(space, static_cast<size_t>(size));
+      options_.on_bytes(bytes.size());
       if (is_raw_) bytes = RemoveEscapes(bytes);
       socket_.codec().Send(absl::StrCat(R"({"stdin":{"data":")",
                                         absl::Base64Escape(bytes), "\"}}"));
@@ -199,7 +201,7 @@ class ExecTerminal {
 }  // namespace
 
 absl::StatusOr<int> AttachToExec(net::WebSocketClient& socket,
-                                 TerminalOptions options) {
+                                 const TerminalOptions& options) {
   return ExecTerminal(socket, options).Run();
 }
 

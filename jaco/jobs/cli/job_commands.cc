@@ -14,6 +14,7 @@
 #include "jaco/jobs/cli/run_commands.h"
 #include "jaco/jobs/cli/scheduler_commands.h"
 #include "jaco/jobs/cli/status_commands.h"
+#include "jaco/jobs/cli/transfer/import.h"
 #include "jaco/jobs/cli/version_commands.h"
 #include "jaco/jobs/cli/volume_commands.h"
 #include "jaco/jobs/client/command_client.h"
@@ -51,6 +52,7 @@ void AddJobCommands(cmd::CommandLine& line) {
   AddDrainCommands(line);
   AddNamespaceCommands(line);
   AddVolumeCommands(line);
+  AddTransferCommands(line);
   AddIngressCommands(line);
   line.Add("system gc",
            "Garbage-collect finished jobs and allocations, their logs, and "

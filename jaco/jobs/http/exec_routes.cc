@@ -218,6 +218,11 @@ constexpr net::Route kExecRoutes[] = {
 
 }  // namespace
 
+std::unique_ptr<net::BodyStream> NewExecSocket(ExecService* service,
+                                               ExecRequest request) {
+  return std::make_unique<ExecSocket>(service, std::move(request));
+}
+
 net::RouteList ExecRoutes() { return {&net::kJobPaths, kExecRoutes}; }
 
 }  // namespace jaco::jobs::http

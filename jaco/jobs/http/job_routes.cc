@@ -403,9 +403,9 @@ net::RouteList JobRoutes() {
       {kJobRoutes, RoutesOfAllocations(), RoutesOfDeployments(),
        RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
        RoutesOfLogs(), RoutesOfInspection(), RoutesOfCatalog(),
-       RoutesOfSystem(), RoutesOfNamespaces(), RoutesOfVolumes(),
-       RoutesOfUploads(), RoutesOfIngress(), RoutesOfLabels(),
-       RoutesOfScaling(), RoutesOfCopies()});
+       RoutesOfSystem(), RoutesOfImports(), RoutesOfNamespaces(),
+       RoutesOfVolumes(), RoutesOfUploads(), RoutesOfIngress(),
+       RoutesOfLabels(), RoutesOfScaling(), RoutesOfCopies()});
   return {&net::kJobPaths, kAll};
 }
 

@@ -13,6 +13,7 @@ absl::Span<const net::Route> RoutesOfCopies();
 absl::Span<const net::Route> RoutesOfDeployments();
 absl::Span<const net::Route> RoutesOfEvaluations();
 absl::Span<const net::Route> RoutesOfHosts();
+absl::Span<const net::Route> RoutesOfImports();
 absl::Span<const net::Route> RoutesOfIngress();
 absl::Span<const net::Route> RoutesOfInspection();
 absl::Span<const net::Route> RoutesOfJobChanges();

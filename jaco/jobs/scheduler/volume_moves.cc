@@ -14,6 +14,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/free_capacity.h"
+#include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -27,6 +28,20 @@ struct VolumeUse {
   std::set<std::string> names;
 };
 
+void AddVolumeUses(const Job& job, bool is_stopped,
+                   std::vector<VolumeUse>& uses) {
+  for (const Group& group : job.groups()) {
+    const uint32_t slots =
+        VolumesDependOnSlot(group) ? std::max(group.count(), 1U) : 1;
+    for (uint32_t slot = 0; slot < slots; ++slot) {
+      VolumeUse use{&job, &group, is_stopped ? 0 : group.count() / slots, {}};
+      for (const VolumeBinding& one : WantedVolumes(group, slot))
+        use.names.insert(one.name());
+      if (!use.names.empty()) uses.push_back(std::move(use));
+    }
+  }
+}
+
 std::vector<VolumeUse> VolumeUsesIn(const JobTables& tables,
                                     const std::string& name_space) {
   std::vector<VolumeUse> uses;
@@ -36,19 +51,7 @@ std::vector<VolumeUse> VolumeUsesIn(const JobTables& tables,
             ? tables.FindCurrent(id)
             : nullptr;
     if (version == nullptr) continue;
-    for (const Group& group : version->job().groups()) {
-      const uint32_t slots =
-          VolumesDependOnSlot(group) ? std::max(group.count(), 1U) : 1;
-      for (uint32_t slot = 0; slot < slots; ++slot) {
-        VolumeUse use{&version->job(),
-                      &group,
-                      version->stop() ? 0 : group.count() / slots,
-                      {}};
-        for (const VolumeBinding& one : WantedVolumes(group, slot))
-          use.names.insert(one.name());
-        if (!use.names.empty()) uses.push_back(std::move(use));
-      }
-    }
+    AddVolumeUses(version->job(), version->stop(), uses);
   }
   return uses;
 }
@@ -101,7 +104,86 @@ std::string OtherDataOf(const VolumeUse& use, const Host* host) {
   return IsOnEveryHost(*use.job, *use.group) ? "a volume on every node" : "";
 }
 
+// Returns the uses that must be on the node of the volume `name`.
+std::vector<VolumeUse> ConnectedUses(std::vector<VolumeUse> uses,
+                                     const std::string& name) {
+  constexpr size_t kNamesMax = 256;
+  std::vector<VolumeUse> connected;
+  std::vector<std::string> names = {name};
+  std::set<std::string> seen = {name};
+  for (size_t next = 0; next < names.size(); ++next) {
+    for (VolumeUse& use : uses) {
+      if (!use.names.contains(names[next])) continue;
+      connected.push_back(use);
+      for (const std::string& other : std::exchange(use.names, {})) {
+        if (seen.insert(other).second && names.size() < kNamesMax)
+          names.push_back(other);
+      }
+    }
+  }
+  return connected;
+}
+
+// Returns a ready node that has data of `uses`, or an empty string.
+std::string HostWithDataOf(const JobTables& tables,
+                           const std::vector<VolumeUse>& uses) {
+  for (const VolumeUse& use : uses) {
+    if (IsOnEveryHost(*use.job, *use.group)) continue;
+    for (const std::string& name : use.names) {
+      for (const auto& [id, row] :
+           tables.VolumesNamed(NamespaceOf(use.job->id()), name)) {
+        if (IsHostReady(tables, id)) return id;
+      }
+    }
+    for (const auto& [key, slot] :
+         tables.IndexOfGroup(use.job->id(), use.group->name()).slots) {
+      const Allocation& last = *slot.allocation;
+      if (IsHostReady(tables, last.host_id()) &&
+          !InheritedPath(tables, last, *use.group).empty())
+        return last.host_id();
+    }
+  }
+  return "";
+}
+
 }  // namespace
+
+absl::StatusOr<std::string> ChooseImportHost(const JobTables& tables,
+                                             const Volume& volume,
+                                             const Job* job) {
+  for (const auto& [id, row] :
+       tables.VolumesNamed(volume.name_space(), volume.name())) {
+    if (IsHostReady(tables, id)) return id;
+  }
+  std::vector<VolumeUse> all;
+  if (job != nullptr) AddVolumeUses(*job, /*is_stopped=*/false, all);
+  const std::vector<VolumeUse> uses = ConnectedUses(
+      job != nullptr ? all : VolumeUsesIn(tables, volume.name_space()),
+      volume.name());
+  if (std::string id = HostWithDataOf(tables, uses); !id.empty()) return id;
+  const std::string home = HostWithDataOf(tables, all);
+  std::string chosen, why = "no node is ready";
+  for (const HostRank& rank : tables.index().by_load) {
+    const Host& host = *rank.index->host;
+    if (!HasLevel10Agent(host) || (!chosen.empty() && host.id() != home))
+      continue;
+    const std::string unmet = WhyHostCannotRun(uses, *rank.index);
+    if (unmet.empty()) chosen = host.id();
+    why = absl::StrCat(host.facts().name(), " ", unmet);
+  }
+  // The replicas that will be replaced may hold the capacity and the ports.
+  for (const VolumeUse& use : uses) {
+    for (const auto& [key, slot] :
+         tables.IndexOfGroup(use.job->id(), use.group->name()).slots) {
+      if (chosen.empty() && IsLive(*slot.allocation))
+        chosen = slot.allocation->host_id();
+    }
+  }
+  if (!chosen.empty()) return chosen;
+  return MakeError(
+      ErrorCode::kConflict,
+      absl::StrCat("no node can take volume \"", volume.name(), "\"; ", why));
+}
 
 std::vector<const Volume*> ConnectedVolumes(const JobTables& tables,
                                             const Volume& volume) {

@@ -24,6 +24,13 @@ absl::StatusOr<std::string> ChooseCopyHost(
     const JobTables& tables, const std::vector<const Volume*>& volumes,
     const std::string& host_id);
 
+// Returns the node for imported data: that of the volume or of its groups'
+// other data, or else one that can run those groups. `job`, if not null, is a
+// valid job that is about to be registered. Fails with conflict.
+absl::StatusOr<std::string> ChooseImportHost(const JobTables& tables,
+                                             const Volume& volume,
+                                             const Job* job);
+
 // Returns the request to move a volume and those connected to it. Also fails
 // with conflict if their groups have other data on the node.
 absl::StatusOr<VolumeStart> PlanMove(const JobTables& tables,

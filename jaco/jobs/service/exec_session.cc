@@ -18,6 +18,11 @@ void ExecSession::Start() {
     AgentRequest request;
     request.set_allocation_id(request_.allocation_id);
     request.set_task(request_.task);
+    if (!request_.volume_directory.empty()) {
+      request.set_host_id(request_.host_id);
+      step.set_volume_directory(request_.volume_directory);
+      step.set_volume_action(request_.command.front());
+    }
     *request.mutable_exec() = std::move(step);
     dependencies_.jobs->Send(std::move(request), std::move(done));
   };

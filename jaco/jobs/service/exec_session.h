@@ -27,6 +27,9 @@ struct ExecRequest {
   server::AccessAudit::Details details;
   // Returns OK while the caller may have this session.
   absl::AnyInvocable<absl::Status()> authorize;
+  // If set, `command` is an action in this directory of a volume.
+  std::string host_id = {};
+  std::string volume_directory = {};
 };
 
 // Must be owned by a shared_ptr and used on the event loop thread.
