@@ -110,6 +110,8 @@ absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
   if (reading.aborted()) return reading.Verdict();
   ComposedJob composed = JobOf(document, project, overlay, files);
   if (!reading.ok()) return reading.Verdict();
+  composed.directory = project.directory;
+  composed.is_named = project.is_named;
   composed.warnings = reading.warnings();
   for (const auto& [name, given] : overlay.services) {
     if (!project.inactive.contains(name))

@@ -62,6 +62,9 @@ struct ComposedJob {
   std::vector<ComposeBuild> builds;
   std::vector<ComposeSecret> secrets;
   std::vector<ComposeImage> pulls;
+  std::map<std::string, ComposeBind> binds;  // By the name of the volume.
+  std::string directory;                     // The project's.
+  bool is_named = true;  // If false, the stack has its directory's name.
 };
 
 // Reads the files and returns the job. A validation_failed error lists all

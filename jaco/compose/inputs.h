@@ -7,7 +7,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace jaco::compose {
@@ -26,6 +28,19 @@ inline constexpr char kComposePackEntry[] = "content";
 struct ComposePack {
   std::string path;
   std::vector<ComposeSlot> uploads;
+  std::set<std::string> holes = {};  // As in ComposeBind.
+};
+
+// A path that a volume stands for. The client must complete its mounts.
+struct ComposeBind {
+  std::string path;
+  std::string shown;  // For messages, such as "./data".
+  // The subpaths of directories that have volumes of their own.
+  std::set<std::string> holes;
+  // The overlay's "volume" or "seeded_volume", by subpath.
+  std::map<std::string, std::string> choices;
+  // The task and target of each mount that only completes an enclosing mount.
+  std::set<std::pair<std::string, std::string>> implied;
 };
 
 // Where the content of a secret comes from.

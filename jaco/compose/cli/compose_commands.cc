@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/cli/command_words.h"
+#include "jaco/compose/cli/binds/deploy.h"
 #include "jaco/compose/cli/deletion.h"
 #include "jaco/compose/cli/form_choice.h"
 #include "jaco/compose/cli/images/deployed_images.h"
@@ -150,8 +151,8 @@ int RegisterCompose(jobs::cli::JobClient& client, const ComposeOptions& options,
 }
 
 bool HasPlaceholders(const ComposedJob& composed) {
-  return !composed.packs.empty() || !composed.builds.empty() ||
-         !composed.secrets.empty();
+  return !composed.packs.empty() || !composed.binds.empty() ||
+         !composed.builds.empty() || !composed.secrets.empty();
 }
 
 // Finds problems such as a domain in use before anything is built or stored.
@@ -184,7 +185,7 @@ int ApplyContainers(jobs::cli::JobClient& client, const ComposeOptions& options,
     return 1;
   }
   const auto blobs = client.Take(PrepareUploads(client.session(), composed));
-  if (!blobs) return 1;
+  if (!blobs || !DeployBinds(client, was, options.dry_run, composed)) return 1;
   if (options.dry_run) return ShowPlan(client, job);
   if (!SendUploads(client, *blobs) || !secrets.Save()) return 1;
   return RegisterCompose(client, options, job, was);
@@ -442,7 +443,7 @@ void AddComposeCommands(cmd::CommandLine& line) {
       .Required("stack", &deletion->deployment, "Name of the stack")
       .Flag("--wait", &deletion->wait, "Wait until the replicas have stopped")
       .Flag("--volumes", &deletion->volumes,
-            "Also delete its volumes and their data permanently");
+            "Also delete its volumes, except those of bind mounts");
 }
 
 }  // namespace jaco::compose::cli

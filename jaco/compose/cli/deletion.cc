@@ -3,16 +3,40 @@
 #include <set>
 
 #include "jaco/cli/command_words.h"
+#include "jaco/compose/cli/binds/bind_mount.h"
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/cli/secret_store.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
+#include "jaco/net/api/query.h"
 
 namespace jaco::compose::cli {
 namespace {
 
+// Returns false after printing an error.
+bool DeleteStackVolume(jobs::cli::JobClient& client, const cmd::Json& volume) {
+  if (!client.Delete(jobs::cli::PathOf("volume/host", volume["ID"].Text())))
+    return false;
+  const std::string name = volume["Name"].Text();
+  client.Say(
+      cmd::Line("Deleted volume: ", name, " on ", volume["NodeName"].Text()));
+  for (const cmd::Json& copy :
+       client
+           .GetIfAllowed("/v1/volumes/copies?name=" + net::PercentEncode(name))
+           .Items()) {
+    if (copy["ID"].Text() != volume["ID"].Text() ||
+        copy["Copy"].Text() != "deleted")
+      continue;
+    client.Say(cmd::Line("  `jaco volume undelete ", name,
+                         "` brings it back until ",
+                         cmd::Moment(copy["ExpireTime"])));
+  }
+  return true;
+}
+
 // Names the volumes of all revisions. With `deletes`, removes those of the
-// current one that a placement created. Returns false after printing an error.
+// current one that a placement created, but not those of bind mounts. Returns
+// false after printing an error.
 bool SettleVolumes(jobs::cli::JobClient& client, const cmd::Json& job,
                    bool deletes) {
   const std::set<std::string> current = NamedVolumesOf(job);
@@ -25,6 +49,7 @@ bool SettleVolumes(jobs::cli::JobClient& client, const cmd::Json& job,
   const std::string list = "/v1/volumes?type=host";
   const auto volumes = deletes ? client.Get(list) : client.GetIfAllowed(list);
   if (!volumes) return false;
+  const std::set<std::string> binds = BindVolumesOf(job);
   bool ok = true;
   for (const cmd::Json& volume : volumes->Items()) {
     const std::string name = volume["Name"].Text();
@@ -32,12 +57,15 @@ bool SettleVolumes(jobs::cli::JobClient& client, const cmd::Json& job,
     // A volume of an earlier revision may now hold another deployment's data.
     const bool keeps =
         !deletes || !volume["Named"].IsTrue() || !NamesVolume(current, name);
-    if (keeps ||
-        client.Delete(jobs::cli::PathOf("volume/host", volume["ID"].Text()))) {
-      client.Say(cmd::Line(keeps ? "Kept" : "Deleted", " volume: ", name,
-                           " on ", volume["NodeName"].Text()));
+    const bool is_bind = NamesVolume(binds, name);
+    if (keeps || is_bind) {
+      client.Say(
+          cmd::Line("Kept volume: ", name, " on ", volume["NodeName"].Text(),
+                    deletes && is_bind
+                        ? " (a bind mount; `jaco volume delete` removes it)"
+                        : ""));
     } else {
-      ok = false;
+      ok = DeleteStackVolume(client, volume) && ok;
     }
   }
   return ok;

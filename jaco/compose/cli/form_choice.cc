@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/compose/cli/binds/origin.h"
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/file/job_file.h"
@@ -161,6 +162,12 @@ std::optional<ChosenForm> ChooseForm(jobs::cli::JobClient& client,
                   : deployed->IsNull() ? ReadNewDeployment(client, files)
                                        : ReadUpdate(files, *deployed));
   if (!composed) return std::nullopt;
+  if (const absl::Status owned =
+          ProjectOrigin(*composed, *deployed).CheckStack();
+      !owned.ok()) {
+    client.Fail(CodeOf(owned), owned.message());
+    return std::nullopt;
+  }
   return ChosenForm{*std::move(composed), *deployed, files.keeps_data};
 }
 

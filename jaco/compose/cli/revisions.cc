@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/command_words.h"
+#include "jaco/compose/cli/binds/bind_mount.h"
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/jobs/cli/output/command_problems.h"
@@ -110,7 +111,12 @@ std::vector<std::string> DescribeRemovals(const cmd::Json& deployed,
   }
   const std::set<std::string> volumes = NamedVolumesOf(wanted);
   for (const std::string& name : NamedVolumesOf(deployed)) {
-    if (volumes.contains(name)) continue;
+    // DeployBinds adds a suffix for replicas that cannot share a volume.
+    if (volumes.contains(name) ||
+        std::ranges::any_of(
+            BindVolumesOf(wanted),
+            [&](const std::string& bind) { return name.starts_with(bind); }))
+      continue;
     warnings.push_back(absl::StrCat(
         "volume \"", name,
         "\" will no longer be mounted; its data remains on its node"));

@@ -48,6 +48,11 @@ PathKind KindOfPath(const std::string& path) {
                                    : PathKind::kDirectory;
 }
 
+bool IsSymbolicLink(const std::string& path) {
+  struct stat info = {};
+  return lstat(path.c_str(), &info) == 0 && S_ISLNK(info.st_mode);
+}
+
 }  // namespace
 
 Workstation WorkstationOf(const cmd::CliWorld& world) {
@@ -65,7 +70,8 @@ Workstation WorkstationOf(const cmd::CliWorld& world) {
       .working_directory =
           jobs::cli::JobInputFiles("").WorkingDirectory().value_or("/"),
       .home_directory = world.environment("HOME").value_or(""),
-      .kind_of = KindOfPath};
+      .kind_of = KindOfPath,
+      .is_link = IsSymbolicLink};
   // CliWorld cannot tell an empty variable from an unset one, as ${A-b} must.
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::pair<std::string, std::string> variable =

@@ -33,6 +33,8 @@ struct Workstation {
   // Returns what an absolute path names, following symbolic links.
   std::function<PathKind(const std::string& path)> kind_of =
       [](const std::string&) { return PathKind::kMissing; };
+  std::function<bool(const std::string& path)> is_link =
+      [](const std::string&) { return false; };
 };
 
 // What the user chose. An empty field selects Docker Compose's default.

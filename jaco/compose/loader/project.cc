@@ -106,7 +106,7 @@ std::string AsProjectName(const std::string& text) {
   return name;
 }
 
-// Returns the last `name` in the files, or else the name of the directory.
+// Returns the last `name` in the files, or an empty string.
 std::string DeclaredName(const Scope& scope, const Names& paths) {
   const Document& document = scope.document;
   std::string name;
@@ -121,15 +121,19 @@ std::string DeclaredName(const Scope& scope, const Names& paths) {
                                              {&scope.variables}));
     }
   }
-  if (!name.empty()) return name;
-  const std::string directory =
-      AbsolutePath(document.reading(), scope.directory);
-  return AsProjectName(directory.substr(directory.rfind('/')));
+  return name;
 }
 
-std::string DefaultName(const Scope& scope, const Names& paths) {
+std::string DefaultName(const Scope& scope, const Names& paths,
+                        bool& is_named) {
   std::string name = Setting(scope.variables, "COMPOSE_PROJECT_NAME");
   if (name.empty()) name = DeclaredName(scope, paths);
+  is_named = !name.empty();
+  if (!is_named) {
+    const std::string directory =
+        AbsolutePath(scope.document.reading(), scope.directory);
+    name = AsProjectName(directory.substr(directory.rfind('/')));
+  }
   if (name.empty() || name != AsProjectName(name)) {
     scope.document.Refuse(0, "the project name ", Quoted(name),
                           " must have lowercase letters, digits, - and _, and "
@@ -246,15 +250,18 @@ Project LoadProject(const Document& document, const ProjectOptions& options,
       options.directory.empty() ? DirectoryOf(paths[0]) : options.directory};
   if (!options.files.empty() || scope.directory != directory)
     variables = ProjectVariables(document, options, scope.directory, variables);
+  bool is_named = true;
   const std::string name =
-      options.name.empty() ? DefaultName(scope, paths) : options.name;
+      options.name.empty() ? DefaultName(scope, paths, is_named) : options.name;
   if (Setting(variables, "COMPOSE_PROJECT_NAME").empty())
     variables["COMPOSE_PROJECT_NAME"] = name;
   Value project = LoadFiles(scope, paths);
   project.line = document.reading().StartOf(paths[0]);
   SetDefault(project, "name", name);
   if (document.reading().aborted()) return {};
-  return Completed(scope, options.profiles, std::move(project));
+  Project completed = Completed(scope, options.profiles, std::move(project));
+  completed.is_named = is_named;
+  return completed;
 }
 
 }  // namespace jaco::compose

@@ -23,6 +23,7 @@ struct Project {
   std::string directory;  // An absolute path.
   Environment variables;
   Value unused_networks;  // A map of the networks that `root` omits.
+  bool is_named = true;   // If false, the name is that of the directory.
 };
 
 // Returns the directory in which to look for the project's default files.

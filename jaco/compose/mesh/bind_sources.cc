@@ -13,6 +13,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -32,7 +33,9 @@ constexpr size_t kVolumeLabelBytesMax = 40;
 struct BindUse {
   int line = 0;
   bool written = false;
-  bool holds_data = false;  // If true, a writable mount is named like data.
+  // If true, a writable mount is named like data. This matters only below
+  // feature level 10.
+  bool holds_data = false;
 };
 
 // Returns the absolute `path` and its ancestors except "/", innermost first.
@@ -84,10 +87,12 @@ class BindClassifier {
     // A directory sorts before everything in it.
     for (const auto& [path, use] : uses_) {
       BindSource source = Classify(path, use);
-      source.chosen = choices_.contains(path);
-      WarnIfHidden(path, use, source);
+      if (choices_.contains(path)) source.choice = choices_.at(path);
+      stack_.keeps_data() ? NoteIfNew(use, source)
+                          : WarnIfHidden(path, use, source);
       sources_[path] = std::move(source);
     }
+    WarnOfNewVolumes();
     return std::move(sources_);
   }
 
@@ -157,7 +162,9 @@ class BindClassifier {
   BindSource VolumeAt(const std::string& root, const std::string& path) const {
     return {.kind = BindSource::kVolume,
             .volume = VolumeNameFor(stack_, Portable(root, path)),
-            .subpath = path.substr(std::min(root.size() + 1, path.size()))};
+            .subpath = path.substr(std::min(root.size() + 1, path.size())),
+            .root = root,
+            .shown_root = Portable(root, path)};
   }
 
   // Returns the place of `path` in a volume that is deployed, or that an
@@ -171,6 +178,10 @@ class BindClassifier {
         return source;
       }
       if (deployed_.contains(source.volume)) return source;
+      // An enclosing volume would have only the link.
+      if (stack_.keeps_data() &&
+          document_.reading().workstation().is_link(root))
+        break;
     }
     return std::nullopt;
   }
@@ -188,6 +199,9 @@ class BindClassifier {
       document_.Refuse(use.line, Shown(path),
                        " is a socket, pipe or device; to use the node's, set "
                        "it to host in the overlay's paths");
+    if (stack_.keeps_data() &&
+        (use.written || known.has_value() || !choice.empty()))
+      return volume;
     if (kind == PathKind::kFile) return Copied(path, use);
     if (!volume.subpath.empty()) return volume;
     const bool is_volume = known.has_value() || !choice.empty();
@@ -200,8 +214,28 @@ class BindClassifier {
                        " does not exist, so an empty directory is mounted");
       return {BindSource::kEmpty};
     }
-    if (choice.empty()) WarnOfVolume(path, use, volume);
+    if (choice.empty() && !stack_.keeps_data()) WarnOfVolume(path, use, volume);
     return volume;
+  }
+
+  void NoteIfNew(const BindUse& use, const BindSource& source) {
+    if (source.kind != BindSource::kVolume || !source.subpath.empty() ||
+        !source.choice.empty())
+      return;
+    // Replicas that cannot share the volume have it with a suffix.
+    const auto deployed = deployed_.lower_bound(source.volume);
+    if (deployed != deployed_.end() && deployed->starts_with(source.volume))
+      return;
+    if (new_volumes_.empty()) first_new_line_ = use.line;
+    new_volumes_.push_back(Quoted(source.shown_root));
+  }
+
+  void WarnOfNewVolumes() const {
+    if (new_volumes_.empty()) return;
+    document_.Warn(first_new_line_, "what services write to ",
+                   absl::StrJoin(new_volumes_, ", "),
+                   " is kept in a volume, which holds them on one node; mount "
+                   "a path only with :ro to let replicas spread");
   }
 
   BindSource Copied(const std::string& path, const BindUse& use) const {
@@ -248,7 +282,9 @@ class BindClassifier {
   const std::set<std::string>& deployed_;
   std::map<std::string, BindUse> uses_;
   std::map<std::string, std::string> choices_;
-  std::set<std::string> written_trees_;  // Written paths and their ancestors.
+  std::set<std::string> written_trees_;   // Written paths and their ancestors.
+  std::vector<std::string> new_volumes_;  // Their paths, for a message.
+  int first_new_line_ = 0;
   BindSources sources_;
 };
 

@@ -20,11 +20,14 @@ struct BindSource {
     kVolume,
   };
   Kind kind = kHostPath;
-  bool chosen = false;  // If true, the overlay has set the kind.
+  std::string choice;  // The value in the overlay's `paths`, if any.
   // The remaining members are for kVolume.
   std::string volume;
   std::string subpath;
-  std::string seed;  // The directory that fills the new volume, if any.
+  // Below feature level 10, the directory that fills the new volume, if any.
+  std::string seed;
+  std::string root;  // The path that the whole volume stands for.
+  std::string shown_root;
 };
 
 // The keys are the results of BindPathOf.

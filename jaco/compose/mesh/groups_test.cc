@@ -249,7 +249,31 @@ TEST_F(ComposeMeshTest, ChecksEachProfileIfNoServiceIsActive) {
   EXPECT_THAT(CheckCompose(options_).status().ToString(), HasSubstr("runtime"));
 }
 
+TEST_F(ComposeMeshTest, EveryWritablePathOfTheProjectIsAVolume) {
+  options_.workstation.is_link = [](const std::string& path) {
+    return path.ends_with("/link");
+  };
+  ExpectJobs({
+      {"volumes: ['./html:/h', './a.conf:/a']",
+       {"source: shop_html-", "source: shop_a-conf-", "project: shop",
+        "write to ./a.conf, ./html is kept", "!uploads"}},
+      {"volumes: ['./html:/h:ro', './a.conf:/a:ro']", {"!KIND_VOLUME"}},
+      {"volumes: ['./html:/h:ro', './html:/w']", {"!uploads"}},
+      {"volumes: ['./html:/h']", {"!KIND_VOLUME"}, "", "paths: {html: files}"},
+      {"volumes: ['.:/app', './a.conf:/a:ro', './d:/d']",
+       {"subpath: a.conf", "subpath: d", "!shop_d-"}},
+      {"volumes: ['.:/app:ro', './d:/d']",
+       {"uploads/0/content target: /app ",
+        "shop_d-566e7d3e target: /app/d read_only"}},
+      {"volumes: ['.:/app', './link/x:/x']", {"shop_link-x-", "!/app/link"}},
+      {"volumes: ['/etc/localtime:/l']", {"read_only: true time_zone: true"}},
+      {"volumes: ['v:/d:ro']", {"fills_read_only"}, "volumes: {v: {}}"},
+      {"volumes: ['v:/d:ro']", {"!fills_read_only"}, "volumes: {v: {name: x}}"},
+  });
+}
+
 TEST_F(ComposeMeshTest, Mounts) {
+  options_.keeps_data = false;
   ExpectJobs({
       {"volumes: ['./a.conf:/a:ro', '../common:/b:ro']",
        {"uploads/0/content target: /a", "uploads/1/content target: /b",

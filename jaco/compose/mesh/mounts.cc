@@ -23,6 +23,7 @@
 #include "jaco/compose/mesh/service.h"
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/requirements.h"
 
 namespace jaco::compose {
 namespace {
@@ -148,6 +149,40 @@ class MountTranslation {
     *service_.container().add_mounts() = std::move(mount);
   }
 
+  // Makes the mount of a directory show the other volumes that lie inside it.
+  void AddInnerVolumes(const std::string& target,
+                       const std::map<std::string, MountEntry>& entries) {
+    const MountEntry& entry = entries.at(target);
+    const auto outer = sources_.find(BindPathOf(service_.stack, *entry.value));
+    if (outer == sources_.end() || outer->second.kind == BindSource::kHostPath)
+      return;
+    const std::string prefix = outer->first + "/";
+    for (auto it = sources_.lower_bound(prefix);
+         it != sources_.end() && it->first.starts_with(prefix); ++it) {
+      const auto& [path, inner] = *it;
+      if (service_.container().mounts_size() > jobs::kMountsMax ||
+          !document_.reading().Spend(path.size()))
+        return;
+      if (inner.kind != BindSource::kVolume || !inner.subpath.empty() ||
+          HasLinkBelow(outer->first, path))
+        continue;
+      AddHole(outer->first, outer->second, path);
+      const std::string place = target + path.substr(outer->first.size());
+      if (absl::c_any_of(entries, [&](const auto& other) {
+            return other.first.size() > target.size() &&
+                   IsWithin(place, other.first);
+          }))
+        continue;
+      jobs::Mount& mount = *service_.container().add_mounts();
+      mount.set_target(place);
+      mount.set_read_only(entry.read_only);
+      FillBind(*entry.value, path, mount);
+      mount.set_owned_by_user(false);
+      service_.composed.binds[inner.volume].implied.emplace(
+          service_.task.name(), place);
+    }
+  }
+
   // Keeps the services with host paths on one node, by giving them a volume in
   // common. A replacement on another node would not find their data.
   void PinToNode() {
@@ -176,10 +211,38 @@ class MountTranslation {
         });
   }
 
+  bool HasLinkBelow(const std::string& directory, std::string path) const {
+    for (; path.size() > directory.size(); path.resize(path.rfind('/'))) {
+      if (document_.reading().workstation().is_link(path)) return true;
+    }
+    return false;
+  }
+
+  void AddHole(const std::string& directory, const BindSource& outer,
+               const std::string& path) {
+    if (document_.reading().workstation().kind_of(path) == PathKind::kFile)
+      return;
+    if (outer.kind == BindSource::kVolume)
+      service_.composed.binds[outer.volume].holes.insert(
+          path.substr(outer.root.size() + 1));
+    for (ComposePack& pack : service_.composed.packs) {
+      if (pack.path == directory)
+        pack.holes.insert(path.substr(directory.size() + 1));
+    }
+  }
+
+  void AddProjectVolume(const BindSource& source, jobs::Mount& mount) {
+    mount.set_project(service_.stack.name());
+    ComposeBind& bind = service_.composed.binds[source.volume];
+    bind.path = source.root;
+    bind.shown = source.shown_root;
+    if (!source.choice.empty()) bind.choices[source.subpath] = source.choice;
+  }
+
   void FillBind(const Value& given, const std::string& path,
                 jobs::Mount& mount) {
     const BindSource& source = sources_.at(path);
-    if (!source.chosen &&
+    if (source.choice.empty() &&
         (IsEngineSocket(path) || IsEngineSocket(mount.target()))) {
       service_.Refuse(
           given, "the Docker socket",
@@ -202,6 +265,7 @@ class MountTranslation {
         mount.set_owned_by_user(!mount.read_only());
         mount.set_no_copy(source.seed.empty() &&
                           TextAt(given, "type") == "bind");
+        if (service_.stack.keeps_data()) AddProjectVolume(source, mount);
         if (!source.seed.empty())
           mount.set_seed(AddPack(service_, source.seed));
     }
@@ -211,6 +275,11 @@ class MountTranslation {
                     jobs::Mount& mount) {
     Keys options(document_, Find(given, "bind"), "bind");
     mount.set_source(path);
+    if (service_.stack.keeps_data() && jobs::IsTimeZoneFile(path) &&
+        sources_.at(path).choice.empty()) {
+      mount.set_read_only(true);
+      return mount.set_time_zone(true);
+    }
     // A job writes such a mount as SOURCE:TARGET.
     mount.set_creates_source(
         document_.Flag(options["create_host_path"], false) &&
@@ -241,6 +310,10 @@ class MountTranslation {
     mount.set_kind(jobs::Mount::KIND_VOLUME);
     mount.set_source(name);
     mount.set_no_copy(document_.Flag(options["nocopy"], false));
+    // The token may be allowed only to read the volume of another stack.
+    mount.set_fills_read_only(service_.stack.keeps_data() &&
+                              mount.read_only() && !mount.no_copy() &&
+                              name.starts_with(service_.stack.name() + "_"));
     mount.set_subpath(std::string(
         absl::StripSuffix(document_.Text(options["subpath"]), "/")));
   }
@@ -324,6 +397,10 @@ void FillMounts(MeshService& service, const BindSources& sources) {
   CollectMounts(service, service.value, false, seen, entries);
   MountTranslation translation(service, sources);
   for (const auto& [target, entry] : entries) translation.Add(target, entry);
+  for (const auto& [target, entry] : entries) {
+    if (service.stack.keeps_data())
+      translation.AddInnerVolumes(target, entries);
+  }
   translation.PinToNode();
   auto& mounts = *service.container().mutable_mounts();
   for (const Value& given : service.document.Items(service.keys["tmpfs"])) {

@@ -12,10 +12,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/files/tree.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -69,23 +72,28 @@ std::string TarLongText(char type, const std::string& text) {
                       TarField(text, bytes), TarPadding(bytes));
 }
 
-// Gives the same result under the usual umasks, 002 and 022.
-uint32_t PackedMode(mode_t mode) {
-  return mode & ((mode & S_IWOTH) != 0 ? 0777 : 0755);
-}
-
 class FilePacker {
  public:
   explicit FilePacker(int archive) : archive_(archive) {}
 
   absl::Status Add(const std::string& path, const std::string& name) {
     struct stat info = {};
-    if (lstat(path.c_str(), &info) != 0) return CannotRead(path);
-    TarEntry entry{name, REGTYPE, PackedMode(info.st_mode)};
+    if (holes_.contains(name)) return AddHeader({name, DIRTYPE, 0755});
+    if (lstat(path.c_str(), &info) != 0)
+      return HolesIn(name).empty() ? CannotRead(path)
+                                   : AddDirectory(path, {name, DIRTYPE, 0755});
+    TarEntry entry{name, REGTYPE, jobs::files::PortableMode(info.st_mode)};
     if (S_ISDIR(info.st_mode)) return AddDirectory(path, std::move(entry));
     if (S_ISLNK(info.st_mode)) return AddLink(path, std::move(entry));
     entry.bytes = static_cast<uint64_t>(info.st_size);
     return S_ISREG(info.st_mode) ? AddFile(path, entry) : absl::OkStatus();
+  }
+
+  void AddHole(const std::string& name) { holes_.insert(name); }
+
+  absl::Status AddText(const std::string& name, const std::string& text) {
+    absl::Status status = AddHeader({name, REGTYPE, 0644, text.size()});
+    return status.ok() ? Write(text + TarPadding(text.size())) : status;
   }
 
   absl::Status Finish() const {
@@ -96,6 +104,16 @@ class FilePacker {
  private:
   static absl::Status CannotRead(const std::string& path) {
     return env::ErrnoStatus("read", path, errno);
+  }
+
+  // Returns the names in a directory that lead to holes, and may be missing.
+  std::vector<std::string> HolesIn(const std::string& directory) const {
+    std::vector<std::string> names;
+    for (absl::string_view hole : holes_) {
+      if (absl::ConsumePrefix(&hole, directory + "/"))
+        names.emplace_back(hole.substr(0, hole.find('/')));
+    }
+    return names;
   }
 
   absl::Status Write(absl::string_view bytes) const {
@@ -118,9 +136,12 @@ class FilePacker {
 
   absl::Status AddDirectory(const std::string& path, TarEntry entry) {
     const env::Descriptor directory = env::OpenDirectoryAt(AT_FDCWD, path);
-    if (!directory.ok()) return CannotRead(path);
+    if (!directory.ok() && errno != ENOENT) return CannotRead(path);
     std::vector<std::string> names = env::NamesIn(directory.get());
     std::erase(names, ".git");
+    for (const std::string& name : HolesIn(entry.name)) {
+      if (std::ranges::count(names, name) == 0) names.push_back(name);
+    }
     std::sort(names.begin(), names.end());
     entry.type = DIRTYPE;
     absl::Status status = AddHeader(entry);
@@ -157,30 +178,65 @@ class FilePacker {
   }
 
   const int archive_;
+  std::set<std::string> holes_;
   uint64_t entries_ = 0;
   uint64_t bytes_ = 0;
 };
 
-}  // namespace
-
-absl::StatusOr<LocalBlob> PackFiles(const cmd::CliWorld& world,
-                                    const std::string& path,
-                                    const std::string& name) {
+absl::StatusOr<LocalBlob> MakePack(
+    const cmd::CliWorld& world, const std::string& path,
+    absl::FunctionRef<absl::Status(FilePacker&)> fill) {
   std::string scratch = ScratchPattern(world);
   env::Descriptor archive(mkostemp(scratch.data(), O_CLOEXEC));
   if (!archive.ok()) return env::ErrnoStatus("create", scratch, errno);
   unlink(scratch.c_str());
   FilePacker packer(archive.get());
-  char real[PATH_MAX];
-  absl::Status status = realpath(path.c_str(), real) == nullptr
-                            ? absl::NotFoundError(env::ErrnoText(errno))
-                            : packer.Add(real, name);
+  absl::Status status = fill(packer);
   if (status.ok()) status = packer.Finish();
   if (status.ok()) return MakeLocalBlob(std::move(archive), path);
   return MakeError(
       CodeOf(status) == ErrorCode::kTooLarge ? ErrorCode::kTooLarge
                                              : ErrorCode::kValidationFailed,
       absl::StrCat("cannot upload ", path, ": ", status.message()));
+}
+
+}  // namespace
+
+absl::StatusOr<LocalBlob> PackFiles(const cmd::CliWorld& world,
+                                    const std::string& path,
+                                    const std::string& name,
+                                    const std::set<std::string>& holes) {
+  return MakePack(world, path, [&](FilePacker& packer) {
+    for (const std::string& hole : holes)
+      packer.AddHole(absl::StrCat(name, "/", hole));
+    char real[PATH_MAX];
+    return realpath(path.c_str(), real) == nullptr
+               ? absl::NotFoundError(env::ErrnoText(errno))
+               : packer.Add(real, name);
+  });
+}
+
+absl::StatusOr<LocalBlob> PackChanges(const cmd::CliWorld& world,
+                                      const std::string& path,
+                                      const jobs::files::Changes& changes,
+                                      const jobs::files::Manifest& included) {
+  return MakePack(world, path, [&](FilePacker& packer) {
+    absl::Status status =
+        packer.AddText(jobs::files::kChangesFile, Encode(changes));
+    std::set<std::string> hashes;
+    for (const auto& [name, entry] : included) {
+      if (!status.ok() || entry.kind != jobs::files::Entry::kFile ||
+          !hashes.insert(entry.content).second)
+        continue;
+      const std::string file =
+          absl::StrCat(path, absl::StripPrefix(name, jobs::files::kContent));
+      status = packer.Add(file, entry.content);
+      if (status.ok() && jobs::files::ReadEntry(AT_FDCWD, file)
+                                 .value_or(jobs::files::Entry()) != entry)
+        status = absl::AbortedError(file + " changed while it was read");
+    }
+    return status;
+  });
 }
 
 }  // namespace jaco::compose::cli

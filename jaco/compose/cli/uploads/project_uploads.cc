@@ -133,7 +133,8 @@ absl::StatusOr<std::vector<LocalBlob>> PrepareUploads(cmd::CliSession& session,
                                                       ComposedJob& composed) {
   std::vector<LocalBlob> all;
   for (const ComposePack& pack : composed.packs) {
-    auto blob = PackFiles(session.world(), pack.path, kComposePackEntry);
+    auto blob =
+        PackFiles(session.world(), pack.path, kComposePackEntry, pack.holes);
     if (!blob.ok()) return blob.status();
     std::vector<LocalBlob> made;
     made.push_back(*std::move(blob));

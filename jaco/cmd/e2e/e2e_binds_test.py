@@ -1,0 +1,161 @@
+#!/usr/bin/env python3
+"""Tests writable bind mounts, and the import and export of volumes.
+
+    e2e_binds_test.py JACOD JACO
+"""
+
+import io
+import json
+import os
+import shutil
+import struct
+import subprocess
+import tarfile
+import unittest
+
+from harness.containers import ContainersTest
+from harness.main import main
+
+# user::rw-, user:7:r--, group::r--, mask::r--, other::---
+ACL = struct.pack('<I' + 'HHi' * 5, 2, 1, 6, -1, 2, 4, 7, 4, 4, -1, 16, 4, -1,
+                  32, 0, -1)
+
+
+def metadata(top):
+  found = {}
+  for path in [top, *top.rglob('*')]:
+    info = path.lstat()
+    found[str(path.relative_to(top))] = (
+        info.st_mode, info.st_uid, info.st_gid, info.st_mtime_ns, info.st_nlink,
+        path.is_file() and info.st_size, info.st_blocks < 1000,
+        os.readlink(path) if path.is_symlink() else
+        {name: os.getxattr(path, name) for name in os.listxattr(path)})
+  return found
+
+
+@unittest.skipUnless(all(map(shutil.which, ['wg', '/usr/sbin/dnsmasq'])),
+                     'needs wireguard-tools and dnsmasq-base')
+class BindsTest(ContainersTest):
+
+  def setUp(self):
+    super().setUp()
+    self.begin()
+    self.enter('a')
+
+  def enter(self, parent):
+    self.home = self.files / parent / 'shop'
+    self.home.mkdir(parents=True, exist_ok=True)
+
+  def local(self, script):
+    subprocess.run(['sh', '-ec', script], cwd=self.home, check=True)
+
+  def attempt(self, *words, stdin=b''):
+    done = subprocess.run(
+        [self.node.programs[1], *words], cwd=self.home, input=stdin,
+        env=dict(os.environ, JACO_SOCKET=str(self.node.socket)), timeout=100,
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    return done.returncode, done.stdout.decode()
+
+  def cli(self, *words):
+    code, output = self.attempt(*words)
+    self.assertEqual(code, 0, output)
+    return output
+
+  def refused(self, text, *words, **options):
+    code, output = self.attempt(*words, **options)
+    self.assertIn(text, output)
+    self.assertEqual(code, 1)
+
+  def inside(self, service, script):
+    return self.cli('exec', f'shop/{service}', 'sh', '-ec', script).split()
+
+  def compose(self, **mounts):
+    (self.home / 'compose.yaml').write_text(json.dumps({
+        'volumes': {'named': {}},
+        'services': {name: {
+            'image': f'{self.registry.address}/busybox:1', 'volumes': volumes,
+            'command': 'sleep 600', 'stop_signal': 'SIGKILL',
+            'deploy': {'update_config': {'monitor': '100ms'}},
+        } for name, volumes in mounts.items()}}))
+
+  def test_edits_are_merged_with_what_services_write(self):
+    self.compose(web=['./app:/app', './file:/file', './new:/new',
+                      '/etc/localtime:/etc/localtime:ro', 'named:/bin:ro'],
+                 db=['./app/x:/x', './file:/file:ro'])
+    self.local('mkdir -p app/x; echo 1 | tee app/code app/old app/x/db >file')
+    self.assertIn('would be imported', self.cli('apply', '--dry-run'))
+    self.assertEqual(self.get('/v1/volumes'), [])
+    self.assertEqual(self.cli('apply', '--wait').count('with :ro'), 1)
+    self.inside('web', 'echo row | tee /file /app/x/db /new/row')
+    self.assertEqual(self.inside('db', 'cat /file /x/db; touch /dev/shm/up'),
+                     ['row'] * 2)
+
+    self.local('mkdir new; echo 2 | tee app/code >new/plugin; rm app/old')
+    self.cli('apply', '--wait')
+    show = 'cat /app/code /app/x/db /file; ls -A /app'
+    self.assertEqual(self.inside('web', 'cat /new/*; ' + show),
+                     '2 row 2 row row code x'.split())
+    self.inside('db', 'test -e /dev/shm/up')
+    self.assertEqual(self.cli('apply'), 'No changes\n')
+
+    self.enter('checkout')
+    self.local('cp -r ../../a/shop/* .; rm -r app/x new file')
+    self.assertEqual(self.cli('apply'), 'No changes\n')
+    self.local('echo other >app/code')
+    self.refused('another project', 'apply')
+    self.compose(blog=['./app:/app'])
+    self.refused('another project', 'apply')
+
+    self.enter('a')
+    self.local('echo mine >app/x/db')
+    self.refused('have changed ./app/x/db', 'apply')
+    self.local('echo row >app/x/db')
+    self.assertEqual(self.cli('apply'), 'No changes\n')
+    self.cli('rollback', 'shop', '--wait')
+    self.assertEqual(self.inside('web', show), '1 row row code old x'.split())
+
+    deleted = self.cli('delete', 'shop', '--volumes')
+    self.assertEqual(deleted.count('Kept volume'), 3)
+    self.assertIn('jaco volume undelete shop_named', deleted)
+    self.enter('checkout')
+    self.refused('another project', 'apply')
+    self.enter('a')
+    self.cli('apply', '--wait')
+    self.assertEqual(self.inside('web', show), '2 row row code x'.split())
+
+  def test_import_and_export(self):
+    self.local("""mkdir -p d/sub/.git; cd d; echo 1 >sub/.git/HEAD
+        head -c 3000000 /dev/urandom >'a ü'; ln 'a ü' hard; ln -s ./x link
+        truncate -s 20G sparse; mkfifo pipe; chown -h 999:998 . hard link sub
+        chmod 2750 sub; touch -d @1500000000.5 hard""")
+    os.setxattr(self.home / 'd/hard', 'user.note', b'\0x')
+    os.setxattr(self.home / 'd/hard', 'system.posix_acl_access', ACL)
+    os.setxattr(self.home / 'd/sub', 'system.posix_acl_default', ACL)
+    self.maxDiff = None
+    for name in 'plain', 'shop_d-566e7d3e':
+      self.cli('volume', 'import', name, 'd')
+      self.cli('volume', 'export', name, name)
+      self.assertEqual(metadata(self.home / name), metadata(self.home / 'd'))
+      self.local(f'cmp d/hard {name}/hard')
+    self.refused('exists', 'volume', 'export', 'plain', 'd')
+    self.refused('--accept-loss', 'volume', 'import', name, 'd')
+    self.cli('volume', 'import', name, 'd/hard', '--accept-loss')
+    self.cli('volume', 'export', name, 'file')
+    self.local('cmp d/hard file')
+
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode='w') as tar:
+      link = tarfile.TarInfo('out')
+      link.type, link.linkname = tarfile.SYMTYPE, str(self.home)
+      tar.addfile(link)
+      tar.addfile(tarfile.TarInfo('out/escaped'))
+    for data in archive.getvalue(), b'no archive', b'':
+      self.refused('tar:', 'volume', 'import', 'plain', '-', '--accept-loss',
+                   stdin=data)
+    self.cli('volume', 'export', 'plain', 'again')
+    self.local('test ! -e escaped; cmp d/hard again/hard')
+    self.assertRegex(self.cli('audit'), 'volume_import(?s:.*)export')
+
+
+if __name__ == '__main__':
+  main('mount', 'net')

@@ -1,0 +1,363 @@
+#include "jaco/compose/cli/binds/volume_update.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/compose/cli/uploads/file_pack.h"
+#include "jaco/jobs/cli/transfer/import.h"
+#include "jaco/jobs/cli/transfer/stream.h"
+#include "jaco/jobs/exec/volume_actions.h"
+#include "jaco/jobs/file/job_file.h"
+
+namespace jaco::compose::cli {
+namespace {
+
+using jobs::files::ScopeOf;
+using jobs::files::VolumeFiles;
+
+// Returns the files of which the task had a writable copy, if it had one.
+std::string FormerDigestOf(const BindMount& one) {
+  if (one.before.IsWritableCopy())
+    return one.before.DigestOf(one.before.source());
+  if (one.before.source() != one.mount->source()) return "";
+  return one.before.DigestOf(one.before.Option("former_seed").Text());
+}
+
+bool IsCopyReady(const cmd::Json& copy) { return copy["Ready"].IsTrue(); }
+
+}  // namespace
+
+std::optional<std::string> BindContext::Keep(absl::StatusOr<LocalBlob> blob) {
+  auto made = client.Take(std::move(blob));
+  if (!made) return std::nullopt;
+  std::string digest = made->digest;
+  if (std::ranges::count(blobs, digest, &LocalBlob::digest) == 0)
+    blobs.push_back(*std::move(made));
+  return digest;
+}
+
+VolumeUpdate::VolumeUpdate(BindContext& context, const ComposeBind& bind,
+                           std::string source, bool is_shared)
+    : context_(context),
+      bind_(bind),
+      source_(std::move(source)),
+      is_shared_(is_shared) {
+  for (const DeployedMount& one : context.deployed) {
+    if (one.source() != source_) continue;
+    is_deployed_ = true;
+    is_deployed_plain_ = one.Option("project").IsNull();
+  }
+}
+
+void VolumeUpdate::Warn(absl::string_view text) const {
+  context_.client.session().Tell(
+      cmd::Line("Warning: ", bind_.shown, ": ", text));
+}
+
+bool VolumeUpdate::Report(const absl::Status& status) const {
+  if (!status.ok()) context_.client.Fail(CodeOf(status), status.message());
+  return status.ok();
+}
+
+std::string VolumeUpdate::WaysOut(const std::string& volume) const {
+  return absl::StrCat(
+      "\n  To ignore your files, set ", bind_.shown,
+      " to seeded_volume in the overlay's paths.",
+      is_shared_ ? absl::StrCat("\n  To replace all the data with your files, "
+                                "run `jaco volume import ",
+                                volume, " ", bind_.shown, " --accept-loss`.")
+                 : "");
+}
+
+// ---- The local side.
+
+std::string VolumeUpdate::ChoiceFor(const std::string& subpath) const {
+  const bool is_file = context_.KindOf(bind_, subpath) == PathKind::kFile;
+  std::string found;
+  for (const auto& [path, choice] : bind_.choices) {
+    if (path == subpath ||
+        (!is_file && jobs::files::IsInScope(ScopeOf(subpath), ScopeOf(path))))
+      found = choice;
+  }
+  return found;
+}
+
+LocalTree VolumeUpdate::Tree() const {
+  LocalTree tree{jobs::cli::ResolveLocalPath(bind_.path).value_or(bind_.path)};
+  for (const std::string& hole : bind_.holes) tree.holes.insert(ScopeOf(hole));
+  for (const BindMount& one : mounts()) {
+    const std::string& subpath = one.mount->subpath();
+    const std::string choice = ChoiceFor(subpath);
+    const bool seeds =
+        choice == "seeded_volume" && !is_shared_ && !is_deployed_;
+    tree.scopes[ScopeOf(subpath)] =
+        context_.HasFiles(bind_, subpath) && (choice.empty() || seeds);
+  }
+  return tree;
+}
+
+bool VolumeUpdate::HasLocalFiles() const {
+  return std::ranges::any_of(Tree().scopes,
+                             [](const auto& one) { return one.second; });
+}
+
+// ---- The cluster's side.
+
+bool VolumeUpdate::InspectNamed(const std::string& name) {
+  jobs::cli::JobClient& client = context_.client;
+  const bool reads = !is_deployed_ || HasLocalFiles();
+  std::optional<cmd::Json> found;
+  // A node takes a moment to report a new volume.
+  for (jobs::cli::PollBackoff backoff(client.world());; backoff.Pause()) {
+    found = client.Get(jobs::cli::VolumeFilesUrl(name));
+    if (!found) return false;
+    if (!reads || !is_shared_ ||
+        std::ranges::all_of((*found)["Copies"].Items(), IsCopyReady) ||
+        backoff.waited() >= client.world().retry_for / 2)
+      break;
+  }
+  obstacle_ = (*found)["Obstacle"].Text();
+  is_new_ = is_new_ && obstacle_.empty() && (*found)["Copies"].Items().empty();
+  for (const cmd::Json& copy : (*found)["Copies"].Items()) {
+    if (!IsCopyReady(copy))
+      obstacle_ = "is not available on " + copy["NodeName"].Text();
+    if (!reads || !IsCopyReady(copy)) continue;
+    const auto text = client.Take(
+        AskVolume(client, copy["ID"].Text(), jobs::kDescribeAction));
+    auto files = text ? client.Take(jobs::files::DecodeVolumeFiles(*text))
+                      : std::nullopt;
+    if (!files || (!is_deployed_ && !Report(context_.origin.CheckVolume(
+                                        files->project, /*changes=*/false))))
+      return false;
+    if (!files->set_aside.empty()) {
+      Warn(
+          absl::StrCat("the copies of two replicas could not be merged; take "
+                       "what you need from ",
+                       jobs::files::kStateDirectory, "/", files->set_aside,
+                       " in the directory of volume ", name, " on ",
+                       copy["NodeName"].Text(), ", and delete it"));
+    }
+    copies_.push_back({copy["ID"].Text(), name, *std::move(files)});
+  }
+  return true;
+}
+
+bool VolumeUpdate::Inspect() {
+  copies_.clear();
+  is_new_ = true;
+  const uint32_t slots =
+      source_.ends_with(kSlotVariable) ? mounts().at(0).group->count() : 1;
+  for (uint32_t slot = 0; slot < slots; ++slot) {
+    if (!InspectNamed(absl::StrReplaceAll(
+            source_, {{kSlotVariable, absl::StrCat(slot)}})))
+      return false;
+  }
+  return true;
+}
+
+bool VolumeUpdate::IsPlain() const {
+  if (is_deployed_plain_ && !is_new_) return !Has(VolumeFiles::kTracked);
+  return is_shared_ && Has(VolumeFiles::kPlain);
+}
+
+bool VolumeUpdate::IsNeedless() {
+  const auto could_be_copy = [&](const BindMount& one) {
+    return one.mount->read_only() &&
+           context_.HasFiles(bind_, one.mount->subpath());
+  };
+  if (!bind_.choices.empty() || !std::ranges::all_of(mounts(), could_be_copy))
+    return false;
+  if (!obstacle_.empty())
+    return std::ranges::all_of(mounts(), [](const BindMount& one) {
+      return one.before.json["type"].Text() == "bind";
+    });
+  return std::ranges::all_of(copies_, [&](const Copy& copy) {
+    return copy.files.layout == VolumeFiles::kTracked &&
+           AskVolume(context_.client, copy.id, jobs::kUnwrittenAction)
+                   .value_or("") == "true";
+  });
+}
+
+bool VolumeUpdate::ImportIfNew() {
+  // The copy of a running task has newer data than the project.
+  const bool has_copies = std::ranges::any_of(
+      mounts(),
+      [](const BindMount& one) { return !FormerDigestOf(one).empty(); });
+  if (!is_shared_ || has_copies || IsPlain() ||
+      !(is_new_ || Has(VolumeFiles::kEmpty)) || !context_.HasFiles(bind_, "") ||
+      ChoiceFor("") == "volume")
+    return true;
+  if (context_.dry_run) {
+    context_.client.session().Tell(cmd::Line(
+        "Note: ", bind_.shown, " would be imported into volume ", source_));
+    changes_.emplace();
+    return true;
+  }
+  jobs::cli::VolumeImport request{
+      .volume = source_,
+      .path = bind_.path,
+      .accepts_loss = !is_new_,
+      .of_project = true,
+      .project = context_.origin.text(),
+      .skipped = Tree().holes,
+      .job = boost::json::serialize(jobs::JobToJson(context_.job))};
+  for (const auto& [subpath, choice] : bind_.choices) {
+    if (choice == "volume") request.skipped.insert(ScopeOf(subpath));
+  }
+  is_deployed_plain_ = false;
+  return ImportVolume(context_.client, request) && Inspect();
+}
+
+// ---- The changes.
+
+absl::StatusOr<LocalChanges> VolumeUpdate::Compare(const Copy& copy) const {
+  auto changes = FindLocalChanges(Tree(), copy.files);
+  if (!changes.ok())
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat(changes.status().message(), WaysOut(source_)));
+  if (copy.id.empty() || changes->entries == copy.files.applied) return changes;
+  const absl::Status owned =
+      is_deployed_
+          ? context_.origin.CheckStack(/*changes=*/true)
+          : context_.origin.CheckVolume(copy.files.project, /*changes=*/true);
+  if (!owned.ok()) return owned;
+  const auto text =
+      AskVolume(context_.client, copy.id,
+                is_shared_ && !context_.dry_run ? jobs::kAcceptAction
+                                                : jobs::kCheckAction,
+                Encode(changes->entries));
+  const auto verdict =
+      text.ok() ? jobs::files::DecodeVerdict(*text) : text.status();
+  if (!verdict.ok()) return verdict.status();
+  if (!verdict->conflicts.empty()) {
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat(
+            "both you and a service have changed ",
+            ListPaths(verdict->conflicts, bind_.shown),
+            ", so nothing was deployed.\n  To keep the service's version, undo "
+            "your change, or fetch that version with `jaco volume export ",
+            copy.name,
+            " PATH`.\n  To deploy your version of a file in a directory, "
+            "delete the service's with `jaco exec`.",
+            WaysOut(copy.name)));
+  }
+  for (const auto& [path, entry] : verdict->agreed) {
+    changes->entries.erase(path);
+    changes->present.erase(path);
+  }
+  return changes;
+}
+
+bool VolumeUpdate::FindChanges() {
+  if (changes_ || !HasLocalFiles()) return true;
+  if (is_shared_ && !obstacle_.empty()) {
+    Warn(absl::StrCat("local changes are not deployed, because volume ",
+                      source_, " ", obstacle_));
+    return true;
+  }
+  if (IsPlain() || Has(VolumeFiles::kUntracked)) {
+    Warn(absl::StrCat(
+        "volume ", source_,
+        " was filled once and takes no local changes; to confirm this, set the "
+        "path to seeded_volume in the overlay's paths"));
+    return true;
+  }
+  for (const Copy& copy : copies_) {
+    if (copy.files.layout != VolumeFiles::kTracked) continue;
+    changes_ = context_.client.Take(Compare(copy));
+    if (!changes_) return false;
+    if (is_shared_) import_id_ = copy.files.import_id;
+    if (import_id_ != copy.files.import_id)
+      Warn("local changes do not reach the imported copy of volume " +
+           copy.name);
+  }
+  if (!is_shared_ || !changes_) changes_ = context_.client.Take(Compare({}));
+  return changes_.has_value();
+}
+
+// ---- The mounts.
+
+DeployedMount VolumeUpdate::DeployedLike(const BindMount& one) const {
+  const auto is_alike = [&](const DeployedMount& other) {
+    return other.source() == source_ &&
+           other.Option("subpath").Text() == one.mount->subpath();
+  };
+  if (is_alike(one.before)) return one.before;
+  const auto found = std::ranges::find_if(context_.deployed, is_alike);
+  return found == context_.deployed.end() ? DeployedMount() : *found;
+}
+
+// Even a mount without local files has a seed, so that adding some later
+// changes only a digest, which keeps the container.
+std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one) {
+  const LocalTree tree = Tree();
+  const std::string scope = ScopeOf(one.mount->subpath());
+  const DeployedMount old = DeployedLike(one);
+  std::string deployed = old.Option("project").IsNull()
+                             ? ""
+                             : old.DigestOf(old.Option("seed").Text());
+  const cmd::CliWorld& world = context_.client.world();
+  if (!changes_ || !tree.scopes.at(scope)) {
+    if (!deployed.empty() &&
+        (!is_shared_ || (!is_new_ && ChoiceFor(one.mount->subpath()).empty())))
+      return deployed;
+    if (!one.mount->no_copy()) return "";  // The image fills the volume.
+    return context_.Keep(
+        PackChanges(world, tree.path, {jobs::files::kNoChanges}, {}));
+  }
+  const jobs::files::Changes changes{import_id_,
+                                     PartOf(changes_->entries, scope)};
+  const bool lacks_files =
+      std::ranges::any_of(changes.entries, [&](const auto& entry) {
+        return entry.second.kind == jobs::files::Entry::kFile &&
+               !changes_->present.contains(entry.first);
+      });
+  if (lacks_files && !deployed.empty() &&
+      changes.entries == PartOf(copies_.at(0).files.applied, scope))
+    return deployed;
+  auto blob =
+      PackChanges(world, tree.path, changes, PartOf(changes_->present, scope));
+  if (!blob.ok() && CodeOf(blob.status()) == ErrorCode::kTooLarge &&
+      is_shared_) {
+    blob = MakeError(ErrorCode::kTooLarge,
+                     absl::StrCat("more than ", kPackBytesMax >> 20, " MiB or ",
+                                  kPackEntriesMax, " files of ", bind_.shown,
+                                  " have changed since its volume was created.",
+                                  WaysOut(source_)));
+  }
+  return context_.Keep(std::move(blob));
+}
+
+bool VolumeUpdate::Complete() {
+  if (mounts().empty()) return true;
+  if (!ImportIfNew() || !FindChanges()) return false;
+  for (const BindMount& one : mounts()) {
+    if (is_deployed_plain_ && IsPlain()) {
+      // A global service still fills its volume on each new node.
+      const DeployedMount old = DeployedLike(one);
+      const std::string seed = old.DigestOf(old.Option("seed").Text());
+      if (!is_shared_ && !seed.empty())
+        one.mount->set_seed(
+            absl::StrCat(one.AddUpload("seed", seed), "/", kComposePackEntry));
+      one.mount->clear_project();
+      continue;
+    }
+    const auto seed = SeedFor(one);
+    if (!seed) return false;
+    one.mount->set_project(context_.origin.text());
+    if (!seed->empty()) one.mount->set_seed(one.AddUpload("changes", *seed));
+    if (const std::string former = FormerDigestOf(one);
+        !former.empty() && !IsPlain())
+      one.mount->set_former_seed(absl::StrCat(one.AddUpload("former", former),
+                                              "/", kComposePackEntry));
+  }
+  return true;
+}
+
+}  // namespace jaco::compose::cli
