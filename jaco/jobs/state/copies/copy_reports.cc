@@ -80,7 +80,9 @@ void CopyChange::AddFound(const std::string& host_id,
   copy.set_directory(found.name());
   copy.set_host_id(host_id);
   copy.set_create_index(change_.index());
-  copy.set_state(StateOfUnknown(label, host_id));
+  // A directory without a label may also be one that was about to be filled.
+  if (copy.state() != VOLUME_STATE_INCOMING)
+    copy.set_state(StateOfUnknown(label, host_id));
   *copy.mutable_history() = label.history();
   copy.set_labelled_event(LastEventOf(label));
   if (copy.state() == VOLUME_STATE_DELETED && label.host_id() == host_id)
