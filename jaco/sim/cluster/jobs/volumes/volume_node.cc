@@ -24,6 +24,8 @@ agent::AgentOptions DrawVolumeAgent(const World& world, uint32_t number,
   options.directory = "/agent";
   options.token = std::string(AgentRoute::kToken);
   options.ended_kept = prng.Between(0, 4);
+  options.image_sweep_every = Seconds(2);
+  options.image_unused_time = Seconds(3);
   options.facts = DrawHost(number, prng);
   auto* attributes = options.facts.mutable_attributes();
   jobs::SetValue(jobs::kHasBridge, "true", attributes);

@@ -74,12 +74,17 @@ class VolumeWorkload final : public ClusterWorkload {
   // Runs before the checks of tokens, which a late rollback would undo.
   bool Complete(Runner& runner) override {
     const Instant earliest = world_.now() + Seconds(1);
-    return PollUntil(runner, world_, world_.options().liveness_time * 2,
-                     Seconds(1), "volumes are served", [&] {
-                       return world_.now() < earliest
-                                  ? "requests may be in flight"
-                                  : WhyNotServed();
-                     });
+    const bool is_served =
+        PollUntil(runner, world_, world_.options().liveness_time * 2,
+                  Seconds(1), "volumes are served", [&] {
+                    return world_.now() < earliest ? "requests may be in flight"
+                                                   : WhyNotServed();
+                  });
+    // The polls of agents would look like leaked requests.
+    world_.queue().CancelAll(owner_);
+    for (const auto& node : site_.nodes)
+      node->host().Stop(AgentHost::Outage::kAgent);
+    return is_served;
   }
 
   void AddResults(RunResult& result) const override {
