@@ -27,3 +27,9 @@ mkdir -p "$directory"/jaco-agent/{alloc,volumes/data}
 sh "$directory/postrm" purge
 test ! -e "$directory/jaco-agent/alloc"
 test -d "$directory/jaco-agent/volumes/data"
+
+# So do the volumes of an agent that jacod has started.
+mkdir -p "$directory"/jaco/{raft,agent/volumes/data}
+sh "$directory/postrm" purge
+test ! -e "$directory/jaco/raft"
+test -d "$directory/jaco/agent/volumes/data"
