@@ -187,7 +187,8 @@ constexpr Setting kTaskSettings[] = {
     {.key = "agent_volume_dir",
      .parse = SetAgentPath<&AgentConfig::volume_dir>,
      .path = true,
-     .fallback = "`volumes` in the agent's directory",
+     .fallback = "`volumes` in the agent's directory, or [beside "
+                 "`data_dir`](agent.md#files)",
      .example = "/srv/jaco-volumes",
      .help = "Directory that holds dynamic and named volumes. Only root should "
              "have access to it. If you change it, move the existing volumes"},

@@ -83,7 +83,7 @@ std::string PlaceVolumes(const Config& config) {
   if (data.empty() || !absl::StartsWith(agent + "/", data + "/")) return inside;
   std::string outside = data + "-volumes";
   const auto target = std::filesystem::read_symlink(inside, error);
-  if (!error) return target == outside ? outside : inside;
+  if (!error) return agent / target;
   // Anyone may have created the directory if its parent is like /tmp.
   struct stat info = {};
   const bool exists = lstat(outside.c_str(), &info) == 0;

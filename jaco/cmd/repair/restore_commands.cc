@@ -48,7 +48,8 @@ std::string FormatRestored(const server::RestoreResponse& response) {
                       "\n\n"
                       "The operator tokens are those of the backup. This "
                       "server is the only member:\n"
-                      "wipe the other servers and join them again.\n");
+                      "wipe the other servers, except for data_dir/agent, and "
+                      "join them again.\n");
 }
 
 // Checks that the running jacod is the one whose configuration --config names.

@@ -1,0 +1,115 @@
+#include "jaco/agent/copier/snapshots.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+#include "jaco/jobs/model/volume.pb.h"
+#include "jaco/jobs/model/volume_copies.h"
+
+namespace jaco::agent::copier {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+std::string VolumeTags(const std::string& name_space, const std::string& name,
+                       const std::string& origin = "o") {
+  jobs::Volume label;
+  label.set_name_space(name_space);
+  label.set_name(name);
+  label.set_origin_id(origin);
+  label.set_directory("00000000-0000-4000-8000-000000000000");
+  return absl::StrCat(kVolumeTag, ",", TagsOf(label, 7));
+}
+
+class SnapshotsTest : public ::testing::Test {
+ protected:
+  static std::string Id(char digit) { return std::string(64, digit); }
+
+  void Add(char id, int hour, const std::string& tags) {
+    const std::vector<std::string> list = absl::StrSplit(tags, ',');
+    items_.push_back(
+        absl::StrCat(R"({"id":")", Id(id), R"(","time":")",
+                     absl::FormatTime(absl::UnixEpoch() + absl::Hours(hour)),
+                     R"(","tags":[")", absl::StrJoin(list, "\",\""), "\"]}"));
+  }
+
+  Backups All() const {
+    return ParseBackups("[" + absl::StrJoin(items_, ",") + "]").value();
+  }
+
+  std::vector<std::string> items_;
+  jobs::VolumeStep step_;
+  jobs::BackupRepository policy_;
+};
+
+TEST_F(SnapshotsTest, RestoresOnlyFinishedBackupsOfTheSameName) {
+  Add('1', 1, VolumeTags("a", "db"));
+  Add('2', 2, VolumeTags("a", "db"));
+  Add('3', 3, VolumeTags("b", "db"));
+  Add('4', 4, VolumeTags("a", "web"));
+  Add('5', 5, kDraftTag);
+  step_.set_name_space("a");
+  jobs::VolumeStep::Item item;
+  item.mutable_volume()->set_name("db");
+  EXPECT_EQ(ChooseBackup(All(), step_, item)->snapshot.id(), Id('2'));
+  item.set_snapshot("11");
+  EXPECT_EQ(ChooseBackup(All(), step_, item)->snapshot.id(), Id('1'));
+  for (const char id : {'3', '4', '5'}) {
+    item.set_snapshot(Id(id));
+    EXPECT_TRUE(absl::IsNotFound(ChooseBackup(All(), step_, item).status()));
+  }
+}
+
+TEST_F(SnapshotsTest, ALongListHasTheNewestOfEachVolumeInTheNamespace) {
+  Add('1', 0, VolumeTags("a", "old"));
+  for (int i = 1; i < 600; ++i) Add('2', i, VolumeTags("a", "db"));
+  Add('3', 600, VolumeTags("b", "db"));
+  Add('4', 601, kDraftTag);
+  step_.set_kind(jobs::COPY_KIND_LIST);
+  step_.set_name_space("a");
+  jobs::VolumeResult result;
+  AddListed(All(), step_, result);
+  ASSERT_EQ(result.snapshots_size(), jobs::kSnapshotsMax);
+  EXPECT_EQ(result.snapshots(0).id(), Id('2'));
+  EXPECT_EQ(result.snapshots().rbegin()->id(), Id('1'));
+}
+
+TEST_F(SnapshotsTest, KeepsWhatAnySeriesNeeds) {
+  Add('0', 0, "made-by-hand");
+  Add('1', 1, VolumeTags("a", "db", "deleted"));
+  Add('2', 2, VolumeTags("a", "db") + "," + VolumeTags("a", "wal"));
+  Add('3', 3, VolumeTags("a", "db"));
+  Add('4', 4, VolumeTags("a", "db"));
+  Add('5', 25, VolumeTags("a", "db"));
+  Add('6', 26, "jaco-cluster,cluster=old");
+  Add('7', 27, "jaco-cluster,cluster=new");
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, 0), IsEmpty());
+  policy_.set_keep_last(1);
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, 0),
+              ElementsAre(Id('3'), Id('4')));
+  policy_.set_keep_daily(2);
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, 0), ElementsAre(Id('3')));
+}
+
+TEST_F(SnapshotsTest, KeepsTheDraftOfARunningBackup) {
+  Add('1', 1, kDraftTag);
+  Add('2', 2, VolumeTags("a", "db"));
+  Add('3', 3, kDraftTag);
+  policy_.set_keep_last(1);
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, 0), ElementsAre(Id('1')));
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, int64_t{1} << 40),
+              ElementsAre(Id('1'), Id('3')));
+}
+
+}  // namespace
+
+}  // namespace jaco::agent::copier

@@ -1,0 +1,309 @@
+#!/usr/bin/env python3
+"""Tests that copies of volumes are exact and consistent, and that pauses end.
+
+    e2e_volume_copies_test.py JACOD JACO
+"""
+
+import contextlib
+import hashlib
+import json
+import mmap
+import os
+import shutil
+import signal
+import socket
+import stat
+import time
+from pathlib import Path
+
+from harness.commands import run, shell, succeeds
+from harness.containers import ContainersTest
+from harness.disk import Filler
+from harness.jobs import QUICK, job, task
+from harness.main import main
+from harness.probe import require, require_programs
+from harness.server import agent_in
+from harness.wait import wait
+
+MOUNTS = ''.join(
+    f'mount {{\ntype = "volume"\nsource = "{name}"\ntarget = "/{name}"\n}}\n'
+    for name in ('rows', 'wal'))
+# At every instant, wal/log is as long as rows/log, or one byte longer.
+WRITER = 'while :; do echo >>/wal/log; echo >>/rows/log; usleep 5000; done'
+SLOW_STOP = ("trap 'touch /wal/stopping; until [ -e /wal/go ]; do usleep 50000;"
+             " done; exit' TERM INT; sleep 600 & wait")
+STRICT_CHECK = '''service {
+  name = "db"
+  check {
+    type     = "script"
+    command  = "sh"
+    args     = ["-c", "true"]
+    interval = "500ms"
+    timeout  = "20s"
+    check_restart { limit = 1 }
+  }
+}'''
+FILES = '''
+  mkdir one two empty; echo 1 >one/f; echo 2 >two/f; touch -r one/f two/f
+  for name in same mode gone linked; do echo old >$name; done
+  ln linked twin; ln linked one/third; ln -s /etc/passwd link; mkfifo fifo
+  head -c 300000 /dev/urandom >mapped; cp mapped sparse; truncate -s 9M sparse
+  echo odd >"$(printf 'a\\n\\377*')"; mknod null c 1 3
+  chown -h 999:998 . one link mode; chmod 2750 . one; chmod 4755 mode
+  setcap cap_net_raw+p linked'''
+
+
+def describe(root):
+  """Returns the contents and the metadata of all files."""
+  found, inodes = {}, {}
+  for path in [root, *sorted(root.rglob('*'))]:
+    info, name = path.lstat(), str(path.relative_to(root))
+    found[name] = (
+        info.st_mode, info.st_uid, info.st_gid, info.st_mtime_ns, info.st_rdev,
+        inodes.setdefault(info.st_ino, name),
+        os.readlink(path) if path.is_symlink() else
+        {key: os.getxattr(path, key) for key in os.listxattr(path)},
+        stat.S_ISREG(info.st_mode) and hashlib.md5(path.read_bytes()).digest())
+  return found
+
+
+def descendants(pid, name):
+  found = []
+  with contextlib.suppress(OSError):
+    for child in Path(f'/proc/{pid}/task/{pid}/children').read_text().split():
+      if Path(f'/proc/{child}/comm').read_text().strip() == name:
+        found.append(int(child))
+      found += descendants(child, name)
+  return found
+
+
+class VolumeCopiesTest(ContainersTest):
+  maxDiff = None
+
+  def setUp(self):
+    require_programs('restic', 'rsync', 'socat', 'setcap')
+    super().setUp()
+    self.key = self.files / 'passphrase'
+    self.key.write_text('a long passphrase\n')
+
+  def volume(self, *arguments, code=0):
+    return self.jaco('volume', *arguments, code=code)
+
+  def operate(self, *arguments):
+    output = self.node.command('volume', *arguments, '--detach', '-o', 'json')
+    return json.loads(output)['Operations'][0]['ID']
+
+  def outcome(self, operation):
+    target = f'/v1/volumes/operation/{operation}'
+    wait('the end', lambda: self.get(target)['Phase'] in ('done', 'failed'))
+    return self.get(target)
+
+  def path(self, name='rows', state='current'):
+    return next((Path(one['HostPath'])
+                 for one in self.get(f'/v1/volumes/copies?name={name}')
+                 if one['Copy'] == state), None)
+
+  def submit(self, servers, tasks):
+    """Returns the servers, beginning with the one that runs the tasks."""
+    self.run_job(job('db', f'update {{\n{QUICK}}}\n{tasks}'))
+    name = self.running('db')[0]['NodeName']
+    return sorted(servers, key=lambda one: one.name != name)
+
+  def add_repository(self, location, *flags, code=0):
+    return self.volume('repository', 'add', 'main', str(location), '--every=0',
+                       f'--passphrase-file={self.key}', *flags, code=code)
+
+  def restic(self, repository, *arguments):
+    return run('restic', '--no-cache', '--no-lock', '-r', repository, '-p',
+               self.key, *arguments)
+
+  def mount(self, path, *arguments):
+    path.mkdir(exist_ok=True)
+    run('mount', *arguments, path)
+    self.addCleanup(succeeds, 'umount', '-l', path)
+
+  def fill(self):
+    """Returns a function for changes that sizes and mtimes do not show."""
+    root = self.path()
+    shell(f'cd {root}; find . -mindepth 1 -delete; {FILES}')
+    os.setxattr(root / 'one', 'user.note', b'\0')
+    with open(root / 'mapped', 'r+b') as file:
+      pages = self.enterContext(mmap.mmap(file.fileno(), 0))
+    pages[:3] = b'old'
+    time.sleep(2.1)  # Younger files always count as changed.
+
+    def change():
+      pages[:100000] = bytes(100000)
+      shell(f'''cd {root}; touch -r same gone; echo new >same
+            touch -r gone same; rm gone twin; cp -a linked twin; chmod 600 mode
+            mv one three; mv two one; mv three two; rmdir empty; >empty''')
+    return change
+
+  def assert_consistent(self, rows, wal):
+    size = (rows / 'log').stat().st_size
+    self.assertGreater(size, 0)
+    self.assertIn((wal / 'log').stat().st_size, (size, size + 1))
+
+  def assert_backup_is_consistent(self, repository):
+    target = self.files / 'restored'
+    shutil.rmtree(target, ignore_errors=True)
+    self.restic(repository, 'restore', 'latest', '--tag=volume=default/rows',
+                '--target', target)
+    self.assert_consistent(target / self.path().name,
+                           target / self.path('wal').name)
+
+  def await_standby(self, node):
+    self.volume('standby', 'rows', '--node', node.name, '--every=1h')
+    return self.path(state='standby')
+
+  def test_exact_copies(self):
+    first, second = self.submit(self.begin(2), self.container(
+        't', SLOW_STOP, MOUNTS).replace('"100ms"', '"30s"'))
+    self.check_full_target(second)
+    self.check_move(first, second)
+    self.check_standby(first)
+    self.check_backup(first)
+
+  def check_full_target(self, target):
+    disk = Path(target.data + '-volumes')
+    self.mount(disk, '-t', 'tmpfs', '-o', 'size=2m', 'none')
+    (self.path() / 'large').write_bytes(os.urandom(3 << 20))
+    self.assertIn(f'not enough disk space on node {target.name}',
+                  self.volume('move', 'rows', '--node', target.name, code=1))
+    wait('the cleanup', lambda: len(self.get('/v1/volumes/copies')) == 2)
+    run('umount', '-l', disk)
+
+  def check_move(self, source, target):
+    change, rows, wal = self.fill(), self.path(), self.path('wal')
+    # Nothing listens without a grant, and the agent does without its port.
+    with socket.create_server(('127.0.0.1', 7002)):
+      move = self.operate('move', 'rows', '--node', target.name)
+      wait('the stop', (wal / 'stopping').exists)
+    change()
+    source.kill_agent()
+    target.kill_agent()
+    (wal / 'go').touch()
+    self.assertEqual(self.outcome(move)['Error'], '')
+    self.assertNotEqual(self.path(), rows)
+    self.assertEqual(describe(self.path()), describe(rows))
+    self.assertLess((self.path() / 'sparse').stat().st_blocks, 2048)
+
+  def check_standby(self, node):
+    change, twin = self.fill(), self.files / 'twin'
+    before = describe(self.path())
+    run('cp', '-al', self.await_standby(node), twin)
+    change()
+    standby = self.await_standby(node)
+    self.assertEqual(describe(standby), describe(self.path()))
+    self.assertEqual(describe(twin), before)
+    self.assertTrue((twin / 'sparse').samefile(standby / 'sparse'))
+
+  def check_backup(self, node):
+    change = self.fill()
+    self.add_repository(f'node:{node.name}')
+    idle = self.outcome(self.operate('backup', 'rows'))
+    self.assertEqual((idle['Error'], idle['Pause']), ('', 0))
+    change()
+    self.volume('backup', 'rows')
+    rows = self.path()
+    self.volume('restore', 'rows', '--accept-loss')
+    self.assertNotEqual(self.path(), rows)
+    self.assertEqual(describe(self.path()), describe(rows))
+
+  def test_pauses(self):
+    first, second = self.submit(
+        self.begin(2, agent_pause_limit='4s'),
+        self.container('db', WRITER, MOUNTS, STRICT_CHECK) +
+        task('echo $$ >local/pid; exec sleep 600'))
+    self.assert_consistent(self.await_standby(second),
+                           self.path('wal', 'standby'))
+    repository = self.files / 'repository'
+    repository.mkdir()
+    self.add_repository(repository, '--keep-last=1')
+
+    backup, _ = self.stall_backup(first)
+    self.await_writes()
+    self.assertIn('agent_pause_limit', self.outcome(backup)['Error'])
+    self.assertFalse(json.loads(
+        self.restic(repository, 'snapshots', '--json', '--tag=jaco-volume')))
+    for kills_guard in False, True:
+      backup, helpers = self.stall_backup(first)
+      for pid in helpers if kills_guard else []:
+        os.kill(pid, signal.SIGSTOP)
+      first.kill_agent()
+      for pid in helpers if kills_guard else []:
+        os.kill(pid, signal.SIGKILL)
+      self.await_writes()
+      self.assertGreater(self.outcome(backup)['Pause'], 0)
+    self.assert_backup_is_consistent(repository)
+    self.assertEqual(self.running('db')[0]['TaskStates']['db']['Restarts'], 0)
+
+    self.volume('repository', 'check', 'main')
+    self.assertEqual(len(os.listdir(repository / 'snapshots')), 1)
+    for pack in repository.glob('data/*/*'):
+      pack.write_bytes(pack.read_bytes()[::-1])
+    self.volume('repository', 'check', 'main', code=1)
+
+  def stall_backup(self, node):
+    """Stops restic in a pause. Returns the operation, guard and worker."""
+    backup = self.operate('backup', 'rows')
+    agent = agent_in(node.agent_dir)
+    wait('the guard', lambda: descendants(agent, 'jaco-pause'), pause=0.001)
+    os.kill(descendants(agent, 'restic')[0], signal.SIGSTOP)
+    pid = next(Path(node.agent_dir).glob('alloc/*/t/local/pid')).read_text()
+    self.raw_task = Path(f'/proc/{int(pid)}/status')
+    wait('the pause', lambda: 'stopped' in self.raw_task.read_text())
+    return backup, (descendants(agent, 'jaco-pause') +
+                    descendants(agent, 'jaco-copy'))
+
+  def await_writes(self):
+    log = self.path() / 'log'
+    size = log.stat().st_size
+    wait('the thaw', lambda: log.stat().st_size > size + 2 and
+         'stopped' not in self.raw_task.read_text())
+
+  def test_reflinks(self):
+    image, disk = self.files / 'image', self.files / 'disk'
+    disk.mkdir()
+    require(succeeds('sh', '-ec', f'truncate -s 400M {image}; mkfs.btrfs '
+                     f'{image}; mount -o loop {image} {disk}'), 'btrfs')
+    self.addCleanup(run, 'umount', '-l', disk)
+    self.submit(self.begin(agent_volume_dir=str(disk)), self.container(
+        't', 'truncate -s 33M /wal/log /rows/log; ' + WRITER, MOUNTS))
+    self.add_repository('node:node-1')
+    self.volume('backup', 'rows')
+    repository = disk / 'repositories/main'
+    self.assertIn('/clone/', self.restic(repository, 'snapshots'))
+    self.assert_backup_is_consistent(repository)
+
+  def test_directory_and_cluster_backup(self):
+    self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
+    rows, disk = self.path(), self.files / 'disk'
+    (rows / 'text').write_text('kept')
+    self.assertIn('create or mount it', self.add_repository(disk, code=1))
+    self.mount(disk, '-t', 'tmpfs', '-o', 'size=16m', 'none')
+    self.volume('repository', 'add', 'main', str(disk), '--cluster',
+                '--volumes=none', f'--passphrase-file={self.key}')
+    wait('the backup', lambda: any(
+        'cluster' in one['Kind'] and one['Phase'] == 'done'
+        for one in self.get('/v1/volumes/operations')))
+    self.restic(disk, 'restore', 'latest', '--tag=jaco-cluster', '--target',
+                self.files)
+    Filler(disk).fill()
+    self.assertIn('disk space', self.volume('backup', 'rows', code=1))
+    run('umount', '-l', disk)
+    self.assertIn('is mounted', self.volume('backup', 'rows', code=1))
+
+    self.jaco('job', 'stop', 'db')
+    wait('the stop', lambda: not self.running('db'))
+    self.node.kill_with_tasks()
+    shutil.rmtree(self.node.data)
+    self.node.start()
+    self.jaco('restore', str(self.files / 'cluster.backup'),
+              f'--passphrase-file={self.key}')
+    wait('the volume', lambda: self.path(state='found') == rows)
+    self.assertEqual((rows / 'text').read_text(), 'kept')
+
+
+if __name__ == '__main__':
+  main('mount', 'net')
