@@ -21,7 +21,7 @@
 namespace jaco::agent {
 namespace {
 
-boost::json::value JsonOrNull(absl::string_view text) {
+boost::json::value DocumentOrNull(absl::string_view text) {
   boost::json::error_code error;
   return boost::json::parse({text.data(), text.size()}, error);
 }
@@ -42,7 +42,7 @@ bool ManifestLists(const std::string& text, const char* member,
   const auto matches = [&digest](const boost::json::value& descriptor) {
     return TextOrEmpty(MemberOrNull(descriptor, "digest")) == digest;
   };
-  const boost::json::value listed = MemberOrNull(JsonOrNull(text), member);
+  const boost::json::value listed = MemberOrNull(DocumentOrNull(text), member);
   return listed.is_array() ? absl::c_any_of(listed.get_array(), matches)
                            : matches(listed);
 }
@@ -90,7 +90,7 @@ std::vector<std::string> DigestsOfImage(
 std::optional<std::vector<std::string>> LayersOfConfig(
     absl::string_view config) {
   const boost::json::value list =
-      MemberOrNull(MemberOrNull(JsonOrNull(config), "rootfs"), "diff_ids");
+      MemberOrNull(MemberOrNull(DocumentOrNull(config), "rootfs"), "diff_ids");
   if (!list.is_array() || list.get_array().size() > kImageLayersMax)
     return std::nullopt;
   std::vector<std::string> layers;
@@ -138,7 +138,7 @@ RegistryHeaders ParseRegistryHeaders(absl::string_view text) {
 }
 
 std::string ParseRegistryToken(absl::string_view text) {
-  const boost::json::value all = JsonOrNull(text);
+  const boost::json::value all = DocumentOrNull(text);
   const std::string token = TextOrEmpty(MemberOrNull(all, "token"));
   return IfPlainWord(
       token.empty() ? TextOrEmpty(MemberOrNull(all, "access_token")) : token);
