@@ -155,6 +155,35 @@ class BindsTest(ContainersTest):
     self.cli('volume', 'export', 'plain', 'again')
     self.local('test ! -e escaped; cmp d/hard again/hard')
     self.assertRegex(self.cli('audit'), 'volume_import(?s:.*)export')
+    self.check_permissions()
+
+  def check_permissions(self):
+    rules = ('namespace "default" { capabilities = ["submit-job"] }\n'
+             'host_volume "plain" { policy = "read" }')
+    root = self.node.token('root', '--role', 'privileged')
+    self.node.ask(root, 'PUT', '/v1/acl/policy/p',
+                  {'Name': 'p', 'Rules': rules})
+    reader = self.node.ask(root, 'PUT', '/v1/acl/token', {
+        'Name': 'r', 'Type': 'client', 'Policies': ['p']}).body['SecretID']
+    viewer = self.node.token('viewer', '--role', 'read-only')
+    ids = {one['Name']: one['ID'] for one in self.get('/v1/volumes')}
+    for token, name, action, status in [
+        (reader, 'plain', 'export', 426), (reader, 'plain', 'accept', 403),
+        (reader, 'shop_d-566e7d3e', 'export', 403),
+        (viewer, 'plain', 'export', 403), (root, 'plain', 'import', 404)]:
+      target = f'/v1/volumes/stream/{ids[name]}?action={action}'
+      self.assertEqual(self.node.ask(token, 'GET', target).status, status)
+    for token in reader, self.node.token('ci', '--role', 'jobs'):
+      self.assertEqual(self.node.ask(
+          token, 'PUT', '/v1/volumes/files?name=plain',
+          {'AcceptLoss': token != reader}).status, 403)
+    image = f'{self.registry.address}/busybox:1'
+    job = {'ID': 'j', 'TaskGroups': [{'Name': 'g', 'Tasks': [{
+        'Name': 't', 'Driver': 'docker', 'Config': {'image': image, 'mount': [{
+            'source': 'plain', 'target': '/p', 'readonly': True,
+            'volume_options': [{'fill_readonly': True}]}]}}]}]}
+    self.assertIn('for writing', str(
+        self.node.ask(reader, 'PUT', '/v1/jobs', {'Job': job}).body))
 
 
 if __name__ == '__main__':
