@@ -7,6 +7,7 @@
 import base64
 import json
 import os
+import re
 import shutil
 import subprocess
 import unittest
@@ -37,6 +38,26 @@ services:
     depends_on: {migrate: {condition: service_completed_successfully}}
 volumes: {data: {}}
 secrets: {pin: {file: pin}}
+'''
+HABITS = '''
+name: shop
+x-usual: &usual
+  image: ${REGISTRY}/busybox:1
+  entrypoint: [sh, -ec]
+  stop_signal: SIGKILL
+  volumes: [data:/data]
+  deploy: {update_config: {monitor: 100ms}}
+services:
+  migrate: {<<: *usual, command: [echo -n m >>/data/history]}
+  worker: {<<: *usual, command: [exec sleep 600], scale: 2}
+  web:
+    <<: *usual
+    command: ['echo -n "$$TEXT" >>/data/history; exec busybox httpd -fh /data']
+    environment: {TEXT: '%s'}
+    ports: ['8080:80']
+    healthcheck: %s
+    depends_on: {migrate: {condition: service_completed_successfully}}
+volumes: {data: {}}
 '''
 
 
@@ -87,6 +108,24 @@ class ComposeMeshTest(ContainersTest):
     self.await_history('a1b2a1c3')
     self.assertIn('Deleted volume', self.jaco('delete', 'shop', '--volumes'))
     self.assertEqual(self.get('/v1/volumes'), [])
+
+  @unittest.skipUnless(shutil.which('/usr/sbin/haproxy'), 'needs haproxy')
+  def test_what_projects_expect_from_docker(self) -> None:
+    def update(text: str, check: str, history: str, flag: str) -> None:
+      (self.files / 'compose.yaml').write_text(HABITS % (text, check))
+      self.apply('a', '1', flag)
+      wait(history, lambda: history == shell(
+          'curl -sm 2 --noproxy "*" 127.0.0.1:8080/history || true'))
+
+    def addresses(name: str) -> list[str]:
+      return sorted(re.findall(r'10\.248\.\S+', self.jaco(
+          'exec', 'shop/web', '--', 'busybox', 'nslookup', '-type=a', name)))
+
+    update('$${service.name}', '{disable: true}', 'm${service.name}', '--wait')
+    (first,), (second,) = map(addresses, ['shop-worker-1', 'shop-worker-2'])
+    self.assertEqual(addresses('worker.shop_default'), sorted([first, second]))
+    update('2', '{test: no-curl, retries: 1}', 'm${service.name}m2', '--detach')
+    self.assertNotRegex(self.jaco('status'), r'web-0 .* healthy')
 
   @unittest.skipUnless(shutil.which('/usr/sbin/haproxy'), 'needs haproxy')
   def test_a_disabled_agent_removes_the_proxy_and_the_mesh(self) -> None:
