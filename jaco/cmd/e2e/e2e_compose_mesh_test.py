@@ -113,13 +113,13 @@ class ComposeMeshTest(ContainersTest):
   def test_what_projects_expect_from_docker(self) -> None:
     def update(text: str, check: str, history: str, flag: str) -> None:
       (self.files / 'compose.yaml').write_text(HABITS % (text, check))
-      self.apply('a', '1', flag)
+      self.apply('a', '1', '--with-registry-auth', flag)
       wait(history, lambda: history == shell(
           'curl -sm 2 --noproxy "*" 127.0.0.1:8080/history || true'))
 
     def addresses(name: str) -> list[str]:
       return sorted(re.findall(r'10\.248\.\S+', self.jaco(
-          'exec', 'shop/web', '--', 'busybox', 'nslookup', '-type=a', name)))
+          'exec', 'shop/web', '--', 'sh', '-c', 'nslookup -type=a ' + name)))
 
     update('$${service.name}', '{disable: true}', 'm${service.name}', '--wait')
     (first,), (second,) = map(addresses, ['shop-worker-1', 'shop-worker-2'])

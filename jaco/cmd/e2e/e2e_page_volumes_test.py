@@ -104,4 +104,4 @@ class VolumesPageTest(BrowserTest):
 
 
 if __name__ == '__main__':
-  main()
+  main('net')

@@ -154,6 +154,8 @@ std::string RecoveryAdvice(const JobTables& tables, const Volume& volume,
   if (backup_ms != 0)
     offer("restore", "a backup that is ", CopyAgeText(backup_ms, now_ms),
           " old");
+  if (backup_ms == 0 && !tables.repositories().empty())
+    offer("backups", "any backups of its earlier copies");
   return text;
 }
 

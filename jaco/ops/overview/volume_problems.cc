@@ -160,11 +160,13 @@ class VolumeAssessor {
             .success_unix_ms();
     const bool is_scheduled =
         opened_ms != 0 && jobs::IsScheduledIn(repository, volume);
+    const int64_t in_use_ms = volume.history().empty()
+                                  ? volume.create_unix_ms()
+                                  : volume.history().rbegin()->unix_ms();
     return {absl::StrCat("backup of ", SubjectOf(volume), " in repository ",
                          repository.name()),
             is_scheduled ? repository.interval_ns() : 0,
-            status.success_unix_ms(),
-            std::max(opened_ms, volume.create_unix_ms()),
+            status.success_unix_ms(), std::max(opened_ms, in_use_ms),
             ErrorOf(status, is_scheduled ? repository.host_id() : "")};
   }
 
@@ -228,8 +230,9 @@ class VolumeAssessor {
     if (listed < names.size())
       absl::StrAppend(&what, " and ", names.size() - listed, " more");
     Add({Level::kNote, "volume_unprotected", what,
-         "`jaco volume repository add` or `jaco volume standby`", "/ui/volumes",
-         "", name_space});
+         "`jaco volume repository add`, `jaco volume backup` or `jaco volume "
+         "standby`",
+         "/ui/volumes", "", name_space});
   }
 
   void AssessRepository(const jobs::BackupRepository& repository) {

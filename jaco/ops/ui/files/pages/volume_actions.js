@@ -72,7 +72,7 @@ async function confirmOperation(copy, verb, body, requestOf) {
     return;
   }
   await confirmAction({
-    title: `Replace the data of ${name}?`,
+    title: `Replace the data of volume ${name}?`,
     body: notice(
         'warn', loss.split('\n').map((line) => h('p', {}, withCode(line)))),
     verb: 'Accept the loss',

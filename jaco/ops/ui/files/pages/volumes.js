@@ -71,7 +71,8 @@ function lastOutcome({Statuses}, kind) {
                   h('div', {}, one.SuccessTime ? age(one.SuccessTime) : 'Never',
                     one.Repository && plain(` in ${one.Repository}`),
                     reason(one.Error)));
-  return lines.length > 0 ? lines : 'Never';
+  if (lines.length > 0) return lines;
+  return kind === 'backup' ? 'None of this copy' : 'Never';
 }
 
 /**
@@ -243,7 +244,9 @@ function currentCard(volume, copies) {
 
 /** @param {any[]} copies */
 function otherCopiesCard(copies) {
-  const rows = copies.filter(({Copy}) => Copy !== 'current').map((one) => {
+  const others = copies.filter(({Copy}) => Copy !== 'current');
+  const recency = (/** @type {any} */ one) => one.DataTime || Number.MAX_VALUE;
+  const rows = others.sort((a, b) => recency(b) - recency(a)).map((one) => {
     const verb = ADOPTION_VERBS[stateOf(one)];
     return [
       h('span', {class: 'mono', title: one.HostPath}, one.ID.slice(0, 8)),
@@ -291,8 +294,8 @@ export function volumePage(root, {id, namespace}, signal) {
       current.length === 0 &&
           notice('warn', 'No copy of this volume is in use.'),
       current.map((one) => currentCard(one, copies)),
-      operationsCard(all.operations.filter((one) => one.Items?.some(isOwn))),
       otherCopiesCard(copies),
+      operationsCard(all.operations.filter((one) => one.Items?.some(isOwn))),
       historyCard(copies),
     ];
   });
