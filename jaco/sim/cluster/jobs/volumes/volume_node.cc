@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -30,7 +31,6 @@ agent::AgentOptions DrawVolumeAgent(const World& world, uint32_t number,
   auto* attributes = options.facts.mutable_attributes();
   jobs::SetValue(jobs::kHasBridge, "true", attributes);
   jobs::SetValue("driver.docker", "1", attributes);
-  jobs::SetValue(jobs::kAgentLevel, "10", attributes);
   jobs::SetValue(jobs::kTransferAddress, options.facts.address(), attributes);
   jobs::SetValue(jobs::kTransferKey, "first", attributes);
   for (NodeNumber i = 1; i <= world.servers(); ++i)
@@ -48,7 +48,7 @@ VolumeNode* VolumeSite::FindNode(const std::string& host_id) const {
   return nullptr;
 }
 
-VolumeNode::VolumeNode(VolumeSite& site, uint32_t number)
+VolumeNode::VolumeNode(VolumeSite& site, uint32_t number, bool has_old_agent)
     : site_(site),
       prng_(MakeStream(site.world.seed(), Stream::kVolumes, number)),
       copier_(site, *this, Prng(prng_.Next())),
@@ -56,11 +56,26 @@ VolumeNode::VolumeNode(VolumeSite& site, uint32_t number)
               Prng(prng_.Next())),
       host_(site.world, *this, *this, number,
             DrawVolumeAgent(site.world, number, prng_)) {
-  host_.set_devices(this);
   host_.storage().set_volume_hooks(
       {.make = [this](const std::string& id) { return MakeDirectory(id); },
        .erase = [this](const std::string& id) { EraseDirectory(id); }});
+  has_old_agent ? host_.Start() : Upgrade();
+}
+
+void VolumeNode::Upgrade() {
+  host_.Stop(AgentHost::Outage::kAgent);
+  jobs::HostFacts facts = host_.facts();
+  jobs::SetValue(jobs::kAgentLevel, "10", facts.mutable_attributes());
+  host_.SetFacts(std::move(facts));
+  host_.set_devices(this);
   host_.Start();
+}
+
+bool VolumeNode::IsUpgraded() const {
+  return loop_ != nullptr &&
+         absl::c_none_of(directories_, [this](const std::string& id) {
+           return site_.ledger.At(id).label.name().empty();
+         });
 }
 
 void VolumeNode::Note(absl::string_view what, absl::string_view id) {

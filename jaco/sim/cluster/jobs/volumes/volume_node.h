@@ -59,7 +59,13 @@ class VolumeNode final : HostDevices,
                          PollObserver {
  public:
   // `site` must outlive this object. `number` starts at 1.
-  VolumeNode(VolumeSite& site, uint32_t number);
+  // An old agent keeps no labels.
+  VolumeNode(VolumeSite& site, uint32_t number, bool has_old_agent);
+
+  // Restarts the agent with feature level 10.
+  void Upgrade();
+  // Returns true if the agent is new, and has labelled every directory.
+  bool IsUpgraded() const;
 
   void Interrupt(AgentHost::Outage outage, Duration down_for);
   void FillDisk(Duration length) { full_until_ = site_.world.now() + length; }

@@ -7,12 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/app/state_resources.h"
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/state/job_state.h"
+#include "jaco/sim/cluster/jobs/files/draw_from.h"
 #include "jaco/sim/cluster/jobs/job_rows.h"
 #include "jaco/sim/cluster/jobs/state_rollback.h"
 #include "jaco/sim/cluster/jobs/volumes/volume_goals.h"
@@ -42,8 +44,13 @@ class VolumeWorkload final : public ClusterWorkload {
                       site_.tracks.OnChanges(ReadJobChanges(tables(), changes));
                     });
     const uint32_t nodes = prng_.Chance(1, 3) ? 2 : 3;
-    for (uint32_t number = 1; number <= nodes; ++number)
-      site_.nodes.push_back(std::make_unique<VolumeNode>(site_, number));
+    for (uint32_t number = 1; number <= nodes; ++number) {
+      site_.nodes.push_back(
+          std::make_unique<VolumeNode>(site_, number, is_upgrading_));
+      if (is_upgrading_)
+        At(Instant() + prng_.Between(Seconds(1), Seconds(3)),
+           [node = site_.nodes.back().get()] { node->Upgrade(); });
+    }
     const ClientKind kind = VolumeClientKind(world.options());
     for (const Operation& operation : operations) {
       if (kind.Includes(operation.what) && !Skips(operation.what))
@@ -107,6 +114,10 @@ class VolumeWorkload final : public ClusterWorkload {
 
   void Tick() {
     for (const auto& node : site_.nodes) node->WriteData();
+    is_upgrading_ =
+        is_upgrading_ && absl::c_any_of(site_.nodes, [](const auto& node) {
+          return !node->IsUpgraded();
+        });
     At(world_.now() + kVolumeTick, [this] { Tick(); });
   }
 
@@ -141,6 +152,9 @@ class VolumeWorkload final : public ClusterWorkload {
     if (site_.is_healed) return;
     const std::string& what = operation.what;
     Prng prng(operation.draw);
+    // Data that has no label yet cannot be recognized again.
+    if (is_upgrading_ && MayNeedRepair(what)) return;
+    if (what == "node-failover") return FailOver(prng);
     may_repair_ |= MayNeedRepair(what);
     if (what.starts_with("node-")) return Strike(what, victim, prng);
     world_.trace().Note({EventKind::kCall}, what);
@@ -159,29 +173,57 @@ class VolumeWorkload final : public ClusterWorkload {
     }
   }
 
+  // Replaces the copy of a node that is away, and may then undo that on the
+  // servers.
+  void FailOver(Prng& prng) {
+    const auto later = [&](int from_s, int until_s, const std::string& what) {
+      if (Skips(what)) return;
+      At(world_.now() + prng.Between(Seconds(from_s), Seconds(until_s)),
+         [this, what, draw = prng.Next()] {
+           Do({.what = what, .draw = draw}, "");
+         });
+    };
+    const auto& rows = tables().VolumesNamed("default", "data");
+    VolumeNode* node =
+        rows.empty() ? nullptr : site_.FindNode(rows.begin()->first);
+    if (node == nullptr) return;
+    Strike(DrawWord({"node-cut", "node-crash", "node-agent-crash"}, prng),
+           *node, prng.Between(Seconds(3), Seconds(8)), prng);
+    later(0, 3, "state-save");
+    later(2, 4, "volume-promote");
+    later(2, 4,
+          DrawWord({"volume-restore", "volume-adopt", "volume-delete"}, prng));
+    if (prng.Chance(1, 2)) later(4, 7, "state-roll-back");
+  }
+
   // About half of the outages outlast the heartbeat timeout.
   void Strike(absl::string_view what, const std::string& victim, Prng& prng) {
-    using enum AgentHost::Outage;
     VolumeNode* node = site_.FindNode(victim);
     if (node == nullptr)
       node = site_.nodes[prng.Below(site_.nodes.size())].get();
-    AgentHost& host = node->host();
     const Duration length = prng.Chance(1, 2)
                                 ? prng.Tail(Milliseconds(300))
                                 : prng.Between(Seconds(2), Seconds(8));
+    Strike(what, *node, length, prng);
+  }
+
+  void Strike(absl::string_view what, VolumeNode& node, Duration length,
+              Prng& prng) {
+    using enum AgentHost::Outage;
+    AgentHost& host = node.host();
     world_.trace().Note({EventKind::kCall},
                         absl::StrCat(what, " ", host.facts().name(), " ",
                                      length.milliseconds(), "ms"));
     site_.tracks.Note(host.host_id(), absl::StrCat("fault: ", what));
-    if (what == "node-agent-crash") return node->Interrupt(kAgent, length);
-    if (what == "node-crash") return node->Interrupt(kPower, length);
-    if (what == "node-wipe") return node->Interrupt(kDisk, length);
-    if (what == "node-reinstall") return node->Interrupt(kReinstall, length);
+    if (what == "node-agent-crash") return node.Interrupt(kAgent, length);
+    if (what == "node-crash") return node.Interrupt(kPower, length);
+    if (what == "node-wipe") return node.Interrupt(kDisk, length);
+    if (what == "node-reinstall") return node.Interrupt(kReinstall, length);
     if (what == "node-cut")
       return host.route().Cut(length, /*one_way=*/prng.Chance(1, 4));
     if (what == "node-task-kill")
       return host.supervisors().KillOne(prng, /*with_supervisor=*/false);
-    node->FillDisk(length);
+    node.FillDisk(length);
     if (prng.Chance(1, 2)) host.FailDisk(prng.Between(1, 20));
   }
 
@@ -264,6 +306,7 @@ class VolumeWorkload final : public ClusterWorkload {
   VolumeOperator operator_{site_, Prng(prng_.Next())};
   StateRollback rollback_{world_};
   std::deque<Operation> deferred_;
+  bool is_upgrading_ = prng_.Chance(1, 5);
   bool may_repair_ = false;
   uint64_t healed_index_ = 0;
   uint32_t healed_write_ = 0;
@@ -272,19 +315,23 @@ class VolumeWorkload final : public ClusterWorkload {
 }  // namespace
 
 ClientKind VolumeClientKind(const SwarmOptions& options) {
-  return {
-      "volumes",
-      HasVolumes(options) ? 1 : 0,
-      Milliseconds(250),
-      {{"volume-apply", 10},  {"volume-stop", 1},       {"volume-move", 14},
-       {"volume-drain", 2},   {"volume-undrain", 5},    {"volume-backup", 7},
-       {"volume-restore", 7}, {"volume-standby", 6},    {"volume-promote", 8},
-       {"volume-cancel", 4},  {"volume-delete", 4},     {"volume-undelete", 6},
-       {"volume-adopt", 12},  {"volume-purge-node", 2}, {"node-agent-crash", 3},
-       {"node-crash", 3},     {"node-cut", 6},          {"node-disk-full", 2},
-       {"node-task-kill", 2}, {"node-wipe", 1},         {"node-reinstall", 2},
-       {"state-save", 5},     {"state-roll-back", 4},   {"state-age", 2},
-       {"registry-push", 3},  {"registry-outage", 2}}};
+  return {"volumes",
+          HasVolumes(options) ? 1 : 0,
+          Milliseconds(250),
+          {{"volume-apply", 10},    {"volume-stop", 1},
+           {"volume-move", 14},     {"volume-drain", 2},
+           {"volume-undrain", 5},   {"volume-backup", 7},
+           {"volume-restore", 7},   {"volume-standby", 6},
+           {"volume-promote", 8},   {"volume-cancel", 4},
+           {"volume-delete", 4},    {"volume-undelete", 6},
+           {"volume-adopt", 12},    {"volume-purge-node", 2},
+           {"node-agent-crash", 3}, {"node-crash", 3},
+           {"node-cut", 4},         {"node-failover", 3},
+           {"node-disk-full", 2},   {"node-task-kill", 2},
+           {"node-wipe", 1},        {"node-reinstall", 2},
+           {"state-save", 5},       {"state-roll-back", 4},
+           {"state-age", 2},        {"registry-push", 3},
+           {"registry-outage", 2}}};
 }
 
 std::unique_ptr<ClusterWorkload> MakeVolumeWorkload(
