@@ -237,6 +237,10 @@ class BundleMaker {
     const env::Descriptor etc =
         MakeInRoot(rootfs_, "etc", /*is_directory=*/true);
     if (etc.ok()) std::ignore = symlinkat("/proc/mounts", etc.get(), "mtab");
+    // Stacks of 0.3.0 may rely on a writable /local.
+    const std::string local = rootfs_ + "/local";
+    if (isolation_.durable && mkdir(local.c_str(), 0755) == 0)
+      chmod(local.c_str(), 0777);
   }
 
   // Reads the image's configuration and chooses the user. An image can make

@@ -169,13 +169,19 @@ void VisitIsolation(auto& sandbox, auto& lines, const auto& values) {
            mount.former_seed, mount.fills_read_only, mount.time_zone);
     lines.List(mount.options, values);
   });
-  values(sandbox.durable);
-  lines.List(sandbox.predecessors, [&](auto& earlier) {
-    values(earlier.allocation, earlier.is_same);
-    lines.List(earlier.copies,
-               [&](auto& copy) { values(copy.first, copy.second); });
-  });
   if (lines.Has(sandbox.docker)) VisitDocker(*sandbox.docker, lines);
+}
+
+// Only a durable container has these lines, which follow all others.
+void VisitPredecessors(Isolation& sandbox, auto& lines) {
+  lines.List(sandbox.predecessors, [&](EarlierTask& earlier) {
+    lines.Value(earlier.allocation);
+    lines.Value(earlier.is_same);
+    lines.List(earlier.copies, [&](auto& copy) {
+      lines.Value(copy.first);
+      lines.Value(copy.second);
+    });
+  });
 }
 
 // Visits the fields of a LaunchSpec, which is encoded as one line for each
@@ -375,7 +381,10 @@ std::string EncodeLaunchSpec(LaunchSpec launch_spec) {
   if (DockerOptions* const docker = DockerOptionsIn(launch_spec)) {
     OptionEraser eraser;
     VisitDocker(*docker, eraser);
-    if (docker->ByteSizeLong() > 0) writer.Value(docker->SerializeAsString());
+    Isolation& sandbox = *launch_spec.spec.isolation;
+    if (docker->ByteSizeLong() > 0 || sandbox.durable)
+      writer.Value(docker->SerializeAsString());
+    if (sandbox.durable) VisitPredecessors(sandbox, writer);
   }
   return std::move(writer.text);
 }
@@ -389,6 +398,9 @@ std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text) {
     std::string others;
     reader.Value(others);
     if (!docker->MergeFromString(others)) return std::nullopt;
+    Isolation& sandbox = *launch_spec.spec.isolation;
+    sandbox.durable = !reader.text.empty();
+    if (sandbox.durable) VisitPredecessors(sandbox, reader);
   }
   if (!reader.ok) return std::nullopt;
   return launch_spec;

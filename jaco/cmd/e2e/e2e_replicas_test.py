@@ -7,6 +7,7 @@
 import os
 import pathlib
 import signal
+import subprocess
 
 from harness.containers import ContainersTest
 from harness.images import Image
@@ -48,7 +49,10 @@ class ReplicasTest(ContainersTest):
     self.jaco('apply', '--project-directory', str(self.files), '--wait', *flags)
 
   def inside(self, script: str) -> str:
-    return self.node.jaco('exec', '-n', 'shop/app', 'sh', '-c', script).stdout
+    return subprocess.run(
+        [self.node.programs[1], '--socket', self.node.socket, 'exec', '-n',
+         'shop/app', 'sh', '-c', script],
+        stdout=subprocess.PIPE, text=True, timeout=60, check=False).stdout
 
   def expect_starts(self, container: int, volume: int) -> None:
     expect('the files', lambda: self.inside(
@@ -70,7 +74,7 @@ class ReplicasTest(ContainersTest):
     self.apply()
     name = self.inside('hostname')
     self.assertRegex(name, '^[0-9a-f]{12}$')
-    self.assertNotIn('volatile', self.inside('grep " / " /proc/mounts'))
+    self.assertEqual(self.inside('grep -c volatile /proc/mounts'), '0\n')
     self.inside('touch /crash')
     self.expect_starts(2, 2)
     self.silence_agent()
