@@ -235,6 +235,7 @@ class AlertsTest(JobsTest):
     passphrase = self.dir / 'passphrase'
     passphrase.touch(0o600)
     passphrase.write_text('a long passphrase')
+    (self.dir / 'safe').mkdir()
     self.begin(agent_allow_host_paths='true')
     self.jaco('volume', 'create', '-', given='name = "data"')
     self.jaco('volume', 'repository', 'add', 'safe', str(self.dir / 'safe'),

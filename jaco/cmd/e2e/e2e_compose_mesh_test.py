@@ -111,9 +111,9 @@ class ComposeMeshTest(ContainersTest):
 
   @unittest.skipUnless(shutil.which('/usr/sbin/haproxy'), 'needs haproxy')
   def test_what_projects_expect_from_docker(self) -> None:
-    def update(text: str, check: str, history: str, flag: str) -> None:
+    def update(text: str, check: str, history: str, *flags: str) -> None:
       (self.files / 'compose.yaml').write_text(HABITS % (text, check))
-      self.apply('a', '1', '--with-registry-auth', flag)
+      self.apply('a', '1', '--with-registry-auth', *flags)
       wait(history, lambda: history == shell(
           'curl -sm 2 --noproxy "*" 127.0.0.1:8080/history || true'))
 
@@ -124,7 +124,7 @@ class ComposeMeshTest(ContainersTest):
     update('$${service.name}', '{disable: true}', 'm${service.name}', '--wait')
     (first,), (second,) = map(addresses, ['shop-worker-1', 'shop-worker-2'])
     self.assertEqual(addresses('worker.shop_default'), sorted([first, second]))
-    update('2', '{test: no-curl, retries: 1}', 'm${service.name}m2', '--detach')
+    update('2', '{test: no-curl, retries: 1}', 'm${service.name}m2')
     self.assertNotRegex(self.jaco('status'), r'web-0 .* healthy')
 
   @unittest.skipUnless(shutil.which('/usr/sbin/haproxy'), 'needs haproxy')

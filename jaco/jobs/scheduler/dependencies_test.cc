@@ -136,6 +136,7 @@ TEST_F(DependenciesTest, ThePlanThatEndsAWaitPlacesNoOldVersion) {
 }
 
 TEST_F(DependenciesTest, RerunsAMigrationBeforeItsDependentIsReplaced) {
+  AddHostWith("attributes { key: 'jaco.agent_level' value: '10' }");
   Job job = Stack("COMPLETED", "1");
   job.mutable_groups(0)->set_rerun_for_dependents(true);
   Launch(job);

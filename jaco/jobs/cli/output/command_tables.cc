@@ -19,6 +19,8 @@ void Load::Add(const cmd::Json& allocation) {
 }
 
 std::string HealthOf(const cmd::Json& allocation, const HealthReport& report) {
+  // The report leaves out the global replicas of such a node.
+  if (allocation["NodeDown"].IsTrue()) return "failing";
   const std::string present = report.OfAllocation(allocation)["health"].Text();
   const std::string verdict = IsUnhealthy(allocation) ? "unhealthy"
                               : present == "failing" || present == "starting"

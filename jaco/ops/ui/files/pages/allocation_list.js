@@ -16,6 +16,7 @@ import {isActive, isStack, newestFirst} from './job_model.js';
  * @return {string}
  */
 export function stateOf(alloc) {
+  if (alloc.NodeDown) return 'failing';
   return alloc.replica?.health ?? alloc.ClientStatus;
 }
 
