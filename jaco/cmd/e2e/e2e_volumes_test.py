@@ -141,7 +141,7 @@ class VolumesTest(ContainersTest):
       self.assertNotIn('Drained', text)
     self.volume('standby', 'rows', '--off')
     drain = ('node', 'drain', home.name, '--move-volumes')
-    self.assertIn('no node can take', self.jaco(*drain, '--dry-run'))
+    self.assertIn('no other node is', self.jaco(*drain, '--dry-run'))
     self.jaco('node', 'eligibility', standby.name, '--enable')
     self.write('drained')
     self.assertIn('Drained node', self.jaco(*drain))

@@ -224,12 +224,17 @@ absl::StatusOr<std::string> ChooseCopyHost(
         why = "already has volume " + one->name();
     }
     if (why.empty()) return host.id();
+    // The volume's own node is no candidate unless the operator names it.
+    if (host_id.empty() && !volumes.front()->id().empty() &&
+        host.id() == volumes.front()->host_id())
+      continue;
     if (++reasons <= kReasonsMax)
       absl::StrAppend(&text, "; ", host.facts().name(), " ", why);
   }
   if (text.empty() && !host_id.empty())
     text = absl::StrCat("; ", HostNameOf(tables, host_id),
                         " is down or ineligible");
+  if (text.empty()) text = "; no other node is ready and eligible";
   return MakeError(ErrorCode::kConflict,
                    absl::StrCat("no node can take volume \"",
                                 volumes.front()->name(), "\"", text));
