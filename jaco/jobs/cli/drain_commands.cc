@@ -157,6 +157,8 @@ class DrainReport {
       TellOnce(text, cmd::Line("The ", text, " has left the node"));
   }
 
+  bool has_volumes() const { return !volumes_.empty(); }
+
   // Prints what delays the drain. If `end` is true, also repeats earlier
   // messages about replacements that could not be placed, because their jobs
   // are left short of allocations. Returns false after printing an error.
@@ -268,7 +270,8 @@ int FollowDrain(JobClient& client, const std::string& id,
     const bool busy = report.Tell(*all, options.ignore_system);
     if (busy && draining) report.TellDeadline((*host)["DrainStrategy"]);
     const bool done = !busy && !draining;
-    if (done || pace.waited() > next_look) {
+    // A service whose volumes are moving cannot be placed yet, as expected.
+    if (done || (pace.waited() > next_look && !report.has_volumes())) {
       if (!report.TellHoldUps(done)) return 1;
       next_look = pace.waited() + client.world().retry_for;
     }

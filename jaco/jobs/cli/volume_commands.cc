@@ -271,6 +271,8 @@ int DeleteCopy(JobClient& client, const cmd::Json& copy,
         "Its data is kept for seven days: `jaco volume undelete ",
         IsOtherCopy(copy) ? cmd::ShortId(copy["ID"]) : copy["Name"].Text(),
         "` brings it back, and --purge erases it now.");
+  } else if (!options.purge && !is_gone) {
+    text += "It cannot be undeleted.\n";
   }
   return client.Say(text);
 }

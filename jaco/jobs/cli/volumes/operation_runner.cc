@@ -118,9 +118,8 @@ void OperationRunner::Follow(const std::optional<cmd::Json>& response) {
       client_.Say(cmd::Line("Started the ", OperationLabel(started),
                             " (operation ", cmd::ShortId(started["ID"]), ")."));
     const auto operation = detach_ ? started : Await(started);
-    if (!operation) continue;
-    operations_.push_back(operation->Serialize());
-    if (client_.wants_table() && !detach_)
+    if (operation) operations_.push_back(operation->Serialize());
+    if (!detach_ && CheckDone(operation) && client_.wants_table())
       client_.Say(OperationSummary(*operation));
   }
   for (const cmd::Json& error : (*response)["Errors"].Items()) {
@@ -129,14 +128,21 @@ void OperationRunner::Follow(const std::optional<cmd::Json>& response) {
   }
 }
 
+// A restore often follows the loss of a node so closely that the servers still
+// choose that node to list the backups.
 std::optional<cmd::Json> OperationRunner::List(boost::json::object request) {
   request["Kind"] = "list";
-  const auto response =
-      client_.Put(kOperationsPath, boost::json::serialize(request));
-  if (response && !(*response)["Operations"].Items().empty())
+  const auto attempt = [&]() -> std::optional<cmd::Json> {
+    const auto response =
+        client_.Put(kOperationsPath, boost::json::serialize(request));
+    if (!response || (*response)["Operations"].Items().empty())
+      return std::nullopt;
     return Await((*response)["Operations"].Items()[0]);
-  failed_ = true;
-  return std::nullopt;
+  };
+  auto listing = attempt();
+  if (listing && (*listing)["Error"].Text().ends_with(" is down"))
+    listing = attempt();
+  return CheckDone(listing) ? listing : std::nullopt;
 }
 
 std::optional<cmd::Json> OperationRunner::Await(cmd::Json operation) {
@@ -152,18 +158,22 @@ std::optional<cmd::Json> OperationRunner::Await(cmd::Json operation) {
       client_.session().Tell(
           cmd::Line("The ", OperationLabel(operation),
                     " may still be in progress; see `jaco volume status`."));
-      failed_ = true;
       return std::nullopt;
     }
     operation = *next;
   }
-  if (operation["Phase"].Text() == "done") return operation;
-  client_.Fail(ErrorCode::kConflict,
-               absl::StrCat("the ", OperationLabel(operation),
-                            " has failed: ", operation["Error"].Text()));
-  operations_.push_back(operation.Serialize());
+  return operation;
+}
+
+bool OperationRunner::CheckDone(const std::optional<cmd::Json>& operation) {
+  if (operation && (*operation)["Phase"].Text() == "done") return true;
+  if (operation) {
+    client_.Fail(ErrorCode::kConflict,
+                 absl::StrCat("the ", OperationLabel(*operation),
+                              " has failed: ", (*operation)["Error"].Text()));
+  }
   failed_ = true;
-  return std::nullopt;
+  return false;
 }
 
 void OperationRunner::Note(const std::string& sentence) {

@@ -42,7 +42,10 @@ class OperationRunner {
   int Finish();
 
  private:
+  // Returns the finished operation, or nullopt if it cannot be read.
   std::optional<cmd::Json> Await(cmd::Json operation);
+  // Returns true if the operation has succeeded. Otherwise the command fails.
+  bool CheckDone(const std::optional<cmd::Json>& operation);
 
   JobClient& client_;
   const bool detach_;

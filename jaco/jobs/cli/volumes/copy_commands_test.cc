@@ -1,0 +1,46 @@
+
+#include "jaco/cmd/client/testing/command_testing.h"
+
+namespace jaco::jobs::cli {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class CopyCommandsTest : public cmd::JobCliTest {
+ protected:
+  static constexpr char kStart[] = "PUT /v1/volumes/operations";
+
+  CopyCommandsTest() {
+    On("GET /v1/volumes/operations", {"[{'CreateIndex':7}]"});
+  }
+};
+
+TEST_F(CopyCommandsTest, AMoveOutlastsAnElectionAndReportsItsFailure) {
+  On(kStart,
+     {"!timeout unknown", "{'Operations':[{'ID':'o','Phase':'copying'}]}"});
+  On("GET /v1/volumes/operation/o",
+     {"!timeout unknown", "{'Phase':'failed','Error':'the disk is full'}"});
+  EXPECT_EQ(Run({"volume", "move", "db", "-o", "json"}), 1);
+  EXPECT_THAT(Sent(kStart), ElementsAre(HasSubstr(R"("After":7)"),
+                                        HasSubstr(R"("After":7)")));
+  EXPECT_THAT(err_.str(), HasSubstr("has failed: the disk is full"));
+  EXPECT_THAT(out_.str(), testing::StartsWith("{"));
+}
+
+TEST_F(CopyCommandsTest, ARestoreListsAgainIfTheNodeGoesDown) {
+  On(kStart, {"{'Operations':[{'Phase':'failed','Error':'node a is down'}]}",
+              "{'Operations':[{'ID':'second','Phase':'done'}]}"});
+  EXPECT_EQ(Run({"volume", "restore", "db"}), 0) << err_.str();
+  EXPECT_THAT(Sent(kStart).back(), HasSubstr(R"("Listing":"second")"));
+}
+
+TEST_F(CopyCommandsTest, APartialResultIsAFailure) {
+  On(kStart, {"{'Operations':[{'Phase':'done'}],'Errors':['b is busy']}"});
+  EXPECT_EQ(Run({"volume", "adopt", "--all"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("b is busy"));
+}
+
+}  // namespace
+
+}  // namespace jaco::jobs::cli
