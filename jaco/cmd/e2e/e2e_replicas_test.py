@@ -82,7 +82,7 @@ class ReplicasTest(ContainersTest):
 
     self.jaco('job', 'stop', 'shop')
     wait('the stop', lambda: self.get('/v1/job/shop')['Status'] == 'dead')
-    self.node.call('PUT', '/v1/system/gc')
+    self.jaco('system', 'gc')
     self.apply()
     self.expect_starts(3, 3)
     (self.files / 'motto').write_text('b')
@@ -95,7 +95,7 @@ class ReplicasTest(ContainersTest):
     tasks = pathlib.Path(self.node.agent_dir, 'tasks')
     self.assertTrue(list(tasks.glob('*/app')))
     self.jaco('delete', 'shop', '--wait')
-    self.node.call('PUT', '/v1/system/gc')
+    self.jaco('system', 'gc')
     expect('the deletion', lambda: list(tasks.glob('*/app')), [])
 
 
