@@ -121,7 +121,8 @@ class Bench(ContainersTest):
     self.jaco('alloc', 'stop', self.running('db')[0]['ID'])
     replacement = self.last_stop(3)
     local = self.time_rsync(f'{data}/')
-    remote = self.time_rsync(self.remote_shell(), f'peer:{data}/')
+    remote = self.time_rsync('--blocking-io', self.remote_shell(),
+                             f'peer:{data}/')
     time.sleep(2)
     move = timed(lambda: self.operate('move', 'data'))
     compare('move', move, 'rsync over TLS', remote)

@@ -248,8 +248,6 @@ absl::StatusOr<ToolExit> RunConfined(const Worker& worker, const Tool& tool) {
   const auto namespaces = NamespacesFor(tool, user);
   absl::Status status = program.status();
   status.Update(namespaces.status());
-  if (tool.connection >= 0 && !tool.is_server)
-    status.Update(FindProgram(worker, "socat").status());
   if (!status.ok()) return status;
   auto output = NewSocketPair();
   auto errors = NewSocketPair();

@@ -15,11 +15,6 @@
 
 namespace jaco::agent::copier {
 
-// The command by which a tool talks on `Tool::connection`. It leaves the
-// connection open, because `restic init` runs the command twice.
-inline constexpr char kConnectCommand[] =
-    "socat -b262144 -t0.02 STDIO FD:3,shut-none";
-
 struct Tool {
   std::vector<std::string> arguments;
   std::vector<std::string> variables = {};  // Secrets belong here.
@@ -28,7 +23,8 @@ struct Tool {
   std::vector<std::string> readable = {};
   std::vector<std::string> writable = {};
   std::string directory = "/";
-  // A socket. A server has it as its standard input and output.
+  // A socket. A server has it as its standard input and output, and a client
+  // as descriptor 3.
   int connection = -1;
   bool is_server = false;
   // If true, the tool gets a PID namespace, and a /proc for that namespace.

@@ -33,6 +33,10 @@ constexpr int kResticIncomplete = 3;
 constexpr int kLockAttemptsMax = 5;
 constexpr Duration kLockRetryPause = Seconds(3);
 constexpr uint64_t kCacheSpaceBytesMin = 256 << 20;
+// This leaves the connection open, because `restic init` runs it twice.
+constexpr char kSftpCommand[] =
+    "--option=sftp.command="
+    "sh -c 'exec 2>/dev/null; cat <&3 & exec >&3; cat; kill $!; wait; true'";
 
 bool FailedWith(const absl::StatusOr<ToolExit>& exit, absl::string_view text) {
   return exit.ok() && exit->code != 0 && absl::StrContains(exit->errors, text);
@@ -142,8 +146,7 @@ void Repository::AddAccess(Tool& tool) const {
   std::string location = row_.location();
   if (is_on_peer_) {
     location = "sftp:peer:.";
-    first.push_back(
-        absl::StrCat("--option=\"sftp.command=", kConnectCommand, "\""));
+    first.emplace_back(kSftpCommand);
   } else if (!directory_.empty()) {
     location = directory_;
     (OnlyReads(worker_.step().kind()) ? tool.readable : tool.writable)

@@ -25,6 +25,10 @@ constexpr int kRsyncStreamError = 12;
 constexpr int kRsyncPartial = 23;
 constexpr int kRsyncVanished = 24;
 constexpr char kRsyncTimeout[] = "--timeout=600";
+// Each direction has a process, so that neither can block the other. The shell
+// must exit when the peer closes the connection.
+constexpr char kRsyncShell[] =
+    "--rsh=sh -c 'exec 2>/dev/null 4<&0; cat <&4 >&3 & exec cat <&3'";
 
 // Returns true if stopping the tasks would not make these errors go away.
 bool HasLastingError(absl::string_view errors) {
@@ -42,15 +46,14 @@ bool HasLastingError(absl::string_view errors) {
 // These are the options that the client below would pass to a remote shell.
 absl::Status SendWithRsync(const Worker& worker, int connection,
                            const std::string& path) {
-  Tool tool = {
+  const Tool tool = {
       .arguments = {"rsync", "--server", "--sender", "-lHogDtpAXrSe.LsfxCIvu",
-                    "--numeric-ids", kRsyncTimeout},
+                    "--numeric-ids", kRsyncTimeout, "--inplace", ".", "./"},
       .readable = {path},
       .directory = path,
       .connection = connection,
       .is_server = true,
       .has_own_pids = true};
-  tool.arguments.insert(tool.arguments.end(), {"--inplace", ".", "./"});
   return StatusOfExit("rsync", RunConfined(worker, tool));
 }
 
@@ -63,7 +66,7 @@ absl::StatusOr<bool> ReceiveWithRsync(Worker& worker, const RsyncPass& pass) {
       {.arguments = {"rsync", "-aHAXS", "--numeric-ids", "--modify-window=-1",
                      "--delete-before", "--no-inc-recursive",
                      "--info=progress2", "--no-human-readable", kRsyncTimeout,
-                     absl::StrCat("--rsh=sh -c 'exec ", kConnectCommand, "'"),
+                     "--blocking-io", kRsyncShell,
                      pass.links ? "--link-dest=" + pass.path + "/old"
                                 : "--inplace",
                      "peer:./", pass.links ? "new/" : "./"},

@@ -81,7 +81,7 @@ class VolumeCopiesTest(ContainersTest):
   maxDiff = None
 
   def setUp(self):
-    require_programs('restic', 'rsync', 'socat', 'setcap')
+    require_programs('restic', 'rsync', 'setcap')
     super().setUp()
     self.key = self.files / 'passphrase'
     self.key.write_text('a long passphrase\n')
@@ -249,7 +249,8 @@ class VolumeCopiesTest(ContainersTest):
     backup = self.operate('backup', 'rows')
     agent = agent_in(node.agent_dir)
     wait('the guard', lambda: descendants(agent, 'jaco-pause'), pause=0.001)
-    os.kill(descendants(agent, 'restic')[0], signal.SIGSTOP)
+    self.stalled = os.pidfd_open(descendants(agent, 'restic')[0])
+    signal.pidfd_send_signal(self.stalled, signal.SIGSTOP)
     pid = next(Path(node.agent_dir).glob('alloc/*/t/local/pid')).read_text()
     self.raw_task = Path(f'/proc/{int(pid)}/status')
     wait('the pause', lambda: 'stopped' in self.raw_task.read_text())
@@ -261,6 +262,9 @@ class VolumeCopiesTest(ContainersTest):
     size = log.stat().st_size
     wait('the thaw', lambda: log.stat().st_size > size + 2 and
          'stopped' not in self.raw_task.read_text())
+    with contextlib.suppress(ProcessLookupError):
+      signal.pidfd_send_signal(self.stalled, signal.SIGCONT)
+    os.close(self.stalled)
 
   def test_reflinks(self):
     image, disk = self.files / 'image', self.files / 'disk'

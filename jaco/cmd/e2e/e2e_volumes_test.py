@@ -27,8 +27,8 @@ SPECIFICATION = ('type = "host"\nname = "files"\ncapacity_max = "4MiB"\n'
                  'parameters {\nmode = "0750"\n}\n')
 
 
-@unittest.skipUnless(all(map(shutil.which, ['restic', 'rsync', 'socat'])),
-                     'needs restic, rsync and socat')
+@unittest.skipUnless(all(map(shutil.which, ['restic', 'rsync'])),
+                     'needs restic and rsync')
 class VolumesTest(ContainersTest):
   """The job "db" has two volumes, and prints their contents when it starts."""
 
