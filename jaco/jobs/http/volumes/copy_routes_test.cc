@@ -28,7 +28,7 @@ class CopyRoutesTest : public net::JobRoutesTest {
       PutRow(Host(), absl::StrCat("id: '", name, "' secret_hash: '", name,
                                   "' down_index: ", name == "c",
                                   " facts { name: '", name,
-                                  "' cpu_mhz: 1000 memory_mb: 1000 attributes "
+                                  "' attributes "
                                   "{ key: 'jaco.agent_level' value: '10' } }"));
     }
     AddCopy("db-current", "");
