@@ -94,7 +94,10 @@ void VolumeOrderSource::OnPoll(const std::string& host_id, const Poll& poll) {
       return tables.FindHost(one.first) == nullptr;
     });
   }
-  if (!poll.volumes().has_scanned()) return;
+  // An older agent counts as having no labels. A restored row of the node
+  // cannot
+  // tell whether its agent is still old.
+  if (poll.has_volumes() && !poll.volumes().has_scanned()) return;
   const auto& labels = poll.volumes().labels();
   labels_[host_id] = {labels.begin(), labels.end()};
 }
@@ -142,9 +145,7 @@ std::string VolumeOrderSource::RefusalFor(const Volume& row) const {
     });
   };
   for (const auto& [id, host] : tables.hosts()) {
-    if (!IsReady(host) || !HasLevel10Agent(host) ||
-        (row.per_node() && id != row.host_id()))
-      continue;
+    if (!IsReady(host) || (row.per_node() && id != row.host_id())) continue;
     const auto labels = labels_.find(id);
     bool has_reported = labels != labels_.end();
     if (has_reported) {
