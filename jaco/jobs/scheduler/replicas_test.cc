@@ -192,7 +192,12 @@ TEST_F(ReplicasTest, ANewVolumeWaitsForTheNodeThatHasItsData) {
 
 TEST_F(ReplicasTest, VolumesGatherOnOneNodeIfTheyCan) {
   Job job = WithVolume(Stack(), "one");
-  AddGroup("h", WithVolume(Stack(), "two"), job);
+  AddGroup(
+      "h",
+      WithVolume(
+          Stack("spreads { attribute: '${node.unique.name}' weight: 100 }"),
+          "two"),
+      job);
   AddGroup("i", WithTask(WithVolume(Stack(), "big"), "memory_mb: 900"), job);
   Start(job);
   EXPECT_EQ(Layout("a"), "h1 h1 h2");

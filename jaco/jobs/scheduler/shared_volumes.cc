@@ -59,7 +59,7 @@ void SharedVolumes::ChooseHome(const Group& group) {
       }
     }
   }
-  if (!group.affinities().empty() || !group.spreads().empty()) return;
+  if (!group.affinities().empty()) return;
   for (const Group& other : job_.groups()) {
     if (other.every_node()) continue;
     for (const std::string& name : CommonVolumesOf(other)) {
