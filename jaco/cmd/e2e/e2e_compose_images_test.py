@@ -134,7 +134,7 @@ class ComposeImagesTest(ContainersTest):
     job = self.get('/v1/job/shop') | {'Namespace': 'team'}
     job['TaskGroups'][0]['Tasks'][0]['Templates'] = []
     self.assertIn(digest, str(job))
-    self.assertEqual(self.node.call('PUT', '/v1/jobs', {'Job': job})[0], 200)
+    self.run_job(json.dumps({'Job': job}), '--detach')
     wait('a refusal', lambda: 'no other node has the image' in str(
         self.get('/v1/job/shop/allocations?namespace=team')))
 
