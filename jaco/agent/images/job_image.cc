@@ -322,7 +322,7 @@ absl::Status JobImage::Export(const std::string& directory) const {
                                      {.arguments = {"dir:" + outline},
                                       .is_accepted = true,
                                       .watch = host_.watch},
-                                     work_, parts);
+                                     work_, work_ + "/parts");
   for (size_t i = 0; status.ok() && i < layers->size(); ++i) {
     const std::string layer = parts + (*layers)[i];
     if (link(layer.c_str(), absl::StrCat(parts, i + 1).c_str()) != 0)
