@@ -138,7 +138,7 @@ class VolumeBackup {
     absl::Status status = FindSettled();
     if (status.ok()) status = repository_.WriteDraft(BackupTool(), draft_);
     if (absl::IsUnknown(status) && !parent_.empty() &&
-        absl::StrContains(status.message(), parent_.c_str())) {
+        absl::StrContains(status.message(), parent_)) {
       parent_.clear();  // It has been pruned.
       status = repository_.WriteDraft(BackupTool(), draft_);
     }

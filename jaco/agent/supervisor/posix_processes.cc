@@ -64,7 +64,15 @@ class PosixProcesses final : public Processes {
   }
 
   void Stop(const ProcessId& id, const StopPolicy& policy) override {
-    if (SupervisorClient* follower = Find(id)) follower->Stop(policy);
+    SupervisorClient* const follower = Find(id);
+    if (follower == nullptr) return;
+    if (!IsPausedAfter(id, env::PosixClock().Now()))
+      return follower->Stop(policy);
+    // A frozen task could not shut down before its timeout.
+    outside_.loop->After(kPausePollInterval,
+                         [this, alive = std::weak_ptr(alive_), id, policy] {
+                           if (!alive.expired()) Stop(id, policy);
+                         });
   }
   void Signal(const ProcessId& id, absl::string_view signal) override {
     if (SupervisorClient* follower = Find(id)) follower->Signal(signal);

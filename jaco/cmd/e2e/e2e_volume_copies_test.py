@@ -101,7 +101,7 @@ class VolumeCopiesTest(ContainersTest):
   def path(self, name='rows', state='current'):
     return next((Path(one['HostPath'])
                  for one in self.get(f'/v1/volumes/copies?name={name}')
-                 if one['Copy'] == state), None)
+                 if one['Copy'] == state and not one['Deleting']), None)
 
   def submit(self, servers, tasks):
     """Returns the servers, beginning with the one that runs the tasks."""
