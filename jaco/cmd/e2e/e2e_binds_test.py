@@ -51,8 +51,8 @@ class BindsTest(ContainersTest):
 
   def attempt(self, *words, stdin=b''):
     done = subprocess.run(
-        [self.node.programs[1], *words], cwd=self.home, input=stdin,
-        env=dict(os.environ, JACO_SOCKET=str(self.node.socket)), timeout=100,
+        ['timeout', '60', self.node.programs[1], *words], cwd=self.home,
+        env=dict(os.environ, JACO_SOCKET=str(self.node.socket)), input=stdin,
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     return done.returncode, done.stdout.decode()
 
@@ -74,7 +74,7 @@ class BindsTest(ContainersTest):
         'volumes': {'named': {}},
         'services': {name: {
             'image': f'{self.registry.address}/busybox:1', 'volumes': volumes,
-            'command': 'sleep 600', 'stop_signal': 'SIGKILL',
+            'entrypoint': ['sh', '-c', 'sleep 600'], 'stop_signal': 'SIGKILL',
             'deploy': {'update_config': {'monitor': '100ms'}},
         } for name, volumes in mounts.items()}}))
 
