@@ -341,7 +341,7 @@ TEST_F(ComposeMeshTest, KnownImagesKeepTheirData) {
       {"redis, command: --save 60 1", added},
       {"redis, command: redis-server --appendonly yes", added},
       {"wordpress, ports: ['80:80']", "!canaries"},
-      {"wordpress, volumes: ['./html:/var/www/html']", "seed: uploads"}};
+      {"wordpress, volumes: ['./html:/var/www/html']", "source: shop_html-"}};
   for (const auto& [image, wanted] : cases)
     ExpectJob({"", {wanted}, "  db: {image: " + image + "}"});
 }

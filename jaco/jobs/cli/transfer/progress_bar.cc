@@ -8,21 +8,21 @@
 namespace jaco::jobs::cli {
 
 TransferBar::~TransferBar() {
-  if (!is_shown_) return;
-  Draw();
+  if (shown_bytes_ == 0) return;
+  if (shown_bytes_ != bytes_) Draw();
   if (session_.world().err_is_terminal) session_.Tell("\n");
 }
 
 void TransferBar::Add(uint64_t bytes) {
   bytes_ += bytes;
-  if (absl::Now() >= next_) Draw();
+  if (bytes > 0 && absl::Now() >= next_) Draw();
 }
 
 void TransferBar::Draw() {
   constexpr uint64_t kColumns = 25;
   const bool redraws = session_.world().err_is_terminal;
   next_ = absl::Now() + (redraws ? absl::Milliseconds(200) : absl::Seconds(5));
-  is_shown_ = true;
+  shown_bytes_ = bytes_;
   std::string text = absl::StrCat(bytes_ >> 20);
   if (total_bytes_ > 0) {
     const uint64_t total = std::max(total_bytes_, bytes_);

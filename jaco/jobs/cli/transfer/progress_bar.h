@@ -36,7 +36,7 @@ class TransferBar {
   const uint64_t total_bytes_;
   uint64_t bytes_ = 0;
   absl::Time next_ = absl::Now() + absl::Seconds(1);
-  bool is_shown_ = false;
+  uint64_t shown_bytes_ = 0;
 };
 
 }  // namespace jaco::jobs::cli
