@@ -202,8 +202,8 @@ EOT
           for one in self.get('/v1/allocations')))
       self.jaco('system', 'gc')
     self.jaco('volume', 'delete', 'rows', '--purge')
-    wait('the deletion',
-         lambda: not os.listdir(f'{self.node.agent_dir}/volumes'))
+    wait('the deletion', lambda: os.listdir(
+        f'{self.node.agent_dir}/volumes') == ['.label-spare'])
 
   def test_a_disk_follows_an_update_and_a_drain(self) -> None:
     def counter(version: int) -> str:

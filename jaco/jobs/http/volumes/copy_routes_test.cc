@@ -27,6 +27,7 @@ class CopyRoutesTest : public net::JobRoutesTest {
     for (const std::string name : {"a", "b", "c"}) {
       PutRow(Host(), absl::StrCat("id: '", name, "' secret_hash: '", name,
                                   "' down_index: ", name == "c",
+                                  " create_index: ", jobs_.rows.hosts().size(),
                                   " facts { name: '", name,
                                   "' attributes "
                                   "{ key: 'jaco.agent_level' value: '10' } }"));
