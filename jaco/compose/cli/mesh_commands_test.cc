@@ -248,15 +248,17 @@ TEST_F(MeshCommandsTest, DeleteListsTheVolumesOfEarlierRevisions) {
 }
 
 TEST_F(MeshCommandsTest, ApplyRetriesOnlyAfterAFailure) {
-  const auto labels = [this] { return Applied()["Config"]["labels"]; };
-  EXPECT_TRUE(labels().IsNull());
+  const auto mark = [this] {
+    return Applied()["Config"]["labels"].Items().at(0)["jaco.retried"].Text();
+  };
+  EXPECT_EQ(mark(), "");
   On("GET /v1/job/web/deployment", {"{'JobVersion':0,'Status':'failed'}"});
-  const std::string marked = labels().Serialize();
-  EXPECT_EQ(marked, R"([{"jaco.retried":"2"}])");
-  OnRevision(",'Config':{'labels':" + marked + "}", "", ",'Version':1");
-  EXPECT_EQ(labels().Serialize(), marked);
+  EXPECT_EQ(mark(), "2");
+  OnRevision(",'Config':{'image':'r.test/i','labels':[{'jaco.retried':'2'}]}",
+             "", ",'Version':1");
+  EXPECT_EQ(mark(), "2");
   On(kAllocs, {List({Alloc("a", 0, 1, "failed", "'JobVersion':1")})});
-  EXPECT_EQ(labels().Serialize(), R"([{"jaco.retried":"3"}])");
+  EXPECT_EQ(mark(), "3");
 }
 
 TEST_F(MeshCommandsTest, AServiceIsRecreatedOnlyOnRequest) {

@@ -53,8 +53,8 @@ absl::StatusOr<std::string> TranslateComposeRequest(
   if (members.Bool("HostNetwork")) files.form = ComposeForm::kHost;
   const auto composed = ReadCompose(files);
   if (!composed.ok()) return composed.status();
-  if (!composed->packs.empty() || !composed->builds.empty() ||
-      !composed->secrets.empty()) {
+  if (!composed->packs.empty() || !composed->binds.empty() ||
+      !composed->builds.empty() || !composed->secrets.empty()) {
     return jobs::http::job_body::Invalid(
         "the project has builds, secrets or mounts of its own files; deploy it "
         "with `jaco apply`");
