@@ -111,14 +111,20 @@ VolumeOperator::Rows VolumeOperator::CopiesOf(
   Rows rows;
   for (const auto& [id, row] : tables_.volumes()) {
     if (absl::c_linear_search(names, row.name()) && !row.deleting() &&
-        row.state() == state.value_or(row.state()))
+        (state.has_value() ? row.state() == *state : !jobs::IsCurrent(row)))
       rows.push_back(&row);
   }
   return rows;
 }
 
-std::string VolumeOperator::DrawNode() {
-  return site_.nodes[prng_.Below(site_.nodes.size())]->host().host_id();
+std::string VolumeOperator::DrawNode(const Rows& avoided) {
+  for (;;) {
+    AgentHost& host = site_.nodes[prng_.Below(site_.nodes.size())]->host();
+    std::string id = host.host_id();
+    const bool is_good = !id.empty() && !host.route().IsCut() &&
+                         (avoided.empty() || avoided[0]->host_id() != id);
+    if (is_good || prng_.Chance(1, 12)) return id;
+  }
 }
 
 // ---- Requests.
@@ -128,11 +134,11 @@ void VolumeOperator::Do(absl::string_view what, Prng prng) {
   const VolumeService& service = services_[prng_.Below(services_.size())];
   const std::vector<std::string>& names = service.volumes;
   const Rows current = CopiesOf(names, jobs::VOLUME_STATE_CURRENT);
-  const Rows all = CopiesOf(names);
+  const Rows others = CopiesOf(names);
   const bool insists = prng_.Chance(2, 3);
   if (what == "volume-apply") return Apply(service);
   if (what == "volume-stop") return Stop(service);
-  if (what == "volume-move") return Move(current, DrawNode());
+  if (what == "volume-move") return Move(current, DrawNode(current));
   if (what == "volume-standby") return SetStandby(current);
   if (what == "volume-restore") return Restore(names, insists);
   if (what == "volume-promote")
@@ -141,12 +147,12 @@ void VolumeOperator::Do(absl::string_view what, Prng prng) {
     return Adopt(CopiesOf(names, jobs::VOLUME_STATE_DELETED), !insists);
   if (what == "volume-adopt") {
     const Rows found = CopiesOf(names, jobs::VOLUME_STATE_FOUND);
-    Adopt(found.empty() || prng_.Chance(1, 4) ? all : found, !insists);
+    Adopt(found.empty() || prng_.Chance(1, 4) ? others : found, !insists);
   } else if (what == "volume-backup") {
     AddRepository();
     Submit(StartWithRows(current), jobs::COPY_KIND_BACKUP);
   } else if (what == "volume-delete") {
-    const Rows& rows = prng_.Chance(1, 2) ? all : current;
+    const Rows& rows = prng_.Chance(1, 2) ? others : current;
     if (rows.empty()) return;
     const jobs::Volume& row = *rows[prng_.Below(rows.size())];
     if (jobs::IsCurrent(row) && prng_.Chance(1, 2)) Stop(service);
@@ -296,7 +302,7 @@ void VolumeOperator::SetStandby(const Rows& rows) {
   auto& request = *command.mutable_volume()->mutable_set_standby();
   for (const jobs::Volume* row : rows) request.add_ids(row->id());
   if (!prng_.Chance(1, 6)) {
-    request.mutable_standby()->set_host_id(DrawNode());
+    request.mutable_standby()->set_host_id(DrawNode(rows));
     request.mutable_standby()->set_interval_ns(Seconds(4).nanoseconds());
   }
   if (!rows.empty()) Submit(command);
@@ -345,8 +351,10 @@ void VolumeOperator::Repair(const VolumeService& service,
     return site_.ledger.Lacks(site_.ledger.At(jobs::DirectoryOf(*row)).data,
                               name);
   };
+  Rows rows = CopiesOf({name}, jobs::VOLUME_STATE_CURRENT);
+  for (const auto* other : CopiesOf({name})) rows.push_back(other);
   const jobs::Volume* best = nullptr;
-  for (const jobs::Volume* row : CopiesOf({name})) {
+  for (const jobs::Volume* row : rows) {
     if (!IsUsable(*row)) continue;
     if (jobs::IsCurrent(*row)) return;
     if (best == nullptr || loss(row) < loss(best)) best = row;
@@ -365,7 +373,7 @@ void VolumeOperator::Repair(const VolumeService& service,
     AddRepository();
     Restore({name}, /*accepts_loss=*/true);
   } else {
-    for (const jobs::Volume* row : CopiesOf({name})) {
+    for (const jobs::Volume* row : rows) {
       if (row->state() == jobs::VOLUME_STATE_DELETED ||
           (jobs::IsCurrent(*row) && site_.FindNode(row->host_id()) != nullptr))
         continue;

@@ -46,10 +46,11 @@ class VolumeOperator {
 
   void Submit(const jobs::Command& command);
   void Submit(jobs::VolumeStart start, jobs::CopyKind kind);
-  // Returns the copies with one of the names, in any state by default.
+  // Returns the copies with one of the names, by default those not in use.
   Rows CopiesOf(const std::vector<std::string>& names,
                 std::optional<jobs::VolumeState> state = {}) const;
-  std::string DrawNode();
+  // Prefers a node that works, and that does not have the first of `avoided`.
+  std::string DrawNode(const Rows& avoided = {});
   bool IsUsable(const jobs::Volume& row) const;
 
   void Apply(const VolumeService& service);

@@ -61,6 +61,10 @@ class VolumeWorkload final : public ClusterWorkload {
       operator_.StartServices();
       Tick();
     });
+    for (const char* what : {"volume-standby", "volume-backup"})
+      At(Instant() + Seconds(2), [this, what] {
+        if (!Skips(what)) Do({.what = what, .draw = prng_.Next()}, "");
+      });
   }
   ~VolumeWorkload() override { world_.queue().CancelAll(owner_); }
 
@@ -131,6 +135,10 @@ class VolumeWorkload final : public ClusterWorkload {
   // Half of the faults, snapshots and cancellations wait until an operation on
   // volumes makes progress.
   void DoOrDefer(const Operation& operation) {
+    // With fewer faults, more operations complete.
+    if (operation.what.starts_with("node-") &&
+        operation.what != "node-failover" && Mix64(operation.draw) % calm_ != 0)
+      return;
     const bool may_wait = !operation.what.starts_with("volume-") ||
                           operation.what == "volume-cancel";
     may_wait&& operation.draw % 2 == 0 ? deferred_.push_back(operation)
@@ -177,7 +185,7 @@ class VolumeWorkload final : public ClusterWorkload {
   // servers.
   void FailOver(Prng& prng) {
     const auto later = [&](int from_s, int until_s, const std::string& what) {
-      if (Skips(what)) return;
+      if (MayNeedRepair(what) && Skips(what)) return;
       At(world_.now() + prng.Between(Seconds(from_s), Seconds(until_s)),
          [this, what, draw = prng.Next()] {
            Do({.what = what, .draw = draw}, "");
@@ -188,12 +196,12 @@ class VolumeWorkload final : public ClusterWorkload {
         rows.empty() ? nullptr : site_.FindNode(rows.begin()->first);
     if (node == nullptr) return;
     Strike(DrawWord({"node-cut", "node-crash", "node-agent-crash"}, prng),
-           *node, prng.Between(Seconds(3), Seconds(8)), prng);
-    later(0, 3, "state-save");
-    later(2, 4, "volume-promote");
-    later(2, 4,
+           *node, prng.Between(Seconds(3), Seconds(10)), prng);
+    later(0, 2, "state-save");
+    later(3, 4, "volume-promote");
+    later(3, 4,
           DrawWord({"volume-restore", "volume-adopt", "volume-delete"}, prng));
-    if (prng.Chance(1, 2)) later(4, 7, "state-roll-back");
+    if (prng.Chance(2, 3)) later(4, 6, "state-roll-back");
   }
 
   // About half of the outages outlast the heartbeat timeout.
@@ -301,6 +309,7 @@ class VolumeWorkload final : public ClusterWorkload {
   const EventOwner owner_;
   Prng prng_ = MakeStream(world_.seed(), Stream::kVolumes, 0, 1);
   const uint64_t salt_ = prng_.Next();
+  const uint64_t calm_ = uint64_t{1} << prng_.Below(4);
   fsm::ClusterState state_ = fsm::NewClusterState(kStateLimits);
   VolumeSite site_{world_, tables()};
   VolumeOperator operator_{site_, Prng(prng_.Next())};
@@ -326,7 +335,7 @@ ClientKind VolumeClientKind(const SwarmOptions& options) {
            {"volume-delete", 4},    {"volume-undelete", 6},
            {"volume-adopt", 12},    {"volume-purge-node", 2},
            {"node-agent-crash", 3}, {"node-crash", 3},
-           {"node-cut", 4},         {"node-failover", 3},
+           {"node-cut", 4},         {"node-failover", 2},
            {"node-disk-full", 2},   {"node-task-kill", 2},
            {"node-wipe", 1},        {"node-reinstall", 2},
            {"state-save", 5},       {"state-roll-back", 4},
