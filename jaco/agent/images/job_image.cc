@@ -197,6 +197,7 @@ absl::StatusOr<images::Found> JobImage::Find(
     if (auto same = PullIfStill(entry->digests[0]); same.ok()) entry = same;
   }
   auto found = AdoptAndDescribe(*entry);
+  if (found.ok()) found->set_only_on_nodes(entry->digests.size() == 1);
   if (found.ok() && is_running)
     found->set_origin(images::Found::ORIGIN_CONTAINER);
   return found;

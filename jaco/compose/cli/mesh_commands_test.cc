@@ -37,11 +37,12 @@ class MeshCommandsTest : public cmd::JobCliTest {
     };
     Write("jaco.yaml", "deployment: web");
     WriteService("");
-    for (const char* request :
-         {"PUT /v1/jobs", "PUT /v1/jobs/images", "PUT /v1/job/web/plan",
-          kPutVariable, "DELETE /v1/job/web", kPurge}) {
+    for (const char* request : {"PUT /v1/jobs", "PUT /v1/job/web/plan",
+                                kPutVariable, "DELETE /v1/job/web", kPurge}) {
       On(request, {"{}"});
     }
+    On("PUT /v1/jobs/images",
+       {"[{'HasNodes':true,'Digest':'sha256:" + std::string(64, 'a') + "'}]"});
     On(kAllocs, {"[]"});
     On(kEvals, {"[]"});
     OnVariable("");
@@ -86,6 +87,7 @@ class MeshCommandsTest : public cmd::JobCliTest {
     return body["Job"]["TaskGroups"].Items().at(0)["Tasks"].Items().at(0);
   }
   std::string DriverOfNewDeployment() {
+    On("PUT /v1/jobs/images", {"[{'HasNodes':false}]"});
     On(kJob, {"!not_found job not found", "{}"});
     return Applied()["Driver"].Text();
   }

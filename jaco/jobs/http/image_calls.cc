@@ -31,6 +31,7 @@ absl::StatusOr<ImageQuery> ReadImageQuery(const Job& job,
   target.set_offline(members.Bool("Offline"));
   query.request.set_nonce(Murmur3(members.String("RequestID")).low);
   query.request.set_newest(members.Bool("Newest"));
+  query.request.set_spare(members.Bool("Spare"));
   const std::string step = members.String("Step");
   if (step == "pull") {
     query.request.set_step(images::Request::STEP_PULL);
@@ -70,6 +71,7 @@ boost::json::object JsonOfImageResult(const ImageResult& result) {
   json["Partial"] = result.is_partial;
   json["Digest"] = found.digest();
   json["Running"] = found.origin() == images::Found::ORIGIN_CONTAINER;
+  json["OnlyOnNodes"] = found.only_on_nodes();
   json["UnixMillis"] = found.unix_ms();
   json["User"] = facts.image_user();
   boost::json::array& volumes = json["Volumes"].emplace_array();

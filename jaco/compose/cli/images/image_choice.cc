@@ -134,6 +134,8 @@ bool ImageChoice::TakeFound(Service& service, const cmd::Json& result) {
   if (!age_max_ms && service.deployed["image"].Text() == service.image &&
       result["Partial"].IsTrue() && !result["Running"].IsTrue())
     return LeaveUnpinned(service, "the node that has its image is down");
+  // The loss of one node must not take the only copy of the image.
+  service.question.spare = result["OnlyOnNodes"].IsTrue();
   const int64_t age_ms =
       absl::ToUnixMillis(absl::Now()) - result["UnixMillis"].Number();
   if (!result["Digest"].Text().empty() && (!age_max_ms || age_ms < *age_max_ms))

@@ -29,6 +29,7 @@ boost::json::object JsonOfQuestion(const ImageQuestion& question,
   json["Task"] = task.name();
   json["Offline"] = question.offline;
   json["Newest"] = question.newest;
+  json["Spare"] = question.spare;
   json["StoredLogin"] = question.stored_login;
   if (question.login) {
     json["Username"] = question.login->user;

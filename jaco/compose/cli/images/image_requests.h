@@ -18,6 +18,7 @@ struct ImageQuestion {
   ComposeSlot slot;
   bool offline = false;
   bool newest = false;
+  bool spare = false;
   std::optional<DockerConfig::Login> login;
   std::string stored_login;  // The registry, if the cluster has a login for it.
 };

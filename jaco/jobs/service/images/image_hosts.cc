@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -68,6 +69,7 @@ ImageHosts ChooseImageHosts(const JobTables& tables, const Job& job,
   const auto users = ImageUsersOf(tables, job, group, task);
   const bool is_everywhere =
       group.every_node() || job.type() == JOB_TYPE_SYSTEM;
+  bool wants_spare = request.spare();
   ImageHosts hosts;
   // The hash spreads the pulls of different images over the nodes.
   std::multimap<std::tuple<bool, bool, uint64_t>, ImageHosts::Entry> ranked;
@@ -77,9 +79,11 @@ ImageHosts ChooseImageHosts(const JobTables& tables, const Job& job,
     if (!ServesImages(host)) continue;
     const bool fits =
         IsInDatacenters(job, host) && FirstUnmet(job, group, host).empty();
-    if (step == images::Request::STEP_FETCH &&
-        !(fits && (is_user || (is_everywhere && !host.ineligible()))))
-      continue;
+    if (step == images::Request::STEP_FETCH) {
+      if (!fits || (!is_user && host.ineligible())) continue;
+      if (!is_user && !is_everywhere && !std::exchange(wants_spare, false))
+        continue;
+    }
     // A login must not reach a node that the job's constraints exclude.
     if (!fits && !is_user && has_login) continue;
     ranked.insert(

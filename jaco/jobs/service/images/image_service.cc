@@ -112,8 +112,9 @@ class ImageRound : public std::enable_shared_from_this<ImageRound> {
     if (response.pending()) merged.set_pending(true);
     if (rank(response) > rank(merged))
       *merged.mutable_found() = response.found();
-    const bool matters = query_.request.step() == images::Request::STEP_FETCH ||
-                         (host.is_user && !response.is_missing());
+    const bool matters = query_.request.step() == images::Request::STEP_FETCH
+                             ? host.is_user || !query_.request.spare()
+                             : host.is_user && !response.is_missing();
     if (matters && merged.error().empty()) merged.set_error(response.error());
   }
 
