@@ -9,6 +9,8 @@ x-db-client: &db-client
     PGHOST: db
     PGUSER: postgres
   secrets: [db_password]
+  # The image's VOLUME would tie each client to its node.
+  tmpfs: /var/lib/postgresql/data
 
 services:
   web:
