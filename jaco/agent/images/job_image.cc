@@ -35,6 +35,24 @@ std::string UsedTagPath(const std::string& root, const images::Target& target) {
       HexDigestOf(absl::StrCat(target.job(), "\n", target.name())));
 }
 
+// Records that this node has got the digest through the target's name.
+void RecordOrigin(const std::string& root, const images::Target& target,
+                  const std::string& digest) {
+  MakePrivateDirectory(root + kUsedTagsDirectory).IgnoreError();
+  ReplaceContents(
+      absl::StrCat(UsedTagPath(root, target), "-", HexDigestOf(digest)), "")
+      .IgnoreError();
+}
+
+// A job can pair any name with any digest. That alone must not decide what a
+// later job with the same ID runs under that name.
+void RecordUse(const std::string& root, const images::Target& target,
+               const std::string& digest) {
+  const std::string path = UsedTagPath(root, target);
+  if (access(absl::StrCat(path, "-", HexDigestOf(digest)).c_str(), F_OK) == 0)
+    ReplaceContents(path, digest).IgnoreError();
+}
+
 absl::Status NotOnNode() {
   return absl::NotFoundError("the node does not have the image");
 }
@@ -98,8 +116,7 @@ absl::Status HoldJobImage(const std::string& root,
                           const images::Target& target) {
   if (!HoldPinnedName(root, images::PinnedName(target.job(), target.digest())))
     return NotOnNode();
-  MakePrivateDirectory(root + kUsedTagsDirectory).IgnoreError();
-  ReplaceContents(UsedTagPath(root, target), target.digest()).IgnoreError();
+  RecordUse(root, target, target.digest());
   return absl::OkStatus();
 }
 
@@ -207,6 +224,7 @@ absl::StatusOr<images::Found> JobImage::Find(
 absl::Status JobImage::Adopt(const Entry& entry,
                              const std::string& digest) const {
   const std::string name = images::PinnedName(target_.job(), digest);
+  RecordOrigin(host_.root, target_, digest);
   if (HoldPinnedName(host_.root, name)) return absl::OkStatus();
   return entry.layout.empty()
              ? store_.Add(PinnedKeyOf(name), entry.image, {}, bundle_)
@@ -254,7 +272,9 @@ absl::StatusOr<JobImage::Entry> JobImage::PullByName() const {
 
 absl::StatusOr<images::Found> JobImage::Pull() const {
   const auto entry = PullByName();
-  return entry.ok() ? AdoptAndDescribe(*entry) : entry.status();
+  auto found = entry.ok() ? AdoptAndDescribe(*entry) : entry.status();
+  if (found.ok()) RecordUse(host_.root, target_, found->digest());
+  return found;
 }
 
 // Pulls the name if it stands for the image with this configuration.
@@ -301,6 +321,7 @@ absl::Status JobImage::Download() const {
   if (!images::IsLocalFile(target_.name())) {
     if (target_.offline()) return NotOnNode();
     status = PullByDigest();
+    if (status.ok()) RecordOrigin(host_.root, target_, digest);
     // Registries refuse the digest of a configuration in various ways.
     if (status.ok() || absl::IsPermissionDenied(status) ||
         !absl::StrContains(status.message(), "manifest"))

@@ -75,6 +75,16 @@ class ComposeImagesTest(ContainersTest):
     return self.jaco('apply', '--project-directory', str(self.files), *flags,
                      code=code)
 
+  def ask(self, job: Any, step: str) -> Any:
+    body = json.dumps(
+        {'Job': job, 'Images': [{'Group': 'db', 'Task': 'db', 'Step': step}]})
+
+    def result() -> Any:
+      return self.node.call('PUT', '/v1/jobs/images', body)[1][0]
+
+    wait(step, lambda: not result()['Pending'])
+    return result()
+
   def await_log(self, text: str) -> None:
     wait(text, lambda: f'saw {text}.' in self.node.jaco('logs', 'shop').stdout)
 
@@ -129,6 +139,11 @@ class ComposeImagesTest(ContainersTest):
     self.apply('--pull', 'always', volumes=['/v'])
     self.await_log('b')
 
+    # Pairing the digest with another name does not make it that name's image.
+    job = self.get('/v1/job/shop')
+    job['TaskGroups'][0]['Tasks'][0]['Config']['image'] = self.name + ':2'
+    self.assertEqual(self.ask(job, 'fetch')['Error'], '')
+    self.assertEqual(self.ask(job, 'find')['Digest'], '')
     self.apply('-p', 'other', code=1)
     self.jaco('namespace', 'apply', 'team')
     job = self.get('/v1/job/shop') | {'Namespace': 'team'}

@@ -125,7 +125,7 @@ class RouteAccessTest(JobsTest):
       target = path.format(name) + '?' + query.format(alloc=objects['/fs/'])
       body = '' if method == 'GET' else '{'
       if body and path in ('/v1/jobs', '/v1/job/{}', '/v1/job/{}/plan',
-                           '/v1/validate/job'):
+                           '/v1/validate/job', '/v1/jobs/images'):
         body = '{"Job": {"ID": "web"}}'
       for role, token in tokens.items():
         status = self.status(token, method, target, body)

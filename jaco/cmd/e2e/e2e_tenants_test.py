@@ -91,6 +91,9 @@ class RoleLimitsTest(ClusterTest):
       self.submit(self.operator, request, 'privileged')
       self.submit(self.root, request)
       self.submit(self.jobs, container('a'), 'privileged')
+    self.assertEqual(
+        [self.status(self.jobs, 'PUT', '/v1/jobs/images', **container(name))
+         for name in 'ab'], [403, 200])
     self.assertEqual([self.status(token, 'DELETE', '/v1/job/a' + query)
                       for token in (self.jobs, self.operator)
                       for query in ('?purge=true', '')], [403, 403, 403, 200])

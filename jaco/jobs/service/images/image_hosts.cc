@@ -42,6 +42,7 @@ std::map<std::string, std::string> ImageUsersOf(const JobTables& tables,
     const Task& old = *FindTask(tables.GroupOf(*one), task.name());
     const bool is_unpinned =
         old.image() == task.image() && old.container().image_digest().empty() &&
+        old.container().load().empty() &&
         absl::c_none_of(old.uploads(), [](const Upload& upload) {
           return upload.kind() == Upload::KIND_IMAGE;
         });

@@ -15,6 +15,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/service/images/image_hosts.h"
 #include "jaco/jobs/service/job_authorizer.h"
+#include "jaco/jobs/state/machine.h"
 #include "jaco/variables/variable_cipher.h"
 #include "jaco/variables/variable_state.h"
 
@@ -141,7 +142,9 @@ absl::Status ImageService::Check(const server::Caller& caller,
   }
   Command command;
   *command.mutable_job_register()->mutable_job() = job;
-  return AuthorizeJobCommand(node_->state(), access_, caller, command);
+  const absl::Status status =
+      AuthorizeJobCommand(node_->state(), access_, caller, command);
+  return status.ok() ? CheckOverwrite(jobs_->tables(), command) : status;
 }
 
 // The caller need not be able to read the stored login. The job that it may
