@@ -7,6 +7,7 @@ Whatever Docker keeps, jaco must keep. Needs root, and the groups `test` and
 
 import argparse
 import contextlib
+import os
 import random
 import time
 import unittest
@@ -79,6 +80,9 @@ class Trial:
         for path in [source] if mount.kind in FILES else [
             source / 'setting', source / f'added-{self._number}']:
           path.write_text(f'from step {self._number}\n')
+        if mount.kind == 'directory':
+          # jaco deliberately gives a new file the owner of its directory.
+          os.chown(path, source.stat().st_uid, source.stat().st_gid)
     docker, jaco = (runtime.replicas() for runtime in self._runtimes)
     self.up()
     # jaco may restart a replica to deliver files. Docker then does the same.

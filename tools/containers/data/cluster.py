@@ -1,6 +1,7 @@
 """A cluster of the tutorial's hosts, which notices a dead node sooner."""
 
 import contextlib
+import json
 import re
 from typing import Any
 
@@ -18,7 +19,10 @@ heartbeat_grace: %ds
 def call(host: Host, target: str, method: str = 'GET', body: Any = None) -> Any:
   socket = f'/proc/{host.pid}/root/run/jaco/jaco.sock'
   with contextlib.closing(UnixConnection(socket)) as connection:
-    status, response = connection.call(method, target, body)
+    try:
+      status, response = connection.call(method, target, body)
+    except json.JSONDecodeError as error:  # Nomad's errors are plain text.
+      raise Failure(f'{target} on {host.name}: {error.doc}') from None
   check(status == 200, f'{target} on {host.name}: {response}')
   return response
 
@@ -52,7 +56,7 @@ class Cluster:
 
   def await_nodes(self, status: str, *hosts: Host) -> None:
     def is_reached() -> bool:
-      with contextlib.suppress(Failure, OSError, ValueError):
+      with contextlib.suppress(Failure, OSError):
         return {host.name for host in hosts} <= {
             node['Name']
             for node in call(self.client, '/v1/nodes?resources=false')
