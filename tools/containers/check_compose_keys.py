@@ -32,7 +32,7 @@ def deploy(hosts: list[Host]) -> None:
     host.shell('echo "agent_allow_host_paths: true" >>/etc/jaco/jacod.yaml')
   Tutorial(hosts).follow('Create the cluster')
   hosts[0].shell('''cat >compose.yaml; mkdir html db
-      echo 1 >html/index.html; echo seed >db/rows
+      echo 1 >html/index.html; echo seed >db/rows; chown -R 1000 db
       jaco var put nomad/jobs/keys outer-key=o''',
                  stdin=(Path(__file__).parent / 'stack/keys.yaml').read_text())
   hosts[0].shell(APPLY.format(1))
@@ -60,9 +60,9 @@ def check_update(hosts: list[Host]) -> None:
   require_no_loss('the update of a single replica',
                   [one for one in requests if one.client.endswith('port')])
   require('the page is new', fetch(port_connection(hosts[1]), '/'), '2')
-  require('volumes keep their data',
+  require('volumes keep their data, and the setup runs again',
           inside(hosts, 'store', 'cat /var/lib/db/rows /state/setup/runs'),
-          'seed\nnew\nran')
+          'seed\nnew\nran\nran')
   require('so do anonymous volumes and host paths',
           inside(hosts, 'client', 'cat /anonymous/a /node/b'), 'a\nb')
   require('the same files change nothing',

@@ -181,10 +181,20 @@ class Drill:
       return True
     self._attempt('move', carry_out)
 
+  def _receiving_disk(self, kind: str) -> Path:
+    return (self._minio.disk if kind == 'backup'
+            else faults.agent_disk(self.target))
+
+  def filling_disk(self, kind: str) -> None:
+    def carry_out() -> bool:
+      command = self._start_until(kind, 'copying')
+      with faults.full(self._receiving_disk(kind), 0):
+        return command.succeeds(NO_SPACE)
+    self._attempt(kind, carry_out)
+
   def full_disk(self, kind: str) -> None:
     def carry_out() -> bool:
-      with faults.nearly_full(self._minio.disk if kind == 'backup'
-                              else faults.agent_disk(self.target)):
+      with faults.full(self._receiving_disk(kind), 10_000_000):
         self._start(kind).require_error(NO_SPACE)
       return False
     self._attempt(kind, carry_out)
@@ -245,6 +255,7 @@ def scenarios() -> dict[str, Callable[[Drill], None]]:
     if kind != 'move':
       found[f'{kind}-kill-minio'] = partial(Drill.kill_minio, kind=kind)
     found[f'{kind}-full-disk'] = partial(Drill.full_disk, kind=kind)
+    found[f'{kind}-filling-disk'] = partial(Drill.filling_disk, kind=kind)
   return found | {'move-kill-client': Drill.kill_client,
                   'wrong-passphrase': Drill.wrong_passphrase,
                   'lost-host': Drill.lost_host,

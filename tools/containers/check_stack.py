@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 from typing import Any, Callable
 
+from data.cluster import call
 from harness.wait import Failure, expect
 from lab import option_parser
 from stack import internet
@@ -226,7 +227,12 @@ class Stack:
     self.check_order('by a new deployment with the old volumes')
     self.shell('jaco delete --volumes shop')
     self.expect_no_remains()
-    expect('the volumes are deleted on request',
+    copies = call(self.hosts[0], '/v1/volumes/copies')
+    require('the volumes are deleted on request, but can be brought back',
+            {copy['Copy'] for copy in copies}, {'deleted'})
+    for copy in copies:
+      self.shell(f'jaco volume delete --purge {copy["ID"]}')
+    expect('a purge erases them',
            lambda: list(self.work.glob('*/var/lib/jaco-agent/volumes/*')), [])
     require('the whole tutorial ran', list(self.tutorial.sections_left), [])
 

@@ -32,10 +32,9 @@ def agent_disk(host: Host) -> Path:
 
 
 @contextlib.contextmanager
-def nearly_full(disk: Path) -> Iterator[None]:
-  """Leaves enough space for a copy to begin."""
+def full(disk: Path, free_bytes: int) -> Iterator[None]:
   filler = Filler(disk)
-  filler.fill(leave=10_000_000)
+  filler.fill(leave=free_bytes)
   try:
     yield
   finally:

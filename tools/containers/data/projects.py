@@ -77,6 +77,7 @@ class Project:
     self.name, self._rng = name, rng
     self._numbers = itertools.count()
     self._names = rng.sample(NAMES, len(NAMES))
+    self._nestable = [*PLAIN, 'image', 'image']
     self.services = [
         Service(one, f'{name}/{one}:{rng.choice(["latest", "main", "1.2"])}',
                 rng.choice([1, 1, 2]), rng.choice(['always', 'unless-stopped']),
@@ -87,6 +88,7 @@ class Project:
       self.add_mount(rng.choice(['named', 'anonymous', 'image']), service)
     for kind in sorted(kinds, key=KINDS.index):
       self.add_mount(kind, rng.choice(self.services))
+    self._nestable = [kind for kind in PLAIN if kind != 'image']
     # The directories in which the images have files.
     self.filled = sorted({mount.target for mount in self.mounts()
                           if mount.kind not in FILES and rng.random() < 0.6})
@@ -114,9 +116,8 @@ class Project:
       outer = self._rng.choice([
           mount for mount in service.mounts if not mount.read_only
           and mount.kind not in (*FILES, 'own', 'tmpfs')])
-      return self._plain(
-          self._rng.choice([one for one in PLAIN if one != 'image']),
-          f'{outer.target}/nested')
+      return self._plain(self._rng.choice(self._nestable),
+                         f'{outer.target}/nested')
     kinds = ('directory',) if kind == 'subdirectory' else SHAREABLE
     taken = {mount.target for mount in service.mounts}
     other = self._rng.choice(
