@@ -95,19 +95,26 @@ absl::Status RunTarInVolume(const std::string& path, bool imports) {
   if (absl::Status status = ConfineToVolume(path, imports); !status.ok())
     return status;
   std::vector<std::string> command = jobs::TarCommand(/*creates=*/!imports);
-  if (!imports) {
+  if (imports) {
+    command.emplace_back("--block-number");
+  } else {
     for (const std::string& word : ExportedMembers()) command.push_back(word);
   }
   const auto result = env::RunProgram(
       {.path = command[0],
        .arguments = command,
-       .streams = {STDIN_FILENO, STDOUT_FILENO, env::Program::kInMemory},
+       .streams = {STDIN_FILENO,
+                   imports ? env::Program::kInMemory : STDOUT_FILENO,
+                   env::Program::kInMemory},
        .output_bytes_max = kTarErrorBytesMax,
        .confine = [] { return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0; }});
   if (!result.ok()) return result.status();
   // Tar only warns about an attribute that it cannot set.
   if (!result->succeeded || !result->errors.empty())
     return absl::UnknownError(result->errors);
+  // Tar succeeds if its input ends between two files.
+  if (imports && !result->output.ends_with("** Block of NULs **\n"))
+    return absl::DataLossError("tar: the archive is incomplete");
   if (!imports || syncfs(env::OpenDirectoryAt(AT_FDCWD, ".").get()) == 0)
     return absl::OkStatus();
   return env::ErrnoStatus("sync", path, errno);

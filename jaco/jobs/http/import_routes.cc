@@ -235,6 +235,7 @@ struct VolumeStreamTarget {
     const Volume* copy = tables.FindVolume(id);
     const bool imports = action == kImportAction;
     if (copy == nullptr || copy->deleting() ||
+        !MaySee(*now, copy->name_space()) ||
         copy->state() !=
             (imports ? VOLUME_STATE_INCOMING : VOLUME_STATE_CURRENT))
       return net::NotFound(imports ? "the import has been cancelled"
@@ -243,7 +244,10 @@ struct VolumeStreamTarget {
     if (!may.ok()) return may;
     const std::string why = WhyHostCannotCopy(tables, copy->host_id());
     if (!why.empty()) return MakeError(ErrorCode::kConflict, why);
-    return copy;
+    if (copy->has_labelled_event()) return copy;
+    return MakeError(ErrorCode::kConflict,
+                     "the volume is not ready on its node, or the cluster is "
+                     "below feature level 10");
   }
 
   const server::Services* services = nullptr;
