@@ -38,6 +38,8 @@ struct ComposeFiles {
   // The named volumes that the deployed job mounts. A directory that has become
   // one of these remains a volume, whatever it contains now.
   std::set<std::string> deployed_volumes;
+  // Those of them that the current revision mounts, if there is a revision.
+  std::optional<std::set<std::string>> mounted_volumes;
   // If false, the job must run on servers and agents below feature level 10.
   bool keeps_data = true;
   // The `image_*` settings of the services whose images are known.

@@ -123,6 +123,27 @@ class BindsTest(ContainersTest):
     self.cli('apply', '--wait')
     self.assertEqual(self.inside('web', show), '2 row row code x'.split())
 
+  @unittest.skipUnless(shutil.which('git'), 'needs git')
+  def test_a_wider_mount_and_a_clone_keep_the_data(self):
+    self.compose(web=['./app/a.db:/app/a.db', './own:/own'])
+    self.local("""mkdir app own; chown 7 own; echo 1 | tee app/a.db >app/code
+        printf '%s\\n' a.db keys/ >.gitignore; git init -q; git add .
+        git -c user.name=n -c user.email=n@a.test commit -qm first""")
+    self.cli('apply', '--wait')
+    self.inside('web', 'echo row >/app/a.db')
+    self.compose(web=['./app:/app', './own:/own'])
+    self.cli('apply', '--wait')
+    self.local('mkdir app/keys; echo key >app/keys/k')
+    self.cli('apply', '--wait')
+    self.enter('clone')
+    self.local('git clone -q ../../a/shop .; cp ../../a/shop/compose.yaml .')
+    self.assertEqual(self.cli('apply'), 'No changes\n')
+    self.local('mv app/code app/next')
+    self.cli('apply', '--wait')
+    self.assertEqual(
+        self.inside('web', 'cd /app; cat a.db keys/k; ls; stat -c %u /own'),
+        'row key a.db keys next 7'.split())
+
   def test_import_and_export(self):
     self.local("""mkdir -p d/sub/.git; cd d; echo 1 >sub/.git/HEAD
         head -c 3000000 /dev/urandom >'a ü'; ln 'a ü' hard; ln -s ./x link
@@ -149,7 +170,8 @@ class BindsTest(ContainersTest):
       link.type, link.linkname = tarfile.SYMTYPE, str(self.home)
       tar.addfile(link)
       tar.addfile(tarfile.TarInfo('out/escaped'))
-    for data in archive.getvalue(), b'no archive', b'':
+    whole = archive.getvalue()
+    for data in whole, whole[:512], b'no archive', b'':
       self.refused('tar:', 'volume', 'import', 'plain', '-', '--accept-loss',
                    stdin=data)
     self.cli('volume', 'export', 'plain', 'again')

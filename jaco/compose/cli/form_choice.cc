@@ -150,6 +150,7 @@ std::optional<ChosenForm> ChooseForm(jobs::cli::JobClient& client,
     return std::nullopt;
   }
   // A volume outlives its deployment, so the cluster's volumes count too.
+  if (!deployed->IsNull()) files.mounted_volumes = NamedVolumesOf(*deployed);
   files.deployed_volumes = NamedVolumesOf(*deployed);
   for (const cmd::Json& one :
        client.GetIfAllowed("/v1/volumes?type=host").Items()) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -12,6 +13,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -68,6 +70,18 @@ bool IsDataMount(const std::string& source, const std::string& target) {
          IsNamedLikeData(source);
 }
 
+// Undoes VolumeNameFor by trying the usual separators for each dash in `path`
+// from `from` on. Returns true if `path` then has the checksum.
+bool RestoreSeparators(std::string& path, size_t from, uint32_t checksum) {
+  const size_t dash = path.find('-', from);
+  if (dash == path.npos) return Crc32c(path) == checksum;
+  for (const char c : absl::string_view("/._ -")) {
+    path[dash] = c;
+    if (RestoreSeparators(path, dash + 1, checksum)) return true;
+  }
+  return false;
+}
+
 class BindClassifier {
  public:
   // The arguments must outlive the object.
@@ -84,6 +98,10 @@ class BindClassifier {
         AddUse(mount, data);
     }
     for (const PathChoice& choice : stack_.overlay().paths) AddChoice(choice);
+    for (const auto& [path, use] : std::map(uses_)) {
+      if (stack_.keeps_data() && IsInProject(path) && !choices_.contains(path))
+        AddEarlierVolumes(path, use);
+    }
     // A directory sorts before everything in it.
     for (const auto& [path, use] : uses_) {
       BindSource source = Classify(path, use);
@@ -117,6 +135,56 @@ class BindClassifier {
                       absl::c_linear_search(data_directories, target) ||
                       IsDataMount(Relative(path), target);
     written_trees_.insert(lineage.begin(), lineage.end());
+  }
+
+  // Keeps the data of a mount that has been widened, as from ./a/b to ./a.
+  void AddEarlierVolumes(const std::string& directory, const BindUse& use) {
+    if (deployed_.empty() || KindOf(directory) == PathKind::kFile) return;
+    const auto& mounted = stack_.files().mounted_volumes;
+    const bool is_new = use.written && !InKnownVolume(directory).has_value();
+    for (const std::string& name :
+         mounted.has_value() && !is_new ? *mounted : deployed_) {
+      const std::optional<std::string> inner =
+          PathOfVolume(name, Relative(directory));
+      if (inner.has_value() && !inner->empty()) {
+        uses_.try_emplace(directory + *inner, BindUse{use.line});
+      } else if (!inner.has_value() && is_new && mounted.has_value() &&
+                 mounted->contains(name) &&
+                 absl::c_none_of(uses_, [&](const auto& one) {
+                   return VolumeAt(one.first, one.first).volume == name;
+                 })) {
+        document_.Refuse(use.line, "the volume ", name,
+                         " may have data that belongs in ", Shown(directory),
+                         "; keep mounting its path as well, or remove that "
+                         "mount in an apply of its own");
+      }
+    }
+  }
+
+  // Returns the path below `relative`, such as "/b", that a volume stands for.
+  // Returns an empty string for other volumes, and nullopt if the name is too
+  // long or unusual to tell.
+  std::optional<std::string> PathOfVolume(absl::string_view name,
+                                          const std::string& relative) const {
+    constexpr size_t kSuffixBytes = 9;
+    constexpr int kSeparatorsMax = 7;
+    std::string prefix = VolumeNameFor(stack_, relative + "/");
+    prefix.resize(prefix.size() - kSuffixBytes);
+    uint32_t checksum = 0;
+    if (!absl::ConsumePrefix(&name, prefix) || name.size() < kSuffixBytes ||
+        name[name.size() - kSuffixBytes] != '-' ||
+        !absl::SimpleHexAtoi(name.substr(name.size() - kSuffixBytes + 1),
+                             &checksum))
+      return "";
+    name.remove_suffix(kSuffixBytes);
+    if (absl::c_count(name, '-') > kSeparatorsMax) return std::nullopt;
+    // A name lacks the characters before the first letter or digit.
+    for (const char* start : {"-", "/.", "/_", "./"}) {
+      std::string path = absl::StrCat(relative, start, name);
+      if (RestoreSeparators(path, relative.size(), checksum))
+        return IsWithin(path, relative) ? path.substr(relative.size()) : "";
+    }
+    return std::nullopt;
   }
 
   void AddChoice(const PathChoice& choice) {

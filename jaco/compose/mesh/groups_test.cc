@@ -272,6 +272,23 @@ TEST_F(ComposeMeshTest, EveryWritablePathOfTheProjectIsAVolume) {
   });
 }
 
+TEST_F(ComposeMeshTest, AWiderMountShowsTheDataOfTheEarlierOne) {
+  const auto deploy = [&](const std::string& path) {
+    options_.deployed_volumes = {};
+    options_.mounted_volumes = options_.deployed_volumes = {
+        Read({"volumes: ['" + path + ":/x']"})->binds.begin()->first};
+    return *options_.deployed_volumes.begin();
+  };
+  ExpectJob({"volumes: ['./html:/h']",
+             {deploy("./html/my_db/a-1.db") + " target: /h/my_db/a-1.db"}});
+  ExpectJob({"volumes: ['.:/h']", {deploy("./.state") + " target: /h/.state"}});
+  ExpectJob({"volumes: ['./html:/h']", {"!" + deploy("./html-old")}});
+  deploy("./html/a+b");
+  EXPECT_THAT(Read({"volumes: ['./html:/h']"}).status().ToString(),
+              HasSubstr("may have data that belongs in"));
+  ExpectJob({"volumes: ['./html:/h', './html/a+b:/x']", {"target: /h/a+b"}});
+}
+
 TEST_F(ComposeMeshTest, Mounts) {
   options_.keeps_data = false;
   ExpectJobs({

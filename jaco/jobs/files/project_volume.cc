@@ -57,11 +57,15 @@ Edits EditsBetween(const Manifest& from, const Manifest& to) {
 void CopyOwner(const Location& from, const Location& to) {
   struct stat info = {};
   if (fstatat(from.parent.get(), from.name.c_str(), &info,
-              AT_SYMLINK_NOFOLLOW) == 0 &&
+              AT_SYMLINK_NOFOLLOW) != 0 ||
       fchownat(to.parent.get(), to.name.c_str(), info.st_uid, info.st_gid,
-               AT_SYMLINK_NOFOLLOW) == 0 &&
-      S_ISDIR(info.st_mode)) {
+               AT_SYMLINK_NOFOLLOW) != 0)
+    return;
+  if (S_ISDIR(info.st_mode)) {
     fchmod(env::OpenDirectoryAt(to.parent.get(), to.name).get(),
+           info.st_mode & 07777);
+  } else if ((info.st_mode & (S_ISUID | S_ISGID)) != 0) {
+    fchmod(env::OpenRegularAt(to.parent.get(), to.name, O_RDONLY).get(),
            info.st_mode & 07777);
   }
 }

@@ -3,7 +3,9 @@
 #include <fcntl.h>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/jobs/cli/transfer/import.h"
 #include "jaco/jobs/files/tree.h"
 
 namespace jaco::compose::cli {
@@ -39,10 +41,31 @@ absl::StatusOr<Manifest> ScanLocalTree(const LocalTree& tree,
     local.merge(*part);
   }
   for (std::string path : tree.holes) {
+    if (!tree.has_readers || known.contains(path)) continue;
     for (; path != kContent; path.resize(path.rfind('/')))
       local.emplace(path, Entry{Entry::kDirectory, 0755});
   }
   return local;
+}
+
+// Keeps the added files that git ignores, which another checkout has deployed.
+void KeepIgnoredFiles(const LocalTree& tree, const Manifest& applied,
+                      Manifest& entries) {
+  std::string missing;
+  for (const auto& [path, entry] : applied) {
+    missing += absl::StrCat(".", absl::StripPrefix(path, kContent),
+                            std::string(1, '\0'));
+  }
+  if (missing.empty()) return;
+  const std::string ignored =
+      jobs::cli::AskGit(tree.path, {"check-ignore", "-z", "--stdin"}, missing);
+  for (const absl::string_view name :
+       absl::StrSplit(ignored, '\0', absl::SkipEmpty())) {
+    for (std::string path = absl::StrCat(kContent, name.substr(1));
+         path != kContent && applied.contains(path);
+         path.resize(path.rfind('/')))
+      entries.emplace(path, applied.at(path));
+  }
 }
 
 }  // namespace
@@ -64,12 +87,14 @@ absl::StatusOr<LocalChanges> FindLocalChanges(
         (was_imported || entry.in_git) && CountsLocally(tree, path))
       changes.entries[path] = {};
   }
+  Manifest added;
   for (const auto& [path, entry] : volume.applied) {
-    if (!local->contains(path) &&
-        (EntryAt(volume.imported, path).kind != Entry::kAbsent ||
-         !CountsLocally(tree, path)))
-      changes.entries.emplace(path, entry);
+    if (local->contains(path)) continue;
+    const bool stays = EntryAt(volume.imported, path).kind != Entry::kAbsent ||
+                       !CountsLocally(tree, path);
+    (stays ? changes.entries : added).emplace(path, entry);
   }
+  if (!was_imported) KeepIgnoredFiles(tree, added, changes.entries);
   return changes;
 }
 

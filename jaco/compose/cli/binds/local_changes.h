@@ -16,7 +16,9 @@ struct LocalTree {
   std::string path;  // Stands for kContent, and has no symlinks.
   // The mounted paths. If the value is false, the local files do not count.
   std::map<std::string, bool> scopes;
-  std::set<std::string> holes;  // These count as empty directories.
+  std::set<std::string> holes;  // The paths of other volumes.
+  // If true, the holes need directories, which a read-only mount cannot create.
+  bool has_readers = false;
 };
 
 struct LocalChanges {

@@ -1,5 +1,7 @@
 #include "jaco/compose/cli/binds/volume_update.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <utility>
@@ -94,6 +96,7 @@ LocalTree VolumeUpdate::Tree() const {
     const std::string choice = ChoiceFor(subpath);
     const bool seeds =
         choice == "seeded_volume" && !is_shared_ && !is_deployed_;
+    tree.has_readers |= one.mount->read_only();
     tree.scopes[ScopeOf(subpath)] =
         context_.HasFiles(bind_, subpath) && (choice.empty() || seeds);
   }
@@ -103,6 +106,25 @@ LocalTree VolumeUpdate::Tree() const {
 bool VolumeUpdate::HasLocalFiles() const {
   return std::ranges::any_of(Tree().scopes,
                              [](const auto& one) { return one.second; });
+}
+
+bool VolumeUpdate::IsPreparedDirectory() const {
+  struct stat info = {};
+  if (context_.KindOf(bind_, "") != PathKind::kEmptyDirectory ||
+      stat(bind_.path.c_str(), &info) != 0)
+    return false;
+  const bool has_usual_mode = (info.st_mode & 07757) == 0755;
+  // Without an import, a container's user gets the directory. That does not
+  // help one that starts as root and then switches.
+  return std::ranges::any_of(mounts(), [&](const BindMount& one) {
+    std::string user = one.task->user().empty()
+                           ? one.task->container().image_user()
+                           : one.task->user();
+    user = user.substr(0, user.find(':'));
+    const bool is_root = user.empty() || user == "0" || user == "root";
+    return one.mount->no_copy() && !one.mount->read_only() &&
+           (!has_usual_mode || (is_root && info.st_uid != 0));
+  });
 }
 
 // ---- The cluster's side.
@@ -188,7 +210,8 @@ bool VolumeUpdate::ImportIfNew() {
       mounts(),
       [](const BindMount& one) { return !FormerDigestOf(one).empty(); });
   if (!is_shared_ || has_copies || IsPlain() ||
-      !(is_new_ || Has(VolumeFiles::kEmpty)) || !context_.HasFiles(bind_, "") ||
+      !(is_new_ || Has(VolumeFiles::kEmpty)) ||
+      !(context_.HasFiles(bind_, "") || IsPreparedDirectory()) ||
       ChoiceFor("") == "volume")
     return true;
   if (context_.dry_run) {
@@ -207,6 +230,10 @@ bool VolumeUpdate::ImportIfNew() {
       .job = boost::json::serialize(jobs::JobToJson(context_.job))};
   for (const auto& [subpath, choice] : bind_.choices) {
     if (choice == "volume") request.skipped.insert(ScopeOf(subpath));
+  }
+  // A database refuses to initialize a directory that has a placeholder.
+  for (const char* name : {".gitkeep", ".gitignore", ".keep"}) {
+    if (!context_.HasFiles(bind_, "")) request.skipped.insert(ScopeOf(name));
   }
   is_deployed_plain_ = false;
   return ImportVolume(context_.client, request) && Inspect();

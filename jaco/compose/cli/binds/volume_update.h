@@ -71,6 +71,8 @@ class VolumeUpdate {
   std::string ChoiceFor(const std::string& subpath) const;
   LocalTree Tree() const;
   bool HasLocalFiles() const;
+  // Returns true if the path is an empty directory whose owner or mode matters.
+  bool IsPreparedDirectory() const;
   void Warn(absl::string_view text) const;
   bool Report(const absl::Status& status) const;
   std::string WaysOut(const std::string& volume) const;

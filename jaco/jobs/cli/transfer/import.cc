@@ -212,11 +212,13 @@ bool IsNamedLikeBind(absl::string_view name) {
 }
 
 std::string AskGit(const std::string& directory,
-                   const std::vector<std::string>& arguments) {
+                   const std::vector<std::string>& arguments,
+                   const std::string& input) {
   // A service may have written the repository's settings.
   env::Program git{
       .path = "git",
       .arguments = {"git", "-c", "core.fsmonitor=", "-C", directory},
+      .input = input,
       .output_bytes_max = files::kManifestBytesMax,
       .in_foreground = true};
   git.arguments.insert(git.arguments.end(), arguments.begin(), arguments.end());

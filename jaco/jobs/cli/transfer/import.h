@@ -31,7 +31,8 @@ bool IsNamedLikeBind(absl::string_view name);
 
 // Returns what git prints in a directory, or an empty string if it fails.
 std::string AskGit(const std::string& directory,
-                   const std::vector<std::string>& arguments);
+                   const std::vector<std::string>& arguments,
+                   const std::string& input = "");
 
 // Adds `jaco volume import` and `jaco volume export`.
 void AddTransferCommands(cmd::CommandLine& line);
