@@ -9,6 +9,7 @@
 #include "jaco/jobs/http/route_lists.h"
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/http/volume_json.h"
+#include "jaco/jobs/http/volumes/copy_plan.h"
 #include "jaco/jobs/http/volumes/volume_access.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
@@ -181,7 +182,9 @@ void DeleteVolume(net::RouteCall call) {
       std::move(call), [id, removal](Jobs& jobs, const server::Caller& caller,
                                      net::Answer answer) {
         const Volume* const row = jobs.tables().FindVolume(id);
-        const absl::Status may = CheckDeletion(caller, row, kAnyCopy);
+        absl::Status may = CheckDeletion(caller, row, kAnyCopy);
+        if (may.ok() && caller.rights != nullptr)
+          may = CheckNamespaceOwns(jobs.tables(), *row);
         if (!may.ok()) return answer.Fail(may);
         const bool may_keep = !removal.purge &&
                               row->state() != VOLUME_STATE_INCOMING &&

@@ -121,7 +121,10 @@ absl::StatusOr<const Volume*> CopyPlanner::Newest(Volumes copies) const {
   return newest;
 }
 
-void CopyPlanner::AddAdoption(const Volumes& copies) {
+absl::Status CopyPlanner::AddAdoption(const Volumes& copies) {
+  for (const Volume* copy : copies) {
+    if (absl::Status status = CheckOwner(*copy); !status.ok()) return status;
+  }
   VolumeStart& start = AddStart(COPY_KIND_ADOPT, "", copies);
   if (!request_.new_name.empty())
     start.mutable_items(0)->mutable_volume()->set_name(request_.new_name);
@@ -139,6 +142,7 @@ void CopyPlanner::AddAdoption(const Volumes& copies) {
       NoteReplaced(current);
     NoteNewer(current == nullptr ? *copy : *current, RecencyOf(copy));
   }
+  return absl::OkStatus();
 }
 
 absl::Status CopyPlanner::Promote() {
@@ -165,11 +169,11 @@ absl::Status CopyPlanner::Promote() {
         others, [&](const Volume* copy) { return copy->host_id() == host_id; });
     other == others.end() ? left.push_back(one) : chosen.push_back(*other);
   }
-  AddAdoption(chosen);
+  absl::Status status = AddAdoption(chosen);
+  if (!status.ok()) return status;
   if (const auto fits = ChooseCopyHost(tables_, chosen, host_id); !fits.ok())
     Note(absl::StrCat(
         "The service may not start there: ", fits.status().message(), "."));
-  absl::Status status;
   for (const Volume* one : left)
     status.Update(LeaveBehind(*one, "standby on that node"));
   return status;
@@ -199,8 +203,7 @@ absl::Status CopyPlanner::Adopt() {
   });
   if (!candidates.empty()) {
     const auto copy = Newest(candidates);
-    if (copy.ok()) AddAdoption({*copy});
-    return copy.status();
+    return copy.ok() ? AddAdoption({*copy}) : copy.status();
   }
   if (absl::c_all_of(CopiesIn(VOLUME_STATE_CURRENT),
                      [this](const Volume* one) { return IsLost(one); }))
@@ -233,7 +236,9 @@ absl::Status CopyPlanner::AdoptAll() {
   }
   for (const auto& [key, copies] : found) {
     const auto copy = Newest(copies);
-    copy.ok() ? AddAdoption({*copy}) : plan_.errors.push_back(copy.status());
+    const absl::Status status =
+        copy.ok() ? AddAdoption({*copy}) : copy.status();
+    if (!status.ok()) plan_.errors.push_back(status);
   }
   if (found.empty())
     plan_.notes.push_back(absl::StrCat("Namespace ", request_.name_space,
@@ -248,16 +253,14 @@ absl::Status CopyPlanner::Undelete() {
            (!CopiesOf(tables_, *one, VOLUME_STATE_CURRENT).empty() ||
             (one->data_unix_ms() != 0 && ReplacedBy(tables_, *one) != nullptr));
   });
-  if (!deleted.empty()) {
-    AddAdoption({std::ranges::max(deleted, {}, DeletionOrderOf)});
-  } else if (CopiesIn(VOLUME_STATE_CURRENT).empty()) {
+  if (!deleted.empty())
+    return AddAdoption({std::ranges::max(deleted, {}, DeletionOrderOf)});
+  if (CopiesIn(VOLUME_STATE_CURRENT).empty()) {
     return Refusal(ErrorCode::kNotFound,
                    "has no deleted copy; `jaco volume backups ", name_,
                    "` lists its backups");
-  } else {
-    plan_.notes.push_back(
-        absl::StrCat("Volume \"", name_, "\" is not deleted."));
   }
+  plan_.notes.push_back(absl::StrCat("Volume \"", name_, "\" is not deleted."));
   return absl::OkStatus();
 }
 

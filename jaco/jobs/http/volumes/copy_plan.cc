@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/jobs/http/volumes/copy_planner.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/service/copies/copy_schedule.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
@@ -43,6 +44,24 @@ absl::StatusOr<std::string> ResolveCopyHost(const JobTables& tables,
       absl::StrCat(all.empty() ? "no node has" : "several nodes have",
                    " the name or ID \"", name,
                    "\"; `jaco node status` lists them"));
+}
+
+// A namespace cannot be deleted while it has a current volume. A row has a
+// `directory` if an agent has found it, so its index does not date its data.
+absl::Status CheckNamespaceOwns(const JobTables& tables, const Volume& copy) {
+  if (copy.name_space() == kDefaultNamespace) return absl::OkStatus();
+  const Namespace* space = tables.FindNamespace(copy.name_space());
+  for (const auto& [id, row] : tables.copies().NamedLike(copy)) {
+    const bool is_newer = space != nullptr && row->directory().empty() &&
+                          row->create_index() > space->create_index();
+    if (OriginOf(*row) == OriginOf(copy) && (IsCurrent(*row) || is_newer))
+      return absl::OkStatus();
+  }
+  return MakeError(
+      ErrorCode::kPermissionDenied,
+      absl::StrCat("this data of volume \"", copy.name(),
+                   "\" may be from an earlier namespace named ",
+                   copy.name_space(), ", so it needs an operator's token"));
 }
 
 CopyPlan PlanCopies(const JobTables& tables, const CopyRequest& request,
@@ -98,6 +117,11 @@ bool CopyPlanner::IsInScope(const Volume& copy) const {
   return !copy.deleting() &&
          (copy.name().empty() ? request_.by_operator
                               : copy.name_space() == request_.name_space);
+}
+
+absl::Status CopyPlanner::CheckOwner(const Volume& copy) const {
+  return request_.by_operator ? absl::OkStatus()
+                              : CheckNamespaceOwns(tables_, copy);
 }
 
 absl::Status CopyPlanner::FindCopies() {

@@ -55,8 +55,12 @@ struct CopyPlan {
 absl::StatusOr<std::string> ResolveCopyHost(const JobTables& tables,
                                             const std::string& name);
 
+// Returns permission_denied if only an operator may use this copy or backup,
+// because it may come from an earlier namespace of the same name.
+absl::Status CheckNamespaceOwns(const JobTables& tables, const Volume& copy);
+
 // Returns the commands for a request, or errors. Considers only the request's
-// namespace, and checks no permissions.
+// namespace, and does not check the caller's permissions in it.
 CopyPlan PlanCopies(const JobTables& tables, const CopyRequest& request,
                     int64_t now_ms);
 

@@ -43,6 +43,7 @@ class CopyPlanner {
   absl::Status FindRepository();
   bool Joins(CopyKind kind, const std::string& name);
   bool IsInScope(const Volume& copy) const;
+  absl::Status CheckOwner(const Volume& copy) const;
   Volumes CopiesIn(VolumeState state) const;
   absl::Status Ambiguous(const Volumes& copies) const;
   absl::StatusOr<const Volume*> Current() const;
@@ -64,7 +65,7 @@ class CopyPlanner {
   void NoteNewer(const Volume& volume, int64_t data_ms);
   absl::Status LeaveBehind(const Volume& volume, absl::string_view lacks);
   absl::StatusOr<const Volume*> Newest(Volumes copies) const;
-  void AddAdoption(const Volumes& copies);
+  absl::Status AddAdoption(const Volumes& copies);
   absl::Status Promote();
   absl::Status Adopt();
   absl::Status AdoptAll();

@@ -62,9 +62,9 @@ class CopyRoutesTest : public net::JobRoutesTest {
                backups + "}");
   }
 
-  void Grant(uint64_t granted) {
+  void Grant(uint64_t granted, const char* name_space = "default") {
     caller_.rights = std::make_shared<server::Permissions>(server::Permissions{
-        .granted = server::kReadHosts, .namespaces = {{"default", granted}}});
+        .granted = server::kReadHosts, .namespaces = {{name_space, granted}}});
   }
 
   std::string Start(const char* kind, const char* volume,
@@ -115,6 +115,34 @@ TEST_F(CopyRoutesTest, ATenantReachesNoForeignOrNamelessData) {
     Ask({"DELETE", absl::StrCat("/v1/volumes/copy/", id), ""});
     EXPECT_TRUE(jobs_.commands.empty());
   }
+}
+
+TEST_F(CopyRoutesTest, ANamespaceDoesNotInheritDataWithItsName) {
+  constexpr char kInDev[] = R"(,"Namespace":"dev")";
+  PutRow(Namespace(), "name: 'dev' create_index: 5");
+  AddListing(
+      "snapshots { id: '1' volume { name: 'db' name_space: 'dev' origin_id: "
+      "'db-current' } }");
+  PutRow(*jobs_.rows.FindOperation("list"), "name_space: 'dev'");
+  const auto expect = [&](const std::string& fields, bool is_allowed) {
+    AddCopy("dev-copy",
+            "name_space: 'dev' state: VOLUME_STATE_DELETED " + fields);
+    const auto outcome =
+        HasSubstr(is_allowed ? "COPY_KIND" : "earlier namespace");
+    EXPECT_THAT(Start("undelete", "db", kInDev), outcome) << fields;
+    EXPECT_THAT(Start("adopt", "dev-copy", kInDev), outcome) << fields;
+    EXPECT_THAT(Start("restore", "db", kInDev), outcome) << fields;
+    if (is_allowed) return;
+    EXPECT_THAT(
+        Ask({"DELETE", "/v1/volumes/copy/dev-copy?namespace=dev", ""}).Said(),
+        outcome);
+  };
+  expect("create_index: 4", true);
+  Grant(~server::kClusterWide, "dev");
+  AddCopy("successor", "name_space: 'dev' origin_id: 'new' create_index: 7");
+  expect("create_index: 4", false);
+  expect("create_index: 6 directory: 'found'", false);
+  expect("create_index: 6", true);
 }
 
 TEST_F(CopyRoutesTest, ReplacingDataNeedsThePermissionToDelete) {

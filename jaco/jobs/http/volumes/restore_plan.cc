@@ -152,6 +152,10 @@ bool CopyPlanner::NeedsRestore(const Restored& one) {
         "exists on several nodes; restore each with --backup and --node");
   if (!IsLost(one.current)) return skip("is in use");
   if (one.current != nullptr) return true;
+  if (absl::Status status = CheckOwner(label); !status.ok()) {
+    plan_.errors.push_back(status);
+    return false;
+  }
   for (const auto& [id, copy] : tables_.copies().NamedLike(label)) {
     if (copy->state() == VOLUME_STATE_DELETED) return skip("was deleted");
   }
@@ -234,6 +238,10 @@ absl::StatusOr<std::string> CopyPlanner::RestoreHost(
 }
 
 absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
+  for (const Restored& one : set) {
+    if (absl::Status status = CheckOwner(one.backup->volume()); !status.ok())
+      return status;
+  }
   const auto host = RestoreHost(set);
   if (!host.ok()) return host.status();
   VolumeStart* start = &AddStart(COPY_KIND_RESTORE, *host);
