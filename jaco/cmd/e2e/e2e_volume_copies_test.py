@@ -205,10 +205,12 @@ class VolumeCopiesTest(ContainersTest):
     self.assertEqual((idle['Error'], idle['Pause']), ('', 0))
     change()
     self.volume('backup', 'rows')
-    rows = self.path()
+    rows, wal = self.path(), self.path('wal')
     self.volume('restore', 'rows', '--accept-loss')
     self.assertNotEqual(self.path(), rows)
     self.assertEqual(describe(self.path()), describe(rows))
+    self.volume('adopt', rows.name, '--accept-loss')
+    self.assertEqual((self.path(), self.path('wal')), (rows, wal))
 
   def test_pauses(self):
     first, second = self.submit(

@@ -22,6 +22,7 @@ constexpr char kCopyVolumeHelp[] =
 constexpr char kCopyNodeHelp[] =
     "Name or ID of the node (default: a node that can run the service)";
 constexpr char kRepositoryHelp[] = "Repository to use (default: the only one)";
+constexpr char kAloneHelp[] = "Leave the service's other volumes as they are";
 constexpr char kAcceptLossHelp[] =
     "Replace the volume by older or different data; the replaced copy is kept";
 
@@ -225,8 +226,7 @@ void AddVolumeBackupCommands(cmd::CommandLine& line,
       "data --accept-loss")
       .Flag("--all", &options->all,
             "Restore every volume that is absent, or whose node is down")
-      .Flag("--alone", &options->alone,
-            "Leave the service's other volumes as they are")
+      .Flag("--alone", &options->alone, kAloneHelp)
       .Option("--repository", &options->repository, kRepositoryHelp)
       .Option("--backup", &options->backup,
               "ID of the backup (default: the newest)")
@@ -261,6 +261,7 @@ void AddCopyCommands(cmd::CommandLine& line) {
       "data")
       .Flag("--all", &options->all,
             "Adopt all found data whose volume is not in use")
+      .Flag("--alone", &options->alone, kAloneHelp)
       .Option("--name", &options->name, "Name for found data that has none")
       .Flag("--accept-loss", &options->accept_loss, kAcceptLossHelp);
   AddCopyCommand(line, options, "undelete",

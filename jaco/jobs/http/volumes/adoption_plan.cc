@@ -121,6 +121,22 @@ absl::StatusOr<const Volume*> CopyPlanner::Newest(Volumes copies) const {
   return newest;
 }
 
+// Returns `copy` and the copies of connected volumes that the same operation
+// has replaced. A service must not start on data from two instants.
+CopyPlanner::Volumes CopyPlanner::RetiredWith(const Volume& copy) const {
+  Volumes set = {&copy};
+  const Volume* current = ReplacedBy(tables_, copy);
+  if (copy.state() != VOLUME_STATE_RETIRED || current == nullptr) return set;
+  for (const Volume* one : Together(*current)) {
+    for (const Volume* other : CopiesOf(tables_, *one, VOLUME_STATE_RETIRED)) {
+      if (one != current && other->host_id() == copy.host_id() &&
+          other->data_unix_ms() == copy.data_unix_ms())
+        set.push_back(other);
+    }
+  }
+  return set;
+}
+
 absl::Status CopyPlanner::AddAdoption(const Volumes& copies) {
   for (const Volume* copy : copies) {
     if (absl::Status status = CheckOwner(*copy); !status.ok()) return status;
@@ -203,7 +219,7 @@ absl::Status CopyPlanner::Adopt() {
   });
   if (!candidates.empty()) {
     const auto copy = Newest(candidates);
-    return copy.ok() ? AddAdoption({*copy}) : copy.status();
+    return copy.ok() ? AddAdoption(RetiredWith(**copy)) : copy.status();
   }
   if (absl::c_all_of(CopiesIn(VOLUME_STATE_CURRENT),
                      [this](const Volume* one) { return IsLost(one); }))

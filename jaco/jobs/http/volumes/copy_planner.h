@@ -65,6 +65,7 @@ class CopyPlanner {
   void NoteNewer(const Volume& volume, int64_t data_ms);
   absl::Status LeaveBehind(const Volume& volume, absl::string_view lacks);
   absl::StatusOr<const Volume*> Newest(Volumes copies) const;
+  Volumes RetiredWith(const Volume& copy) const;
   absl::Status AddAdoption(const Volumes& copies);
   absl::Status Promote();
   absl::Status Adopt();
