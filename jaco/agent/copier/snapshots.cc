@@ -214,9 +214,13 @@ absl::StatusOr<Backup> ChooseBackup(const Backups& all,
   return found[0];
 }
 
-std::vector<std::string> ExpiredSnapshots(const Backups& all,
+std::vector<std::string> ExpiredSnapshots(Backups all,
                                           const jobs::BackupRepository& policy,
                                           int64_t now_ms) {
+  // A backup from a wrong clock would otherwise displace every later one.
+  std::erase_if(all, [now_ms](const Backup& one) {
+    return one.snapshot.unix_ms() > now_ms;
+  });
   std::set<std::string> kept;
   KeepPeriods(all, policy.keep_last(), "", kept);
   KeepPeriods(all, policy.keep_daily(), "%Y-%m-%d", kept);

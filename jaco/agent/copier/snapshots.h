@@ -54,7 +54,7 @@ absl::StatusOr<Backup> ChooseBackup(const Backups& all,
                                     const jobs::VolumeStep::Item& item);
 
 // Returns the IDs of the snapshots that no series keeps, and of unused drafts.
-std::vector<std::string> ExpiredSnapshots(const Backups& all,
+std::vector<std::string> ExpiredSnapshots(Backups all,
                                           const jobs::BackupRepository& policy,
                                           int64_t now_ms);
 

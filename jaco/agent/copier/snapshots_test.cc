@@ -32,6 +32,8 @@ std::string VolumeTags(const std::string& name_space, const std::string& name,
 
 class SnapshotsTest : public ::testing::Test {
  protected:
+  static constexpr int64_t kNowMs = int64_t{48} * 3600 * 1000;
+
   static std::string Id(char digit) { return std::string(64, digit); }
 
   void Add(char id, int hour, const std::string& tags) {
@@ -92,12 +94,21 @@ TEST_F(SnapshotsTest, KeepsWhatAnySeriesNeeds) {
   Add('5', 25, VolumeTags("a", "db"));
   Add('6', 26, "jaco-cluster,cluster=old");
   Add('7', 27, "jaco-cluster,cluster=new");
-  EXPECT_THAT(ExpiredSnapshots(All(), policy_, 0), IsEmpty());
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, kNowMs), IsEmpty());
   policy_.set_keep_last(1);
-  EXPECT_THAT(ExpiredSnapshots(All(), policy_, 0),
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, kNowMs),
               ElementsAre(Id('3'), Id('4')));
   policy_.set_keep_daily(2);
-  EXPECT_THAT(ExpiredSnapshots(All(), policy_, 0), ElementsAre(Id('3')));
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, kNowMs), ElementsAre(Id('3')));
+}
+
+TEST_F(SnapshotsTest, ABackupFromTheFutureDisplacesNothing) {
+  Add('1', 1, VolumeTags("a", "db"));
+  Add('2', 2, VolumeTags("a", "db"));
+  Add('3', 900, VolumeTags("a", "db"));
+  Add('4', 901, VolumeTags("a", "db"));
+  policy_.set_keep_last(1);
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, kNowMs), ElementsAre(Id('1')));
 }
 
 TEST_F(SnapshotsTest, KeepsTheDraftOfARunningBackup) {
@@ -105,7 +116,7 @@ TEST_F(SnapshotsTest, KeepsTheDraftOfARunningBackup) {
   Add('2', 2, VolumeTags("a", "db"));
   Add('3', 3, kDraftTag);
   policy_.set_keep_last(1);
-  EXPECT_THAT(ExpiredSnapshots(All(), policy_, 0), ElementsAre(Id('1')));
+  EXPECT_THAT(ExpiredSnapshots(All(), policy_, kNowMs), ElementsAre(Id('1')));
   EXPECT_THAT(ExpiredSnapshots(All(), policy_, int64_t{1} << 40),
               ElementsAre(Id('1'), Id('3')));
 }

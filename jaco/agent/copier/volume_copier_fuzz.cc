@@ -28,7 +28,8 @@ void FuzzSnapshots(absl::string_view text) {
   AddListed(*all, step, result);
   for (const auto& one : result.snapshots())
     JACO_CHECK(!one.has_volume() || IsUuid(one.volume().directory()));
-  for (const std::string& id : ExpiredSnapshots(*all, step.repository(), 0))
+  for (const std::string& id :
+       ExpiredSnapshots(*all, step.repository(), INT64_MAX))
     JACO_CHECK(id[0] != '-');
 }
 

@@ -36,6 +36,11 @@ bool CopyPlanner::IsLost(const Volume* current) const {
          !IsHostReady(tables_, current->host_id());
 }
 
+bool CopyPlanner::IsFuture(int64_t unix_ms) const {
+  constexpr int64_t kClockSkewMsMax = 3'600'000;
+  return unix_ms > now_ms_ + kClockSkewMsMax;
+}
+
 std::string CopyPlanner::Dated(int64_t unix_ms) const {
   const absl::Time time = absl::FromUnixNanos(UnixNanos(unix_ms));
   const int64_t seconds = std::max<int64_t>(
@@ -47,7 +52,7 @@ std::string CopyPlanner::Dated(int64_t unix_ms) const {
       : minutes > 0 ? absl::StrCat(minutes, "m", seconds % 60, "s")
                     : absl::StrCat(seconds, "s");
   return absl::StrCat(
-      age, " old (",
+      IsFuture(unix_ms) ? "dated in the future" : age + " old", " (",
       absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", time, absl::UTCTimeZone()), ")");
 }
 

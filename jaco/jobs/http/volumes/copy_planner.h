@@ -59,6 +59,7 @@ class CopyPlanner {
 
   // adoption_plan.cc
   bool IsLost(const Volume* current) const;
+  bool IsFuture(int64_t unix_ms) const;
   std::string Dated(int64_t unix_ms) const;
   void Note(std::string sentence);
   void NoteReplaced(const Volume* current);

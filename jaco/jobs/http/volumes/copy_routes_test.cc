@@ -233,6 +233,13 @@ TEST_F(CopyRoutesTest, ARestoreStaysOnItsNodeUnlessThatIsDown) {
               HasSubstr(R"(snapshot: "21" } host_id: "b")"));
 }
 
+TEST_F(CopyRoutesTest, ABackupFromTheFutureIsNotTheNewest) {
+  AddListing(Saved("9000000000000", "db", "a") + Saved("21", "db", "a"));
+  EXPECT_THAT(Start("restore", "db"), HasSubstr(R"(snapshot: "21")"));
+  EXPECT_THAT(Start("restore", "db", R"(,"Backup":"9")"),
+              HasSubstr(R"(snapshot: "9000)"));
+}
+
 TEST_F(CopyRoutesTest, RestoringAllKeepsTheVolumesOfANodeTogether) {
   AddCopy("deleted-copy", "name: 'old' state: VOLUME_STATE_DELETED");
   AddListing(Saved("6", "db", "a") + Saved("5", "x", "one") +

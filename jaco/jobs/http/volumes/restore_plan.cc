@@ -37,6 +37,9 @@ absl::Status CopyPlanner::FindBackups() {
     if (one.volume().name_space() == request_.name_space)
       backups_.push_back(&one);
   }
+  absl::c_stable_partition(backups_, [this](const VolumeSnapshot* one) {
+    return !IsFuture(one->unix_ms());
+  });
   return absl::OkStatus();
 }
 
@@ -258,6 +261,10 @@ absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
     Note(absl::StrCat("Backup ", backup->id().substr(0, 8), " of \"",
                       backup->volume().name(), "\" is ",
                       Dated(backup->unix_ms()), "."));
+    if (IsFuture(backups_.back()->unix_ms()))
+      Note(
+          "Some backups are dated in the future, and count as the oldest. "
+          "Check the clocks and `jaco volume backups`.");
     NoteReplaced(current);
     NoteNewer(current == nullptr ? backup->volume() : *current,
               backup->unix_ms());
