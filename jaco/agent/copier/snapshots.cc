@@ -168,7 +168,13 @@ void AddListed(const Backups& all, const jobs::VolumeStep& step,
   std::map<std::string, size_t> counts;
   std::set<std::pair<size_t, size_t>> ranked;
   for (size_t i = 0; i < all.size(); ++i) {
-    if (IsAskedFor(all[i], step)) ranked.emplace(counts[all[i].series]++, i);
+    if (!IsAskedFor(all[i], step)) continue;
+    const size_t rank = counts[all[i].series]++;
+    const bool is_named = absl::c_any_of(step.items(), [&](const auto& item) {
+      return !item.snapshot().empty() &&
+             absl::StartsWith(all[i].snapshot.id(), item.snapshot());
+    });
+    ranked.emplace(is_named ? 0 : rank, i);
   }
   std::set<size_t> chosen;
   size_t bytes = 0;

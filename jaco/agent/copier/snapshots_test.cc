@@ -83,6 +83,13 @@ TEST_F(SnapshotsTest, ALongListHasTheNewestOfEachVolumeInTheNamespace) {
   ASSERT_EQ(result.snapshots_size(), jobs::kSnapshotsMax);
   EXPECT_EQ(result.snapshots(0).id(), Id('2'));
   EXPECT_EQ(result.snapshots().rbegin()->id(), Id('1'));
+
+  Add('5', 0, VolumeTags("a", "db"));
+  step_.add_items()->mutable_volume()->set_name("db");
+  step_.mutable_items(0)->set_snapshot("55");
+  result.Clear();
+  AddListed(All(), step_, result);
+  EXPECT_EQ(result.snapshots().rbegin()->id(), Id('5'));
 }
 
 TEST_F(SnapshotsTest, KeepsWhatAnySeriesNeeds) {

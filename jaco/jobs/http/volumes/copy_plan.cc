@@ -331,6 +331,9 @@ absl::Status CopyPlanner::List() {
   } else if (request_.alone && !name_.empty()) {
     start.add_items()->mutable_volume()->set_name(name_);
   }
+  // A long list would otherwise leave out an old backup that is to be restored.
+  for (VolumeStart::Item& item : *start.mutable_items())
+    item.set_snapshot(request_.backup);
   return absl::OkStatus();
 }
 
