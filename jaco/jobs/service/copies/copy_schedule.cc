@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
@@ -17,18 +19,42 @@ namespace {
 constexpr Duration kCopyLookPause = Milliseconds(250);
 constexpr Duration kCopyRetryPause = Seconds(60);
 constexpr Duration kPruneInterval = Seconds(24 * 3600);
+constexpr Duration kCopyRetryPauseMax = Seconds(3600);
+// A check reads gigabytes, and no scheduled backup starts meanwhile.
+constexpr Duration kPruneRetryPause = Seconds(6 * 3600);
+// A pruning holds back new backups only while the running ones are this young.
+constexpr Duration kPruneWaitMax = Seconds(600);
 constexpr int kVolumesPerLook = 1'000;
 constexpr int kScheduledPerHostMax = 2;
 
+// Each attempt runs hooks and may freeze tasks, so the pause grows with the
+// time for which the copy has been due. The first copy was due at `first_ms`.
+Duration CopyRetryPause(const CopyStatus& status, Duration interval,
+                        int64_t first_ms) {
+  if (status.kind() == COPY_KIND_PRUNE) return kPruneRetryPause;
+  const int64_t due_ms =
+      status.success_unix_ms() == 0
+          ? first_ms
+          : status.success_unix_ms() + interval.milliseconds();
+  const Duration late = Milliseconds(std::clamp(
+      status.failure_unix_ms() - due_ms, kCopyRetryPause.milliseconds(),
+      kCopyRetryPauseMax.milliseconds()));
+  // This failure has frozen the tasks for as long as is allowed.
+  if (absl::StrContains(status.error(), "agent_pause_limit"))
+    return std::clamp(interval, late, kCopyRetryPauseMax);
+  return std::min(interval, late);
+}
+
 // A time in the future came from a wrong clock, and must not stop the copies.
-bool IsCopyDue(const CopyStatus& status, Duration interval, int64_t wall_ms) {
+bool IsCopyDue(const CopyStatus& status, Duration interval, int64_t wall_ms,
+               int64_t first_ms = 0) {
   const auto has_passed = [&](int64_t since_ms, Duration wait) {
     return since_ms == 0 || std::max(wall_ms - since_ms, since_ms - wall_ms) >=
                                 wait.milliseconds();
   };
   return has_passed(status.success_unix_ms(), interval) &&
          has_passed(status.failure_unix_ms(),
-                    std::min(interval, kCopyRetryPause));
+                    CopyRetryPause(status, interval, first_ms));
 }
 
 struct DueCopies {
@@ -47,6 +73,26 @@ struct DueCopies {
                nullptr;
   }
 
+  bool IsPruneDue(const BackupRepository& repository) const {
+    const CopyStatuses& all = repository.statuses();
+    return IsCopyDue(StatusOf(all, COPY_KIND_OPEN), kPruneInterval, wall_ms) &&
+           IsCopyDue(StatusOf(all, COPY_KIND_PRUNE), kPruneInterval, wall_ms);
+  }
+
+  // Overlapping backups of many volumes would never leave a gap for pruning.
+  bool YieldsToPrune(const BackupRepository& repository) const {
+    if (!IsPruneDue(repository)) return false;
+    bool is_in_use = false;
+    for (const auto& [id, one] : tables.copies().active) {
+      if (one->repository() != repository.name()) continue;
+      if (std::abs(wall_ms - one->create_unix_ms()) >
+          kPruneWaitMax.milliseconds())
+        return false;
+      is_in_use = true;
+    }
+    return is_in_use;
+  }
+
   // Pruning needs the repository for itself.
   bool IsFree(const BackupRepository& repository, CopyKind kind) const {
     if (!repository.host_id().empty() &&
@@ -55,6 +101,7 @@ struct DueCopies {
     if (kind != COPY_KIND_OPEN &&
         StatusOf(repository.statuses(), COPY_KIND_OPEN).success_unix_ms() == 0)
       return false;
+    if (kind == COPY_KIND_BACKUP && YieldsToPrune(repository)) return false;
     return absl::c_none_of(tables.copies().active, [&](const auto& one) {
       return one.second->repository() == repository.name() &&
              (kind == COPY_KIND_PRUNE ||
@@ -77,10 +124,9 @@ struct DueCopies {
         return std::nullopt;
     } else if (repository.backs_up_cluster() &&
                IsCopyDue(StatusOf(statuses, COPY_KIND_CLUSTER_BACKUP), interval,
-                         wall_ms)) {
+                         wall_ms, opened.success_unix_ms())) {
       kind = COPY_KIND_CLUSTER_BACKUP;
-    } else if (!IsCopyDue(opened, kPruneInterval, wall_ms) ||
-               !IsCopyDue(StatusOf(statuses, kind), kPruneInterval, wall_ms)) {
+    } else if (!IsPruneDue(repository)) {
       return std::nullopt;
     }
     VolumeStart start;
@@ -138,11 +184,13 @@ struct DueCopies {
     if (start.has_value()) return start;
     // Of the copies that are due, the one that was tried longest ago is next.
     int64_t oldest_ms = INT64_MAX;
-    const auto is_next = [&](const CopyStatus& status, int64_t interval_ns) {
+    const auto is_next = [&](const CopyStatus& status, int64_t interval_ns,
+                             int64_t opened_ms = 0) {
       const int64_t tried_ms =
           std::max(status.success_unix_ms(), status.failure_unix_ms());
       if (tried_ms >= oldest_ms ||
-          !IsCopyDue(status, Nanoseconds(interval_ns), wall_ms))
+          !IsCopyDue(status, Nanoseconds(interval_ns), wall_ms,
+                     std::max(opened_ms, volume.create_unix_ms())))
         return false;
       oldest_ms = tried_ms;
       return true;
@@ -152,7 +200,9 @@ struct DueCopies {
       if (!IsScheduledIn(repository, volume) ||
           !IsFree(repository, COPY_KIND_BACKUP) || !CanWork(volume.host_id()) ||
           !is_next(StatusOf(volume.statuses(), COPY_KIND_BACKUP, entry.first),
-                   repository.interval_ns()))
+                   repository.interval_ns(),
+                   StatusOf(repository.statuses(), COPY_KIND_OPEN)
+                       .success_unix_ms()))
         continue;
       start = Together(COPY_KIND_BACKUP, volume, [&](const Volume& one) {
         return IsScheduledIn(repository, one);

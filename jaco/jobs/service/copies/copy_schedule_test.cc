@@ -1,0 +1,80 @@
+#include "jaco/jobs/service/copies/copy_schedule.h"
+
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/model/volume_copies.h"
+#include "jaco/jobs/testing/job_rig.h"
+
+namespace jaco::jobs {
+namespace {
+
+// One volume with daily backups, in a repository that was opened in minute 1.
+class CopyScheduleTest : public ::testing::Test, public testing::JobRig {
+ protected:
+  static constexpr int64_t kMinuteMs = 60'000;
+
+  CopyScheduleTest() {
+    AddHostWith("attributes { key: 'jaco.agent_level' value: '10' }");
+    PutRepository("");
+  }
+
+  static std::string Failure(const char* fields, int minute) {
+    return absl::StrCat("statuses { failure_unix_ms: ", minute * kMinuteMs, " ",
+                        fields, " }");
+  }
+  void PutRepository(const std::string& fields) {
+    tables.Put(testing::Parsed<BackupRepository>(
+        "name: 'r' location: '/r' interval_ns: 86400000000000 statuses { kind: "
+        "COPY_KIND_OPEN success_unix_ms: 60000 } " +
+        fields));
+  }
+  void FailBackup(int minute, const char* error) {
+    auto volume = testing::Parsed<Volume>(
+        "id: 'v' name: 'v' name_space: 'default' labelled_event: 1 " +
+        Failure("kind: COPY_KIND_BACKUP repository: 'r'", minute));
+    volume.set_host_id(HostId(1));
+    volume.mutable_statuses(0)->set_error(error);
+    tables.Put(volume);
+  }
+
+  // Returns what starts first from `minute` on, and how many minutes later.
+  std::string NextAfter(int minute) const {
+    for (int wait = 0; wait < 1000; ++wait) {
+      if (const auto next = CopySchedule().Next(tables, Instant(),
+                                                (minute + wait) * kMinuteMs))
+        return absl::StrCat(KindName(next->start().kind()), " ", wait);
+    }
+    return "";
+  }
+};
+
+TEST_F(CopyScheduleTest, RetriesOfABackupSlowDown) {
+  FailBackup(1, "unreachable");
+  EXPECT_EQ(NextAfter(1), "backup 1");
+  FailBackup(9, "unreachable");
+  EXPECT_EQ(NextAfter(9), "backup 8");
+  FailBackup(500, "unreachable");
+  EXPECT_EQ(NextAfter(500), "backup 60");
+  FailBackup(1, "raise agent_pause_limit");
+  EXPECT_EQ(NextAfter(1), "backup 60");
+}
+
+TEST_F(CopyScheduleTest, AFailedCheckWaitsForHours) {
+  PutRepository(Failure("kind: COPY_KIND_PRUNE", 2000));
+  EXPECT_EQ(NextAfter(2000), "prune 360");
+}
+
+TEST_F(CopyScheduleTest, BackupsLeaveAGapForPruningUnlessOneIsSlow) {
+  FailBackup(1, "unreachable");
+  EXPECT_EQ(NextAfter(2000), "prune 0");
+  tables.Put(testing::Parsed<VolumeOperation>(absl::StrCat(
+      "id: 'o' kind: COPY_KIND_BACKUP repository: 'r' create_unix_ms: ",
+      2000 * kMinuteMs)));
+  EXPECT_EQ(NextAfter(2000), "backup 11");
+}
+
+}  // namespace
+}  // namespace jaco::jobs
