@@ -130,8 +130,8 @@ std::string Certificates::CertificateProblem() const {
         node_->options().data_dir,
         "/node/secrets is missing: without a certificate this server cannot "
         "connect to its peers. Put the file back and restart jacod; if it is "
-        "lost, `jaco node remove` this server on a member, move its data "
-        "directory away and join it again");
+        "lost, `jaco node remove` this server on a member, wipe its data "
+        "directory except for agent/, and join it again");
   }
   const std::optional<env::Validity> when = NotNow();
   if (!when) return "";
@@ -139,7 +139,8 @@ std::string Certificates::CertificateProblem() const {
       "is valid ", DescribeValidity(*when),
       " only: if the clock is right, it is renewed as soon as this server "
       "hears from a leader; if no peer accepts it, `jaco node remove` this "
-      "server on a member, move its data directory away and join it again");
+      "server on a member, wipe its data directory except for agent/, and join "
+      "it again");
 }
 
 void Certificates::Load(absl::AnyInvocable<void(absl::Status)> done) {

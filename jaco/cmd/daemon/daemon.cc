@@ -500,7 +500,8 @@ class Daemon {
     }
     log_.Write(LogLevel::kWarning, "jacod",
                "the member has been permanently removed from the cluster; "
-               "delete its data directory before you add it again");
+               "delete its data directory, except for agent/, before you add "
+               "it again");
     loop_.After(kRemovalExitDelay, [this] { FinishAnswers(); });
   }
 

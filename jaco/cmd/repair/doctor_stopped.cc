@@ -67,8 +67,8 @@ void DiagnoseSecrets(const Config& config, env::FileSystem& files,
         {Severity::kBroken, "secrets",
          secrets.ok() ? "node/secrets is missing from this member"
                       : std::string(secrets.status().message()),
-         "provide its seal key; otherwise remove the node, move data_dir away, "
-         "and join again"});
+         "provide its seal key; otherwise remove the node, wipe data_dir "
+         "except for agent/, and join again"});
   }
   env::PosixEntropy entropy;
   const auto validity = net::OpenSslPki(&entropy).ValidityOf(
@@ -99,8 +99,8 @@ bool DiagnoseMissingFiles(const Config& config, env::FileSystem& files,
       {Severity::kBroken, "damage",
        absl::StrCat(config.data_dir, " belongs to a member but is missing ",
                     has_log ? "identity" : "raft/"),
-       "run `jaco node remove` for this server on another member, move "
-       "data_dir away, and join again"});
+       "run `jaco node remove` for this server on another member, wipe "
+       "data_dir except for agent/, and join again"});
   return true;
 }
 

@@ -36,8 +36,8 @@ std::string FormatRestored(const server::RestoreResponse& response) {
         "The file has only the key-value store, so this is a new cluster. Save "
         "the\n"
         "operator token now. This server is the only member: wipe the other "
-        "servers\n"
-        "and join them again.\n");
+        "servers,\n"
+        "except for data_dir/agent, and join them again.\n");
   }
   return absl::StrCat("Cluster restored.\n  cluster_id:   ",
                       response.cluster_id, "\n  taken_at:     ",
