@@ -1,5 +1,6 @@
 #include "jaco/agent/copier/repository.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -46,6 +47,22 @@ bool IsLockedOut(const absl::StatusOr<ToolExit>& exit) {
   return FailedWith(exit, "repository is already locked");
 }
 
+// restic does not sync files over SFTP, so a power failure can leave those of
+// an unfinished backup empty. One empty index makes all backups unreadable.
+void RemoveEmptyFiles(const std::string& repository) {
+  constexpr size_t kFinalNameBytes =
+      64;  // Longer while restic writes the file.
+  for (const char* kind : {"/index/", "/snapshots/"}) {
+    for (const std::string& name : NamesInPath(repository + kind)) {
+      const std::string path = absl::StrCat(repository, kind, name);
+      struct stat info = {};
+      if (name.size() == kFinalNameBytes && lstat(path.c_str(), &info) == 0 &&
+          info.st_size == 0)
+        unlink(path.c_str());
+    }
+  }
+}
+
 }  // namespace
 
 std::string HostedRepository(const Worker& worker, const std::string& name) {
@@ -61,6 +78,7 @@ absl::Status MakeHostedRepository(const Worker& worker,
 }
 
 absl::Status FindRepository(const Worker& worker, const std::string& path) {
+  if (path.starts_with(HostedRepository(worker, ""))) RemoveEmptyFiles(path);
   if (access((path + "/config").c_str(), R_OK) == 0) return absl::OkStatus();
   const bool is_absent = errno == ENOENT && access(path.c_str(), F_OK) == 0;
   const std::string cause = env::ErrnoText(errno);

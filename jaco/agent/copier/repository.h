@@ -29,7 +29,8 @@ absl::Status MakeHostedRepository(const Worker& worker,
                                   const std::string& name);
 
 // Succeeds if the directory holds a repository. Fails with kNotFound only if
-// one may be created there.
+// one may be created there. Cleans a hosted repository up after a power
+// failure.
 absl::Status FindRepository(const Worker& worker, const std::string& path);
 
 class Repository {

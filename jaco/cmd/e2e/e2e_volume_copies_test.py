@@ -206,6 +206,8 @@ class VolumeCopiesTest(ContainersTest):
     change()
     self.volume('backup', 'rows')
     rows, wal = self.path(), self.path('wal')
+    # A power failure can leave an empty index.
+    Path(f'{node.data}-volumes/repositories/main/index', 'a' * 64).touch()
     self.volume('restore', 'rows', '--accept-loss')
     self.assertNotEqual(self.path(), rows)
     self.assertEqual(describe(self.path()), describe(rows))
