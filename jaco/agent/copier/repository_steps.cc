@@ -94,6 +94,23 @@ std::string ReadDataOption(const Backups& all, int64_t now_ms) {
                       kCheckParts);
 }
 
+// The check is long, and its lock would block backups, also for 30 minutes
+// after this node has failed. A backup that ends meanwhile can cause a false
+// error.
+absl::Status CheckBackups(Repository& repository, const Backups& all,
+                          int64_t now_ms) {
+  const Tool check = {{"check", "--no-lock", ReadDataOption(all, now_ms)}};
+  const absl::Status status = repository.Run(check);
+  if (!absl::IsUnknown(status)) return status;
+  const auto after = repository.List();
+  const auto is_same = [](const Backup& a, const Backup& b) {
+    return a.snapshot.id() == b.snapshot.id();
+  };
+  return !after.ok() || absl::c_equal(all, *after, is_same)
+             ? status
+             : repository.Run(check);
+}
+
 }  // namespace
 
 // The client verifies the backup, and creates the file only if it is complete.
@@ -157,8 +174,7 @@ absl::Status PruneBackups(Worker& worker, Repository& repository) {
   if (!all.ok()) return all.status();
   const int64_t now_ms =
       Nanoseconds(absl::GetCurrentTimeNanos()).milliseconds();
-  absl::Status status =
-      repository.Run({{"check", ReadDataOption(*all, now_ms)}});
+  absl::Status status = CheckBackups(repository, *all, now_ms);
   std::vector<std::string> expired =
       ExpiredSnapshots(*all, worker.step().repository(), now_ms);
   while (status.ok() && !expired.empty()) {

@@ -246,7 +246,11 @@ class VolumeCopiesTest(ContainersTest):
     self.assertEqual(len(os.listdir(repository / 'snapshots')), 1)
     for pack in repository.glob('data/*/*'):
       pack.write_bytes(pack.read_bytes()[::-1])
-    self.volume('repository', 'check', 'main', code=1)
+    # No lock can be written now, and the verification needs none.
+    shutil.rmtree(repository / 'locks')
+    (repository / 'locks').touch()
+    self.assertIn('contains errors',
+                  self.volume('repository', 'check', 'main', code=1))
 
   def stall_backup(self, node):
     """Stops restic in a pause. Returns the operation, guard and worker."""
