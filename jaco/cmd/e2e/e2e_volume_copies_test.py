@@ -30,6 +30,7 @@ MOUNTS = ''.join(
     for name in ('rows', 'wal'))
 # At every instant, wal/log is as long as rows/log, or one byte longer.
 WRITER = 'while :; do echo >>/wal/log; echo >>/rows/log; usleep 5000; done'
+CLEAN_STOP = "trap ': >/wal/stopped; exit' TERM INT; "
 SLOW_STOP = ("trap 'touch /wal/stopping; until [ -e /wal/go ]; do usleep 50000;"
              " done; exit' TERM INT; sleep 600 & wait")
 STRICT_CHECK = '''service {
@@ -217,7 +218,8 @@ class VolumeCopiesTest(ContainersTest):
   def test_pauses(self):
     first, second = self.submit(
         self.begin(2, agent_pause_limit='4s'),
-        self.container('db', WRITER, MOUNTS, STRICT_CHECK) +
+        self.container('db', CLEAN_STOP + WRITER, MOUNTS,
+                       STRICT_CHECK).replace('"100ms"', '"2s"') +
         task('echo $$ >local/pid; exec sleep 600'))
     self.assert_consistent(self.await_standby(second),
                            self.path('wal', 'standby'))
@@ -244,6 +246,7 @@ class VolumeCopiesTest(ContainersTest):
 
     self.volume('repository', 'check', 'main')
     self.assertEqual(len(os.listdir(repository / 'snapshots')), 1)
+    self.check_stop_in_pause(first)
     for pack in repository.glob('data/*/*'):
       pack.write_bytes(pack.read_bytes()[::-1])
     # No lock can be written now, and the verification needs none.
@@ -251,6 +254,14 @@ class VolumeCopiesTest(ContainersTest):
     (repository / 'locks').touch()
     self.assertIn('contains errors',
                   self.volume('repository', 'check', 'main', code=1))
+
+  def check_stop_in_pause(self, node):
+    """The task shuts down, although the pause outlasts its kill_timeout."""
+    backup, _ = self.stall_backup(node)
+    self.jaco('job', 'stop', '--detach', 'db')
+    wait('the shutdown', (self.path('wal') / 'stopped').exists)
+    self.resume_restic()
+    self.outcome(backup)
 
   def stall_backup(self, node):
     """Stops restic in a pause. Returns the operation, guard and worker."""
@@ -270,6 +281,9 @@ class VolumeCopiesTest(ContainersTest):
     size = log.stat().st_size
     wait('the thaw', lambda: log.stat().st_size > size + 2 and
          'stopped' not in self.raw_task.read_text())
+    self.resume_restic()
+
+  def resume_restic(self):
     with contextlib.suppress(ProcessLookupError):
       signal.pidfd_send_signal(self.stalled, signal.SIGCONT)
     os.close(self.stalled)
