@@ -237,6 +237,48 @@ TEST_F(CopyChangeTest, RestoredServersFollowALabelThatTheyHaveForgotten) {
   EXPECT_EQ(Layout("db"), "");
 }
 
+TEST_F(CopyChangeTest, AJobWaitsIfALaterCopyOfItsVolumeIsFound) {
+  Volume label = LabelOf(First());
+  label.set_directory(HostId(8));
+  ReportLabel(HostId(2), label, 0);
+  EXPECT_EQ(States(), "h1:current h2:found");
+  label.set_directory(HostId(9));
+  label.add_history()->set_unix_ms(now_ms);
+  ReportLabel(HostId(3), label, 0);
+  Converge();
+  EXPECT_EQ(States(), "h1:found h2:found h3:found");
+  EXPECT_EQ(Layout("db"), "");
+}
+
+TEST_F(CopyChangeTest, TheSourceOfAMoveStaysRetiredIfTheTargetWasUsed) {
+  MoveUntilLastChanges();
+  const Volume target = *CopiesOf(tables, First(), VOLUME_STATE_INCOMING)[0];
+  Volume label = LabelOf(target);
+  label.set_state(VOLUME_STATE_CURRENT);
+  label.add_history()->set_id(5);
+  ReportLabel(HostId(2), label, target.modify_index());
+  EXPECT_EQ(States(), "h1:retired h2:found");
+}
+
+TEST_F(CopyChangeTest, AnUnlabelledTargetOnAReinstalledNodeIsIncomplete) {
+  ASSERT_EQ(Start("MOVE", first_, 2), "");
+  Volume label;
+  label.set_directory(tables.FindOperation(operation_)->items(0).target_id());
+  ReportLabel(HostId(3), label, 0);
+  EXPECT_EQ(States(), "h1:current h2:incoming h3:incoming");
+}
+
+TEST_F(CopyChangeTest, UndeletingBesideFoundDataNeedsConsent) {
+  Volume label = LabelOf(First());
+  Do("job_stop { job_id: 'db' }");
+  Converge();
+  Do("volume_delete { id: '" + first_ + "' }");
+  label.set_directory(HostId(9));
+  label.set_origin_id(HostId(9));
+  ReportLabel(HostId(2), label, 0);
+  EXPECT_THAT(Start("ADOPT", first_, 1), HasSubstr("also found on node h2"));
+}
+
 TEST_F(CopyChangeTest, AJobWaitsForBackupsFromAnotherCluster) {
   Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
   ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
