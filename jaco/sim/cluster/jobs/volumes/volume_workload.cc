@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/app/state_resources.h"
 #include "jaco/base/hash.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/sim/cluster/jobs/files/draw_from.h"
@@ -61,10 +62,9 @@ class VolumeWorkload final : public ClusterWorkload {
       operator_.StartServices();
       Tick();
     });
-    for (const char* what : {"volume-standby", "volume-backup"})
-      At(Instant() + Seconds(2), [this, what] {
-        if (!Skips(what)) Do({.what = what, .draw = prng_.Next()}, "");
-      });
+    for (const char* what : {"volume-standby", "volume-backup"}) {
+      if (!Skips(what)) DoAfter(Seconds(2), what);
+    }
   }
   ~VolumeWorkload() override { world_.queue().CancelAll(owner_); }
 
@@ -184,24 +184,32 @@ class VolumeWorkload final : public ClusterWorkload {
   // Replaces the copy of a node that is away, and may then undo that on the
   // servers.
   void FailOver(Prng& prng) {
-    const auto later = [&](int from_s, int until_s, const std::string& what) {
-      if (MayNeedRepair(what) && Skips(what)) return;
-      At(world_.now() + prng.Between(Seconds(from_s), Seconds(until_s)),
-         [this, what, draw = prng.Next()] {
-           Do({.what = what, .draw = draw}, "");
-         });
-    };
     const auto& rows = tables().VolumesNamed("default", "data");
     VolumeNode* node =
         rows.empty() ? nullptr : site_.FindNode(rows.begin()->first);
     if (node == nullptr) return;
+    away_ = rows.begin()->first;
     Strike(DrawWord({"node-cut", "node-crash", "node-agent-crash"}, prng),
-           *node, prng.Between(Seconds(3), Seconds(10)), prng);
-    later(0, 2, "state-save");
-    later(3, 4, "volume-promote");
-    later(3, 4,
-          DrawWord({"volume-restore", "volume-adopt", "volume-delete"}, prng));
-    if (prng.Chance(2, 3)) later(4, 6, "state-roll-back");
+           *node, prng.Between(Seconds(4), Seconds(10)), prng);
+    DoAfter(prng.Tail(Milliseconds(500)), "state-save");
+  }
+
+  void ContinueFailover() {
+    const jobs::Host* host = tables().FindHost(away_);
+    if (host == nullptr || jobs::IsReady(*host)) return;
+    away_.clear();
+    DoAfter(Duration(), "volume-promote");
+    DoAfter(Milliseconds(100), DrawWord({"volume-promote", "volume-restore",
+                                         "volume-adopt", "volume-delete"},
+                                        prng_));
+    if (prng_.Chance(2, 3))
+      DoAfter(prng_.Between(Milliseconds(300), Seconds(2)), "state-roll-back");
+  }
+
+  void DoAfter(Duration delay, const std::string& what) {
+    if (MayNeedRepair(what) && Skips(what)) return;
+    At(world_.now() + delay,
+       [this, what] { Do({.what = what, .draw = prng_.Next()}, ""); });
   }
 
   // About half of the outages outlast the heartbeat timeout.
@@ -251,6 +259,7 @@ class VolumeWorkload final : public ClusterWorkload {
     if (CompletesRestore(outer)) return OnRestored();
     site_.ledger.AfterEntry(command, index.value());
     site_.replicas.AfterEntry(command);
+    ContinueFailover();
     for (const auto& [id, copy] : tables().copies().active) {
       if (copy->modify_index() == index.value()) OnProgress(*copy);
     }
@@ -316,6 +325,7 @@ class VolumeWorkload final : public ClusterWorkload {
   StateRollback rollback_{world_};
   std::deque<Operation> deferred_;
   bool is_upgrading_ = prng_.Chance(1, 5);
+  std::string away_;  // The node of a failover, until it is marked as down.
   bool may_repair_ = false;
   uint64_t healed_index_ = 0;
   uint32_t healed_write_ = 0;
@@ -331,7 +341,7 @@ ClientKind VolumeClientKind(const SwarmOptions& options) {
            {"volume-move", 14},     {"volume-drain", 2},
            {"volume-undrain", 5},   {"volume-backup", 7},
            {"volume-restore", 7},   {"volume-standby", 6},
-           {"volume-promote", 8},   {"volume-cancel", 4},
+           {"volume-promote", 8},   {"volume-cancel", 2},
            {"volume-delete", 4},    {"volume-undelete", 6},
            {"volume-adopt", 12},    {"volume-purge-node", 2},
            {"node-agent-crash", 3}, {"node-crash", 3},
