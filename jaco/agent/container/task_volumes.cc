@@ -41,8 +41,8 @@ absl::Status StageVolumeFiles(const FillSource& from, const TaskMount& mount,
   }
   const std::string files = stage + "/files";
   for (const char* left : {"/draft", "/files"}) RemoveTree(stage + left);
-  const absl::Status copied =
-      CopyOutOfRoot(from.root, from.path, stage + "/draft", files);
+  const absl::Status copied = CopyOutOfRoot(
+      from.root, from.path, stage + "/draft", files, /*is_private=*/true);
   if (!copied.ok()) return copied;
   if (from.owner != nullptr) {
     info.st_uid = from.owner->uid;
@@ -53,6 +53,8 @@ absl::Status StageVolumeFiles(const FillSource& from, const TaskMount& mount,
     return env::ErrnoStatus("change the owner of", mount.source, errno);
   }
   if (access(files.c_str(), F_OK) != 0) return absl::OkStatus();
+  jobs::files::CopyAttributes(env::OpenDirectoryAt(AT_FDCWD, files).get(),
+                              volume);
   if (from.owner != nullptr) {
     const auto given =
         RunTool({"chown", "-RhP",

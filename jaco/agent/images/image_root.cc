@@ -100,16 +100,19 @@ void MakeDirectoriesInRoot(const std::string& root, const std::string& path,
 
 absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
                            const std::string& scratch,
-                           const std::string& target) {
+                           const std::string& target, bool is_private) {
   const env::Descriptor found = FindInRoot(root, path);
   if (env::NamesIn(found.get()).empty()) return absl::OkStatus();
   const std::string source = SharedPathOf(found) + "/.";
   HideStrayWhiteouts(source);
   const std::vector<std::string> steps[] = {
-      {"cp", "-RPT", "--preserve=mode,ownership,timestamps,links", source,
-       scratch},
-      {"find", scratch, "-type", "b,c", "-delete", "-o", "-type", "f", "-perm",
-       "/6000", "-exec", "chmod", "ug-s", "{}", "+"},
+      // Unlike --preserve=xattr, -a tolerates a disk without attributes.
+      {"cp", "-aT",
+       is_private ? "--no-preserve=context" : "--no-preserve=context,xattr",
+       source, scratch},
+      {"find", scratch, "-type", "b,c", "-delete", "-o",
+       is_private ? "-false" : "-true", "-type", "f", "-perm", "/6000", "-exec",
+       "chmod", "ug-s", "{}", "+"},
       {"mv", "-T", scratch, target}};
   for (const std::vector<std::string>& step : steps) {
     const absl::Status status = RunTool(step).status();

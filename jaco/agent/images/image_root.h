@@ -33,14 +33,15 @@ std::string ReadInRoot(const std::string& root, const std::string& path,
 void MakeDirectoriesInRoot(const std::string& root, const std::string& path,
                            uid_t uid, gid_t gid);
 
-// Copies the directory `path` to `target`, unless it is missing or empty. Users
-// of the host may reach `target`, so the copy has no device nodes, setuid or
-// setgid programs or file capabilities. It is prepared at `scratch`, which only
-// root may reach. Neither `scratch` nor `target` may exist. Blocks, and returns
-// the errors of RunTool.
+// Copies the directory `path` to `target`, unless it is missing or empty. The
+// copy has no device nodes. It keeps setuid and setgid programs and extended
+// attributes only if `is_private`, which means that users of the host cannot
+// reach `target`. It is prepared at `scratch`, which only root may reach.
+// Neither `scratch` nor `target` may exist. Blocks, and returns the errors of
+// RunTool.
 absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
                            const std::string& scratch,
-                           const std::string& target);
+                           const std::string& target, bool is_private = false);
 
 }  // namespace jaco::agent
 

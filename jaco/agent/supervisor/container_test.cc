@@ -303,6 +303,17 @@ TEST_F(ContainerTest, OnlyVolumesKeepChangesAndEmptyOnesAreFilled) {
             "v\n33:750\n33:644\n");
 }
 
+TEST_F(ContainerTest, AFilledVolumeHasSetuidBitsWithoutEffect) {
+  OnHost(
+      "mkdir -p volumes/v; layer base base 'mkdir n; :>n/f; chmod 6755 n/f'");
+  sandbox().mounts = {{.kind = MountKind::kVolume,
+                       .source = root_ + "/volumes/v",
+                       .target = "/n",
+                       .fills_from_image = true}};
+  EXPECT_EQ(ResultOf("grep -c ' /n .*nosuid' /proc/mounts"), "1\n");
+  EXPECT_EQ(OnHost("stat -c %a volumes/v/f"), "6755\n");
+}
+
 TEST_F(ContainerTest, AnEmptyImageVolumeStaysInTheVolumeAroundIt) {
   OnHost(
       "mkdir -p volumes/v; layer base base 'mkdir -p n/data n/code;"

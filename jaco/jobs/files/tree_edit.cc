@@ -17,7 +17,12 @@ namespace {
 
 constexpr char kStageDirectory[] = "staged";
 
-// Like a write to the file, this drops its capabilities.
+env::Descriptor OpenLocated(const Location& place) {
+  return env::OpenRegularAt(place.parent.get(), place.name, O_RDONLY);
+}
+
+}  // namespace
+
 void CopyAttributes(int from, int to) {
   if (flistxattr(from, nullptr, 0) <= 0) return;
   std::string names(XATTR_LIST_MAX, '\0'), value(XATTR_SIZE_MAX, '\0');
@@ -32,12 +37,6 @@ void CopyAttributes(int from, int to) {
       fsetxattr(to, name.c_str(), value.data(), static_cast<size_t>(size), 0);
   }
 }
-
-env::Descriptor OpenLocated(const Location& place) {
-  return env::OpenRegularAt(place.parent.get(), place.name, O_RDONLY);
-}
-
-}  // namespace
 
 TreeEditor::TreeEditor(int volume, int state, Owner owner)
     : tree_{volume, kContent}, owner_(owner) {

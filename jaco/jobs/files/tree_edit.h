@@ -62,6 +62,10 @@ class TreeEditor {
   env::Descriptor stage_;
 };
 
+// Copies extended attributes as far as it can. Like a write to the file, this
+// drops its capabilities.
+void CopyAttributes(int from, int to);
+
 }  // namespace jaco::jobs::files
 
 #endif  // JACO_JOBS_FILES_TREE_EDIT_H_
