@@ -114,6 +114,10 @@ class Stack:
 
   def update(self) -> None:
     for version in 2, 3:
+      for command in 'status', 'doctor':
+        require(f'{command} asks only for the first update',
+                'stack old was applied below' in self._cluster.shell(
+                    f'jaco {command} || true'), version == 2)
       self._apply(version)
       require('all services are updated', {
           one.environment['VERSION'] for one in containers().values()},

@@ -17,6 +17,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/interruption.h"
 #include "jaco/compose/cli/compose_commands.h"
+#include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/cli/endpoints.h"
 #include "jaco/compose/cli/images/deployed_images.h"
 #include "jaco/jobs/cli/output/command_log.h"
@@ -225,6 +226,17 @@ std::optional<std::vector<ComposeEndpoints>> EndpointsOf(
   return all;
 }
 
+std::string NoteIfOutdated(const cmd::Json& job) {
+  if (job["Stop"].IsTrue() || !HasContainers(job) ||
+      job["TaskGroups"].Items()[0]["Durable"].IsTrue())
+    return "";
+  return "\n" +
+         cmd::Line("Note: stack ", job["ID"].Text(),
+                   " was applied below feature level 10, so a reboot or a "
+                   "drain can discard the data outside its volumes; run `jaco "
+                   "apply` once all servers and agents are upgraded");
+}
+
 // Returns the problems of each job, or nullopt after an error.
 std::optional<std::string> FormatTroubles(
     jobs::cli::JobClient& client,
@@ -238,6 +250,7 @@ std::optional<std::string> FormatTroubles(
         jobs::cli::FormatJobProblems(
             view.health.OfJob(view.job),
             *checks + jobs::cli::DescribeProblemsOf(view, absl::Now())));
+    text += NoteIfOutdated(view.job);
   }
   return text;
 }

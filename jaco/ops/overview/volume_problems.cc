@@ -10,6 +10,8 @@
 #include "jaco/jobs/health/health_sweep.h"
 #include "jaco/jobs/health/volume_health.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 
 namespace jaco::server {
@@ -59,6 +61,8 @@ class VolumeAssessor {
     }
     for (const auto& [name_space, names] : unprotected_)
       NoteUnprotected(name_space, names);
+    for (const auto& [key, record] : tables_.jobs())
+      NoteIfOutdated(key, *tables_.FindCurrent(key));
     return std::move(result_);
   }
 
@@ -233,6 +237,27 @@ class VolumeAssessor {
          "`jaco volume repository add`, `jaco volume backup` or `jaco volume "
          "standby`",
          "/ui/volumes", "", name_space});
+  }
+
+  // The servers cannot tell whether such a stack has data outside its volumes.
+  void NoteIfOutdated(const std::string& key, const jobs::JobVersion& version) {
+    const jobs::Job& job = version.job();
+    const auto is_outdated = [](const jobs::Group& group) {
+      return !group.durable() &&
+             absl::c_any_of(group.tasks(), jobs::IsContainer);
+    };
+    if (version.stop() ||
+        jobs::FindValue(job.meta(), jobs::kComposeMeta) == nullptr ||
+        absl::c_none_of(job.groups(), is_outdated))
+      return;
+    const std::string id(jobs::JobIdOf(key));
+    Add({Level::kNote, "stack_outdated",
+         absl::StrCat("stack ", id,
+                      " was applied below feature level 10, so a reboot or a "
+                      "drain can discard the data outside its volumes"),
+         "`jaco apply` in its project, once all servers and agents are "
+         "upgraded",
+         jobs::JobLink(key), "", std::string(jobs::NamespaceOf(key)), id});
   }
 
   void AssessRepository(const jobs::BackupRepository& repository) {

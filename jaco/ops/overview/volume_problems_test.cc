@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/health/job_health.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/server/permissions.h"
 
@@ -83,6 +84,21 @@ class VolumeSafetyTest : public ::testing::Test, public jobs::testing::JobRig {
 
   std::string id_;
 };
+
+TEST_F(VolumeSafetyTest, NotesAStackUntilItsReplicasLast) {
+  PutStandby();
+  jobs::Job job = jobs::testing::WithTask(
+      jobs::testing::JobOf("old", 1),
+      "driver: 'docker' image: 'db' container { network_mode: 'host' }");
+  Launch(job);
+  EXPECT_EQ(Codes(), "");
+  jobs::SetValue(jobs::kComposeMeta, "true", job.mutable_meta());
+  Launch(job);
+  EXPECT_EQ(Codes(), "note stack_outdated;");
+  job.mutable_groups(0)->set_durable(true);
+  Launch(job);
+  EXPECT_EQ(Codes(), "");
+}
 
 TEST_F(VolumeSafetyTest, OnlyARecentCopyElsewhereProtects) {
   EXPECT_EQ(Codes(), "note volume_unprotected;");
