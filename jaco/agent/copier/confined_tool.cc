@@ -26,9 +26,12 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "jaco/agent/copier/child.h"
+#include "jaco/agent/copier/tls_tunnel.h"
 #include "jaco/agent/copier/worker.h"
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/mounts.h"
+#include "jaco/agent/host/store_files.h"
+#include "jaco/base/hash.h"
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
@@ -153,9 +156,21 @@ bool EnterToolRoot(const Tool& tool, const std::string& program,
                 nullptr) == 0);
 }
 
+// If a lock has restic's own host name, restic sends SIGHUP to the lock's PID,
+// and removes the lock if that fails. The name must therefore differ between
+// nodes and between boots.
+bool SetToolHostname(const Worker& worker) {
+  const std::string identity = PublicKeyOf(worker.order().private_key()) +
+                               ReadOrEmpty("/proc/sys/kernel/random/boot_id");
+  const std::string name =
+      absl::StrCat("jaco-", absl::Hex(Murmur3(identity).low));
+  return sethostname(name.data(), name.size()) == 0;
+}
+
 // Returns the namespaces to create, or 0 if the tool runs unconfined.
 absl::StatusOr<int> NamespacesFor(const Tool& tool, const ToolUser& user) {
-  int flags = CLONE_NEWNS | (tool.has_own_pids ? CLONE_NEWPID : 0);
+  int flags =
+      CLONE_NEWNS | CLONE_NEWUTS | (tool.has_own_pids ? CLONE_NEWPID : 0);
   if (user.uid == 0) return flags;
   flags |= CLONE_NEWUSER;
   Child trial =
@@ -256,7 +271,8 @@ absl::StatusOr<ToolExit> RunConfined(const Worker& worker, const Tool& tool) {
   Child child = Child::Fork(
       [&] {
         SetToolStreams(tool, output[1].get(), errors[1].get());
-        if (*namespaces == 0 || EnterToolRoot(tool, *program, user))
+        if (*namespaces == 0 ||
+            (SetToolHostname(worker) && EnterToolRoot(tool, *program, user)))
           ExecTool(tool, *program);
         env::WriteAll(STDERR_FILENO,
                       "cannot start in its sandbox: " + env::ErrnoText(errno));

@@ -15,6 +15,7 @@
 #include "jaco/agent/copier/child.h"
 #include "jaco/agent/copier/copier.pb.h"
 #include "jaco/agent/copier/file_versions.h"
+#include "jaco/agent/copier/tls_tunnel.h"
 #include "jaco/agent/copier/worker.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/base/time.h"
@@ -41,6 +42,17 @@ class ConfinedToolTest : public ::testing::Test {
                                              .directory = volume_}));
   }
 
+  static std::string HostnameWithKey(char key) {
+    WorkOrder order;
+    order.set_private_key(std::string(kPrivateKeyBytes, key));
+    std::string name;
+    const Tool tool = {.arguments = {"uname", "-n"},
+                       .on_line = [&](auto line) { name = std::string(line); }};
+    EXPECT_EQ(StatusOfExit("uname", RunConfined(Worker(order, -1), tool)),
+              absl::OkStatus());
+    return name;
+  }
+
   std::string root_ = ::testing::TempDir() + "/tool-XXXXXX";
   std::string volume_;
 };
@@ -53,6 +65,9 @@ TEST_F(ConfinedToolTest, OnlyReadsItsDirectory) {
   EXPECT_FALSE(Execute({"rm", "inside"}).ok());
   EXPECT_FALSE(Execute({"cat", "../outside"}).ok());
   EXPECT_FALSE(Execute({"cat", "link/outside"}).ok());
+  // The host's name is hidden too, since restic tells nodes apart by it.
+  EXPECT_EQ(HostnameWithKey('a'), HostnameWithKey('a'));
+  EXPECT_NE(HostnameWithKey('a'), HostnameWithKey('b'));
 }
 
 TEST_F(ConfinedToolTest, NamesAMissingProgram) {
