@@ -177,6 +177,8 @@ void StartOperations(net::RouteCall call) {
       request.name_space == server::kAllNamespaces)
     request.name_space = net::SingleNamespace(call.query);
   request.by_operator = call.caller.rights == nullptr;
+  // The caller must not choose who receives the repository's secrets.
+  if (request.kind == "list" || request.kind == "check") request.node.clear();
   absl::Status status = CheckCopyRequest(call.caller, request);
   status.Update(decoded.status());
   if (!status.ok()) return call.answer.Fail(status);

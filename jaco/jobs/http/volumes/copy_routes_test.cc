@@ -183,6 +183,12 @@ TEST_F(CopyRoutesTest, RepositoriesGuardSecretsAndPrivileges) {
   EXPECT_THAT(put(R"("/backups","Cluster":true)"), HasSubstr("repository_put"));
 }
 
+TEST_F(CopyRoutesTest, TheServersChooseTheNodeThatReadsARepository) {
+  for (const char* kind : {"list", "check"})
+    EXPECT_THAT(Start(kind, "", R"(,"Node":"a")"),
+                HasSubstr(R"(host_id: "b")"));
+}
+
 TEST_F(CopyRoutesTest, ARepeatedRequestStartsNothing) {
   PutRow(
       VolumeOperation(),
