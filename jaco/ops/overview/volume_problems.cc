@@ -155,6 +155,16 @@ class VolumeAssessor {
            tables_.FindHost(repository.host_id()) != nullptr;
   }
 
+  bool HasUsableSchedule(const jobs::Volume& volume) const {
+    for (const auto& [name, repository] : tables_.repositories()) {
+      if (jobs::IsScheduledIn(repository, volume) &&
+          jobs::WhyHostMayNotOpen(tables_, volume.host_id(), repository)
+              .empty())
+        return true;
+    }
+    return false;
+  }
+
   CopyRoutine BackupsOf(const jobs::Volume& volume,
                         const jobs::BackupRepository& repository) const {
     const jobs::CopyStatus& status = jobs::StatusOf(
@@ -162,8 +172,11 @@ class VolumeAssessor {
     const int64_t opened_ms =
         jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_OPEN)
             .success_unix_ms();
-    const bool is_scheduled =
-        opened_ms != 0 && jobs::IsScheduledIn(repository, volume);
+    const std::string refusal =
+        jobs::WhyHostMayNotOpen(tables_, volume.host_id(), repository);
+    const bool is_scheduled = opened_ms != 0 &&
+                              jobs::IsScheduledIn(repository, volume) &&
+                              (refusal.empty() || !HasUsableSchedule(volume));
     const int64_t in_use_ms = volume.history().empty()
                                   ? volume.create_unix_ms()
                                   : volume.history().rbegin()->unix_ms();
@@ -171,7 +184,9 @@ class VolumeAssessor {
                          repository.name()),
             is_scheduled ? repository.interval_ns() : 0,
             status.success_unix_ms(), std::max(opened_ms, in_use_ms),
-            ErrorOf(status, is_scheduled ? repository.host_id() : "")};
+            is_scheduled && !refusal.empty()
+                ? refusal
+                : ErrorOf(status, is_scheduled ? repository.host_id() : "")};
   }
 
   CopyRoutine RefreshesOf(const jobs::Volume& volume,

@@ -121,6 +121,17 @@ TEST_F(VolumeSafetyTest, OnlyARecentCopyElsewhereProtects) {
   EXPECT_EQ(JobText(), "healthy");
 }
 
+TEST_F(VolumeSafetyTest, TheClustersRepositoryCoversOnlyServers) {
+  PutRepository("location: 's3:x' backs_up_cluster: true");
+  EXPECT_EQ(Codes(), "warning volume_backup;note volume_unprotected;");
+  jobs::BackupRepository second = *tables.FindRepository("r");
+  second.set_name("second");
+  second.clear_backs_up_cluster();
+  tables.Put(second);
+  Put(Success("BACKUP", "repository: 'second'"));
+  EXPECT_EQ(Codes(), "");
+}
+
 TEST_F(VolumeSafetyTest, HidesProblemsFromOtherTokens) {
   PutRepository("location: 's3:x'" + Success("PRUNE", "error: 'corrupt'"));
   PutCopy("FOUND");

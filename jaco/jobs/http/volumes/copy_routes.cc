@@ -227,13 +227,16 @@ CopyPlan PlanRepository(const JobTables& tables, BackupRepository repository) {
     if (!host.ok()) return {.errors = {host.status()}};
     repository.set_host_id(*host);
   }
+  if (const BackupRepository* known = tables.FindRepository(repository.name()))
+    *repository.mutable_statuses() = known->statuses();
   const std::string worker =
       repository.host_id().empty()
           ? HostForRepository(tables, repository, COPY_KIND_OPEN)
           : repository.host_id();
-  const std::string why =
+  std::string why =
       worker.empty() ? "no ready node has an agent that can open a repository"
                      : WhyHostCannotCopy(tables, worker);
+  if (why.empty()) why = WhyHostMayNotOpen(tables, worker, repository);
   if (!why.empty()) return {.errors = {MakeError(ErrorCode::kConflict, why)}};
   CopyPlan plan;
   repository.set_undo("");

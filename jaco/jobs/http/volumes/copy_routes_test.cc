@@ -180,6 +180,8 @@ TEST_F(CopyRoutesTest, RepositoriesGuardSecretsAndPrivileges) {
   EXPECT_THAT(put(R"("/backups")"), HasSubstr("403 "));
   EXPECT_THAT(put(R"("node:b","Cluster":true)"), HasSubstr("403 "));
   caller_.privileged = true;
+  EXPECT_THAT(put(R"("node:b","Cluster":true)"), HasSubstr("not a server"));
+  PutRow(*jobs_.rows.FindHost("a"), "server_address: 'a:7000'");
   EXPECT_THAT(put(R"("/backups","Cluster":true)"), HasSubstr("repository_put"));
 }
 
@@ -187,6 +189,15 @@ TEST_F(CopyRoutesTest, TheServersChooseTheNodeThatReadsARepository) {
   for (const char* kind : {"list", "check"})
     EXPECT_THAT(Start(kind, "", R"(,"Node":"a")"),
                 HasSubstr(R"(host_id: "b")"));
+}
+
+TEST_F(CopyRoutesTest, AServerReadsTheRepositoryOfTheClustersBackup) {
+  PutRow(BackupRepository(), "name: 'r' location: '/b' backs_up_cluster: true");
+  PutRow(*jobs_.rows.FindHost("b"), "server_address: 'b:7000'");
+  AddCopy("db-current", "host_id: 'c'");
+  AddListing(Saved("1", "db", "a"));
+  for (const char* kind : {"list", "check", "restore"})
+    EXPECT_THAT(Start(kind, "db"), HasSubstr(R"(host_id: "b")"));
 }
 
 TEST_F(CopyRoutesTest, ARepeatedRequestStartsNothing) {

@@ -234,7 +234,13 @@ absl::StatusOr<std::string> CopyPlanner::RestoreHost(
     labels.push_back(&backup->volume());
   }
   if (!host_id_.empty()) return ChooseCopyHost(tables_, labels, host_id_);
-  for (const std::string& id : PreferredHosts(*set[0].backup)) {
+  std::vector<std::string> ids = PreferredHosts(*set[0].backup);
+  for (const HostRank& rank : tables_.index().by_load)
+    ids.push_back(rank.index->host->id());
+  const BackupRepository* row = tables_.FindRepository(repository_);
+  for (const std::string& id : ids) {
+    if (row != nullptr && !WhyHostMayNotOpen(tables_, id, *row).empty())
+      continue;
     if (ChooseCopyHost(tables_, labels, id).ok()) return id;
   }
   return ChooseCopyHost(tables_, labels, "");

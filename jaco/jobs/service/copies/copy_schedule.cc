@@ -198,6 +198,7 @@ struct DueCopies {
     for (const auto& entry : tables.repositories()) {
       const BackupRepository& repository = entry.second;
       if (!IsScheduledIn(repository, volume) ||
+          !WhyHostMayNotOpen(tables, volume.host_id(), repository).empty() ||
           !IsFree(repository, COPY_KIND_BACKUP) || !CanWork(volume.host_id()) ||
           !is_next(StatusOf(volume.statuses(), COPY_KIND_BACKUP, entry.first),
                    repository.interval_ns(),
@@ -242,6 +243,7 @@ std::string HostForRepository(const JobTables& tables,
   const Host* best = nullptr;
   for (const auto& [id, host] : tables.hosts()) {
     if (!IsReady(host) || !HasLevel10Agent(host) ||
+        !WhyHostMayNotOpen(tables, id, repository).empty() ||
         (kind == COPY_KIND_CLUSTER_BACKUP && host.server_address().empty()))
       continue;
     if (id == repository.host_id()) return id;

@@ -114,6 +114,25 @@ class CopyChangeTest : public ::testing::Test, public JobRig {
   std::string operation_;
 };
 
+TEST_F(CopyChangeTest, OnlyServersOpenARepositoryWithTheClustersBackup) {
+  const std::string put =
+      "volume { repository_put { name: 'r' location: '/b' secrets: 's' ";
+  Do(put + "} }");
+  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
+  Do(put + "backs_up_cluster: true } }");
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_FAILED);
+  Host server = *tables.FindHost(HostId(2));
+  server.set_server_address("h2:7000");
+  tables.Put(server);
+  ASSERT_EQ(Start("CLUSTER_BACKUP", "", 2, "repository: 'r'"), "");
+  FinishStep();
+  Do(put + "} }");
+  for (const char* kind : {"BACKUP", "RESTORE", "LIST"}) {
+    EXPECT_THAT(Start(kind, first_, 1, "repository: 'r' accepts_loss: true"),
+                HasSubstr("add a second repository"));
+  }
+}
+
 TEST_F(CopyChangeTest, AMoveStopsTheJobOnlyForTheLastChanges) {
   ASSERT_EQ(Start("MOVE", first_, 2), "");
   Converge();

@@ -67,9 +67,13 @@ std::string CopyChange::ObstacleTo(const VolumeOperation& operation) const {
     std::string why = id.empty() ? "" : WhyHostCannotCopy(tables_, id);
     if (!why.empty()) return why;
   }
-  if (UsesRepository(operation.kind()) &&
-      tables_.FindRepository(operation.repository()) == nullptr)
-    return "the repository was removed";
+  if (UsesRepository(operation.kind())) {
+    const BackupRepository* row =
+        tables_.FindRepository(operation.repository());
+    if (row == nullptr) return "the repository was removed";
+    std::string why = WhyHostMayNotOpen(tables_, operation.host_id(), *row);
+    if (!why.empty()) return why;
+  }
   for (const VolumeOperation::Item& item : operation.items()) {
     for (const std::string& id :
          {reads_sources ? item.source_id() : "", item.target_id()}) {

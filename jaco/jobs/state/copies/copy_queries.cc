@@ -31,6 +31,23 @@ std::string WhyHostCannotCopy(const JobTables& tables,
          " is too old; upgrade it";
 }
 
+// The cluster's backups remain in a repository that gets no new ones.
+std::string WhyHostMayNotOpen(const JobTables& tables,
+                              const std::string& host_id,
+                              const BackupRepository& repository) {
+  const Host* host = tables.FindHost(host_id);
+  if (host == nullptr || !host->server_address().empty()) return "";
+  const CopyStatus& last =
+      StatusOf(repository.statuses(), COPY_KIND_CLUSTER_BACKUP);
+  if (!repository.backs_up_cluster() && last.kind() != COPY_KIND_CLUSTER_BACKUP)
+    return "";
+  return absl::StrCat("repository ", repository.name(),
+                      " has the cluster's keys, and node ",
+                      host->facts().name(),
+                      " is not a server; add a second repository with another "
+                      "passphrase for that node's volumes");
+}
+
 // Volumes from before level 10 lack the flag.
 bool IsPerNode(const JobTables& tables, const Volume& volume) {
   return volume.per_node() ||

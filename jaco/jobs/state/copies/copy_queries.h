@@ -18,6 +18,11 @@ bool IsHostReady(const JobTables& tables, const std::string& host_id);
 // Returns why the node cannot work on volumes now, or an empty string.
 std::string WhyHostCannotCopy(const JobTables& tables,
                               const std::string& host_id);
+// Returns why the node must not get the repository's passphrase, or an empty
+// string.
+std::string WhyHostMayNotOpen(const JobTables& tables,
+                              const std::string& host_id,
+                              const BackupRepository& repository);
 
 // Returns true if a group has a volume of this name on every node.
 bool IsPerNode(const JobTables& tables, const Volume& volume);

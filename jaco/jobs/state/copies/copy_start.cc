@@ -52,7 +52,11 @@ class StartCheck {
     if (status.ok()) status = CheckHost(operation.host_id());
     if (status.ok() && !operation.peer_id().empty())
       status = CheckHost(operation.peer_id());
-    return status;
+    if (!status.ok() || !UsesRepository(kind_)) return status;
+    const std::string why =
+        WhyHostMayNotOpen(tables_, operation.host_id(),
+                          *tables_.FindRepository(operation.repository()));
+    return why.empty() ? status : MakeError(ErrorCode::kConflict, why);
   }
 
   VolumeOperation operation;
