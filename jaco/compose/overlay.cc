@@ -42,7 +42,8 @@ void AddBackupHook(const Document& document, const Value* script,
   jobs::Action& action = service.backup_hooks.emplace_back();
   action.set_name(std::string(name));
   action.set_command("/bin/sh");
-  action.add_args("-c");
+  // A dump that fails must fail the backup, even if more commands follow.
+  action.add_args("-ec");
   action.add_args(document.Text(script));
 }
 

@@ -82,8 +82,8 @@ class ComposeMeshTest : public ::testing::Test {
 TEST_F(ComposeMeshTest, BackupHooksBecomeActions) {
   ExpectJob(
       {"network_mode: 'service:db'",
-       {"name: pre-backup command: /bin/sh args: -c args: dump $DB",
-        "name: post-backup command: /bin/sh args: -c args: rm x"},
+       {"name: pre-backup command: /bin/sh args: -ec args: dump $DB",
+        "name: post-backup command: /bin/sh args: -ec args: rm x"},
        "  db: {image: i}",
        "services: [{name: web, pre_backup: dump $DB, post_backup: rm x}]"});
 }
