@@ -138,7 +138,7 @@ jobs:
       {"Job": {"ID": "report", "Type": "batch", "ParameterizedJob": {"MetaRequired": ["shop"]}, "Periodic": {"Specs": ["@yearly"]}, "TaskGroups": [{"Name": "report", "Tasks": [{"Name": "report", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}]}]}}
   operations:
     PUT /v1/jobs/parse: [Converts a job file to JSON., {query: namespace, in: {JobHCL: text}, body: '{"JobHCL": "job \"a\" {\n task \"a\" {\n driver = \"raw_exec\"\n config { command = \"/bin/true\" }\n}\n}"}', out: Job}]
-    PUT /v1/compose/parse: ['Converts a Compose file without builds, secrets or mounted project files to a job.', {in: {Name: text, Compose: text, Overlay: text, Env: text, HostNetwork: bool}, body: '{"Name": "shop", "Compose": "services: {web: {image: nginx}}", "Overlay": "", "Env": "", "HostNetwork": false}', out: {Job: Job}}]
+    PUT /v1/compose/parse: ['Converts a Compose file without builds, secrets or mounted project files to a job.', {in: {Name: text, Compose: text, Overlay: text, Env: text, HostNetwork: bool, KeepsData: 'bool?', Volumes: 'any?', Deployed: 'any?', Images: 'any?'}, body: '{"Name": "shop", "Compose": "services: {web: {image: nginx}}", "Overlay": "", "Env": "", "HostNetwork": false}', out: {Job: Job, Pulls: [any]}}]
     PUT /v1/validate/job: [Validates a job., {query: namespace, in: JobRequest, curl: -d @web.json, out: {Error: text}}]
     PUT /v1/job/{id}/plan: ['Shows what registering a job would change, as a dry run.', {query: namespace, at: /v1/job/web/plan, in: JobRequest, curl: -d @web.json, out: {JobModifyIndex: int}}]
     PUT /v1/jobs/images: ['Has nodes find, pull or fetch the images of a job before it is registered.', {query: namespace, in: {Job: Job, Images: 'any?'}, curl: -d @web.json, out: [any]}]

@@ -13,6 +13,7 @@
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/http/parse_calls.h"
 #include "jaco/jobs/http/values_json.h"
+#include "jaco/jobs/images/image_facts.h"
 #include "jaco/net/api/nomad_calls.h"
 
 namespace jaco::compose {
@@ -43,6 +44,46 @@ Workstation WorkstationOfRequest(const jobs::http::job_body::Members& members) {
   return workstation;
 }
 
+// Reads what the client has learned about the stack's volumes and images.
+void ReadStackFacts(const jobs::http::job_body::Members& members,
+                    ComposeFiles& files) {
+  files.keeps_data = members.Bool("KeepsData");
+  google::protobuf::RepeatedPtrField<std::string> volumes;
+  members.ReadStrings("Volumes", &volumes);
+  files.deployed_volumes.insert(volumes.begin(), volumes.end());
+  for (const auto& one : members.Objects("Deployed")) {
+    jobs::Container& container = files.deployed_containers[one.String("Task")];
+    one.ReadStrings("Inner", container.mutable_inner_volumes());
+    for (const auto& mount : one.Objects("Mounts"))
+      container.add_mounts()->set_source(mount.String("source"));
+  }
+  for (const auto& one : members.Objects("Images")) {
+    jobs::Container& image = files.images[one.String("Task")];
+    image.set_image_digest(one.String("Digest"));
+    image.set_image_user(one.String("User"));
+    one.ReadStrings("Volumes", image.mutable_image_volumes());
+    one.ReadPairs("Healthcheck", image.mutable_image_healthcheck());
+  }
+}
+
+boost::json::array PullsToJson(const ComposedJob& composed) {
+  boost::json::array pulls;
+  for (const ComposeImage& pull : composed.pulls) {
+    const jobs::Group& group = composed.job.groups(pull.slot.group);
+    const jobs::Task& task = group.tasks(pull.slot.task);
+    const bool is_file = images::IsLocalFile(task.image());
+    boost::json::object json{{"Group", group.name()},
+                             {"Task", task.name()},
+                             {"Image", task.image()},
+                             {"HasReplicas", group.count() > 0},
+                             {"MayPull", pull.may_pull || is_file}};
+    if (pull.age_max_ms) json["MaxAgeMillis"] = *pull.age_max_ms;
+    if (is_file) json["MaxAgeMillis"] = 0;
+    pulls.push_back(std::move(json));
+  }
+  return pulls;
+}
+
 absl::StatusOr<std::string> TranslateComposeRequest(
     const jobs::http::job_body::Members& members) {
   if (members.String("Compose").empty())
@@ -51,6 +92,7 @@ absl::StatusOr<std::string> TranslateComposeRequest(
   files.project.name = members.String("Name");
   files.workstation = WorkstationOfRequest(members);
   if (members.Bool("HostNetwork")) files.form = ComposeForm::kHost;
+  ReadStackFacts(members, files);
   const auto composed = ReadCompose(files);
   if (!composed.ok()) return composed.status();
   if (!composed->packs.empty() || !composed->binds.empty() ||
@@ -61,6 +103,7 @@ absl::StatusOr<std::string> TranslateComposeRequest(
   }
   return boost::json::serialize(boost::json::object{
       {"Job", jobs::JobToJson(composed->job)},
+      {"Pulls", PullsToJson(*composed)},
       {"Warnings", jobs::http::TextsValue(composed->warnings)}});
 }
 

@@ -9,6 +9,7 @@ import {button, crumbs, heading, link, notice, quiet, textInput, toolbar} from '
 
 import {isStack, jobApi, jobLink, qualified, readSource} from './job_model.js';
 import {planJob, planView} from './plan.js';
+import {canKeepData, parseWithImages, tasksOf} from './stack_images.js';
 import {definitionJson, variablesOf} from './versions.js';
 
 const JOB_EXAMPLE = `job "hello" {
@@ -59,9 +60,10 @@ async function parseJob({source, variables, namespace}) {
 /**
  * Translates a Compose file. An existing stack stays on its network.
  * @param {Draft} draft
+ * @param {import('./stack_images.js').Tell} tell
  * @return {Promise<Parsed>}
  */
-async function parseStack({source, variables, env, project}) {
+async function parseStack({source, variables, env, project}, tell) {
   const files = {Name: project, Compose: source, Overlay: variables, Env: env};
   let parsed = await send('PUT', 'compose/parse', files);
   /** @type {{ID: string, TaskGroups: any[]}?} */
@@ -69,7 +71,7 @@ async function parseStack({source, variables, env, project}) {
   if (deployed && !isStack(deployed)) {
     throw new Error(`The job ${deployed.ID} is not a stack. Use another name.`);
   }
-  const tasks = deployed?.TaskGroups.flatMap((group) => group.Tasks) ?? [];
+  const tasks = tasksOf(deployed);
   if (tasks.some(
           (task) =>
               JSON.stringify(task.Templates ?? []).includes('nomadVar'))) {
@@ -79,6 +81,10 @@ async function parseStack({source, variables, env, project}) {
   }
   if (tasks.some((task) => task.Driver !== 'docker')) {
     parsed = await send('PUT', 'compose/parse', {...files, HostNetwork: true});
+  }
+  if (tasksOf(parsed.Job)[0].Driver === 'docker' &&
+      await canKeepData(deployed)) {
+    parsed = await parseWithImages(files, deployed, tell);
   }
   return {
     job: parsed.Job,
@@ -236,7 +242,10 @@ export async function editorPage(root, {section, id, namespace, tab}) {
     if (!form.reportValidity()) return;
     show(failure);
     try {
-      await planAndRun(await (stack ? parseStack : parseJob)(values()), job);
+      const parsed = await (stack ? parseStack : parseJob)(
+          values(), (text) => show(failure, notice('info', text)));
+      show(failure);
+      if (form.isConnected) await planAndRun(parsed, job);
     } catch (error) {
       show(failure, notice('bad', withCode(messageOf(error))));
     }
