@@ -146,6 +146,13 @@ std::string HostWithDataOf(const JobTables& tables,
   return "";
 }
 
+bool HostHasRepository(const JobTables& tables, const Host& host) {
+  for (const auto& [name, repository] : tables.repositories()) {
+    if (repository.host_id() == host.id()) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> ChooseImportHost(const JobTables& tables,
@@ -210,7 +217,7 @@ absl::StatusOr<std::string> ChooseCopyHost(
     const std::string& host_id) {
   constexpr int kReasonsMax = 3;
   const std::vector<VolumeUse> uses = UsesOfVolumes(tables, volumes);
-  std::string text;
+  std::string text, last_resort;
   int reasons = 0;
   for (const HostRank& rank : tables.index().by_load) {
     const Host& host = *rank.index->host;
@@ -223,7 +230,11 @@ absl::StatusOr<std::string> ChooseCopyHost(
               .contains(host.id()))
         why = "already has volume " + one->name();
     }
-    if (why.empty()) return host.id();
+    if (why.empty()) {
+      if (!HostHasRepository(tables, host)) return host.id();
+      if (last_resort.empty()) last_resort = host.id();
+      continue;
+    }
     // The volume's own node is no candidate unless the operator names it.
     if (host_id.empty() && !volumes.front()->id().empty() &&
         host.id() == volumes.front()->host_id())
@@ -231,6 +242,7 @@ absl::StatusOr<std::string> ChooseCopyHost(
     if (++reasons <= kReasonsMax)
       absl::StrAppend(&text, "; ", host.facts().name(), " ", why);
   }
+  if (!last_resort.empty()) return last_resort;
   if (text.empty() && !host_id.empty())
     text = absl::StrCat("; ", HostNameOf(tables, host_id),
                         " is down or ineligible");

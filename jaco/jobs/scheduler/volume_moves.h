@@ -19,7 +19,8 @@ std::vector<const Volume*> ConnectedVolumes(const JobTables& tables,
 // Returns the least loaded eligible node that has none of the volumes and can
 // run the groups that use them. The volumes must share a namespace, and need
 // not be rows. If `host_id` is set, only that node is considered. Fails with
-// conflict and the reasons.
+// conflict and the reasons. Nodes that store a repository come last, so that
+// the data and its backups do not share a disk.
 absl::StatusOr<std::string> ChooseCopyHost(
     const JobTables& tables, const std::vector<const Volume*>& volumes,
     const std::string& host_id);

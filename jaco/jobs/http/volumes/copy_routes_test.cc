@@ -145,6 +145,18 @@ TEST_F(CopyRoutesTest, ANamespaceDoesNotInheritDataWithItsName) {
   expect("create_index: 6", true);
 }
 
+TEST_F(CopyRoutesTest, AMoveAvoidsTheNodeThatStoresTheBackups) {
+  const auto goes_to = [](const char* id) {
+    return testing::ContainsRegex(absl::StrCat("host_id: .?", id));
+  };
+  EXPECT_THAT(Start("move", "db"), goes_to("b"));
+  PutRow(*jobs_.rows.FindHost("b"),
+         "id: 'd' secret_hash: 'd' create_index: 9 facts { name: 'd' }");
+  EXPECT_THAT(Start("move", "db"), goes_to("d"));
+  PutRow(*jobs_.rows.FindRepository("r"), "host_id: 'd'");
+  EXPECT_THAT(Start("move", "db"), goes_to("b"));
+}
+
 TEST_F(CopyRoutesTest, ReplacingDataNeedsThePermissionToDelete) {
   Grant(server::kReadVolumes);
   EXPECT_THAT(Start("list", "db"), HasSubstr("COPY_KIND_LIST"));
