@@ -242,7 +242,18 @@ absl::StatusOr<Backups> Repository::List() {
       {.arguments = {"snapshots", "--json", "--no-lock"},
        .on_line = [&](absl::string_view line) { json = std::string(line); }});
   if (const absl::Status status = Explain(exit); !status.ok()) return status;
-  return ParseBackups(json);
+  // restic 0.14 exits with 0 after these errors. An OPEN must find every
+  // volume, or its service would start empty. Other steps can do without one
+  // snapshot.
+  const size_t error =
+      exit->errors.find(worker_.step().kind() == jobs::COPY_KIND_OPEN
+                            ? "could not load snapshot"
+                            : "could not load snapshots");
+  if (error == std::string::npos) return ParseBackups(json);
+  return absl::DataLossError(
+      "cannot list all backups; try again, or move a corrupt file out of the "
+      "repository's snapshots/: " +
+      exit->errors.substr(error));
 }
 
 absl::Status Repository::WriteDraft(Tool tool, std::string& id) {

@@ -315,6 +315,8 @@ class VolumeCopiesTest(ContainersTest):
         for one in self.get('/v1/volumes/operations')))
     self.restic(disk, 'restore', 'latest', '--tag=jaco-cluster', '--target',
                 self.files)
+    (disk / 'snapshots' / ('a' * 64)).write_text('corrupt')
+    self.assertIn('cannot list all backups', self.add_repository(disk, code=1))
     Filler(disk).fill()
     self.assertIn('disk space', self.volume('backup', 'rows', code=1))
     run('umount', '-l', disk)
