@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -54,13 +55,36 @@ Edits EditsBetween(const Manifest& from, const Manifest& to) {
   return edits;
 }
 
-void CopyOwner(const Location& from, const Location& to) {
+// Links the files of `to` that are one file in `from`, and still have its
+// content.
+void CopyHardLinks(const Manifest& manifest, const Tree& from, const Tree& to,
+                   int scratch) {
+  std::map<ino_t, std::string> firsts;
+  for (const auto& [path, entry] : manifest) {
+    struct stat info = {};
+    if (fstat(OpenInTree(from, path).get(), &info) != 0 || info.st_nlink < 2)
+      continue;
+    const Location place = Locate(to, path);
+    if (ReadEntry(place.parent.get(), place.name).value_or(Entry()) != entry ||
+        firsts.emplace(info.st_ino, path).second)
+      continue;
+    const Location first = Locate(to, firsts[info.st_ino]);
+    if (linkat(first.parent.get(), first.name.c_str(), scratch, "link", 0) == 0)
+      renameat(scratch, "link", place.parent.get(), place.name.c_str());
+    unlinkat(scratch, "link", 0);
+  }
+}
+
+void CopyMetadata(const Location& from, const Location& to) {
   struct stat info = {};
   if (fstatat(from.parent.get(), from.name.c_str(), &info,
               AT_SYMLINK_NOFOLLOW) != 0 ||
       fchownat(to.parent.get(), to.name.c_str(), info.st_uid, info.st_gid,
                AT_SYMLINK_NOFOLLOW) != 0)
     return;
+  const timespec times[] = {info.st_atim, info.st_mtim};
+  if (!S_ISREG(info.st_mode))
+    utimensat(to.parent.get(), to.name.c_str(), times, AT_SYMLINK_NOFOLLOW);
   if (S_ISDIR(info.st_mode)) {
     fchmod(env::OpenDirectoryAt(to.parent.get(), to.name).get(),
            info.st_mode & 07777);
@@ -380,8 +404,9 @@ absl::Status ProjectVolume::TakeWrites(const Tree& original, const Tree& copy,
     if (!*staged) return absl::AbortedError(path + " is still being written");
   }
   status = editor.Commit(edits);
+  CopyHardLinks(*after, copy, tree(), state_.get());
   for (const auto& [path, entry] : *after)
-    CopyOwner(Locate(copy, path), Locate(tree(), path));
+    CopyMetadata(Locate(copy, path), Locate(tree(), path));
   return status;
 }
 
