@@ -143,6 +143,11 @@ class BindsTest(ContainersTest):
     self.assertEqual(
         self.inside('web', 'cd /app; cat a.db keys/k; ls; stat -c %u /own'),
         'row key a.db keys next 7'.split())
+    self.inside('web', 'echo row >/own/row')
+    self.enter('a')
+    self.local('mv own renamed')
+    self.compose(web=['./renamed:/own'])
+    self.refused('has been renamed', 'apply')
 
   def test_import_and_export(self):
     self.local("""mkdir -p d/sub/.git; cd d; echo 1 >sub/.git/HEAD

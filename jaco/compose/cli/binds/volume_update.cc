@@ -1,5 +1,6 @@
 #include "jaco/compose/cli/binds/volume_update.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -14,6 +15,7 @@
 #include "jaco/jobs/cli/transfer/stream.h"
 #include "jaco/jobs/exec/volume_actions.h"
 #include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/files/tree.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -204,6 +206,37 @@ bool VolumeUpdate::IsNeedless() {
   });
 }
 
+bool VolumeUpdate::CheckNotRenamed() {
+  jobs::cli::JobClient& client = context_.client;
+  const std::string stamp =
+      jobs::files::StampOfDirectory(AT_FDCWD, Tree().path);
+  for (const BindMount& one : mounts()) {
+    const std::string old = one.before.source();
+    if (old == source_ || one.before.Option("project").IsNull()) continue;
+    for (const cmd::Json& copy :
+         client.GetIfAllowed(jobs::cli::VolumeFilesUrl(old))["Copies"]
+             .Items()) {
+      const auto ask = [&](const char* action) {
+        return AskVolume(client, copy["ID"].Text(), action).value_or("");
+      };
+      const auto files =
+          jobs::files::DecodeVolumeFiles(ask(jobs::kDescribeAction));
+      if (!files.ok() ||
+          EntryAt(files->imported, jobs::files::kContent).stamp != stamp ||
+          ask(jobs::kUnwrittenAction) == "true")
+        continue;
+      return Report(MakeError(
+          ErrorCode::kConflict,
+          absl::StrCat(
+              bind_.shown, " has been renamed, and volume ", old,
+              " has its newer data; rename it back, or stop the stack and "
+              "replace the directory by the result of `jaco volume export ",
+              old, " PATH`")));
+    }
+  }
+  return true;
+}
+
 bool VolumeUpdate::ImportIfNew() {
   // The copy of a running task has newer data than the project.
   const bool has_copies = std::ranges::any_of(
@@ -214,6 +247,7 @@ bool VolumeUpdate::ImportIfNew() {
       !(context_.HasFiles(bind_, "") || IsPreparedDirectory()) ||
       ChoiceFor("") == "volume")
     return true;
+  if (!CheckNotRenamed()) return false;
   if (context_.dry_run) {
     context_.client.session().Tell(cmd::Line(
         "Note: ", bind_.shown, " would be imported into volume ", source_));

@@ -77,6 +77,8 @@ class VolumeUpdate {
   bool Report(const absl::Status& status) const;
   std::string WaysOut(const std::string& volume) const;
   bool InspectNamed(const std::string& name);
+  // Fails if the path was imported under another name, so that it is stale.
+  bool CheckNotRenamed();
   bool ImportIfNew();
   absl::StatusOr<LocalChanges> Compare(const Copy& copy) const;
   bool FindChanges();
