@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/agent/container/image_volumes.h"
 #include "jaco/agent/container/inherited_files.h"
 #include "jaco/agent/container/privileges.h"
 #include "jaco/agent/container/runc_config.h"
@@ -44,7 +45,6 @@ constexpr uint32_t kOwnUidMin = 0x7000'0000;
 constexpr uint32_t kOwnUids = 0x0800'0000;
 constexpr char kOwnUserName[] = "jaco-task";
 constexpr size_t kBundleFileBytesMax = 4 << 20;
-constexpr size_t kImageVolumesMax = 64;
 constexpr char kTiniOnNode[] = "/usr/bin/tini-static";
 constexpr char kTiniInTask[] = "/sbin/docker-init";
 
@@ -346,87 +346,6 @@ class BundleMaker {
     return absl::OkStatus();
   }
 
-  // Returns true if `target` is in a writable volume or host path.
-  bool IsInLastingMount(const std::string& target) const {
-    size_t longest = 0;
-    bool lasts = false;
-    for (const TaskMount& mount : isolation_.mounts) {
-      const std::string prefix = NormalTarget(mount.target) + "/";
-      if (!target.starts_with(prefix) || prefix.size() < longest) continue;
-      longest = prefix.size();
-      lasts = !mount.read_only && (mount.kind == TaskMount::Kind::kVolume ||
-                                   mount.kind == TaskMount::Kind::kHostPath);
-    }
-    return lasts;
-  }
-
-  // Leaves a VOLUME without files to the volume around it, so that its data
-  // outlives the allocation. Returns false if it needs a volume of its own.
-  bool KeepInOuterMount(const std::string& target) {
-    const env::Descriptor found = FindInRoot(rootfs_, target);
-    if (!IsInLastingMount(target) || !env::NamesIn(found.get()).empty())
-      return false;
-    struct stat info = {};
-    if (found.ok()) fstat(found.get(), &info);
-    inner_volumes_.emplace_back(target, info.st_uid, info.st_gid);
-    return true;
-  }
-
-  // Removes the mount of one of the job's `inner_volumes` whose data belongs in
-  // the mount around it. A mark keeps that choice if the image changes.
-  void DropInnerVolume(const std::string& target) {
-    const auto mount = std::ranges::find(mounts_, target, &TaskMount::target);
-    if (mount == mounts_.end() || mount->kind != TaskMount::Kind::kVolume)
-      return;
-    constexpr char kMark[] = ".jaco-data-is-in-the-enclosing-volume";
-    const std::string mark = absl::StrCat(mount->source, "/", kMark);
-    if (std::ranges::count(docker_->inner_volumes(), target) == 0 ||
-        !IsInLastingMount(target)) {
-      if (!mount->read_only) rmdir(mark.c_str());
-      return;
-    }
-    const std::vector<std::string> names = NamesInPath(mount->source);
-    const bool is_marked = names.size() == 1 && names[0] == kMark;
-    if (mount->read_only || (!is_marked && !names.empty())) return;
-    if (!KeepInOuterMount(target) && !is_marked) return;
-    mkdir(mark.c_str(), 0700);
-    mounts_.erase(mount);
-  }
-
-  // Adds a volume for each VOLUME of the image that has no mount yet.
-  absl::Status AddImageVolumes() {
-    if (image_.volumes.size() > kImageVolumesMax) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "the image has more than ", kImageVolumesMax, " volumes"));
-    }
-    absl::Status status;
-    for (const std::string& volume : image_.volumes) {
-      const std::string target = NormalTarget(volume);
-      DropInnerVolume(target);
-      if (IsSystemTarget(target) ||
-          std::ranges::count(docker_->inner_volumes(), target) > 0 ||
-          std::ranges::any_of(mounts_,
-                              [&](const TaskMount& mount) {
-                                return NormalTarget(mount.target) == target;
-                              }) ||
-          KeepInOuterMount(target)) {
-        continue;
-      }
-      const std::string path = ImageVolumePath(bundle_, target);
-      status.Update(MakePrivateDirectory(bundle_ + "/volumes"));
-      status.Update(InheritImageVolume(launch_spec_, target));
-      if (!status.ok()) return status;
-      if (mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) {
-        status.Update(env::ErrnoStatus("create the volume for", target, errno));
-      }
-      mounts_.push_back({.kind = TaskMount::Kind::kVolume,
-                         .source = path,
-                         .target = target,
-                         .fills_from_image = true});
-    }
-    return status;
-  }
-
   absl::Status WriteAndMount() {
     const TaskDirectory home(
         AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
@@ -439,13 +358,13 @@ class BundleMaker {
                    isolation_.mounts.end());
     if (status.ok()) status = home.GiveToUser(spec_.chown_paths);
     if (status.ok()) status = home.Write(spec_.files);
-    if (status.ok() && docker_) status = AddImageVolumes();
+    ImageVolumeMounts volumes(launch_spec_, bundle_, mounts_);
+    if (status.ok() && docker_) status = volumes.Add(image_.volumes);
     if (!status.ok()) return status;
     const auto left = MountIntoRoot(rootfs_, home, container_.account, mounts_);
     if (!left.ok()) return left.status();
     container_.system_mounts = *left;
-    for (const auto& [target, uid, gid] : inner_volumes_)
-      MakeDirectoriesInRoot(rootfs_, target, uid, gid);
+    volumes.MakeInnerDirectories();
     return absl::OkStatus();
   }
 
@@ -523,7 +442,6 @@ class BundleMaker {
   Container container_;
   ImageConfig image_;
   std::vector<TaskMount> mounts_;
-  std::vector<std::tuple<std::string, uid_t, gid_t>> inner_volumes_;
   bool has_own_user_ = false;
 };
 
