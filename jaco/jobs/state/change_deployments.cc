@@ -13,6 +13,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/generated_volumes.h"
 #include "jaco/jobs/state/mesh/published.h"
 #include "jaco/jobs/state/rollout.h"
 
@@ -236,6 +237,9 @@ void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
   const bool reverts = AnyGroup(deployment, [](const GroupDeployment& stage) {
     return stage.update().auto_revert();
   });
+  const std::string loss = reverts && stable != nullptr
+                               ? WhyOlderFormHidesData(tables_, stable->job())
+                               : "";
   std::string description(why);
   JobVersion again;
   if (reverts && stable == nullptr) {
@@ -248,6 +252,9 @@ void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
   } else if (reverts && !CheckPublished(tables_, stable->job()).ok()) {
     absl::StrAppend(&description, " - not rolling back to stable job version ",
                     stable->number(), " as its domains or ports are in use");
+  } else if (!loss.empty()) {
+    absl::StrAppend(&description, " - not rolling back to stable job version ",
+                    stable->number(), " as ", loss);
   } else if (reverts) {
     absl::StrAppend(&description, " - rolling back to job version ",
                     stable->number());

@@ -17,6 +17,7 @@
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/generated_volumes.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/jobs/state/mesh/published.h"
 #include "jaco/jobs/state/mesh/view.h"
@@ -168,6 +169,19 @@ absl::Status CheckNamespaceAndPool(const JobTables& tables, const Job& job) {
                  "\"; start an agent in that pool, or create it");
 }
 
+// An older `jaco apply` knows nothing of the volumes that it would drop. Only
+// an explicit `network: host` turns a stack into a job without containers.
+absl::Status CheckKeepsVolumes(const JobTables& tables, const Job& job) {
+  const std::string why = WhyOlderFormHidesData(tables, job);
+  if (why.empty() || !IsContainer(job.groups(0).tasks(0)))
+    return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kConflict,
+      absl::StrCat(
+          "the stack uses feature level 10 and this update does not, so ", why,
+          "; apply it with a `jaco` newer than 0.3.0"));
+}
+
 absl::Status CheckRegistration(const JobTables& tables,
                                const JobRegister& request,
                                uint32_t feature_level, bool compiles_patterns) {
@@ -179,6 +193,7 @@ absl::Status CheckRegistration(const JobTables& tables,
   if (!status.ok()) return status;
   if (current != nullptr) status = CheckSuccession(current->job(), wanted);
   status.Update(CheckIndex(request, current));
+  status.Update(CheckKeepsVolumes(tables, wanted));
   status.Update(CheckLimits(tables, request, wanted, current));
   status.Update(CheckNamespaceAndPool(tables, wanted));
   status.Update(CheckViewBytes(tables, wanted));
@@ -386,6 +401,13 @@ absl::Status Change::Revert(const JobRevert& request) {
   if (!command_.has_powers()) powers.set_raw_exec(true);
   if (absl::Status may = CheckCapabilities(earlier->job(), powers); !may.ok()) {
     return may;
+  }
+  if (const std::string why = WhyOlderFormHidesData(tables_, earlier->job());
+      !why.empty()) {
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat("that version is from before feature level 10, so ", why,
+                     "; run `jaco apply` with the earlier files instead"));
   }
   JobRegister again;
   *again.mutable_job() = earlier->job();
