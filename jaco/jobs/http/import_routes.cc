@@ -18,21 +18,43 @@
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
+#include "jaco/jobs/service/job_authorizer.h"
+#include "jaco/jobs/service/own_volumes.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/state/generated_volumes.h"
 
 namespace jaco::jobs::http {
 namespace {
 
-absl::Status CheckMayMount(const server::Caller& caller, const Volume& volume,
+absl::Status NoVolumeName() {
+  return net::FieldError("name", "must provide name");
+}
+
+// Returns true for a generated volume of a job that the caller may replace.
+bool IsOfCallersStack(const JobTables& tables, const server::Caller& caller,
+                      const Volume& volume, bool writes) {
+  const auto name = ParseGeneratedName(volume.name());
+  if (!name || !MayForJob(caller, volume.name_space(), name->job_id,
+                          server::kRegisterJobs))
+    return false;
+  const std::string key = JobKey(volume.name_space(), name->job_id);
+  const JobVersion* current = tables.FindCurrent(key);
+  return (current == nullptr ||
+          AuthorizeExec(caller, current->job(), /*isolated=*/true).ok()) &&
+         OwnVolumes(&tables, key).Allow(caller, volume.name(), !writes);
+}
+
+absl::Status CheckMayMount(const JobTables& tables,
+                           const server::Caller& caller, const Volume& volume,
                            bool writes) {
-  if (volume.name().empty())
-    return net::FieldError("name", "must provide name");
+  if (volume.name().empty()) return NoVolumeName();
   // A request with per_alloc mounts NAME[0] with the permission for NAME.
   const std::string source = volume.name().substr(0, volume.name().find('['));
   if (!caller.read_only &&
       May(InAnyJob(caller, volume.name_space()), server::kRegisterJobs) &&
-      MayMount(caller, volume.name(), !writes) &&
-      MayMount(caller, source, !writes))
+      ((MayMount(caller, volume.name(), !writes) &&
+        MayMount(caller, source, !writes)) ||
+       IsOfCallersStack(tables, caller, volume, writes)))
     return absl::OkStatus();
   return MakeError(
       ErrorCode::kPermissionDenied,
@@ -95,11 +117,15 @@ std::string ObstacleToImport(const JobTables& tables, const Volume& volume) {
 void ShowVolumeFiles(net::RouteCall call) {
   const Volume volume = VolumeNamedIn(call);
   const std::string id = call.query.First("import").value_or("");
-  const absl::Status may = CheckMayMount(call.caller, volume, /*writes=*/false);
-  if (!may.ok()) return call.answer.Fail(may);
+  if (volume.name().empty()) return call.answer.Fail(NoVolumeName());
+  const server::Caller caller = call.caller;
   AnswerRead(
-      std::move(call), {Topic::kJob}, [volume, id](Jobs& jobs) -> net::Shown {
+      std::move(call), {Topic::kJob},
+      [volume, id, caller](Jobs& jobs) -> net::Shown {
         const JobTables& tables = jobs.tables();
+        const absl::Status may =
+            CheckMayMount(tables, caller, volume, /*writes=*/false);
+        if (!may.ok()) return may;
         boost::json::array copies;
         for (const auto& [host, row] :
              tables.VolumesNamed(volume.name_space(), volume.name()))
@@ -198,14 +224,16 @@ absl::Status PlanImport(const JobTables& tables, const Volume& volume,
 
 void ChangeImport(net::RouteCall call) {
   const Volume volume = VolumeNamedIn(call);
-  const absl::Status may = CheckMayMount(call.caller, volume, /*writes=*/true);
-  if (!may.ok()) return call.answer.Fail(may);
+  if (volume.name().empty()) return call.answer.Fail(NoVolumeName());
   auto request = job_body::Decode<ImportRequest>(call.body, ReadImportRequest);
   if (!request.ok()) return call.answer.Fail(request.status());
   WithCurrentTables(std::move(call), [volume, request = *std::move(request)](
                                          Jobs& jobs,
                                          const server::Caller& caller,
                                          net::Answer answer) mutable {
+    const absl::Status may =
+        CheckMayMount(jobs.tables(), caller, volume, /*writes=*/true);
+    if (!may.ok()) return answer.Fail(may);
     Command command;
     // Replacing a volume also stops the jobs that use it.
     absl::Status status = request.accepts_loss
@@ -240,7 +268,8 @@ struct VolumeStreamTarget {
             (imports ? VOLUME_STATE_INCOMING : VOLUME_STATE_CURRENT))
       return net::NotFound(imports ? "the import has been cancelled"
                                    : "volume not found");
-    const absl::Status may = CheckMayMount(*now, *copy, ChangesVolume(action));
+    const absl::Status may =
+        CheckMayMount(tables, *now, *copy, ChangesVolume(action));
     if (!may.ok()) return may;
     const std::string why = WhyHostCannotCopy(tables, copy->host_id());
     if (!why.empty()) return MakeError(ErrorCode::kConflict, why);

@@ -9,6 +9,7 @@
 #include "jaco/auth/role/role_state.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/service/own_volumes.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/server/permissions.h"
@@ -67,7 +68,8 @@ absl::Status CheckMount(const server::Caller& caller, const std::string& name,
                    "; a host_volume block in a policy allows that"));
 }
 
-absl::Status CheckMounts(const server::Caller& caller, const Group& group) {
+absl::Status CheckMounts(const server::Caller& caller, const Group& group,
+                         OwnVolumes& own) {
   absl::Status status;
   for (const VolumeRequest& volume : group.volumes()) {
     status.Update(CheckMount(caller, volume.source(), volume.read_only()));
@@ -79,8 +81,13 @@ absl::Status CheckMounts(const server::Caller& caller, const Group& group) {
       const bool prepares = !mount.seed().empty() || !mount.subpath().empty() ||
                             mount.owned_by_user() || !mount.project().empty() ||
                             mount.fills_read_only();
-      status.Update(
-          CheckMount(caller, mount.source(), mount.read_only() && !prepares));
+      const bool read_only = mount.read_only() && !prepares;
+      const absl::Status by_rule =
+          CheckMount(caller, mount.source(), read_only);
+      if (by_rule.ok() ||
+          (group.durable() && own.Allow(caller, mount.source(), read_only)))
+        continue;
+      status.Update(by_rule);
     }
   }
   return status;
@@ -136,8 +143,9 @@ absl::Status AuthorizeJobCommand(const fsm::ClusterState& state,
   if (job == nullptr) return absl::OkStatus();
   absl::Status status =
       CheckCapabilities(*job, CapabilitiesOf(caller, options, job->id()));
+  OwnVolumes own(&state.Get<JobState>().tables(), job->id());
   for (const Group& group : job->groups()) {
-    status.Update(CheckMounts(caller, group));
+    status.Update(CheckMounts(caller, group, own));
   }
   if (caller.rights != nullptr && !options.allow_jobs_open_etcd &&
       IsEtcdOpen(state, options)) {
