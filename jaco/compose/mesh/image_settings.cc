@@ -7,11 +7,14 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "jaco/compose/loader/scope.h"
 #include "jaco/compose/loader/values.h"
 #include "jaco/compose/mesh/bind_sources.h"
 #include "jaco/compose/mesh/known_images.h"
+#include "jaco/compose/settings.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::compose {
 namespace {
@@ -22,9 +25,22 @@ bool HasVolumeWithPrefix(const Stack& stack, const std::string& prefix) {
   return first != names.end() && first->starts_with(prefix);
 }
 
+std::set<std::string> DeclaredVolumesOf(const jobs::Container& image) {
+  std::set<std::string> targets;
+  for (const std::string& volume : image.image_volumes()) {
+    const std::string target = WithoutDots(volume);
+    // An agent would substitute a variable in the target of a mount.
+    if (!IsOneOf(target.substr(0, target.find('/', 1)), "/ /dev /proc /sys") &&
+        !absl::StrContains(target, "${"))
+      targets.insert(target);
+  }
+  return targets;
+}
+
 class ImageVolumes {
  public:
-  explicit ImageVolumes(MeshService& service) : service_(service) {
+  explicit ImageVolumes(MeshService& service)
+      : service_(service), declared_(DeclaredVolumesOf(service.container())) {
     const auto& all = service.stack.files().deployed_containers;
     if (all.contains(service.value.name))
       deployed_ = &all.at(service.value.name);
@@ -32,14 +48,6 @@ class ImageVolumes {
       sources_[mount.target()] = mount.source();
     for (const jobs::VolumeMount& mount : service.task.volume_mounts())
       sources_[mount.destination()] = mount.volume();
-    for (const std::string& volume : service.container().image_volumes()) {
-      const std::string target = WithoutDots(volume);
-      // An agent would substitute a variable in the target of a mount.
-      if (!IsOneOf(target.substr(0, target.find('/', 1)),
-                   "/ /dev /proc /sys") &&
-          !absl::StrContains(target, "${"))
-        declared_.insert(target);
-    }
   }
 
   void AddDeclared() {
@@ -53,7 +61,37 @@ class ImageVolumes {
       if (HasMountAround(target) &&
           (!sources_.contains(target) || StaysInner(target, has_guess)))
         service_.container().add_inner_volumes(target);
-      if (!sources_.contains(target)) Add(target);
+      if (sources_.contains(target)) continue;
+      RefuseIfUnmounted(target);
+      Add(target);
+    }
+  }
+
+  // Mounts the VOLUMEs of the service that an entry of volumes_from names.
+  void AddBorrowed(const Value& entry) {
+    const Stack& stack = service_.stack;
+    absl::string_view name = absl::StripSuffix(entry.text, ":rw");
+    const bool reads = absl::ConsumeSuffix(&name, ":ro");
+    const Value* lender = Either(stack.Lookup("services", std::string(name)),
+                                 stack.Referenced(name));
+    if (lender == nullptr || !stack.files().images.contains(lender->name))
+      return;
+    for (const std::string& target :
+         DeclaredVolumesOf(stack.files().images.at(lender->name))) {
+      if (sources_.contains(target) ||
+          service_.container().mounts_size() > jobs::kMountsMax)
+        continue;
+      if (!MayBorrow(*lender, target)) {
+        service_.document.Warn(
+            entry.line, "\"volumes_from\" does not share the image's volume ",
+            Quoted(target), "; list it in the volumes of service ",
+            Quoted(lender->name));
+        continue;
+      }
+      jobs::Mount& mount = Add(target);
+      mount.set_source(AnonymousVolumeOf(stack, *lender, target));
+      mount.set_read_only(reads);
+      sources_[target] = mount.source();
     }
   }
 
@@ -74,7 +112,10 @@ class ImageVolumes {
   }
 
   bool Exists(const std::string& target) const {
-    const std::string source = SourceFor(target);
+    return Exists(service_.value, target);
+  }
+  bool Exists(const Value& owner, const std::string& target) const {
+    const std::string source = AnonymousVolumeOf(service_.stack, owner, target);
     return HasVolumeWithPrefix(service_.stack,
                                source.substr(0, source.find('$')));
   }
@@ -113,12 +154,47 @@ class ImageVolumes {
            absl::c_linear_search(deployed_->inner_volumes(), target);
   }
 
-  void Add(const std::string& target) {
+  // Returns false if either service may have data for `target` anywhere but in
+  // the lender's volume.
+  bool MayBorrow(const Value& lender, const std::string& target) const {
+    const Stack& stack = service_.stack;
+    if (deployed_ != nullptr)
+      return absl::c_any_of(deployed_->mounts(), [&](const jobs::Mount& mount) {
+        return mount.source() == AnonymousVolumeOf(stack, lender, target);
+      });
+    const auto is_guess_around = [&](const std::string& outer) {
+      return outer != target && IsWithin(target, outer) &&
+             Exists(lender, outer);
+    };
+    return !Exists(target) && !HasMountAround(target) &&
+           absl::c_none_of(AllDataDirectories(), is_guess_around) &&
+           (Exists(lender, target) ||
+            !stack.files().deployed_containers.contains(lender.name));
+  }
+
+  // Docker Compose keeps a mount that has left the files if it is at a VOLUME.
+  void RefuseIfUnmounted(const std::string& target) const {
+    if (deployed_ == nullptr) return;
+    for (const jobs::Mount& old : deployed_->mounts()) {
+      if (old.target() != target || old.read_only() || old.source().empty() ||
+          old.source() == SourceFor(target))
+        continue;
+      service_.document.Refuse(
+          service_.value.line, "service ", Quoted(service_.value.name),
+          " would start without its data in ", Quoted(target),
+          ", because these files no longer mount ", Quoted(old.source()),
+          "; restore that mount, or list only the path in volumes to leave the "
+          "data behind");
+    }
+  }
+
+  jobs::Mount& Add(const std::string& target) {
     jobs::Mount& mount = *service_.container().add_mounts();
     mount.set_kind(jobs::Mount::KIND_VOLUME);
     mount.set_source(SourceFor(target));
     mount.set_target(target);
     sources_[target] = mount.source();
+    return mount;
   }
 
   MeshService& service_;
@@ -142,6 +218,8 @@ bool MayHaveAnonymousVolumes(const MeshService& service) {
 
 void AddImageVolumes(MeshService& service) {
   ImageVolumes volumes(service);
+  for (const Value& entry : ItemsAt(service.value, "volumes_from"))
+    volumes.AddBorrowed(entry);
   service.stack.files().images.contains(service.value.name)
       ? volumes.AddDeclared()
       : volumes.AddGuessed();

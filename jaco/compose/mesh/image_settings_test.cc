@@ -70,6 +70,40 @@ TEST_F(ImageSettingsTest, AGuessedVolumeKeepsItsData) {
   }
 }
 
+TEST_F(ImageSettingsTest, AForgottenMountDoesNotBecomeAnEmptyVolume) {
+  files_.images["db"].add_image_volumes("/a");
+  for (const char* keys :
+       {"i, volumes: ['./d:/a']", "i, volumes: ['/srv:/a']"}) {
+    Deploy(keys);
+    EXPECT_THAT(Read("i").status().ToString(),
+                ::testing::HasSubstr("would start without its data"));
+  }
+  for (const char* keys : {"i, volumes: [/a]", "i, tmpfs: /a"}) {
+    Deploy(keys);
+    EXPECT_TRUE(Read("i").ok());
+  }
+}
+
+TEST_F(ImageSettingsTest, VolumesFromSharesUnlessDataWouldBeLeftBehind) {
+  files_.images["db"].add_image_volumes("/a");
+  const auto borrowed = [this] {
+    return Read("i}, z: {image: i, volumes_from: [db]")
+        .value()
+        .job.groups(1)
+        .tasks(0)
+        .container()
+        .DebugString();
+  };
+  const auto shares = ::testing::HasSubstr("shop_db-a-");
+  EXPECT_THAT(borrowed(), shares);
+  files_.deployed_containers["db"] = {};
+  EXPECT_THAT(borrowed(), ::testing::Not(shares));
+  Deploy("i");
+  EXPECT_THAT(borrowed(), shares);
+  files_.deployed_containers["z"] = {};
+  EXPECT_THAT(borrowed(), ::testing::Not(shares));
+}
+
 TEST_F(ImageSettingsTest, TheFileOverridesTheTimesOfTheImage) {
   auto* keys = files_.images["db"].mutable_image_healthcheck();
   jobs::SetValue("interval", "2s", keys);

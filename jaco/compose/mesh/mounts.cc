@@ -54,7 +54,7 @@ void CollectMounts(const MeshService& service, const Value& from,
     if (const Value* next =
             Either(service.stack.Lookup("services", std::string(name)),
                    service.stack.Referenced(name))) {
-      if (ItemsAt(*next, "volumes").empty() &&
+      if (!service.stack.keeps_data() && ItemsAt(*next, "volumes").empty() &&
           ItemsAt(*next, "volumes_from").empty())
         service.document.Warn(one.line,
                               "\"volumes_from\" has no effect: an image's own "

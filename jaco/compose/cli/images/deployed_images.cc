@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/loader/scope.h"
@@ -38,6 +39,26 @@ bool HasVolumeAtOrAbove(const cmd::Json& config, const std::string& path) {
   });
 }
 
+void AddDeployedMounts(const cmd::Json& task, jobs::Container& container) {
+  const auto add = [&](const std::string& source, const std::string& target,
+                       bool read_only) {
+    jobs::Mount& mount = *container.add_mounts();
+    mount.set_source(source);
+    mount.set_target(target);
+    mount.set_read_only(read_only);
+  };
+  for (const cmd::Json& one : task["Config"]["mount"].Items())
+    add(one["source"].Text(), one["target"].Text(), one["readonly"].IsTrue());
+  for (const cmd::Json& one : task["VolumeMounts"].Items())
+    add(one["Volume"].Text(), one["Destination"].Text(),
+        one["ReadOnly"].IsTrue());
+  for (const cmd::Json& one : task["Config"]["volumes"].Items()) {
+    std::vector<std::string> parts = absl::StrSplit(one.Text(), ':');
+    parts.resize(3);
+    add(parts[0], parts[1], parts[2].starts_with("ro"));
+  }
+}
+
 }  // namespace
 
 cmd::Json ConfigOfService(const cmd::Json& job, const std::string& service) {
@@ -63,8 +84,7 @@ std::map<std::string, jobs::Container> DeployedContainersOf(
   std::map<std::string, jobs::Container> containers;
   for (const cmd::Json& task : ServiceTasksOf(job)) {
     jobs::Container& container = containers[task["Name"].Text()];
-    for (const cmd::Json& mount : task["Config"]["mount"].Items())
-      container.add_mounts()->set_source(mount["source"].Text());
+    AddDeployedMounts(task, container);
     for (const cmd::Json& one : task["Config"]["inner_volumes"].Items())
       container.add_inner_volumes(one.Text());
   }
