@@ -54,8 +54,12 @@ void ReadStackFacts(const jobs::http::job_body::Members& members,
   for (const auto& one : members.Objects("Deployed")) {
     jobs::Container& container = files.deployed_containers[one.String("Task")];
     one.ReadStrings("Inner", container.mutable_inner_volumes());
-    for (const auto& mount : one.Objects("Mounts"))
-      container.add_mounts()->set_source(mount.String("source"));
+    for (const auto& mount : one.Objects("Mounts")) {
+      jobs::Mount& added = *container.add_mounts();
+      added.set_source(mount.String("source"));
+      added.set_target(mount.String("target"));
+      added.set_read_only(mount.Bool("readonly"));
+    }
   }
   for (const auto& one : members.Objects("Images")) {
     jobs::Container& image = files.images[one.String("Task")];
