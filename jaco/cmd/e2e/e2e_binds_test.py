@@ -12,8 +12,10 @@ import struct
 import subprocess
 import tarfile
 import unittest
+import unittest.mock
 
 from harness.containers import ContainersTest
+from harness.images import Image
 from harness.main import main
 
 # user::rw-, user:7:r--, group::r--, mask::r--, other::---
@@ -149,6 +151,38 @@ class BindsTest(ContainersTest):
     self.compose(web=['./renamed:/own'])
     self.refused('has been renamed', 'apply')
 
+  def test_a_stack_needs_no_rule_for_its_own_volumes(self):
+    root = self.node.token('root', '--role', 'privileged')
+
+    def allow(rules):
+      self.assertEqual(self.node.ask(root, 'PUT', '/v1/acl/policy/p', {
+          'Name': 'p', 'Rules': 'namespace "default" ' + rules}).status, 200)
+
+    allow('{ policy = "write" }')
+    token = self.node.ask(root, 'PUT', '/v1/acl/token', {
+        'Name': 'w', 'Type': 'client', 'Policies': ['p']}).body['SecretID']
+    self.enterContext(unittest.mock.patch.dict(os.environ, JACO_TOKEN=token))
+    apply = ['apply', '--wait', '--server', self.node.api, '--ca-cert',
+             os.path.join(self.node.data, 'node/ca.crt')]
+    self.registry.image = Image({}, Volumes={'/data': {}})
+    self.compose(web=['./conf:/conf'])
+    for text in '12':
+      self.local(f'echo {text} >conf')
+      self.cli(*apply)
+      self.inside('web', 'cat /conf >>/data/log')
+    self.assertEqual(self.inside('web', 'cat /data/log'), ['1', '2'])
+
+    self.compose(web=['./conf:/conf', 'named:/named'])
+    self.refused('may not mount the volume "shop_named"', *apply)
+    self.compose(web=['./conf:/conf'])
+    allow('{ policy = "write" }\nhost_volume "*-0" { policy = "deny" }')
+    self.refused('may not mount the volume "shop_web-data', *apply)
+    export = f'/v1/volumes/stream/{self.get("/v1/volumes")[0]["ID"]}'
+    for job, status in ('shop', 426), ('blog', 403):
+      allow('{\njob "%s" { policy = "write" }\n}' % job)
+      self.assertEqual(
+          self.node.ask(token, 'GET', export + '?action=export').status, status)
+
   def test_import_and_export(self):
     self.local("""mkdir -p d/sub/.git; cd d; echo 1 >sub/.git/HEAD
         head -c 3000000 /dev/urandom >'a ü'; ln 'a ü' hard; ln -s ./x link
@@ -186,6 +220,7 @@ class BindsTest(ContainersTest):
 
   def check_permissions(self):
     rules = ('namespace "default" { capabilities = ["submit-job"] }\n'
+             'host_volume "shop_*" { policy = "deny" }\n'
              'host_volume "plain" { policy = "read" }')
     root = self.node.token('root', '--role', 'privileged')
     self.node.ask(root, 'PUT', '/v1/acl/policy/p',
