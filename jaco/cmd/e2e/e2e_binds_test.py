@@ -127,13 +127,13 @@ class BindsTest(ContainersTest):
 
   @unittest.skipUnless(shutil.which('git'), 'needs git')
   def test_a_wider_mount_and_a_clone_keep_the_data(self):
-    self.compose(web=['./app/a.db:/app/a.db', './own:/own'])
+    self.compose(web=['./app/a.db:/app/a.db', './own:/own', './p/q:/q'])
     self.local("""mkdir app own; chown 7 own; echo 1 | tee app/a.db >app/code
         printf '%s\\n' a.db keys/ >.gitignore; git init -q; git add .
         git -c user.name=n -c user.email=n@a.test commit -qm first""")
     self.cli('apply', '--wait')
-    self.inside('web', 'echo row >/app/a.db')
-    self.compose(web=['./app:/app', './own:/own'])
+    self.inside('web', 'echo row | tee /app/a.db /q/row')
+    self.compose(web=['./app:/app', './own:/own', './p/q:/q', './p:/p:ro'])
     self.cli('apply', '--wait')
     self.local('mkdir app/keys; echo key >app/keys/k')
     self.cli('apply', '--wait')
@@ -145,7 +145,7 @@ class BindsTest(ContainersTest):
     self.assertEqual(
         self.inside('web', 'cd /app; cat a.db keys/k; ls; stat -c %u /own'),
         'row key a.db keys next 7'.split())
-    self.inside('web', 'echo row >/own/row')
+    self.inside('web', 'cp /p/q/row /own/row')
     self.enter('a')
     self.local('mv own renamed')
     self.compose(web=['./renamed:/own'])

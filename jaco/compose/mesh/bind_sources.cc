@@ -254,6 +254,15 @@ class BindClassifier {
     return std::nullopt;
   }
 
+  bool EnclosesVolume(const std::string& directory) const {
+    for (auto it = uses_.lower_bound(directory + "/");
+         it != uses_.end() && IsWithin(it->first, directory); ++it) {
+      if (deployed_.contains(VolumeAt(it->first, it->first).volume))
+        return true;
+    }
+    return false;
+  }
+
   BindSource Classify(const std::string& path, const BindUse& use) const {
     const std::string choice = choices_.contains(path) ? choices_.at(path) : "";
     if (choice == "host") return {};
@@ -270,6 +279,9 @@ class BindClassifier {
     if (stack_.keeps_data() &&
         (use.written || known.has_value() || !choice.empty()))
       return volume;
+    // Even the copy of a missing directory has the mount points of volumes.
+    if (stack_.keeps_data() && EnclosesVolume(path))
+      return {BindSource::kFiles};
     if (kind == PathKind::kFile) return Copied(path, use);
     if (!volume.subpath.empty()) return volume;
     const bool is_volume = known.has_value() || !choice.empty();

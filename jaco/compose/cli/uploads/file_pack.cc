@@ -210,9 +210,9 @@ absl::StatusOr<LocalBlob> PackFiles(const cmd::CliWorld& world,
     for (const std::string& hole : holes)
       packer.AddHole(absl::StrCat(name, "/", hole));
     char real[PATH_MAX];
-    return realpath(path.c_str(), real) == nullptr
-               ? absl::NotFoundError(env::ErrnoText(errno))
-               : packer.Add(real, name);
+    if (realpath(path.c_str(), real) != nullptr) return packer.Add(real, name);
+    return holes.empty() ? absl::NotFoundError(env::ErrnoText(errno))
+                         : packer.Add(path, name);
   });
 }
 
