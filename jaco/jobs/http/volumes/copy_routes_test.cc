@@ -127,8 +127,7 @@ TEST_F(CopyRoutesTest, ANamespaceDoesNotInheritDataWithItsName) {
   const auto expect = [&](const std::string& fields, bool is_allowed) {
     AddCopy("dev-copy",
             "name_space: 'dev' state: VOLUME_STATE_DELETED " + fields);
-    const auto outcome =
-        HasSubstr(is_allowed ? "COPY_KIND" : "earlier namespace");
+    const auto outcome = HasSubstr(is_allowed ? "COPY_KIND" : "403 ");
     EXPECT_THAT(Start("undelete", "db", kInDev), outcome) << fields;
     EXPECT_THAT(Start("adopt", "dev-copy", kInDev), outcome) << fields;
     EXPECT_THAT(Start("restore", "db", kInDev), outcome) << fields;
