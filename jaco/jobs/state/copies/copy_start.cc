@@ -1,5 +1,6 @@
 // Starts operations on volumes.
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -30,6 +31,18 @@ absl::Status NeedsConsent(const Volume& volume, absl::string_view text) {
   return MakeError(ErrorCode::kDataLoss,
                    absl::StrCat("volume \"", volume.name(), "\" ", text,
                                 "; give --accept-loss to go on"));
+}
+
+// After a restore, the newest data may be in a copy that an operation retired.
+bool MayBeNewerThan(const Volume& other, const Volume& copy) {
+  const bool is_retired = other.state() == VOLUME_STATE_RETIRED &&
+                          !other.deleting() &&
+                          DirectoryOf(other) != DirectoryOf(copy);
+  if (!is_retired && other.state() != VOLUME_STATE_FOUND) return false;
+  const int64_t changed_ms = copy.history().empty()
+                                 ? copy.create_unix_ms()
+                                 : copy.history().rbegin()->unix_ms();
+  return other.data_unix_ms() == 0 || other.data_unix_ms() > changed_ms;
 }
 
 // Checks a request and works out its operation, without changing the state.
@@ -210,8 +223,7 @@ class StartCheck {
     if (copy.data_unix_ms() != 0)
       return NeedsConsent(copy, "may have had writes that this copy lacks");
     for (const auto& [id, other] : tables_.copies().NamedLike(copy)) {
-      if (id != copy.id() && other->state() == VOLUME_STATE_FOUND &&
-          other->data_unix_ms() == 0 &&
+      if (id != copy.id() && MayBeNewerThan(*other, copy) &&
           (OriginOf(*other) == OriginOf(copy) ||
            (copy.implicit() && !copy.per_node()))) {
         return NeedsConsent(copy, "was also found on node " +
