@@ -149,12 +149,14 @@ class Drill:
 
     def carry_out() -> bool:
       command = self._start_until(kind, phase)
-      os.kill(agent, signal.SIGSTOP)  # This is faster than what follows.
+      if (phase, what) == ('copying', 'host'):
+        host.switch.isolate(host.number)  # The other side gets no reset.
+      os.kill(agent, signal.SIGKILL)  # A phase may be over in milliseconds.
+      host.units['jaco-agent'].wait()
       if what == 'host':
         host.power_off()
         self.cluster.await_nodes('down', host)
       else:
-        host.kill('jaco-agent')
         host.start('jaco-agent')
       is_done = command.succeeds(host.name)
       self.cluster.boot()

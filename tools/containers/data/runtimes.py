@@ -92,11 +92,10 @@ class Docker(Runtime):
   def __init__(self, project: Project, host: DockerHost) -> None:
     super().__init__(project, host.home)
     self._host = host
+    self._has_volumes = False
 
   def _compose(self, arguments: str) -> None:
-    # Docker fails if two containers fill a volume at the same time.
-    self._host.run(
-        f'cd {self.project.name}; docker-compose --parallel 1 {arguments}')
+    self._host.run(f'cd {self.project.name}; docker-compose {arguments}')
 
   def running(self) -> list[tuple[int, Process]]:
     listed = self._host.run(
@@ -112,6 +111,11 @@ class Docker(Runtime):
     self._host.run(f'docker volume create {name}')
 
   def _up(self, flags: str) -> None:
+    if not self._has_volumes:
+      # Docker fails if two containers fill a volume at the same time.
+      for service in self.project.services:
+        self._compose(f'create --scale {service.name}=1 {service.name}')
+      self._has_volumes = True
     self._compose(f'up --detach {flags}')
 
   def stop(self) -> None:
@@ -119,6 +123,7 @@ class Docker(Runtime):
 
   def down(self, flags: str) -> None:
     self._compose(f'down {flags}')
+    self._has_volumes = not flags
 
   def reboot(self) -> None:
     self._host.power_off()
