@@ -36,14 +36,21 @@ void AddHosts(const Document& document, const Value* hosts, Override& service) {
     document.Refuse(service.line, "placement: hosts needs a list of hosts");
 }
 
+// Runs the script in $1. A dump that fails must fail the backup, even in a
+// pipeline or before other commands. Debian 12's sh lacks pipefail.
+constexpr char kStrictShell[] =
+    "for shell in /bin/sh bash; do "
+    "if $shell -o pipefail -c : 2>/dev/null; then "
+    "exec $shell -o pipefail -ec \"$1\"; fi; done; "
+    "exec /bin/sh -ec \"$1\"";
+
 void AddBackupHook(const Document& document, const Value* script,
                    absl::string_view name, Override& service) {
   if (script == nullptr) return;
   jobs::Action& action = service.backup_hooks.emplace_back();
   action.set_name(std::string(name));
   action.set_command("/bin/sh");
-  // A dump that fails must fail the backup, even if more commands follow.
-  action.add_args("-ec");
+  for (const char* word : {"-c", kStrictShell, "sh"}) action.add_args(word);
   action.add_args(document.Text(script));
 }
 

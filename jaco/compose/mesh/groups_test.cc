@@ -82,8 +82,9 @@ class ComposeMeshTest : public ::testing::Test {
 TEST_F(ComposeMeshTest, BackupHooksBecomeActions) {
   ExpectJob(
       {"network_mode: 'service:db'",
-       {"name: pre-backup command: /bin/sh args: -ec args: dump $DB",
-        "name: post-backup command: /bin/sh args: -ec args: rm x"},
+       {"name: pre-backup command: /bin/sh args: -c", "-o pipefail -ec",
+        "args: sh args: dump $DB",
+        "name: post-backup command: /bin/sh args: -c", "args: sh args: rm x"},
        "  db: {image: i}",
        "services: [{name: web, pre_backup: dump $DB, post_backup: rm x}]"});
 }
