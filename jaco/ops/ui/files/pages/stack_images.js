@@ -89,6 +89,22 @@ async function chooseImage(job, pull, was, tell) {
 }
 
 /**
+ * Returns all mounts of a task, including external volumes and host paths.
+ * @param {any} task
+ */
+function mountsOf({Config, VolumeMounts}) {
+  const mounts = [...Config.mount ?? []];
+  for (const {Volume, Destination, ReadOnly} of VolumeMounts ?? []) {
+    mounts.push({source: Volume, target: Destination, readonly: ReadOnly});
+  }
+  for (const text of Config.volumes ?? []) {
+    const [source, target, mode = ''] = text.split(':');
+    mounts.push({source, target, readonly: mode.startsWith('ro')});
+  }
+  return mounts;
+}
+
+/**
  * Returns the members of a request to /v1/compose/parse that describe the data
  * which the stack has.
  * @param {any} deployed
@@ -98,8 +114,9 @@ async function dataOf(deployed) {
   const volumes = await optional(get('volumes', {type: 'host'})) ?? [];
   return {
     Volumes: volumes.filter((one) => !one.Deleting).map((one) => one.Name),
-    Deployed: tasksOf(deployed).map(({Name, Config}) => {
-      return {Task: Name, Mounts: Config.mount, Inner: Config.inner_volumes};
+    Deployed: tasksOf(deployed).map((task) => {
+      const {Name, Config} = task;
+      return {Task: Name, Mounts: mountsOf(task), Inner: Config.inner_volumes};
     }),
   };
 }
