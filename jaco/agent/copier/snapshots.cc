@@ -174,18 +174,27 @@ void AddListed(const Backups& all, const jobs::VolumeStep& step,
       return !item.snapshot().empty() &&
              absl::StartsWith(all[i].snapshot.id(), item.snapshot());
     });
-    ranked.emplace(is_named ? 0 : rank, i);
+    // The servers must learn that a repository has the cluster's keys.
+    const bool is_vital =
+        is_named || (rank == 0 && !all[i].snapshot.has_volume());
+    ranked.emplace(is_vital ? 0 : rank + 1, i);
   }
-  std::set<size_t> chosen;
+  std::vector<size_t> chosen;
+  bool omits_series = false;
   size_t bytes = 0;
   for (const auto& [rank, i] : ranked) {
     bytes += all[i].snapshot.ByteSizeLong();
     if (chosen.size() == size_t{jobs::kSnapshotsMax} ||
-        bytes > jobs::kVolumeReportBytesMax / 2)
+        bytes > jobs::kVolumeReportBytesMax / 2) {
+      omits_series = rank <= 1;
       break;
-    chosen.insert(i);
+    }
+    chosen.push_back(i);
   }
+  if (omits_series && !chosen.empty()) chosen.pop_back();
+  absl::c_sort(chosen);
   for (const size_t i : chosen) *result.add_snapshots() = all[i].snapshot;
+  if (omits_series) result.add_snapshots();
 }
 
 absl::StatusOr<Backup> ChooseBackup(const Backups& all,

@@ -44,7 +44,8 @@ absl::StatusOr<Backups> ParseBackups(absl::string_view json);
 // Returns a string or an integer in a JSON object as text, or an empty string.
 std::string JsonField(absl::string_view json, const char* key);
 
-// Adds the backups that a LIST or an OPEN asks for to `result`.
+// Adds the backups that a LIST or an OPEN asks for to `result`. If some volume
+// gets no place at all, the last entry is empty.
 void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result);
 

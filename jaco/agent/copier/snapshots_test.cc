@@ -92,6 +92,17 @@ TEST_F(SnapshotsTest, ALongListHasTheNewestOfEachVolumeInTheNamespace) {
   EXPECT_EQ(result.snapshots().rbegin()->id(), Id('5'));
 }
 
+TEST_F(SnapshotsTest, AListThatOmitsVolumesSaysSoAndHasTheCluster) {
+  Add('1', 0, absl::StrCat(kClusterTag, ",", kClusterIdTag, "c"));
+  for (int i = 1; i < 600; ++i) Add('2', i, VolumeTags("a", absl::StrCat(i)));
+  step_.set_kind(jobs::COPY_KIND_OPEN);
+  jobs::VolumeResult result;
+  AddListed(All(), step_, result);
+  ASSERT_EQ(result.snapshots_size(), jobs::kSnapshotsMax);
+  EXPECT_EQ(result.snapshots(jobs::kSnapshotsMax - 2).id(), Id('1'));
+  EXPECT_EQ(result.snapshots().rbegin()->id(), "");
+}
+
 TEST_F(SnapshotsTest, KeepsWhatAnySeriesNeeds) {
   Add('0', 0, "made-by-hand");
   Add('1', 1, VolumeTags("a", "db", "deleted"));

@@ -99,10 +99,15 @@ class VolumeAssessor {
         copy.name().empty() ? "" : copy.name_space()};
   }
 
+  // Such a time came from a wrong clock, so the real age is unknown.
+  bool IsFuture(int64_t unix_ms) const {
+    return unix_ms > now_ms_ + kCopyGraceMs;
+  }
+
   bool IsRecent(int64_t unix_ms, int64_t interval_ns) const {
     const Duration interval =
         interval_ns > 0 ? Nanoseconds(interval_ns) : kDailyInterval;
-    return unix_ms != 0 &&
+    return unix_ms != 0 && !IsFuture(unix_ms) &&
            unix_ms >= now_ms_ - 2 * interval.milliseconds() - kCopyGraceMs;
   }
 
@@ -121,6 +126,9 @@ class VolumeAssessor {
                            jobs::CopyAgeText(routine.success_ms, now_ms_),
                            " old")
             : "there is no " + routine.noun;
+    if (IsFuture(routine.success_ms))
+      problem.what = absl::StrCat("the last ", routine.noun,
+                                  " is dated in the future; check the clocks");
     if (!routine.error.empty())
       absl::StrAppend(&problem.what,
                       "; the last attempt failed: ", routine.error);
@@ -211,7 +219,7 @@ class VolumeAssessor {
     int64_t newest_ms = 0;
     bool is_protected = false;
     const auto count = [&](int64_t unix_ms, int64_t interval_ns) {
-      newest_ms = std::max(newest_ms, unix_ms);
+      if (!IsFuture(unix_ms)) newest_ms = std::max(newest_ms, unix_ms);
       is_protected |= IsRecent(unix_ms, interval_ns);
     };
     for (const auto& [name, repository] : tables_.repositories()) {

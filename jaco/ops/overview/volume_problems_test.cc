@@ -121,6 +121,14 @@ TEST_F(VolumeSafetyTest, OnlyARecentCopyElsewhereProtects) {
   EXPECT_EQ(JobText(), "healthy");
 }
 
+TEST_F(VolumeSafetyTest, ABackupFromTheFutureDoesNotProtect) {
+  PutRepository("location: 's3:x'");
+  now_ms += kHourMs;
+  Put(Success("BACKUP", "repository: 'r'"));
+  now_ms -= kHourMs;
+  EXPECT_EQ(Codes(), "broken volume_backup;note volume_unprotected;");
+}
+
 TEST_F(VolumeSafetyTest, TheClustersRepositoryCoversOnlyServers) {
   PutRepository("location: 's3:x' backs_up_cluster: true");
   EXPECT_EQ(Codes(), "warning volume_backup;note volume_unprotected;");

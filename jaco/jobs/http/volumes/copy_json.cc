@@ -43,6 +43,7 @@ json::array CopyStatusesValue(const CopyStatuses& statuses) {
 json::array BackupsValue(const VolumeOperation& operation) {
   json::array list;
   for (const VolumeSnapshot& one : operation.result().snapshots()) {
+    if (one.id().empty()) continue;  // Marks a listing as incomplete.
     if (!operation.name_space().empty() &&
         one.volume().name_space() != operation.name_space())
       continue;

@@ -268,6 +268,14 @@ TEST_F(CopyRoutesTest, ABackupFromTheFutureIsNotTheNewest) {
               HasSubstr(R"(snapshot: "9000)"));
 }
 
+TEST_F(CopyRoutesTest, RestoringAllReportsAnIncompleteListing) {
+  AddListing(Saved("1", "db", "a") + " snapshots {}");
+  EXPECT_THAT(
+      Put(kOperations, R"({"Listing":"list","Kind":"restore","All":true})")
+          .Said(),
+      HasSubstr("too many volumes"));
+}
+
 TEST_F(CopyRoutesTest, RestoringAllKeepsTheVolumesOfANodeTogether) {
   AddCopy("deleted-copy", "name: 'old' state: VOLUME_STATE_DELETED");
   AddListing(Saved("6", "db", "a") + Saved("5", "x", "one") +

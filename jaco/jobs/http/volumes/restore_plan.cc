@@ -36,6 +36,14 @@ absl::Status CopyPlanner::FindBackups() {
   for (const VolumeSnapshot& one : listing->result().snapshots()) {
     if (one.volume().name_space() == request_.name_space)
       backups_.push_back(&one);
+    if (request_.all && one.id().empty())
+      plan_.errors.push_back(
+          MakeError(ErrorCode::kTooLarge,
+                    absl::StrCat("repository ", repository_,
+                                 " has too many volumes of namespace ",
+                                 request_.name_space,
+                                 " for one listing; restore the rest by name, "
+                                 "which `restic snapshots` shows")));
   }
   absl::c_stable_partition(backups_, [this](const VolumeSnapshot* one) {
     return !IsFuture(one->unix_ms());

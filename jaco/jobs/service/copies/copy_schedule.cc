@@ -24,6 +24,7 @@ constexpr Duration kCopyRetryPauseMax = Seconds(3600);
 constexpr Duration kPruneRetryPause = Seconds(6 * 3600);
 // A pruning holds back new backups only while the running ones are this young.
 constexpr Duration kPruneWaitMax = Seconds(600);
+constexpr Duration kHarmlessClockStep = Seconds(3600);
 constexpr int kVolumesPerLook = 1'000;
 constexpr int kScheduledPerHostMax = 2;
 
@@ -85,8 +86,9 @@ struct DueCopies {
     bool is_in_use = false;
     for (const auto& [id, one] : tables.copies().active) {
       if (one->repository() != repository.name()) continue;
-      if (std::abs(wall_ms - one->create_unix_ms()) >
-          kPruneWaitMax.milliseconds())
+      // Requests do not yield, so they could hold back the backups forever.
+      if (!one->scheduled() || std::abs(wall_ms - one->create_unix_ms()) >
+                                   kPruneWaitMax.milliseconds())
         return false;
       is_in_use = true;
     }
@@ -240,6 +242,11 @@ VolumeCommand ScheduledCopy(VolumeStart start) {
 std::string HostForRepository(const JobTables& tables,
                               const BackupRepository& repository,
                               CopyKind kind) {
+  // Only opening a repository shows whether it has the cluster's keys.
+  const auto rank = [kind](const Host& host) {
+    return std::pair(kind == COPY_KIND_OPEN && host.server_address().empty(),
+                     host.create_index());
+  };
   const Host* best = nullptr;
   for (const auto& [id, host] : tables.hosts()) {
     if (!IsReady(host) || !HasLevel10Agent(host) ||
@@ -247,19 +254,31 @@ std::string HostForRepository(const JobTables& tables,
         (kind == COPY_KIND_CLUSTER_BACKUP && host.server_address().empty()))
       continue;
     if (id == repository.host_id()) return id;
-    if (best == nullptr || host.create_index() < best->create_index())
-      best = &host;
+    if (best == nullptr || rank(host) < rank(*best)) best = &host;
   }
   return best == nullptr ? "" : best->id();
+}
+
+// After a step forward, any copy that seems expired may just have been deleted.
+void CopySchedule::WatchClock(Instant now, int64_t wall_ms) {
+  const int64_t offset_ms = wall_ms - (now - Instant()).milliseconds();
+  if (offset_ms - clock_offset_ms_.value_or(offset_ms) >
+      kHarmlessClockStep.milliseconds())
+    next_expiry_ = now + kDeletedVolumeTime;
+  clock_offset_ms_ = offset_ms;
 }
 
 std::optional<VolumeCommand> CopySchedule::Next(const JobTables& tables,
                                                 Instant now, int64_t wall_ms) {
   if (now < next_look_) return std::nullopt;
   next_look_ = now + kCopyLookPause;
+  WatchClock(now, wall_ms);
+  const auto& active = tables.copies().active;
+  const size_t scheduled = absl::c_count_if(
+      active, [](const auto& one) { return one.second->scheduled(); });
   // The other half is left for requests.
-  const bool may_start =
-      tables.copies().active.size() < kActiveOperationsMax / 2;
+  const bool may_start = scheduled < kActiveOperationsMax / 2 &&
+                         active.size() < kActiveOperationsMax;
   const DueCopies due{tables, wall_ms};
   for (const auto& [name, repository] : tables.repositories()) {
     if (auto start = may_start ? due.Of(repository) : std::nullopt)
@@ -270,7 +289,7 @@ std::optional<VolumeCommand> CopySchedule::Next(const JobTables& tables,
        ++i, ++it) {
     if (it == tables.volumes().end()) it = tables.volumes().begin();
     cursor_ = it->first;
-    if (HasExpired(tables, it->second, wall_ms)) {
+    if (now >= next_expiry_ && HasExpired(tables, it->second, wall_ms)) {
       VolumeCommand command;
       command.set_expire(it->first);
       return command;

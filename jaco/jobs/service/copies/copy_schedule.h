@@ -26,7 +26,11 @@ class CopySchedule {
                                     int64_t wall_ms);
 
  private:
+  void WatchClock(Instant now, int64_t wall_ms);
+
   Instant next_look_;
+  Instant next_expiry_;
+  std::optional<int64_t> clock_offset_ms_;  // Wall time minus monotonic time.
   std::string cursor_;  // The ID of the last volume that was examined.
 };
 

@@ -62,6 +62,27 @@ TEST_F(CopyScheduleTest, RetriesOfABackupSlowDown) {
   EXPECT_EQ(NextAfter(1), "backup 60");
 }
 
+TEST_F(CopyScheduleTest, RequestsDoNotHoldBackBackups) {
+  FailBackup(1, "unreachable");
+  for (int i = 0; i < 48; ++i)
+    tables.Put(testing::Parsed<VolumeOperation>(absl::StrCat(
+        "id: '", i, "' kind: COPY_KIND_LIST repository: 'r' create_unix_ms: ",
+        2000 * kMinuteMs)));
+  EXPECT_EQ(NextAfter(2000), "backup 0");
+}
+
+TEST_F(CopyScheduleTest, AStepOfTheClockErasesNothing) {
+  tables.Remove(*tables.FindRepository("r"));
+  tables.Put(testing::Parsed<Volume>(
+      "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  const int64_t week_ms = kDeletedVolumeTime.milliseconds();
+  const Instant step = Instant() + Seconds(1);
+  CopySchedule schedule;
+  EXPECT_FALSE(schedule.Next(tables, Instant(), 0));
+  EXPECT_FALSE(schedule.Next(tables, step, week_ms));
+  EXPECT_TRUE(schedule.Next(tables, step + kDeletedVolumeTime, 2 * week_ms));
+}
+
 TEST_F(CopyScheduleTest, AFailedCheckWaitsForHours) {
   PutRepository(Failure("kind: COPY_KIND_PRUNE", 2000));
   EXPECT_EQ(NextAfter(2000), "prune 360");
@@ -70,9 +91,10 @@ TEST_F(CopyScheduleTest, AFailedCheckWaitsForHours) {
 TEST_F(CopyScheduleTest, BackupsLeaveAGapForPruningUnlessOneIsSlow) {
   FailBackup(1, "unreachable");
   EXPECT_EQ(NextAfter(2000), "prune 0");
-  tables.Put(testing::Parsed<VolumeOperation>(absl::StrCat(
-      "id: 'o' kind: COPY_KIND_BACKUP repository: 'r' create_unix_ms: ",
-      2000 * kMinuteMs)));
+  tables.Put(testing::Parsed<VolumeOperation>(
+      absl::StrCat("id: 'o' scheduled: true kind: COPY_KIND_BACKUP repository: "
+                   "'r' create_unix_ms: ",
+                   2000 * kMinuteMs)));
   EXPECT_EQ(NextAfter(2000), "backup 11");
 }
 

@@ -298,6 +298,25 @@ TEST_F(CopyChangeTest, UndeletingBesideFoundDataNeedsConsent) {
   EXPECT_THAT(Start("ADOPT", first_, 1), HasSubstr("also found on node h2"));
 }
 
+TEST_F(CopyChangeTest, FoundBackupsOfAClusterReserveARepositoryForServers) {
+  Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' undo: '' "
+     "} }");
+  ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
+  EXPECT_THAT(Start("LIST", "", 2, "repository: 'r'"),
+              HasSubstr("not been opened"));
+  FinishStep("snapshots { id: '1' }");
+  EXPECT_THAT(Start("LIST", "", 2, "repository: 'r'"),
+              HasSubstr("not a server"));
+}
+
+TEST_F(CopyChangeTest, ANamespaceGetsHalfOfTheOperations) {
+  Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
+  for (size_t i = 0; i < kActiveOperationsMax / 2; ++i)
+    ASSERT_EQ(Start("LIST", "", 1, "repository: 'r'"), "");
+  EXPECT_THAT(Start("LIST", "", 1, "repository: 'r'"), HasSubstr("too many"));
+  EXPECT_EQ(Start("BACKUP", first_, 1, "repository: 'r' scheduled: true"), "");
+}
+
 TEST_F(CopyChangeTest, AJobWaitsForBackupsFromAnotherCluster) {
   Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
   ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");

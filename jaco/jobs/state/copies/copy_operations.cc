@@ -43,6 +43,16 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
   if (!failed) status.set_success_unix_ms(operation.create_unix_ms());
 }
 
+// The status reserves the repository for servers; see WhyHostMayNotOpen.
+void NoteClusterBackups(const VolumeResult& listing, CopyStatuses& statuses) {
+  if (StatusOf(statuses, COPY_KIND_CLUSTER_BACKUP).kind() !=
+          COPY_KIND_CLUSTER_BACKUP &&
+      absl::c_any_of(listing.snapshots(), [](const VolumeSnapshot& one) {
+        return !one.id().empty() && !one.has_volume();
+      }))
+    statuses.Add()->set_kind(COPY_KIND_CLUSTER_BACKUP);
+}
+
 std::string DescribeArrival(const JobTables& tables,
                             const VolumeOperation& operation) {
   if (operation.kind() == COPY_KIND_MOVE)
@@ -299,6 +309,8 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
     }
     repository.mutable_unrestored()->Assign(names.begin(), names.end());
   }
+  if (operation.kind() == COPY_KIND_OPEN)
+    NoteClusterBackups(operation.result(), *repository.mutable_statuses());
   SetCopyStatus(operation, change_.now(), "", *repository.mutable_statuses());
   tables_.Put(std::move(repository));
 }

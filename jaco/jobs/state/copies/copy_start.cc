@@ -83,6 +83,19 @@ class StartCheck {
                        : MakeError(ErrorCode::kConflict, why);
   }
 
+  // Requests leave room for the schedule, and for those of other namespaces.
+  bool HasFreeSlot() const {
+    size_t requested = 0, own = 0;
+    for (const auto& [id, one] : tables_.copies().active) {
+      if (one->scheduled()) continue;
+      ++requested;
+      if (one->name_space() == operation.name_space()) ++own;
+    }
+    return tables_.copies().active.size() < kActiveOperationsMax &&
+           (request_.scheduled() || (requested < kActiveOperationsMax * 3 / 4 &&
+                                     own < kActiveOperationsMax / 2));
+  }
+
   absl::Status CheckShape() {
     if (!CopyKind_IsValid(kind_)) return Refused("unknown kind of operation");
     if (request_.items_size() > kOperationItemsMax ||
@@ -93,8 +106,7 @@ class StartCheck {
     }
     if (kind_ <= COPY_KIND_LIST && !tables_.HasNamespace(request_.name_space()))
       return Refused("nonexistent namespace \"", request_.name_space(), "\"");
-    if (tables_.copies().active.size() >= kActiveOperationsMax ||
-        tables_.volumes().size() >= kVolumeRowsMax) {
+    if (!HasFreeSlot() || tables_.volumes().size() >= kVolumeRowsMax) {
       return MakeError(
           ErrorCode::kTooLarge,
           "the cluster has too many volumes or unfinished operations on them");
@@ -104,6 +116,12 @@ class StartCheck {
         tables_.FindRepository(request_.repository());
     if (repository == nullptr)
       return MakeError(ErrorCode::kNotFound, "repository not found");
+    // It is not known yet which nodes may have the passphrase.
+    if (kind_ != COPY_KIND_OPEN && repository->has_undo() &&
+        repository->undo().empty())
+      return MakeError(
+          ErrorCode::kConflict,
+          "the repository has not been opened yet; wait, or add it again");
     operation.set_repository(repository->name());
     operation.set_peer_id(repository->host_id());
     return absl::OkStatus();
