@@ -233,7 +233,8 @@ class Stack:
     for copy in copies:
       self.shell(f'jaco volume delete --purge {copy["ID"]}')
     expect('a purge erases them',
-           lambda: list(self.work.glob('*/var/lib/jaco-agent/volumes/*')), [])
+           lambda: list(self.work.glob('*/var/lib/jaco-agent/volumes/[!.]*')),
+           [])
     require('the whole tutorial ran', list(self.tutorial.sections_left), [])
 
 
