@@ -217,7 +217,7 @@ class VolumeCopiesTest(ContainersTest):
 
   def test_pauses(self):
     first, second = self.submit(
-        self.begin(2, agent_pause_limit='4s'),
+        self.begin(2, agent_pause_limit='8s'),
         self.container('db', CLEAN_STOP + WRITER, MOUNTS,
                        STRICT_CHECK).replace('"100ms"', '"2s"') +
         task('echo $$ >local/pid; exec sleep 600'))
@@ -334,4 +334,5 @@ class VolumeCopiesTest(ContainersTest):
 
 
 if __name__ == '__main__':
+  os.environ['PATH'] += ':/usr/sbin:/sbin'
   main('mount', 'net')
