@@ -95,8 +95,7 @@ void VolumeOrderSource::OnPoll(const std::string& host_id, const Poll& poll) {
     });
   }
   // An older agent counts as having no labels. A restored row of the node
-  // cannot
-  // tell whether its agent is still old.
+  // cannot tell whether its agent is still old.
   if (poll.has_volumes() && !poll.volumes().has_scanned()) return;
   const auto& labels = poll.volumes().labels();
   labels_[host_id] = {labels.begin(), labels.end()};
@@ -110,8 +109,10 @@ std::set<std::string> VolumeOrderSource::TakeBusyHosts() {
   return hosts;
 }
 
-uint64_t VolumeOrderSource::MarkOf(const Host& host) const {
-  if (!node_->state().Has(fsm::Feature::kDataSafety) || !HasLevel10Agent(host))
+// An agent without orders creates any volume. The poll shows whether it takes
+// orders, because a restored row of the node may date from before its upgrade.
+uint64_t VolumeOrderSource::MarkOf(const Host& host, const Poll& poll) const {
+  if (!node_->state().Has(fsm::Feature::kDataSafety) || !poll.has_volumes())
     return 0;
   const JobTables& tables = JobTablesOf(*node_);
   uint64_t mark = 0;
@@ -130,7 +131,7 @@ uint64_t VolumeOrderSource::MarkOf(const Host& host) const {
 }
 
 bool VolumeOrderSource::HasUpdates(const Host& host, const Poll& poll) const {
-  return poll.has_volumes() && poll.volumes().mark() != MarkOf(host);
+  return poll.has_volumes() && poll.volumes().mark() != MarkOf(host, poll);
 }
 
 std::string VolumeOrderSource::RefusalFor(const Volume& row) const {
@@ -185,7 +186,7 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
 
 // The state machine fails an operation that has lost a copy before it switches.
 void VolumeOrderSource::Fill(const Host& host, const Poll& poll, Work* work) {
-  const uint64_t mark = MarkOf(host);
+  const uint64_t mark = MarkOf(host, poll);
   if (mark == poll.volumes().mark() && !poll.volumes().wants_orders()) return;
   VolumeOrders& orders = *work->mutable_volumes();
   orders.set_mark(mark);

@@ -33,7 +33,7 @@ class VolumeOrderSource {
   void Fill(const Host& host, const Poll& poll, Work* work);
 
  private:
-  uint64_t MarkOf(const Host& host) const;
+  uint64_t MarkOf(const Host& host, const Poll& poll) const;
   std::string RefusalFor(const Volume& row) const;
   void AddStep(const VolumeOperation& operation, VolumeOrders& orders) const;
 
