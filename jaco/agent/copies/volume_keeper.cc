@@ -33,6 +33,11 @@ bool NeedsLabel(const jobs::Volume& row, const jobs::Volume& label) {
           (label.name().empty() && !row.name().empty()));
 }
 
+// Returns true if the servers wait to hear that no task uses this found copy.
+bool AwaitsDisuse(const jobs::Volume& row) {
+  return row.state() == jobs::VOLUME_STATE_FOUND && !jobs::IsLabelled(row);
+}
+
 }  // namespace
 
 VolumeKeeper::VolumeKeeper(const RunnerContext& context,
@@ -196,6 +201,7 @@ void VolumeKeeper::Reconcile(const jobs::VolumeOrders::Copy& copy) {
   const jobs::Volume& row = copy.row();
   const std::string& directory = jobs::DirectoryOf(row);
   const jobs::Volume* label = FindLabel(directory);
+  awaits_tasks_ |= AwaitsDisuse(row);
   if (errors_.contains(directory) || steps_.Uses(directory)) return;
   if (label == nullptr) {
     if (IsUncreated(row) && copy.refusal().empty()) Label(row);
@@ -281,6 +287,7 @@ jobs::VolumeReport VolumeKeeper::Differences() const {
     bool differs = false;
     if (const jobs::Volume* label = FindLabel(directory)) {
       differs = !jobs::LabelFits(row, *label) || row.missing() ||
+                (AwaitsDisuse(row) && !allocations_.UsesVolume(directory)) ||
                 (!jobs::IsLabelled(row) &&
                  jobs::LastEventOf(row) == jobs::LastEventOf(*label) &&
                  (has_failed || !NeedsLabel(row, *label)));

@@ -58,6 +58,7 @@ class CopyChange {
   absl::Status EndOnRequest(const std::string& id, bool has_imported);
   void OnCopied(VolumeOperation operation);
   void RetireSources(VolumeOperation operation, VolumeOperation::Phase phase);
+  void AskWhenUnused(const Volume& found);
   void Switch(VolumeOperation operation);
   void Activate(const VolumeOperation& operation,
                 const VolumeOperation::Item& item);

@@ -269,6 +269,49 @@ TEST_F(CopyChangeTest, AJobWaitsIfALaterCopyOfItsVolumeIsFound) {
   EXPECT_EQ(Layout("db"), "");
 }
 
+TEST_F(CopyChangeTest, AnAdoptionWaitsForTheTasksOfOtherFoundCopies) {
+  Volume label = LabelOf(First());
+  label.set_name("other");
+  for (const int host : {1, 2, 3}) {
+    label.set_directory(UuidOf(host, 7));
+    ReportLabel(HostId(host), label, 0);
+  }
+  const auto row = [&] { return *tables.FindVolume(label.directory()); };
+  const uint64_t before = row().modify_index();
+  ASSERT_EQ(Start("ADOPT", UuidOf(1, 7), 1, "accepts_loss: true"), "");
+  MarkDown(2);
+  ReportLabel(HostId(3), label, before);
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_SWITCHING);
+  Volume late = label;
+  late.set_directory(UuidOf(4, 7));
+  ReportLabel(HostId(3), late, 0);
+  ReportLabel(HostId(3), label, row().modify_index());
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_SWITCHING);
+  ReportLabel(HostId(3), late,
+              tables.FindVolume(late.directory())->modify_index());
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_DONE);
+  EXPECT_EQ(row().state(), VOLUME_STATE_FOUND);
+}
+
+TEST_F(CopyChangeTest, ACopyWithForgottenEventsOutlastsItsOldTime) {
+  const auto expect_reprieve = [&] {
+    now_ms += kDeletedVolumeTime.milliseconds();
+    ASSERT_TRUE(HasExpired(tables, First(), now_ms));
+    Volume label = LabelOf(First());
+    label.add_history()->set_id(First().modify_index());
+    ReportLabel(HostId(1), label, First().modify_index());
+    EXPECT_FALSE(HasExpired(tables, First(), now_ms));
+  };
+  MoveUntilLastChanges();
+  FinishStep("is_final: true");
+  Converge();
+  expect_reprieve();
+  EXPECT_EQ(First().expire_unix_ms(), 0);
+  Do("volume_delete { id: '" + first_ + "' }");
+  expect_reprieve();
+  EXPECT_GT(First().expire_unix_ms(), now_ms);
+}
+
 TEST_F(CopyChangeTest, TheSourceOfAMoveStaysRetiredIfTheTargetWasUsed) {
   MoveUntilLastChanges();
   const Volume target = *CopiesOf(tables, First(), VOLUME_STATE_INCOMING)[0];

@@ -29,6 +29,29 @@ bool AreSourcesOutOfUse(const JobTables& tables,
   });
 }
 
+// Returns the found copies whose tasks must exit before the operation switches.
+std::vector<const Volume*> FoundRivalsOf(const JobTables& tables,
+                                         const VolumeOperation& operation) {
+  std::vector<const Volume*> rivals;
+  if (operation.kind() == COPY_KIND_MOVE) return rivals;
+  for (const VolumeOperation::Item& item : operation.items()) {
+    for (const auto& [id, copy] :
+         tables.copies().Named(operation.name_space(), item.name())) {
+      if (id != item.target_id() && copy->state() == VOLUME_STATE_FOUND &&
+          !copy->missing() &&
+          WhyHostCannotCopy(tables, copy->host_id()).empty())
+        rivals.push_back(copy);
+    }
+  }
+  return rivals;
+}
+
+bool AreRivalsOutOfUse(const JobTables& tables,
+                       const VolumeOperation& operation) {
+  return absl::c_all_of(FoundRivalsOf(tables, operation),
+                        [](const Volume* one) { return IsLabelled(*one); });
+}
+
 void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
                    const std::string& repository, CopyStatuses& statuses) {
   const auto known = absl::c_find_if(statuses, [&](const CopyStatus& one) {
@@ -104,7 +127,8 @@ void CopyChange::AdvanceAll() {
 
 void CopyChange::Advance(const VolumeOperation& known) {
   if (known.phase() == VolumeOperation::PHASE_SWITCHING) {
-    if (AreSourcesOutOfUse(tables_, known)) Switch(known);
+    if (AreRivalsOutOfUse(tables_, known) && AreSourcesOutOfUse(tables_, known))
+      Switch(known);
   } else if (const std::string why = ObstacleTo(known); !why.empty()) {
     Fail(known, why);
   } else if (known.phase() == VolumeOperation::PHASE_STOPPING &&
@@ -172,6 +196,14 @@ void CopyChange::RetireSources(VolumeOperation operation,
                           HostNameOf(tables_, operation.host_id())));
     StopUsersOf(source);
   }
+  for (const Volume* rival : FoundRivalsOf(tables_, operation))
+    AskWhenUnused(*rival);
+}
+
+// Restored servers have forgotten the tasks that use a found copy. The event
+// asks its agent to report the label again once they have exited.
+void CopyChange::AskWhenUnused(const Volume& found) {
+  SetState(found, VOLUME_STATE_FOUND, "Waiting for its tasks to exit");
 }
 
 void CopyChange::Switch(VolumeOperation operation) {

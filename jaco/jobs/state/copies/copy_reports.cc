@@ -59,6 +59,9 @@ void CopyChange::Take(const std::string& host_id,
   if (found.has_label()) {
     if (!LabelFits(row, label)) return YieldToLabel(std::move(row), label);
     row.set_labelled_event(LastEventOf(label));
+    // This answers AskWhenUnused, whose event never reaches the label.
+    if (row.state() == VOLUME_STATE_FOUND)
+      *row.mutable_history() = label.history();
   } else if (row.deleting() && !IsCurrent(row)) {
     return tables_.Remove(*known->second);
   }
@@ -87,7 +90,10 @@ void CopyChange::AddFound(const std::string& host_id,
   copy.set_labelled_event(LastEventOf(label));
   if (copy.state() == VOLUME_STATE_DELETED && label.host_id() == host_id)
     copy.set_expire_unix_ms(change_.now() + kDeletedVolumeTime.milliseconds());
-  change_.Save(std::move(copy));
+  change_.Save(copy);
+  if (copy.state() == VOLUME_STATE_FOUND &&
+      !WhyVolumeIsPaused(tables_, copy.name_space(), copy.name()).empty())
+    AskWhenUnused(copy);
   SuspendOlderThan(label);
 }
 
@@ -110,14 +116,17 @@ void CopyChange::SuspendOlderThan(const Volume& label) {
 
 // Whatever the servers have decided about the copy rested on wrong knowledge.
 void CopyChange::YieldToLabel(Volume row, const Volume& label) {
-  const bool stays = row.state() == label.state();
-  if (!stays) {
+  if (row.state() != label.state()) {
     // A deleted copy would let the restored jobs start with an empty volume.
     row.set_state(label.state() == VOLUME_STATE_DELETED
                       ? VOLUME_STATE_FOUND
                       : StateOfUnknown(label, row.host_id()));
-    row.clear_expire_unix_ms();
   }
+  // Even in the same state, the copy may have been used since its time was set.
+  const bool expires =
+      row.state() == VOLUME_STATE_DELETED && row.expire_unix_ms() != 0;
+  row.set_expire_unix_ms(
+      expires ? change_.now() + kDeletedVolumeTime.milliseconds() : 0);
   row.clear_deleting();
   row.set_data_unix_ms(label.data_unix_ms());
   *row.mutable_history() = label.history();
