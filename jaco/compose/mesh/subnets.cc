@@ -31,7 +31,9 @@ struct AddressRange {
     first &= ~(size() - 1);
   }
 
-  uint32_t size() const { return 1U << (32 - bits); }
+  uint32_t size() const {
+    return static_cast<uint32_t>(uint64_t{1} << (32 - bits));
+  }
   std::string At(uint32_t offset) const {
     const uint32_t address = first + offset;
     return absl::StrCat(address >> 24, ".", address >> 16 & 0xff, ".",

@@ -148,8 +148,9 @@ void CopyChange::StopUsersOf(const Volume& copy) {
 
 absl::Status CopyChange::Delete(const Volume& row,
                                 const VolumeDelete& request) {
-  const Volume volume =
-      row;  // NOLINT(performance-unnecessary-copy-initialization)
+  // Saving the row destroys the argument.
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
+  const Volume volume = row;
   if (const auto* busy =
           tables_.copies().OperationOn(volume.name_space(), volume.name())) {
     if (!busy->scheduled() || busy->kind() == COPY_KIND_MOVE) {

@@ -131,7 +131,7 @@ class StartCheck {
     const bool fills = kind_ == COPY_KIND_RESTORE || kind_ == COPY_KIND_IMPORT;
     const Volume* row = tables_.FindVolume(given.id());
     const bool needs_row =
-        !given.id().empty() || !(fills || kind_ == COPY_KIND_LIST);
+        !given.id().empty() || (!fills && kind_ != COPY_KIND_LIST);
     if (needs_row &&
         (row == nullptr || row->deleting() ||
          (!row->name().empty() && row->name_space() != request_.name_space())))

@@ -20,6 +20,7 @@ constexpr int kConnectAttemptsMax = 10;
 
 jobs::VolumeResult ListVolumeBackups(const VolumeSite& site) {
   jobs::VolumeResult result;
+  // NOLINTNEXTLINE(modernize-loop-convert): clang 14 lacks views::reverse.
   for (auto it = site.backups.rbegin(); it != site.backups.rend(); ++it)
     *result.add_snapshots() = it->snapshot;
   return result;
@@ -106,6 +107,7 @@ std::optional<VolumeData> SimCopier::SourceOf(
                      step.kind() == jobs::COPY_KIND_REFRESH);
   if (step.kind() == jobs::COPY_KIND_BACKUP)
     return Read(item.volume().directory(), /*freezes=*/true);
+  // NOLINTNEXTLINE(modernize-loop-convert): clang 14 lacks views::reverse.
   for (auto it = site_.backups.rbegin(); it != site_.backups.rend(); ++it) {
     if (it->snapshot.volume().name() == item.volume().name() &&
         (item.snapshot().empty() || item.snapshot() == it->snapshot.id()))
