@@ -374,8 +374,11 @@ void VolumeOperator::Repair(const VolumeService& service,
     Restore({name}, /*accepts_loss=*/true);
   } else {
     for (const jobs::Volume* row : rows) {
+      // A rollback can bring back the row of a volume that has been erased.
+      const bool is_erased = row->missing() && row->has_labelled_event();
       if (row->state() == jobs::VOLUME_STATE_DELETED ||
-          (jobs::IsCurrent(*row) && site_.FindNode(row->host_id()) != nullptr))
+          (jobs::IsCurrent(*row) && !is_erased &&
+           site_.FindNode(row->host_id()) != nullptr))
         continue;
       tables_.UsersOf(*row).empty() ? Delete(*row, /*force=*/true)
                                     : Stop(service);
