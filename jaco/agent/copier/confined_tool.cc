@@ -188,8 +188,10 @@ absl::StatusOr<int> NamespacesFor(const Tool& tool, const ToolUser& user) {
 }
 
 void SetToolStreams(const Tool& tool, int output, int errors) {
-  const int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
-  dup2(tool.is_server ? tool.connection : null, STDIN_FILENO);
+  const int input = tool.is_server ? tool.connection
+                                   : open("/dev/null", O_RDONLY | O_CLOEXEC);
+  if (input < 0) _exit(127);
+  dup2(input, STDIN_FILENO);
   dup2(tool.is_server ? tool.connection : output, STDOUT_FILENO);
   dup2(errors, STDERR_FILENO);
   closefrom(!tool.is_server && dup2(tool.connection, 3) == 3 ? 4 : 3);

@@ -90,7 +90,7 @@ std::string PlaceVolumes(const Config& config) {
   if (exists && info.st_uid != geteuid()) return inside;
   mkdir(inside.c_str(), 0700);
   // Neither call can remove a volume. Running containers keep their mounts.
-  if (!(exists && rmdir(inside.c_str()) == 0) &&
+  if ((!exists || rmdir(inside.c_str()) != 0) &&
       rename(inside.c_str(), outside.c_str()) != 0)
     return inside;
   fsync(env::OpenDirectoryAt(AT_FDCWD, data + "/..").get());

@@ -107,7 +107,7 @@ Manifest PartOf(const Manifest& manifest, absl::string_view scope) {
 std::string Encode(const Manifest& manifest) {
   std::string text;
   for (const auto& [path, entry] : manifest) {
-    text += entry.kind;
+    text.push_back(entry.kind);
     absl::StrAppend(&text, "\t", entry.mode, "\t", absl::CEscape(entry.content),
                     "\t", absl::CEscape(entry.stamp),
                     entry.in_git ? "\tgit\t" : "\t\t", EscapedLine(path));

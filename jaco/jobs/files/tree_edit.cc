@@ -147,6 +147,7 @@ absl::Status TreeEditor::Commit(const Edits& edits) const {
   if (edits.empty()) return absl::OkStatus();
   if (syncfs(tree_.at) != 0)
     return env::ErrnoStatus("sync", "the volume", errno);
+  // NOLINTNEXTLINE(modernize-loop-convert): clang 14 lacks views::reverse.
   for (auto it = edits.rbegin(); it != edits.rend(); ++it) {
     if (!Remove(it->first, it->second))
       return env::ErrnoStatus("remove", it->first, errno);
