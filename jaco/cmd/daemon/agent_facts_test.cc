@@ -102,7 +102,7 @@ agent_host_networks: [a=eth0, b=10.0.0.0/24, c=10.0.1.0/24, d=eth1]
 )");
   EXPECT_EQ(facts.node_pool(), "gpu");
   EXPECT_EQ(FactsWith("").node_pool(), "");
-  EXPECT_EQ(Attribute(facts, jobs::kAgentLevel), "8");
+  EXPECT_EQ(Attribute(facts, jobs::kAgentLevel), "10");
   EXPECT_EQ(Attribute(facts, "driver.docker"), "1");
   EXPECT_EQ(Attribute(facts, jobs::kAllowsHostPaths), "true");
   EXPECT_EQ(Attribute(facts, jobs::kAllowsPrivileged), "none");

@@ -360,6 +360,8 @@ n: busy
 
 Problems of web
 Group "g" waits until "db" is healthy.
+
+Note: stack web was applied below feature level 10, so a reboot or a drain can discard the data outside its volumes; run `jaco apply` once all servers and agents are upgraded
 )");
   EXPECT_EQ(Run({"status", "web", "-o", "json"}), 0) << err_.str();
   const cmd::Json shown = cmd::Json::Parse(out_.str()).value().Items().at(0);
