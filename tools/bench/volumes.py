@@ -118,6 +118,9 @@ class Bench(ContainersTest):
   def measure_move(self, data: Path) -> None:
     self.jaco('alloc', 'restart', self.running('db')[0]['ID'])
     restart = self.last_stop(2)
+    wait('the report of the restart', lambda: [
+        one for one in self.running('db')
+        if one['TaskStates']['t']['Restarts']])
     self.jaco('alloc', 'stop', self.running('db')[0]['ID'])
     replacement = self.last_stop(3)
     local = self.time_rsync(f'{data}/')
