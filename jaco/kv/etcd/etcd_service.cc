@@ -46,6 +46,8 @@ constexpr GrpcService kGrpcServices[] = {
 };
 
 constexpr absl::string_view kWatch = "/etcdserverpb.Watch/Watch";
+constexpr absl::string_view kMemberRemove =
+    "/etcdserverpb.Cluster/MemberRemove";
 
 // Returns true for status and health methods. They are never held, because
 // operators and probes need them when a server is stuck at startup.
@@ -169,8 +171,10 @@ void EtcdService::Review() {
   // Collect the calls first, because finishing one call may finish others.
   std::vector<std::pair<std::shared_ptr<Call>, absl::Status>> ends;
   for (Call* call : open_.calls) {
+    // The removal of this server is about to report its success.
+    const bool stops = has_left && call->method().grpc_path != kMemberRemove;
     absl::Status error =
-        has_left ? etcd::MakeError(etcd::Error::kStopped) : EndOf(*call, now);
+        stops ? etcd::MakeError(etcd::Error::kStopped) : EndOf(*call, now);
     if (!error.ok()) {
       ends.emplace_back(call->shared_from_this(), std::move(error));
     }

@@ -3,8 +3,10 @@
 
 #include <string>
 
+#include "absl/status/status.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/etcd/call.h"
+#include "jaco/kv/etcd/cluster.h"
 #include "jaco/kv/etcd/testing/etcd_world.h"
 #include "jaco/kv/proto/error.h"
 
@@ -186,6 +188,20 @@ TEST(CallTest, EndsStreamsOfAServerThatLeaves) {
   world.Advance(Seconds(1));
   ASSERT_TRUE(watch->status().has_value());
   EXPECT_EQ(etcd::ErrorOf(*watch->status()), etcd::Error::kStopped);
+}
+
+TEST(CallTest, AServerThatRemovesItselfReportsSuccess) {
+  EtcdWorld world;
+  EtcdCluster::Done removed;
+  world.cluster().HoldRemovals(&removed);
+  const auto removal = world.Open("Cluster/MemberRemove");
+  removal->Send("ID: 1");
+  world.cluster().Leave();
+  world.Advance(Seconds(1));
+  ASSERT_NE(removed, nullptr);
+  removed(absl::OkStatus());
+  world.Advance(Milliseconds(1));
+  EXPECT_EQ(removal->status(), absl::OkStatus());
 }
 
 TEST(CallTest, EndsStreamsOfAServerThatIsAMemberAgain) {

@@ -84,9 +84,13 @@ class FakeCluster final : public EtcdCluster {
   void RemoveMember(uint64_t id, Done done) override {
     const auto removed = std::erase_if(
         members_, [id](const auto& member) { return member.id() == id; });
-    done(removed == 0 ? etcd::MakeError(etcd::Error::kMemberNotFound)
-                      : absl::OkStatus());
+    if (removed == 0)
+      return done(etcd::MakeError(etcd::Error::kMemberNotFound));
+    if (held_removal_ == nullptr) return done(absl::OkStatus());
+    *held_removal_ = std::move(done);
   }
+  // Makes RemoveMember store its callback in `held` instead of calling it.
+  void HoldRemovals(Done* held) { held_removal_ = held; }
   void MoveLeader(uint64_t target, Done done) override {
     leader_ = target;
     done(absl::OkStatus());
@@ -114,6 +118,7 @@ class FakeCluster final : public EtcdCluster {
   Members members_;
   Alarms alarms_;
   Done* held_alarm_ = nullptr;
+  Done* held_removal_ = nullptr;
 };
 
 class FakeStorage final : public KeyStorage {
