@@ -36,12 +36,17 @@ void AddHosts(const Document& document, const Value* hosts, Override& service) {
     document.Refuse(service.line, "placement: hosts needs a list of hosts");
 }
 
-// Runs the script in $1. A dump that fails must fail the backup, even in a
-// pipeline or before other commands. Debian 12's sh lacks pipefail.
+// Runs the script in $1, for the hook named $0. A dump that fails must fail the
+// backup, even in a pipeline or before other commands. Debian 12's sh lacks
+// pipefail. The hook after a backup always runs, because it may release a lock.
 constexpr char kStrictShell[] =
     "for shell in /bin/sh bash; do "
     "if $shell -o pipefail -c : 2>/dev/null; then "
     "exec $shell -o pipefail -ec \"$1\"; fi; done; "
+    "case $0:$1 in pre-backup:*[!\\|]\\|[!\\|]*) "
+    "echo 'this image has no shell with pipefail, so a pipeline could hide a "
+    "failed dump; write pre_backup without |, or add bash to the image' >&2; "
+    "exit 1;; esac; "
     "exec /bin/sh -ec \"$1\"";
 
 void AddBackupHook(const Document& document, const Value* script,
@@ -50,7 +55,8 @@ void AddBackupHook(const Document& document, const Value* script,
   jobs::Action& action = service.backup_hooks.emplace_back();
   action.set_name(std::string(name));
   action.set_command("/bin/sh");
-  for (const char* word : {"-c", kStrictShell, "sh"}) action.add_args(word);
+  for (const char* word : {"-c", kStrictShell}) action.add_args(word);
+  action.add_args(action.name());
   action.add_args(document.Text(script));
 }
 

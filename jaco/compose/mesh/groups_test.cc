@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
 #include "jaco/compose/compose.h"
+#include "jaco/env/posix/program/run_program.h"
 #include "jaco/jobs/file/job_file.h"
 
 namespace jaco::compose {
@@ -83,10 +84,32 @@ TEST_F(ComposeMeshTest, BackupHooksBecomeActions) {
   ExpectJob(
       {"network_mode: 'service:db'",
        {"name: pre-backup command: /bin/sh args: -c", "-o pipefail -ec",
-        "args: sh args: dump $DB",
-        "name: post-backup command: /bin/sh args: -c", "args: sh args: rm x"},
+        "args: pre-backup args: dump $DB",
+        "name: post-backup command: /bin/sh args: -c",
+        "args: post-backup args: rm x"},
        "  db: {image: i}",
        "services: [{name: web, pre_backup: dump $DB, post_backup: rm x}]"});
+}
+
+TEST_F(ComposeMeshTest, AFailedDumpFailsItsHookWithOrWithoutBash) {
+  for (const char* path : {"PATH=/bin", "PATH=/nonexistent"}) {
+    const auto run = [&](const std::string& key, const std::string& script) {
+      const auto read =
+          Read({.overlay = absl::StrCat("services: [{name: web, ", key, ": '",
+                                        script, "'}]")});
+      const jobs::Action& hook = read->job.groups(0).tasks(0).actions(0);
+      return *env::RunProgram(
+          {.path = hook.command(),
+           .arguments = {hook.args().begin(), hook.args().end()},
+           .variables = {path}});
+    };
+    SCOPED_TRACE(path);
+    EXPECT_FALSE(run("pre_backup", "false | true").succeeded);
+    EXPECT_FALSE(run("pre_backup", "false|true || false").succeeded);
+    EXPECT_FALSE(run("pre_backup", "false; true").succeeded);
+    EXPECT_TRUE(run("pre_backup", "false || true").succeeded);
+    EXPECT_EQ(run("post_backup", "true | echo released").output, "released\n");
+  }
 }
 
 TEST_F(ComposeMeshTest, ProcessAndLimits) {
