@@ -56,7 +56,8 @@ std::vector<std::string> NamespacesOfCopies(JobClient& client,
   return names;
 }
 
-// Returns the namespaces whose volumes are only in a repository.
+// Returns the namespaces whose volumes are only in a repository. "*" means that
+// there may be others.
 std::set<std::string> UnrestoredNamespaces(JobClient& client,
                                            const CopyOptions& options) {
   std::set<std::string> names;
@@ -77,6 +78,14 @@ bool PrepareFullRestore(JobClient& client, const CopyOptions& options,
   for (const std::string& name : UnrestoredNamespaces(client, options)) {
     if (name == (client.name_space().empty() ? "default" : client.name_space()))
       continue;
+    if (name == "*") {
+      if (client.spans_namespaces())
+        runner.Fail(ErrorCode::kTooLarge,
+                    "the repository has too many volumes to find all of their "
+                    "namespaces; create those that `restic snapshots` shows, "
+                    "and restore each");
+      continue;
+    }
     if (!client.spans_namespaces()) {
       runner.Note(absl::StrCat(
           "Namespace ", name,

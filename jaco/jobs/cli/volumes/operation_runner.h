@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/error.h"
 #include "jaco/jobs/client/command_client.h"
 
 namespace jaco::jobs::cli {
@@ -37,6 +39,11 @@ class OperationRunner {
   // Runs a list operation, even if detached. Returns the finished operation.
   std::optional<cmd::Json> List(boost::json::object request);
   void Note(const std::string& sentence);
+  // Prints an error. The command goes on, but fails at its end.
+  void Fail(ErrorCode code, absl::string_view message) {
+    client_.Fail(code, message);
+    failed_ = true;
+  }
 
   // Prints the results for -o json. Returns the exit code.
   int Finish();

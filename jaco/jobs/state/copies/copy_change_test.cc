@@ -378,6 +378,27 @@ TEST_F(CopyChangeTest, AJobWaitsForBackupsFromAnotherCluster) {
   EXPECT_EQ(States(), "h1:current h3:current");
 }
 
+TEST_F(CopyChangeTest, NewVolumesWaitIfARepositoryHasTooManyToList) {
+  const auto add = [this](const std::string& settings,
+                          const std::string& result) {
+    Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' "
+       "undo: '' " +
+       settings + " } }");
+    ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
+    FinishStep(result);
+  };
+  const std::string schedule = "interval_ns: 1000000000";
+  add("", "snapshots {}");
+  add("", "snapshots {}");
+  add(schedule, "error: 'wrong passphrase'");
+  Launch(JobWithVolume("app", "unlisted"));
+  EXPECT_THAT(WhyBlocked("app"), HasSubstr("too many volumes to list"));
+  EXPECT_EQ(Layout("db"), "h1");
+  add(schedule, "snapshots {}");
+  Converge();
+  EXPECT_NE(Layout("app"), "");
+}
+
 }  // namespace
 
 }  // namespace jaco::jobs

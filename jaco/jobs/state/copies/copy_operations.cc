@@ -331,6 +331,11 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
       *repository.mutable_unrestored() = known->unrestored();
       return tables_.Put(std::move(repository));
     }
+    // A schedule says that the recovery is complete.
+    auto& names = *repository.mutable_unrestored();
+    const auto unlisted = absl::c_find(names, kUnlistedVolumes);
+    if (unlisted != names.end() && repository.interval_ns() != 0)
+      names.erase(unlisted);
   }
   if (operation.kind() == COPY_KIND_OPEN &&
       StatusOf(known->statuses(), COPY_KIND_OPEN).success_unix_ms() == 0) {
@@ -338,6 +343,7 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
     for (const VolumeSnapshot& one : operation.result().snapshots()) {
       if (one.has_volume() && tables_.copies().NamedLike(one.volume()).empty())
         names.insert(FullNameOf(one.volume()));
+      if (!one.has_volume() && one.id().empty()) names.insert(kUnlistedVolumes);
     }
     repository.mutable_unrestored()->Assign(names.begin(), names.end());
   }

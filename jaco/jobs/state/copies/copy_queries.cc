@@ -142,6 +142,13 @@ std::string WhyNotEmpty(const JobTables& tables, const Volume& volume) {
                         "; run `jaco volume restore ", volume.name(),
                         "`, or create the volume to start empty");
   }
+  for (const auto& [name, repository] : tables.repositories()) {
+    if (!absl::c_linear_search(repository.unrestored(), kUnlistedVolumes))
+      continue;
+    return absl::StrCat("may have backups in repository ", name,
+                        ", which has too many volumes to list; restore them, "
+                        "then add the repository again with a schedule");
+  }
   return "";
 }
 

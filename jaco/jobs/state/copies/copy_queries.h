@@ -12,6 +12,10 @@
 
 namespace jaco::jobs {
 
+// In a repository's `unrestored`, stands for the volumes that did not fit in
+// its first listing.
+inline constexpr char kUnlistedVolumes[] = "*/*";
+
 // Returns the node's name, or its ID if it is purged.
 std::string HostNameOf(const JobTables& tables, const std::string& host_id);
 bool IsHostReady(const JobTables& tables, const std::string& host_id);

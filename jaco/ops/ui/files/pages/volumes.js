@@ -154,6 +154,7 @@ function repositoryRow(one) {
     one.Interval ? `Every ${duration(one.Interval / 1e6)}` : 'On request',
     lastOutcome(one, 'prune'), unrestored.map((full) => {
       const [Namespace, Name] = full.split('/');
+      if (Namespace === '*') return h('div', {}, 'More than can be listed');
       return h('div', {}, volumeLink({Name, Namespace}));
     })
   ];
