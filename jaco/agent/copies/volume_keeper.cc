@@ -112,7 +112,8 @@ bool VolumeKeeper::IsReadable(const std::string& directory) const {
 }
 
 absl::Status VolumeKeeper::CheckUsable(const std::string& directory) const {
-  if (!has_scanned_) return absl::UnavailableError("");
+  if (!has_scanned_ || directory == changing_)
+    return absl::UnavailableError("");
   const jobs::Volume* label = FindLabel(directory);
   if (orders_.mark() == 0 && (label == nullptr || jobs::IsCurrent(*label)))
     return absl::OkStatus();
@@ -143,7 +144,7 @@ bool VolumeKeeper::IsReadyFor(const jobs::VolumeStep& step) const {
   if (step.kind() == jobs::COPY_KIND_LIST) return true;
   return absl::c_all_of(step.items(), [&](const jobs::VolumeStep::Item& item) {
     const std::string& directory = item.volume().directory();
-    return IsReadable(directory) &&
+    return IsReadable(directory) && directory != changing_ &&
            jobs::IsLabelled(copies_.at(directory)->row()) &&
            (item.base_directory().empty() ||
             FindLabel(item.base_directory()) == nullptr ||
@@ -216,6 +217,7 @@ void VolumeKeeper::Reconcile(const jobs::VolumeOrders::Copy& copy) {
     Label(row);
   } else if (!jobs::IsCurrent(row)) {
     is_busy_ = true;
+    changing_ = directory;
     outside_.storage->DeleteVolume(
         directory, [this, directory](const absl::Status& status) {
           if (status.ok()) labels_.erase(directory);
@@ -226,8 +228,9 @@ void VolumeKeeper::Reconcile(const jobs::VolumeOrders::Copy& copy) {
 
 void VolumeKeeper::Label(const jobs::Volume& row) {
   is_busy_ = true;
+  changing_ = jobs::DirectoryOf(row);
   jobs::VolumeBinding binding;
-  binding.set_id(jobs::DirectoryOf(row));
+  binding.set_id(changing_);
   *binding.mutable_owner() = row.owner();
   const auto write = [this,
                       label = jobs::LabelOf(row)](const absl::Status& made) {
@@ -244,6 +247,7 @@ void VolumeKeeper::Label(const jobs::Volume& row) {
 void VolumeKeeper::OnChanged(const std::string& directory,
                              const absl::Status& status) {
   is_busy_ = false;
+  changing_.clear();
   if (!status.ok()) {
     errors_[directory] = EventText(status.message());
     outside_.logger->Write(LogLevel::kWarning, "agent", status.message());

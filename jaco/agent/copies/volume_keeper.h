@@ -72,6 +72,9 @@ class VolumeKeeper {
   std::map<std::string, std::string> errors_;  // Since the last scan.
   bool has_scanned_ = false;
   bool is_busy_ = false;  // True while the disk is read or changed.
+  // The directory that is being labelled or erased. Restored servers may order
+  // its use before its label shows the change.
+  std::string changing_;
   bool awaits_tasks_ = false;
   bool is_reporting_ = false;
   Instant next_scan_;
