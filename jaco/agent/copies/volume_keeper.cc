@@ -69,9 +69,14 @@ void VolumeKeeper::Describe(jobs::Poll* poll) const {
   }
 }
 
+// A permission must be renewed while the directory cannot be created, because
+// another node may report data of that name meanwhile.
 bool VolumeKeeper::AwaitsPermission() const {
   return absl::c_any_of(copies_, [&](const auto& one) {
-    return !one.second->refusal().empty() && !labels_.contains(one.first);
+    const jobs::Volume& row = one.second->row();
+    return !labels_.contains(one.first) &&
+           (!one.second->refusal().empty() ||
+            (jobs::IsCurrent(row) && IsUncreated(row) && row.missing()));
   });
 }
 
