@@ -89,6 +89,8 @@ class NodeDependents {
                         " to node ", HostNameOf(tables_, move->host_id()))});
     }
     if (IsCurrent(copy)) return Add(is_visible, OfCurrent(copy));
+    if (IsArriving(tables_, copy))
+      return Add(is_visible, {"volume", Label(copy), "is arriving"});
     // An older copy matters once the volume itself is out of reach.
     const Volume* current = ReplacedBy(tables_, copy);
     const bool is_last = current == nullptr || current->missing() ||

@@ -184,6 +184,19 @@ TEST_F(CopyChangeTest, ADrainLastsUntilTheVolumesOfStoppedJobsHaveMoved) {
   EXPECT_FALSE(tables.FindHost(HostId(1))->has_drain());
 }
 
+TEST_F(CopyChangeTest, ADrainWaitsForAVolumeThatIsArriving) {
+  for (const bool fails : {true, false}) {
+    Do("host_drain { mark_eligible: true host_id: '" + HostId(2) + "' }");
+    MoveUntilLastChanges();
+    Do("host_drain { enable: true moves_volumes: true host_id: '" + HostId(2) +
+       "' }");
+    EXPECT_TRUE(tables.FindHost(HostId(2))->has_drain());
+    FinishStep(fails ? "is_final: true error: 'no space'" : "is_final: true");
+    Converge();
+    EXPECT_EQ(tables.FindHost(HostId(2))->has_drain(), !fails);
+  }
+}
+
 TEST_F(CopyChangeTest, PromotingAStandbyNeedsConsentAndKeepsTheOldCopy) {
   for (const char* result : {"", "", "error: 'cut off'"}) {
     ASSERT_EQ(Start("REFRESH", first_, 3), "");

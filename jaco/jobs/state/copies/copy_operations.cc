@@ -300,8 +300,10 @@ void CopyChange::End(VolumeOperation operation, VolumeOperation::Phase phase) {
         }));
   }
   const std::string peer_id = operation.peer_id();
+  const std::string host_id = operation.host_id();
   Save(std::move(operation));
   change_.EndDrainIfEmpty(peer_id);
+  change_.EndDrainIfEmpty(host_id);
 }
 
 void CopyChange::NoteOutcome(const VolumeOperation& operation) {

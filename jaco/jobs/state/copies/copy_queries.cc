@@ -152,6 +152,15 @@ std::string WhyNotEmpty(const JobTables& tables, const Volume& volume) {
   return "";
 }
 
+bool IsArriving(const JobTables& tables, const Volume& copy) {
+  const VolumeOperation* operation =
+      tables.copies().OperationOn(copy.name_space(), copy.name());
+  return operation != nullptr && operation->kind() != COPY_KIND_REFRESH &&
+         absl::c_any_of(operation->items(), [&](const auto& item) {
+           return item.target_id() == copy.id();
+         });
+}
+
 std::vector<const Volume*> VolumesToDrain(const JobTables& tables,
                                           const Host& host) {
   std::vector<const Volume*> left;
@@ -160,7 +169,8 @@ std::vector<const Volume*> VolumesToDrain(const JobTables& tables,
     const bool is_leaving =
         copy->state() == VOLUME_STATE_RETIRED &&
         !WhyVolumeIsPaused(tables, copy->name_space(), copy->name()).empty();
-    if (is_leaving || (IsCurrent(*copy) && !IsPerNode(tables, *copy)))
+    const bool is_here = IsCurrent(*copy) || IsArriving(tables, *copy);
+    if (is_leaving || (is_here && !IsPerNode(tables, *copy)))
       left.push_back(copy);
   }
   return left;

@@ -46,7 +46,10 @@ std::string WhyVolumeIsPaused(const JobTables& tables,
 // Says why `volume`, which need not be a row, must not be created empty.
 std::string WhyNotEmpty(const JobTables& tables, const Volume& volume);
 
-// Returns the volumes that a drain with `moves_volumes` has yet to move.
+// Returns true if an unfinished operation will make the copy current.
+bool IsArriving(const JobTables& tables, const Volume& copy);
+// Returns the volumes that a drain with `moves_volumes` has yet to move,
+// including those that are arriving.
 std::vector<const Volume*> VolumesToDrain(const JobTables& tables,
                                           const Host& host);
 
