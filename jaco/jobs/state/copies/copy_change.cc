@@ -176,7 +176,7 @@ absl::Status CopyChange::Delete(const Volume& row,
                                 ? change_.now() +
                                       kDeletedVolumeTime.milliseconds()
                                 : 0);
-    SetState(std::move(copy), VOLUME_STATE_DELETED, "Deleted");
+    SetState(std::move(copy), VOLUME_STATE_DELETED, kDeletedEvent);
     RemoveIfOrphaned(id);
   }
   StopUsersOf(volume);

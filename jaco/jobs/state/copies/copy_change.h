@@ -12,6 +12,8 @@
 
 namespace jaco::jobs {
 
+inline constexpr char kDeletedEvent[] = "Deleted";
+
 absl::Status NoSuchVolume();
 absl::Status VolumeConflict(const Volume& volume, absl::string_view text);
 absl::Status CheckVolumeSettings(const Volume& volume);

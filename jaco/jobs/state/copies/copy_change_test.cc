@@ -282,6 +282,23 @@ TEST_F(CopyChangeTest, AJobWaitsIfALaterCopyOfItsVolumeIsFound) {
   EXPECT_EQ(Layout("db"), "");
 }
 
+TEST_F(CopyChangeTest, ADeletedCopyIsLaterOnlyIfItWasInUseLater) {
+  const auto report = [this](int number, bool is_later, int64_t data_ms) {
+    Volume label = LabelOf(First());
+    label.set_directory(UuidOf(number, 7));
+    label.set_state(VOLUME_STATE_DELETED);
+    label.set_data_unix_ms(data_ms);
+    if (is_later) label.add_history()->set_unix_ms(now_ms);
+    *label.add_history() = Parsed<VolumeEvent>("message: 'Deleted'");
+    label.mutable_history()->rbegin()->set_unix_ms(now_ms);
+    ReportLabel(HostId(2), label, 0);
+    return StateName(First().state());
+  };
+  EXPECT_EQ(report(1, /*is_later=*/false, 0), "current");
+  EXPECT_EQ(report(2, /*is_later=*/true, now_ms), "current");  // A standby.
+  EXPECT_EQ(report(3, /*is_later=*/true, 0), "found");
+}
+
 TEST_F(CopyChangeTest, AnAdoptionWaitsForTheTasksOfOtherFoundCopies) {
   Volume label = LabelOf(First());
   label.set_name("other");

@@ -31,8 +31,19 @@ VolumeState StateOfUnknown(const Volume& label, const std::string& host_id) {
                                                         : label.state();
 }
 
+// A deletion says nothing about the age of the data.
 int64_t ChangeTimeOf(const Volume& copy) {
-  return copy.history().empty() ? 0 : copy.history().rbegin()->unix_ms();
+  for (int i = copy.history_size() - 1; i >= 0; --i) {
+    if (copy.history(i).message() != kDeletedEvent)
+      return copy.history(i).unix_ms();
+  }
+  return 0;
+}
+
+// Returns true if tasks may have written to the copy.
+bool WasInUse(const Volume& label) {
+  return IsCurrent(label) || label.state() == VOLUME_STATE_RETIRED ||
+         (label.state() == VOLUME_STATE_DELETED && label.data_unix_ms() == 0);
 }
 
 }  // namespace
@@ -101,7 +112,7 @@ void CopyChange::AddFound(const std::string& host_id,
 // after a restore. Only the label of its successor shows that it is out of
 // date.
 void CopyChange::SuspendOlderThan(const Volume& label) {
-  if (!IsCurrent(label) && label.state() != VOLUME_STATE_RETIRED) return;
+  if (!WasInUse(label)) return;
   const auto current = CopiesOf(tables_, label, VOLUME_STATE_CURRENT);
   if (current.empty() || DirectoryOf(*current[0]) == label.directory() ||
       ChangeTimeOf(*current[0]) >= ChangeTimeOf(label))
