@@ -248,6 +248,13 @@ void VolumeLedger::Close(const std::string& id) {
 
 void VolumeLedger::Write(const std::string& id) {
   VolumeDirectory& directory = directories_.at(id);
+  // The verdict must not depend on which of two nodes writes first in a tick.
+  for (auto& [other_id, other] : directories_) {
+    if (&other != &directory && other.name == directory.name &&
+        other.writers > 0 && other.displaced_at != Instant() &&
+        !IsDisplaced(other))
+      NoteRevival(other);
+  }
   const bool counts = !IsDisplaced(directory);
   if (counts) CheckServed(directory);
   directory.data.writes.push_back(++last_write_);
@@ -262,15 +269,18 @@ bool VolumeLedger::IsDisplaced(const VolumeDirectory& directory) const {
          directory.node->MayNotKnow(directory.displaced_at, now_);
 }
 
+void VolumeLedger::NoteRevival(VolumeDirectory& directory) {
+  if (!directory.has_stale_label || rolled_back_at_ == Instant()) return;
+  const std::string& name = directory.name;
+  NoteKnowledge(name);
+  if (directory.is_deleted || Lacks(directory.data, name) == 0 ||
+      directory.node->MayNotKnow(accounts_[name].forgotten_at, now_))
+    AcceptLoss(name, directory);
+}
+
 void VolumeLedger::CheckServed(VolumeDirectory& directory) {
   const std::string& name = directory.name;
-  // Neither the label nor the restored servers know that the copy was replaced.
-  if (directory.has_stale_label && rolled_back_at_ != Instant()) {
-    NoteKnowledge(name);
-    if (directory.is_deleted || Lacks(directory.data, name) == 0 ||
-        directory.node->MayNotKnow(accounts_[name].forgotten_at, now_))
-      AcceptLoss(name, directory);
-  }
+  NoteRevival(directory);
   for (const auto& [id, other] : directories_) {
     if (other.writers > 0 && other.name == name && &other != &directory &&
         !IsDisplaced(other))

@@ -104,6 +104,9 @@ class VolumeLedger {
   // Gives up the writes that `successor` lacks.
   void AcceptLoss(const std::string& name, VolumeDirectory& successor);
   bool IsDisplaced(const VolumeDirectory& directory) const;
+  // Lets a served copy take over again if neither its label nor the restored
+  // servers know that it was replaced.
+  void NoteRevival(VolumeDirectory& directory);
   void CheckServed(VolumeDirectory& directory);
   void Fail(absl::string_view invariant, const VolumeDirectory& directory,
             absl::string_view what);
