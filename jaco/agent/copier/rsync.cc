@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
@@ -10,7 +12,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "jaco/agent/copier/confined_tool.h"
 #include "jaco/agent/copier/copier.pb.h"
 #include "jaco/agent/copier/disk_space.h"
@@ -41,7 +45,34 @@ bool HasLastingError(absl::string_view errors) {
   });
 }
 
+// Returns the option that says how a pass treats the files that the copy has.
+std::string UpdateOption(const Worker& worker, const RsyncPass& pass) {
+  if (pass.links) return "--link-dest=" + pass.path + "/old";
+  // A worker process serves one step.
+  static const bool kInPlace = [&] {
+    bool is_fixed = false;
+    RunConfined(worker, {.arguments = {"rsync", "--version"},
+                         .on_line =
+                             [&](absl::string_view line) {
+                               is_fixed |= CanUpdateInPlace(line);
+                             }})
+        .IgnoreError();
+    return is_fixed;
+  }();
+  return kInPlace ? "--inplace" : "--no-inplace";
+}
+
 }  // namespace
+
+bool CanUpdateInPlace(absl::string_view version_line) {
+  if (!absl::ConsumePrefix(&version_line, "rsync  version ")) return false;
+  const std::vector<absl::string_view> parts =
+      absl::StrSplit(absl::StripPrefix(version_line, "v"), '.');
+  std::pair<int, int> version;
+  return parts.size() > 2 && absl::SimpleAtoi(parts[0], &version.first) &&
+         absl::SimpleAtoi(parts[1], &version.second) &&
+         version >= std::pair(3, 3);
+}
 
 // These are the options that the client below would pass to a remote shell.
 absl::Status SendWithRsync(const Worker& worker, int connection,
@@ -58,6 +89,7 @@ absl::Status SendWithRsync(const Worker& worker, int connection,
 }
 
 absl::StatusOr<bool> ReceiveWithRsync(Worker& worker, const RsyncPass& pass) {
+  const std::string update = UpdateOption(worker, pass);
   auto tunnel =
       CallPeer(worker, PeerRequest::KIND_RSYNC, {pass.peer_directory});
   if (!tunnel.ok()) return tunnel.status();
@@ -66,10 +98,8 @@ absl::StatusOr<bool> ReceiveWithRsync(Worker& worker, const RsyncPass& pass) {
       {.arguments = {"rsync", "-aHAXS", "--numeric-ids", "--modify-window=-1",
                      "--delete-before", "--no-inc-recursive",
                      "--info=progress2", "--no-human-readable", kRsyncTimeout,
-                     "--blocking-io", kRsyncShell,
-                     pass.links ? "--link-dest=" + pass.path + "/old"
-                                : "--inplace",
-                     "peer:./", pass.links ? "new/" : "./"},
+                     "--blocking-io", kRsyncShell, update, "peer:./",
+                     pass.links ? "new/" : "./"},
        .writable = {pass.path},
        .directory = pass.path,
        .connection = tunnel->fd(),

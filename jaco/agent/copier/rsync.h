@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "jaco/agent/copier/worker.h"
 
 namespace jaco::agent::copier {
@@ -25,6 +26,11 @@ struct RsyncPass {
   bool is_live = false;     // True if the source may change meanwhile.
   uint64_t bytes_done = 0;  // The step's progress before this pass.
 };
+
+// Returns true for the first line of `rsync --version` from 3.3.0 on. Earlier
+// versions, given --sparse and --inplace, keep the old bytes where a file now
+// ends with zeros.
+bool CanUpdateInPlace(absl::string_view version_line);
 
 // Returns false if a live pass has skipped files that changed under it.
 absl::StatusOr<bool> ReceiveWithRsync(Worker& worker, const RsyncPass& pass);

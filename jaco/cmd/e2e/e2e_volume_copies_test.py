@@ -135,6 +135,7 @@ class VolumeCopiesTest(ContainersTest):
 
     def change():
       pages[:100000] = bytes(100000)
+      pages[-10000:] = bytes(10000)
       shell(f'''cd {root}; touch -r same gone; echo new >same
             touch -r gone same; rm gone twin; cp -a linked twin; chmod 600 mode
             mv one three; mv two one; mv three two; rmdir empty; >empty''')
