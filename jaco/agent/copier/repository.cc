@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -15,6 +16,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "jaco/agent/copier/confined_tool.h"
 #include "jaco/agent/copier/copier.pb.h"
 #include "jaco/agent/copier/disk_space.h"
@@ -24,6 +26,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/posix_clock.h"
 #include "jaco/jobs/model/volume.pb.h"
 #include "jaco/jobs/model/volume_copies.h"
 
@@ -33,6 +36,8 @@ namespace {
 constexpr int kResticIncomplete = 3;
 constexpr int kLockAttemptsMax = 5;
 constexpr Duration kLockRetryPause = Seconds(3);
+// restic renews its lock every 5 minutes, and others remove it after 30.
+constexpr absl::Duration kStallMax = absl::Minutes(20);
 constexpr uint64_t kCacheSpaceBytesMin = 256 << 20;
 // This leaves the connection open, because `restic init` runs it twice.
 constexpr char kSftpCommand[] =
@@ -45,6 +50,11 @@ bool FailedWith(const absl::StatusOr<ToolExit>& exit, absl::string_view text) {
 
 bool IsLockedOut(const absl::StatusOr<ToolExit>& exit) {
   return FailedWith(exit, "repository is already locked");
+}
+
+bool HasLostLock(const absl::StatusOr<ToolExit>& exit) {
+  return exit.ok() && (absl::StrContains(exit->errors, "to refresh lock") ||
+                       absl::StrContains(exit->errors, "while unlocking"));
 }
 
 // restic does not sync files over SFTP, so a power failure can leave those of
@@ -200,7 +210,7 @@ absl::StatusOr<ToolExit> Repository::RunOnce(Tool tool) const {
   return RunConfined(worker_, tool);
 }
 
-absl::Status Repository::Run(const Tool& tool) {
+absl::StatusOr<ToolExit> Repository::RunWhenFree(const Tool& tool) const {
   auto exit = RunOnce(tool);
   for (int i = 0; i < kLockAttemptsMax && IsLockedOut(exit); ++i) {
     const absl::Status slept = worker_.Sleep(kLockRetryPause * i);
@@ -208,7 +218,11 @@ absl::Status Repository::Run(const Tool& tool) {
     RunOnce({{"unlock"}}).IgnoreError();
     exit = RunOnce(tool);
   }
-  return Explain(exit);
+  return exit;
+}
+
+absl::Status Repository::Run(const Tool& tool) {
+  return Explain(RunWhenFree(tool));
 }
 
 absl::Status Repository::Explain(const absl::StatusOr<ToolExit>& exit) const {
@@ -268,14 +282,37 @@ absl::Status Repository::WriteDraft(Tool tool, std::string& id) {
       worker_.SetProgress(bytes);
     if (id.empty()) id = JsonField(line, "snapshot_id");
   };
-  tool.watch = [this, watch = tool.watch] {
+  const env::PosixClock clock;
+  absl::Time watched = clock.WallNow();
+  bool has_stalled = false;
+  tool.watch = [&, watch = tool.watch] {
+    const absl::Time now = clock.WallNow();
+    has_stalled |= now - std::exchange(watched, now) > kStallMax;
+    if (has_stalled) return absl::AbortedError("the node has stalled");
     const absl::Status status = watch ? watch() : absl::OkStatus();
     return status.ok() && !is_on_peer_ ? CheckFreeSpace() : status;
   };
-  const absl::Status status = Run(tool);
+  const auto exit = RunWhenFree(tool);
+  if (has_stalled || HasLostLock(exit))
+    return DiscardAfterLostLock(std::exchange(id, ""));
+  const absl::Status status = Explain(exit);
   return status.ok() && id.empty()
              ? absl::InternalError("restic reported no snapshot")
              : status;
+}
+
+// restic 0.14 carries on without its lock. If a pruning has removed its new
+// packs meanwhile, its index would make later backups refer to them too.
+absl::Status Repository::DiscardAfterLostLock(const std::string& draft_id) {
+  absl::Status status = Run({{"rebuild-index"}});
+  if (!draft_id.empty()) status.Update(Run({{"forget", draft_id}}));
+  return absl::DataLossError(absl::StrCat(
+      "the backup was discarded, because it has lost its lock on repository ",
+      row_.name(), "; check the nodes' clocks",
+      status.ok() ? ""
+                  : ", and run `restic rebuild-index` before you trust later "
+                    "backups: ",
+      status.message()));
 }
 
 // The lock of `restic tag` would be exclusive, and so fail during any other

@@ -62,6 +62,9 @@ class Repository {
   absl::Status CheckFreeSpace() const;
   void AddAccess(Tool& tool) const;
   absl::StatusOr<ToolExit> RunOnce(Tool tool) const;
+  absl::StatusOr<ToolExit> RunWhenFree(const Tool& tool) const;
+  // Repairs the repository, and returns the backup's error.
+  absl::Status DiscardAfterLostLock(const std::string& draft_id);
   absl::Status Explain(const absl::StatusOr<ToolExit>& exit) const;
 
   Worker& worker_;

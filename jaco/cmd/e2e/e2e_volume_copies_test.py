@@ -303,6 +303,22 @@ class VolumeCopiesTest(ContainersTest):
     self.assertIn('/clone/', self.restic(repository, 'snapshots'))
     self.assert_backup_is_consistent(repository)
 
+  def test_a_backup_that_loses_its_lock(self):
+    self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
+    repository = self.files / 'repository'
+    repository.mkdir()
+    self.add_repository(repository)
+    (self.path() / 'text').write_text('kept')
+    backup = self.operate('backup', 'rows')
+    # restic holds a new lock for 200 ms before it does anything else.
+    wait('the lock', lambda: any(repository.glob('locks/' + '?' * 64)),
+         pause=0.001)
+    next(repository.glob('locks/*')).unlink()
+    self.assertRegex(self.outcome(backup)['Error'], 'lost its lock.*clocks$')
+    self.assertEqual(os.listdir(repository / 'snapshots'), [])
+    self.volume('backup', 'rows')
+    self.volume('repository', 'check', 'main')
+
   def test_directory_and_cluster_backup(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
     rows, disk = self.path(), self.files / 'disk'
