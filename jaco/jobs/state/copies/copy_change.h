@@ -74,6 +74,8 @@ class CopyChange {
   void AddFound(const std::string& host_id,
                 const VolumeReport::Directory& found);
   void YieldToLabel(Volume row, const Volume& label);
+  // Returns the current copy if the labelled one has replaced it, or null.
+  const Volume* OlderThan(const Volume& label) const;
   void SuspendOlderThan(const Volume& label);
   void FailOperationOn(const Volume& copy);
 

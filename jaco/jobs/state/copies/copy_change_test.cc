@@ -297,6 +297,8 @@ TEST_F(CopyChangeTest, ADeletedCopyIsLaterOnlyIfItWasInUseLater) {
   EXPECT_EQ(report(1, /*is_later=*/false, 0), "current");
   EXPECT_EQ(report(2, /*is_later=*/true, now_ms), "current");  // A standby.
   EXPECT_EQ(report(3, /*is_later=*/true, 0), "found");
+  EXPECT_EQ(States(), "h1:found h2:deleted h2:deleted h2:found");
+  EXPECT_THAT(Start("ADOPT", first_, 1), HasSubstr("also found on node h2"));
 }
 
 TEST_F(CopyChangeTest, AnAdoptionWaitsForTheTasksOfOtherFoundCopies) {

@@ -97,6 +97,9 @@ void CopyChange::AddFound(const std::string& host_id,
   // A directory without a label may also be one that was about to be filled.
   if (copy.state() != VOLUME_STATE_INCOMING)
     copy.set_state(StateOfUnknown(label, host_id));
+  // The operator must be able to choose it instead of the older copy.
+  if (copy.state() == VOLUME_STATE_DELETED && OlderThan(label) != nullptr)
+    copy.set_state(VOLUME_STATE_FOUND);
   *copy.mutable_history() = label.history();
   copy.set_labelled_event(LastEventOf(label));
   if (copy.state() == VOLUME_STATE_DELETED && label.host_id() == host_id)
@@ -111,13 +114,19 @@ void CopyChange::AddFound(const std::string& host_id,
 // A copy that was replaced while its node was down still has a fitting label
 // after a restore. Only the label of its successor shows that it is out of
 // date.
-void CopyChange::SuspendOlderThan(const Volume& label) {
-  if (!WasInUse(label)) return;
+const Volume* CopyChange::OlderThan(const Volume& label) const {
+  if (!WasInUse(label)) return nullptr;
   const auto current = CopiesOf(tables_, label, VOLUME_STATE_CURRENT);
   if (current.empty() || DirectoryOf(*current[0]) == label.directory() ||
       ChangeTimeOf(*current[0]) >= ChangeTimeOf(label))
-    return;
-  Volume older = *current[0];
+    return nullptr;
+  return current[0];
+}
+
+void CopyChange::SuspendOlderThan(const Volume& label) {
+  const Volume* current = OlderThan(label);
+  if (current == nullptr) return;
+  Volume older = *current;
   older.set_state(VOLUME_STATE_FOUND);
   change_.Save(older);
   StopUsersOf(older);
