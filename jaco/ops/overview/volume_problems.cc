@@ -324,13 +324,17 @@ class VolumeAssessor {
                      bool is_moving) {
     const jobs::CopyStatus& move =
         jobs::StatusOf(volume.statuses(), jobs::COPY_KIND_MOVE);
+    const jobs::VolumeOperation* busy =
+        tables_.copies().OperationOn(volume.name_space(), volume.name());
     if (move.failure_unix_ms() >= drain.start_unix_ms()) {
       Add(About(
           volume, "drain_stuck", "move",
           "blocks the node's drain, because its move failed: " + move.error()));
-    } else if (!is_moving &&
-               tables_.copies().OperationOn(volume.name_space(),
-                                            volume.name()) == nullptr) {
+    } else if (!is_moving && busy != nullptr &&
+               busy->kind() == jobs::COPY_KIND_IMPORT) {
+      Add(About(volume, "drain_stuck", "cancel",
+                "blocks the node's drain, because its import has not ended"));
+    } else if (!is_moving && busy == nullptr) {
       Problem problem =
           About(volume, "drain_stuck", "move",
                 "blocks the node's drain, because it cannot move");

@@ -198,5 +198,15 @@ TEST_F(VolumeSafetyTest, ReportsADrainThatMakesNoProgress) {
   }
 }
 
+TEST_F(VolumeSafetyTest, AnAbandonedImportBlocksADrain) {
+  const std::string node = " host_id: '" + HostId(2) + "' ";
+  Do("volume { start { kind: COPY_KIND_IMPORT name_space: 'default' " + node +
+     "items { volume { name: 'new' } } } }");
+  Do("host_drain { enable: true moves_volumes: true" + node + "}");
+  EXPECT_EQ(Codes(), "note volume_unprotected;");
+  now_ms += kHourMs;
+  EXPECT_EQ(Codes(), "warning drain_stuck;note volume_unprotected;");
+}
+
 }  // namespace
 }  // namespace jaco::server

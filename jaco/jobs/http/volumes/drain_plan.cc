@@ -89,8 +89,7 @@ class NodeDependents {
                         " to node ", HostNameOf(tables_, move->host_id()))});
     }
     if (IsCurrent(copy)) return Add(is_visible, OfCurrent(copy));
-    if (IsArriving(tables_, copy))
-      return Add(is_visible, {"volume", Label(copy), "is arriving"});
+    if (IsArriving(tables_, copy)) return Add(is_visible, OfArriving(copy));
     // An older copy matters once the volume itself is out of reach.
     const Volume* current = ReplacedBy(tables_, copy);
     const bool is_last = current == nullptr || current->missing() ||
@@ -115,6 +114,17 @@ class NodeDependents {
                    absl::c_any_of(busy->items(), has_copy)
                ? busy
                : nullptr;
+  }
+
+  // An import never ends if its client is gone.
+  NodeDependent OfArriving(const Volume& copy) const {
+    const auto* operation =
+        tables_.copies().OperationOn(copy.name_space(), copy.name());
+    if (operation->kind() != COPY_KIND_IMPORT)
+      return {"volume", Label(copy), "is arriving"};
+    return {"volume", Label(copy),
+            "stays until its import ends; `jaco volume cancel` ends it",
+            moves_};
   }
 
   NodeDependent OfCurrent(const Volume& volume) const {
