@@ -65,7 +65,11 @@ std::string FormatRepository(const cmd::Json& repository) {
   const std::string unrestored = cmd::Joined(repository["Unrestored"]);
   if (!unrestored.empty())
     rows.push_back(
-        {"Not restored:", unrestored + "; run `jaco volume restore --all`"});
+        {"Not restored:",
+         absl::StrCat(unrestored, "; run `jaco volume restore --all`",
+                      unrestored.starts_with("*/*")
+                          ? ", then add the repository again with a schedule"
+                          : "")});
   return cmd::Columns(rows);
 }
 
