@@ -151,6 +151,7 @@ void VolumeLedger::OnDeletion(const jobs::VolumeDelete& request,
       continue;
     VolumeDirectory& one = found->second;
     one.is_deleted = one.has_stale_label = true;
+    one.deleted_at = now_;
     one.erasable_at =
         std::min(one.erasable_at,
                  request.purge() ? calendar_ : calendar_ + kOldCopyKept);
@@ -271,6 +272,8 @@ bool VolumeLedger::IsDisplaced(const VolumeDirectory& directory) const {
 
 void VolumeLedger::NoteRevival(VolumeDirectory& directory) {
   if (!directory.has_stale_label || rolled_back_at_ == Instant()) return;
+  // Only a later rollback can have undone a deletion.
+  if (directory.is_deleted && rolled_back_at_ < directory.deleted_at) return;
   const std::string& name = directory.name;
   NoteKnowledge(name);
   if (directory.is_deleted || Lacks(directory.data, name) == 0 ||

@@ -35,6 +35,7 @@ struct VolumeDirectory {
   // Data that existed when this directory was created as an empty volume.
   std::string hidden_data;
   bool is_deleted = false;
+  Instant deleted_at;
   Instant erasable_at = Instant::Never();  // Includes the skipped time.
   // When another copy took over, although the node could not be told.
   Instant displaced_at;

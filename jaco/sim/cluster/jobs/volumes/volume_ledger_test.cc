@@ -122,6 +122,46 @@ TEST_F(VolumeLedgerTest, ANodeThatHasBootedMayNotWrite) {
   EXPECT_EQ(Violated(), "volume_twice");
 }
 
+class DeletedVolumeTest : public VolumeLedgerTest {
+ protected:
+  // The volume is deleted while its node is down, and a new one is served on
+  // the second node. The first node then hears from the servers, and goes on.
+  void WriteToBoth(bool undoes_deletion) {
+    ledger_.AfterRollback();
+    MarkDown();
+    ledger_.SetTime(Second(3));
+    jobs::Command command;
+    command.mutable_volume_delete()->set_id(row_.id());
+    ledger_.BeforeEntry(command);
+    ledger_.AfterEntry(command, row_.modify_index());
+    jobs::Volume empty = row_;
+    tables.Remove(row_);
+    empty.set_id("empty");
+    tables.Put(empty);
+    ledger_.AfterEntry({}, empty.create_index());
+    ledger_.Create("empty", nodes_[1]);
+    ledger_.Label(jobs::LabelOf(empty));
+    ledger_.Open("empty", "data");
+    EXPECT_EQ(Violated(), "");
+    ledger_.SetTime(Second(4));
+    tables.Remove(empty);
+    if (undoes_deletion) ledger_.AfterRollback();
+    nodes_[0].OnAnswered(HostId(1), Second(5), Second(5));
+    ledger_.SetTime(Second(7));
+    ledger_.Write("empty");
+  }
+};
+
+TEST_F(DeletedVolumeTest, ALaterRollbackExcusesTheSecondWriter) {
+  WriteToBoth(/*undoes_deletion=*/true);
+  EXPECT_EQ(Violated(), "");
+}
+
+TEST_F(DeletedVolumeTest, AnEarlierRollbackDoesNot) {
+  WriteToBoth(/*undoes_deletion=*/false);
+  EXPECT_EQ(Violated(), "volume_twice");
+}
+
 TEST_F(VolumeLedgerTest, EmptyBesideDataOnAReadyNode) {
   RollBackAndStartEmpty();
   EXPECT_EQ(Violated(), "volume_empty");
