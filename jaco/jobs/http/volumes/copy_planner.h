@@ -95,7 +95,8 @@ class CopyPlanner {
   bool by_id_ = false;
   std::string host_id_;  // Empty unless the request names a node.
   std::string repository_;
-  std::vector<const VolumeSnapshot*> backups_;  // Newest first.
+  // Those of the volumes in use come first, and then the newest.
+  std::vector<const VolumeSnapshot*> backups_;
   CopyPlan plan_;
 };
 

@@ -261,6 +261,25 @@ TEST_F(CopyRoutesTest, ARestoreStaysOnItsNodeUnlessThatIsDown) {
               HasSubstr(R"(snapshot: "21" } host_id: "b")"));
 }
 
+TEST_F(CopyRoutesTest, ARestorePrefersTheBackupsOfTheVolumeInUse) {
+  const auto saved = [](int id, const char* origin, const char* directory) {
+    return absl::StrCat("snapshots { id: '", id, "' unix_ms: ", id,
+                        " volume { name: 'db' name_space: 'default' ",
+                        "origin_id: '", origin, "' directory: '", directory,
+                        "' } }");
+  };
+  AddListing(saved(3, "other", "x") + saved(2, "db-current", "moved-from"));
+  EXPECT_THAT(Start("restore", "db"), HasSubstr(R"(snapshot: "2")"));
+  // The volume was undeleted in place of an empty one, and took its origin.
+  AddListing(saved(3, "db-current", "empty") + saved(2, "old", "db-current"));
+  EXPECT_THAT(Start("restore", "db"), HasSubstr(R"(snapshot: "2")"));
+  EXPECT_THAT(Start("restore", "db", R"(,"Backup":"3")"),
+              HasSubstr(R"(snapshot: "3")"));
+  AddCopy("db-current", "host_id: 'c'");
+  EXPECT_THAT(Start("restore", "", R"(,"All":true)"),
+              HasSubstr(R"(snapshot: "2")"));
+}
+
 TEST_F(CopyRoutesTest, ABackupFromTheFutureIsNotTheNewest) {
   AddListing(Saved("9000000000000", "db", "a") + Saved("21", "db", "a"));
   EXPECT_THAT(Start("restore", "db"), HasSubstr(R"(snapshot: "21")"));

@@ -21,6 +21,28 @@ bool AreFromOneBackup(const VolumeSnapshot& a, const VolumeSnapshot& b) {
                               a.volume().host_id() == b.volume().host_id());
 }
 
+// Returns the origins under which the volumes in use were last backed up. An
+// adopted copy has taken over the origin of the volume that it replaced.
+std::set<std::string> OriginsInUse(
+    const JobTables& tables,
+    const std::vector<const VolumeSnapshot*>& newest_first) {
+  std::map<const Volume*, std::string> last;
+  std::set<const Volume*> volumes;
+  for (const VolumeSnapshot* one : newest_first) {
+    const Volume& label = one->volume();
+    for (const auto& [host_id, row] :
+         tables.VolumesNamed(label.name_space(), label.name())) {
+      volumes.insert(row);
+      if (DirectoryOf(*row) == label.directory())
+        last.emplace(row, OriginOf(label));
+    }
+  }
+  std::set<std::string> origins;
+  for (const Volume* row : volumes)
+    origins.insert(last.contains(row) ? last.at(row) : OriginOf(*row));
+  return origins;
+}
+
 }  // namespace
 
 // The settings of a new volume come from the repository, never from the client.
@@ -45,6 +67,11 @@ absl::Status CopyPlanner::FindBackups() {
                                  " for one listing; restore the rest by name, "
                                  "which `restic snapshots` shows")));
   }
+  // A later volume of the same name, which may be empty, has its own backups.
+  const std::set<std::string> origins = OriginsInUse(tables_, backups_);
+  absl::c_stable_partition(backups_, [&](const VolumeSnapshot* one) {
+    return origins.contains(OriginOf(one->volume()));
+  });
   absl::c_stable_partition(backups_, [this](const VolumeSnapshot* one) {
     return !IsFuture(one->unix_ms());
   });
@@ -279,6 +306,14 @@ absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
       Note(
           "Some backups are dated in the future, and count as the oldest. "
           "Check the clocks and `jaco volume backups`.");
+    const VolumeSnapshot& chosen = *backup;
+    if (absl::c_any_of(backups_, [&](const VolumeSnapshot* other) {
+          return other->volume().name() == chosen.volume().name() &&
+                 other->unix_ms() > chosen.unix_ms() &&
+                 OriginOf(other->volume()) != OriginOf(chosen.volume());
+        }))
+      Note(absl::StrCat("Another volume named \"", chosen.volume().name(),
+                        "\" has a newer backup, which --backup can select."));
     NoteReplaced(current);
     NoteNewer(current == nullptr ? backup->volume() : *current,
               backup->unix_ms());

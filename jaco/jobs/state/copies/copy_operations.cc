@@ -233,6 +233,7 @@ void CopyChange::Activate(const VolumeOperation& operation,
     if (target.standby().host_id() == target.host_id())
       target.mutable_standby()->set_host_id(source.host_id());
     // Other data has no backup or standby yet.
+    target.clear_statuses();
     if (operation.kind() == COPY_KIND_MOVE)
       *target.mutable_statuses() = source.statuses();
     source.clear_standby();
