@@ -298,6 +298,14 @@ absl::Status CopyPlanner::Standby() {
   if (request_.interval_ns != 0) policy.set_interval_ns(request_.interval_ns);
   if (policy.interval_ns() == 0)
     policy.set_interval_ns(kDefaultStandbyInterval.nanoseconds());
+  // A long enough interval has the effect of turning the standby off.
+  for (const Volume* one : volumes) {
+    if (!request_.may_delete && one->has_standby() &&
+        one->standby().interval_ns() < policy.interval_ns())
+      return Refusal(ErrorCode::kPermissionDenied,
+                     "has a standby, and only a token that may delete volumes "
+                     "can lengthen its interval");
+  }
   const auto* busy = tables_.copies().OperationOn(request_.name_space, name_);
   if (busy == nullptr || busy->scheduled() || !Joins(COPY_KIND_REFRESH, name_))
     AddStart(COPY_KIND_REFRESH, host_id_, volumes);

@@ -34,6 +34,7 @@ struct CopyRequest {
   bool off = false;
   bool accepts_loss = false;
   bool by_operator = false;
+  bool may_delete = false;  // True if the caller may delete volumes.
 };
 
 struct CopyPlan {

@@ -177,6 +177,8 @@ void StartOperations(net::RouteCall call) {
       request.name_space == server::kAllNamespaces)
     request.name_space = net::SingleNamespace(call.query);
   request.by_operator = call.caller.rights == nullptr;
+  request.may_delete =
+      MayIn(call.caller, request.name_space, server::kDeleteVolumes);
   // The caller must not choose who receives the repository's secrets.
   if (request.kind == "list" || request.kind == "check") request.node.clear();
   absl::Status status = CheckCopyRequest(call.caller, request);

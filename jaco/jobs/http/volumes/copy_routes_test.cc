@@ -167,6 +167,11 @@ TEST_F(CopyRoutesTest, ReplacingDataNeedsThePermissionToDelete) {
   EXPECT_THAT(Start("restore", "db", R"(,"AcceptLoss":true)"),
               HasSubstr("403 "));
   EXPECT_THAT(Start("standby", "db", R"(,"Off":true)"), HasSubstr("403 "));
+  AddCopy("db-current", "standby { host_id: 'b' interval_ns: 2000000000 }");
+  EXPECT_THAT(Start("standby", "db", R"(,"Interval":3000000000)"),
+              AllOf(HasSubstr("403 "), Not(HasSubstr("set_standby"))));
+  EXPECT_THAT(Start("standby", "db", R"(,"Interval":1000000000)"),
+              HasSubstr("set_standby"));
   EXPECT_THAT(Start("check", ""), HasSubstr("403 "));
   PutRow(*jobs_.rows.FindRepository("r"), "volumes: 'dev/*'");
   EXPECT_THAT(Start("backup", "db"), HasSubstr("403 "));
