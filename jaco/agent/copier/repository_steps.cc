@@ -174,6 +174,8 @@ absl::Status PruneBackups(Worker& worker, Repository& repository) {
   if (!all.ok()) return all.status();
   const int64_t now_ms =
       Nanoseconds(absl::GetCurrentTimeNanos()).milliseconds();
+  // The servers compare this with the backups that they have recorded.
+  AddListed(*all, worker.step(), worker.result());
   absl::Status status = CheckBackups(repository, *all, now_ms);
   std::vector<std::string> expired =
       ExpiredSnapshots(*all, worker.step().repository(), now_ms);

@@ -107,7 +107,9 @@ void AddBackupsOf(const boost::json::value& snapshot, Backups& all) {
 
 bool IsAskedFor(const Backup& backup, const jobs::VolumeStep& step) {
   if (backup.series.empty()) return false;
-  if (step.kind() == jobs::COPY_KIND_OPEN) return true;
+  if (step.kind() == jobs::COPY_KIND_OPEN ||
+      step.kind() == jobs::COPY_KIND_PRUNE)
+    return true;
   const jobs::Volume& label = backup.snapshot.volume();
   return label.name_space() == step.name_space() &&
          (step.items().empty() ||

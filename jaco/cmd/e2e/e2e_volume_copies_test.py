@@ -303,7 +303,7 @@ class VolumeCopiesTest(ContainersTest):
     self.assertIn('/clone/', self.restic(repository, 'snapshots'))
     self.assert_backup_is_consistent(repository)
 
-  def test_a_backup_that_loses_its_lock(self):
+  def test_lost_locks_and_backups(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
     repository = self.files / 'repository'
     repository.mkdir()
@@ -318,6 +318,11 @@ class VolumeCopiesTest(ContainersTest):
     self.assertEqual(os.listdir(repository / 'snapshots'), [])
     self.volume('backup', 'rows')
     self.volume('repository', 'check', 'main')
+    for snapshot in repository.glob('snapshots/*'):
+      snapshot.unlink()
+    self.assertIn('has lost all backups of volume default/',
+                  self.volume('repository', 'check', 'main', code=1))
+    self.assertIn('never', self.volume('status'))
 
   def test_directory_and_cluster_backup(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))

@@ -59,6 +59,7 @@ class CopyChange {
   void Advance(const VolumeOperation& known);
   absl::Status EndOnRequest(const std::string& id, bool has_imported);
   void OnCopied(VolumeOperation operation);
+  void OnChecked(VolumeOperation operation);
   void RetireSources(VolumeOperation operation, VolumeOperation::Phase phase);
   void AskWhenUnused(const Volume& found);
   void Switch(VolumeOperation operation);

@@ -384,6 +384,25 @@ TEST_F(CopyChangeTest, FoundBackupsOfAClusterReserveARepositoryForServers) {
               HasSubstr("not a server"));
 }
 
+TEST_F(CopyChangeTest, ACheckFailsIfRecordedBackupsAreGone) {
+  Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
+  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
+  FinishStep();
+  const auto keeps_backup = [this](const std::string& listing) {
+    EXPECT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
+    FinishStep(listing);
+    const bool is_kept =
+        StatusOf(First().statuses(), COPY_KIND_BACKUP, "r").success_unix_ms() !=
+        0;
+    EXPECT_EQ(Phase() == VolumeOperation::PHASE_DONE, is_kept);
+    return is_kept;
+  };
+  EXPECT_TRUE(keeps_backup(
+      "snapshots { id: '1' volume { name: 'data' name_space: 'default' } }"));
+  EXPECT_TRUE(keeps_backup("snapshots {}"));
+  EXPECT_FALSE(keeps_backup(""));
+}
+
 TEST_F(CopyChangeTest, ANamespaceGetsHalfOfTheOperations) {
   Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
   for (size_t i = 0; i < kActiveOperationsMax / 2; ++i)

@@ -155,7 +155,30 @@ absl::Status CopyChange::EndOnRequest(const std::string& id,
                           : "it is too late to cancel the operation");
 }
 
+// restic finds no fault in a repository whose snapshots have been deleted.
+void CopyChange::OnChecked(VolumeOperation operation) {
+  const auto lost = VolumesWithLostBackups(tables_, operation);
+  operation.mutable_result()->clear_snapshots();
+  if (lost.empty())
+    return End(std::move(operation), VolumeOperation::PHASE_DONE);
+  const std::string error = absl::StrCat(
+      "the repository has lost all backups of volume ", FullNameOf(*lost[0]),
+      lost.size() > 1 ? absl::StrCat(" and of ", lost.size() - 1, " more") : "",
+      "; find out what deletes its files");
+  for (const Volume* row : lost) {
+    Volume volume = *row;
+    for (CopyStatus& status : *volume.mutable_statuses()) {
+      if (status.repository() == operation.repository())
+        status.clear_success_unix_ms();
+    }
+    change_.Save(std::move(volume));
+  }
+  Fail(std::move(operation), error);
+}
+
 void CopyChange::OnCopied(VolumeOperation operation) {
+  if (operation.kind() == COPY_KIND_PRUNE)
+    return OnChecked(std::move(operation));
   if (operation.kind() == COPY_KIND_MOVE &&
       operation.phase() == VolumeOperation::PHASE_COPYING) {
     return RetireSources(std::move(operation), VolumeOperation::PHASE_STOPPING);

@@ -148,7 +148,8 @@ void SimCopier::Complete(Transfer& transfer) {
   if (Connect(step) == nullptr || node_.IsFull() ||
       (!site_.is_healed && prng_.Chance(1, transfer.is_cancelled ? 2 : 12)))
     return End(transfer, absl::AbortedError("the copy was interrupted"));
-  if (step.kind() == jobs::COPY_KIND_OPEN)
+  if (step.kind() == jobs::COPY_KIND_OPEN ||
+      step.kind() == jobs::COPY_KIND_PRUNE)
     return End(transfer, ListVolumeBackups(site_));
   jobs::VolumeResult result;
   for (int i = 0; i < step.items_size(); ++i) {
