@@ -215,6 +215,21 @@ TEST_F(CopyChangeTest, PromotingAStandbyNeedsConsentAndKeepsTheOldCopy) {
   EXPECT_EQ(First().expire_unix_ms(), 0);
 }
 
+TEST_F(CopyChangeTest, AStandbyOutlastsADirectoryThatWasMissing) {
+  const auto refresh = [this] {
+    ASSERT_EQ(Start("REFRESH", first_, 3), "");
+    FinishStep();
+    Converge();
+  };
+  refresh();
+  ReportLabel(HostId(1), LabelOf(First()), First().modify_index(),
+              /*exists=*/false);
+  EXPECT_EQ(States(), "h1:current h3:standby");
+  Converge();
+  refresh();
+  EXPECT_EQ(States(), "h1:current h3:found h3:standby");
+}
+
 TEST_F(CopyChangeTest, ADeletedVolumeComesBackUntilItExpires) {
   Do("job_stop { job_id: 'db' }");
   Converge();

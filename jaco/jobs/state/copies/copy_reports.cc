@@ -66,6 +66,17 @@ void CopyChange::Take(const std::string& host_id,
   // The agent compares again when it receives the newer row.
   if (known->second->modify_index() != found.row_index()) return;
   Volume row = *known->second;
+  // The directory may have been created empty, and a refresh would then erase
+  // the only data.
+  if (row.missing() && row.has_labelled_event() && IsCurrent(row) &&
+      found.has_label()) {
+    for (const Volume* standby : CopiesOf(tables_, row, VOLUME_STATE_STANDBY)) {
+      Volume kept = *standby;
+      kept.set_state(VOLUME_STATE_FOUND);
+      kept.clear_expire_unix_ms();
+      change_.Save(std::move(kept));
+    }
+  }
   row.set_missing(!found.has_label());
   if (found.has_label()) {
     if (!LabelFits(row, label)) return YieldToLabel(std::move(row), label);
