@@ -284,6 +284,20 @@ TEST_F(CopyChangeTest, RestoredServersFollowALabelThatTheyHaveForgotten) {
   EXPECT_EQ(Layout("db"), "");
 }
 
+TEST_F(CopyChangeTest, AnAdoptedCopyInheritsTheStandbyAfterARestore) {
+  Do(absl::StrCat("volume { set_standby { ids: '", first_,
+                  "' standby { interval_ns: 1000000000 host_id: '", HostId(2),
+                  "' } } }"));
+  Volume label = LabelOf(First());
+  label.set_directory(UuidOf(7, 7));
+  label.add_history()->set_unix_ms(now_ms);
+  ReportLabel(HostId(2), label, 0);
+  ASSERT_EQ(Start("ADOPT", label.directory(), 2, "accepts_loss: true"), "");
+  Converge();
+  EXPECT_EQ(Current().standby().host_id(), HostId(1));
+  EXPECT_FALSE(First().has_standby());
+}
+
 TEST_F(CopyChangeTest, AJobWaitsIfALaterCopyOfItsVolumeIsFound) {
   Volume label = LabelOf(First());
   label.set_directory(HostId(8));

@@ -76,6 +76,14 @@ void NoteClusterBackups(const VolumeResult& listing, CopyStatuses& statuses) {
     statuses.Add()->set_kind(COPY_KIND_CLUSTER_BACKUP);
 }
 
+// If the target is on the standby's node, the two nodes swap their roles.
+void MoveStandby(Volume& source, Volume& target) {
+  if (source.has_standby()) *target.mutable_standby() = source.standby();
+  if (target.standby().host_id() == target.host_id())
+    target.mutable_standby()->set_host_id(source.host_id());
+  source.clear_standby();
+}
+
 std::string DescribeArrival(const JobTables& tables,
                             const VolumeOperation& operation) {
   if (operation.kind() == COPY_KIND_MOVE)
@@ -252,14 +260,11 @@ void CopyChange::Activate(const VolumeOperation& operation,
   if (const Volume* row = tables_.FindVolume(item.source_id())) {
     Volume source = *row;
     StopUsersOf(source);
-    if (source.has_standby()) *target.mutable_standby() = source.standby();
-    if (target.standby().host_id() == target.host_id())
-      target.mutable_standby()->set_host_id(source.host_id());
+    MoveStandby(source, target);
     // Other data has no backup or standby yet.
     target.clear_statuses();
     if (operation.kind() == COPY_KIND_MOVE)
       *target.mutable_statuses() = source.statuses();
-    source.clear_standby();
     source.clear_statuses();
     if (operation.kind() == COPY_KIND_MOVE)
       source.set_expire_unix_ms(change_.now() +
@@ -277,6 +282,15 @@ void CopyChange::Activate(const VolumeOperation& operation,
       claim.set_host_id(target.host_id());
       tables_.Put(std::move(claim));
     }
+  }
+  // Restored servers have the policy in the copy that they took for current.
+  for (const auto& [id, other] : Copies(tables_.copies().NamedLike(target))) {
+    if (target.has_standby() || !other->has_standby() || IsCurrent(*other) ||
+        OriginOf(*other) != OriginOf(target))
+      continue;
+    Volume former = *other;
+    MoveStandby(former, target);
+    change_.Save(std::move(former));
   }
   MarkRestored(target);
   SetState(std::move(target), VOLUME_STATE_CURRENT,
