@@ -17,6 +17,16 @@ namespace jaco::agent {
 namespace {
 
 constexpr Duration kBackupHookTimeout = Seconds(3600);
+constexpr Duration kHookedTaskTimeout = Seconds(60);
+
+// Returns the directories whose writers' hooks run for the step.
+std::vector<std::string> HookedDirectories(const jobs::VolumeStep& step) {
+  std::vector<std::string> directories;
+  if (step.kind() != jobs::COPY_KIND_BACKUP) return directories;
+  for (const auto& item : step.items())
+    directories.push_back(item.volume().directory());
+  return directories;
+}
 
 // A peer that has restarted may have another address or key.
 bool IsSameStep(const jobs::VolumeStep& a, const jobs::VolumeStep& b) {
@@ -65,26 +75,41 @@ void StepRunner::SetSteps(const std::vector<const jobs::VolumeStep*>& steps) {
         }))
       continue;
     run.is_cancelled = true;
+    if (!run.has_begun) run.result.set_finished(true);
     if (run.is_copying) outside_.copier->Cancel(entry.first);
   }
   std::erase_if(runs_, [](const auto& entry) {
     return entry.second.is_cancelled && entry.second.result.finished();
   });
   for (const jobs::VolumeStep* step : steps) {
-    if (runs_.contains(step->operation_id())) continue;
-    Run& run = runs_[step->operation_id()] = {*step};
-    RunHooks(run, jobs::kPreBackupAction, HooksOf(run, jobs::kPreBackupAction));
+    const std::string& id = step->operation_id();
+    if (!runs_.contains(id))
+      runs_[id] = {*step, outside_.clock->Now() + kHookedTaskTimeout};
+    if (!runs_[id].has_begun) Begin(runs_[id]);
   }
+}
+
+// After a reboot, an overdue backup is ordered before the tasks have started.
+void StepRunner::Begin(Run& run) {
+  std::string task;
+  ForEachWriter(HookedDirectories(run.step), [&](const AllocRunner& runner) {
+    if (task.empty()) task = runner.StartingTaskWith(jobs::kPreBackupAction);
+  });
+  if (!task.empty() && outside_.clock->Now() < run.awaits_tasks_until) return;
+  run.has_begun = true;
+  if (task.empty())
+    return RunHooks(run, jobs::kPreBackupAction,
+                    HooksOf(run, jobs::kPreBackupAction));
+  run.result.set_error(absl::StrCat(
+      "task ", task, " is not running, so its action ", jobs::kPreBackupAction,
+      " cannot run; stop the service to back it up without that action"));
+  run.result.set_finished(true);
 }
 
 StepRunner::Hooks StepRunner::HooksOf(const Run& run,
                                       absl::string_view action) const {
   Hooks hooks;
-  if (run.step.kind() != jobs::COPY_KIND_BACKUP) return hooks;
-  std::vector<std::string> directories;
-  for (const auto& item : run.step.items())
-    directories.push_back(item.volume().directory());
-  ForEachWriter(directories, [&](const AllocRunner& runner) {
+  ForEachWriter(HookedDirectories(run.step), [&](const AllocRunner& runner) {
     for (auto& hook : runner.ActionsNamed(action))
       hooks.push_back(std::move(hook));
   });

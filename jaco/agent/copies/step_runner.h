@@ -27,7 +27,8 @@ class StepRunner {
   StepRunner(const StepRunner&) = delete;
   StepRunner& operator=(const StepRunner&) = delete;
 
-  // Starts the steps that are new, and cancels those that are not listed.
+  // Starts the steps that are new, and cancels those that are not listed. A
+  // backup waits for tasks with hooks, so repeat the call until IsEmpty.
   void SetSteps(const std::vector<const jobs::VolumeStep*>& steps);
   // Returns true if a running step reads or writes the directory.
   bool Uses(const std::string& directory) const;
@@ -40,7 +41,9 @@ class StepRunner {
 
   struct Run {
     jobs::VolumeStep step;
+    Instant awaits_tasks_until;
     jobs::VolumeResult result = {};
+    bool has_begun = false;
     bool is_copying = false;
     bool is_cancelled = false;
   };
@@ -49,6 +52,7 @@ class StepRunner {
   template <typename Visit>
   void ForEachWriter(const std::vector<std::string>& directories,
                      Visit visit) const;
+  void Begin(Run& run);
   Hooks HooksOf(const Run& run, absl::string_view action) const;
   void RunHooks(Run& run, absl::string_view action, Hooks hooks);
   void Copy(Run& run);

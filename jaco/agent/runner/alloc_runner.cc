@@ -346,6 +346,17 @@ std::vector<std::pair<ProcessId, Probe>> AllocRunner::ActionsNamed(
   return scripts;
 }
 
+std::string AllocRunner::StartingTaskWith(absl::string_view action_name) const {
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    if (tasks_[i].is_running() || tasks_[i].is_dead() || alloc_.IsStopping(i))
+      continue;
+    for (const jobs::Action& action : group().tasks(i).actions()) {
+      if (action.name() == action_name) return group().tasks(i).name();
+    }
+  }
+  return "";
+}
+
 jobs::InputNames AllocRunner::WantedInputs() const {
   jobs::InputNames names;
   for (int i = 0; i < record_.tasks_size(); ++i) {

@@ -80,6 +80,8 @@ class AllocRunner final : AllocSetup::Listener,
   // Returns the scripts for the running tasks' actions of this name.
   std::vector<std::pair<ProcessId, Probe>> ActionsNamed(
       absl::string_view name) const;
+  // Returns a task that has such an action and is yet to run, or "".
+  std::string StartingTaskWith(absl::string_view action_name) const;
   // See Processes::Exec. Returns null unless the task is running.
   std::unique_ptr<env::ByteStream> Exec(const std::string& task) const;
 

@@ -303,6 +303,24 @@ class VolumeCopiesTest(ContainersTest):
     self.assertIn('/clone/', self.restic(repository, 'snapshots'))
     self.assert_backup_is_consistent(repository)
 
+  def test_a_backup_waits_for_a_task_with_a_hook(self):
+    hook = ('action "pre-backup" {\ncommand = "sh"\n'
+            'args = ["-c", "touch /rows/dump"]\n}')
+    self.begin()
+    self.add_repository('node:node-1')
+    self.run_job(job('db', self.container('db', 'sleep 600', MOUNTS, hook) +
+                     self.container('first', 'until [ -e /wal/go ]; do '
+                                    'usleep 50000; done', MOUNTS,
+                                    'lifecycle {\nhook = "prestart"\n}')),
+                 '--detach')
+    wait('the volumes', lambda: [
+        one['State'] for one in self.get('/v1/volumes/copies')] == ['ready'] * 2)
+    backup = self.operate('backup', 'rows')
+    time.sleep(1)  # The agent receives the order meanwhile.
+    (self.path('wal') / 'go').touch()
+    self.assertEqual(self.outcome(backup)['Error'], '')
+    self.assertTrue((self.path() / 'dump').exists())
+
   def test_lost_locks_and_backups(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
     repository = self.files / 'repository'
