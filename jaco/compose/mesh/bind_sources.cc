@@ -306,8 +306,33 @@ class BindClassifier {
     const auto deployed = deployed_.lower_bound(source.volume);
     if (deployed != deployed_.end() && deployed->starts_with(source.volume))
       return;
+    CheckNewRoot(use, source);
     if (new_volumes_.empty()) first_new_line_ = use.line;
     new_volumes_.push_back(Quoted(source.shown_root));
+  }
+
+  // A volume stands for a path as one stack spells it, not for a directory.
+  void CheckNewRoot(const BindUse& use, const BindSource& source) const {
+    const Workstation& workstation = document_.reading().workstation();
+    const std::string shown = Quoted(source.shown_root);
+    bool has_link = false;
+    for (const std::string& path : LineageOf(source.root)) {
+      if (IsWithin(directory_, path)) break;
+      if (!workstation.is_link(path)) continue;
+      has_link = true;
+      if (KindOf(path) == PathKind::kMissing)
+        return document_.Refuse(
+            use.line, shown, " leads through a symbolic link whose target is ",
+            "missing; mount its disk, or remove the link to start empty");
+    }
+    if (has_link && uses_.size() > 1)
+      document_.Warn(use.line, shown,
+                     " leads through a symbolic link, so a mount of its target "
+                     "has other data; use one path in all mounts");
+    if (source.shown_root.starts_with(".."))
+      document_.Warn(use.line, shown,
+                     " becomes a volume of this stack alone; to share data "
+                     "with another stack, mount an external volume");
   }
 
   void WarnOfNewVolumes() const {

@@ -277,7 +277,13 @@ TEST_F(ComposeMeshTest, EveryWritablePathOfTheProjectIsAVolume) {
   options_.workstation.is_link = [](const std::string& path) {
     return path.ends_with("/link");
   };
+  EXPECT_THAT(Read({"volumes: ['./link/x:/x']"}).status().message(),
+              HasSubstr("link whose target is missing"));
+  kinds_["/src/shop/link"] = PathKind::kDirectory;
   ExpectJobs({
+      {"volumes: ['./link:/l']", {"!symbolic link", "!this stack alone"}},
+      {"volumes: ['./link:/l', './html:/h']", {"its target has other data"}},
+      {"volumes: ['../common:/c']", {"a volume of this stack alone"}},
       {"volumes: ['./html:/h', './a.conf:/a']",
        {"source: shop_html-", "source: shop_a-conf-", "project: shop",
         "write to ./a.conf, ./html is kept", "!uploads"}},
