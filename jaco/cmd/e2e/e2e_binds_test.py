@@ -93,7 +93,8 @@ class BindsTest(ContainersTest):
                      ['row'] * 2)
 
     self.local('mkdir new; echo 2 | tee app/code >new/plugin; rm app/old')
-    self.cli('apply', '--wait')
+    for flag in '--dry-run', '--wait':
+      self.assertIn('removes ./app/old from volume', self.cli('apply', flag))
     show = 'cat /app/code /app/x/db /file; ls -A /app'
     self.assertEqual(self.inside('web', 'cat /new/*; ' + show),
                      '2 row 2 row row code x'.split())

@@ -315,6 +315,20 @@ absl::StatusOr<LocalChanges> VolumeUpdate::Compare(const Copy& copy) const {
   return changes;
 }
 
+void VolumeUpdate::TellRemovals(const Copy& copy) const {
+  jobs::files::Manifest removed;
+  for (const auto& [path, entry] : changes_->entries) {
+    const auto applied = copy.files.applied.find(path);
+    if (entry.kind == jobs::files::Entry::kAbsent &&
+        (applied == copy.files.applied.end() || applied->second != entry))
+      removed.emplace(path, entry);
+  }
+  if (removed.empty()) return;
+  context_.client.session().Tell(
+      cmd::Line("Note: this revision removes ", ListPaths(removed, bind_.shown),
+                " from volume ", copy.name, "; `jaco rollback` undoes that"));
+}
+
 bool VolumeUpdate::FindChanges() {
   if (changes_ || !HasLocalFiles()) return true;
   if (is_shared_ && !obstacle_.empty()) {
@@ -333,6 +347,7 @@ bool VolumeUpdate::FindChanges() {
     if (copy.files.layout != VolumeFiles::kTracked) continue;
     changes_ = context_.client.Take(Compare(copy));
     if (!changes_) return false;
+    TellRemovals(copy);
     if (is_shared_) import_id_ = copy.files.import_id;
     if (import_id_ != copy.files.import_id)
       Warn("local changes do not reach the imported copy of volume " +

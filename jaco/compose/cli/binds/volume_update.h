@@ -81,6 +81,7 @@ class VolumeUpdate {
   bool CheckNotRenamed();
   bool ImportIfNew();
   absl::StatusOr<LocalChanges> Compare(const Copy& copy) const;
+  void TellRemovals(const Copy& copy) const;
   bool FindChanges();
   DeployedMount DeployedLike(const BindMount& one) const;
   std::optional<std::string> SeedFor(const BindMount& one);

@@ -10,8 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "jaco/jobs/http/volumes/copy_planner.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/state/generated_volumes.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -19,6 +21,24 @@ namespace {
 bool AreFromOneBackup(const VolumeSnapshot& a, const VolumeSnapshot& b) {
   return a.id() == b.id() || (a.unix_ms() == b.unix_ms() &&
                               a.volume().host_id() == b.volume().host_id());
+}
+
+// Returns the stack that deploys its project's files to the volume, or "".
+std::string DeployerOf(const JobTables& tables, const Volume& volume) {
+  const auto name = ParseGeneratedName(volume.name());
+  const JobVersion* current =
+      name ? tables.FindCurrent(JobKey(volume.name_space(), name->job_id))
+           : nullptr;
+  if (current == nullptr) return "";
+  for (const Group& group : current->job().groups()) {
+    for (const Task& task : group.tasks()) {
+      for (const Mount& mount : task.container().mounts()) {
+        if (mount.source() == volume.name() && !mount.project().empty())
+          return std::string(name->job_id);
+      }
+    }
+  }
+  return "";
 }
 
 // Returns the origins under which the volumes in use were last backed up. An
@@ -314,6 +334,12 @@ absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
         }))
       Note(absl::StrCat("Another volume named \"", chosen.volume().name(),
                         "\" has a newer backup, which --backup can select."));
+    if (const std::string stack = DeployerOf(tables_, chosen.volume());
+        !stack.empty())
+      Note(
+          absl::StrCat("The files that `jaco apply` has changed or removed "
+                       "since then are changed again; `jaco rollback ",
+                       stack, "` undoes an apply."));
     NoteReplaced(current);
     NoteNewer(current == nullptr ? backup->volume() : *current,
               backup->unix_ms());
