@@ -231,7 +231,10 @@ absl::StatusOr<std::string> ChooseCopyHost(
         why = "already has volume " + one->name();
     }
     if (why.empty()) {
-      if (!HostHasRepository(tables, host)) return host.id();
+      // The standby would swap places, which keeps a drained node in use.
+      if (!HostHasRepository(tables, host) &&
+          host.id() != volumes.front()->standby().host_id())
+        return host.id();
       if (last_resort.empty()) last_resort = host.id();
       continue;
     }

@@ -3,6 +3,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/app/testing/route_fixture.h"
@@ -144,7 +145,7 @@ TEST_F(CopyRoutesTest, ANamespaceDoesNotInheritDataWithItsName) {
   expect("create_index: 6", true);
 }
 
-TEST_F(CopyRoutesTest, AMoveAvoidsTheNodeThatStoresTheBackups) {
+TEST_F(CopyRoutesTest, AMoveAvoidsTheNodesOfTheBackupsAndTheStandby) {
   const auto goes_to = [](const char* id) {
     return testing::ContainsRegex(absl::StrCat("host_id: .?", id));
   };
@@ -154,6 +155,11 @@ TEST_F(CopyRoutesTest, AMoveAvoidsTheNodeThatStoresTheBackups) {
   EXPECT_THAT(Start("move", "db"), goes_to("d"));
   PutRow(*jobs_.rows.FindRepository("r"), "host_id: 'd'");
   EXPECT_THAT(Start("move", "db"), goes_to("b"));
+  PutRow(*jobs_.rows.FindRepository("r"), "host_id: 'c'");
+  for (const auto& [standby, other] : {std::pair("b", "d"), {"d", "b"}}) {
+    AddCopy("db-current", absl::StrCat("standby { host_id: '", standby, "' }"));
+    EXPECT_THAT(Start("move", "db"), goes_to(other));
+  }
 }
 
 TEST_F(CopyRoutesTest, ReplacingDataNeedsThePermissionToDelete) {
