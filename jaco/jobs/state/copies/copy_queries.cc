@@ -127,7 +127,9 @@ std::string WhyNotEmpty(const JobTables& tables, const Volume& volume) {
     const std::string node = HostNameOf(tables, copy->host_id());
     if (copy->state() == VOLUME_STATE_INCOMING) {
       if (why.empty())
-        why = "has an unfinished restore or import on node " + node;
+        why = absl::StrCat("has an unfinished restore or import on node ", node,
+                           "; repeat it, or run `jaco volume delete ",
+                           id.substr(0, 8), "`");
       continue;
     }
     why = absl::StrCat("has data on node ", node,
