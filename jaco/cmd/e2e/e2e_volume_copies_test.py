@@ -96,7 +96,9 @@ class VolumeCopiesTest(ContainersTest):
 
   def outcome(self, operation):
     target = f'/v1/volumes/operation/{operation}'
-    wait('the end', lambda: self.get(target)['Phase'] in ('done', 'failed'))
+    # restic retries some errors for a minute.
+    wait('the end', lambda: self.get(target)['Phase'] in ('done', 'failed'),
+         seconds=240, pause=0.1)
     return self.get(target)
 
   def path(self, name='rows', state='current'):
@@ -313,8 +315,8 @@ class VolumeCopiesTest(ContainersTest):
                                     'usleep 50000; done', MOUNTS,
                                     'lifecycle {\nhook = "prestart"\n}')),
                  '--detach')
-    wait('the volumes', lambda: [
-        one['State'] for one in self.get('/v1/volumes/copies')] == ['ready'] * 2)
+    wait('the volumes', lambda: ['ready'] * 2 == [
+        one['State'] for one in self.get('/v1/volumes/copies')])
     backup = self.operate('backup', 'rows')
     time.sleep(1)  # The agent receives the order meanwhile.
     (self.path('wal') / 'go').touch()
