@@ -98,10 +98,10 @@ TEST_F(ComposeMeshTest, AFailedDumpFailsItsHookWithOrWithoutBash) {
           Read({.overlay = absl::StrCat("services: [{name: web, ", key, ": '",
                                         script, "'}]")});
       const jobs::Action& hook = read->job.groups(0).tasks(0).actions(0);
-      return *env::RunProgram(
-          {.path = hook.command(),
-           .arguments = {hook.args().begin(), hook.args().end()},
-           .variables = {path}});
+      env::Program program{hook.command(), {hook.command()}, {path}};
+      for (const std::string& word : hook.args())
+        program.arguments.push_back(word);
+      return *env::RunProgram(program);
     };
     SCOPED_TRACE(path);
     EXPECT_FALSE(run("pre_backup", "false | true").succeeded);
