@@ -15,6 +15,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/agent/copier/confined_tool.h"
@@ -52,9 +53,17 @@ bool IsLockedOut(const absl::StatusOr<ToolExit>& exit) {
   return FailedWith(exit, "repository is already locked");
 }
 
+// An outage also keeps restic from renewing or removing its lock.
 bool HasLostLock(const absl::StatusOr<ToolExit>& exit) {
-  return exit.ok() && (absl::StrContains(exit->errors, "to refresh lock") ||
-                       absl::StrContains(exit->errors, "while unlocking"));
+  if (!exit.ok()) return false;
+  for (const absl::string_view line : absl::StrSplit(exit->errors, '\n')) {
+    if ((absl::StrContains(line, "to refresh lock") ||
+         absl::StrContains(line, "while unlocking")) &&
+        (absl::StrContains(line, "no such file") ||
+         absl::StrContains(line, "does not exist")))
+      return true;
+  }
+  return false;
 }
 
 // restic does not sync files over SFTP, so a power failure can leave those of
