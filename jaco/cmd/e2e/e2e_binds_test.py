@@ -126,6 +126,22 @@ class BindsTest(ContainersTest):
     self.cli('apply', '--wait')
     self.assertEqual(self.inside('web', show), '2 row row code x'.split())
 
+  @unittest.skipUnless(shutil.which('restic'), 'needs restic')
+  def test_a_restore_names_the_way_back_from_a_removal(self):
+    self.compose(web=['./app:/app'])
+    self.local('mkdir app; touch app/kept app/photo; echo passphrase >../key')
+    self.cli('apply', '--wait')
+    volume = self.get('/v1/volumes')[0]['Name']
+    self.cli('volume', 'repository', 'add', 'main', 'node:node-1', '--every=0',
+             '--passphrase-file=../key')
+    self.cli('volume', 'backup', volume)
+    self.local('rm app/photo')
+    self.cli('apply', '--wait')
+    self.assertIn('`jaco rollback shop`',
+                  self.cli('volume', 'restore', volume, '--accept-loss'))
+    self.cli('rollback', 'shop', '--wait')
+    self.assertEqual(self.inside('web', 'ls /app'), ['kept', 'photo'])
+
   @unittest.skipUnless(shutil.which('git'), 'needs git')
   def test_a_wider_mount_and_a_clone_keep_the_data(self):
     self.compose(web=['./app/a.db:/app/a.db', './own:/own', './p/q:/q'])
