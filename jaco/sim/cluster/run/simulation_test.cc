@@ -69,6 +69,10 @@ TEST(SimulationTest, SeedsRunAsTheyDidEverywhere) {
     absl::StrAppend(&text, "services ");
     add(seed, result);
   }
+  for (const uint64_t seed : {7, 4753, 8814}) {
+    absl::StrAppend(&text, "volumes ");
+    add(seed, sim::Run(seed, DrawVolumeWorld(seed), nullptr));
+  }
   // A single world may be too troubled to start any.
   EXPECT_GT(tasks, 0u);
   if (rewrite != nullptr) {

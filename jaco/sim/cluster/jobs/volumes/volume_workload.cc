@@ -189,8 +189,9 @@ class VolumeWorkload final : public ClusterWorkload {
         rows.empty() ? nullptr : site_.FindNode(rows.begin()->first);
     if (node == nullptr) return;
     away_ = rows.begin()->first;
-    Strike(DrawWord({"node-cut", "node-crash", "node-agent-crash"}, prng),
-           *node, prng.Between(Seconds(4), Seconds(10)), prng);
+    const std::string fault =
+        DrawWord({"node-cut", "node-crash", "node-agent-crash"}, prng);
+    Strike(fault, *node, prng.Between(Seconds(4), Seconds(10)), prng);
     DoAfter(prng.Tail(Milliseconds(500)), "state-save");
   }
 
