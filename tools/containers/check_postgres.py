@@ -116,7 +116,9 @@ class Drill:
     self._require_database_on(
         self.target if is_done and kind != 'backup' else self.source)
     if kind == 'backup':
-      Command(self.client, 'repository check s3').require_success()
+      # The lock of a killed restic may block the pruning, but not the check.
+      Command(self.client, 'repository check s3').succeeds(
+          'the backups are intact.*has locked')
 
   def plain(self, kind: str) -> None:
     self._attempt(kind, lambda: bool(self._start(kind).require_success()))

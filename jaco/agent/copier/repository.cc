@@ -123,7 +123,8 @@ absl::Status Repository::Open() {
         absl::StrCat("the passphrase of repository ", row_.name(),
                      " is unavailable; add the repository again"));
   absl::Status status = Locate();
-  if (status.ok() && AddsBackup(worker_.step().kind())) return CheckFreeSpace();
+  if (status.ok() && jobs::AddsBackup(worker_.step().kind()))
+    return CheckFreeSpace();
   if (worker_.step().kind() != jobs::COPY_KIND_OPEN ||
       jobs::StatusOf(row_.statuses(), jobs::COPY_KIND_OPEN).success_unix_ms() !=
           0) {

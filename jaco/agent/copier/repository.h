@@ -18,10 +18,6 @@ namespace jaco::agent::copier {
 inline bool OnlyReads(jobs::CopyKind kind) {
   return kind == jobs::COPY_KIND_LIST || kind == jobs::COPY_KIND_RESTORE;
 }
-inline bool AddsBackup(jobs::CopyKind kind) {
-  return kind == jobs::COPY_KIND_BACKUP ||
-         kind == jobs::COPY_KIND_CLUSTER_BACKUP;
-}
 
 // Returns the directory of a repository that this node stores for the others.
 std::string HostedRepository(const Worker& worker, const std::string& name);

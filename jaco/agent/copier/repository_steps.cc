@@ -111,6 +111,20 @@ absl::Status CheckBackups(Repository& repository, const Backups& all,
              : repository.Run(check);
 }
 
+absl::Status DeleteSnapshots(Repository& repository,
+                             std::vector<std::string> ids) {
+  absl::Status status;
+  while (status.ok() && !ids.empty()) {
+    Tool forget = {{"forget"}};
+    for (; !ids.empty() && forget.arguments.size() <= kForgetBatchMax;
+         ids.pop_back())
+      forget.arguments.push_back(ids.back());
+    status = repository.Run(forget);
+  }
+  if (status.ok()) status = repository.Run({{"prune"}});
+  return status.ok() ? repository.Sync() : status;
+}
+
 }  // namespace
 
 // The client verifies the backup, and creates the file only if it is complete.
@@ -164,30 +178,31 @@ absl::Status RestoreVolumes(Worker& worker, Repository& repository) {
 
 absl::Status ListBackups(Worker& worker, Repository& repository) {
   const auto all = repository.List();
-  if (all.ok()) AddListed(*all, worker.step(), worker.result());
-  return all.status();
+  if (!all.ok()) return all.status();
+  AddListed(*all, worker.step(), worker.result());
+  CountBackups(*all, {}, worker.result());
+  return absl::OkStatus();
 }
 
 // The check comes first, so that a corrupt backup does not displace a good one.
+// The servers order the final step only if the listing lacks no backup.
 absl::Status PruneBackups(Worker& worker, Repository& repository) {
   const auto all = repository.List();
   if (!all.ok()) return all.status();
   const int64_t now_ms =
       Nanoseconds(absl::GetCurrentTimeNanos()).milliseconds();
-  // The servers compare this with the backups that they have recorded.
-  AddListed(*all, worker.step(), worker.result());
-  absl::Status status = CheckBackups(repository, *all, now_ms);
-  std::vector<std::string> expired =
+  const std::vector<std::string> expired =
       ExpiredSnapshots(*all, worker.step().repository(), now_ms);
-  while (status.ok() && !expired.empty()) {
-    Tool forget = {{"forget"}};
-    for (; !expired.empty() && forget.arguments.size() <= kForgetBatchMax;
-         expired.pop_back())
-      forget.arguments.push_back(expired.back());
-    status = repository.Run(forget);
+  CountBackups(*all, expired, worker.result());
+  if (!worker.step().is_final()) {
+    AddListed(*all, worker.step(), worker.result());
+    return CheckBackups(repository, *all, now_ms);
   }
-  if (status.ok()) status = repository.Run({{"prune"}});
-  return status.ok() ? repository.Sync() : status;
+  const absl::Status status = DeleteSnapshots(repository, expired);
+  if (status.ok()) return status;
+  return {status.code(),
+          absl::StrCat("the backups are intact, but pruning has failed: ",
+                       status.message())};
 }
 
 }  // namespace jaco::agent::copier

@@ -126,7 +126,7 @@ class PeerSession {
                  .is_server = true,
                  .needs_confinement = true};
     (OnlyReads(grant_.kind()) ? tool.readable : tool.writable) = {repository_};
-    if (AddsBackup(grant_.kind()))
+    if (jobs::AddsBackup(grant_.kind()))
       tool.watch = [this] { return CheckSpace(worker_, repository_); };
     return StatusOfExit("sftp-server", RunConfined(worker_, tool));
   }

@@ -257,4 +257,15 @@ std::vector<std::string> ExpiredSnapshots(Backups all,
   return {expired.begin(), expired.end()};
 }
 
+void CountBackups(const Backups& all, const std::vector<std::string>& expired,
+                  jobs::VolumeResult& result) {
+  std::set<std::string> ids;
+  for (const Backup& backup : all) {
+    if (!backup.series.empty()) ids.insert(backup.snapshot.id());
+  }
+  result.set_found_count(ids.size());
+  for (const std::string& id : expired) ids.erase(id);
+  result.set_kept_count(ids.size());
+}
+
 }  // namespace jaco::agent::copier

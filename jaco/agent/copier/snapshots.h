@@ -59,6 +59,10 @@ std::vector<std::string> ExpiredSnapshots(Backups all,
                                           const jobs::BackupRepository& policy,
                                           int64_t now_ms);
 
+// Sets `found_count` and `kept_count`.
+void CountBackups(const Backups& all, const std::vector<std::string>& expired,
+                  jobs::VolumeResult& result);
+
 }  // namespace jaco::agent::copier
 
 #endif  // JACO_AGENT_COPIER_SNAPSHOTS_H_

@@ -337,12 +337,27 @@ class VolumeCopiesTest(ContainersTest):
     self.assertRegex(self.outcome(backup)['Error'], 'lost its lock.*clocks$')
     self.assertEqual(os.listdir(repository / 'snapshots'), [])
     self.volume('backup', 'rows')
-    self.volume('repository', 'check', 'main')
+    self.check_lost_backup(repository)
     for snapshot in repository.glob('snapshots/*'):
       snapshot.unlink()
     self.assertIn('has lost all backups of volume default/',
                   self.volume('repository', 'check', 'main', code=1))
     self.assertIn('never', self.volume('status'))
+
+  def check_lost_backup(self, repository):
+    """A newer backup does not hide the loss, and the data stays for restic."""
+    check = 'repository', 'check', 'main'
+    self.volume(*check)
+    older, = repository.glob('snapshots/*')
+    (self.path() / 'text').unlink()
+    self.volume('backup', 'rows')
+    older.unlink()
+    packs = set(repository.glob('data/*/*'))
+    for _ in range(2):
+      self.assertIn('has lost 1 of its backups', self.volume(*check, code=1))
+    self.assertEqual(set(repository.glob('data/*/*')), packs)
+    self.volume(*check, '--accept-loss')
+    self.assertNotEqual(set(repository.glob('data/*/*')), packs)
 
   def test_directory_and_cluster_backup(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))

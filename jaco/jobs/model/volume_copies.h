@@ -70,6 +70,9 @@ inline bool IsActive(const VolumeOperation& operation) {
   return operation.phase() < VolumeOperation::PHASE_DONE;
 }
 inline bool UsesRepository(CopyKind kind) { return kind >= COPY_KIND_BACKUP; }
+inline bool AddsBackup(CopyKind kind) {
+  return kind == COPY_KIND_BACKUP || kind == COPY_KIND_CLUSTER_BACKUP;
+}
 inline bool CopiesFromPeer(CopyKind kind) {
   return kind == COPY_KIND_MOVE || kind == COPY_KIND_REFRESH;
 }

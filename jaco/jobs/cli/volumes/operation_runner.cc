@@ -71,7 +71,9 @@ std::string OperationLabel(const cmd::Json& operation) {
 std::string OperationProgress(const cmd::Json& operation) {
   std::string phase = operation["Phase"].Text();
   if (phase == "stopping") return "stopping the tasks";
-  if (phase == "finishing") return "copying the last changes";
+  if (phase == "finishing")
+    return operation["Kind"].Text() == "prune" ? "pruning"
+                                               : "copying the last changes";
   if (phase == "switching") return "taking the old copy out of use";
   const int64_t done = operation["BytesDone"].Number();
   const int64_t total = operation["BytesTotal"].Number();

@@ -32,6 +32,7 @@ struct RepositoryOptions {
   std::vector<std::string> volumes;
   std::map<std::string, std::optional<uint64_t>> keep;  // By member of the API.
   bool cluster = false;
+  bool accept_loss = false;
   bool detach = false;
 };
 
@@ -140,7 +141,9 @@ int RemoveRepository(JobClient& client, const RepositoryOptions& options) {
 
 int CheckRepository(JobClient& client, const RepositoryOptions& options) {
   OperationRunner runner(&client, options.detach);
-  runner.Run({{"Kind", "check"}, {"Repository", options.name}});
+  runner.Run({{"Kind", "check"},
+              {"Repository", options.name},
+              {"AcceptLoss", options.accept_loss}});
   return runner.Finish();
 }
 
@@ -193,6 +196,8 @@ void AddRepositoryCommands(cmd::CommandLine& line) {
            "Verify a repository, and prune its expired backups",
            "volume repository check main", WithClient(options, CheckRepository))
       .Required("name", &options->name, kName)
+      .Flag("--accept-loss", &options->accept_loss,
+            "Prune although something else has deleted backups")
       .Flag("--detach", &options->detach, kDetach)
       .Output();
   line.Add("volume repository remove",

@@ -3,6 +3,7 @@
 #ifndef JACO_JOBS_STATE_COPIES_COPY_CHANGE_H_
 #define JACO_JOBS_STATE_COPIES_COPY_CHANGE_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
@@ -59,7 +60,6 @@ class CopyChange {
   void Advance(const VolumeOperation& known);
   absl::Status EndOnRequest(const std::string& id, bool has_imported);
   void OnCopied(VolumeOperation operation);
-  void OnChecked(VolumeOperation operation);
   void RetireSources(VolumeOperation operation, VolumeOperation::Phase phase);
   void AskWhenUnused(const Volume& found);
   void Switch(VolumeOperation operation);
@@ -68,6 +68,14 @@ class CopyChange {
   void Fail(VolumeOperation operation, const std::string& error);
   void End(VolumeOperation operation, VolumeOperation::Phase phase);
   void NoteOutcome(const VolumeOperation& operation);
+
+  // Defined in copy_checks.cc.
+  void SetBackupCount(const std::string& name, uint64_t count);
+  void CountBackup(const VolumeOperation& operation);
+  // Returns the error of a check whose listing lacks backups, or an empty
+  // string. A volume without any then counts as never backed up.
+  std::string NoteLostBackups(const VolumeOperation& check);
+  void OnChecked(VolumeOperation operation);
 
   // Defined in copy_reports.cc.
   void Take(const std::string& host_id, const VolumeReport::Directory& found);

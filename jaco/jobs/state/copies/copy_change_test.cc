@@ -419,7 +419,9 @@ TEST_F(CopyChangeTest, ACheckFailsIfRecordedBackupsAreGone) {
   FinishStep();
   const auto keeps_backup = [this](const std::string& listing) {
     EXPECT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
-    FinishStep(listing);
+    FinishStep(listing + " found_count: 1");
+    if (Phase() == VolumeOperation::PHASE_FINISHING)
+      FinishStep("is_final: true");
     const bool is_kept =
         StatusOf(First().statuses(), COPY_KIND_BACKUP, "r").success_unix_ms() !=
         0;
@@ -430,6 +432,65 @@ TEST_F(CopyChangeTest, ACheckFailsIfRecordedBackupsAreGone) {
       "snapshots { id: '1' volume { name: 'data' name_space: 'default' } }"));
   EXPECT_TRUE(keeps_backup("snapshots {}"));
   EXPECT_FALSE(keeps_backup(""));
+}
+
+class BackupCountTest : public CopyChangeTest {
+ protected:
+  // The repository had five backups, and the cluster has added one.
+  BackupCountTest() {
+    Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
+    EXPECT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
+    FinishStep("found_count: 5");
+    EXPECT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
+    FinishStep();
+  }
+
+  // Returns true if the check goes on to prune.
+  bool List(int found, int kept) {
+    FinishStep(absl::StrCat(
+        "snapshots { id: '1' volume { name: 'data' name_space: 'default' } } "
+        "found_count: ",
+        found, " kept_count: ", kept));
+    return Phase() == VolumeOperation::PHASE_FINISHING;
+  }
+  bool Prunes(int found, int kept, const std::string& more = "") {
+    EXPECT_EQ(Start("PRUNE", "", 1, "repository: 'r' " + more), "");
+    return List(found, kept);
+  }
+};
+
+TEST_F(BackupCountTest, NothingIsPrunedUntilALossIsAccepted) {
+  EXPECT_FALSE(Prunes(4, 4));
+  EXPECT_THAT(tables.FindOperation(operation_)->result().error(),
+              HasSubstr("lost 2 of its backups"));
+  Do("volume { repository_put { name: 'r' location: '/r' } }");
+  EXPECT_FALSE(Prunes(5, 5));
+  EXPECT_TRUE(Prunes(5, 5, "accepts_loss: true"));
+  FinishStep("is_final: true kept_count: 5");
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_DONE);
+  EXPECT_FALSE(Prunes(4, 4));
+}
+
+TEST_F(BackupCountTest, AFailedPruningIsNoLoss) {
+  EXPECT_TRUE(Prunes(6, 3));
+  FinishStep("is_final: true error: 'killed'");
+  EXPECT_FALSE(Prunes(2, 2));
+  EXPECT_TRUE(Prunes(3, 3));
+}
+
+TEST_F(BackupCountTest, ABackupDuringACheckIsNoLoss) {
+  ASSERT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
+  const std::string check = operation_;
+  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
+  FinishStep();
+  // The listing lacks that backup, and already has the next one.
+  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
+  const std::string backup = std::exchange(operation_, check);
+  EXPECT_TRUE(List(7, 7));
+  FinishStep("is_final: true kept_count: 8");
+  operation_ = backup;
+  FinishStep();
+  EXPECT_TRUE(Prunes(8, 8));
 }
 
 TEST_F(CopyChangeTest, ANamespaceGetsHalfOfTheOperations) {

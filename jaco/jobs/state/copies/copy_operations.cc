@@ -163,27 +163,6 @@ absl::Status CopyChange::EndOnRequest(const std::string& id,
                           : "it is too late to cancel the operation");
 }
 
-// restic finds no fault in a repository whose snapshots have been deleted.
-void CopyChange::OnChecked(VolumeOperation operation) {
-  const auto lost = VolumesWithLostBackups(tables_, operation);
-  operation.mutable_result()->clear_snapshots();
-  if (lost.empty())
-    return End(std::move(operation), VolumeOperation::PHASE_DONE);
-  const std::string error = absl::StrCat(
-      "the repository has lost all backups of volume ", FullNameOf(*lost[0]),
-      lost.size() > 1 ? absl::StrCat(" and of ", lost.size() - 1, " more") : "",
-      "; find out what deletes its files");
-  for (const Volume* row : lost) {
-    Volume volume = *row;
-    for (CopyStatus& status : *volume.mutable_statuses()) {
-      if (status.repository() == operation.repository())
-        status.clear_success_unix_ms();
-    }
-    change_.Save(std::move(volume));
-  }
-  Fail(std::move(operation), error);
-}
-
 void CopyChange::OnCopied(VolumeOperation operation) {
   if (operation.kind() == COPY_KIND_PRUNE)
     return OnChecked(std::move(operation));
@@ -358,6 +337,7 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
       }
     }
   }
+  CountBackup(operation);
   const BackupRepository* known =
       tables_.FindRepository(operation.repository());
   if (known == nullptr || operation.kind() < COPY_KIND_OPEN) return;
@@ -369,6 +349,7 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
       if (known->undo().empty()) return tables_.Remove(*known);
       repository.ParseFromString(known->undo());
       *repository.mutable_unrestored() = known->unrestored();
+      repository.set_backup_count(known->backup_count());
       return tables_.Put(std::move(repository));
     }
     // A schedule says that the recovery is complete.
@@ -386,6 +367,7 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
       if (!one.has_volume() && one.id().empty()) names.insert(kUnlistedVolumes);
     }
     repository.mutable_unrestored()->Assign(names.begin(), names.end());
+    repository.set_backup_count(operation.result().found_count());
   }
   if (operation.kind() == COPY_KIND_OPEN)
     NoteClusterBackups(operation.result(), *repository.mutable_statuses());

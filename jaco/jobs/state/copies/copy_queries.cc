@@ -1,7 +1,6 @@
 #include "jaco/jobs/state/copies/copy_queries.h"
 
 #include <cstdint>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -153,32 +152,6 @@ std::string WhyNotEmpty(const JobTables& tables, const Volume& volume) {
                         "then add the repository again with a schedule");
   }
   return "";
-}
-
-std::vector<const Volume*> VolumesWithLostBackups(
-    const JobTables& tables, const VolumeOperation& check) {
-  std::set<std::string> names;
-  for (const VolumeSnapshot& one : check.result().snapshots()) {
-    if (one.has_volume()) names.insert(FullNameOf(one.volume()));
-    if (one.id().empty()) return {};  // The listing is incomplete.
-  }
-  // These backups may have been stored after the listing.
-  for (const auto& [id, other] : tables.operations()) {
-    if (other.kind() != COPY_KIND_BACKUP ||
-        other.modify_index() < check.create_index())
-      continue;
-    for (const auto& item : other.items())
-      names.insert(other.name_space() + "/" + item.name());
-  }
-  std::vector<const Volume*> lost;
-  for (const auto& [id, volume] : tables.volumes()) {
-    const CopyStatus& status =
-        StatusOf(volume.statuses(), COPY_KIND_BACKUP, check.repository());
-    if (IsCurrent(volume) && status.success_unix_ms() != 0 &&
-        !names.contains(FullNameOf(volume)))
-      lost.push_back(&volume);
-  }
-  return lost;
 }
 
 bool IsArriving(const JobTables& tables, const Volume& copy) {

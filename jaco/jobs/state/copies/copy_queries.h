@@ -46,10 +46,6 @@ std::string WhyVolumeIsPaused(const JobTables& tables,
 // Says why `volume`, which need not be a row, must not be created empty.
 std::string WhyNotEmpty(const JobTables& tables, const Volume& volume);
 
-// Returns the volumes whose recorded backups are not in the listing of `check`.
-std::vector<const Volume*> VolumesWithLostBackups(const JobTables& tables,
-                                                  const VolumeOperation& check);
-
 // Returns true if an unfinished operation will make the copy current.
 bool IsArriving(const JobTables& tables, const Volume& copy);
 // Returns the volumes that a drain with `moves_volumes` has yet to move,

@@ -314,6 +314,8 @@ absl::Status CopyChange::Start(const VolumeStart& request) {
       Audit("volume_" + kind, item.name());
     *operation.add_items() = item;
   }
+  if (request.kind() == COPY_KIND_PRUNE && request.accepts_loss())
+    SetBackupCount(operation.repository(), 0);
   if (operation.peer_id() == operation.host_id()) operation.clear_peer_id();
   operation.set_id(change_.NewId());
   operation.set_create_index(change_.index());

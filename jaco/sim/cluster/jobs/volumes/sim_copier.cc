@@ -23,6 +23,8 @@ jobs::VolumeResult ListVolumeBackups(const VolumeSite& site) {
   // NOLINTNEXTLINE(modernize-loop-convert): clang 14 lacks views::reverse.
   for (auto it = site.backups.rbegin(); it != site.backups.rend(); ++it)
     *result.add_snapshots() = it->snapshot;
+  result.set_found_count(site.backups.size());
+  result.set_kept_count(site.backups.size());
   return result;
 }
 
