@@ -148,9 +148,9 @@ struct DueCopies {
     start.set_kind(kind);
     start.set_name_space(volume.name_space());
     for (const Volume* one : ConnectedVolumes(tables, volume)) {
-      if (!belongs(*one) || one->missing() || one->deleting() ||
-          start.items_size() == kOperationItemsMax)
-        continue;
+      if (!belongs(*one) || one->missing() || one->deleting()) continue;
+      start.set_is_partial(start.items_size() == kOperationItemsMax);
+      if (start.is_partial()) break;
       if (!CanRead(*one)) return std::nullopt;
       start.add_items()->set_id(one->id());
     }

@@ -71,6 +71,32 @@ TEST_F(CopyScheduleTest, RequestsDoNotHoldBackBackups) {
   EXPECT_EQ(NextAfter(2000), "backup 0");
 }
 
+TEST_F(CopyScheduleTest, TooManyConnectedVolumesMakeAPartialBackup) {
+  AddHostWith(
+      "attributes { key: 'jaco.agent_level' value: '10' } "
+      "attributes { key: 'driver.docker' value: '1' }");
+  std::string mounts;
+  for (int count = 1; count <= kOperationItemsMax + 1; ++count) {
+    absl::StrAppend(&mounts, "mounts { kind: KIND_VOLUME target: '/", count,
+                    "' source: 'v", count, "' } ");
+    if (count < kOperationItemsMax) continue;
+    Launch(testing::WithTask(
+        testing::JobOf("db", 1),
+        "driver: 'docker' image: 'db' container { network_mode: 'host' " +
+            mounts + "}"));
+    Obey();
+    Settle();
+    for (auto [id, volume] : std::map(tables.volumes())) {
+      volume.set_labelled_event(1);
+      tables.Put(volume);
+    }
+    const auto next = CopySchedule().Next(tables, Instant(), 2 * kMinuteMs);
+    ASSERT_TRUE(next.has_value());
+    EXPECT_EQ(next->start().items_size(), kOperationItemsMax);
+    EXPECT_EQ(next->start().is_partial(), count > kOperationItemsMax);
+  }
+}
+
 TEST_F(CopyScheduleTest, AStepOfTheClockErasesNothing) {
   tables.Remove(*tables.FindRepository("r"));
   tables.Put(testing::Parsed<Volume>(

@@ -434,6 +434,16 @@ TEST_F(CopyChangeTest, ACheckFailsIfRecordedBackupsAreGone) {
   EXPECT_FALSE(keeps_backup(""));
 }
 
+TEST_F(CopyChangeTest, APartialBackupCountsButKeepsAnError) {
+  Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
+  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r' is_partial: true"), "");
+  FinishStep();
+  const CopyStatus& status =
+      StatusOf(First().statuses(), COPY_KIND_BACKUP, "r");
+  EXPECT_NE(status.success_unix_ms(), 0);
+  EXPECT_THAT(status.error(), HasSubstr("not from one instant"));
+}
+
 class BackupCountTest : public CopyChangeTest {
  protected:
   // The repository had five backups, and the cluster has added one.

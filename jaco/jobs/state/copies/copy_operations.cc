@@ -63,7 +63,13 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
   status.set_repository(repository);
   status.set_error(operation.result().error());
   status.set_failure_unix_ms(failed ? now_ms : 0);
-  if (!failed) status.set_success_unix_ms(operation.create_unix_ms());
+  if (failed) return;
+  status.set_success_unix_ms(operation.create_unix_ms());
+  if (operation.is_partial())
+    status.set_error(absl::StrCat(
+        "more than ", kOperationItemsMax,
+        " volumes are connected, so their copies are not from one instant; "
+        "mount fewer of them together"));
 }
 
 // The status reserves the repository for servers; see WhyHostMayNotOpen.

@@ -54,6 +54,7 @@ class StartCheck {
   absl::Status Run() {
     operation.set_kind(kind_);
     operation.set_scheduled(request_.scheduled());
+    operation.set_is_partial(request_.is_partial());
     if (kind_ <= COPY_KIND_LIST)
       operation.set_name_space(request_.name_space());
     if (kind_ != COPY_KIND_ADOPT && kind_ != COPY_KIND_BACKUP)
