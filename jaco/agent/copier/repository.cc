@@ -123,8 +123,11 @@ absl::Status Repository::Open() {
         absl::StrCat("the passphrase of repository ", row_.name(),
                      " is unavailable; add the repository again"));
   absl::Status status = Locate();
-  if (status.ok() && jobs::AddsBackup(worker_.step().kind()))
-    return CheckFreeSpace();
+  if (status.ok() && jobs::AddsBackup(worker_.step().kind())) {
+    status = CheckFreeSpace();
+    const bool needs_repair = access(RepairMark().c_str(), F_OK) == 0;
+    return status.ok() && needs_repair ? RepairIndex() : status;
+  }
   if (worker_.step().kind() != jobs::COPY_KIND_OPEN ||
       jobs::StatusOf(row_.statuses(), jobs::COPY_KIND_OPEN).success_unix_ms() !=
           0) {
@@ -314,14 +317,29 @@ absl::Status Repository::WriteDraft(Tool tool, std::string& id) {
 // restic 0.14 carries on without its lock. If a pruning has removed its new
 // packs meanwhile, its index would make later backups refer to them too.
 absl::Status Repository::DiscardAfterLostLock(const std::string& draft_id) {
-  absl::Status status = Run({{"rebuild-index"}});
+  ReplaceContents(RepairMark(), "").IgnoreError();
+  absl::Status status = RepairIndex();
   if (!draft_id.empty()) status.Update(Run({{"forget", draft_id}}));
   return absl::DataLossError(absl::StrCat(
       "the backup was discarded, because it has lost its lock on repository ",
-      row_.name(), "; check the nodes' clocks",
-      status.ok() ? ""
-                  : ", and run `restic rebuild-index` before you trust later "
-                    "backups: ",
+      row_.name(), "; check the nodes' clocks", status.ok() ? "" : "; ",
+      status.message()));
+}
+
+std::string Repository::RepairMark() const {
+  return absl::StrCat(worker_.order().root(), kCopierDirectory, "/repair-",
+                      row_.name());
+}
+
+absl::Status Repository::RepairIndex() {
+  const absl::Status status = Run({{"rebuild-index"}});
+  if (status.ok()) {
+    unlink(RepairMark().c_str());
+    return status;
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "cannot rebuild the repository's index, which is necessary after a lost "
+      "lock: ",
       status.message()));
 }
 

@@ -61,6 +61,9 @@ class Repository {
   absl::StatusOr<ToolExit> RunWhenFree(const Tool& tool) const;
   // Repairs the repository, and returns the backup's error.
   absl::Status DiscardAfterLostLock(const std::string& draft_id);
+  // While this file exists, this node repairs the index before each backup.
+  std::string RepairMark() const;
+  absl::Status RepairIndex();
   absl::Status Explain(const absl::StatusOr<ToolExit>& exit) const;
 
   Worker& worker_;

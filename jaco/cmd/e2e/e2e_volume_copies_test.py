@@ -336,13 +336,31 @@ class VolumeCopiesTest(ContainersTest):
     next(repository.glob('locks/*')).unlink()
     self.assertRegex(self.outcome(backup)['Error'], 'lost its lock.*clocks$')
     self.assertEqual(os.listdir(repository / 'snapshots'), [])
-    self.volume('backup', 'rows')
+    self.check_failed_repair(repository)
     self.check_lost_backup(repository)
     for snapshot in repository.glob('snapshots/*'):
       snapshot.unlink()
     self.assertIn('has lost all backups of volume default/',
                   self.volume('repository', 'check', 'main', code=1))
     self.assertIn('never', self.volume('status'))
+
+  def check_failed_repair(self, repository):
+    """No backup follows a lost lock until the index has been rebuilt."""
+    backup = self.operate('backup', 'rows')
+    wait('the lock', lambda: any(repository.glob('locks/' + '?' * 64)),
+         pause=0.001)
+    next(repository.glob('locks/*')).unlink()
+    # The old index files cannot be removed now.
+    index = next(repository.glob('index/*'))
+    self.mount_file(index)
+    self.assertIn('cannot rebuild', self.outcome(backup)['Error'])
+    self.assertIn('cannot rebuild', self.volume('backup', 'rows', code=1))
+    run('umount', index)
+    self.volume('backup', 'rows')
+
+  def mount_file(self, path):
+    run('mount', '--bind', path, path)
+    self.addCleanup(succeeds, 'umount', '-l', path)
 
   def check_lost_backup(self, repository):
     """A newer backup does not hide the loss, and the data stays for restic."""
