@@ -27,6 +27,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "jaco/agent/copier/copier.pb.h"
 #include "jaco/agent/copier/task_pause.h"
@@ -162,6 +164,22 @@ class Copier final : public PosixVolumeCopier {
     return worker == nullptr ? jobs::VolumeResult() : worker->progress;
   }
 
+  void StoreOwedHooks(const std::vector<std::string>& directories) override {
+    const std::string path = OwedHooksPath();
+    if (directories.empty()) {
+      unlink(path.c_str());
+      return;
+    }
+    const absl::Status status =
+        ReplaceContents(path, absl::StrJoin(directories, "\n"));
+    if (!status.ok()) Warn(status.message());
+  }
+
+  std::vector<std::string> LoadOwedHooks() override {
+    return absl::StrSplit(ReadOrEmpty(OwedHooksPath()), '\n',
+                          absl::SkipEmpty());
+  }
+
   void Serve(std::vector<jobs::VolumeGrant> grants) override {
     grants_ = std::move(grants);
     for (auto& [pid, worker] : workers_) CheckGrant(worker);
@@ -170,6 +188,10 @@ class Copier final : public PosixVolumeCopier {
   }
 
  private:
+  std::string OwedHooksPath() const {
+    return absl::StrCat(options_.root, kCopierDirectory, "/owed-hooks");
+  }
+
   void MakeDirectories() const {
     for (const char* path : {kCopierDirectory, kPausedDirectory})
       MakePrivateDirectory(options_.root + path).IgnoreError();

@@ -18,6 +18,8 @@ namespace {
 
 constexpr Duration kBackupHookTimeout = Seconds(3600);
 constexpr Duration kHookedTaskTimeout = Seconds(60);
+// The key of the run that stands for the previous agent's unfinished backups.
+constexpr char kInterruptedRun[] = "interrupted";
 
 // Returns the directories whose writers' hooks run for the step.
 std::vector<std::string> HookedDirectories(const jobs::VolumeStep& step) {
@@ -63,6 +65,15 @@ StepRunner::StepRunner(const RunnerContext& context,
         });
         return ids;
       });
+  Run interrupted = {
+      .awaits_tasks_until = outside_.clock->Now() + kHookedTaskTimeout,
+      .is_cancelled = true,
+      .owes_hooks = true};
+  interrupted.step.set_kind(jobs::COPY_KIND_BACKUP);
+  for (const std::string& directory : outside_.copier->LoadOwedHooks())
+    interrupted.step.add_items()->mutable_volume()->set_directory(directory);
+  if (!interrupted.step.items().empty())
+    runs_[kInterruptedRun] = std::move(interrupted);
 }
 
 StepRunner::~StepRunner() { outside_.copier->SetWriters(nullptr); }
@@ -78,6 +89,8 @@ void StepRunner::SetSteps(const std::vector<const jobs::VolumeStep*>& steps) {
     if (!run.has_begun) run.result.set_finished(true);
     if (run.is_copying) outside_.copier->Cancel(entry.first);
   }
+  if (runs_.contains(kInterruptedRun))
+    FinishInterrupted(runs_[kInterruptedRun]);
   std::erase_if(runs_, [](const auto& entry) {
     return entry.second.is_cancelled && entry.second.result.finished();
   });
@@ -89,21 +102,55 @@ void StepRunner::SetSteps(const std::vector<const jobs::VolumeStep*>& steps) {
   }
 }
 
-// After a reboot, an overdue backup is ordered before the tasks have started.
-void StepRunner::Begin(Run& run) {
+std::string StepRunner::StartingTask(const Run& run,
+                                     absl::string_view action) const {
   std::string task;
   ForEachWriter(HookedDirectories(run.step), [&](const AllocRunner& runner) {
-    if (task.empty()) task = runner.StartingTaskWith(jobs::kPreBackupAction);
+    if (task.empty()) task = runner.StartingTaskWith(action);
   });
+  return task;
+}
+
+// After a reboot, an overdue backup is ordered before the tasks have started.
+void StepRunner::Begin(Run& run) {
+  if (run.step.kind() == jobs::COPY_KIND_BACKUP &&
+      runs_.contains(kInterruptedRun))
+    return;
+  const std::string task = StartingTask(run, jobs::kPreBackupAction);
   if (!task.empty() && outside_.clock->Now() < run.awaits_tasks_until) return;
   run.has_begun = true;
-  if (task.empty())
+  if (task.empty()) {
+    SetOwesHooks(run, !HooksOf(run, jobs::kPostBackupAction).empty());
     return RunHooks(run, jobs::kPreBackupAction,
                     HooksOf(run, jobs::kPreBackupAction));
+  }
   run.result.set_error(absl::StrCat(
       "task ", task, " is not running, so its action ", jobs::kPreBackupAction,
       " cannot run; stop the service to back it up without that action"));
   run.result.set_finished(true);
+}
+
+void StepRunner::FinishInterrupted(Run& run) {
+  if (run.has_begun || (outside_.clock->Now() < run.awaits_tasks_until &&
+                        !StartingTask(run, jobs::kPostBackupAction).empty()))
+    return;
+  run.has_begun = true;
+  Hooks hooks = HooksOf(run, jobs::kPostBackupAction);
+  if (!hooks.empty())
+    return RunHooks(run, jobs::kPostBackupAction, std::move(hooks));
+  SetOwesHooks(run, false);
+  run.result.set_finished(true);
+}
+
+void StepRunner::SetOwesHooks(Run& run, bool owes_hooks) {
+  if (std::exchange(run.owes_hooks, owes_hooks) == owes_hooks) return;
+  std::vector<std::string> directories;
+  for (const auto& [id, one] : runs_) {
+    if (!one.owes_hooks) continue;
+    for (std::string& directory : HookedDirectories(one.step))
+      directories.push_back(std::move(directory));
+  }
+  outside_.copier->StoreOwedHooks(directories);
 }
 
 StepRunner::Hooks StepRunner::HooksOf(const Run& run,
@@ -120,6 +167,7 @@ StepRunner::Hooks StepRunner::HooksOf(const Run& run,
 void StepRunner::RunHooks(Run& run, absl::string_view action, Hooks hooks) {
   if (hooks.empty()) {
     if (action == jobs::kPreBackupAction) return Copy(run);
+    SetOwesHooks(run, false);
     run.result.set_finished(true);
     return finished_();
   }

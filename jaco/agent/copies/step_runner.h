@@ -46,13 +46,19 @@ class StepRunner {
     bool has_begun = false;
     bool is_copying = false;
     bool is_cancelled = false;
+    bool owes_hooks = false;  // True until its post-backup actions have run.
   };
 
   // Calls `visit` with each allocation that may write to one of `directories`.
   template <typename Visit>
   void ForEachWriter(const std::vector<std::string>& directories,
                      Visit visit) const;
+  // Returns a task with such an action that has yet to start, if any.
+  std::string StartingTask(const Run& run, absl::string_view action) const;
   void Begin(Run& run);
+  // Runs the post-backup actions that the previous agent has left undone.
+  void FinishInterrupted(Run& run);
+  void SetOwesHooks(Run& run, bool owes_hooks);
   Hooks HooksOf(const Run& run, absl::string_view action) const;
   void RunHooks(Run& run, absl::string_view action, Hooks hooks);
   void Copy(Run& run);

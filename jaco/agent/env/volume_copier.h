@@ -54,6 +54,11 @@ class VolumeCopier {
   // Returns `bytes_done` and `bytes_total` of a running step.
   virtual jobs::VolumeResult ProgressOf(const std::string& operation_id) = 0;
 
+  // Stores the directories whose writers are owed a post-backup action, where
+  // the next agent finds them. A power failure may undo the latest call.
+  virtual void StoreOwedHooks(const std::vector<std::string>& directories) = 0;
+  virtual std::vector<std::string> LoadOwedHooks() = 0;
+
   // Replaces what other nodes may do, and ends the transfers that lose their
   // grant. Often called with unchanged grants.
   virtual void Serve(std::vector<jobs::VolumeGrant> grants) = 0;

@@ -323,6 +323,28 @@ class VolumeCopiesTest(ContainersTest):
     self.assertEqual(self.outcome(backup)['Error'], '')
     self.assertTrue((self.path() / 'dump').exists())
 
+  def test_the_next_agent_runs_the_second_hook(self):
+    hooks = ''.join(
+        f'action "{name}-backup" {{\ncommand = "sh"\n'
+        f'args = ["-c", "echo {name} >>/rows/hooks"]\n}}\n'
+        for name in ('pre', 'post'))
+    self.submit(self.begin(), self.container('db', 'sleep 600', MOUNTS, hooks))
+    self.add_repository('node:node-1')
+    log = self.path() / 'hooks'
+    backup = self.operate('backup', 'rows')
+    agent = agent_in(self.node.agent_dir)
+    wait('the copy', lambda: descendants(agent, 'restic'), pause=0.001)
+    os.kill(agent, signal.SIGSTOP)
+    self.volume('cancel', 'rows')
+    self.assertEqual(self.outcome(backup)['Error'], 'cancelled')
+    self.assertEqual(log.read_text(), 'pre\n')
+    self.node.kill_agent()
+    wait('the second hook', lambda: log.read_text() == 'pre\npost\n')
+    self.volume('backup', 'rows')
+    self.node.kill_agent()
+    self.volume('backup', 'rows')
+    self.assertEqual(log.read_text(), 'pre\npost\n' * 3)
+
   def test_lost_locks_and_backups(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
     repository = self.files / 'repository'

@@ -39,6 +39,10 @@ class SimCopier final : public agent::VolumeCopier {
   void Run(jobs::VolumeStep step, Done done) override;
   void Cancel(const std::string& operation_id) override;
   jobs::VolumeResult ProgressOf(const std::string& operation_id) override;
+  void StoreOwedHooks(const std::vector<std::string>& directories) override {
+    owed_hooks_ = directories;
+  }
+  std::vector<std::string> LoadOwedHooks() override { return owed_hooks_; }
   void Serve(std::vector<jobs::VolumeGrant> grants) override {
     grants_ = std::move(grants);
   }
@@ -69,6 +73,7 @@ class SimCopier final : public agent::VolumeCopier {
   Prng prng_;
   env::EventLoop* loop_ = nullptr;
   FindWriters find_;
+  std::vector<std::string> owed_hooks_;
   std::vector<jobs::VolumeGrant> grants_;
   std::map<std::string, Transfer> transfers_;  // Keyed by operation.
 };
