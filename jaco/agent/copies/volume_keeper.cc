@@ -192,10 +192,13 @@ void VolumeKeeper::Step() {
 
 void VolumeKeeper::Scan() {
   is_busy_ = true;
-  outside_.labels->Scan([this](const std::vector<jobs::Volume>& labels) {
+  outside_.labels->Scan([this](const VolumeScan& scan) {
     labels_.clear();
     errors_.clear();
-    for (const jobs::Volume& label : labels) labels_[label.directory()] = label;
+    for (const auto& [directory, why] : scan.unusable)
+      errors_[directory] = EventText(why);
+    for (const jobs::Volume& label : scan.labels)
+      labels_[label.directory()] = label;
     has_scanned_ = true;
     is_busy_ = false;
     next_scan_ = outside_.clock->Now() + kVolumeScanInterval;

@@ -3,6 +3,7 @@
 #ifndef JACO_AGENT_ENV_VOLUME_COPIER_H_
 #define JACO_AGENT_ENV_VOLUME_COPIER_H_
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -14,15 +15,19 @@
 
 namespace jaco::agent {
 
+struct VolumeScan {
+  // If a directory's label is missing or corrupt, only `directory` is set.
+  std::vector<jobs::Volume> labels;
+  // The directories that must count as missing, with the reasons.
+  std::map<std::string, std::string> unusable = {};
+};
+
 // The rules for threads and callbacks are those of TaskStorage.
 class VolumeLabels {
  public:
   virtual ~VolumeLabels() = default;
 
-  // Returns the label of each volume's directory. If the label is missing or
-  // corrupt, only `directory` is set.
-  virtual void Scan(
-      absl::AnyInvocable<void(std::vector<jobs::Volume>)> done) = 0;
+  virtual void Scan(absl::AnyInvocable<void(VolumeScan)> done) = 0;
   // Durably replaces the label of a directory.
   virtual void Write(jobs::Volume label,
                      absl::AnyInvocable<void(absl::Status)> done) = 0;

@@ -265,11 +265,12 @@ TEST_F(TaskStorageTest, StalledFetchesBlockNothingAndCanBeCancelled) {
 }
 
 TEST_F(TaskStorageTest, AVolumeIsListedWithOrWithoutItsLabel) {
-  const auto labels = NewPosixVolumeLabels(root_ + "/volumes", &loop_);
+  const auto labels = NewPosixVolumeLabels({root_, root_ + "/volumes"}, &loop_);
   const auto scan = [&] {
     std::string names;
-    labels->Scan([&](const std::vector<jobs::Volume>& found) {
-      for (const jobs::Volume& one : found) names += "[" + one.name() + "]";
+    labels->Scan([&](const VolumeScan& found) {
+      for (const jobs::Volume& one : found.labels)
+        names += "[" + one.name() + "]";
       loop_.Stop();
     });
     loop_.Run();

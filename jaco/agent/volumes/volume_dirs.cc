@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/host/store_files.h"
+#include "jaco/agent/volumes/mount_notes.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
@@ -52,6 +53,8 @@ absl::Status CreateVolumeDir(const std::string& parent,
 absl::Status MakeVolumeDir(const StorageOptions& options,
                            const VolumeSpec& volume) {
   absl::Status status = CheckVolumeId(volume.id);
+  if (status.ok()) status = CheckDiskOfVolumes(options);
+  if (status.ok()) status = CheckDiskOfVolume(options, volume.id);
   if (!status.ok()) return status;
   const std::string path = absl::StrCat(options.volume_dir, "/", volume.id);
   const std::string known = options.root + kKnownVolumes;
@@ -81,7 +84,8 @@ absl::Status DeleteVolumeDir(const StorageOptions& options,
                   ? SyncDirectory(parent) && RemoveTree(deleted)
                   : errno == ENOENT;
   }
-  is_gone = is_gone && RemoveTree(absl::StrCat(parent, "/.label-", id));
+  is_gone = is_gone && RemoveTree(absl::StrCat(parent, "/.label-", id)) &&
+            RemoveTree(MountNoteOf(options, id));
   return is_gone ? absl::OkStatus()
                  : env::ErrnoStatus("delete the volume", path, errno);
 }

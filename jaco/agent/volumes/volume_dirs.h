@@ -12,8 +12,8 @@
 
 namespace jaco::agent {
 
-// Fails if this node has had the volume and its directory is missing, so that
-// an unmounted disk does not look like an empty volume.
+// Fails if this node has had the volume and its directory is missing, or if a
+// disk is no longer mounted, so that neither looks like an empty volume.
 absl::Status MakeVolumeDir(const StorageOptions& options,
                            const VolumeSpec& volume);
 absl::Status DeleteVolumeDir(const StorageOptions& options,

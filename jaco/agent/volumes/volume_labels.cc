@@ -9,13 +9,13 @@
 #include <memory>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/host/worker_pool.h"
+#include "jaco/agent/volumes/mount_notes.h"
 #include "jaco/base/uuid.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
@@ -29,18 +29,26 @@ namespace {
 constexpr size_t kLabelFileBytes = 2 * jobs::kLabelBytesMax;
 constexpr char kSpareLabel[] = ".label-spare";
 
-std::vector<jobs::Volume> ReadLabels(const std::string& path) {
-  std::vector<jobs::Volume> labels;
-  const env::Descriptor parent = env::OpenDirectoryAt(AT_FDCWD, path + "/.");
-  if (!parent.ok()) return labels;
+VolumeScan ReadLabels(const StorageOptions& options) {
+  VolumeScan scan;
+  const absl::Status whole = CheckDiskOfVolumes(options);
+  const env::Descriptor parent =
+      env::OpenDirectoryAt(AT_FDCWD, options.volume_dir + "/.");
+  if (!parent.ok()) return scan;
   for (const std::string& name : env::NamesIn(parent.get())) {
     if (!IsUuid(name) || faccessat(parent.get(), name.c_str(), F_OK, 0) != 0)
       continue;
-    labels.push_back(ParseVolumeLabel(
+    const absl::Status disk =
+        whole.ok() ? CheckDiskOfVolume(options, name) : whole;
+    if (!disk.ok()) {
+      scan.unusable[name] = std::string(disk.message());
+      continue;
+    }
+    scan.labels.push_back(ParseVolumeLabel(
         name, env::ReadAt(parent.get(), ".label-" + name, kLabelFileBytes)
                   .value_or("")));
   }
-  return labels;
+  return scan;
 }
 
 bool WriteSpareLabel(int parent, std::string text) {
@@ -76,17 +84,18 @@ absl::Status WriteLabel(const std::string& path, const jobs::Volume& label) {
 
 class PosixVolumeLabels final : public VolumeLabels {
  public:
-  PosixVolumeLabels(std::string path, env::EventLoop* loop)
-      : path_(std::move(path)), loop_(loop) {}
+  PosixVolumeLabels(StorageOptions options, env::EventLoop* loop)
+      : options_(std::move(options)), loop_(loop) {}
 
-  void Scan(absl::AnyInvocable<void(std::vector<jobs::Volume>)> done) override {
-    Run(std::move(done), [this] { return ReadLabels(path_); });
+  void Scan(absl::AnyInvocable<void(VolumeScan)> done) override {
+    Run(std::move(done), [this] { return ReadLabels(options_); });
   }
 
   void Write(jobs::Volume label,
              absl::AnyInvocable<void(absl::Status)> done) override {
-    Run(std::move(done),
-        [this, label = std::move(label)] { return WriteLabel(path_, label); });
+    Run(std::move(done), [this, label = std::move(label)] {
+      return WriteLabel(options_.volume_dir, label);
+    });
   }
 
  private:
@@ -101,7 +110,7 @@ class PosixVolumeLabels final : public VolumeLabels {
         });
   }
 
-  const std::string path_;
+  const StorageOptions options_;
   env::EventLoop* const loop_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   WorkerPool pool_{1};
@@ -125,9 +134,9 @@ jobs::Volume ParseVolumeLabel(const std::string& directory,
   return label;
 }
 
-std::unique_ptr<VolumeLabels> NewPosixVolumeLabels(std::string volume_dir,
+std::unique_ptr<VolumeLabels> NewPosixVolumeLabels(StorageOptions options,
                                                    env::EventLoop* loop) {
-  return std::make_unique<PosixVolumeLabels>(std::move(volume_dir), loop);
+  return std::make_unique<PosixVolumeLabels>(std::move(options), loop);
 }
 
 }  // namespace jaco::agent

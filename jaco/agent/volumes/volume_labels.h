@@ -8,6 +8,7 @@
 #include <string>
 
 #include "jaco/agent/env/volume_copier.h"
+#include "jaco/agent/volumes/storage_options.h"
 #include "jaco/env/event_loop.h"
 
 namespace jaco::agent {
@@ -18,7 +19,7 @@ jobs::Volume ParseVolumeLabel(const std::string& directory,
                               const std::string& text);
 
 // `loop` must outlive the result.
-std::unique_ptr<VolumeLabels> NewPosixVolumeLabels(std::string volume_dir,
+std::unique_ptr<VolumeLabels> NewPosixVolumeLabels(StorageOptions options,
                                                    env::EventLoop* loop);
 
 }  // namespace jaco::agent

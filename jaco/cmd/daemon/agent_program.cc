@@ -216,8 +216,7 @@ class AgentProgram {
     auto storage = agent::OpenPosixTaskStorage(StorageOf(config_), &loop_);
     if (!storage.ok()) return storage.status();
     storage_ = *std::move(storage);
-    labels_ =
-        agent::NewPosixVolumeLabels(StorageOf(config_).volume_dir, &loop_);
+    labels_ = agent::NewPosixVolumeLabels(StorageOf(config_), &loop_);
     images_ = agent::NewPosixNodeImages(directory_, tasks.isolation, &loop_);
     inspector_ = agent::NewPosixInspector(
         directory_, StorageOf(config_).volume_dir, &loop_);

@@ -176,6 +176,10 @@ class VolumeCopiesTest(ContainersTest):
                   self.volume('move', 'rows', '--node', target.name, code=1))
     wait('the cleanup', lambda: len(self.get('/v1/volumes/copies')) == 2)
     run('umount', '-l', disk)
+    self.assertIn(f'the disk of {disk} is not mounted',
+                  self.volume('move', 'rows', '--node', target.name, code=1))
+    wait('the cleanup', lambda: len(self.get('/v1/volumes/copies')) == 2)
+    Path(target.agent_dir, 'volumes-mount').unlink()
 
   def check_move(self, source, target):
     change, rows, wal = self.fill(), self.path(), self.path('wal')
@@ -290,6 +294,31 @@ class VolumeCopiesTest(ContainersTest):
     with contextlib.suppress(ProcessLookupError):
       signal.pidfd_send_signal(self.stalled, signal.SIGCONT)
     os.close(self.stalled)
+
+  def test_a_mount_point_is_not_its_volume(self):
+    first, second = self.submit(self.begin(2),
+                                self.container('t', 'sleep 600', MOUNTS))
+    rows, disk = self.path(), self.files / 'disk'
+    self.mount(disk, '-t', 'tmpfs', 'none')
+    self.mount(rows, '--bind', disk)
+    (rows / 'text').write_text('kept')
+    wait('the note', (rows.parent / f'.mount-{rows.name}').exists)
+    standby = self.await_standby(second)
+    self.jaco('job', 'stop', 'db')
+    wait('the stop', lambda: not self.running('db'))
+    run('umount', rows)
+    first.kill_agent()
+    wait('the report', lambda: 'missing' in self.volume('status'))
+    self.assertIn('missing', self.volume('standby', 'rows', '--node',
+                                         second.name, code=1))
+    self.assertEqual((standby / 'text').read_text(), 'kept')
+    self.run_job(job('db', self.container(
+        't', 'touch /rows/started; sleep 600', MOUNTS)), '--detach')
+    wait('the refusal', lambda: 'is not mounted' in json.dumps(
+        self.get('/v1/job/db/allocations')))
+    self.assertEqual(os.listdir(rows), [])
+    run('mount', '--bind', disk, rows)
+    wait('the report', lambda: 'missing' not in self.volume('status'))
 
   def test_reflinks(self):
     image, disk = self.files / 'image', self.files / 'disk'

@@ -134,15 +134,14 @@ void VolumeNode::EraseDirectory(const std::string& id) {
   if (directories_.erase(id) > 0) site_.Ledger().Erase(id);
 }
 
-void VolumeNode::Scan(
-    absl::AnyInvocable<void(std::vector<jobs::Volume>)> done) {
+void VolumeNode::Scan(absl::AnyInvocable<void(agent::VolumeScan)> done) {
   std::vector<jobs::Volume> labels;
   labels.reserve(directories_.size());
   for (const std::string& id : directories_)
     labels.push_back(site_.ledger.At(id).label);
   loop_->After(prng_.Tail(Milliseconds(20)),
                [labels = std::move(labels), done = std::move(done)]() mutable {
-                 done(std::move(labels));
+                 done({std::move(labels)});
                });
 }
 

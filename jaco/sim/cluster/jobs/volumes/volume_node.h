@@ -87,7 +87,7 @@ class VolumeNode final : HostDevices,
  private:
   agent::AgentDeps Attach(agent::AgentDeps deps) override;
   void Detach() override;
-  void Scan(absl::AnyInvocable<void(std::vector<jobs::Volume>)> done) override;
+  void Scan(absl::AnyInvocable<void(agent::VolumeScan)> done) override;
   void Write(jobs::Volume label,
              absl::AnyInvocable<void(absl::Status)> done) override;
   ProgramBehavior OnStart(const agent::ProcessId& id,
