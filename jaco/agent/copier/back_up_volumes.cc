@@ -31,6 +31,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/posix_clock.h"
+#include "jaco/jobs/files/lone_database.h"
 
 namespace jaco::agent::copier {
 namespace {
@@ -56,7 +57,10 @@ class VolumeBackup {
     const std::string parent_file = worker_.StatePath(
         names_[0], "parent-" + worker_.step().repository().name());
     parent_ = ReadOrEmpty(parent_file);
-    absl::Status status = LivePasses();
+    absl::Status status;
+    for (const std::string& path : paths_)
+      status.Update(jobs::files::CheckHoldsItsDatabase(path));
+    if (status.ok()) status = LivePasses();
     if (status.ok() && !is_quiet_) status = ConsistentPass();
     if (status.ok()) status = repository_.Commit(draft_, Tags());
     if (status.ok())

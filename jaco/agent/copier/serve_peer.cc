@@ -21,6 +21,7 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/base/uuid.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/files/lone_database.h"
 #include "jaco/jobs/model/volume.pb.h"
 
 namespace jaco::agent::copier {
@@ -84,6 +85,8 @@ class PeerSession {
     absl::Status status;
     if (kind_ == PeerRequest::KIND_RSYNC)
       status = FindProgram(worker_, "rsync").status();
+    for (const std::string& path : paths_)
+      status.Update(jobs::files::CheckHoldsItsDatabase(path));
     if (kind_ != PeerRequest::KIND_FIND_REPOSITORY) return status;
     status = RunConfined(worker_, {.arguments = {"sftp-server", "-h"},
                                    .needs_confinement = true})

@@ -31,6 +31,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/process_table.h"
+#include "jaco/jobs/files/lone_database.h"
 #include "jaco/jobs/model/volume.pb.h"
 
 namespace jaco::agent::copier {
@@ -179,6 +180,8 @@ absl::Status TaskPause::Begin(const std::function<absl::Status()>& prepare) {
   absl::Status status = Freeze();
   if (channel_.ok()) env::ReadRest(channel_.get(), 1);
   if (status.ok()) status = Check();
+  for (const std::string& path : paths_)
+    status.Update(jobs::files::CheckNotCommitting(path));
   if (status.ok() && prepare) status = prepare();
   if (!status.ok()) return status;
   const auto digest = DigestOf(paths_);

@@ -12,6 +12,7 @@ import os
 import shutil
 import signal
 import socket
+import sqlite3
 import stat
 import time
 from pathlib import Path
@@ -319,6 +320,21 @@ class VolumeCopiesTest(ContainersTest):
     self.assertEqual(os.listdir(rows), [])
     run('mount', '--bind', disk, rows)
     wait('the report', lambda: 'missing' not in self.volume('status'))
+
+  def test_an_sqlite_file_without_its_directory(self):
+    _, second = self.submit(self.begin(2), self.container('t', WRITER, MOUNTS))
+    self.add_repository(f'node:{second.name}')
+    # This is how a bind mount of one file is stored.
+    (self.path() / '.jaco-project').mkdir()
+    database = self.enterContext(contextlib.closing(
+        sqlite3.connect(self.path() / 'content', isolation_level=None)))
+    database.executescript('CREATE TABLE t(x); PRAGMA journal_mode=WAL')
+    for command in ['backup'], ['move', '--node', second.name]:
+      self.assertIn('in WAL mode', self.volume(*command, 'rows', code=1))
+    database.executescript('PRAGMA journal_mode=DELETE; BEGIN EXCLUSIVE')
+    self.assertIn('middle of a commit', self.volume('backup', 'rows', code=1))
+    database.execute('COMMIT')
+    self.volume('backup', 'rows')
 
   def test_reflinks(self):
     image, disk = self.files / 'image', self.files / 'disk'

@@ -15,6 +15,7 @@
 #include "jaco/jobs/cli/transfer/stream.h"
 #include "jaco/jobs/exec/volume_actions.h"
 #include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/files/lone_database.h"
 #include "jaco/jobs/files/tree.h"
 
 namespace jaco::compose::cli {
@@ -410,8 +411,24 @@ std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one) {
   return context_.Keep(std::move(blob));
 }
 
+void VolumeUpdate::WarnOfLoneDatabase() const {
+  const std::string root = Tree().path;
+  const bool has_one = std::ranges::any_of(mounts(), [&](const BindMount& one) {
+    const std::string& subpath = one.mount->subpath();
+    return !one.mount->read_only() &&
+           jobs::files::UsesWriteAheadLog(
+               absl::StrCat(root, subpath.empty() ? "" : "/", subpath));
+  });
+  if (has_one)
+    Warn(
+        "SQLite keeps its latest writes beside this file, so an update can "
+        "lose them, and backups and moves are refused; mount its directory "
+        "instead");
+}
+
 bool VolumeUpdate::Complete() {
   if (mounts().empty()) return true;
+  WarnOfLoneDatabase();
   if (!ImportIfNew() || !FindChanges()) return false;
   for (const BindMount& one : mounts()) {
     if (is_deployed_plain_ && IsPlain()) {

@@ -79,6 +79,7 @@ class VolumeUpdate {
   bool InspectNamed(const std::string& name);
   // Fails if the path was imported under another name, so that it is stale.
   bool CheckNotRenamed();
+  void WarnOfLoneDatabase() const;
   bool ImportIfNew();
   absl::StatusOr<LocalChanges> Compare(const Copy& copy) const;
   void TellRemovals(const Copy& copy) const;
