@@ -211,7 +211,15 @@ void VolumeLedger::Create(const std::string& id, NodeContact& node) {
 void VolumeLedger::Label(const jobs::Volume& label) {
   VolumeDirectory& directory = directories_.at(label.directory());
   directory.label = label;
-  if (!jobs::IsCurrent(label)) directory.has_stale_label = false;
+  if (jobs::IsCurrent(label)) return;
+  // A move takes over the data of a revived copy, as a task would.
+  const jobs::VolumeOperation* busy =
+      tables_.copies().OperationOn(label.name_space(), label.name());
+  if (label.state() == jobs::VOLUME_STATE_RETIRED && busy != nullptr &&
+      busy->kind() == jobs::COPY_KIND_MOVE && directory.has_stale_label &&
+      directory.is_deleted && rolled_back_at_ >= directory.deleted_at)
+    AcceptLoss(label.name(), directory);
+  directory.has_stale_label = false;
 }
 
 void VolumeLedger::Fill(const std::string& id, VolumeData data) {

@@ -125,8 +125,8 @@ TEST_F(VolumeLedgerTest, ANodeThatHasBootedMayNotWrite) {
 class DeletedVolumeTest : public VolumeLedgerTest {
  protected:
   // The volume is deleted while its node is down, and a new one is served on
-  // the second node. The first node then hears from the servers, and goes on.
-  void WriteToBoth(bool undoes_deletion) {
+  // the second node. The first node then hears from the servers.
+  void Replace(bool undoes_deletion) {
     ledger_.AfterRollback();
     MarkDown();
     ledger_.SetTime(Second(3));
@@ -148,7 +148,29 @@ class DeletedVolumeTest : public VolumeLedgerTest {
     if (undoes_deletion) ledger_.AfterRollback();
     nodes_[0].OnAnswered(HostId(1), Second(5), Second(5));
     ledger_.SetTime(Second(7));
+  }
+
+  void WriteToBoth(bool undoes_deletion) {
+    Replace(undoes_deletion);
     ledger_.Write("empty");
+  }
+
+  // No task uses the deleted volume before it is moved to "copy".
+  void MoveDeleted(bool undoes_deletion, bool has_heard) {
+    ledger_.Close(row_.id());
+    ledger_.Fill("copy", ledger_.At(row_.id()).data);
+    Replace(undoes_deletion);
+    ledger_.Close("empty");
+    tables.Put(jobs::testing::Parsed<jobs::VolumeOperation>(
+        "id: 'o' kind: COPY_KIND_MOVE phase: PHASE_STOPPING name_space: "
+        "'default' items { name: 'data' }"));
+    jobs::Volume label = jobs::LabelOf(row_);
+    label.set_state(jobs::VOLUME_STATE_DELETED);
+    if (has_heard) ledger_.Label(label);
+    label.set_state(jobs::VOLUME_STATE_RETIRED);
+    ledger_.Label(label);
+    EXPECT_EQ(Violated(), "");
+    ledger_.Open("copy", "data");
   }
 };
 
@@ -160,6 +182,21 @@ TEST_F(DeletedVolumeTest, ALaterRollbackExcusesTheSecondWriter) {
 TEST_F(DeletedVolumeTest, AnEarlierRollbackDoesNot) {
   WriteToBoth(/*undoes_deletion=*/false);
   EXPECT_EQ(Violated(), "volume_twice");
+}
+
+TEST_F(DeletedVolumeTest, AnUndoneDeletionExcusesAMove) {
+  MoveDeleted(/*undoes_deletion=*/true, /*has_heard=*/false);
+  EXPECT_EQ(Violated(), "");
+}
+
+TEST_F(DeletedVolumeTest, ADeletionThatStandsExcusesNoMove) {
+  MoveDeleted(/*undoes_deletion=*/false, /*has_heard=*/false);
+  EXPECT_EQ(Violated(), "volume_write");
+}
+
+TEST_F(DeletedVolumeTest, ADeletionInTheLabelExcusesNoMove) {
+  MoveDeleted(/*undoes_deletion=*/true, /*has_heard=*/true);
+  EXPECT_EQ(Violated(), "volume_write");
 }
 
 TEST_F(VolumeLedgerTest, EmptyBesideDataOnAReadyNode) {
@@ -256,7 +293,7 @@ TEST_F(VolumeLedgerTest, UnmetGoals) {
 TEST(VolumeWorldTest, RulesHold) {
   uint64_t tasks = 0;
   for (const uint64_t seed : {1, 2, 3, 4, 12, 29, 637, 735, 1311, 2363, 3056,
-                              4753, 5351, 6810, 7717, 8814, 9037, 9233}) {
+                              4753, 5351, 6810, 7717, 8715, 8814, 9037, 9233}) {
     const RunResult result = sim::Run(seed, DrawVolumeWorld(seed), nullptr);
     EXPECT_EQ(result.violation.value_or(Violation()).detail, "") << seed;
     tasks += result.tasks;
