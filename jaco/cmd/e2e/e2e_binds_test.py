@@ -8,6 +8,7 @@ import io
 import json
 import os
 import shutil
+import sqlite3
 import struct
 import subprocess
 import tarfile
@@ -125,6 +126,16 @@ class BindsTest(ContainersTest):
     self.enter('a')
     self.cli('apply', '--wait')
     self.assertEqual(self.inside('web', show), '2 row row code x'.split())
+
+  def test_an_sqlite_file_needs_its_directory(self):
+    self.local('mkdir data')
+    database = sqlite3.connect(self.home / 'data/db')
+    database.executescript('PRAGMA journal_mode=WAL; CREATE TABLE t(x)')
+    database.close()
+    for mount, warnings in ('data/db:/db', 1), ('data:/data', 0):
+      self.compose(web=['./' + mount])
+      output = self.cli('apply', '--dry-run')
+      self.assertEqual(output.count('mount its directory'), warnings, output)
 
   @unittest.skipUnless(shutil.which('restic'), 'needs restic')
   def test_a_restore_names_the_way_back_from_a_removal(self):
