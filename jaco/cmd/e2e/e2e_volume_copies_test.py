@@ -396,11 +396,7 @@ class VolumeCopiesTest(ContainersTest):
     repository.mkdir()
     self.add_repository(repository)
     (self.path() / 'text').write_text('kept')
-    backup = self.operate('backup', 'rows')
-    # restic holds a new lock for 200 ms before it does anything else.
-    wait('the lock', lambda: any(repository.glob('locks/' + '?' * 64)),
-         pause=0.001)
-    next(repository.glob('locks/*')).unlink()
+    backup = self.back_up_without_lock(repository)
     self.assertRegex(self.outcome(backup)['Error'], 'lost its lock.*clocks$')
     self.assertEqual(os.listdir(repository / 'snapshots'), [])
     self.check_failed_repair(repository)
@@ -411,12 +407,21 @@ class VolumeCopiesTest(ContainersTest):
                   self.volume('repository', 'check', 'main', code=1))
     self.assertIn('never', self.volume('status'))
 
+  def back_up_without_lock(self, repository):
+    """Removes the lock once it is read-only; before, restic would rewrite it.
+
+    restic holds a new lock for 200 ms before it does anything else.
+    """
+    backup = self.operate('backup', 'rows')
+    wait('the lock', lambda: any(
+        not lock.stat().st_mode & stat.S_IWUSR
+        for lock in repository.glob('locks/' + '?' * 64)), pause=0.001)
+    next(repository.glob('locks/*')).unlink()
+    return backup
+
   def check_failed_repair(self, repository):
     """No backup follows a lost lock until the index has been rebuilt."""
-    backup = self.operate('backup', 'rows')
-    wait('the lock', lambda: any(repository.glob('locks/' + '?' * 64)),
-         pause=0.001)
-    next(repository.glob('locks/*')).unlink()
+    backup = self.back_up_without_lock(repository)
     # The old index files cannot be removed now.
     index = next(repository.glob('index/*'))
     self.mount_file(index)
