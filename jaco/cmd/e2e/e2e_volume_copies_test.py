@@ -390,16 +390,32 @@ class VolumeCopiesTest(ContainersTest):
     self.volume('backup', 'rows')
     self.assertEqual(log.read_text(), 'pre\npost\n' * 3)
 
-  def test_lost_locks_and_backups(self):
+  def begin_with_repository(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
     repository = self.files / 'repository'
     repository.mkdir()
     self.add_repository(repository)
     (self.path() / 'text').write_text('kept')
+    return repository
+
+  def test_a_failed_repair_of_the_index_is_repeated(self):
+    repository = self.begin_with_repository()
+    backup = self.back_up_without_lock(repository)
+    (repository / 'keys').rename(self.files / 'keys')
+    self.assertIn('cannot rebuild', self.outcome(backup)['Error'])
+    self.assertIn('cannot rebuild', self.volume('backup', 'rows', code=1))
+    (self.files / 'keys').rename(repository / 'keys')
+    for is_rebuilt in True, False:
+      index = next(repository.glob('index/*'))
+      self.volume('backup', 'rows')
+      self.assertEqual(index.exists(), not is_rebuilt)
+
+  def test_lost_locks_and_backups(self):
+    repository = self.begin_with_repository()
     backup = self.back_up_without_lock(repository)
     self.assertRegex(self.outcome(backup)['Error'], 'lost its lock.*clocks$')
     self.assertEqual(os.listdir(repository / 'snapshots'), [])
-    self.check_failed_repair(repository)
+    self.volume('backup', 'rows')
     self.check_lost_backup(repository)
     for snapshot in repository.glob('snapshots/*'):
       snapshot.unlink()
@@ -418,21 +434,6 @@ class VolumeCopiesTest(ContainersTest):
         for lock in repository.glob('locks/' + '?' * 64)), pause=0.001)
     next(repository.glob('locks/*')).unlink()
     return backup
-
-  def check_failed_repair(self, repository):
-    """No backup follows a lost lock until the index has been rebuilt."""
-    backup = self.back_up_without_lock(repository)
-    # The old index files cannot be removed now.
-    index = next(repository.glob('index/*'))
-    self.mount_file(index)
-    self.assertIn('cannot rebuild', self.outcome(backup)['Error'])
-    self.assertIn('cannot rebuild', self.volume('backup', 'rows', code=1))
-    run('umount', index)
-    self.volume('backup', 'rows')
-
-  def mount_file(self, path):
-    run('mount', '--bind', path, path)
-    self.addCleanup(succeeds, 'umount', '-l', path)
 
   def check_lost_backup(self, repository):
     """A newer backup does not hide the loss, and the data stays for restic."""
