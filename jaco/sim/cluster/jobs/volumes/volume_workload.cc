@@ -147,7 +147,8 @@ class VolumeWorkload final : public ClusterWorkload {
 
   void OnProgress(const jobs::VolumeOperation& copy) {
     while (!deferred_.empty() && prng_.Chance(1, 3)) {
-      At(world_.now() + prng_.Tail(Milliseconds(10)),
+      const Duration delay = prng_.Tail(Milliseconds(10));
+      At(world_.now() + delay,
          [this, operation = deferred_.front(),
           victim = prng_.Chance(1, 2) ? copy.host_id() : copy.peer_id()] {
            Do(operation, victim);
