@@ -210,14 +210,20 @@ void VolumeLedger::Create(const std::string& id, NodeContact& node) {
 
 void VolumeLedger::Label(const jobs::Volume& label) {
   VolumeDirectory& directory = directories_.at(label.directory());
+  const bool was_current = jobs::IsCurrent(directory.label);
   directory.label = label;
   if (jobs::IsCurrent(label)) return;
   // A move takes over the data of a revived copy, as a task would.
   const jobs::VolumeOperation* busy =
       tables_.copies().OperationOn(label.name_space(), label.name());
-  if (label.state() == jobs::VOLUME_STATE_RETIRED && busy != nullptr &&
-      busy->kind() == jobs::COPY_KIND_MOVE && directory.has_stale_label &&
-      directory.is_deleted && rolled_back_at_ >= directory.deleted_at)
+  const bool is_moved = busy != nullptr &&
+                        busy->kind() == jobs::COPY_KIND_MOVE &&
+                        absl::c_any_of(busy->items(), [&](const auto& item) {
+                          return FindByRow(item.source_id()) == &directory;
+                        });
+  if (was_current && is_moved && label.state() == jobs::VOLUME_STATE_RETIRED &&
+      directory.has_stale_label && directory.is_deleted &&
+      rolled_back_at_ >= directory.deleted_at)
     AcceptLoss(label.name(), directory);
   directory.has_stale_label = false;
 }

@@ -156,14 +156,16 @@ class DeletedVolumeTest : public VolumeLedgerTest {
   }
 
   // No task uses the deleted volume before it is moved to "copy".
-  void MoveDeleted(bool undoes_deletion, bool has_heard) {
+  void MoveDeleted(bool undoes_deletion, bool has_heard,
+                   bool is_source = true) {
     ledger_.Close(row_.id());
     ledger_.Fill("copy", ledger_.At(row_.id()).data);
     Replace(undoes_deletion);
     ledger_.Close("empty");
     tables.Put(jobs::testing::Parsed<jobs::VolumeOperation>(
         "id: 'o' kind: COPY_KIND_MOVE phase: PHASE_STOPPING name_space: "
-        "'default' items { name: 'data' }"));
+        "'default' items { name: 'data' source_id: '" +
+        (is_source ? row_.id() : "empty") + "' }"));
     jobs::Volume label = jobs::LabelOf(row_);
     label.set_state(jobs::VOLUME_STATE_DELETED);
     if (has_heard) ledger_.Label(label);
@@ -196,6 +198,12 @@ TEST_F(DeletedVolumeTest, ADeletionThatStandsExcusesNoMove) {
 
 TEST_F(DeletedVolumeTest, ADeletionInTheLabelExcusesNoMove) {
   MoveDeleted(/*undoes_deletion=*/true, /*has_heard=*/true);
+  EXPECT_EQ(Violated(), "volume_write");
+}
+
+TEST_F(DeletedVolumeTest, AnUndoneDeletionExcusesNoMoveOfAnotherCopy) {
+  MoveDeleted(/*undoes_deletion=*/true, /*has_heard=*/false,
+              /*is_source=*/false);
   EXPECT_EQ(Violated(), "volume_write");
 }
 
