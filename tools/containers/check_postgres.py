@@ -27,6 +27,7 @@ from stack import internet
 from stack.hosts import ENVIRONMENT, Host, open_hosts
 
 PHASES = ('copying', 'stopping', 'finishing', 'switching')
+LOCK_SECONDS = 30 * 60  # Until restic takes a lock for stale.
 NO_SPACE = 'no space|disk space|is full|free drive'
 
 
@@ -66,6 +67,7 @@ class Drill:
 
   def __init__(self, work: Path, hosts: list[Host], minio: Minio) -> None:
     self._work, self._all_hosts, self._minio = work, hosts, minio
+    self._locked_until = 0.0
     self._passphrase = secrets.token_hex(16)
     internet.push_images(work / 'images')
     self.bank = Bank(work, self._form_cluster(list(hosts)))
@@ -116,9 +118,19 @@ class Drill:
     self._require_database_on(
         self.target if is_done and kind != 'backup' else self.source)
     if kind == 'backup':
-      # The lock of a killed restic may block the pruning, but not the check.
-      Command(self.client, 'repository check s3').succeeds(
-          'the backups are intact.*has locked')
+      self._check_repository()
+
+  def _check_repository(self) -> None:
+    """The lock of a killed backup may block the pruning, but not the check."""
+    command = Command(self.client, 'repository check s3')
+    if time.monotonic() < self._locked_until:
+      command.succeeds('the backups are intact.*has locked')
+    else:
+      command.require_success()
+
+  def _note_kill(self, kind: str) -> None:
+    if kind == 'backup':
+      self._locked_until = time.monotonic() + LOCK_SECONDS
 
   def plain(self, kind: str) -> None:
     self._attempt(kind, lambda: bool(self._start(kind).require_success()))
@@ -155,6 +167,7 @@ class Drill:
         host.switch.isolate(host.number)  # The other side gets no reset.
       os.kill(agent, signal.SIGKILL)  # A phase may be over in milliseconds.
       host.units['jaco-agent'].wait()
+      self._note_kill(kind)
       if what == 'host':
         host.power_off()
         self.cluster.await_nodes('down', host)
@@ -169,6 +182,7 @@ class Drill:
     def carry_out() -> bool:
       command = self._start_until(kind, 'copying')
       self._minio.kill()
+      self._note_kill(kind)
       try:
         command.require_error(f'{Minio.ADDRESS}|repository')
       finally:

@@ -82,6 +82,10 @@ absl::Status RestoreOne(Worker& worker, Repository& repository,
                      : status;
 }
 
+int64_t WallClockMs() {
+  return Nanoseconds(absl::GetCurrentTimeNanos()).milliseconds();
+}
+
 std::string ReadDataOption(const Backups& all, int64_t now_ms) {
   std::set<std::string> seen;
   uint64_t bytes = 0;
@@ -187,16 +191,20 @@ absl::Status ListBackups(Worker& worker, Repository& repository) {
 // The check comes first, so that a corrupt backup does not displace a good one.
 // The servers order the final step only if the listing lacks no backup.
 absl::Status PruneBackups(Worker& worker, Repository& repository) {
-  const auto all = repository.List();
+  const bool is_final = worker.step().is_final();
+  auto all = repository.List();
+  if (all.ok() && !is_final) {
+    const absl::Status checked = CheckBackups(repository, *all, WallClockMs());
+    if (!checked.ok()) return checked;
+    all = repository.List();  // The check may have taken hours.
+  }
   if (!all.ok()) return all.status();
-  const int64_t now_ms =
-      Nanoseconds(absl::GetCurrentTimeNanos()).milliseconds();
   const std::vector<std::string> expired =
-      ExpiredSnapshots(*all, worker.step().repository(), now_ms);
+      ExpiredSnapshots(*all, worker.step().repository(), WallClockMs());
   CountBackups(*all, expired, worker.result());
-  if (!worker.step().is_final()) {
+  if (!is_final) {
     AddListed(*all, worker.step(), worker.result());
-    return CheckBackups(repository, *all, now_ms);
+    return absl::OkStatus();
   }
   const absl::Status status = DeleteSnapshots(repository, expired);
   if (status.ok()) return status;

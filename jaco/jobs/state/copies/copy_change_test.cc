@@ -419,9 +419,9 @@ TEST_F(CopyChangeTest, ACheckFailsIfRecordedBackupsAreGone) {
   FinishStep();
   const auto keeps_backup = [this](const std::string& listing) {
     EXPECT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
-    FinishStep(listing + " found_count: 1");
+    FinishStep(listing + " found_count: 1 kept_count: 1");
     if (Phase() == VolumeOperation::PHASE_FINISHING)
-      FinishStep("is_final: true");
+      FinishStep("is_final: true kept_count: 1");
     const bool is_kept =
         StatusOf(First().statuses(), COPY_KIND_BACKUP, "r").success_unix_ms() !=
         0;
@@ -479,6 +479,25 @@ TEST_F(BackupCountTest, NothingIsPrunedUntilALossIsAccepted) {
   FinishStep("is_final: true kept_count: 5");
   EXPECT_EQ(Phase(), VolumeOperation::PHASE_DONE);
   EXPECT_FALSE(Prunes(4, 4));
+}
+
+TEST_F(BackupCountTest, AcceptingTheLossOfAllBackupsTakesOneCheck) {
+  ASSERT_EQ(Start("PRUNE", "", 1, "repository: 'r' accepts_loss: true"), "");
+  FinishStep();
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_FINISHING);
+  EXPECT_EQ(
+      StatusOf(First().statuses(), COPY_KIND_BACKUP, "r").success_unix_ms(), 0);
+}
+
+TEST_F(BackupCountTest, ABackupDuringACheckHidesNoLoss) {
+  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
+  const std::string backup = operation_;
+  EXPECT_FALSE(Prunes(5, 5));
+  ASSERT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
+  const std::string check = std::exchange(operation_, backup);
+  FinishStep("snapshots { id: '1' }");
+  operation_ = check;
+  EXPECT_FALSE(List(6, 6));
 }
 
 TEST_F(BackupCountTest, AFailedPruningIsNoLoss) {

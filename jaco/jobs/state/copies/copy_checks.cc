@@ -42,13 +42,28 @@ std::vector<const Volume*> VolumesWithLostBackups(
   return lost;
 }
 
-// Returns how many backups may have been stored before or after the listing.
-uint64_t BackupsBeside(const JobTables& tables, const VolumeOperation& check) {
+// Returns how many backups were counted too late for the listing of `check`.
+uint64_t BackupsAfter(const JobTables& tables, const VolumeOperation& check) {
+  std::set<std::string> listed;
+  for (const VolumeSnapshot& one : check.result().snapshots())
+    listed.insert(one.id());
   return absl::c_count_if(tables.operations(), [&](const auto& entry) {
     const VolumeOperation& other = entry.second;
+    const auto& made = other.result().snapshots();
     return AddsBackup(other.kind()) &&
            other.repository() == check.repository() &&
-           (IsActive(other) || other.modify_index() > check.create_index());
+           other.phase() == VolumeOperation::PHASE_DONE &&
+           other.modify_index() > check.create_index() &&
+           (made.empty() || !listed.contains(made[0].id()));
+  });
+}
+
+// These may be in a listing already, and will be counted when they end.
+uint64_t UnfinishedBackups(const JobTables& tables,
+                           const std::string& repository) {
+  return absl::c_count_if(tables.copies().active, [&](const auto& entry) {
+    return AddsBackup(entry.second->kind()) &&
+           entry.second->repository() == repository;
   });
 }
 
@@ -86,10 +101,10 @@ std::string CopyChange::NoteLostBackups(const VolumeOperation& check) {
   const uint64_t expected =
       tables_.FindRepository(check.repository())->backup_count();
   const uint64_t found =
-      check.result().found_count() + BackupsBeside(tables_, check);
+      check.result().found_count() + BackupsAfter(tables_, check);
   const auto lost = VolumesWithLostBackups(tables_, check);
   if (lost.empty() && found >= expected) return "";
-  std::string error =
+  const std::string error =
       DescribeLostBackups(check.repository(), expected - found, lost);
   for (const Volume* row : lost) {
     Volume volume = *row;
@@ -99,7 +114,8 @@ std::string CopyChange::NoteLostBackups(const VolumeOperation& check) {
     }
     change_.Save(std::move(volume));
   }
-  return error;
+  // The count is 0 once the operator has accepted the loss.
+  return expected == 0 ? "" : error;
 }
 
 // The count falls before anything is deleted, because the final step may fail.
@@ -110,7 +126,8 @@ void CopyChange::OnChecked(VolumeOperation operation) {
   if (!error.empty()) return Fail(std::move(operation), error);
   const uint64_t kept = operation.result().kept_count();
   SetBackupCount(operation.repository(),
-                 kept - std::min(kept, BackupsBeside(tables_, operation)));
+                 kept - std::min(kept, UnfinishedBackups(
+                                           tables_, operation.repository())));
   if (has_pruned) return End(std::move(operation), VolumeOperation::PHASE_DONE);
   operation.set_phase(VolumeOperation::PHASE_FINISHING);
   Save(std::move(operation));
