@@ -126,7 +126,8 @@ absl::Status Repository::Open() {
   if (status.ok() && jobs::AddsBackup(worker_.step().kind())) {
     status = CheckFreeSpace();
     const bool needs_repair = access(RepairMark().c_str(), F_OK) == 0;
-    return status.ok() && needs_repair ? RepairIndex() : status;
+    return status.ok() && needs_repair ? RepairIndex(ReadOrEmpty(RepairMark()))
+                                       : status;
   }
   if (worker_.step().kind() != jobs::COPY_KIND_OPEN ||
       jobs::StatusOf(row_.statuses(), jobs::COPY_KIND_OPEN).success_unix_ms() !=
@@ -317,9 +318,8 @@ absl::Status Repository::WriteDraft(Tool tool, std::string& id) {
 // restic 0.14 carries on without its lock. If a pruning has removed its new
 // packs meanwhile, its index would make later backups refer to them too.
 absl::Status Repository::DiscardAfterLostLock(const std::string& draft_id) {
-  ReplaceContents(RepairMark(), "").IgnoreError();
-  absl::Status status = RepairIndex();
-  if (!draft_id.empty()) status.Update(Run({{"forget", draft_id}}));
+  ReplaceContents(RepairMark(), draft_id).IgnoreError();
+  const absl::Status status = RepairIndex(draft_id);
   return absl::DataLossError(absl::StrCat(
       "the backup was discarded, because it has lost its lock on repository ",
       row_.name(), "; check the nodes' clocks", status.ok() ? "" : "; ",
@@ -331,8 +331,11 @@ std::string Repository::RepairMark() const {
                       row_.name());
 }
 
-absl::Status Repository::RepairIndex() {
-  const absl::Status status = Run({{"rebuild-index"}});
+absl::Status Repository::RepairIndex(const std::string& draft_id) {
+  absl::Status status = Run({{"rebuild-index"}});
+  // The draft may lack data, and would then fail every check.
+  if (status.ok() && !draft_id.empty()) status = Run({{"forget", draft_id}});
+  if (status.ok()) status = Sync();
   if (status.ok()) {
     unlink(RepairMark().c_str());
     return status;

@@ -62,8 +62,9 @@ class Repository {
   // Repairs the repository, and returns the backup's error.
   absl::Status DiscardAfterLostLock(const std::string& draft_id);
   // While this file exists, this node repairs the index before each backup.
+  // It has the ID of the draft that was written without a lock, if any.
   std::string RepairMark() const;
-  absl::Status RepairIndex();
+  absl::Status RepairIndex(const std::string& draft_id);
   absl::Status Explain(const absl::StatusOr<ToolExit>& exit) const;
 
   Worker& worker_;

@@ -409,6 +409,7 @@ class VolumeCopiesTest(ContainersTest):
       index = next(repository.glob('index/*'))
       self.volume('backup', 'rows')
       self.assertEqual(index.exists(), not is_rebuilt)
+    self.assertEqual(len(os.listdir(repository / 'snapshots')), 2)
 
   def test_lost_locks_and_backups(self):
     repository = self.begin_with_repository()
