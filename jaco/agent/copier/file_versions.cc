@@ -32,6 +32,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/files/lone_database.h"
 
 namespace jaco::agent::copier {
 namespace {
@@ -136,6 +137,10 @@ bool HasReliableCtime(const std::string& path) {
 }
 
 absl::StatusOr<int64_t> FlushVolumes(const std::vector<std::string>& paths) {
+  // A database in the middle of a commit is not idle, however old its file is.
+  for (const std::string& path : paths) {
+    if (!jobs::files::CheckNotCommitting(path).ok()) return 0;
+  }
   const int64_t now = absl::GetCurrentTimeNanos();
   for (const std::string& path : paths) {
     if (const absl::Status synced = SyncDisk(path); !synced.ok()) return synced;

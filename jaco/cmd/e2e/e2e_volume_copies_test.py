@@ -322,7 +322,8 @@ class VolumeCopiesTest(ContainersTest):
     wait('the report', lambda: 'missing' not in self.volume('status'))
 
   def test_an_sqlite_file_without_its_directory(self):
-    _, second = self.submit(self.begin(2), self.container('t', WRITER, MOUNTS))
+    _, second = self.submit(self.begin(2),
+                            self.container('t', 'sleep 600', MOUNTS))
     self.add_repository(f'node:{second.name}')
     # This is how a bind mount of one file is stored.
     (self.path() / '.jaco-project').mkdir()
@@ -332,7 +333,9 @@ class VolumeCopiesTest(ContainersTest):
     for command in ['backup'], ['move', '--node', second.name]:
       self.assertIn('in WAL mode', self.volume(*command, 'rows', code=1))
     database.executescript('PRAGMA journal_mode=DELETE; BEGIN EXCLUSIVE')
-    self.assertIn('middle of a commit', self.volume('backup', 'rows', code=1))
+    time.sleep(2.1)  # The volume looks idle from now on.
+    for command in ['backup'], ['standby', '--node', second.name]:
+      self.assertIn('middle of a commit', self.volume(*command, 'rows', code=1))
     database.execute('COMMIT')
     self.volume('backup', 'rows')
 

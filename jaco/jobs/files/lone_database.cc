@@ -51,8 +51,7 @@ absl::Status CheckHoldsItsDatabase(const std::string& path) {
   return absl::FailedPreconditionError(absl::StrCat(
       "volume ", path.substr(path.rfind('/') + 1, 8),
       " is one SQLite file in WAL mode, so its latest writes are in the "
-      "container and no copy would have them; run `PRAGMA "
-      "journal_mode=DELETE` in it, and then mount its directory instead"));
+      "container and no copy would have them; mount its directory instead"));
 }
 
 absl::Status CheckNotCommitting(const std::string& path) {
@@ -65,8 +64,8 @@ absl::Status CheckNotCommitting(const std::string& path) {
       fcntl(file.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
     return absl::OkStatus();
   return absl::AbortedError(
-      "an SQLite file was in the middle of a commit, and its journal is in the "
-      "container; mount the file's directory instead");
+      "an SQLite file was in the middle of a commit or locked exclusively, and "
+      "its journal is in the container; mount the file's directory instead");
 }
 
 }  // namespace jaco::jobs::files
