@@ -142,6 +142,9 @@ void Planner::PlanRipe(Batch& batch) {
 // allocation.
 void Planner::PlanBlocked(Batch& batch, Instant now) {
   const Index& index = batch.tables().index();
+  // A service may have been stopped for the copy that has just ended.
+  const size_t copies = batch.tables().copies().active.size();
+  if (std::exchange(active_copies_, copies) > copies) next_pass_ = now;
   if (blocked_.empty() && tried_with_ != index.capacity_epoch &&
       now >= next_pass_) {
     tried_with_ = index.capacity_epoch;

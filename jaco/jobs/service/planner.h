@@ -54,6 +54,7 @@ class Planner {
   std::deque<std::string> blocked_;
   std::optional<uint64_t> tried_with_;
   Instant next_pass_;
+  size_t active_copies_ = 0;  // The operations on volumes at the last call.
   std::deque<std::string> sweep_;  // The IDs of the jobs left to check.
   Instant next_sweep_;
   // The capacity_epoch at which rebalancing jobs were last checked.
