@@ -9,11 +9,13 @@
 #include <cstdint>
 #include <cstdio>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/copier/worker.h"
 #include "jaco/agent/host/store_files.h"
+#include "jaco/agent/volumes/mount_notes.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
@@ -55,6 +57,19 @@ absl::Status ReplaceDirectory(const std::string& from, const std::string& to) {
     RemoveTree(absl::StrCat(to, "/", name));
   if (rename(from.c_str(), to.c_str()) == 0) return absl::OkStatus();
   return env::ErrnoStatus("replace", to, errno);
+}
+
+absl::Status CheckMounted(const Worker& worker,
+                          const std::vector<std::string>& directories) {
+  const StorageOptions options = {worker.order().root(),
+                                  worker.order().volume_dir()};
+  absl::Status status = CheckDiskOfVolumes(options);
+  for (const std::string& directory : directories) {
+    if (status.ok()) status = CheckDiskOfVolume(options, directory);
+  }
+  if (status.ok()) return status;
+  return {status.code(), absl::StrCat("on node ", worker.order().node_name(),
+                                      ", ", status.message())};
 }
 
 }  // namespace jaco::agent::copier

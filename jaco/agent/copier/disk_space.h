@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "jaco/agent/copier/worker.h"
@@ -24,6 +25,11 @@ absl::Status SyncDisk(const std::string& path);
 
 // Moves the directory `from` over `to`, which exists throughout.
 absl::Status ReplaceDirectory(const std::string& from, const std::string& to);
+
+// Fails if the disk of the node's volumes, or that of one of these directories,
+// is no longer mounted.
+absl::Status CheckMounted(const Worker& worker,
+                          const std::vector<std::string>& directories);
 
 }  // namespace jaco::agent::copier
 

@@ -82,7 +82,9 @@ class PeerSession {
 
   // Finds the errors that could not be reported within a tool's protocol.
   absl::Status Prepare() const {
-    absl::Status status;
+    absl::Status status = CheckMounted(
+        worker_, {grant_.directories().begin(), grant_.directories().end()});
+    if (!status.ok()) return status;
     if (kind_ == PeerRequest::KIND_RSYNC)
       status = FindProgram(worker_, "rsync").status();
     for (const std::string& path : paths_)

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/cleanup/cleanup.h"
@@ -14,6 +15,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/string_view.h"
 #include "jaco/agent/copier/copier.pb.h"
+#include "jaco/agent/copier/disk_space.h"
 #include "jaco/agent/copier/repository.h"
 #include "jaco/agent/copier/steps.h"
 #include "jaco/agent/copier/worker.h"
@@ -41,6 +43,13 @@ bool HasValidPaths(const jobs::VolumeStep& step) {
 absl::Status RunStep(Worker& worker) {
   if (!HasValidPaths(worker.step()))
     return absl::InvalidArgumentError("the step names an invalid directory");
+  std::vector<std::string> directories;
+  for (const auto& item : worker.step().items()) {
+    if (worker.step().kind() != jobs::COPY_KIND_LIST)
+      directories.push_back(item.volume().directory());
+  }
+  if (absl::Status status = CheckMounted(worker, directories); !status.ok())
+    return status;
   const env::Descriptor lock = worker.TakeScratch();
   const absl::Cleanup remove = [&] { RemoveTree(worker.Scratch()); };
   if (jobs::CopiesFromPeer(worker.step().kind())) return PullVolumes(worker);

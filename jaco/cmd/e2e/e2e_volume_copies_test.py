@@ -180,6 +180,8 @@ class VolumeCopiesTest(ContainersTest):
     self.assertIn(f'the disk of {disk} is not mounted',
                   self.volume('move', 'rows', '--node', target.name, code=1))
     wait('the cleanup', lambda: len(self.get('/v1/volumes/copies')) == 2)
+    self.assertIn('is not mounted',
+                  self.add_repository(f'node:{target.name}', code=1))
     Path(target.agent_dir, 'volumes-mount').unlink()
 
   def check_move(self, source, target):
@@ -308,10 +310,11 @@ class VolumeCopiesTest(ContainersTest):
     self.jaco('job', 'stop', 'db')
     wait('the stop', lambda: not self.running('db'))
     run('umount', rows)
+    self.assertRegex(
+        self.volume('standby', 'rows', '--node', second.name, code=1),
+        'is not mounted|is missing')
     first.kill_agent()
     wait('the report', lambda: 'missing' in self.volume('status'))
-    self.assertIn('missing', self.volume('standby', 'rows', '--node',
-                                         second.name, code=1))
     self.assertEqual((standby / 'text').read_text(), 'kept')
     self.run_job(job('db', self.container(
         't', 'touch /rows/started; sleep 600', MOUNTS)), '--detach')
