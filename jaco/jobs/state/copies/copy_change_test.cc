@@ -500,6 +500,15 @@ TEST_F(BackupCountTest, ABackupDuringACheckHidesNoLoss) {
   EXPECT_FALSE(List(6, 6));
 }
 
+TEST_F(BackupCountTest, AFailedBackupCountsIfItIsStored) {
+  for (const char* more : {"", "snapshots { id: '2' }"}) {
+    ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
+    FinishStep(absl::StrCat("error: 'a hook has failed' ", more));
+  }
+  EXPECT_FALSE(Prunes(6, 6));
+  EXPECT_TRUE(Prunes(7, 7));
+}
+
 TEST_F(BackupCountTest, AFailedPruningIsNoLoss) {
   EXPECT_TRUE(Prunes(6, 3));
   FinishStep("is_final: true error: 'killed'");

@@ -42,6 +42,13 @@ std::vector<const Volume*> VolumesWithLostBackups(
   return lost;
 }
 
+// A backup is stored even if its second hook then fails.
+bool HasStoredBackup(const VolumeOperation& operation) {
+  return AddsBackup(operation.kind()) && !IsActive(operation) &&
+         (operation.phase() == VolumeOperation::PHASE_DONE ||
+          !operation.result().snapshots().empty());
+}
+
 // Returns how many backups were counted too late for the listing of `check`.
 uint64_t BackupsAfter(const JobTables& tables, const VolumeOperation& check) {
   std::set<std::string> listed;
@@ -50,9 +57,7 @@ uint64_t BackupsAfter(const JobTables& tables, const VolumeOperation& check) {
   return absl::c_count_if(tables.operations(), [&](const auto& entry) {
     const VolumeOperation& other = entry.second;
     const auto& made = other.result().snapshots();
-    return AddsBackup(other.kind()) &&
-           other.repository() == check.repository() &&
-           other.phase() == VolumeOperation::PHASE_DONE &&
+    return HasStoredBackup(other) && other.repository() == check.repository() &&
            other.modify_index() > check.create_index() &&
            (made.empty() || !listed.contains(made[0].id()));
   });
@@ -92,8 +97,7 @@ void CopyChange::SetBackupCount(const std::string& name, uint64_t count) {
 
 void CopyChange::CountBackup(const VolumeOperation& operation) {
   const BackupRepository* row = tables_.FindRepository(operation.repository());
-  if (row != nullptr && AddsBackup(operation.kind()) &&
-      operation.phase() == VolumeOperation::PHASE_DONE)
+  if (row != nullptr && HasStoredBackup(operation))
     SetBackupCount(operation.repository(), row->backup_count() + 1);
 }
 
