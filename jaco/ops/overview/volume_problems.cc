@@ -12,6 +12,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/state/copies/copy_errors.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 
 namespace jaco::server {
@@ -34,9 +35,10 @@ struct CopyRoutine {
   std::string error;
 };
 
-// Operators cause the errors that this leaves out.
+// Leaves out the errors that operators cause, and one that has its own warning.
 std::string FailureOfCopy(const jobs::CopyStatus& status) {
   const std::string& error = status.error();
+  if (error == jobs::kCopiedInParts) return "";
   return error == "cancelled" || error.starts_with("interrupted by") ? ""
                                                                      : error;
 }
@@ -207,7 +209,26 @@ class VolumeAssessor {
                     volume.standby().host_id())};
   }
 
+  // One warning stands for all such volumes of a namespace on a node.
+  void WarnIfCopiedInParts(const jobs::Volume& volume) {
+    const auto is_partial = [](const jobs::CopyStatus& status) {
+      return status.error() == jobs::kCopiedInParts;
+    };
+    if (absl::c_none_of(volume.statuses(), is_partial) ||
+        !copied_in_parts_.emplace(volume.name_space(), volume.host_id()).second)
+      return;
+    Problem problem = About(
+        volume, "volume_backup", "status",
+        absl::StrCat("is one of more than ", jobs::kOperationItemsMax,
+                     " connected volumes, so their copies are not from one "
+                     "instant"));
+    problem.next =
+        "mount fewer volumes together, or restore them one by one with --alone";
+    Add(std::move(problem));
+  }
+
   void AssessCurrent(const jobs::Volume& volume) {
+    WarnIfCopiedInParts(volume);
     // A job reports the volumes that it uses.
     if (jobs::HasLostDirectory(volume) && tables_.UsersOf(volume).empty()) {
       Problem problem = About(volume, "volume_missing", "status",
@@ -369,6 +390,7 @@ class VolumeAssessor {
   VolumeSafety result_;
   std::map<std::pair<std::string, Level>, size_t> seen_;
   std::map<std::string, std::set<absl::string_view>> unprotected_;
+  std::set<std::pair<std::string, std::string>> copied_in_parts_;
 };
 
 }  // namespace

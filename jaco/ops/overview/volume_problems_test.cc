@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/health/job_health.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/copies/copy_errors.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/server/permissions.h"
 
@@ -119,6 +120,16 @@ TEST_F(VolumeSafetyTest, OnlyARecentCopyElsewhereProtects) {
   Put(Success("BACKUP", "repository: 'r' error: 'no space'"));
   EXPECT_EQ(Codes(), "warning volume_backup;broken volume_standby;");
   EXPECT_EQ(JobText(), "healthy");
+}
+
+TEST_F(VolumeSafetyTest, VolumesThatAreCopiedInPartsShareAWarning) {
+  PutRepository("location: 's3:x'");
+  const std::string status = Success(
+      "BACKUP",
+      absl::StrCat("repository: 'r' error: '", jobs::kCopiedInParts, "'"));
+  Put(status);
+  Put("id: 'second' name: 'second'" + status);
+  EXPECT_EQ(Codes(), "warning volume_backup;");
 }
 
 TEST_F(VolumeSafetyTest, ABackupFromTheFutureDoesNotProtect) {

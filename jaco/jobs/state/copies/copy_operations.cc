@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/state/copies/copy_change.h"
+#include "jaco/jobs/state/copies/copy_errors.h"
 
 namespace jaco::jobs {
 namespace {
@@ -65,11 +66,7 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
   status.set_failure_unix_ms(failed ? now_ms : 0);
   if (failed) return;
   status.set_success_unix_ms(operation.create_unix_ms());
-  if (operation.is_partial())
-    status.set_error(absl::StrCat(
-        "more than ", kOperationItemsMax,
-        " volumes are connected, so their copies are not from one instant; "
-        "mount fewer of them together"));
+  if (operation.is_partial()) status.set_error(kCopiedInParts);
 }
 
 // The status reserves the repository for servers; see WhyHostMayNotOpen.
