@@ -24,6 +24,7 @@
 #include "jaco/agent/copier/confined_tool.h"
 #include "jaco/agent/copier/file_versions.h"
 #include "jaco/agent/copier/repository.h"
+#include "jaco/agent/copier/sqlite_logs.h"
 #include "jaco/agent/copier/steps.h"
 #include "jaco/agent/copier/task_pause.h"
 #include "jaco/agent/copier/worker.h"
@@ -31,7 +32,6 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/posix_clock.h"
-#include "jaco/jobs/files/lone_database.h"
 
 namespace jaco::agent::copier {
 namespace {
@@ -57,9 +57,7 @@ class VolumeBackup {
     const std::string parent_file = worker_.StatePath(
         names_[0], "parent-" + worker_.step().repository().name());
     parent_ = ReadOrEmpty(parent_file);
-    absl::Status status;
-    for (const std::string& path : paths_)
-      status.Update(jobs::files::CheckHoldsItsDatabase(path));
+    absl::Status status = CheckSqliteLogs(worker_, paths_);
     if (status.ok()) status = LivePasses();
     if (status.ok() && !is_quiet_) status = ConsistentPass();
     if (status.ok()) status = repository_.Commit(draft_, Tags());

@@ -14,6 +14,7 @@
 #include "jaco/agent/copier/peer_calls.h"
 #include "jaco/agent/copier/repository.h"
 #include "jaco/agent/copier/rsync.h"
+#include "jaco/agent/copier/sqlite_logs.h"
 #include "jaco/agent/copier/steps.h"
 #include "jaco/agent/copier/task_pause.h"
 #include "jaco/agent/copier/tls_tunnel.h"
@@ -21,7 +22,6 @@
 #include "jaco/agent/host/store_files.h"
 #include "jaco/base/uuid.h"
 #include "jaco/env/posix/descriptor.h"
-#include "jaco/jobs/files/lone_database.h"
 #include "jaco/jobs/model/volume.pb.h"
 
 namespace jaco::agent::copier {
@@ -59,11 +59,8 @@ class PeerSession {
         return Respond(CheckSpace(worker_, repository_));
       case PeerRequest::KIND_LIST_PAUSED:
         return Respond(ListPaused());
-      case PeerRequest::KIND_LIST_LIVE: {
-        const auto settled_ns = FlushVolumes(paths_);
-        return Respond(settled_ns.ok() ? List(*settled_ns)
-                                       : settled_ns.status());
-      }
+      case PeerRequest::KIND_LIST_LIVE:
+        return Respond(ListLive());
       default:
         return Respond(List(0));
     }
@@ -87,8 +84,6 @@ class PeerSession {
     if (!status.ok()) return status;
     if (kind_ == PeerRequest::KIND_RSYNC)
       status = FindProgram(worker_, "rsync").status();
-    for (const std::string& path : paths_)
-      status.Update(jobs::files::CheckHoldsItsDatabase(path));
     if (kind_ != PeerRequest::KIND_FIND_REPOSITORY) return status;
     status = RunConfined(worker_, {.arguments = {"sftp-server", "-h"},
                                    .needs_confinement = true})
@@ -113,6 +108,13 @@ class PeerSession {
       if (!status.ok()) return status;
     }
     return absl::OkStatus();
+  }
+
+  absl::Status ListLive() const {
+    if (absl::Status status = CheckSqliteLogs(worker_, paths_); !status.ok())
+      return status;
+    const auto settled_ns = FlushVolumes(paths_);
+    return settled_ns.ok() ? List(*settled_ns) : settled_ns.status();
   }
 
   absl::Status ListPaused() {

@@ -37,6 +37,8 @@
 namespace jaco::agent::copier {
 namespace {
 
+constexpr Duration kCommitTimeout = Seconds(10);
+constexpr Duration kCommitLookPause = Milliseconds(2);
 constexpr Duration kPauseLockInterval = Milliseconds(20);
 constexpr Duration kThawTimeout = Seconds(10);
 // A process cannot stop while it waits for the stopped child of its vfork.
@@ -176,12 +178,32 @@ absl::Status TaskPause::Freeze() {
   return absl::OkStatus();
 }
 
+absl::Status TaskPause::FreezeBetweenCommits() {
+  const auto check_commits = [this] {
+    absl::Status status;
+    for (const std::string& path : paths_)
+      status.Update(jobs::files::CheckNotCommitting(path));
+    return status;
+  };
+  const Instant deadline = env::PosixClock().Now() + kCommitTimeout;
+  while (true) {
+    absl::Status status = check_commits();
+    if (status.ok()) {
+      status = Freeze();
+      if (channel_.ok()) env::ReadRest(channel_.get(), 1);
+      if (status.ok()) status = Check();
+      if (!status.ok()) return status;
+      status = check_commits();
+      if (!status.ok()) Thaw();
+    }
+    if (status.ok() || env::PosixClock().Now() >= deadline) return status;
+    status = worker_.Sleep(kCommitLookPause);
+    if (!status.ok()) return status;
+  }
+}
+
 absl::Status TaskPause::Begin(const std::function<absl::Status()>& prepare) {
-  absl::Status status = Freeze();
-  if (channel_.ok()) env::ReadRest(channel_.get(), 1);
-  if (status.ok()) status = Check();
-  for (const std::string& path : paths_)
-    status.Update(jobs::files::CheckNotCommitting(path));
+  absl::Status status = FreezeBetweenCommits();
   if (status.ok() && prepare) status = prepare();
   if (!status.ok()) return status;
   const auto digest = DigestOf(paths_);

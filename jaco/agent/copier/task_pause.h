@@ -41,6 +41,8 @@ class TaskPause {
 
  private:
   absl::Status Freeze();
+  // Repeats Freeze while that would catch an SQLite file without its journal.
+  absl::Status FreezeBetweenCommits();
   void Thaw();
 
   Worker& worker_;

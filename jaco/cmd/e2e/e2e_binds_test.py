@@ -136,6 +136,10 @@ class BindsTest(ContainersTest):
       self.compose(web=['./' + mount])
       output = self.cli('apply', '--dry-run')
       self.assertEqual(output.count('mount its directory'), warnings, output)
+    self.compose(web=['./data/db:/db'])
+    self.cli('apply', '--wait')
+    volume = self.get('/v1/volumes')[0]['Name']
+    self.assertIn('wal_checkpoint', self.cli('volume', 'export', volume, 'out'))
 
   @unittest.skipUnless(shutil.which('restic'), 'needs restic')
   def test_a_restore_names_the_way_back_from_a_removal(self):

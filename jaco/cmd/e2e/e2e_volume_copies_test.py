@@ -14,6 +14,7 @@ import signal
 import socket
 import sqlite3
 import stat
+import threading
 import time
 from pathlib import Path
 
@@ -331,7 +332,8 @@ class VolumeCopiesTest(ContainersTest):
     # This is how a bind mount of one file is stored.
     (self.path() / '.jaco-project').mkdir()
     database = self.enterContext(contextlib.closing(
-        sqlite3.connect(self.path() / 'content', isolation_level=None)))
+        sqlite3.connect(self.path() / 'content', isolation_level=None,
+                        check_same_thread=False)))
     database.executescript('CREATE TABLE t(x); PRAGMA journal_mode=WAL')
     for command in ['backup'], ['move', '--node', second.name]:
       self.assertIn('in WAL mode', self.volume(*command, 'rows', code=1))
@@ -339,8 +341,23 @@ class VolumeCopiesTest(ContainersTest):
     time.sleep(2.1)  # The volume looks idle from now on.
     for command in ['backup'], ['standby', '--node', second.name]:
       self.assertIn('middle of a commit', self.volume(*command, 'rows', code=1))
-    database.execute('COMMIT')
+    ending = threading.Timer(5, database.execute, ['COMMIT'])
+    ending.start()
     self.volume('backup', 'rows')
+    ending.join()
+    self.check_sqlite_file_in_a_directory(self.path() / 'inner')
+
+  def check_sqlite_file_in_a_directory(self, file):
+    for target, code in (file, 0), (self.files / 'mounted', 1):
+      if target != file:
+        target.touch()
+        run('mount', '--bind', file, target)
+        self.addCleanup(run, 'umount', target)
+      with contextlib.closing(sqlite3.connect(target)) as database:
+        database.executescript(
+            f'PRAGMA journal_mode=WAL; CREATE TABLE t{code}(x)')
+        output = self.volume('backup', 'rows', code=code)
+    self.assertIn('SQLite file inner', output)
 
   def test_reflinks(self):
     image, disk = self.files / 'image', self.files / 'disk'

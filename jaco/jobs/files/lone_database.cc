@@ -1,12 +1,13 @@
 #include "jaco/jobs/files/lone_database.h"
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/files/manifest.h"
@@ -20,6 +21,7 @@ constexpr absl::string_view kSqliteMagic("SQLite format 3\0", 16);
 constexpr size_t kWriteVersionOffset = 18;
 constexpr char kWalVersion = 2;
 constexpr off_t kPendingLockByte = off_t{1} << 30;
+constexpr off_t kSharedLockByte = kPendingLockByte + 2;
 
 // Returns 0 for any other file.
 char SqliteWriteVersionOf(const env::Descriptor& file) {
@@ -38,34 +40,39 @@ env::Descriptor OpenLoneFile(const std::string& path) {
   return env::OpenRegularAt(volume.get(), kContent, O_RDONLY);
 }
 
+// Returns true if a process has a lock that conflicts with this one.
+bool IsLockedAgainst(const env::Descriptor& file, int16_t type, off_t byte) {
+  struct flock lock = {
+      .l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
+  return fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
 }  // namespace
 
-bool UsesWriteAheadLog(const std::string& path) {
-  return SqliteWriteVersionOf(env::OpenRegularAt(AT_FDCWD, path, O_RDONLY)) ==
+bool UsesWriteAheadLog(int at, const std::string& name) {
+  return SqliteWriteVersionOf(env::OpenRegularAt(at, name, O_RDONLY)) ==
          kWalVersion;
 }
 
-absl::Status CheckHoldsItsDatabase(const std::string& path) {
-  if (SqliteWriteVersionOf(OpenLoneFile(path)) != kWalVersion)
-    return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "volume ", path.substr(path.rfind('/') + 1, 8),
-      " is one SQLite file in WAL mode, so its latest writes are in the "
-      "container and no copy would have them; mount its directory instead"));
+bool HasLogElsewhere(int at, const std::string& name) {
+  const env::Descriptor file = env::OpenRegularAt(at, name, O_RDONLY);
+  return SqliteWriteVersionOf(file) == kWalVersion &&
+         IsLockedAgainst(file, F_WRLCK, kSharedLockByte) &&
+         faccessat(at, (name + "-wal").c_str(), F_OK, 0) != 0;
+}
+
+bool IsWalDatabase(const std::string& path) {
+  return SqliteWriteVersionOf(OpenLoneFile(path)) == kWalVersion;
 }
 
 absl::Status CheckNotCommitting(const std::string& path) {
   const env::Descriptor file = OpenLoneFile(path);
-  struct flock lock = {.l_type = F_RDLCK,
-                       .l_whence = SEEK_SET,
-                       .l_start = kPendingLockByte,
-                       .l_len = 1};
   if (SqliteWriteVersionOf(file) == 0 ||
-      fcntl(file.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
+      !IsLockedAgainst(file, F_RDLCK, kPendingLockByte))
     return absl::OkStatus();
-  return absl::AbortedError(
-      "an SQLite file was in the middle of a commit or locked exclusively, and "
-      "its journal is in the container; mount the file's directory instead");
+  return absl::FailedPreconditionError(
+      "an SQLite file stays in the middle of a commit or locked exclusively, "
+      "and its journal is in the container; mount its directory instead");
 }
 
 }  // namespace jaco::jobs::files

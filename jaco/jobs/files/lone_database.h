@@ -11,12 +11,15 @@
 
 namespace jaco::jobs::files {
 
-// Returns true if `path` is an SQLite database in WAL mode.
-bool UsesWriteAheadLog(const std::string& path);
+// Returns true if `name` is an SQLite database in WAL mode. `at` is an open
+// directory or AT_FDCWD.
+bool UsesWriteAheadLog(int at, const std::string& name);
+// Returns true if such a database is also open, and its log is not beside it.
+bool HasLogElsewhere(int at, const std::string& name);
 
-// Fails if a copy of the volume at `path` could never be complete.
-absl::Status CheckHoldsItsDatabase(const std::string& path);
-// Fails with kAborted if a copy of this instant would need the journal.
+// These two take the path of a volume, and concern those of a single file.
+bool IsWalDatabase(const std::string& path);
+// Fails if a copy of this instant would need the journal.
 absl::Status CheckNotCommitting(const std::string& path);
 
 }  // namespace jaco::jobs::files

@@ -417,6 +417,7 @@ void VolumeUpdate::WarnOfLoneDatabase() const {
     const std::string& subpath = one.mount->subpath();
     return !one.mount->read_only() &&
            jobs::files::UsesWriteAheadLog(
+               AT_FDCWD,
                absl::StrCat(root, subpath.empty() ? "" : "/", subpath));
   });
   if (has_one)

@@ -18,6 +18,7 @@
 #include "jaco/env/posix/program/run_program.h"
 #include "jaco/jobs/cli/transfer/import.h"
 #include "jaco/jobs/cli/transfer/stream.h"
+#include "jaco/jobs/files/lone_database.h"
 #include "jaco/jobs/files/project_volume.h"
 
 namespace jaco::jobs::cli {
@@ -112,9 +113,13 @@ int RunExportCommand(JobClient& client, const VolumeImport& options) {
     return client.Fail(
         CodeOf(status),
         absl::StrCat("cannot export ", options.volume, ": ", status.message()));
-  return is_archive
-             ? 0
-             : client.Say(cmd::Line("Exported volume: ", options.volume));
+  if (is_archive) return 0;
+  if (files::UsesWriteAheadLog(AT_FDCWD, options.path))
+    client.session().Tell(
+        "Warning: this SQLite file lacks the writes that are only in the -wal "
+        "file in its container; unless the service has closed it, run `PRAGMA "
+        "wal_checkpoint(TRUNCATE)` there and export it again\n");
+  return client.Say(cmd::Line("Exported volume: ", options.volume));
 }
 
 }  // namespace

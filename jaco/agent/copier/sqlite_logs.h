@@ -1,0 +1,21 @@
+// Finds the SQLite databases whose latest writes a copy would lack, because a
+// task mounts the database's file without its directory.
+
+#ifndef JACO_AGENT_COPIER_SQLITE_LOGS_H_
+#define JACO_AGENT_COPIER_SQLITE_LOGS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "jaco/agent/copier/worker.h"
+
+namespace jaco::agent::copier {
+
+// Fails if one of these volumes has a database whose log is in a container.
+absl::Status CheckSqliteLogs(const Worker& worker,
+                             const std::vector<std::string>& paths);
+
+}  // namespace jaco::agent::copier
+
+#endif  // JACO_AGENT_COPIER_SQLITE_LOGS_H_
