@@ -257,6 +257,11 @@ absl::Status Repository::Explain(const absl::StatusOr<ToolExit>& exit) const {
        FailedWith(exit, "specified bucket does not exist")))
     return absl::NotFoundError("there is no repository at the location of " +
                                row_.name());
+  // restic's first error may only say that a response was cut short.
+  if (FailedWith(exit, "dial tcp"))
+    return {status.code(),
+            absl::StrCat("cannot reach repository ", row_.name(), " at ",
+                         row_.location(), ": ", status.message())};
   // SFTP has no error code for a full disk.
   if (is_on_peer_ && !OnlyReads(worker_.step().kind())) {
     if (const absl::Status space = CheckFreeSpace(); !space.ok()) return space;
