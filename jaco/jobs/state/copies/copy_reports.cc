@@ -165,6 +165,10 @@ void CopyChange::YieldToLabel(Volume row, const Volume& label) {
   change_.Save(row);
   if (!IsCurrent(row)) StopUsersOf(row);
   SuspendOlderThan(label);
+  // An adoption that the servers have forgotten may have changed the origin.
+  Volume before = label;
+  before.set_origin_id(OriginOf(row));
+  SuspendOlderThan(before);
   FailOperationOn(row);
 }
 
