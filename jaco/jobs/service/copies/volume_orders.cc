@@ -126,6 +126,7 @@ uint64_t VolumeOrderSource::MarkOf(const Host& host, const Poll& poll) const {
     mark += Murmur3(id, {static_cast<uint64_t>(operation->phase()),
                          other == nullptr ? 0 : other->modify_index()})
                 .low;
+    if (works && AwaitsLabels(*operation)) mark += 2;
   }
   return mark | 1;
 }
@@ -159,6 +160,30 @@ std::string VolumeOrderSource::RefusalFor(const Volume& row) const {
                           ", which has yet to report its volumes");
   }
   return "";
+}
+
+// After a restore of the servers, such a label may belong to newer data. The
+// target of the move would look newer still.
+bool VolumeOrderSource::AwaitsLabels(const VolumeOperation& operation) const {
+  if (operation.kind() != COPY_KIND_MOVE) return false;
+  const JobTables& tables = JobTablesOf(*node_);
+  for (const VolumeOperation::Item& item : operation.items()) {
+    const Volume* source = tables.FindVolume(item.source_id());
+    if (source == nullptr) continue;
+    const uint64_t name = LabelKey(*source) >> 32;
+    for (const auto& [id, keys] : labels_) {
+      for (auto key = keys.lower_bound(name << 32);
+           key != keys.end() && *key >> 32 == name; ++key) {
+        const auto has_key = [key](const auto& one) {
+          return LabelKey(*one.second) == *key;
+        };
+        if (IsHostReady(tables, id) &&
+            absl::c_none_of(tables.copies().On(id), has_key))
+          return true;
+      }
+    }
+  }
+  return false;
 }
 
 void VolumeOrderSource::AddStep(const VolumeOperation& operation,
@@ -206,7 +231,8 @@ void VolumeOrderSource::Fill(const Host& host, const Poll& poll, Work* work) {
     if (operation->peer_id() == host.id())
       *orders.add_grants() = GrantFor(tables, *operation);
     if (operation->host_id() == host.id() &&
-        operation->phase() != VolumeOperation::PHASE_STOPPING)
+        operation->phase() != VolumeOperation::PHASE_STOPPING &&
+        !AwaitsLabels(*operation))
       AddStep(*operation, orders);
   }
 }

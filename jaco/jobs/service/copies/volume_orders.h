@@ -35,6 +35,9 @@ class VolumeOrderSource {
  private:
   uint64_t MarkOf(const Host& host, const Poll& poll) const;
   std::string RefusalFor(const Volume& row) const;
+  // Returns true if a ready node has a label with the name of a moving volume,
+  // and has yet to report it.
+  bool AwaitsLabels(const VolumeOperation& operation) const;
   void AddStep(const VolumeOperation& operation, VolumeOrders& orders) const;
 
   server::NodeHandle* const node_;

@@ -212,9 +212,22 @@ class StartCheck {
     return status;
   }
 
+  // Restored servers may take a found copy for current again. The common origin
+  // then shows them that `target` has replaced it.
+  void TakeOriginOfFound(Volume& target) const {
+    if (target.per_node() ||
+        !tables_.VolumesNamed(target.name_space(), target.name()).empty())
+      return;
+    for (const auto& [id, copy] : tables_.copies().NamedLike(target)) {
+      if (copy->state() == VOLUME_STATE_FOUND && !copy->per_node())
+        return target.set_origin_id(OriginOf(*copy));
+    }
+  }
+
   absl::Status AddFill(const Volume& volume) {
-    const Volume target = NewCopyOf(volume);
+    Volume target = NewCopyOf(volume);
     const Volume* source = ReplacedBy(tables_, target);
+    TakeOriginOfFound(target);
     absl::Status status = SetTarget(target, source);
     if (status.ok()) status = CheckReplacing(source);
     if (!status.ok() || request_.accepts_loss()) return status;

@@ -301,8 +301,8 @@ TEST_F(VolumeLedgerTest, UnmetGoals) {
 TEST(VolumeWorldTest, RulesHold) {
   uint64_t tasks = 0;
   for (const uint64_t seed :
-       {1,    2,    3,    4,    12,   29,   637,  735,  1311, 2363,
-        3056, 4753, 5351, 5756, 6810, 7717, 8715, 8814, 9037, 9233}) {
+       {1,    2,    3,    4,    12,   29,   637,  735,  1311, 2363, 3056,
+        4753, 5351, 5756, 6810, 7717, 8715, 8814, 9037, 9233, 9906}) {
     const RunResult result = sim::Run(seed, DrawVolumeWorld(seed), nullptr);
     EXPECT_EQ(result.violation.value_or(Violation()).detail, "") << seed;
     tasks += result.tasks;
