@@ -59,7 +59,11 @@ void VolumeKeeper::Describe(jobs::Poll* poll) const {
   volumes.set_wants_orders(AwaitsPermission());
   volumes.set_has_scanned(has_scanned_);
   for (const auto& [directory, label] : labels_) {
-    if (label.state() != jobs::VOLUME_STATE_DELETED)
+    // Its key would outlast its row for a moment, and interrupt a new move.
+    const bool is_discarded = label.state() == jobs::VOLUME_STATE_INCOMING &&
+                              copies_.contains(directory) &&
+                              copies_.at(directory)->row().deleting();
+    if (label.state() != jobs::VOLUME_STATE_DELETED && !is_discarded)
       volumes.add_labels(jobs::LabelKey(label));
   }
   // These labels may be written while the poll waits.

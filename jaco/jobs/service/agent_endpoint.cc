@@ -218,7 +218,9 @@ void AgentEndpoint::TakePoll(LeaderCall call, server::ProposeDone done) {
   leader_->OnHeartbeat(host_id);
   Poll poll = std::move(*call.mutable_agent()->mutable_poll());
   poll.clear_facts();
-  volumes_.OnPoll(host_id, poll);
+  if (volumes_.OnPoll(host_id, poll)) {
+    for (const std::string& id : volumes_.TakeBusyHosts()) OnHostChanged(id);
+  }
   if (!poll.usage().empty())
     usage_.Put(host_id, poll.usage(), node_->env().clock->Now());
   std::sort(poll.mutable_marks()->begin(), poll.mutable_marks()->end());

@@ -87,7 +87,7 @@ absl::Status SealSecrets(server::NodeHandle* node,
   return absl::OkStatus();
 }
 
-void VolumeOrderSource::OnPoll(const std::string& host_id, const Poll& poll) {
+bool VolumeOrderSource::OnPoll(const std::string& host_id, const Poll& poll) {
   const JobTables& tables = JobTablesOf(*node_);
   if (labels_.size() > 2 * tables.hosts().size() + 16) {
     std::erase_if(labels_, [&](const auto& one) {
@@ -96,9 +96,12 @@ void VolumeOrderSource::OnPoll(const std::string& host_id, const Poll& poll) {
   }
   // An older agent counts as having no labels. A restored row of the node
   // cannot tell whether its agent is still old.
-  if (poll.has_volumes() && !poll.volumes().has_scanned()) return;
-  const auto& labels = poll.volumes().labels();
-  labels_[host_id] = {labels.begin(), labels.end()};
+  if (poll.has_volumes() && !poll.volumes().has_scanned()) return false;
+  const auto& keys = poll.volumes().labels();
+  std::set<uint64_t>& known = labels_[host_id];
+  const std::set<uint64_t> before =
+      std::exchange(known, {keys.begin(), keys.end()});
+  return before != known;
 }
 
 std::set<std::string> VolumeOrderSource::TakeBusyHosts() {

@@ -24,7 +24,9 @@ class VolumeOrderSource {
   // `node` must outlive this object.
   explicit VolumeOrderSource(server::NodeHandle* node) : node_(node) {}
 
-  void OnPoll(const std::string& host_id, const Poll& poll);
+  // Returns true if the labels have changed, which may change any move's
+  // orders.
+  bool OnPoll(const std::string& host_id, const Poll& poll);
   void OnLeadershipLost() { labels_.clear(); }
   // Returns the nodes that are in an operation, or were at the last call.
   std::set<std::string> TakeBusyHosts();
