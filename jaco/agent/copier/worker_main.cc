@@ -40,15 +40,26 @@ bool HasValidPaths(const jobs::VolumeStep& step) {
           }));
 }
 
+// A node that has lost its volume disk may still be asked for a list of
+// backups.
+absl::Status CheckDisksOfStep(const Worker& worker) {
+  const jobs::VolumeStep& step = worker.step();
+  std::vector<std::string> directories;
+  for (const auto& item : step.items()) {
+    if (step.kind() != jobs::COPY_KIND_LIST)
+      directories.push_back(item.volume().directory());
+  }
+  const bool stores_repository =
+      !step.repository().host_id().empty() && !step.has_peer();
+  return directories.empty() && !stores_repository
+             ? absl::OkStatus()
+             : CheckMounted(worker, directories);
+}
+
 absl::Status RunStep(Worker& worker) {
   if (!HasValidPaths(worker.step()))
     return absl::InvalidArgumentError("the step names an invalid directory");
-  std::vector<std::string> directories;
-  for (const auto& item : worker.step().items()) {
-    if (worker.step().kind() != jobs::COPY_KIND_LIST)
-      directories.push_back(item.volume().directory());
-  }
-  if (absl::Status status = CheckMounted(worker, directories); !status.ok())
+  if (absl::Status status = CheckDisksOfStep(worker); !status.ok())
     return status;
   const env::Descriptor lock = worker.TakeScratch();
   const absl::Cleanup remove = [&] { RemoveTree(worker.Scratch()); };

@@ -325,6 +325,16 @@ class VolumeCopiesTest(ContainersTest):
     run('mount', '--bind', disk, rows)
     wait('the report', lambda: 'missing' not in self.volume('status'))
 
+  def test_a_node_without_its_disk_can_read_other_repositories(self):
+    self.begin()
+    disk, repository = Path(self.node.data + '-volumes'), self.files / 'r'
+    self.mount(disk, '-t', 'tmpfs', 'none')
+    wait('the note', Path(self.node.agent_dir, 'volumes-mount').exists)
+    run('umount', disk)
+    self.assertIn('is not mounted', self.add_repository('node:node-1', code=1))
+    repository.mkdir()
+    self.add_repository(repository)
+
   def test_an_sqlite_file_without_its_directory(self):
     _, second = self.submit(self.begin(2),
                             self.container('t', 'sleep 600', MOUNTS))
