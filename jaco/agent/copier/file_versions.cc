@@ -137,10 +137,6 @@ bool HasReliableCtime(const std::string& path) {
 }
 
 absl::StatusOr<int64_t> FlushVolumes(const std::vector<std::string>& paths) {
-  // A database in the middle of a commit is not idle, however old its file is.
-  for (const std::string& path : paths) {
-    if (!jobs::files::CheckNotCommitting(path).ok()) return 0;
-  }
   const int64_t now = absl::GetCurrentTimeNanos();
   for (const std::string& path : paths) {
     if (const absl::Status synced = SyncDisk(path); !synced.ok()) return synced;
@@ -151,6 +147,8 @@ absl::StatusOr<int64_t> FlushVolumes(const std::vector<std::string>& paths) {
 absl::Status ListFiles(
     const std::string& path, int64_t settled_ns,
     absl::FunctionRef<absl::Status(const ListedFile&)> visit) {
+  // A database in the middle of a commit is not idle, however old its file is.
+  if (jobs::files::IsCommitting(path)) settled_ns = 0;
   return FileLister(path, settled_ns, visit).Visit(AT_FDCWD, path + "/.", "");
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -18,6 +19,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/files/lone_database.h"
+#include "jaco/jobs/files/project_volume.h"
 
 namespace jaco::agent::copier {
 namespace {
@@ -28,11 +30,12 @@ constexpr int kLooksForLog = 10;
 constexpr Duration kLogLookPause = Milliseconds(70);
 
 // Returns the inodes on any disk whose locks end where those of SQLite do.
-std::set<uint64_t> InodesLockedBySqlite() {
+std::set<uint64_t> InodesLockedBySqlite(bool only_exclusive) {
   const std::string locks =
       env::ReadAt(AT_FDCWD, "/proc/locks", kLockListBytesMax).value_or("");
   std::set<uint64_t> inodes;
   for (const absl::string_view line : absl::StrSplit(locks, '\n')) {
+    if (only_exclusive && !absl::StrContains(line, "WRITE")) continue;
     // A line ends with "MAJOR:MINOR:INODE FIRST LAST".
     const std::vector<absl::string_view> words =
         absl::StrSplit(line.substr(line.rfind(':') + 1), ' ');
@@ -63,7 +66,8 @@ absl::Status LogIsOutside(const std::string& path, absl::string_view file) {
 
 absl::Status CheckSqliteLogs(const Worker& worker,
                              const std::vector<std::string>& paths) {
-  const std::set<uint64_t> locked = InodesLockedBySqlite();
+  const std::set<uint64_t> locked =
+      InodesLockedBySqlite(/*only_exclusive=*/false);
   for (const std::string& path : paths) {
     if (jobs::files::IsWalDatabase(path)) return LogIsOutside(path, "");
     if (locked.empty()) continue;
@@ -76,6 +80,30 @@ absl::Status CheckSqliteLogs(const Worker& worker,
     if (!status.ok()) return status;
   }
   return absl::OkStatus();
+}
+
+// Compose mounts single files only from the volumes of bind mounts.
+absl::Status CheckSqliteJournals(const std::vector<std::string>& paths) {
+  const std::set<uint64_t> locked =
+      InodesLockedBySqlite(/*only_exclusive=*/true);
+  bool needs_journal = false;
+  for (const std::string& path : paths) {
+    needs_journal |= jobs::files::IsCommitting(path);
+    if (needs_journal || locked.empty() ||
+        !jobs::files::IsProjectVolume(
+            env::OpenDirectoryAt(AT_FDCWD, path + "/.").get()))
+      continue;
+    const absl::Status status = ListFiles(path, 0, [&](const ListedFile& file) {
+      needs_journal |= locked.contains(file.info.st_ino) &&
+                       jobs::files::HasJournalElsewhere(file.parent, file.name);
+      return absl::OkStatus();
+    });
+    if (!status.ok()) return status;
+  }
+  if (!needs_journal) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "an SQLite file stays in the middle of a commit or locked exclusively, "
+      "and its journal is not in the volume; mount its directory instead");
 }
 
 }  // namespace jaco::agent::copier

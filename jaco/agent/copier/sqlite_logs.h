@@ -15,6 +15,8 @@ namespace jaco::agent::copier {
 // Fails if one of these volumes has a database whose log is in a container.
 absl::Status CheckSqliteLogs(const Worker& worker,
                              const std::vector<std::string>& paths);
+// Fails if a copy of this instant would need a journal that is in a container.
+absl::Status CheckSqliteJournals(const std::vector<std::string>& paths);
 
 }  // namespace jaco::agent::copier
 

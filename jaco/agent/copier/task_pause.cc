@@ -23,6 +23,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/agent/copier/child.h"
 #include "jaco/agent/copier/file_versions.h"
+#include "jaco/agent/copier/sqlite_logs.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/agent/task/task_remains.h"
@@ -31,7 +32,6 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/process_table.h"
-#include "jaco/jobs/files/lone_database.h"
 #include "jaco/jobs/model/volume.pb.h"
 
 namespace jaco::agent::copier {
@@ -179,21 +179,15 @@ absl::Status TaskPause::Freeze() {
 }
 
 absl::Status TaskPause::FreezeBetweenCommits() {
-  const auto check_commits = [this] {
-    absl::Status status;
-    for (const std::string& path : paths_)
-      status.Update(jobs::files::CheckNotCommitting(path));
-    return status;
-  };
   const Instant deadline = env::PosixClock().Now() + kCommitTimeout;
   while (true) {
-    absl::Status status = check_commits();
+    absl::Status status = CheckSqliteJournals(paths_);
     if (status.ok()) {
       status = Freeze();
       if (channel_.ok()) env::ReadRest(channel_.get(), 1);
       if (status.ok()) status = Check();
       if (!status.ok()) return status;
-      status = check_commits();
+      status = CheckSqliteJournals(paths_);
       if (!status.ok()) Thaw();
     }
     if (status.ok() || env::PosixClock().Now() >= deadline) return status;

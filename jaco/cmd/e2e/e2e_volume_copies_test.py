@@ -368,6 +368,11 @@ class VolumeCopiesTest(ContainersTest):
             f'PRAGMA journal_mode=WAL; CREATE TABLE t{code}(x)')
         output = self.volume('backup', 'rows', code=code)
     self.assertIn('SQLite file inner', output)
+    with contextlib.closing(sqlite3.connect(target)) as database:
+      database.executescript('PRAGMA journal_mode=DELETE; BEGIN EXCLUSIVE')
+      # Only a volume with changes is paused.
+      os.utime(file, (0, 0))
+      self.assertIn('middle of a commit', self.volume('backup', 'rows', code=1))
 
   def test_reflinks(self):
     image, disk = self.files / 'image', self.files / 'disk'

@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/files/manifest.h"
@@ -19,6 +18,7 @@ namespace {
 // From https://sqlite.org/fileformat.html.
 constexpr absl::string_view kSqliteMagic("SQLite format 3\0", 16);
 constexpr size_t kWriteVersionOffset = 18;
+constexpr char kJournalVersion = 1;
 constexpr char kWalVersion = 2;
 constexpr off_t kPendingLockByte = off_t{1} << 30;
 constexpr off_t kSharedLockByte = kPendingLockByte + 2;
@@ -61,18 +61,21 @@ bool HasLogElsewhere(int at, const std::string& name) {
          faccessat(at, (name + "-wal").c_str(), F_OK, 0) != 0;
 }
 
+bool HasJournalElsewhere(int at, const std::string& name) {
+  const env::Descriptor file = env::OpenRegularAt(at, name, O_RDONLY);
+  return SqliteWriteVersionOf(file) == kJournalVersion &&
+         IsLockedAgainst(file, F_RDLCK, kPendingLockByte) &&
+         faccessat(at, (name + "-journal").c_str(), F_OK, 0) != 0;
+}
+
 bool IsWalDatabase(const std::string& path) {
   return SqliteWriteVersionOf(OpenLoneFile(path)) == kWalVersion;
 }
 
-absl::Status CheckNotCommitting(const std::string& path) {
+bool IsCommitting(const std::string& path) {
   const env::Descriptor file = OpenLoneFile(path);
-  if (SqliteWriteVersionOf(file) == 0 ||
-      !IsLockedAgainst(file, F_RDLCK, kPendingLockByte))
-    return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "an SQLite file stays in the middle of a commit or locked exclusively, "
-      "and its journal is in the container; mount its directory instead");
+  return SqliteWriteVersionOf(file) != 0 &&
+         IsLockedAgainst(file, F_RDLCK, kPendingLockByte);
 }
 
 }  // namespace jaco::jobs::files

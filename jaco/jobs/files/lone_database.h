@@ -7,8 +7,6 @@
 
 #include <string>
 
-#include "absl/status/status.h"
-
 namespace jaco::jobs::files {
 
 // Returns true if `name` is an SQLite database in WAL mode. `at` is an open
@@ -16,11 +14,13 @@ namespace jaco::jobs::files {
 bool UsesWriteAheadLog(int at, const std::string& name);
 // Returns true if such a database is also open, and its log is not beside it.
 bool HasLogElsewhere(int at, const std::string& name);
+// Returns true if `name` is a database in the middle of a commit, and its
+// journal is not beside it.
+bool HasJournalElsewhere(int at, const std::string& name);
 
 // These two take the path of a volume, and concern those of a single file.
 bool IsWalDatabase(const std::string& path);
-// Fails if a copy of this instant would need the journal.
-absl::Status CheckNotCommitting(const std::string& path);
+bool IsCommitting(const std::string& path);
 
 }  // namespace jaco::jobs::files
 
