@@ -177,8 +177,9 @@ bool VolumeOrderSource::AwaitsLabels(const VolumeOperation& operation) const {
     for (const auto& [id, keys] : labels_) {
       for (auto key = keys.lower_bound(name << 32);
            key != keys.end() && *key >> 32 == name; ++key) {
+        // The row of a found directory may have no name.
         const auto has_key = [key](const auto& one) {
-          return LabelKey(*one.second) == *key;
+          return static_cast<uint32_t>(LabelKey(*one.second) ^ *key) == 0;
         };
         if (IsHostReady(tables, id) &&
             absl::c_none_of(tables.copies().On(id), has_key))

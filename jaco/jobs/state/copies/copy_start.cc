@@ -219,7 +219,10 @@ class StartCheck {
         !tables_.VolumesNamed(target.name_space(), target.name()).empty())
       return;
     for (const auto& [id, copy] : tables_.copies().NamedLike(target)) {
-      if (copy->state() == VOLUME_STATE_FOUND && !copy->per_node())
+      // Other kinds of volume may have the same name on each node.
+      const bool is_same = copy->implicit() || target.implicit() ||
+                           copy->host_id() == target.host_id();
+      if (is_same && copy->state() == VOLUME_STATE_FOUND && !copy->per_node())
         return target.set_origin_id(OriginOf(*copy));
     }
   }
