@@ -3,8 +3,8 @@
 
   tools/bench/volumes.py JACOD JACO [MEGABYTES]
 
-Two nodes run on this machine, which needs root and three times the size in
-/tmp. The volume has random data in files of 16 MiB; the default is 1024 MiB.
+Two nodes run on this machine, which needs root, socat and three times the size
+in /tmp. The volume has random data in files of 16 MiB; the default is 1024 MiB.
 Plain rsync is measured over TLS, as a move is encrypted, and as a local copy.
 Both include the time to make the copy durable.
 """
