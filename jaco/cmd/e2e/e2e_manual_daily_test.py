@@ -85,8 +85,8 @@ class FormationTest(PageTest):
         page.run('install -m 0640 -o root -g jaco /dev/null '
                  '/etc/jaco/bootstrap_key', self.shell,
                  key | {' -o root -g jaco': ''})
-        page.run('openssl rand -hex 32 >/etc/jaco/bootstrap_key', self.shell,
-                 key)
+        page.run("od -An -v -N32 -tx1 /dev/urandom | tr -d ' \\n' "
+                 '>/etc/jaco/bootstrap_key', self.shell, key)
         first, second = (self.host(number, bootstrap_expect='2',
                                    bootstrap_key_file=path)
                          for number in (1, 2))

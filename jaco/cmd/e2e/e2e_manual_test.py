@@ -127,7 +127,8 @@ class SecurityTest(PageTest):
     def seal(self, page: ManualPage, host: Host) -> None:
         """Configures the seal key directly, as systemd-creds needs systemd."""
         key = os.path.join(self.desk, 'jaco-seal-key')
-        page.run('(umask 077; openssl rand -hex 32 >/run/jaco-seal-key)',
+        page.run('(umask 077; od -An -v -N32 -tx1 /dev/urandom | '
+                 "tr -d ' \\n' >/run/jaco-seal-key)",
                  self.on(host), {'/run/jaco-seal-key': key})
         for command in page.commands:
             if 'systemd' in command or 'systemctl' in command:
