@@ -98,6 +98,40 @@ class ReplicasTest(ContainersTest):
     self.jaco('system', 'gc')
     expect('the deletion', lambda: list(tasks.glob('*/app')), [])
 
+  def start_server(self, update: str = '') -> str:
+    """Starts a service without volumes, whose updates have canaries."""
+    self.registry.image = Image({'local/starts': 'i', 'secrets/key': 'k',
+                                 'store/starts': ''})
+    (self.files / 'compose.yaml').write_text(
+        COMPOSE.replace('100ms', '100ms' + update) +
+        "    healthcheck: {test: [CMD, sh, -c, ':'], interval: 200ms}\n")
+    self.apply()
+    return self.inside('hostname')
+
+  def edit(self, motto: str) -> None:
+    (self.files / 'motto').write_text(motto)
+    self.apply()
+
+  def canaries(self) -> int:
+    groups = self.get('/v1/job/shop/deployment')['TaskGroups']
+    return groups['app']['DesiredCanaries']
+
+  def test_a_server_keeps_its_container_if_only_files_change(self) -> None:
+    name = self.start_server()
+    self.edit('b')
+    self.expect_starts(2, 2)
+    self.assertEqual(self.inside('cat /motto; hostname'), 'b' + name)
+    self.jaco('rollback', 'shop', '--wait')
+    self.expect_starts(3, 3)
+    self.assertEqual(self.inside('cat /motto; hostname'), 'a' + name)
+    self.apply('--recreate', 'app')
+    self.assertEqual(self.canaries(), 1)
+
+  def test_start_first_can_be_chosen_for_files_too(self) -> None:
+    self.start_server(', order: start-first')
+    self.edit('b')
+    self.assertEqual(self.canaries(), 1)
+
 
 if __name__ == '__main__':
   main('mount', 'net')

@@ -82,6 +82,23 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
   return fixed.SerializeAsString();
 }
 
+// Returns a job's group without the contents of mounted files. As in
+// Docker, editing such a file does not discard the container.
+Job ContainerSettingsOf(const Job& whole, const std::string& name) {
+  Job job;
+  *job.mutable_meta() = whole.meta();
+  Group& group = *job.add_groups() = *FindGroup(whole, name);
+  for (Task& task : *group.mutable_tasks()) {
+    for (Upload& upload : *task.mutable_uploads()) {
+      if (upload.kind() == Upload::KIND_FILES) upload.clear_digests();
+    }
+    for (Template& file : *task.mutable_templates()) {
+      if (!file.is_env()) file.clear_text();
+    }
+  }
+  return job;
+}
+
 // Returns the serialized settings that restrict which nodes a group may use.
 std::string Demands(const Job& job, const std::string& name) {
   const Group& group = *FindGroup(job, name);
@@ -132,6 +149,19 @@ bool MayNeedReplacing(const Job& before, const Job& after,
 bool NeedsReplacing(const Job& before, const Job& after,
                     const std::string& group) {
   return FixedAtStart(before, group) != FixedAtStart(after, group);
+}
+
+bool HasSameContainers(const Job& before, const Job& after,
+                       const std::string& group) {
+  return !NeedsReplacing(ContainerSettingsOf(before, group),
+                         ContainerSettingsOf(after, group), group);
+}
+
+bool OnlyRestarts(const Job& before, const Job& after,
+                  const std::string& group) {
+  return FindGroup(after, group)->restarts_for_files() &&
+         NeedsReplacing(before, after, group) &&
+         HasSameContainers(before, after, group);
 }
 
 void CarryOverFinishedWork(const JobVersion& before, JobVersion& next) {

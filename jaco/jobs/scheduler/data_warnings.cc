@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mounts.h"
 #include "jaco/jobs/state/replicas.h"
@@ -178,7 +179,8 @@ std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
                    .moves = placement.host_id() != previous->host_id(),
                    .is_canary = previous->host_seat() == 0 &&
                                 placement.cause() == CAUSE_UPDATE &&
-                                placement.slot() < group.update().canaries(),
+                                placement.slot() < group.update().canaries() &&
+                                !(group.restarts_for_files() && same->second),
                    .has_same_containers = same->second},
                   warnings);
   }

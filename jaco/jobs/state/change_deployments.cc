@@ -55,7 +55,8 @@ void SetCanariesAndFallback(const JobTables& tables, const JobVersion& version,
     if (count == 0 || index < version.job_create_index() ||
         !has_same_slots(running))
       continue;
-    if (!proven && differs(running))
+    if (!proven && differs(running) &&
+        !OnlyRestarts(running.job(), job, stage.name()))
       stage.set_desired_canaries(stage.update().canaries());
     if (count > most) fallback = &running;
     most = std::max(most, count);

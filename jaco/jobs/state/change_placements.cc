@@ -10,6 +10,7 @@
 #include "jaco/base/rare.h"
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/devices.h"
+#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh.h"
@@ -334,6 +335,11 @@ void Change::Succeed(const Allocation& previous, const Placement& placement,
     Lose(replaced);
   } else if (replaced->stop() == STOP_REASON_NONE &&
              placement.cause() != CAUSE_MISSING) {
+    // No other replica can take the requests, so a delay only adds downtime.
+    if (tables_.GroupOf(next).count() == 1 &&
+        OnlyRestarts(tables_.VersionOf(previous).job(),
+                     tables_.VersionOf(next).job(), next.group()))
+      replaced->set_no_shutdown_delay(true);
     Halt(replaced, ReasonFor(placement.cause()));
   } else {
     Save(replaced);

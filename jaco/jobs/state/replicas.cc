@@ -37,23 +37,6 @@ bool MayHoldDataFor(const JobTables& tables, const Allocation& previous,
          tables.VolumesNamed(NamespaceOf(previous.job_id()), name).empty();
 }
 
-// Returns a job's group without the contents of mounted files. As in
-// Docker, editing such a file does not discard the container.
-Job ContainerSettingsOf(const Job& whole, const std::string& name) {
-  Job job;
-  *job.mutable_meta() = whole.meta();
-  Group& group = *job.add_groups() = *FindGroup(whole, name);
-  for (Task& task : *group.mutable_tasks()) {
-    for (Upload& upload : *task.mutable_uploads()) {
-      if (upload.kind() == Upload::KIND_FILES) upload.clear_digests();
-    }
-    for (Template& file : *task.mutable_templates()) {
-      if (!file.is_env()) file.clear_text();
-    }
-  }
-  return job;
-}
-
 }  // namespace
 
 bool HasDurableGroup(const Job& job) {
@@ -99,12 +82,6 @@ std::string InheritedPath(const JobTables& tables, const Allocation& previous,
     }
   }
   return "";
-}
-
-bool HasSameContainers(const Job& before, const Job& after,
-                       const std::string& group) {
-  return !NeedsReplacing(ContainerSettingsOf(before, group),
-                         ContainerSettingsOf(after, group), group);
 }
 
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,

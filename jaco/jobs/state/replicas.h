@@ -25,10 +25,6 @@ std::string ReplicaHostname(const JobTables& tables, const Allocation* previous,
 std::string InheritedPath(const JobTables& tables, const Allocation& previous,
                           const Group& group);
 
-// Returns true if a durable replica can keep its containers in this update.
-bool HasSameContainers(const Job& before, const Job& after,
-                       const std::string& group);
-
 // Tells the agent of a durable allocation which files it may take over.
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,
                       Assignment& assignment);

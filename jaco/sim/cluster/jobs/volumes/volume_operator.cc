@@ -63,6 +63,24 @@ VolumeService DrawVolumeService(const std::string& id,
   return {std::move(job), std::move(volumes), prng.Chance(1, 2)};
 }
 
+// Returns a lone server as Compose has it. Its updates change only a file, so
+// it must keep its host name in spite of its canaries.
+VolumeService DrawLoneServer(Prng& prng) {
+  VolumeService service = DrawVolumeService("site", {}, prng);
+  service.pins_image = false;
+  jobs::Group& group = *service.job.mutable_groups(0);
+  group.set_restarts_for_files(true);
+  jobs::Rolling& update = *group.mutable_update();
+  update.set_canaries(1);
+  update.set_auto_promote(true);
+  update.set_healthy_deadline_ns(Seconds(600).nanoseconds());
+  update.set_progress_deadline_ns(Seconds(660).nanoseconds());
+  jobs::Template& file = *group.mutable_tasks(0)->add_templates();
+  file.set_destination("local/page");
+  file.set_text("first");
+  return service;
+}
+
 jobs::VolumeStart StartWithRows(const std::vector<const jobs::Volume*>& rows) {
   jobs::VolumeStart start;
   for (const jobs::Volume* row : rows) start.add_items()->set_id(row->id());
@@ -80,6 +98,7 @@ VolumeOperator::VolumeOperator(VolumeSite& site, Prng prng)
     services_.push_back(DrawVolumeService("wiki", {"pages"}, prng_));
   if (prng_.Chance(1, 4))
     services_.push_back(DrawVolumeService("cache", {}, prng_));
+  if (prng_.Chance(1, 8)) services_.push_back(DrawLoneServer(prng_));
 }
 
 void VolumeOperator::Submit(const jobs::Command& command) {
@@ -189,13 +208,16 @@ void VolumeOperator::ChangeCluster(absl::string_view what) {
 void VolumeOperator::Apply(const VolumeService& service) {
   jobs::Command command;
   jobs::Job& job = *command.mutable_job_register()->mutable_job() = service.job;
-  if (prng_.Chance(1, 4))
-    job.mutable_groups(0)->mutable_tasks(0)->add_args("changed");
+  jobs::Task& task = *job.mutable_groups(0)->mutable_tasks(0);
+  if (!task.templates().empty()) {
+    if (prng_.Chance(1, 2)) task.mutable_templates(0)->set_text("changed");
+  } else if (prng_.Chance(1, 4)) {
+    task.add_args("changed");
+  }
   if (service.pins_image) {
     // Without a registry, or without --pull, a job keeps its image.
     const jobs::JobVersion* last = tables_.FindCurrent(job.id());
-    auto& container =
-        *job.mutable_groups(0)->mutable_tasks(0)->mutable_container();
+    auto& container = *task.mutable_container();
     if (last != nullptr && HasImage(last->job()) &&
         (!site_.registry.is_up || prng_.Chance(1, 2))) {
       container = last->job().groups(0).tasks(0).container();
