@@ -106,6 +106,7 @@ void AllocTable::Take(jobs::Work& work, Instant asked) {
 void AllocTable::TakeList(jobs::Work& work) {
   for (jobs::Assignment& assignment : *work.mutable_assignments()) {
     if (!IsUsable(assignment)) continue;
+    AddForgottenPredecessors(assignment);
     AllocRunner* runner = Find(assignment.id());
     if (runner == nullptr) runner = Add(assignment.id()).runner.get();
     runner->Assign(std::move(assignment));

@@ -96,6 +96,10 @@ class AllocTable {
   int64_t WallMs() const;
   bool IsAwaited(const std::string& id) const;
   std::set<std::string> KeptReplicas() const;
+  std::vector<std::string> HeirsOf(const std::string& id,
+                                   const std::set<std::string>& kept) const;
+  void AddForgottenPredecessors(jobs::Assignment& assignment) const;
+  std::set<std::string> ReleasedBy(const jobs::Work& work) const;
   std::vector<std::string> Garbage() const;
   void CollectGarbage(const jobs::Work& work);
   void RelieveDisk();

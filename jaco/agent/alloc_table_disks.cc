@@ -10,6 +10,7 @@
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
 #include "jaco/jobs/model/disk_chunk.h"
+#include "jaco/jobs/model/dry_run_result.h"
 
 namespace jaco::agent {
 namespace {
@@ -28,6 +29,16 @@ bool HasStartedAllTasks(const AllocRunner& runner) {
         const jobs::TaskState* state = runner.FindTask(task.name());
         return state != nullptr && state->start_unix_ms() != 0;
       });
+}
+
+bool MayHaveContainersOf(const jobs::Assignment& heir,
+                         const jobs::Assignment& earlier) {
+  const std::string& group = heir.job().groups(0).name();
+  return heir.hostname() == earlier.hostname() && heir.id() != earlier.id() &&
+         heir.job().id() == earlier.job().id() &&
+         group == earlier.job().groups(0).name() &&
+         heir.version_index() >= earlier.version_index() &&
+         jobs::HasSameContainers(earlier.job(), heir.job(), group);
 }
 
 }  // namespace
@@ -75,6 +86,55 @@ std::set<std::string> AllocTable::KeptReplicas() const {
   return kept;
 }
 
+// Returns those of `kept` that may have taken over the containers of `id`.
+std::vector<std::string> AllocTable::HeirsOf(
+    const std::string& id, const std::set<std::string>& kept) const {
+  std::vector<std::string> heirs;
+  if (!entries_.contains(id)) return heirs;
+  const jobs::Assignment& earlier = entries_.at(id).runner->assignment();
+  for (const std::string& other : kept) {
+    const auto entry = entries_.find(other);
+    if (entry != entries_.end() && !entry->second.listed &&
+        MayHaveContainersOf(entry->second.runner->assignment(), earlier))
+      heirs.push_back(other);
+  }
+  return heirs;
+}
+
+// Restored servers may name a predecessor that has passed its containers on.
+void AllocTable::AddForgottenPredecessors(jobs::Assignment& assignment) const {
+  const int named = assignment.predecessors_size();
+  if (named == 0) return;
+  std::set<std::string> kept = KeptReplicas();
+  kept.erase(assignment.id());
+  for (const auto& one : assignment.predecessors())
+    kept.erase(one.allocation_id());
+  for (int i = 0; i < named; ++i) {
+    jobs::Predecessor predecessor = assignment.predecessors(i);
+    if (!predecessor.same_tasks()) continue;
+    for (const std::string& id : HeirsOf(predecessor.allocation_id(), kept)) {
+      kept.erase(id);
+      predecessor.set_allocation_id(id);
+      *assignment.add_predecessors() = predecessor;
+    }
+  }
+}
+
+// Returns the purged allocations, except those that may have the containers of
+// one that the servers still know.
+std::set<std::string> AllocTable::ReleasedBy(const jobs::Work& work) const {
+  const std::set<std::string> purged(work.purged().begin(),
+                                     work.purged().end());
+  if (purged.empty()) return {};
+  std::set<std::string> released = purged, kept = KeptReplicas();
+  std::erase_if(kept, [&](const auto& id) { return !purged.contains(id); });
+  for (const auto& [id, entry] : entries_) {
+    if (purged.contains(id)) continue;
+    for (const std::string& heir : HeirsOf(id, kept)) released.erase(heir);
+  }
+  return released;
+}
+
 // Returns the allocations whose files may be deleted, oldest first.
 std::vector<std::string> AllocTable::Garbage() const {
   std::set<std::string> taken_over;
@@ -105,7 +165,7 @@ std::vector<std::string> AllocTable::Garbage() const {
 }
 
 void AllocTable::CollectGarbage(const jobs::Work& work) {
-  for (const std::string& id : work.purged()) {
+  for (const std::string& id : ReleasedBy(work)) {
     const auto entry = entries_.find(id);
     if (entry != entries_.end() && IsCollectable(entry->second) &&
         !IsAwaited(id)) {

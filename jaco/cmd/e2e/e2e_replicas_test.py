@@ -98,6 +98,22 @@ class ReplicasTest(ContainersTest):
     self.jaco('system', 'gc')
     expect('the deletion', lambda: list(tasks.glob('*/app')), [])
 
+  def test_files_outlast_a_restore_of_the_servers(self) -> None:
+    self.apply()
+    name, snapshot = self.inside('hostname'), str(self.files / 'snapshot')
+    self.jaco('operator', 'snapshot', 'save', snapshot)
+    self.edit('b')
+    self.jaco('operator', 'snapshot', 'restore', snapshot)
+    self.expect_starts(3, 3)
+    # This time, the agent has no record of the restored allocation either.
+    self.edit('c')
+    tasks = pathlib.Path(self.node.agent_dir, 'tasks')
+    self.jaco('system', 'gc')
+    expect('the collection', lambda: len(list(tasks.glob('*/app'))), 1)
+    self.jaco('operator', 'snapshot', 'restore', snapshot)
+    self.expect_starts(5, 5)
+    self.assertEqual(self.inside('cat /motto; hostname'), 'a' + name)
+
   def start_server(self, update: str = '') -> str:
     """Starts a service without volumes, whose updates have canaries."""
     self.registry.image = Image({'local/starts': 'i', 'secrets/key': 'k',
