@@ -23,6 +23,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/program/run_program.h"
 #include "jaco/jobs/model/volume.pb.h"
+#include "jaco/jobs/model/volume_copies.h"
 
 namespace jaco::agent::copier {
 namespace {
@@ -101,8 +102,8 @@ std::string ReadDataOption(const Backups& all, int64_t now_ms) {
 // The check is long, and its lock would block backups, also for 30 minutes
 // after this node has failed. A backup that ends meanwhile can cause a false
 // error.
-absl::Status CheckBackups(Repository& repository, const Backups& all,
-                          int64_t now_ms) {
+absl::Status VerifyData(Repository& repository, const Backups& all,
+                        int64_t now_ms) {
   const Tool check = {{"check", "--no-lock", ReadDataOption(all, now_ms)}};
   const absl::Status status = repository.Run(check);
   if (!absl::IsUnknown(status)) return status;
@@ -184,28 +185,41 @@ absl::Status ListBackups(Worker& worker, Repository& repository) {
   const auto all = repository.List();
   if (!all.ok()) return all.status();
   AddListed(*all, worker.step(), worker.result());
-  CountBackups(*all, {}, worker.result());
+  if (worker.step().kind() == jobs::COPY_KIND_OPEN)
+    *worker.result().mutable_changes() = ChangesOf(*all, {}, {});
   return absl::OkStatus();
 }
 
 // The check comes first, so that a corrupt backup does not displace a good one.
-// The servers order the final step only if the listing lacks no backup.
-absl::Status PruneBackups(Worker& worker, Repository& repository) {
-  const bool is_final = worker.step().is_final();
+absl::Status CheckBackups(Worker& worker, Repository& repository) {
   auto all = repository.List();
-  if (all.ok() && !is_final) {
-    const absl::Status checked = CheckBackups(repository, *all, WallClockMs());
-    if (!checked.ok()) return checked;
-    all = repository.List();  // The check may have taken hours.
-  }
   if (!all.ok()) return all.status();
-  const std::vector<std::string> expired =
-      ExpiredSnapshots(*all, worker.step().repository(), WallClockMs());
-  CountBackups(*all, expired, worker.result());
-  if (!is_final) {
-    AddListed(*all, worker.step(), worker.result());
-    return absl::OkStatus();
-  }
+  const absl::Status checked = VerifyData(repository, *all, WallClockMs());
+  if (!checked.ok()) return checked;
+  all = repository.List();  // The check may have taken hours.
+  if (!all.ok()) return all.status();
+  const jobs::BackupRepository& row = worker.step().repository();
+  *worker.result().mutable_changes() =
+      ChangesOf(*all, row, ExpiredSnapshots(*all, row, WallClockMs()));
+  AddListed(*all, worker.step(), worker.result());
+  return absl::OkStatus();
+}
+
+absl::Status PruneBackups(Worker& worker, Repository& repository) {
+  const auto all = repository.List();
+  if (!all.ok()) return all.status();
+  const jobs::BackupRepository& row = worker.step().repository();
+  if (!ChangesOf(*all, row, {}).lost().empty())
+    return absl::DataLossError(
+        "backups have disappeared since the check, so nothing was pruned; "
+        "check the repository again");
+  // The servers still expect the backups that have expired since the check.
+  const std::set<uint32_t> expected(row.backup_ids().begin(),
+                                    row.backup_ids().end());
+  std::vector<std::string> expired = ExpiredSnapshots(*all, row, WallClockMs());
+  std::erase_if(expired, [&](const std::string& id) {
+    return expected.contains(jobs::ShortBackupId(id));
+  });
   const absl::Status status = DeleteSnapshots(repository, expired);
   if (status.ok()) return status;
   return {status.code(),

@@ -257,15 +257,15 @@ std::vector<std::string> ExpiredSnapshots(Backups all,
   return {expired.begin(), expired.end()};
 }
 
-void CountBackups(const Backups& all, const std::vector<std::string>& expired,
-                  jobs::VolumeResult& result) {
-  std::set<std::string> ids;
+jobs::BackupChanges ChangesOf(const Backups& all,
+                              const jobs::BackupRepository& repository,
+                              const std::vector<std::string>& expired) {
+  std::vector<std::string> ids;
   for (const Backup& backup : all) {
-    if (!backup.series.empty()) ids.insert(backup.snapshot.id());
+    if (!backup.series.empty()) ids.push_back(backup.snapshot.id());
   }
-  result.set_found_count(ids.size());
-  for (const std::string& id : expired) ids.erase(id);
-  result.set_kept_count(ids.size());
+  return jobs::CompareBackups(repository, ids,
+                              {expired.begin(), expired.end()});
 }
 
 }  // namespace jaco::agent::copier

@@ -59,9 +59,10 @@ std::vector<std::string> ExpiredSnapshots(Backups all,
                                           const jobs::BackupRepository& policy,
                                           int64_t now_ms);
 
-// Sets `found_count` and `kept_count`.
-void CountBackups(const Backups& all, const std::vector<std::string>& expired,
-                  jobs::VolumeResult& result);
+// Calls jobs::CompareBackups for the snapshots that are not drafts.
+jobs::BackupChanges ChangesOf(const Backups& all,
+                              const jobs::BackupRepository& repository,
+                              const std::vector<std::string>& expired);
 
 }  // namespace jaco::agent::copier
 

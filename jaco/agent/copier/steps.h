@@ -20,6 +20,7 @@ absl::Status BackUpVolumes(Worker& worker, Repository& repository);
 absl::Status BackUpCluster(Worker& worker, Repository& repository);
 absl::Status RestoreVolumes(Worker& worker, Repository& repository);
 absl::Status ListBackups(Worker& worker, Repository& repository);
+absl::Status CheckBackups(Worker& worker, Repository& repository);
 absl::Status PruneBackups(Worker& worker, Repository& repository);
 
 // Returns true if the grant covers a request by the owner of `peer_key`.

@@ -78,7 +78,8 @@ absl::Status RunStep(Worker& worker) {
     case jobs::COPY_KIND_OPEN:
       return ListBackups(worker, repository);
     case jobs::COPY_KIND_PRUNE:
-      return PruneBackups(worker, repository);
+      return worker.step().is_final() ? PruneBackups(worker, repository)
+                                      : CheckBackups(worker, repository);
     default:
       return absl::UnimplementedError("the agent does not know this operation");
   }

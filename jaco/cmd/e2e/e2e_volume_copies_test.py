@@ -484,7 +484,8 @@ class VolumeCopiesTest(ContainersTest):
     older.unlink()
     packs = set(repository.glob('data/*/*'))
     for _ in range(2):
-      self.assertIn('has lost 1 of its backups', self.volume(*check, code=1))
+      self.assertIn(f'has lost 1 of its backups ({older.name[:8]})',
+                    self.volume(*check, code=1))
     self.assertEqual(set(repository.glob('data/*/*')), packs)
     self.volume(*check, '--accept-loss')
     self.assertNotEqual(set(repository.glob('data/*/*')), packs)

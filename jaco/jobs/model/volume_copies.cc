@@ -1,7 +1,9 @@
 #include "jaco/jobs/model/volume_copies.h"
 
 #include <cstdint>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -72,6 +74,33 @@ const CopyStatus& StatusOf(const CopyStatuses& statuses, CopyKind kind,
       return status;
   }
   return CopyStatus::default_instance();
+}
+
+uint32_t ShortBackupId(absl::string_view id) {
+  uint32_t value = 0;
+  return absl::SimpleHexAtoi(id.substr(0, 8), &value) ? value : 0;
+}
+
+BackupChanges CompareBackups(const BackupRepository& repository,
+                             const std::vector<std::string>& found,
+                             const std::set<std::string>& expired) {
+  const std::set<uint32_t> known(repository.backup_ids().begin(),
+                                 repository.backup_ids().end());
+  BackupChanges changes;
+  std::set<uint32_t> present, kept;
+  for (const std::string& whole : found) {
+    const uint32_t id = ShortBackupId(whole);
+    present.insert(id);
+    if (!expired.contains(whole) && kept.insert(id).second &&
+        !known.contains(id) && kept.size() <= size_t{kBackupIdsMax})
+      changes.add_added(id);
+  }
+  absl::c_reverse(*changes.mutable_added());
+  for (const uint32_t id : known) {
+    if (kept.contains(id)) continue;
+    present.contains(id) ? changes.add_expired(id) : changes.add_lost(id);
+  }
+  return changes;
 }
 
 bool IsScheduledIn(const BackupRepository& repository, const Volume& volume) {

@@ -4,7 +4,9 @@
 #define JACO_JOBS_MODEL_VOLUME_COPIES_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
@@ -20,6 +22,7 @@ inline constexpr int kOperationItemsMax = 32;
 inline constexpr size_t kActiveOperationsMax = 64;
 inline constexpr size_t kRepositoriesMax = 16;
 inline constexpr int kSnapshotsMax = 500;
+inline constexpr int kBackupIdsMax = 16384;
 inline constexpr int kReportDirectoriesMax = 32;
 inline constexpr size_t kVolumeReportBytesMax = 512 << 10;
 inline constexpr size_t kLabelBytesMax = 8 << 10;
@@ -83,6 +86,14 @@ using CopyStatuses = google::protobuf::RepeatedPtrField<CopyStatus>;
 // Returns an empty status if no such operation has finished.
 const CopyStatus& StatusOf(const CopyStatuses& statuses, CopyKind kind,
                            absl::string_view repository = "");
+
+// Returns the value of the first eight hexadecimal digits, which restic shows.
+uint32_t ShortBackupId(absl::string_view id);
+// Compares the backups that a step has `found`, newest first, with those that
+// the repository must have.
+BackupChanges CompareBackups(const BackupRepository& repository,
+                             const std::vector<std::string>& found,
+                             const std::set<std::string>& expired);
 
 // Returns true if the repository has scheduled backups of the volume.
 bool IsScheduledIn(const BackupRepository& repository, const Volume& volume);

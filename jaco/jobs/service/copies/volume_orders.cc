@@ -207,6 +207,7 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
   BackupRepository& repository = *step.mutable_repository() = *row;
   repository.clear_unrestored();
   repository.clear_undo();
+  if (operation.kind() != COPY_KIND_PRUNE) repository.clear_backup_ids();
   // Without secrets, the step fails on the node.
   const auto keys = BackupKeysOf(node_);
   repository.set_secrets(

@@ -230,7 +230,7 @@ absl::Status CopyChange::SetStandby(const VolumeCommand::SetStandby& request) {
 absl::Status CopyChange::PutRepository(BackupRepository repository) {
   repository.clear_statuses();
   repository.clear_unrestored();
-  repository.clear_backup_count();
+  repository.clear_backup_ids();
   if (repository.has_undo()) repository.set_undo("");
   if (absl::Status status = CheckRepository(tables_, repository); !status.ok())
     return status;
@@ -246,7 +246,7 @@ absl::Status CopyChange::PutRepository(BackupRepository repository) {
     if (repository.secrets().empty()) repository.set_secrets(known->secrets());
     *repository.mutable_statuses() = known->statuses();
     *repository.mutable_unrestored() = known->unrestored();
-    repository.set_backup_count(known->backup_count());
+    *repository.mutable_backup_ids() = known->backup_ids();
     if (repository.has_undo())
       repository.set_undo(known->has_undo() ? known->undo()
                                             : known->SerializeAsString());

@@ -70,8 +70,9 @@ class CopyChange {
   void NoteOutcome(const VolumeOperation& operation);
 
   // Defined in copy_checks.cc.
-  void SetBackupCount(const std::string& name, uint64_t count);
-  void CountBackup(const VolumeOperation& operation);
+  void ChangeBackupIds(const std::string& name, const BackupChanges& changes);
+  // Remembers the backups that a finished operation has made.
+  void NoteBackups(const VolumeOperation& operation);
   // Returns the error of a check whose listing lacks backups, or an empty
   // string. A volume without any then counts as never backed up.
   std::string NoteLostBackups(const VolumeOperation& check);

@@ -1,9 +1,13 @@
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
@@ -419,9 +423,9 @@ TEST_F(CopyChangeTest, ACheckFailsIfRecordedBackupsAreGone) {
   FinishStep();
   const auto keeps_backup = [this](const std::string& listing) {
     EXPECT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
-    FinishStep(listing + " found_count: 1 kept_count: 1");
+    FinishStep(listing);
     if (Phase() == VolumeOperation::PHASE_FINISHING)
-      FinishStep("is_final: true kept_count: 1");
+      FinishStep("is_final: true");
     const bool is_kept =
         StatusOf(First().statuses(), COPY_KIND_BACKUP, "r").success_unix_ms() !=
         0;
@@ -444,91 +448,125 @@ TEST_F(CopyChangeTest, APartialBackupCountsButKeepsAnError) {
   EXPECT_THAT(status.error(), HasSubstr("not from one instant"));
 }
 
-class BackupCountTest : public CopyChangeTest {
+// In these tests, each digit of a string is the ID of a backup.
+class LostBackupsTest : public CopyChangeTest {
  protected:
-  // The repository had five backups, and the cluster has added one.
-  BackupCountTest() {
+  // The repository had two backups, and the cluster has added a third.
+  LostBackupsTest() {
     Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
     EXPECT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
-    FinishStep("found_count: 5");
-    EXPECT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
-    FinishStep();
+    FinishStep("changes { added: [1, 2] }");
+    BackUp("snapshots { id: '3' }");
   }
 
+  void BackUp(const std::string& result) {
+    const std::string earlier = operation_;
+    EXPECT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
+    FinishStep(result);
+    operation_ = earlier;
+  }
+  // Returns the repository as the agent receives it.
+  BackupRepository StartCheck(const std::string& more = "") {
+    EXPECT_EQ(Start("PRUNE", "", 1, "repository: 'r' " + more), "");
+    return *tables.FindRepository("r");
+  }
   // Returns true if the check goes on to prune.
-  bool List(int found, int kept) {
+  bool List(const BackupRepository& sent, const std::string& found,
+            const std::string& expired = "") {
+    const BackupChanges changes =
+        CompareBackups(sent, absl::StrSplit(found, absl::ByLength(1)),
+                       absl::StrSplit(expired, absl::ByLength(1)));
     FinishStep(absl::StrCat(
         "snapshots { id: '1' volume { name: 'data' name_space: 'default' } } "
-        "found_count: ",
-        found, " kept_count: ", kept));
+        "changes { ",
+        changes.ShortDebugString(), " }"));
     return Phase() == VolumeOperation::PHASE_FINISHING;
   }
-  bool Prunes(int found, int kept, const std::string& more = "") {
-    EXPECT_EQ(Start("PRUNE", "", 1, "repository: 'r' " + more), "");
-    return List(found, kept);
+  bool Prunes(const std::string& found, const std::string& expired = "") {
+    return List(StartCheck(), found, expired);
   }
 };
 
-TEST_F(BackupCountTest, NothingIsPrunedUntilALossIsAccepted) {
-  EXPECT_FALSE(Prunes(4, 4));
+TEST_F(LostBackupsTest, NothingIsPrunedUntilALossIsAccepted) {
+  EXPECT_FALSE(Prunes("3"));
   EXPECT_THAT(tables.FindOperation(operation_)->result().error(),
-              HasSubstr("lost 2 of its backups"));
+              HasSubstr("lost 2 of its backups (the newest was 00000002)"));
   Do("volume { repository_put { name: 'r' location: '/r' } }");
-  EXPECT_FALSE(Prunes(5, 5));
-  EXPECT_TRUE(Prunes(5, 5, "accepts_loss: true"));
-  FinishStep("is_final: true kept_count: 5");
+  EXPECT_FALSE(Prunes("32"));
+  EXPECT_TRUE(List(StartCheck("accepts_loss: true"), "32"));
+  FinishStep("is_final: true");
   EXPECT_EQ(Phase(), VolumeOperation::PHASE_DONE);
-  EXPECT_FALSE(Prunes(4, 4));
+  EXPECT_FALSE(Prunes("3"));
+  EXPECT_TRUE(Prunes("32"));
 }
 
-TEST_F(BackupCountTest, AcceptingTheLossOfAllBackupsTakesOneCheck) {
-  ASSERT_EQ(Start("PRUNE", "", 1, "repository: 'r' accepts_loss: true"), "");
-  FinishStep();
+TEST_F(LostBackupsTest, AcceptingTheLossOfAllBackupsTakesOneCheck) {
+  StartCheck("accepts_loss: true");
+  FinishStep("changes { lost: [1, 2, 3] }");
   EXPECT_EQ(Phase(), VolumeOperation::PHASE_FINISHING);
   EXPECT_EQ(
       StatusOf(First().statuses(), COPY_KIND_BACKUP, "r").success_unix_ms(), 0);
 }
 
-TEST_F(BackupCountTest, ABackupDuringACheckHidesNoLoss) {
-  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
-  const std::string backup = operation_;
-  EXPECT_FALSE(Prunes(5, 5));
-  ASSERT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
-  const std::string check = std::exchange(operation_, backup);
-  FinishStep("snapshots { id: '1' }");
-  operation_ = check;
-  EXPECT_FALSE(List(6, 6));
+TEST_F(LostBackupsTest, ACancelledCheckAcceptsNoLoss) {
+  StartCheck("accepts_loss: true");
+  Do("volume { cancel: '" + operation_ + "' }");
+  EXPECT_FALSE(Prunes("32"));
 }
 
-TEST_F(BackupCountTest, AFailedBackupCountsIfItIsStored) {
-  for (const char* more : {"", "snapshots { id: '2' }"}) {
-    ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
-    FinishStep(absl::StrCat("error: 'a hook has failed' ", more));
-  }
-  EXPECT_FALSE(Prunes(6, 6));
-  EXPECT_TRUE(Prunes(7, 7));
+TEST_F(LostBackupsTest, AnUnreportedBackupHidesNoLossAndIsThenExpected) {
+  EXPECT_FALSE(Prunes("432"));
+  EXPECT_TRUE(Prunes("4321"));
+  EXPECT_FALSE(Prunes("321"));
 }
 
-TEST_F(BackupCountTest, AFailedPruningIsNoLoss) {
-  EXPECT_TRUE(Prunes(6, 3));
+TEST_F(LostBackupsTest, ABackupDuringACheckHidesNoLoss) {
+  const BackupRepository sent = StartCheck();
+  BackUp("snapshots { id: '4' }");
+  EXPECT_FALSE(List(sent, "432"));
+}
+
+TEST_F(LostBackupsTest, ABackupDuringACheckIsNoLoss) {
+  const BackupRepository sent = StartCheck();
+  BackUp("snapshots { id: '4' }");
+  EXPECT_TRUE(List(sent, "321"));
+  FinishStep("is_final: true");
+  EXPECT_FALSE(Prunes("321"));
+  EXPECT_TRUE(Prunes("4321"));
+}
+
+TEST_F(LostBackupsTest, AFailedBackupCountsIfItIsStored) {
+  BackUp("error: 'a hook has failed'");
+  BackUp("error: 'a hook has failed' snapshots { id: '4' }");
+  EXPECT_FALSE(Prunes("321"));
+  EXPECT_TRUE(Prunes("4321"));
+}
+
+TEST_F(LostBackupsTest, AFailedPruningIsNoLoss) {
+  EXPECT_TRUE(Prunes("321", "1"));
   FinishStep("is_final: true error: 'killed'");
-  EXPECT_FALSE(Prunes(2, 2));
-  EXPECT_TRUE(Prunes(3, 3));
+  EXPECT_FALSE(Prunes("31"));
+  EXPECT_TRUE(Prunes("32"));
 }
 
-TEST_F(BackupCountTest, ABackupDuringACheckIsNoLoss) {
-  ASSERT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
-  const std::string check = operation_;
-  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
-  FinishStep();
-  // The listing lacks that backup, and already has the next one.
-  ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");
-  const std::string backup = std::exchange(operation_, check);
-  EXPECT_TRUE(List(7, 7));
-  FinishStep("is_final: true kept_count: 8");
-  operation_ = backup;
-  FinishStep();
-  EXPECT_TRUE(Prunes(8, 8));
+TEST_F(LostBackupsTest, WhatAnotherCheckPrunesIsNoLoss) {
+  const BackupRepository sent = StartCheck();
+  const std::string slow = operation_;
+  EXPECT_TRUE(Prunes("321", "1"));
+  operation_ = slow;
+  EXPECT_TRUE(List(sent, "32"));
+}
+
+TEST_F(LostBackupsTest, OnlyTheNewestIdsAreKept) {
+  std::vector<std::string> found;
+  for (int id = kBackupIdsMax + 9; id > 0; --id)
+    found.push_back(absl::StrCat(absl::Hex(id)));
+  const BackupChanges changes = CompareBackups(StartCheck(), found, {});
+  FinishStep("snapshots {} changes { " + changes.ShortDebugString() + " }");
+  const auto& ids = tables.FindRepository("r")->backup_ids();
+  ASSERT_EQ(ids.size(), kBackupIdsMax);
+  EXPECT_EQ(ids[0], 10);
+  EXPECT_FALSE(tables.FindOperation(operation_)->result().has_changes());
 }
 
 TEST_F(CopyChangeTest, ANamespaceGetsHalfOfTheOperations) {

@@ -1,14 +1,12 @@
 // Notices backups that something else has deleted. restic finds no fault in
 // such a repository, and a pruning would destroy what is left of them.
 
-#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/state/copies/copy_change.h"
 
@@ -42,39 +40,27 @@ std::vector<const Volume*> VolumesWithLostBackups(
   return lost;
 }
 
-// A backup is stored even if its second hook then fails.
-bool HasStoredBackup(const VolumeOperation& operation) {
-  return AddsBackup(operation.kind()) && !IsActive(operation) &&
-         (operation.phase() == VolumeOperation::PHASE_DONE ||
-          !operation.result().snapshots().empty());
+// Another check may have pruned some since this one began.
+std::vector<uint32_t> LostBackupIds(const JobTables& tables,
+                                    const VolumeOperation& check) {
+  const auto& reported = check.result().changes().lost();
+  const std::set<uint32_t> absent(reported.begin(), reported.end());
+  std::vector<uint32_t> lost;
+  for (const uint32_t id :
+       tables.FindRepository(check.repository())->backup_ids()) {
+    if (absent.contains(id)) lost.push_back(id);
+  }
+  return lost;
 }
 
-// Returns how many backups were counted too late for the listing of `check`.
-uint64_t BackupsAfter(const JobTables& tables, const VolumeOperation& check) {
-  std::set<std::string> listed;
-  for (const VolumeSnapshot& one : check.result().snapshots())
-    listed.insert(one.id());
-  return absl::c_count_if(tables.operations(), [&](const auto& entry) {
-    const VolumeOperation& other = entry.second;
-    const auto& made = other.result().snapshots();
-    return HasStoredBackup(other) && other.repository() == check.repository() &&
-           other.modify_index() > check.create_index() &&
-           (made.empty() || !listed.contains(made[0].id()));
-  });
-}
-
-// These may be in a listing already, and will be counted when they end.
-uint64_t UnfinishedBackups(const JobTables& tables,
-                           const std::string& repository) {
-  return absl::c_count_if(tables.copies().active, [&](const auto& entry) {
-    return AddsBackup(entry.second->kind()) &&
-           entry.second->repository() == repository;
-  });
-}
-
-std::string DescribeLostBackups(const std::string& repository, uint64_t count,
+std::string DescribeLostBackups(const std::string& repository,
+                                const std::vector<uint32_t>& ids,
                                 const std::vector<const Volume*>& volumes) {
-  std::string text = absl::StrCat(count, " of its backups");
+  std::string text;
+  if (!ids.empty())
+    text = absl::StrCat(ids.size(), " of its backups (",
+                        ids.size() > 1 ? "the newest was " : "",
+                        absl::Hex(ids.back(), absl::kZeroPad8), ")");
   if (!volumes.empty())
     text = "all backups of volume " + FullNameOf(*volumes[0]);
   if (volumes.size() > 1)
@@ -89,27 +75,39 @@ std::string DescribeLostBackups(const std::string& repository, uint64_t count,
 
 }  // namespace
 
-void CopyChange::SetBackupCount(const std::string& name, uint64_t count) {
-  BackupRepository repository = *tables_.FindRepository(name);
-  repository.set_backup_count(count);
+void CopyChange::ChangeBackupIds(const std::string& name,
+                                 const BackupChanges& changes) {
+  const BackupRepository* row = tables_.FindRepository(name);
+  if (row == nullptr) return;
+  std::set<uint32_t> skipped(changes.lost().begin(), changes.lost().end());
+  skipped.insert(changes.expired().begin(), changes.expired().end());
+  BackupRepository repository = *row;
+  auto& ids = *repository.mutable_backup_ids();
+  ids.Clear();
+  for (const auto* part : {&row->backup_ids(), &changes.added()}) {
+    for (const uint32_t id : *part) {
+      if (skipped.insert(id).second) ids.Add(id);
+    }
+  }
+  if (ids.size() > kBackupIdsMax)
+    ids.erase(ids.begin(), ids.end() - kBackupIdsMax);
   tables_.Put(std::move(repository));
 }
 
-void CopyChange::CountBackup(const VolumeOperation& operation) {
-  const BackupRepository* row = tables_.FindRepository(operation.repository());
-  if (row != nullptr && HasStoredBackup(operation))
-    SetBackupCount(operation.repository(), row->backup_count() + 1);
+// A backup is stored even if its second hook then fails.
+void CopyChange::NoteBackups(const VolumeOperation& operation) {
+  if (!AddsBackup(operation.kind())) return;
+  BackupChanges changes;
+  for (const VolumeSnapshot& one : operation.result().snapshots())
+    changes.add_added(ShortBackupId(one.id()));
+  ChangeBackupIds(operation.repository(), changes);
 }
 
 std::string CopyChange::NoteLostBackups(const VolumeOperation& check) {
-  const uint64_t expected =
-      tables_.FindRepository(check.repository())->backup_count();
-  const uint64_t found =
-      check.result().found_count() + BackupsAfter(tables_, check);
+  const std::vector<uint32_t> ids = LostBackupIds(tables_, check);
   const auto lost = VolumesWithLostBackups(tables_, check);
-  if (lost.empty() && found >= expected) return "";
-  const std::string error =
-      DescribeLostBackups(check.repository(), expected - found, lost);
+  if (lost.empty() && ids.empty()) return "";
+  std::string error = DescribeLostBackups(check.repository(), ids, lost);
   for (const Volume* row : lost) {
     Volume volume = *row;
     for (CopyStatus& status : *volume.mutable_statuses()) {
@@ -118,21 +116,18 @@ std::string CopyChange::NoteLostBackups(const VolumeOperation& check) {
     }
     change_.Save(std::move(volume));
   }
-  // The count is 0 once the operator has accepted the loss.
-  return expected == 0 ? "" : error;
+  return error;
 }
 
-// The count falls before anything is deleted, because the final step may fail.
+// The final step may fail halfway, so the expired IDs are dropped before it.
 void CopyChange::OnChecked(VolumeOperation operation) {
-  const bool has_pruned = operation.phase() == VolumeOperation::PHASE_FINISHING;
-  const std::string error = has_pruned ? "" : NoteLostBackups(operation);
+  if (operation.phase() == VolumeOperation::PHASE_FINISHING)
+    return End(std::move(operation), VolumeOperation::PHASE_DONE);
+  const std::string error = NoteLostBackups(operation);
   operation.mutable_result()->clear_snapshots();
-  if (!error.empty()) return Fail(std::move(operation), error);
-  const uint64_t kept = operation.result().kept_count();
-  SetBackupCount(operation.repository(),
-                 kept - std::min(kept, UnfinishedBackups(
-                                           tables_, operation.repository())));
-  if (has_pruned) return End(std::move(operation), VolumeOperation::PHASE_DONE);
+  if (!error.empty() && !operation.accepts_loss())
+    return Fail(std::move(operation), error);
+  ChangeBackupIds(operation.repository(), operation.result().changes());
   operation.set_phase(VolumeOperation::PHASE_FINISHING);
   Save(std::move(operation));
 }

@@ -99,6 +99,7 @@ std::string DescribeArrival(const JobTables& tables,
 }  // namespace
 
 void CopyChange::Save(VolumeOperation operation) {
+  if (operation.has_result()) operation.mutable_result()->clear_changes();
   operation.set_modify_index(change_.index());
   operation.set_modify_unix_ms(change_.now());
   tables_.Put(std::move(operation));
@@ -340,7 +341,7 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
       }
     }
   }
-  CountBackup(operation);
+  NoteBackups(operation);
   const BackupRepository* known =
       tables_.FindRepository(operation.repository());
   if (known == nullptr || operation.kind() < COPY_KIND_OPEN) return;
@@ -352,7 +353,7 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
       if (known->undo().empty()) return tables_.Remove(*known);
       repository.ParseFromString(known->undo());
       *repository.mutable_unrestored() = known->unrestored();
-      repository.set_backup_count(known->backup_count());
+      *repository.mutable_backup_ids() = known->backup_ids();
       return tables_.Put(std::move(repository));
     }
     // A schedule says that the recovery is complete.
@@ -370,7 +371,7 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
       if (!one.has_volume() && one.id().empty()) names.insert(kUnlistedVolumes);
     }
     repository.mutable_unrestored()->Assign(names.begin(), names.end());
-    repository.set_backup_count(operation.result().found_count());
+    *repository.mutable_backup_ids() = operation.result().changes().added();
   }
   if (operation.kind() == COPY_KIND_OPEN)
     NoteClusterBackups(operation.result(), *repository.mutable_statuses());

@@ -186,6 +186,7 @@ void CopyChange::Take(const std::string& host_id, const VolumeResult& result) {
   if (known == nullptr || known->host_id() != host_id ||
       result.error().size() > kEventBytesMax ||
       result.snapshots_size() > kSnapshotsMax ||
+      result.changes().added_size() > kBackupIdsMax ||
       known->phase() != (result.is_final() ? VolumeOperation::PHASE_FINISHING
                                            : VolumeOperation::PHASE_COPYING)) {
     return;

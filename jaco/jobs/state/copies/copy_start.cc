@@ -55,6 +55,7 @@ class StartCheck {
     operation.set_kind(kind_);
     operation.set_scheduled(request_.scheduled());
     operation.set_is_partial(request_.is_partial());
+    operation.set_accepts_loss(request_.accepts_loss());
     if (kind_ <= COPY_KIND_LIST)
       operation.set_name_space(request_.name_space());
     if (kind_ != COPY_KIND_ADOPT && kind_ != COPY_KIND_BACKUP)
@@ -331,8 +332,6 @@ absl::Status CopyChange::Start(const VolumeStart& request) {
       Audit("volume_" + kind, item.name());
     *operation.add_items() = item;
   }
-  if (request.kind() == COPY_KIND_PRUNE && request.accepts_loss())
-    SetBackupCount(operation.repository(), 0);
   if (operation.peer_id() == operation.host_id()) operation.clear_peer_id();
   operation.set_id(change_.NewId());
   operation.set_create_index(change_.index());

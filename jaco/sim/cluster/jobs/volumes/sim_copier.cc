@@ -18,13 +18,18 @@ namespace {
 
 constexpr int kConnectAttemptsMax = 10;
 
-jobs::VolumeResult ListVolumeBackups(const VolumeSite& site) {
+jobs::VolumeResult ListVolumeBackups(const VolumeSite& site,
+                                     const jobs::BackupRepository& repository) {
   jobs::VolumeResult result;
+  std::vector<std::string> ids;
   // NOLINTNEXTLINE(modernize-loop-convert): clang 14 lacks views::reverse.
-  for (auto it = site.backups.rbegin(); it != site.backups.rend(); ++it)
+  for (auto it = site.backups.rbegin(); it != site.backups.rend(); ++it) {
     *result.add_snapshots() = it->snapshot;
-  result.set_found_count(site.backups.size());
-  result.set_kept_count(site.backups.size());
+    ids.push_back(it->snapshot.id());
+  }
+  *result.mutable_changes() = jobs::CompareBackups(repository, ids, {});
+  JACO_CHECK_MSG(result.changes().lost().empty(),
+                 "the servers expect a backup that was never stored");
   return result;
 }
 
@@ -152,7 +157,7 @@ void SimCopier::Complete(Transfer& transfer) {
     return End(transfer, absl::AbortedError("the copy was interrupted"));
   if (step.kind() == jobs::COPY_KIND_OPEN ||
       step.kind() == jobs::COPY_KIND_PRUNE)
-    return End(transfer, ListVolumeBackups(site_));
+    return End(transfer, ListVolumeBackups(site_, step.repository()));
   jobs::VolumeResult result;
   for (int i = 0; i < step.items_size(); ++i) {
     const jobs::Volume& label = step.items(i).volume();
