@@ -57,8 +57,7 @@ class VolumeBackup {
     const std::string parent_file = worker_.StatePath(
         names_[0], "parent-" + worker_.step().repository().name());
     parent_ = ReadOrEmpty(parent_file);
-    absl::Status status = CheckSqliteLogs(worker_, paths_);
-    if (status.ok()) status = LivePasses();
+    absl::Status status = LivePasses();
     if (status.ok() && !is_quiet_) status = ConsistentPass();
     if (status.ok()) status = repository_.Commit(draft_, Tags());
     if (status.ok())
@@ -95,7 +94,7 @@ class VolumeBackup {
   }
 
   absl::Status FindSettled() {
-    const auto settled_ns = FlushVolumes(paths_);
+    const auto settled_ns = BeginLivePass(worker_, paths_);
     if (!settled_ns.ok()) return settled_ns.status();
     std::vector<uint64_t> versions;
     const absl::Status status = Scan(*settled_ns, [&](const ListedFile& file) {

@@ -32,7 +32,6 @@
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
-#include "jaco/jobs/files/lone_database.h"
 
 namespace jaco::agent::copier {
 namespace {
@@ -147,8 +146,6 @@ absl::StatusOr<int64_t> FlushVolumes(const std::vector<std::string>& paths) {
 absl::Status ListFiles(
     const std::string& path, int64_t settled_ns,
     absl::FunctionRef<absl::Status(const ListedFile&)> visit) {
-  // A database in the middle of a commit is not idle, however old its file is.
-  if (jobs::files::IsCommitting(path)) settled_ns = 0;
   return FileLister(path, settled_ns, visit).Visit(AT_FDCWD, path + "/.", "");
 }
 

@@ -62,7 +62,7 @@ class PeerSession {
       case PeerRequest::KIND_LIST_LIVE:
         return Respond(ListLive());
       default:
-        return Respond(List(0));
+        return Respond(ListStopped());
     }
   }
 
@@ -111,10 +111,15 @@ class PeerSession {
   }
 
   absl::Status ListLive() const {
-    if (absl::Status status = CheckSqliteLogs(worker_, paths_); !status.ok())
-      return status;
-    const auto settled_ns = FlushVolumes(paths_);
+    const auto settled_ns = BeginLivePass(worker_, paths_);
     return settled_ns.ok() ? List(*settled_ns) : settled_ns.status();
+  }
+
+  // The stop may have killed a service in the middle of a commit.
+  absl::Status ListStopped() const {
+    absl::Status status = CheckSqliteLogs(worker_, paths_);
+    status.Update(CheckSqliteJournals(worker_, paths_));
+    return status.ok() ? List(0) : status;
   }
 
   absl::Status ListPaused() {

@@ -4,10 +4,12 @@
 #ifndef JACO_AGENT_COPIER_SQLITE_LOGS_H_
 #define JACO_AGENT_COPIER_SQLITE_LOGS_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "jaco/agent/copier/worker.h"
 
 namespace jaco::agent::copier {
@@ -16,7 +18,12 @@ namespace jaco::agent::copier {
 absl::Status CheckSqliteLogs(const Worker& worker,
                              const std::vector<std::string>& paths);
 // Fails if a copy of this instant would need a journal that is in a container.
-absl::Status CheckSqliteJournals(const std::vector<std::string>& paths);
+absl::Status CheckSqliteJournals(const Worker& worker,
+                                 const std::vector<std::string>& paths);
+// Calls CheckSqliteLogs and FlushVolumes. No file counts as settled while a
+// database is in the middle of a commit, however old its file is.
+absl::StatusOr<int64_t> BeginLivePass(const Worker& worker,
+                                      const std::vector<std::string>& paths);
 
 }  // namespace jaco::agent::copier
 

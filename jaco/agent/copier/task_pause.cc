@@ -181,13 +181,13 @@ absl::Status TaskPause::Freeze() {
 absl::Status TaskPause::FreezeBetweenCommits() {
   const Instant deadline = env::PosixClock().Now() + kCommitTimeout;
   while (true) {
-    absl::Status status = CheckSqliteJournals(paths_);
+    absl::Status status = CheckSqliteJournals(worker_, paths_);
     if (status.ok()) {
       status = Freeze();
       if (channel_.ok()) env::ReadRest(channel_.get(), 1);
       if (status.ok()) status = Check();
       if (!status.ok()) return status;
-      status = CheckSqliteJournals(paths_);
+      status = CheckSqliteJournals(worker_, paths_);
       if (!status.ok()) Thaw();
     }
     if (status.ok() || env::PosixClock().Now() >= deadline) return status;

@@ -355,24 +355,50 @@ class VolumeCopiesTest(ContainersTest):
     ending.start()
     self.volume('backup', 'rows')
     ending.join()
-    self.check_sqlite_file_in_a_directory(self.path() / 'inner')
 
-  def check_sqlite_file_in_a_directory(self, file):
-    for target, code in (file, 0), (self.files / 'mounted', 1):
-      if target != file:
-        target.touch()
-        run('mount', '--bind', file, target)
-        self.addCleanup(run, 'umount', target)
-      with contextlib.closing(sqlite3.connect(target)) as database:
-        database.executescript(
-            f'PRAGMA journal_mode=WAL; CREATE TABLE t{code}(x)')
-        output = self.volume('backup', 'rows', code=code)
-    self.assertIn('SQLite file inner', output)
-    with contextlib.closing(sqlite3.connect(target)) as database:
-      database.executescript('PRAGMA journal_mode=DELETE; BEGIN EXCLUSIVE')
-      # Only a volume with changes is paused.
-      os.utime(file, (0, 0))
+  def test_an_sqlite_file_of_a_directory(self):
+    _, second = self.submit(self.begin(2),
+                            self.container('t', 'sleep 600', MOUNTS))
+    self.add_repository(f'node:{second.name}')
+    file, move = self.path() / 'db', ('move', 'rows', '--node', second.name)
+
+    def execute(script):
+      with contextlib.closing(sqlite3.connect(file)) as database:
+        database.executescript(script)
+
+    def mount_at(target):
+      self.submit([], 'durable = true\n' + self.container(
+          'app', 'sleep 600', MOUNTS + 'mount {\ntype = "volume"\n'
+          f'source = "rows"\ntarget = "{target}"\n'
+          'volume_options {\nsubpath = "db"\n}\n}\n'))
+
+    execute('PRAGMA journal_mode=WAL; CREATE TABLE t(x)')
+    mount_at('/wal/db')  # The log is in a volume too.
+    self.volume('backup', 'rows')
+    mount_at('/db')
+    self.assertRegex(self.volume('backup', 'rows', code=1),
+                     'file /db of app .* in WAL mode')
+    with contextlib.closing(sqlite3.connect(file)) as database:
+      database.executescript('PRAGMA journal_mode=DELETE; PRAGMA synchronous=0;'
+                             'BEGIN EXCLUSIVE; INSERT INTO t VALUES (1)')
+      time.sleep(2.1)  # The volume looks idle from now on.
       self.assertIn('middle of a commit', self.volume('backup', 'rows', code=1))
+      shutil.copy(f'{file}-journal', self.path('wal') / 'journal')
+
+    # A service that is killed in that commit leaves this file.
+    self.execute_in_app('cp /wal/journal /db-journal')
+    self.assertIn('unfinished commit', self.volume(*move, code=1))
+    wait('the restart', lambda: self.running('db'))
+    self.execute_in_app('rm /db-journal')
+    self.jaco('job', 'stop', 'db')
+    wait('the stop', lambda: not self.running('db'))
+    execute('PRAGMA journal_mode=WAL')
+    self.assertIn('in WAL mode', self.volume('backup', 'rows', code=1))
+    execute('PRAGMA journal_mode=DELETE')
+    self.volume(*move)
+
+  def execute_in_app(self, script):
+    self.jaco('alloc', 'exec', self.running('db')[0]['ID'], 'sh', '-c', script)
 
   def test_reflinks(self):
     image, disk = self.files / 'image', self.files / 'disk'

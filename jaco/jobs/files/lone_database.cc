@@ -4,13 +4,14 @@
 #include <unistd.h>
 
 #include <cstddef>
-#include <cstdint>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/files/manifest.h"
 #include "jaco/jobs/files/project_volume.h"
+#include "jaco/jobs/files/tree.h"
 
 namespace jaco::jobs::files {
 namespace {
@@ -18,10 +19,9 @@ namespace {
 // From https://sqlite.org/fileformat.html.
 constexpr absl::string_view kSqliteMagic("SQLite format 3\0", 16);
 constexpr size_t kWriteVersionOffset = 18;
-constexpr char kJournalVersion = 1;
 constexpr char kWalVersion = 2;
 constexpr off_t kPendingLockByte = off_t{1} << 30;
-constexpr off_t kSharedLockByte = kPendingLockByte + 2;
+constexpr absl::string_view kJournalMagic = "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7";
 
 // Returns 0 for any other file.
 char SqliteWriteVersionOf(const env::Descriptor& file) {
@@ -33,18 +33,18 @@ char SqliteWriteVersionOf(const env::Descriptor& file) {
   return header.back();
 }
 
-// Fails unless the volume stands for a single file.
-env::Descriptor OpenLoneFile(const std::string& path) {
-  const env::Descriptor volume = env::OpenDirectoryAt(AT_FDCWD, path + "/.");
-  if (!volume.ok() || !IsProjectVolume(volume.get())) return {};
-  return env::OpenRegularAt(volume.get(), kContent, O_RDONLY);
+env::Descriptor OpenBelow(const Tree& tree, const std::string& path) {
+  if (absl::StrContains("/" + path + "/", "/../")) return {};
+  const Location place = Locate(tree, ScopeOf(path));
+  return env::OpenRegularAt(place.parent.get(), place.name, O_RDONLY);
 }
 
-// Returns true if a process has a lock that conflicts with this one.
-bool IsLockedAgainst(const env::Descriptor& file, int16_t type, off_t byte) {
-  struct flock lock = {
-      .l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
-  return fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+// Fails unless the mount is of a single file.
+env::Descriptor OpenLoneFile(const std::string& path,
+                             const std::string& subpath) {
+  const env::Descriptor volume = env::OpenDirectoryAt(AT_FDCWD, path + "/.");
+  return OpenBelow(
+      {volume.get(), IsProjectVolume(volume.get()) ? kContent : "."}, subpath);
 }
 
 }  // namespace
@@ -54,28 +54,26 @@ bool UsesWriteAheadLog(int at, const std::string& name) {
          kWalVersion;
 }
 
-bool HasLogElsewhere(int at, const std::string& name) {
-  const env::Descriptor file = env::OpenRegularAt(at, name, O_RDONLY);
-  return SqliteWriteVersionOf(file) == kWalVersion &&
-         IsLockedAgainst(file, F_WRLCK, kSharedLockByte) &&
-         faccessat(at, (name + "-wal").c_str(), F_OK, 0) != 0;
+bool IsWalDatabase(const std::string& path, const std::string& subpath) {
+  return SqliteWriteVersionOf(OpenLoneFile(path, subpath)) == kWalVersion;
 }
 
-bool HasJournalElsewhere(int at, const std::string& name) {
-  const env::Descriptor file = env::OpenRegularAt(at, name, O_RDONLY);
-  return SqliteWriteVersionOf(file) == kJournalVersion &&
-         IsLockedAgainst(file, F_RDLCK, kPendingLockByte) &&
-         faccessat(at, (name + "-journal").c_str(), F_OK, 0) != 0;
-}
-
-bool IsWalDatabase(const std::string& path) {
-  return SqliteWriteVersionOf(OpenLoneFile(path)) == kWalVersion;
-}
-
-bool IsCommitting(const std::string& path) {
-  const env::Descriptor file = OpenLoneFile(path);
+bool IsCommitting(const std::string& path, const std::string& subpath) {
+  const env::Descriptor file = OpenLoneFile(path, subpath);
+  struct flock lock = {.l_type = F_RDLCK,
+                       .l_whence = SEEK_SET,
+                       .l_start = kPendingLockByte,
+                       .l_len = 1};
   return SqliteWriteVersionOf(file) != 0 &&
-         IsLockedAgainst(file, F_RDLCK, kPendingLockByte);
+         fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+bool HasHotJournal(const std::string& root, const std::string& database) {
+  const env::Descriptor top = env::OpenDirectoryAt(AT_FDCWD, root);
+  const env::Descriptor file =
+      OpenBelow({top.get(), "."}, database + "-journal");
+  return file.ok() &&
+         env::ReadRest(file.get(), kJournalMagic.size()) == kJournalMagic;
 }
 
 }  // namespace jaco::jobs::files

@@ -12,15 +12,15 @@ namespace jaco::jobs::files {
 // Returns true if `name` is an SQLite database in WAL mode. `at` is an open
 // directory or AT_FDCWD.
 bool UsesWriteAheadLog(int at, const std::string& name);
-// Returns true if such a database is also open, and its log is not beside it.
-bool HasLogElsewhere(int at, const std::string& name);
-// Returns true if `name` is a database in the middle of a commit, and its
-// journal is not beside it.
-bool HasJournalElsewhere(int at, const std::string& name);
 
-// These two take the path of a volume, and concern those of a single file.
-bool IsWalDatabase(const std::string& path);
-bool IsCommitting(const std::string& path);
+// These two concern what a task gets if it mounts `subpath` of the volume at
+// `path`.
+bool IsWalDatabase(const std::string& path, const std::string& subpath);
+bool IsCommitting(const std::string& path, const std::string& subpath);
+
+// Returns true if the directory `root` has a journal that SQLite would roll
+// back into `database`, which is a path below it.
+bool HasHotJournal(const std::string& root, const std::string& database);
 
 }  // namespace jaco::jobs::files
 

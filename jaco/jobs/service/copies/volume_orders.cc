@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/service/copies/volume_mounts.h"
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/server/crypto/keyring.h"
@@ -49,6 +50,7 @@ VolumeGrant GrantFor(const JobTables& tables,
   if (!CopiesFromPeer(operation.kind())) return grant;
   for (const VolumeOperation::Item& item : operation.items())
     grant.add_directories(DirectoryOf(*tables.FindVolume(item.source_id())));
+  *grant.mutable_mounts() = OuterMountsOf(tables, operation);
   return grant;
 }
 
@@ -200,6 +202,8 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
   step.set_is_final(operation.phase() == VolumeOperation::PHASE_FINISHING);
   for (const auto& item : operation.items())
     *step.add_items() = StepItemOf(tables, operation, item);
+  if (operation.kind() == COPY_KIND_BACKUP)
+    *step.mutable_mounts() = OuterMountsOf(tables, operation);
   if (!operation.peer_id().empty())
     *step.mutable_peer() = TransferPeerOf(tables, operation.peer_id());
   const BackupRepository* row = tables.FindRepository(operation.repository());
