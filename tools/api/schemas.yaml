@@ -190,7 +190,7 @@ schemas:
     {Kind: text, Volume: 'text?', Node: 'text?', Repository: 'text?', Listing: 'text?', Backup: 'text?',
      Name: 'text?', Interval: 'int?', All: 'bool?', Alone: 'bool?', 'Off': 'bool?', AcceptLoss: 'bool?',
      After: 'int?'}
-  VolumeBackups: [{ID: text, Time: int, Name: text, Namespace: text, NodeName: text}]
+  VolumeBackups: [{ID: text, Time: int, Name: text, Namespace: text, NodeName: text, Bytes: int}]
   VolumeOperation:
     {ID: text, Kind: text, Phase: text, Namespace: text, NodeID: text, NodeName: text, PeerName: text,
      Items: [{Name: text, SourceID: text, TargetID: text, Backup: text}], Repository: text,

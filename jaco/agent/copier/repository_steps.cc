@@ -91,7 +91,7 @@ std::string ReadDataOption(const Backups& all, int64_t now_ms) {
   std::set<std::string> seen;
   uint64_t bytes = 0;
   for (const Backup& backup : all) {
-    if (seen.insert(backup.series).second) bytes += backup.bytes;
+    if (seen.insert(backup.series).second) bytes += backup.snapshot.bytes();
   }
   if (bytes <= kFullCheckBytesMax) return "--read-data";
   const int64_t day = now_ms / Seconds(24 * 3600).milliseconds();
@@ -165,7 +165,7 @@ absl::Status RestoreVolumes(Worker& worker, Repository& repository) {
     const auto backup = ChooseBackup(*all, worker.step(), item);
     if (!backup.ok()) return backup.status();
     targets[worker.PathOf(item.volume().directory())] = *backup;
-    result.set_bytes_total(result.bytes_total() + backup->bytes);
+    result.set_bytes_total(result.bytes_total() + backup->snapshot.bytes());
     *result.add_snapshots() = backup->snapshot;
   }
   absl::c_stable_sort(

@@ -63,11 +63,13 @@ bool ParseLabelTag(absl::string_view tag, Backup& backup) {
   const std::pair<std::string, std::string> parts = absl::StrSplit(tag, ':');
   jobs::Volume& label = *backup.snapshot.mutable_volume();
   std::string bytes;
-  if (!absl::SimpleAtoi(parts.first, &backup.bytes) ||
+  uint64_t size = 0;
+  if (!absl::SimpleAtoi(parts.first, &size) ||
       !absl::WebSafeBase64Unescape(parts.second, &bytes) ||
       bytes.size() > jobs::kLabelBytesMax || !label.ParseFromString(bytes)) {
     return false;
   }
+  backup.snapshot.set_bytes(size);
   // The servers refuse the fields of later versions.
   label.DiscardUnknownFields();
   backup.series = absl::StrCat(jobs::FullNameOf(label), "/", label.origin_id());

@@ -25,7 +25,6 @@ inline constexpr char kClusterIdTag[] = "cluster=";
 // One volume in a snapshot, or a snapshot without volumes.
 struct Backup {
   jobs::VolumeSnapshot snapshot;
-  uint64_t bytes = 0;
   // Retention applies to each series: a volume's origin, or a cluster. A draft
   // has none.
   std::string series;

@@ -481,6 +481,7 @@ class VolumeCopiesTest(ContainersTest):
     self.assertRegex(self.outcome(backup)['Error'], 'lost its lock.*clocks$')
     self.assertEqual(os.listdir(repository / 'snapshots'), [])
     self.volume('backup', 'rows')
+    self.assertRegex(self.volume('backups', 'rows'), r'rows .* 4 B\n')
     self.check_lost_backup(repository)
     for snapshot in repository.glob('snapshots/*'):
       snapshot.unlink()

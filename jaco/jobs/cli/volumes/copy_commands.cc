@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/cli/output/command_usage.h"
 #include "jaco/jobs/cli/volumes/operation_runner.h"
 
 namespace jaco::jobs::cli {
@@ -138,12 +139,13 @@ int RunCopyCommand(JobClient& client, const std::string& kind,
 }
 
 int PrintBackups(JobClient& client, const std::vector<cmd::Json>& backups) {
-  cmd::Rows rows = {{"ID", "VOLUME", "NODE", "TIME", "AGE"}};
+  cmd::Rows rows = {{"ID", "VOLUME", "NODE", "TIME", "AGE", "SIZE"}};
   std::vector<std::string> objects;
   for (const cmd::Json& one : backups) {
     rows.push_back({cmd::ShortId(one["ID"]), one["Name"].Text(),
                     one["NodeName"].Text(), cmd::Moment(one["Time"]),
-                    cmd::Roughly(absl::Now() - cmd::TimeOf(one["Time"]))});
+                    cmd::Roughly(absl::Now() - cmd::TimeOf(one["Time"])),
+                    BinarySize(one["Bytes"].Number())});
     objects.push_back(one.Serialize());
   }
   if (!client.wants_table())

@@ -51,7 +51,8 @@ json::array BackupsValue(const VolumeOperation& operation) {
                                 {"Time", UnixNanos(one.unix_ms())},
                                 {"Name", one.volume().name()},
                                 {"Namespace", one.volume().name_space()},
-                                {"NodeName", one.host_name()}});
+                                {"NodeName", one.host_name()},
+                                {"Bytes", one.bytes()}});
   }
   return list;
 }

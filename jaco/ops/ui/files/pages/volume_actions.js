@@ -4,7 +4,7 @@
 import {ApiError, get, optional, read, send, sleep} from '../core/api.js';
 import {confirmAction} from '../core/dialog.js';
 import {h} from '../core/dom.js';
-import {age, moment, plain, withCode} from '../core/format.js';
+import {age, moment, plain, size, withCode} from '../core/format.js';
 import {can} from '../core/session.js';
 import {field, notice, picker, textInput} from '../core/widgets.js';
 
@@ -225,8 +225,8 @@ export async function restore(volume) {
   });
   if (!listed) return;
   const options = listing.backups.map(
-      (/** @type {any} */ {ID, Time, NodeName}) => [ID, [
-        age(Time).textContent, moment(Time).textContent, NodeName
+      (/** @type {any} */ {ID, Time, NodeName, Bytes}) => [ID, [
+        age(Time).textContent, moment(Time).textContent, NodeName, size(Bytes)
       ].join(', ')]);
   const body = [
     'Its services restart without the writes since the backup. ' +
