@@ -12,7 +12,6 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/requirements.h"
-#include "jaco/jobs/state/copies/copy_errors.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 
 namespace jaco::server {
@@ -35,10 +34,9 @@ struct CopyRoutine {
   std::string error;
 };
 
-// Leaves out the errors that operators cause, and one that has its own warning.
+// Leaves out the errors that operators cause.
 std::string FailureOfCopy(const jobs::CopyStatus& status) {
   const std::string& error = status.error();
-  if (error == jobs::kCopiedInParts) return "";
   return error == "cancelled" || error.starts_with("interrupted by") ? ""
                                                                      : error;
 }
@@ -212,7 +210,7 @@ class VolumeAssessor {
   // One warning stands for all such volumes of a namespace on a node.
   void WarnIfCopiedInParts(const jobs::Volume& volume) {
     const auto is_partial = [](const jobs::CopyStatus& status) {
-      return status.error() == jobs::kCopiedInParts;
+      return status.is_partial();
     };
     if (absl::c_none_of(volume.statuses(), is_partial) ||
         !copied_in_parts_.emplace(volume.name_space(), volume.host_id()).second)

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/health/job_health.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/jobs/state/copies/copy_errors.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/server/permissions.h"
 
@@ -124,9 +123,8 @@ TEST_F(VolumeSafetyTest, OnlyARecentCopyElsewhereProtects) {
 
 TEST_F(VolumeSafetyTest, VolumesThatAreCopiedInPartsShareAWarning) {
   PutRepository("location: 's3:x'");
-  const std::string status = Success(
-      "BACKUP",
-      absl::StrCat("repository: 'r' error: '", jobs::kCopiedInParts, "'"));
+  const std::string status =
+      Success("BACKUP", "repository: 'r' is_partial: true");
   Put(status);
   Put("id: 'second' name: 'second'" + status);
   EXPECT_EQ(Codes(), "warning volume_backup;");

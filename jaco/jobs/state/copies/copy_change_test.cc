@@ -438,14 +438,14 @@ TEST_F(CopyChangeTest, ACheckFailsIfRecordedBackupsAreGone) {
   EXPECT_FALSE(keeps_backup(""));
 }
 
-TEST_F(CopyChangeTest, APartialBackupCountsButKeepsAnError) {
+TEST_F(CopyChangeTest, APartialBackupCountsButIsMarked) {
   Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
   ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r' is_partial: true"), "");
   FinishStep();
   const CopyStatus& status =
       StatusOf(First().statuses(), COPY_KIND_BACKUP, "r");
   EXPECT_NE(status.success_unix_ms(), 0);
-  EXPECT_THAT(status.error(), HasSubstr("not from one instant"));
+  EXPECT_TRUE(status.is_partial());
 }
 
 // In these tests, each digit of a string is the ID of a backup.

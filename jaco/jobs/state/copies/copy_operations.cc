@@ -10,7 +10,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/state/copies/copy_change.h"
-#include "jaco/jobs/state/copies/copy_errors.h"
 
 namespace jaco::jobs {
 namespace {
@@ -66,7 +65,7 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
   status.set_failure_unix_ms(failed ? now_ms : 0);
   if (failed) return;
   status.set_success_unix_ms(operation.create_unix_ms());
-  if (operation.is_partial()) status.set_error(kCopiedInParts);
+  status.set_is_partial(operation.is_partial());
 }
 
 // The status reserves the repository for servers; see WhyHostMayNotOpen.
