@@ -114,12 +114,12 @@ class ReplicasTest(ContainersTest):
     self.expect_starts(5, 5)
     self.assertEqual(self.inside('cat /motto; hostname'), 'a' + name)
 
-  def start_server(self, update: str = '') -> str:
+  def start_server(self) -> str:
     """Starts a service without volumes, whose updates have canaries."""
     self.registry.image = Image({'local/starts': 'i', 'secrets/key': 'k',
                                  'store/starts': ''})
     (self.files / 'compose.yaml').write_text(
-        COMPOSE.replace('100ms', '100ms' + update) +
+        COMPOSE +
         "    healthcheck: {test: [CMD, sh, -c, ':'], interval: 200ms}\n")
     self.apply()
     return self.inside('hostname')
@@ -128,25 +128,18 @@ class ReplicasTest(ContainersTest):
     (self.files / 'motto').write_text(motto)
     self.apply()
 
-  def canaries(self) -> int:
-    groups = self.get('/v1/job/shop/deployment')['TaskGroups']
-    return groups['app']['DesiredCanaries']
-
   def test_a_server_keeps_its_container_if_only_files_change(self) -> None:
     name = self.start_server()
     self.edit('b')
+    expect('the canary to stop', lambda: len(self.running('shop')), 1)
     self.expect_starts(2, 2)
     self.assertEqual(self.inside('cat /motto; hostname'), 'b' + name)
     self.jaco('rollback', 'shop', '--wait')
+    expect('the canary to stop', lambda: len(self.running('shop')), 1)
     self.expect_starts(3, 3)
     self.assertEqual(self.inside('cat /motto; hostname'), 'a' + name)
     self.apply('--recreate', 'app')
-    self.assertEqual(self.canaries(), 1)
-
-  def test_start_first_can_be_chosen_for_files_too(self) -> None:
-    self.start_server(', order: start-first')
-    self.edit('b')
-    self.assertEqual(self.canaries(), 1)
+    self.expect_starts(1, 1)
 
 
 if __name__ == '__main__':

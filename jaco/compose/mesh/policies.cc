@@ -222,12 +222,6 @@ void FillUpdateOrder(MeshService& service, const Value* given, bool global) {
   if (order.empty() && (group.count() != 1 || !has_clients)) return;
   group.mutable_update()->set_canaries(group.count());
   group.mutable_update()->set_auto_promote(group.count() > 0);
-  // Docker keeps a container's own files when a mounted file is edited.
-  group.set_restarts_for_files(
-      order.empty() && group.durable() &&
-      absl::c_any_of(group.tasks(), [](const jobs::Task& task) {
-        return !task.container().read_only_root();
-      }));
 }
 
 }  // namespace

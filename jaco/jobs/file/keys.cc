@@ -204,7 +204,6 @@ constexpr Key kGroupKeys[] = {
     Plain("every_node", Key::kBool),
     Plain("durable", Key::kBool),
     Plain("wait_for_node", Key::kBool),
-    Plain("restart_for_files", Key::kBool),
     Only("max_client_disconnect", Key::kTime, "0s"),
     Only("max_run_duration", Key::kTime, "0s"),
     Only("prevent_reschedule_on_lost", Key::kBool, "false"),

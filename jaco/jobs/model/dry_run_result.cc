@@ -157,13 +157,6 @@ bool HasSameContainers(const Job& before, const Job& after,
                          ContainerSettingsOf(after, group), group);
 }
 
-bool OnlyRestarts(const Job& before, const Job& after,
-                  const std::string& group) {
-  return FindGroup(after, group)->restarts_for_files() &&
-         NeedsReplacing(before, after, group) &&
-         HasSameContainers(before, after, group);
-}
-
 void CarryOverFinishedWork(const JobVersion& before, JobVersion& next) {
   next.clear_unchanged_since();
   const Job& job = next.job();

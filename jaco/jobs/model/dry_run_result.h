@@ -48,10 +48,6 @@ bool MayNeedReplacing(const Job& before, const Job& after,
 // Returns true if a durable replica can keep its containers in this update.
 bool HasSameContainers(const Job& before, const Job& after,
                        const std::string& group);
-// Returns true if this update restarts the replicas in their containers instead
-// of starting canaries.
-bool OnlyRestarts(const Job& before, const Job& after,
-                  const std::string& group);
 
 // Sets `unchanged_since` in `next`, which follows `before` and has its index.
 void CarryOverFinishedWork(const JobVersion& before, JobVersion& next);

@@ -95,8 +95,6 @@ void CheckKind(const Job& job, const Group& group,
                   "durable needs a service or system job");
   inspection.Want(group.durable() || !group.waits_for_node(),
                   "wait_for_node needs durable");
-  inspection.Want(group.durable() || !group.restarts_for_files(),
-                  "restart_for_files needs durable");
   inspection.Want(!group.every_node() ||
                       (is_service && !group.may_complete() &&
                        !group.rebalance() && group.update().canaries() == 0),

@@ -24,6 +24,7 @@ struct Successor {
   const Group* group = nullptr;  // Null if the allocation only stops.
   bool moves = false;
   bool is_canary = false;
+  bool has_stand_in = false;
   bool has_same_containers = false;
   bool takes_volumes = false;  // True if the volumes move with it.
 };
@@ -102,6 +103,10 @@ void WarnAboutData(const JobTables& tables, const Allocation& allocation,
       warn(
           "gets new containers on another node, so files outside its volumes "
           "will be lost");
+    } else if (next.has_stand_in) {
+      warn(
+          "keeps its containers, but not the files of the canary that serves "
+          "while they restart");
     } else if (!KeepsData(group) && !inherits &&
                (next.is_canary || !next.has_same_containers)) {
       warn(
@@ -174,15 +179,17 @@ std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
     if (is_new && group.durable())
       same->second = HasSameContainers(tables.VersionOf(*previous).job(), job,
                                        group.name());
-    WarnAboutData(tables, *previous,
-                  {.group = &group,
-                   .moves = placement.host_id() != previous->host_id(),
-                   .is_canary = previous->host_seat() == 0 &&
-                                placement.cause() == CAUSE_UPDATE &&
-                                placement.slot() < group.update().canaries() &&
-                                !(group.restarts_for_files() && same->second),
-                   .has_same_containers = same->second},
-                  warnings);
+    const bool is_canary = previous->host_seat() == 0 &&
+                           placement.cause() == CAUSE_UPDATE &&
+                           placement.slot() < group.update().canaries();
+    WarnAboutData(
+        tables, *previous,
+        {.group = &group,
+         .moves = placement.host_id() != previous->host_id(),
+         .is_canary = is_canary,
+         .has_stand_in = is_canary && OutlastsItsCanary(tables, *previous, job),
+         .has_same_containers = same->second},
+        warnings);
   }
   std::vector<std::string> list(warnings.begin(), warnings.end());
   if (list.size() > kPlanWarningsMax) {

@@ -94,7 +94,7 @@ class GroupScheduler {
                                 ? canary.canary()
                                 : canary.verdict() == VERDICT_HEALTHY &&
                                       canary.slot() < group_.count() &&
-                                      !canary.held();
+                                      !canary.held() && !canary.stands_in();
       if (IsLive(canary) && IsCurrent(canary) && is_ready &&
           builder_.HasRoom()) {
         builder_.plan.add_adoptions(canary.id());
@@ -192,7 +192,27 @@ class GroupScheduler {
            });
   }
 
+  // Returns true until the replica that a canary stands in for has restarted
+  // and is healthy, unless the restart is held back.
+  bool MustStandIn(const GroupIndex::Entry& entry) {
+    const Allocation& canary = *entry.allocation;
+    if (!canary.stands_in() || !IsLive(canary) || !IsCurrent(canary) ||
+        IsDrained(*entry.host))
+      return false;
+    const auto slot =
+        tables_.AllocationsIn(canary.job_id(), group_.name(), canary.slot());
+    if (slot.empty()) return true;
+    const Allocation& replica = *slot.back();
+    if (!IsLive(replica)) return !HasDoneWorkOf(replica, version_);
+    return !replica.healthy() ||
+           (!IsCurrent(replica) && !rollout_.is_held_back() &&
+            (Differs(replica) ||
+             !MayKeep(version_.job(), group_,
+                      *tables_.FindHost(replica.host_id()))));
+  }
+
   void Reconcile(Vacancy key, bool done) {
+    if (MustStandIn(key.previous)) return;
     const Allocation& allocation = *key.previous.allocation;
     const bool wanted = !done && IsWanted(key);
     if (IsOnEveryHost(type_)) key.host = key.previous.host;

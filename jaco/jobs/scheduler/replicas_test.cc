@@ -118,6 +118,67 @@ TEST_F(ReplicasTest, AStatelessReplicaWaitsOnlyUntilAnotherNodeFits) {
   EXPECT_EQ(View().peers_size(), 0);
 }
 
+class LoneServerTest : public ReplicasTest {
+ protected:
+  static Job Server(const std::string& page, const std::string& more = "") {
+    return WithTask(
+        Stack("routes { domain: 'a.test' port: 80 } update { max_parallel: 1 "
+              "canaries: 1 "
+              "auto_promote: true healthy_deadline_ns: 60000000000 "
+              "progress_deadline_ns: 90000000000 }"),
+        "templates { destination: 'local/p' text: '" + page + "' } " + more);
+  }
+  void BecomeHealthy(const Allocation& one) {
+    Report(one,
+           "tasks { name: 't' start_unix_ms: 1 phase: TASK_PHASE_RUNNING } "
+           "status: CLIENT_STATUS_RUNNING healthy: true");
+    Settle();
+  }
+  const Allocation& InSlot(PlacementKey key) const {
+    return *tables.AllocationsIn("a", Stack().groups(0).name(), key).back();
+  }
+  std::string Backends() const {
+    const MeshView view = View();
+    std::string ids;
+    for (const auto& one : view.routes(0).backends())
+      ids += one.allocation_id();
+    return ids;
+  }
+  // Returns the ID of the canary, after its promotion.
+  std::string Update(const Job& job) {
+    Register(job);
+    Settle();
+    EXPECT_EQ(Backends(), InSlot(0).id());
+    std::string canary = InSlot(kCanaryKeyBase).id();
+    BecomeHealthy(InSlot(kCanaryKeyBase));
+    EXPECT_EQ(Backends(), canary);
+    return canary;
+  }
+};
+
+TEST_F(LoneServerTest, ACanaryStandsInWhileOnlyFilesChange) {
+  Start(Server("1"));
+  const Allocation first = InSlot(0);
+  const std::string canary = Update(Server("2"));
+  Report(*tables.FindAllocation(first.id()), "status: CLIENT_STATUS_COMPLETE");
+  Settle();
+  EXPECT_EQ(Backends(), canary);
+  BecomeHealthy(InSlot(0));
+  EXPECT_EQ(Backends(), InSlot(0).id());
+  EXPECT_FALSE(IsLive(*tables.FindAllocation(canary)));
+  EXPECT_EQ(InSlot(0).hostname(), first.hostname());
+  EXPECT_TRUE(KeepsContainer());
+}
+
+TEST_F(LoneServerTest, ACanaryTakesTheSlotIfThereAreNoFilesToKeep) {
+  Start(Server("1"));
+  for (const char* page : {"2", "3"}) {
+    const std::string canary =
+        Update(Server(page, "container { read_only_root: true }"));
+    EXPECT_EQ(InSlot(0).id(), canary);
+  }
+}
+
 TEST_F(ReplicasTest, WaitForNodeYieldsToAnUpdate) {
   const Job job =
       Stack("waits_for_node: true routes { domain: 'a.test' port: 80 }", 2);

@@ -1,6 +1,5 @@
 #include "jaco/jobs/scheduler/scheduler.h"
 
-#include <algorithm>
 #include <limits>
 #include <set>
 
@@ -37,17 +36,6 @@ void ScheduleJob(const std::string& job_id, const JobVersion* version,
     const GroupDryRunResult counts = ScheduleGroup(*version, i, builder);
     if (dry_run != nullptr) dry_run->groups[job.groups(i).name()] = counts;
   }
-}
-
-// Returns true if the update restarts all live replicas in their containers.
-bool RestartsAll(const JobTables& tables, const Job& job, const Group& group) {
-  return group.restarts_for_files() &&
-         std::ranges::all_of(tables.IndexOfGroup(job.id(), group.name()).live,
-                             [&](const auto& one) {
-                               return OnlyRestarts(
-                                   tables.FindVersion(one.first)->job(), job,
-                                   group.name());
-                             });
 }
 
 }  // namespace
@@ -106,9 +94,7 @@ DryRunResult DryRun(const JobTables& tables, const Job& job,
   for (const Group& group : job.groups()) {
     if (unchanged || IsParent(job)) break;
     GroupDryRunResult& counts = dry_run.groups[group.name()];
-    counts.canary = counts.destructive > 0 && !RestartsAll(tables, job, group)
-                        ? group.update().canaries()
-                        : 0;
+    counts.canary = counts.destructive > 0 ? group.update().canaries() : 0;
     if (IsOnEveryHost(job, group)) {
       counts.canary = SystemCanaryCount(group.update(), counts.destructive);
     }

@@ -148,7 +148,8 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
     SetHealth(*changed, verdict);
     Save(changed);
   }
-  if (health_changes && IsLive(allocation) && IsRolling(allocation.job_id())) {
+  if (health_changes && IsLive(allocation) &&
+      (IsRolling(allocation.job_id()) || HasStandIn(tables_, allocation))) {
     Wake(allocation.job_id(), "rolling-update");
   }
 }

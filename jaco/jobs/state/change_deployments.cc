@@ -55,8 +55,7 @@ void SetCanariesAndFallback(const JobTables& tables, const JobVersion& version,
     if (count == 0 || index < version.job_create_index() ||
         !has_same_slots(running))
       continue;
-    if (!proven && differs(running) &&
-        !OnlyRestarts(running.job(), job, stage.name()))
+    if (!proven && differs(running))
       stage.set_desired_canaries(stage.update().canaries());
     if (count > most) fallback = &running;
     most = std::max(most, count);

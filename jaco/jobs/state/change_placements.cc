@@ -10,7 +10,6 @@
 #include "jaco/base/rare.h"
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/devices.h"
-#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh.h"
@@ -251,6 +250,13 @@ bool Change::Adopt(const std::string& id, const JobVersion& version) {
       tables_.AllocationsIn(canary.job_id(), canary.group(), canary.slot());
   if (!predecessors.empty()) {
     const Allocation& previous = *predecessors.back();
+    if (previous.version_index() >= version.job_create_index() &&
+        OutlastsItsCanary(tables_, previous, version.job())) {
+      canary.set_canary(true);
+      canary.set_stands_in(true);
+      Save(std::move(canary));
+      return true;
+    }
     const AllocationEdit replaced(previous);
     replaced->set_next_id(id);
     canary.set_previous_id(previous.id());
@@ -335,11 +341,6 @@ void Change::Succeed(const Allocation& previous, const Placement& placement,
     Lose(replaced);
   } else if (replaced->stop() == STOP_REASON_NONE &&
              placement.cause() != CAUSE_MISSING) {
-    // No other replica can take the requests, so a delay only adds downtime.
-    if (tables_.GroupOf(next).count() == 1 &&
-        OnlyRestarts(tables_.VersionOf(previous).job(),
-                     tables_.VersionOf(next).job(), next.group()))
-      replaced->set_no_shutdown_delay(true);
     Halt(replaced, ReasonFor(placement.cause()));
   } else {
     Save(replaced);

@@ -84,6 +84,25 @@ std::string InheritedPath(const JobTables& tables, const Allocation& previous,
   return "";
 }
 
+bool OutlastsItsCanary(const JobTables& tables, const Allocation& replica,
+                       const Job& job) {
+  const Group& group = *FindGroup(job, replica.group());
+  const auto has_own_files = [](const Task& task) {
+    return !task.container().read_only_root();
+  };
+  return group.durable() && group.update().auto_promote() &&
+         std::ranges::any_of(group.tasks(), has_own_files) &&
+         HasSameContainers(tables.VersionOf(replica).job(), job, group.name());
+}
+
+bool HasStandIn(const JobTables& tables, const Allocation& replica) {
+  if (replica.hostname().empty()) return false;  // It is not durable.
+  const auto canaries = tables.AllocationsIn(replica.job_id(), replica.group(),
+                                             kCanaryKeyBase | replica.slot());
+  return !canaries.empty() && canaries.back()->stands_in() &&
+         IsLive(*canaries.back());
+}
+
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,
                       Assignment& assignment) {
   for (const DiskSource& source : allocation.disk_sources()) {

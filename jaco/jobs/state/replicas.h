@@ -25,6 +25,12 @@ std::string ReplicaHostname(const JobTables& tables, const Allocation* previous,
 std::string InheritedPath(const JobTables& tables, const Allocation& previous,
                           const Group& group);
 
+// Returns true if `replica` keeps its containers in an update to `job`, and its
+// canary only stands in for it.
+bool OutlastsItsCanary(const JobTables& tables, const Allocation& replica,
+                       const Job& job);
+bool HasStandIn(const JobTables& tables, const Allocation& replica);
+
 // Tells the agent of a durable allocation which files it may take over.
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,
                       Assignment& assignment);

@@ -99,7 +99,6 @@ void FillDependencies(const Setting& given, Group& group) {
   group.set_every_node(given.Flag("every_node"));
   group.set_durable(given.Flag("durable"));
   group.set_waits_for_node(given.Flag("wait_for_node"));
-  group.set_restarts_for_files(given.Flag("restart_for_files"));
   group.set_may_complete(given.Flag("may_complete"));
   group.set_rerun_for_dependents(given.Flag("rerun_for_dependents"));
   for (const Setting* block : given.All("depends_on")) {

@@ -77,7 +77,6 @@ void WriteDependencies(const Group& group, Members& members) {
       .IfSet("RerunForDependents", group.rerun_for_dependents())
       .IfSet("Durable", group.durable())
       .IfSet("WaitForNode", group.waits_for_node())
-      .IfSet("RestartForFiles", group.restarts_for_files())
       .IfSet("EveryNode", group.every_node());
 }
 

@@ -7,7 +7,8 @@
 namespace jaco::jobs {
 
 bool AnswersToAliases(const Allocation& allocation) {
-  return IsLive(allocation) && !IsServiceCanary(allocation);
+  return IsLive(allocation) &&
+         (!IsServiceCanary(allocation) || allocation.stands_in());
 }
 
 bool TakesRequests(const Allocation& allocation) {

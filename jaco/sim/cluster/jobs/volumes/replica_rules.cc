@@ -21,8 +21,9 @@ bool ReplicaRules::MustWait(const jobs::Allocation& one) const {
   const jobs::Group& group = tables_.GroupOf(one);
   const jobs::Host* host = tables_.FindHost(one.host_id());
   const jobs::JobVersion* current = tables_.FindCurrent(one.job_id());
-  if (!group.durable() || one.held() || host == nullptr || host->has_drain() ||
-      current != &tables_.VersionOf(one) || current->stop())
+  if (!group.durable() || one.held() || one.canary() || host == nullptr ||
+      host->has_drain() || current != &tables_.VersionOf(one) ||
+      current->stop())
     return false;
   for (const jobs::VolumeBinding& binding : one.volumes()) {
     const jobs::Volume* row = tables_.FindVolume(binding.id());
@@ -47,6 +48,9 @@ void ReplicaRules::AfterEntry(const jobs::Command& command) {
   for (const auto& [id, one] : tables_.allocations()) {
     const jobs::Host* host = tables_.FindHost(one.host_id());
     const bool is_down = host == nullptr || !jobs::IsReady(*host);
+    if (jobs::IsLive(one) && !one.canary() &&
+        tables_.GroupOf(one).update().canaries() > 0)
+      CheckHostname(one, one.hostname());
     if (one.node_down() != (is_down && !jobs::IsFinished(one)))
       Fail(id, "misstates whether it waits for its node");
     if (one.node_down() && (one.healthy() || !jobs::IsLive(one) ||
@@ -75,12 +79,17 @@ void ReplicaRules::OnStart(const agent::ProcessId& id,
       !tables_.GroupOf(*one).durable() ||
       tables_.FindCurrent(one->job_id()) != &tables_.VersionOf(*one))
     return;
-  const std::string& name = spec.isolation->hostname;
+  // A canary has a name of its own, and must therefore never take the slot.
+  if (!one->canary()) CheckHostname(*one, spec.isolation->hostname);
+}
+
+void ReplicaRules::CheckHostname(const jobs::Allocation& one,
+                                 const std::string& name) {
   const std::string& first =
-      hostnames_.emplace(one->job_id(), name).first->second;
+      hostnames_.emplace(one.job_id(), name).first->second;
   if (name.empty() || name != first)
-    Fail(id.allocation, absl::StrCat("has the host name \"", name,
-                                     "\" instead of \"", first, "\""));
+    Fail(one.id(), absl::StrCat("has the host name \"", name,
+                                "\" instead of \"", first, "\""));
 }
 
 }  // namespace jaco::sim

@@ -29,6 +29,7 @@ class ReplicaRules {
   void OnStart(const agent::ProcessId& id, const agent::ProcessSpec& spec);
 
  private:
+  void CheckHostname(const jobs::Allocation& one, const std::string& name);
   bool MustWait(const jobs::Allocation& one) const;
   void Fail(const std::string& allocation, absl::string_view what);
 

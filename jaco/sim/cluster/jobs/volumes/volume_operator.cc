@@ -69,7 +69,6 @@ VolumeService DrawLoneServer(Prng& prng) {
   VolumeService service = DrawVolumeService("site", {}, prng);
   service.pins_image = false;
   jobs::Group& group = *service.job.mutable_groups(0);
-  group.set_restarts_for_files(true);
   jobs::Rolling& update = *group.mutable_update();
   update.set_canaries(1);
   update.set_auto_promote(true);
