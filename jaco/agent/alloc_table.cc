@@ -79,6 +79,7 @@ void AllocTable::Describe(jobs::Poll* poll) const {
     if (entry.runner->is_unsaved())
       jobs::WithdrawDrivers(poll->mutable_facts());
   }
+  DescribeReplicas(poll);
   // The servers list only durable replicas for a node that is down.
   poll->set_empty(is_down_ ? !HasUnlistedTasks() : IsEmpty());
 }
@@ -104,9 +105,10 @@ void AllocTable::Take(jobs::Work& work, Instant asked) {
 }
 
 void AllocTable::TakeList(jobs::Work& work) {
+  const std::set<std::string> kept = KeptReplicas();
   for (jobs::Assignment& assignment : *work.mutable_assignments()) {
     if (!IsUsable(assignment)) continue;
-    AddForgottenPredecessors(assignment);
+    AddForgottenPredecessors(kept, assignment);
     AllocRunner* runner = Find(assignment.id());
     if (runner == nullptr) runner = Add(assignment.id()).runner.get();
     runner->Assign(std::move(assignment));

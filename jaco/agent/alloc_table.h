@@ -96,10 +96,9 @@ class AllocTable {
   int64_t WallMs() const;
   bool IsAwaited(const std::string& id) const;
   std::set<std::string> KeptReplicas() const;
-  std::vector<std::string> HeirsOf(const std::string& id,
-                                   const std::set<std::string>& kept) const;
-  void AddForgottenPredecessors(jobs::Assignment& assignment) const;
-  std::set<std::string> ReleasedBy(const jobs::Work& work) const;
+  void DescribeReplicas(jobs::Poll* poll) const;
+  void AddForgottenPredecessors(const std::set<std::string>& kept,
+                                jobs::Assignment& assignment) const;
   std::vector<std::string> Garbage() const;
   void CollectGarbage(const jobs::Work& work);
   void RelieveDisk();

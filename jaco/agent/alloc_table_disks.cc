@@ -31,14 +31,9 @@ bool HasStartedAllTasks(const AllocRunner& runner) {
       });
 }
 
-bool MayHaveContainersOf(const jobs::Assignment& heir,
-                         const jobs::Assignment& earlier) {
-  const std::string& group = heir.job().groups(0).name();
-  return heir.hostname() == earlier.hostname() && heir.id() != earlier.id() &&
-         heir.job().id() == earlier.job().id() &&
-         group == earlier.job().groups(0).name() &&
-         heir.version_index() >= earlier.version_index() &&
-         jobs::HasSameContainers(earlier.job(), heir.job(), group);
+bool AreOfOneReplica(const jobs::Assignment& a, const jobs::Assignment& b) {
+  return a.hostname() == b.hostname() && a.job().id() == b.job().id() &&
+         a.job().groups(0).name() == b.job().groups(0).name();
 }
 
 }  // namespace
@@ -86,53 +81,45 @@ std::set<std::string> AllocTable::KeptReplicas() const {
   return kept;
 }
 
-// Returns those of `kept` that may have taken over the containers of `id`.
-std::vector<std::string> AllocTable::HeirsOf(
-    const std::string& id, const std::set<std::string>& kept) const {
-  std::vector<std::string> heirs;
-  if (!entries_.contains(id)) return heirs;
-  const jobs::Assignment& earlier = entries_.at(id).runner->assignment();
-  for (const std::string& other : kept) {
-    const auto entry = entries_.find(other);
-    if (entry != entries_.end() && !entry->second.listed &&
-        MayHaveContainersOf(entry->second.runner->assignment(), earlier))
-      heirs.push_back(other);
+void AllocTable::DescribeReplicas(jobs::Poll* poll) const {
+  if (poll->ended().empty()) return;
+  const std::set<std::string> kept = KeptReplicas();
+  for (const std::string& id : poll->ended()) {
+    const jobs::Assignment& assignment = entries_.at(id).runner->assignment();
+    if (!kept.contains(id) || assignment.hostname().empty()) continue;
+    jobs::Poll::Replica& replica = *poll->add_replicas();
+    replica.set_allocation_id(id);
+    replica.set_hostname(assignment.hostname());
+    replica.set_version_index(assignment.version_index());
   }
-  return heirs;
 }
 
 // Restored servers may name a predecessor that has passed its containers on.
-void AllocTable::AddForgottenPredecessors(jobs::Assignment& assignment) const {
-  const int named = assignment.predecessors_size();
-  if (named == 0) return;
-  std::set<std::string> kept = KeptReplicas();
-  kept.erase(assignment.id());
+// An allocation that has run gets no more, or it would supersede its successor.
+void AllocTable::AddForgottenPredecessors(const std::set<std::string>& kept,
+                                          jobs::Assignment& assignment) const {
+  if (assignment.predecessors().empty() || assignment.has_run()) return;
+  if (const auto own = entries_.find(assignment.id());
+      own != entries_.end() &&
+      (own->second.runner->IsOver() || HasStartedAllTasks(*own->second.runner)))
+    return;
+  std::set<std::string> named = {assignment.id()};
   for (const auto& one : assignment.predecessors())
-    kept.erase(one.allocation_id());
-  for (int i = 0; i < named; ++i) {
-    jobs::Predecessor predecessor = assignment.predecessors(i);
-    if (!predecessor.same_tasks()) continue;
-    for (const std::string& id : HeirsOf(predecessor.allocation_id(), kept)) {
-      kept.erase(id);
-      predecessor.set_allocation_id(id);
-      *assignment.add_predecessors() = predecessor;
-    }
-  }
-}
-
-// Returns the purged allocations, except those that may have the containers of
-// one that the servers still know.
-std::set<std::string> AllocTable::ReleasedBy(const jobs::Work& work) const {
-  const std::set<std::string> purged(work.purged().begin(),
-                                     work.purged().end());
-  if (purged.empty()) return {};
-  std::set<std::string> released = purged, kept = KeptReplicas();
-  std::erase_if(kept, [&](const auto& id) { return !purged.contains(id); });
+    named.insert(one.allocation_id());
+  const uint64_t oldest = assignment.predecessors().rbegin()->version_index();
   for (const auto& [id, entry] : entries_) {
-    if (purged.contains(id)) continue;
-    for (const std::string& heir : HeirsOf(id, kept)) released.erase(heir);
+    const jobs::Assignment& other = entry.runner->assignment();
+    if (!AreOfOneReplica(assignment, other) || other.version_index() < oldest ||
+        !kept.contains(id) || named.contains(id))
+      continue;
+    const jobs::Group& group = other.job().groups(0);
+    jobs::Predecessor& added = *assignment.add_predecessors();
+    added.set_allocation_id(id);
+    added.set_same_tasks(
+        jobs::HasSameContainers(other.job(), assignment.job(), group.name()));
+    for (const jobs::Task& task : group.tasks())
+      added.add_tasks()->set_name(task.name());
   }
-  return released;
 }
 
 // Returns the allocations whose files may be deleted, oldest first.
@@ -165,7 +152,7 @@ std::vector<std::string> AllocTable::Garbage() const {
 }
 
 void AllocTable::CollectGarbage(const jobs::Work& work) {
-  for (const std::string& id : ReleasedBy(work)) {
+  for (const std::string& id : work.purged()) {
     const auto entry = entries_.find(id);
     if (entry != entries_.end() && IsCollectable(entry->second) &&
         !IsAwaited(id)) {

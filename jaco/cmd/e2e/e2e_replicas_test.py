@@ -8,6 +8,7 @@ import os
 import pathlib
 import signal
 import subprocess
+import time
 
 from harness.containers import ContainersTest
 from harness.images import Image
@@ -48,6 +49,14 @@ class ReplicasTest(ContainersTest):
   def apply(self, *flags: str) -> None:
     self.jaco('apply', '--project-directory', str(self.files), '--wait', *flags)
 
+  def edit(self, motto: str) -> None:
+    (self.files / 'motto').write_text(motto)
+    self.apply()
+
+  def stop(self) -> None:
+    self.jaco('job', 'stop', 'shop')
+    wait('the stop', lambda: self.get('/v1/job/shop')['Status'] == 'dead')
+
   def inside(self, script: str) -> str:
     return subprocess.run(
         [self.node.programs[1], '--socket', self.node.socket, 'exec', '-n',
@@ -80,8 +89,7 @@ class ReplicasTest(ContainersTest):
     self.silence_agent()
     self.expect_starts(2, 2)
 
-    self.jaco('job', 'stop', 'shop')
-    wait('the stop', lambda: self.get('/v1/job/shop')['Status'] == 'dead')
+    self.stop()
     self.jaco('system', 'gc')
     self.apply()
     self.expect_starts(3, 3)
@@ -100,19 +108,26 @@ class ReplicasTest(ContainersTest):
 
   def test_files_outlast_a_restore_of_the_servers(self) -> None:
     self.apply()
+    self.edit('b')
     name, snapshot = self.inside('hostname'), str(self.files / 'snapshot')
     self.jaco('operator', 'snapshot', 'save', snapshot)
-    self.edit('b')
-    self.jaco('operator', 'snapshot', 'restore', snapshot)
-    self.expect_starts(3, 3)
-    # This time, the agent has no record of the restored allocation either.
     self.edit('c')
-    tasks = pathlib.Path(self.node.agent_dir, 'tasks')
-    self.jaco('system', 'gc')
-    expect('the collection', lambda: len(list(tasks.glob('*/app'))), 1)
+    self.stop()
     self.jaco('operator', 'snapshot', 'restore', snapshot)
-    self.expect_starts(5, 5)
-    self.assertEqual(self.inside('cat /motto; hostname'), 'a' + name)
+    self.expect_starts(4, 4)
+    self.assertEqual(self.inside('cat /motto; hostname'), 'b' + name)
+
+    # Now the restored allocation is stopped, and the agent has collected it.
+    self.stop()
+    self.jaco('operator', 'snapshot', 'save', snapshot + '2')
+    self.edit('d')
+    self.jaco('system', 'gc')
+    tasks = pathlib.Path(self.node.agent_dir, 'tasks')
+    expect('the collection', lambda: len(list(tasks.glob('*/app'))), 1)
+    self.jaco('operator', 'snapshot', 'restore', snapshot + '2')
+    time.sleep(3)  # The agent asks several times whether to delete the files.
+    self.apply()
+    self.expect_starts(6, 6)
 
   def start_server(self) -> str:
     """Starts a service without volumes, whose updates have canaries."""
@@ -123,10 +138,6 @@ class ReplicasTest(ContainersTest):
         "    healthcheck: {test: [CMD, sh, -c, ':'], interval: 200ms}\n")
     self.apply()
     return self.inside('hostname')
-
-  def edit(self, motto: str) -> None:
-    (self.files / 'motto').write_text(motto)
-    self.apply()
 
   def test_a_server_keeps_its_container_if_only_files_change(self) -> None:
     name = self.start_server()

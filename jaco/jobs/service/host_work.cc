@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/mesh/view.h"
 #include "jaco/jobs/state/replicas.h"
+#include "jaco/jobs/state/sticky_disk.h"
 
 namespace jaco::jobs {
 namespace {
@@ -90,6 +93,30 @@ void Assign(const JobTables& tables, const Allocation& allocation,
       [](const TaskState& task) { return task.start_unix_ms() != 0; }));
 }
 
+// Returns the unknown allocations that may have taken over the containers of a
+// known one. Those exist after a restore of the servers.
+std::set<std::string> ForgottenSuccessors(const JobTables& tables,
+                                          const HostIndex& host,
+                                          const Poll& poll) {
+  std::multimap<std::string, const Poll::Replica*> unknown;
+  for (const Poll::Replica& one : poll.replicas()) {
+    if (host.Find(one.allocation_id()) == nullptr)
+      unknown.emplace(one.hostname(), &one);
+  }
+  std::set<std::string> ids;
+  if (unknown.empty()) return ids;
+  for (const auto& [serial, known] : host.all) {
+    for (auto [it, end] = unknown.equal_range(known->hostname()); it != end;
+         ++it) {
+      const JobVersion* current = tables.FindCurrent(known->job_id());
+      if (it->second->version_index() >= known->version_index() &&
+          current != nullptr && LeadsToData(tables, *current, *known))
+        ids.insert(it->second->allocation_id());
+    }
+  }
+  return ids;
+}
+
 }  // namespace
 
 // Checks the newest allocations first, because they change most often.
@@ -108,8 +135,10 @@ bool HasCurrentAssignments(const HostIndex& host, const Poll& poll) {
 
 void FillWork(const JobTables& tables, const HostIndex& host, const Poll& poll,
               Work* work) {
+  const std::set<std::string> needed = ForgottenSuccessors(tables, host, poll);
   for (const std::string& id : poll.ended()) {
-    if (tables.FindAllocation(id) == nullptr) work->add_purged(id);
+    if (tables.FindAllocation(id) == nullptr && !needed.contains(id))
+      work->add_purged(id);
   }
   if (MeshViewMark(tables, *host.host) != poll.view_mark()) {
     *work->mutable_view() = MeshViewOf(tables, *host.host);

@@ -94,6 +94,7 @@ absl::Status CheckCall(const AgentCall& call) {
   const bool within_limits =
       call.poll().marks_size() <= kMarksMax &&
       call.poll().ended_size() <= kMarksMax &&
+      call.poll().replicas_size() <= kMarksMax &&
       call.volume_report().directories_size() <= kReportDirectoriesMax &&
       call.volume_report().ByteSizeLong() <= kVolumeReportBytesMax &&
       call.lookup().known_size() <= kLookupInputsMax &&
