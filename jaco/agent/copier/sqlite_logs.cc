@@ -17,6 +17,9 @@
 namespace jaco::agent::copier {
 namespace {
 
+using jobs::files::ExamineMount;
+using jobs::files::LoneDatabase;
+
 std::vector<jobs::OuterMount> MountsOfVolumes(
     const Worker& worker, const std::vector<std::string>& paths) {
   std::vector<jobs::OuterMount> mounts(worker.step().mounts().begin(),
@@ -30,13 +33,25 @@ std::vector<jobs::OuterMount> MountsOfVolumes(
 }
 
 // A container's own files are in an overlay, or in a copy of its image.
+// Symbolic links can lead to the mount, so only the journal's name is certain.
 bool HasJournalInContainer(const Worker& worker,
                            const jobs::OuterMount& mount) {
   const std::string bundle =
       ControlPath(worker.order().root(), mount.allocation_id(), mount.task()) +
       "/bundle";
-  return jobs::files::HasHotJournal(bundle + "/overlay/diff", mount.target()) ||
-         jobs::files::HasHotJournal(bundle + "/rootfs", mount.target());
+  const std::string name =
+      mount.target().substr(mount.target().rfind('/') + 1) + "-journal";
+  bool is_found = false;
+  for (const char* files : {"/overlay/diff", "/rootfs"}) {
+    const absl::Status listed =
+        ListFiles(bundle + files, 0, [&](const ListedFile& file) {
+          is_found |=
+              file.name == name && jobs::files::IsHotJournal(file.parent, name);
+          return absl::OkStatus();
+        });
+    if (listed.ok()) break;
+  }
+  return is_found;
 }
 
 absl::Status CannotCopyDatabase(const jobs::OuterMount& mount,
@@ -51,8 +66,8 @@ absl::Status CannotCopyDatabase(const jobs::OuterMount& mount,
 absl::Status CheckSqliteLogs(const Worker& worker,
                              const std::vector<std::string>& paths) {
   for (const jobs::OuterMount& one : MountsOfVolumes(worker, paths)) {
-    if (jobs::files::IsWalDatabase(worker.PathOf(one.directory()),
-                                   one.subpath()))
+    if (ExamineMount(worker.PathOf(one.directory()), one.subpath()) ==
+        LoneDatabase::kUsesLog)
       return CannotCopyDatabase(
           one, "in WAL mode, so a copy may lack its latest writes");
   }
@@ -62,14 +77,22 @@ absl::Status CheckSqliteLogs(const Worker& worker,
 absl::Status CheckSqliteJournals(const Worker& worker,
                                  const std::vector<std::string>& paths) {
   for (const jobs::OuterMount& one : MountsOfVolumes(worker, paths)) {
-    if (jobs::files::IsCommitting(worker.PathOf(one.directory()),
-                                  one.subpath()))
+    const LoneDatabase state =
+        ExamineMount(worker.PathOf(one.directory()), one.subpath());
+    if (state == LoneDatabase::kCommitting)
       return CannotCopyDatabase(
           one, "stays in the middle of a commit or locked exclusively");
-    if (HasJournalInContainer(worker, one))
+    if (state == LoneDatabase::kUnlocked && HasJournalInContainer(worker, one))
       return CannotCopyDatabase(
           one,
           "has an unfinished commit, which the service must roll back first");
+  }
+  // The service may have been placed after the mounts were listed.
+  for (const std::string& path : paths) {
+    if (ExamineMount(path, "") == LoneDatabase::kCommitting)
+      return absl::FailedPreconditionError(
+          "an SQLite file stays in the middle of a commit or locked "
+          "exclusively; mount its directory instead");
   }
   return absl::OkStatus();
 }

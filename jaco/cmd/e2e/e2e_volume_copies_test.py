@@ -389,6 +389,9 @@ class VolumeCopiesTest(ContainersTest):
     self.execute_in_app('cp /wal/journal /db-journal')
     self.assertIn('unfinished commit', self.volume(*move, code=1))
     wait('the restart', lambda: self.running('db'))
+    with contextlib.closing(sqlite3.connect(file)) as database:
+      database.execute('BEGIN IMMEDIATE')  # The journal now counts as in use.
+      self.volume('backup', 'rows')
     self.execute_in_app('rm /db-journal')
     self.jaco('job', 'stop', 'db')
     wait('the stop', lambda: not self.running('db'))

@@ -21,6 +21,7 @@ constexpr absl::string_view kSqliteMagic("SQLite format 3\0", 16);
 constexpr size_t kWriteVersionOffset = 18;
 constexpr char kWalVersion = 2;
 constexpr off_t kPendingLockByte = off_t{1} << 30;
+constexpr off_t kReservedLockByte = kPendingLockByte + 1;
 constexpr absl::string_view kJournalMagic = "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7";
 
 // Returns 0 for any other file.
@@ -33,18 +34,21 @@ char SqliteWriteVersionOf(const env::Descriptor& file) {
   return header.back();
 }
 
-env::Descriptor OpenBelow(const Tree& tree, const std::string& path) {
-  if (absl::StrContains("/" + path + "/", "/../")) return {};
-  const Location place = Locate(tree, ScopeOf(path));
-  return env::OpenRegularAt(place.parent.get(), place.name, O_RDONLY);
-}
-
 // Fails unless the mount is of a single file.
 env::Descriptor OpenLoneFile(const std::string& path,
                              const std::string& subpath) {
+  if (absl::StrContains("/" + subpath + "/", "/../")) return {};
   const env::Descriptor volume = env::OpenDirectoryAt(AT_FDCWD, path + "/.");
-  return OpenBelow(
-      {volume.get(), IsProjectVolume(volume.get()) ? kContent : "."}, subpath);
+  const Location place =
+      Locate({volume.get(), IsProjectVolume(volume.get()) ? kContent : "."},
+             ScopeOf(subpath));
+  return env::OpenRegularAt(place.parent.get(), place.name, O_RDONLY);
+}
+
+bool HasWriteLock(const env::Descriptor& file, off_t byte) {
+  struct flock lock = {
+      .l_type = F_RDLCK, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
+  return fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
 }  // namespace
@@ -54,24 +58,18 @@ bool UsesWriteAheadLog(int at, const std::string& name) {
          kWalVersion;
 }
 
-bool IsWalDatabase(const std::string& path, const std::string& subpath) {
-  return SqliteWriteVersionOf(OpenLoneFile(path, subpath)) == kWalVersion;
-}
-
-bool IsCommitting(const std::string& path, const std::string& subpath) {
+LoneDatabase ExamineMount(const std::string& path, const std::string& subpath) {
   const env::Descriptor file = OpenLoneFile(path, subpath);
-  struct flock lock = {.l_type = F_RDLCK,
-                       .l_whence = SEEK_SET,
-                       .l_start = kPendingLockByte,
-                       .l_len = 1};
-  return SqliteWriteVersionOf(file) != 0 &&
-         fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+  const char version = SqliteWriteVersionOf(file);
+  if (version == 0) return LoneDatabase::kNone;
+  if (version == kWalVersion) return LoneDatabase::kUsesLog;
+  if (HasWriteLock(file, kPendingLockByte)) return LoneDatabase::kCommitting;
+  return HasWriteLock(file, kReservedLockByte) ? LoneDatabase::kReserved
+                                               : LoneDatabase::kUnlocked;
 }
 
-bool HasHotJournal(const std::string& root, const std::string& database) {
-  const env::Descriptor top = env::OpenDirectoryAt(AT_FDCWD, root);
-  const env::Descriptor file =
-      OpenBelow({top.get(), "."}, database + "-journal");
+bool IsHotJournal(int at, const std::string& name) {
+  const env::Descriptor file = env::OpenRegularAt(at, name, O_RDONLY);
   return file.ok() &&
          env::ReadRest(file.get(), kJournalMagic.size()) == kJournalMagic;
 }

@@ -5,6 +5,7 @@
 #ifndef JACO_JOBS_FILES_LONE_DATABASE_H_
 #define JACO_JOBS_FILES_LONE_DATABASE_H_
 
+#include <cstdint>
 #include <string>
 
 namespace jaco::jobs::files {
@@ -13,14 +14,20 @@ namespace jaco::jobs::files {
 // directory or AT_FDCWD.
 bool UsesWriteAheadLog(int at, const std::string& name);
 
-// These two concern what a task gets if it mounts `subpath` of the volume at
-// `path`.
-bool IsWalDatabase(const std::string& path, const std::string& subpath);
-bool IsCommitting(const std::string& path, const std::string& subpath);
+enum class LoneDatabase : uint8_t {
+  kNone,  // A directory or another kind of file.
+  kUsesLog,
+  kCommitting,
+  kReserved,  // A transaction is open, but has not changed the file.
+  kUnlocked,
+};
 
-// Returns true if the directory `root` has a journal that SQLite would roll
-// back into `database`, which is a path below it.
-bool HasHotJournal(const std::string& root, const std::string& database);
+// Examines what a task gets if it mounts `subpath` of the volume at `path`.
+LoneDatabase ExamineMount(const std::string& path, const std::string& subpath);
+
+// Returns true if SQLite would roll this journal back into an unlocked
+// database.
+bool IsHotJournal(int at, const std::string& name);
 
 }  // namespace jaco::jobs::files
 

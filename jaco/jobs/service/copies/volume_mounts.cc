@@ -2,15 +2,12 @@
 
 #include <set>
 #include <string>
-#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/jobs/model/job_key.h"
-#include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/sticky_disk.h"
 
 namespace jaco::jobs {
@@ -29,6 +26,16 @@ bool IsInsideVolume(const Task& task, const Mount& mount) {
   });
 }
 
+// Returns true if the allocation's containers run or can start again.
+bool KeepsContainers(const JobTables& tables, const Allocation& one) {
+  if (!IsFinished(one)) return true;
+  const JobVersion* current = tables.FindCurrent(one.job_id());
+  return current != nullptr && tables.GroupOf(one).durable() &&
+         LeadsToData(tables, *current, one) &&
+         HasSameContainers(tables.VersionOf(one).job(), current->job(),
+                           one.group());
+}
+
 void AddOuterMounts(const JobTables& tables, const Allocation& user,
                     const Volume& volume,
                     google::protobuf::RepeatedPtrField<OuterMount>& mounts) {
@@ -36,6 +43,7 @@ void AddOuterMounts(const JobTables& tables, const Allocation& user,
   for (const VolumeBinding& binding : user.volumes()) {
     if (binding.id() == volume.id()) sources.insert(binding.mount_source());
   }
+  if (sources.empty() || !KeepsContainers(tables, user)) return;
   for (const Task& task : tables.GroupOf(user).tasks()) {
     for (const Mount& mount : task.container().mounts()) {
       if (!WritesToVolume(mount) || !sources.contains(mount.source()) ||
@@ -51,40 +59,14 @@ void AddOuterMounts(const JobTables& tables, const Allocation& user,
   }
 }
 
-// Returns the finished allocations on a node whose containers can start again.
-std::vector<const Allocation*> StoppedReplicas(const JobTables& tables,
-                                               const std::string& name_space,
-                                               const std::string& host_id) {
-  std::vector<const Allocation*> stopped;
-  for (const auto& [id, record] : tables.jobs()) {
-    const JobVersion* current =
-        NamespaceOf(id) == name_space ? tables.FindCurrent(id) : nullptr;
-    if (current == nullptr || !HasDurableGroup(current->job())) continue;
-    for (const Allocation* one : tables.AllocationsOf(id)) {
-      if (IsFinished(*one) && one->host_id() == host_id &&
-          LeadsToData(tables, *current, *one) &&
-          HasSameContainers(tables.VersionOf(*one).job(), current->job(),
-                            one->group()))
-        stopped.push_back(one);
-    }
-  }
-  return stopped;
-}
-
 }  // namespace
 
 google::protobuf::RepeatedPtrField<OuterMount> OuterMountsOf(
     const JobTables& tables, const VolumeOperation& operation) {
   google::protobuf::RepeatedPtrField<OuterMount> mounts;
-  const auto stopped =
-      StoppedReplicas(tables, operation.name_space(),
-                      CopiesFromPeer(operation.kind()) ? operation.peer_id()
-                                                       : operation.host_id());
   for (const VolumeOperation::Item& item : operation.items()) {
     const Volume& source = *tables.FindVolume(item.source_id());
-    for (const Allocation* one : tables.UsersOf(source))
-      AddOuterMounts(tables, *one, source, mounts);
-    for (const Allocation* one : stopped)
+    for (const auto& [serial, one] : tables.IndexOfHost(source.host_id()).all)
       AddOuterMounts(tables, *one, source, mounts);
   }
   return mounts;
