@@ -116,6 +116,17 @@ void CopyChange::Erase(const Volume& row) {
   RemoveIfOrphaned(change_.Save(std::move(copy)));
 }
 
+void CopyChange::KeepEarlierCopies(const Volume& volume) {
+  for (const VolumeState state : {VOLUME_STATE_STANDBY, VOLUME_STATE_RETIRED}) {
+    for (const Volume* row : CopiesOf(tables_, volume, state)) {
+      Volume kept = *row;
+      if (state == VOLUME_STATE_STANDBY) kept.set_state(VOLUME_STATE_FOUND);
+      kept.clear_expire_unix_ms();
+      change_.Save(std::move(kept));
+    }
+  }
+}
+
 void CopyChange::RemoveIfOrphaned(const std::string& id) {
   const Volume* row = tables_.FindVolume(id);
   if (row != nullptr && !IsCurrent(*row) &&

@@ -43,6 +43,8 @@ class CopyChange {
   std::string SetState(Volume copy, VolumeState state,
                        const std::string& message);
   void Erase(const Volume& row);
+  // Keeps the volume's standbys and retired copies until they are deleted.
+  void KeepEarlierCopies(const Volume& volume);
   void StopUsersOf(const Volume& copy);
   void RemoveIfOrphaned(const std::string& id);
   absl::Status SetStandby(const VolumeCommand::SetStandby& request);

@@ -417,6 +417,27 @@ TEST_F(CopyChangeTest, FoundBackupsOfAClusterReserveARepositoryForServers) {
               HasSubstr("not a server"));
 }
 
+TEST_F(CopyChangeTest, AnImportOverFoundDataKeepsItsStandby) {
+  ASSERT_EQ(Start("REFRESH", first_, 2), "");
+  Converge();
+  FinishStep();
+  Volume label = LabelOf(First());
+  label.set_state(VOLUME_STATE_DELETED);
+  label.add_history()->set_id(5);
+  ReportLabel(HostId(1), label, First().modify_index());
+  Converge();
+  MarkDown(1);
+  ASSERT_EQ(States(), "h1:found h2:standby");
+  ASSERT_EQ(Start("IMPORT", "", 3,
+                  "accepts_loss: true items { volume { name: 'data' implicit: "
+                  "true } }"),
+            "");
+  Converge();
+  Do("volume { finish_import: '" + operation_ + "' }");
+  Converge();
+  EXPECT_EQ(States(), "h1:found h2:found h3:current");
+}
+
 TEST_F(CopyChangeTest, ACheckFailsIfRecordedBackupsAreGone) {
   Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
   ASSERT_EQ(Start("BACKUP", first_, 1, "repository: 'r'"), "");

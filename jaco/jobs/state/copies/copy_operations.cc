@@ -264,6 +264,9 @@ void CopyChange::Activate(const VolumeOperation& operation,
       claim.set_host_id(target.host_id());
       tables_.Put(std::move(claim));
     }
+  } else if (operation.kind() != COPY_KIND_ADOPT) {
+    // They may be all that is left of a found copy whose node is gone.
+    KeepEarlierCopies(target);
   }
   // Restored servers have the policy in the copy that they took for current.
   for (const auto& [id, other] : Copies(tables_.copies().NamedLike(target))) {

@@ -70,12 +70,7 @@ void CopyChange::Take(const std::string& host_id,
   // the only data.
   if (row.missing() && row.has_labelled_event() && IsCurrent(row) &&
       found.has_label()) {
-    for (const Volume* standby : CopiesOf(tables_, row, VOLUME_STATE_STANDBY)) {
-      Volume kept = *standby;
-      kept.set_state(VOLUME_STATE_FOUND);
-      kept.clear_expire_unix_ms();
-      change_.Save(std::move(kept));
-    }
+    KeepEarlierCopies(row);
   }
   row.set_missing(!found.has_label());
   if (found.has_label()) {
