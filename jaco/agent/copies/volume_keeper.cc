@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "jaco/agent/env/task_storage.h"
 #include "jaco/agent/env/volume_copier.h"
 #include "jaco/agent/runner/task_spec.h"
@@ -58,6 +59,7 @@ void VolumeKeeper::Describe(jobs::Poll* poll) const {
   volumes.set_mark(orders_.mark());
   volumes.set_wants_orders(AwaitsPermission());
   volumes.set_has_scanned(has_scanned_);
+  volumes.set_unix_ms(absl::ToUnixMillis(outside_.clock->WallNow()));
   for (const auto& [directory, label] : labels_) {
     // Its key would outlast its row for a moment, and interrupt a new move.
     const bool is_discarded = label.state() == jobs::VOLUME_STATE_INCOMING &&

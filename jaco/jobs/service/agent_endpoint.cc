@@ -218,6 +218,7 @@ void AgentEndpoint::TakePoll(LeaderCall call, server::ProposeDone done) {
   leader_->OnHeartbeat(host_id);
   Poll poll = std::move(*call.mutable_agent()->mutable_poll());
   poll.clear_facts();
+  leader_->OnClock(host_id, poll.volumes().unix_ms());
   if (volumes_.OnPoll(host_id, poll)) {
     for (const std::string& id : volumes_.TakeBusyHosts()) OnHostChanged(id);
   }

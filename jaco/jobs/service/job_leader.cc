@@ -38,6 +38,10 @@ void JobLeader::OnHeartbeat(const std::string& host_id) {
   CurrentLeaderState().timers.OnHeartbeat(host_id, node_->env().clock->Now());
 }
 
+void JobLeader::OnClock(const std::string& host_id, int64_t wall_ms) {
+  CurrentLeaderState().copies.OnClock(host_id, wall_ms);
+}
+
 void JobLeader::CollectNow() {
   CurrentLeaderState().collector.Force();
   task_.Wake();

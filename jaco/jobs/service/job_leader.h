@@ -4,6 +4,7 @@
 #ifndef JACO_JOBS_SERVICE_JOB_LEADER_H_
 #define JACO_JOBS_SERVICE_JOB_LEADER_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -31,8 +32,9 @@ class JobLeader {
   void OnRowsChanged() { has_updates_ = true; }
   void OnStateMoved();
 
-  // Call these two only on the leader.
+  // Call these only on the leader.
   void OnHeartbeat(const std::string& host_id);
+  void OnClock(const std::string& host_id, int64_t wall_ms);
   void CollectNow();
 
  private:

@@ -268,11 +268,31 @@ void CopySchedule::WatchClock(Instant now, int64_t wall_ms) {
   clock_offset_ms_ = offset_ms;
 }
 
+// A leader's clock may have been wrong from its start.
+bool CopySchedule::MostNodesHaveReached(const JobTables& tables,
+                                        int64_t wall_ms) const {
+  int lead = 0;
+  for (const auto& [id, host] : tables.hosts()) {
+    if (!IsReady(host) || !HasLevel10Agent(host)) continue;
+    const auto clock = clocks_.find(id);
+    lead += clock != clocks_.end() &&
+                    clock->second >= wall_ms - kHarmlessClockStep.milliseconds()
+                ? 1
+                : -1;
+  }
+  return lead > 0;
+}
+
 std::optional<VolumeCommand> CopySchedule::Next(const JobTables& tables,
                                                 Instant now, int64_t wall_ms) {
   if (now < next_look_) return std::nullopt;
   next_look_ = now + kCopyLookPause;
   WatchClock(now, wall_ms);
+  if (clocks_.size() > tables.hosts().size()) {
+    std::erase_if(clocks_, [&](const auto& one) {
+      return tables.FindHost(one.first) == nullptr;
+    });
+  }
   const auto& active = tables.copies().active;
   const size_t scheduled = absl::c_count_if(
       active, [](const auto& one) { return one.second->scheduled(); });
@@ -284,12 +304,16 @@ std::optional<VolumeCommand> CopySchedule::Next(const JobTables& tables,
     if (auto start = may_start ? due.Of(repository) : std::nullopt)
       return ScheduledCopy(*std::move(start));
   }
+  bool may_expire = now >= next_expiry_;
   auto it = tables.volumes().upper_bound(cursor_);
   for (int i = 0; i < kVolumesPerLook && i < std::ssize(tables.volumes());
        ++i, ++it) {
     if (it == tables.volumes().end()) it = tables.volumes().begin();
     cursor_ = it->first;
-    if (now >= next_expiry_ && HasExpired(tables, it->second, wall_ms)) {
+    const bool has_expired =
+        may_expire && HasExpired(tables, it->second, wall_ms);
+    if (has_expired) may_expire = MostNodesHaveReached(tables, wall_ms);
+    if (has_expired && may_expire) {
       VolumeCommand command;
       command.set_expire(it->first);
       return command;

@@ -2,6 +2,7 @@
 #define JACO_JOBS_SERVICE_COPIES_COPY_SCHEDULE_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -24,13 +25,19 @@ class CopySchedule {
   // Returns a command that is due, if the next batch of volumes has one.
   std::optional<VolumeCommand> Next(const JobTables& tables, Instant now,
                                     int64_t wall_ms);
+  // Notes the time in a node's poll.
+  void OnClock(const std::string& host_id, int64_t wall_ms) {
+    clocks_[host_id] = wall_ms;
+  }
 
  private:
+  bool MostNodesHaveReached(const JobTables& tables, int64_t wall_ms) const;
   void WatchClock(Instant now, int64_t wall_ms);
 
   Instant next_look_;
   Instant next_expiry_;
   std::optional<int64_t> clock_offset_ms_;  // Wall time minus monotonic time.
+  std::map<std::string, int64_t> clocks_;
   std::string cursor_;  // The ID of the last volume that was examined.
 };
 

@@ -104,9 +104,25 @@ TEST_F(CopyScheduleTest, AStepOfTheClockErasesNothing) {
   const int64_t week_ms = kDeletedVolumeTime.milliseconds();
   const Instant step = Instant() + Seconds(1);
   CopySchedule schedule;
+  schedule.OnClock(HostId(1), 2 * week_ms);
   EXPECT_FALSE(schedule.Next(tables, Instant(), 0));
   EXPECT_FALSE(schedule.Next(tables, step, week_ms));
   EXPECT_TRUE(schedule.Next(tables, step + kDeletedVolumeTime, 2 * week_ms));
+}
+
+TEST_F(CopyScheduleTest, MostNodesMustAgreeWithTheLeadersClock) {
+  tables.Remove(*tables.FindRepository("r"));
+  for (int i = 0; i < 2; ++i)
+    AddHostWith("attributes { key: 'jaco.agent_level' value: '10' }");
+  tables.Put(testing::Parsed<Volume>(
+      "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  const int64_t week_ms = kDeletedVolumeTime.milliseconds();
+  CopySchedule schedule;
+  schedule.OnClock(HostId(1), week_ms);
+  schedule.OnClock(HostId(2), 0);
+  EXPECT_FALSE(schedule.Next(tables, Instant(), week_ms));
+  schedule.OnClock(HostId(3), week_ms);
+  EXPECT_TRUE(schedule.Next(tables, Instant() + Seconds(1), week_ms));
 }
 
 TEST_F(CopyScheduleTest, AFailedCheckWaitsForHours) {

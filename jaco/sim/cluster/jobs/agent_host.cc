@@ -34,7 +34,8 @@ Prng StreamOfHost(const World& world, uint32_t host, uint64_t start) {
 struct AgentHost::Incarnation {
   Incarnation(AgentHost& host, Prng prng)
       : clock(host.world_.queue(),
-              {.wall = prng.Between(Seconds(0), Seconds(2)) - Seconds(1)}),
+              {.wall = host.skipped_ + prng.Between(Seconds(0), Seconds(2)) -
+                       Seconds(1)}),
         loop(host.world_.queue(), clock, kWorld, Duration(), Prng(0)),
         disk(host.world_.queue(), loop, host.files_, host.world_.options().disk,
              Prng(prng.Next())),
@@ -187,6 +188,11 @@ std::string AgentHost::LeakedNetwork(const jobs::JobTables& tables) const {
                         id.allocation, ", which has finished");
   }
   return "";
+}
+
+void AgentHost::SkipTime(Duration time) {
+  skipped_ = skipped_ + time;
+  if (incarnation_ != nullptr) incarnation_->clock.JumpWall(time);
 }
 
 void AgentHost::Heal() {

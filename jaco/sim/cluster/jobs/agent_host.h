@@ -61,6 +61,8 @@ class AgentHost {
   void Interrupt(Outage outage, Duration down_for);
   // Makes the `operations`-th file operation from now fail.
   void FailDisk(uint64_t operations);
+  // Advances the host's wall clock permanently.
+  void SkipTime(Duration time);
   // Clears all faults and starts the agent.
   void Heal();
   const jobs::HostFacts& facts() const { return options_.facts; }
@@ -99,6 +101,7 @@ class AgentHost {
   SimIngress ingress_;
   AgentRoute route_;
   HostDevices* devices_ = nullptr;
+  Duration skipped_;
   uint64_t starts_ = 0;
   bool disk_may_fail_ = false;
   std::unique_ptr<Incarnation> incarnation_;

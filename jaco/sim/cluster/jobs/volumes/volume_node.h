@@ -33,7 +33,7 @@ struct VolumeBackup {
 struct VolumeSite {
   // Returns the ledger at the present time.
   VolumeLedger& Ledger() {
-    ledger.SetTime(world.now(), world.skipped());
+    ledger.SetTime(world.now(), skipped);
     return ledger;
   }
   // Returns the node with this identity, or null.
@@ -49,6 +49,7 @@ struct VolumeSite {
   std::vector<std::unique_ptr<VolumeNode>> nodes = {};
   bool is_healed = false;
   uint64_t starts = 0;
+  Duration skipped = {};  // The server's clock may be further ahead.
 };
 
 // A task writes when it starts, when it exits and at each call of WriteData. It

@@ -176,10 +176,20 @@ class VolumeWorkload final : public ClusterWorkload {
     } else if (what == "registry-outage") {
       site_.registry.is_up = !site_.registry.is_up;
     } else if (what == "state-age") {
-      world_.SkipTime({1}, Seconds(4 * 24 * 3600), Milliseconds(10));
+      PassDays(/*only_on_server=*/prng.Chance(1, 5));
     } else {
       operator_.Do(what, prng);
     }
+  }
+
+  void PassDays(bool only_on_server) {
+    const Duration before = world_.skipped();
+    world_.SkipTime({1}, Seconds(24 * 3600) * (only_on_server ? 8 : 4),
+                    Milliseconds(10));
+    if (only_on_server) return;
+    const Duration time = world_.skipped() - before;
+    site_.skipped = site_.skipped + time;
+    for (const auto& node : site_.nodes) node->host().SkipTime(time);
   }
 
   // Replaces the copy of a node that is away, and may then undo that on the
