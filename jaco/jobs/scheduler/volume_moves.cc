@@ -212,6 +212,17 @@ std::vector<const Volume*> ConnectedVolumes(const JobTables& tables,
   return connected;
 }
 
+bool HasPreBackupAction(const JobTables& tables, const Volume& volume) {
+  for (const VolumeUse& use : UsesOfVolumes(tables, {&volume})) {
+    for (const Task& task : use.group->tasks()) {
+      for (const Action& action : task.actions()) {
+        if (use.count > 0 && action.name() == kPreBackupAction) return true;
+      }
+    }
+  }
+  return false;
+}
+
 absl::StatusOr<std::string> ChooseCopyHost(
     const JobTables& tables, const std::vector<const Volume*>& volumes,
     const std::string& host_id) {

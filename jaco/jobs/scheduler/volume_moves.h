@@ -16,6 +16,10 @@ namespace jaco::jobs {
 std::vector<const Volume*> ConnectedVolumes(const JobTables& tables,
                                             const Volume& volume);
 
+// Returns true if a group that should run mounts the volume, and has an action
+// to run before its backups.
+bool HasPreBackupAction(const JobTables& tables, const Volume& volume);
+
 // Returns the least loaded eligible node that has none of the volumes and can
 // run the groups that use them. The volumes must share a namespace, and need
 // not be rows. If `host_id` is set, only that node is considered. Fails with

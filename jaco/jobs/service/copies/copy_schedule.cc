@@ -24,6 +24,7 @@ constexpr Duration kCopyRetryPauseMax = Seconds(3600);
 constexpr Duration kPruneRetryPause = Seconds(6 * 3600);
 // A pruning holds back new backups only while the running ones are this young.
 constexpr Duration kPruneWaitMax = Seconds(600);
+constexpr Duration kPlacementWaitMax = Seconds(600);
 constexpr Duration kHarmlessClockStep = Seconds(3600);
 constexpr int kVolumesPerLook = 1'000;
 constexpr int kScheduledPerHostMax = 2;
@@ -72,6 +73,14 @@ struct DueCopies {
            WhyHostCannotCopy(tables, volume.host_id()).empty() &&
            tables.copies().OperationOn(volume.name_space(), volume.name()) ==
                nullptr;
+  }
+
+  // Agents know the hooks only of allocations that have been placed.
+  bool AwaitsHookedService(const Volume& volume) const {
+    return !volume.history().empty() &&
+           std::abs(wall_ms - volume.history().rbegin()->unix_ms()) <
+               kPlacementWaitMax.milliseconds() &&
+           tables.UsersOf(volume).empty() && HasPreBackupAction(tables, volume);
   }
 
   bool IsPruneDue(const BackupRepository& repository) const {
@@ -151,7 +160,9 @@ struct DueCopies {
       if (!belongs(*one) || one->missing() || one->deleting()) continue;
       start.set_is_partial(start.items_size() == kOperationItemsMax);
       if (start.is_partial()) break;
-      if (!CanRead(*one)) return std::nullopt;
+      if (!CanRead(*one) ||
+          (kind == COPY_KIND_BACKUP && AwaitsHookedService(*one)))
+        return std::nullopt;
       start.add_items()->set_id(one->id());
     }
     return start;

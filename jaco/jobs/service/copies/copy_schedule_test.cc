@@ -62,6 +62,22 @@ TEST_F(CopyScheduleTest, RetriesOfABackupSlowDown) {
   EXPECT_EQ(NextAfter(1), "backup 60");
 }
 
+TEST_F(CopyScheduleTest, ANewCopyWaitsForAServiceWithAHook) {
+  tables.Put(testing::Parsed<Volume>(
+      "id: 'v' name: 'v' name_space: 'default' labelled_event: 1 history { id: "
+      "1 unix_ms: 60000 } host_id: '" +
+      HostId(1) + "'"));
+  const Job job = testing::WithTask(
+      testing::JobOf("db", 1),
+      "driver: 'docker' image: 'db' container { network_mode: 'host' mounts { "
+      "kind: KIND_VOLUME target: '/d' source: 'v' } }");
+  Register(job);
+  EXPECT_EQ(NextAfter(1), "backup 0");
+  Register(
+      testing::WithTask(job, "actions { name: 'pre-backup' command: 'dump' }"));
+  EXPECT_EQ(NextAfter(1), "backup 10");
+}
+
 TEST_F(CopyScheduleTest, RequestsDoNotHoldBackBackups) {
   FailBackup(1, "unreachable");
   for (int i = 0; i < 48; ++i)
