@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/agent/container/database_logs.h"
 #include "jaco/agent/container/network_share.h"
 #include "jaco/agent/container/task_volumes.h"
 #include "jaco/agent/host/mounts.h"
@@ -106,6 +107,11 @@ absl::Status MakeMount(const std::string& rootfs, const TaskDirectory& home,
                        S_ISDIR(point.st_mode)
                            ? "it is a directory, but the source is a file"
                            : "it is a file, but the source is a directory");
+  }
+  if (mount.kind == MountKind::kVolume && !mount.read_only &&
+      S_ISREG(source.st_mode)) {
+    const absl::Status switched = SwitchDatabaseLogs(rootfs, mount);
+    if (!switched.ok()) return CannotMount(mount, switched.message());
   }
   if (AttachMount(*tree, target)) return absl::OkStatus();
   return CannotMount(mount, env::ErrnoText(errno));

@@ -388,10 +388,14 @@ class VolumeCopiesTest(ContainersTest):
     # A service that is killed in that commit leaves this file.
     self.execute_in_app('cp /wal/journal /db-journal')
     self.assertIn('unfinished commit', self.volume(*move, code=1))
-    wait('the restart', lambda: self.running('db'))
+    self.execute_in_app('[ -e /db-journal ]')
     with contextlib.closing(sqlite3.connect(file)) as database:
       database.execute('BEGIN IMMEDIATE')  # The journal now counts as in use.
       self.volume('backup', 'rows')
+    # The journal must meet only the copy that it belongs to.
+    self.volume('restore', 'rows', '--accept-loss')
+    self.execute_in_app('[ ! -e /db-journal ]')
+    self.volume('adopt', file.parent.name, '--accept-loss')
     self.execute_in_app('rm /db-journal')
     self.jaco('job', 'stop', 'db')
     wait('the stop', lambda: not self.running('db'))
@@ -401,6 +405,7 @@ class VolumeCopiesTest(ContainersTest):
     self.volume(*move)
 
   def execute_in_app(self, script):
+    wait('the start', lambda: self.running('db'))
     self.jaco('alloc', 'exec', self.running('db')[0]['ID'], 'sh', '-c', script)
 
   def test_reflinks(self):

@@ -58,6 +58,10 @@ bool UsesWriteAheadLog(int at, const std::string& name) {
          kWalVersion;
 }
 
+bool IsSqliteDatabase(int at, const std::string& name) {
+  return SqliteWriteVersionOf(env::OpenRegularAt(at, name, O_RDONLY)) != 0;
+}
+
 LoneDatabase ExamineMount(const std::string& path, const std::string& subpath) {
   const env::Descriptor file = OpenLoneFile(path, subpath);
   const char version = SqliteWriteVersionOf(file);

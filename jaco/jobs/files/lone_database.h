@@ -13,6 +13,7 @@ namespace jaco::jobs::files {
 // Returns true if `name` is an SQLite database in WAL mode. `at` is an open
 // directory or AT_FDCWD.
 bool UsesWriteAheadLog(int at, const std::string& name);
+bool IsSqliteDatabase(int at, const std::string& name);
 
 enum class LoneDatabase : uint8_t {
   kNone,  // A directory or another kind of file.

@@ -114,11 +114,17 @@ int RunExportCommand(JobClient& client, const VolumeImport& options) {
         CodeOf(status),
         absl::StrCat("cannot export ", options.volume, ": ", status.message()));
   if (is_archive) return 0;
-  if (files::UsesWriteAheadLog(AT_FDCWD, options.path))
+  if (files::UsesWriteAheadLog(AT_FDCWD, options.path)) {
     client.session().Tell(
         "Warning: this SQLite file lacks the writes that are only in the -wal "
         "file in its container; unless the service has closed it, run `PRAGMA "
         "wal_checkpoint(TRUNCATE)` there and export it again\n");
+  } else if (files::IsSqliteDatabase(AT_FDCWD, options.path)) {
+    client.session().Tell(
+        "Warning: this SQLite file is corrupt if its service was killed during "
+        "a commit, because the -journal file is in the container; in that "
+        "case, let the service open it, and export it again\n");
+  }
   return client.Say(cmd::Line("Exported volume: ", options.volume));
 }
 

@@ -18,11 +18,12 @@ bool WritesToVolume(const Mount& mount) {
          !mount.source().empty();
 }
 
-bool IsInsideVolume(const Task& task, const Mount& mount) {
+bool HasLogInVolume(const Task& task, const Mount& mount) {
   return absl::c_any_of(task.container().mounts(), [&](const Mount& outer) {
     return WritesToVolume(outer) &&
-           mount.target().starts_with(
-               absl::StrCat(absl::StripSuffix(outer.target(), "/"), "/"));
+           (outer.target() == mount.target() + "-wal" ||
+            mount.target().starts_with(
+                absl::StrCat(absl::StripSuffix(outer.target(), "/"), "/")));
   });
 }
 
@@ -47,7 +48,7 @@ void AddOuterMounts(const JobTables& tables, const Allocation& user,
   for (const Task& task : tables.GroupOf(user).tasks()) {
     for (const Mount& mount : task.container().mounts()) {
       if (!WritesToVolume(mount) || !sources.contains(mount.source()) ||
-          IsInsideVolume(task, mount))
+          HasLogInVolume(task, mount))
         continue;
       OuterMount& added = *mounts.Add();
       added.set_directory(DirectoryOf(volume));

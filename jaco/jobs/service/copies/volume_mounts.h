@@ -7,7 +7,8 @@
 namespace jaco::jobs {
 
 // Returns the writable mounts of the volumes that an operation reads, in the
-// containers that run or can start again. Leaves out those inside a volume.
+// containers that run or can start again. Leaves out those whose log would be
+// in a volume too.
 google::protobuf::RepeatedPtrField<OuterMount> OuterMountsOf(
     const JobTables& tables, const VolumeOperation& operation);
 
