@@ -106,7 +106,10 @@ void AllocTable::AddForgottenPredecessors(const std::set<std::string>& kept,
   std::set<std::string> named = {assignment.id()};
   for (const auto& one : assignment.predecessors())
     named.insert(one.allocation_id());
-  const uint64_t oldest = assignment.predecessors().rbegin()->version_index();
+  const uint64_t oldest = assignment.predecessors(0).job_create_index();
+  const bool keeps_containers =
+      absl::c_any_of(assignment.predecessors(),
+                     [](const auto& one) { return one.same_tasks(); });
   for (const auto& [id, entry] : entries_) {
     const jobs::Assignment& other = entry.runner->assignment();
     if (!AreOfOneReplica(assignment, other) || other.version_index() < oldest ||
@@ -116,6 +119,7 @@ void AllocTable::AddForgottenPredecessors(const std::set<std::string>& kept,
     jobs::Predecessor& added = *assignment.add_predecessors();
     added.set_allocation_id(id);
     added.set_same_tasks(
+        keeps_containers &&
         jobs::HasSameContainers(other.job(), assignment.job(), group.name()));
     for (const jobs::Task& task : group.tasks())
       added.add_tasks()->set_name(task.name());

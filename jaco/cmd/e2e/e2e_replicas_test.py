@@ -129,6 +129,11 @@ class ReplicasTest(ContainersTest):
     self.apply()
     self.expect_starts(6, 6)
 
+    self.jaco('operator', 'snapshot', 'save', snapshot + '3')
+    for starts, path in (7, snapshot), (8, snapshot + '3'):
+      self.jaco('operator', 'snapshot', 'restore', path)
+      self.expect_starts(starts, starts)
+
   def start_server(self) -> str:
     """Starts a service without volumes, whose updates have canaries."""
     self.registry.image = Image({'local/starts': 'i', 'secrets/key': 'k',

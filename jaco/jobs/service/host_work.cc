@@ -109,8 +109,9 @@ std::set<std::string> ForgottenSuccessors(const JobTables& tables,
     for (auto [it, end] = unknown.equal_range(known->hostname()); it != end;
          ++it) {
       const JobVersion* current = tables.FindCurrent(known->job_id());
-      if (it->second->version_index() >= known->version_index() &&
-          current != nullptr && LeadsToData(tables, *current, *known))
+      if (current != nullptr &&
+          it->second->version_index() >= current->job_create_index() &&
+          LeadsToData(tables, *current, *known))
         ids.insert(it->second->allocation_id());
     }
   }

@@ -110,7 +110,7 @@ void ListPredecessors(const JobTables& tables, const Allocation& allocation,
     if (row == nullptr || row->host_id() != allocation.host_id()) continue;
     Predecessor& predecessor = *assignment.add_predecessors();
     predecessor.set_allocation_id(row->id());
-    predecessor.set_version_index(row->version_index());
+    predecessor.set_job_create_index(tables.VersionOf(*row).job_create_index());
     predecessor.set_same_tasks(HasSameContainers(
         tables.VersionOf(*row).job(), tables.VersionOf(allocation).job(),
         allocation.group()));
