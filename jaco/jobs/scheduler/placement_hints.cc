@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/volumes.h"
 
@@ -30,6 +32,17 @@ bool NeedsItsFiles(const JobVersion& placed, const Vacancy& vacancy) {
          vacancy.previous.host->host != nullptr;
 }
 
+// Restored servers find a replica finished although they have not stopped it.
+// The drivers of its node are off until the node's server has joined again.
+bool AwaitsRejoin(const Job& job, const Group& group, const Vacancy& vacancy) {
+  const Allocation& previous = *vacancy.previous.allocation;
+  const Host& host = *vacancy.previous.host->host;
+  return group.durable() && IsFinished(previous) &&
+         previous.stop() == STOP_REASON_NONE &&
+         previous.status() != CLIENT_STATUS_FAILED && !previous.succeeded() &&
+         IsSchedulable(host) && FirstUnmet(job, group, host) == kMissingDrivers;
+}
+
 }  // namespace
 
 Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
@@ -49,6 +62,8 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   if (NeedsItsFiles(placed, vacancy)) {
     hints.inherited = InheritedPath(tables, *previous,
                                     *FindGroup(placed.job(), group.name()));
+    if (hints.inherited.empty() && AwaitsRejoin(placed.job(), group, vacancy))
+      hints.inherited = "/";
   }
   return hints;
 }

@@ -118,6 +118,19 @@ TEST_F(ReplicasTest, AStatelessReplicaWaitsOnlyUntilAnotherNodeFits) {
   EXPECT_EQ(View().peers_size(), 0);
 }
 
+TEST_F(ReplicasTest, ARestoredReplicaWaitsForItsServerToJoin) {
+  Start(Stack());
+  Host host = *tables.FindHost(HostId(1));
+  WithdrawDrivers(host.mutable_facts());
+  tables.Put(host);
+  Report(Newest("a"), "status: CLIENT_STATUS_COMPLETE");
+  Settle();
+  EXPECT_THAT(WhyBlocked("a"), HasSubstr("h1"));
+  Up(1);
+  EXPECT_EQ(Layout("a"), "h1");
+  EXPECT_TRUE(KeepsContainer());
+}
+
 class LoneServerTest : public ReplicasTest {
  protected:
   static Job Server(const std::string& page, const std::string& more = "") {
