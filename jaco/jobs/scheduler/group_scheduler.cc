@@ -193,11 +193,13 @@ class GroupScheduler {
   }
 
   // Returns true until the replica that a canary stands in for has restarted
-  // and is healthy, unless the restart is held back.
+  // and is healthy, even if the job changes again meanwhile.
   bool MustStandIn(const GroupIndex::Entry& entry) {
     const Allocation& canary = *entry.allocation;
-    if (!canary.stands_in() || !IsLive(canary) || !IsCurrent(canary) ||
-        IsDrained(*entry.host))
+    if (!canary.stands_in() || !IsLive(canary) || IsDrained(*entry.host) ||
+        IsOnEveryHost(type_) ||
+        canary.version_index() < version_.job_create_index() ||
+        canary.slot() >= group_.count() || canary.slot() < rollout_.canaries())
       return false;
     const auto slot =
         tables_.AllocationsIn(canary.job_id(), group_.name(), canary.slot());
@@ -205,10 +207,7 @@ class GroupScheduler {
     const Allocation& replica = *slot.back();
     if (!IsLive(replica)) return !HasDoneWorkOf(replica, version_);
     return !replica.healthy() ||
-           (!IsCurrent(replica) && !rollout_.is_held_back() &&
-            (Differs(replica) ||
-             !MayKeep(version_.job(), group_,
-                      *tables_.FindHost(replica.host_id()))));
+           (rollout_.active() != nullptr && Differs(replica));
   }
 
   void Reconcile(Vacancy key, bool done) {

@@ -183,6 +183,30 @@ TEST_F(LoneServerTest, ACanaryStandsInWhileOnlyFilesChange) {
   EXPECT_TRUE(KeepsContainer());
 }
 
+TEST_F(LoneServerTest, AStandInCoversFurtherUpdatesButIsNotCounted) {
+  Start(Server("1"));
+  const std::string first = InSlot(0).id(), canary = Update(Server("2"));
+  EXPECT_EQ(
+      tables.FindDeployment(*tables.FindCurrent("a"))->groups(0).healthy(), 0);
+  Register(Server("3"));
+  Settle();
+  Report(*tables.FindAllocation(first), "status: CLIENT_STATUS_COMPLETE");
+  Settle();
+  EXPECT_EQ(Backends(), canary);
+  BecomeHealthy(InSlot(0));
+  EXPECT_EQ(Backends(), InSlot(0).id());
+  EXPECT_EQ(InSlot(0).version_index(), tables.FindCurrent("a")->index());
+  EXPECT_TRUE(KeepsContainer());
+}
+
+TEST_F(LoneServerTest, ACanaryTakesTheSlotOfAReplicaThatMustMove) {
+  Start(Server("1"));
+  const std::string canary = Update(Server(
+      "1",
+      "constraints { left: '${node.unique.name}' operand: '=' right: 'h2' }"));
+  EXPECT_EQ(InSlot(0).id(), canary);
+}
+
 TEST_F(LoneServerTest, ACanaryTakesTheSlotIfThereAreNoFilesToKeep) {
   Start(Server("1"));
   for (const char* page : {"2", "3"}) {

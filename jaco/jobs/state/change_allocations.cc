@@ -149,7 +149,10 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
     Save(changed);
   }
   if (health_changes && IsLive(allocation) &&
-      (IsRolling(allocation.job_id()) || HasStandIn(tables_, allocation))) {
+      (IsRolling(allocation.job_id()) ||
+       (!allocation.hostname().empty() &&
+        !StandInsOf(tables_, allocation.job_id(), allocation.group())
+             .empty()))) {
     Wake(allocation.job_id(), "rolling-update");
   }
 }

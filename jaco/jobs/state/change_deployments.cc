@@ -15,6 +15,7 @@
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/generated_volumes.h"
 #include "jaco/jobs/state/mesh/published.h"
+#include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/rollout.h"
 
 namespace jaco::jobs {
@@ -144,6 +145,11 @@ void Recount(const JobTables& tables, Deployment& deployment) {
         own == live.end() ? GroupIndex::Live() : own->second;
     stage.set_healthy(counts.healthy);
     stage.set_healthy_canaries(counts.healthy_canaries);
+    if (stage.promoted() &&
+        !StandInsOf(tables, deployment.job_id(), stage.name()).empty()) {
+      stage.set_healthy(counts.healthy - counts.healthy_canaries);
+      stage.clear_healthy_canaries();
+    }
     if (FindGroup(version.job(), stage.name())->may_complete()) {
       CountCompleted(tables, version, stage);
     }
@@ -178,7 +184,12 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
     const bool starts_first = UsesMesh(group) && update.auto_promote();
     // A system job has no fallback, and its plans correct both counts.
     if (!IsOnEveryHost(version.job(), group)) {
-      SetCanariesAndFallback(tables_, version, proven && !starts_first, stage);
+      // New canaries would displace those that are taking the requests.
+      const bool is_covered =
+          StandInsOf(tables_, version.job().id(), group.name()).size() >=
+          group.count();
+      SetCanariesAndFallback(tables_, version,
+                             (proven && !starts_first) || is_covered, stage);
     } else if (!proven && update.canaries() > 0 &&
                ReplacesAny(tables_, version, group.name())) {
       stage.set_desired_canaries(1);

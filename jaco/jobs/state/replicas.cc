@@ -11,6 +11,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/mesh_names.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/state/free_capacity.h"
 
 namespace jaco::jobs {
 namespace {
@@ -90,17 +91,25 @@ bool OutlastsItsCanary(const JobTables& tables, const Allocation& replica,
   const auto has_own_files = [](const Task& task) {
     return !task.container().read_only_root();
   };
-  return group.durable() && group.update().auto_promote() &&
+  const Host* host = tables.FindHost(replica.host_id());
+  return group.durable() && group.update().auto_promote() && host != nullptr &&
+         IsSchedulable(*host) && MayKeep(job, group, *host) &&
          std::ranges::any_of(group.tasks(), has_own_files) &&
          HasSameContainers(tables.VersionOf(replica).job(), job, group.name());
 }
 
-bool HasStandIn(const JobTables& tables, const Allocation& replica) {
-  if (replica.hostname().empty()) return false;  // It is not durable.
-  const auto canaries = tables.AllocationsIn(replica.job_id(), replica.group(),
-                                             kCanaryKeyBase | replica.slot());
-  return !canaries.empty() && canaries.back()->stands_in() &&
-         IsLive(*canaries.back());
+std::vector<const Allocation*> StandInsOf(const JobTables& tables,
+                                          const std::string& job_id,
+                                          const std::string& group) {
+  std::vector<const Allocation*> found;
+  const auto& slots = tables.IndexOfGroup(job_id, group).slots;
+  for (auto it = slots.lower_bound({kCanaryKeyBase, 0}); it != slots.end();
+       ++it) {
+    const Allocation* one = it->second.allocation;
+    if (one->host_seat() != 0) break;
+    if (one->stands_in() && IsLive(*one)) found.push_back(one);
+  }
+  return found;
 }
 
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,

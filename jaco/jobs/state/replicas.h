@@ -4,6 +4,7 @@
 #define JACO_JOBS_STATE_REPLICAS_H_
 
 #include <string>
+#include <vector>
 
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/state/job_tables.h"
@@ -29,7 +30,9 @@ std::string InheritedPath(const JobTables& tables, const Allocation& previous,
 // canary only stands in for it.
 bool OutlastsItsCanary(const JobTables& tables, const Allocation& replica,
                        const Job& job);
-bool HasStandIn(const JobTables& tables, const Allocation& replica);
+std::vector<const Allocation*> StandInsOf(const JobTables& tables,
+                                          const std::string& job_id,
+                                          const std::string& group);
 
 // Tells the agent of a durable allocation which files it may take over.
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,

@@ -39,7 +39,8 @@ std::map<std::string, uint32_t> FrontendsOf(const jobs::Group& group) {
 
 // A system job's canary has replaced its predecessor, so it must serve.
 bool HasAliases(const jobs::Allocation& one) {
-  return ShouldRun(one) && (!one.canary() || one.host_seat() != 0);
+  return ShouldRun(one) &&
+         (!one.canary() || one.stands_in() || one.host_seat() != 0);
 }
 
 std::string NetworkNameOf(const jobs::Allocation& one,

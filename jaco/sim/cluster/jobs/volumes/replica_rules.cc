@@ -43,14 +43,26 @@ void ReplicaRules::BeforeEntry() {
   }
 }
 
+// Only files change in these worlds' groups with canaries.
+void ReplicaRules::CheckAdoptions(const jobs::Plan& plan) {
+  for (const std::string& id : plan.adoptions()) {
+    const jobs::Allocation* one = tables_.FindAllocation(id);
+    if (one == nullptr || one->canary()) continue;
+    const jobs::Allocation* old = tables_.FindAllocation(one->previous_id());
+    const jobs::Host* host =
+        old == nullptr ? nullptr : tables_.FindHost(old->host_id());
+    if (host != nullptr && jobs::IsSchedulable(*host) &&
+        old->version_index() >= tables_.VersionOf(*one).job_create_index())
+      Fail(id, "replaces a replica that could have kept its containers");
+  }
+}
+
 void ReplicaRules::AfterEntry(const jobs::Command& command) {
+  for (const jobs::Plan& plan : command.plans().plans()) CheckAdoptions(plan);
   if (command.job_stop().purge()) hostnames_.erase(command.job_stop().job_id());
   for (const auto& [id, one] : tables_.allocations()) {
     const jobs::Host* host = tables_.FindHost(one.host_id());
     const bool is_down = host == nullptr || !jobs::IsReady(*host);
-    if (jobs::IsLive(one) && !one.canary() &&
-        tables_.GroupOf(one).update().canaries() > 0)
-      CheckHostname(one, one.hostname());
     if (one.node_down() != (is_down && !jobs::IsFinished(one)))
       Fail(id, "misstates whether it waits for its node");
     if (one.node_down() && (one.healthy() || !jobs::IsLive(one) ||
@@ -77,19 +89,15 @@ void ReplicaRules::OnStart(const agent::ProcessId& id,
   const jobs::Allocation* one = tables_.FindAllocation(id.allocation);
   if (one == nullptr || !jobs::IsLive(*one) ||
       !tables_.GroupOf(*one).durable() ||
+      tables_.GroupOf(*one).update().canaries() > 0 ||
       tables_.FindCurrent(one->job_id()) != &tables_.VersionOf(*one))
     return;
-  // A canary has a name of its own, and must therefore never take the slot.
-  if (!one->canary()) CheckHostname(*one, spec.isolation->hostname);
-}
-
-void ReplicaRules::CheckHostname(const jobs::Allocation& one,
-                                 const std::string& name) {
+  const std::string& name = spec.isolation->hostname;
   const std::string& first =
-      hostnames_.emplace(one.job_id(), name).first->second;
+      hostnames_.emplace(one->job_id(), name).first->second;
   if (name.empty() || name != first)
-    Fail(one.id(), absl::StrCat("has the host name \"", name,
-                                "\" instead of \"", first, "\""));
+    Fail(id.allocation, absl::StrCat("has the host name \"", name,
+                                     "\" instead of \"", first, "\""));
 }
 
 }  // namespace jaco::sim

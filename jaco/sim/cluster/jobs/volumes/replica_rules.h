@@ -29,7 +29,7 @@ class ReplicaRules {
   void OnStart(const agent::ProcessId& id, const agent::ProcessSpec& spec);
 
  private:
-  void CheckHostname(const jobs::Allocation& one, const std::string& name);
+  void CheckAdoptions(const jobs::Plan& plan);
   bool MustWait(const jobs::Allocation& one) const;
   void Fail(const std::string& allocation, absl::string_view what);
 

@@ -64,7 +64,7 @@ VolumeService DrawVolumeService(const std::string& id,
 }
 
 // Returns a lone server as Compose has it. Its updates change only a file, so
-// it must keep its host name in spite of its canaries.
+// it must keep its containers in spite of its canaries.
 VolumeService DrawLoneServer(Prng& prng) {
   VolumeService service = DrawVolumeService("site", {}, prng);
   service.pins_image = false;
