@@ -84,9 +84,18 @@ std::set<std::string> AllocTable::KeptReplicas() const {
 void AllocTable::DescribeReplicas(jobs::Poll* poll) const {
   if (poll->ended().empty()) return;
   const std::set<std::string> kept = KeptReplicas();
+  std::set<std::string> running;  // These replicas have their containers.
+  for (const auto& [id, entry] : entries_) {
+    const std::string& name = entry.runner->assignment().hostname();
+    if (!name.empty() && !entry.runner->IsOver() &&
+        HasStartedAllTasks(*entry.runner))
+      running.insert(name);
+  }
   for (const std::string& id : poll->ended()) {
     const jobs::Assignment& assignment = entries_.at(id).runner->assignment();
-    if (!kept.contains(id) || assignment.hostname().empty()) continue;
+    if (!kept.contains(id) || assignment.hostname().empty() ||
+        running.contains(assignment.hostname()))
+      continue;
     jobs::Poll::Replica& replica = *poll->add_replicas();
     replica.set_allocation_id(id);
     replica.set_hostname(assignment.hostname());
