@@ -46,12 +46,13 @@ class ReplicasTest(ContainersTest):
     (self.files / 'motto').write_text('a')
     os.environ['REGISTRY'] = self.registry.address
 
-  def apply(self, *flags: str) -> None:
-    self.jaco('apply', '--project-directory', str(self.files), '--wait', *flags)
+  def apply(self, *flags: str) -> str:
+    return self.jaco('apply', '--project-directory', str(self.files), '--wait',
+                     *flags)
 
-  def edit(self, motto: str) -> None:
+  def edit(self, motto: str) -> str:
     (self.files / 'motto').write_text(motto)
-    self.apply()
+    return self.apply()
 
   def stop(self) -> None:
     self.jaco('job', 'stop', 'shop')
@@ -146,15 +147,15 @@ class ReplicasTest(ContainersTest):
 
   def test_a_server_keeps_its_container_if_only_files_change(self) -> None:
     name = self.start_server()
-    self.edit('b')
+    self.assertIn('a temporary container serves', self.edit('b'))
     expect('the canary to stop', lambda: len(self.running('shop')), 1)
     self.expect_starts(2, 2)
     self.assertEqual(self.inside('cat /motto; hostname'), 'b' + name)
-    self.jaco('rollback', 'shop', '--wait')
+    self.assertIn('temporary', self.jaco('rollback', 'shop', '--wait'))
     expect('the canary to stop', lambda: len(self.running('shop')), 1)
     self.expect_starts(3, 3)
     self.assertEqual(self.inside('cat /motto; hostname'), 'a' + name)
-    self.apply('--recreate', 'app')
+    self.assertNotIn('temporary', self.apply('--recreate', 'app'))
     self.expect_starts(1, 1)
 
 

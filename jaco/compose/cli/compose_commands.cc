@@ -143,6 +143,7 @@ int RegisterCompose(jobs::cli::JobClient& client, const ComposeOptions& options,
   if (!is) return 1;
   const bool same = !was.IsNull() && was["JobModifyIndex"].Number() ==
                                          (*is)["JobModifyIndex"].Number();
+  if (!same) TellWarnings(client, DescribeStandIns(was, *is));
   if (client.Say(same ? cmd::Line("No changes")
                       : cmd::Line("Applied revision: ",
                                   RevisionOf((*is)["Version"]))) != 0)
@@ -334,6 +335,7 @@ int RollBack(jobs::cli::JobClient& client, const ComposeOptions& options) {
   if (const std::string why = WhyRollbackHidesData(versions[0], *previous);
       !why.empty())
     return client.Fail(ErrorCode::kConflict, why);
+  TellWarnings(client, DescribeStandIns(versions[0], *previous));
   const cmd::Json version = (*previous)["Version"];
   // Versions of a global deployment are never marked stable, so do not warn.
   if (!options.revision && !(*previous)["Stable"].IsTrue() &&

@@ -1,6 +1,7 @@
 #include "jaco/compose/cli/revisions.h"
 
 #include <algorithm>
+#include <boost/json/parse.hpp>
 #include <cstddef>
 #include <set>
 
@@ -11,6 +12,8 @@
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::compose::cli {
@@ -53,6 +56,14 @@ std::string WithoutMarks(const cmd::Json& value) {
   for (size_t i = 0; i < items.size(); ++i) add(absl::StrCat(i), items[i]);
   if (value.IsNull() || value.IsList() || !members.empty()) return text;
   return value.Serialize() == "{}" ? "" : value.Serialize();
+}
+
+// Returns an empty job if this client cannot read it.
+jobs::Job JobOfRevision(const cmd::Json& revision) {
+  boost::json::error_code ignored;
+  const auto read =
+      jobs::JobFromJson(boost::json::parse(revision.Serialize(), ignored));
+  return read.ok() ? read->job : jobs::Job();
 }
 
 }  // namespace
@@ -120,6 +131,32 @@ std::vector<std::string> DescribeRemovals(const cmd::Json& deployed,
     warnings.push_back(absl::StrCat(
         "volume \"", name,
         "\" will no longer be mounted; its data remains on its node"));
+  }
+  return warnings;
+}
+
+std::vector<std::string> DescribeStandIns(const cmd::Json& deployed,
+                                          const cmd::Json& wanted) {
+  std::vector<std::string> warnings;
+  if (deployed.IsNull() || deployed["Stop"].IsTrue()) return warnings;
+  const jobs::Job before = JobOfRevision(deployed),
+                  after = JobOfRevision(wanted);
+  for (const jobs::Group& group : after.groups()) {
+    const std::string& name = group.name();
+    if (!group.durable() || !group.update().auto_promote() ||
+        std::ranges::all_of(group.tasks(),
+                            [](const jobs::Task& task) {
+                              return task.container().read_only_root();
+                            }) ||
+        jobs::FindGroup(before, name) == nullptr ||
+        !jobs::NeedsReplacing(before, after, name) ||
+        !jobs::HasSameContainers(before, after, name))
+      continue;
+    warnings.push_back(absl::StrCat(
+        "while service \"", name,
+        "\" restarts for its changed files, a temporary container serves; if "
+        "the service keeps data outside volumes, give it a volume or set "
+        "deploy.update_config.order: stop-first"));
   }
   return warnings;
 }

@@ -36,6 +36,11 @@ void MarkRetried(jobs::cli::JobClient& client, const cmd::Json& deployed,
 std::vector<std::string> DescribeRemovals(const cmd::Json& deployed,
                                           const cmd::Json& wanted);
 
+// Returns a warning for each service that gets a canary although only its
+// mounted files change. Docker would use no second container.
+std::vector<std::string> DescribeStandIns(const cmd::Json& deployed,
+                                          const cmd::Json& wanted);
+
 // Returns the version to roll back to: the newest stable version that differs
 // from the current one in more than its marks, or else the newest that does.
 // `versions` starts with the current version.
