@@ -80,7 +80,8 @@ start() {
   setpriv --reuid jaco --regid jaco --clear-groups jacod 2>>/jacod.log &
   server=$!
   for ((i = 0; i < 200; ++i)); do
-    if jaco cluster status >/status 2>/dev/null; then return; fi
+    if jaco cluster status >/status 2>/dev/null &&
+      ! grep -q starting /status; then return; fi
     sleep 0.1
   done
   fail 'jacod does not start with the settings of the package'
