@@ -15,6 +15,10 @@ namespace jaco::jobs {
 
 inline constexpr char kDeletedEvent[] = "Deleted";
 
+// Returns the time of the copy's last event, or 0. A deletion does not count,
+// because it says nothing about the age of the data.
+int64_t ChangeTimeOf(const Volume& copy);
+
 absl::Status NoSuchVolume();
 absl::Status VolumeConflict(const Volume& volume, absl::string_view text);
 absl::Status CheckVolumeSettings(const Volume& volume);

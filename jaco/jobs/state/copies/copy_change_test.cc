@@ -417,6 +417,23 @@ TEST_F(CopyChangeTest, FoundBackupsOfAClusterReserveARepositoryForServers) {
               HasSubstr("not a server"));
 }
 
+TEST_F(CopyChangeTest, ALateDeletionDoesNotMakeACopyTheNewest) {
+  Volume retired = LabelOf(First());
+  retired.set_name("other");
+  Volume deleted = retired;
+  retired.set_directory(UuidOf(1, 7));
+  retired.set_state(VOLUME_STATE_RETIRED);
+  retired.set_data_unix_ms(now_ms + 1000);
+  deleted.set_directory(UuidOf(2, 7));
+  deleted.set_state(VOLUME_STATE_DELETED);
+  *deleted.add_history() = Parsed<VolumeEvent>(
+      absl::StrCat("id: 5 message: 'Deleted' unix_ms: ", now_ms + 2000));
+  for (const Volume& label : {retired, deleted})
+    ReportLabel(HostId(1), label, 0);
+  EXPECT_THAT(Start("ADOPT", deleted.directory(), 1),
+              HasSubstr("was also found"));
+}
+
 TEST_F(CopyChangeTest, AnImportOverFoundDataKeepsItsStandby) {
   ASSERT_EQ(Start("REFRESH", first_, 2), "");
   Converge();

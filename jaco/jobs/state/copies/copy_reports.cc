@@ -31,15 +31,6 @@ VolumeState StateOfUnknown(const Volume& label, const std::string& host_id) {
                                                         : label.state();
 }
 
-// A deletion says nothing about the age of the data.
-int64_t ChangeTimeOf(const Volume& copy) {
-  for (int i = copy.history_size() - 1; i >= 0; --i) {
-    if (copy.history(i).message() != kDeletedEvent)
-      return copy.history(i).unix_ms();
-  }
-  return 0;
-}
-
 // Returns true if tasks may have written to the copy.
 bool WasInUse(const Volume& label) {
   return IsCurrent(label) || label.state() == VOLUME_STATE_RETIRED ||
@@ -47,6 +38,14 @@ bool WasInUse(const Volume& label) {
 }
 
 }  // namespace
+
+int64_t ChangeTimeOf(const Volume& copy) {
+  for (int i = copy.history_size() - 1; i >= 0; --i) {
+    if (copy.history(i).message() != kDeletedEvent)
+      return copy.history(i).unix_ms();
+  }
+  return 0;
+}
 
 void CopyChange::Take(const std::string& host_id,
                       const VolumeReport::Directory& found) {

@@ -1,5 +1,6 @@
 // Starts operations on volumes.
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -39,9 +40,8 @@ bool MayBeNewerThan(const Volume& other, const Volume& copy) {
                           !other.deleting() &&
                           DirectoryOf(other) != DirectoryOf(copy);
   if (!is_retired && other.state() != VOLUME_STATE_FOUND) return false;
-  const int64_t changed_ms = copy.history().empty()
-                                 ? copy.create_unix_ms()
-                                 : copy.history().rbegin()->unix_ms();
+  const int64_t changed_ms =
+      std::max(ChangeTimeOf(copy), copy.create_unix_ms());
   return other.data_unix_ms() == 0 || other.data_unix_ms() > changed_ms;
 }
 
