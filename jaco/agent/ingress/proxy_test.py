@@ -29,6 +29,7 @@ sys.path.append(os.path.join(sys.path[0], '../../../tools'))
 from harness.commands import SYSTEM_PATH  # noqa: E402
 from harness.main import main  # noqa: E402
 from harness.probe import require_namespaces, require_root  # noqa: E402
+from harness.wait import wait  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 NODE, A, B = '10.9.0.1', '10.9.0.2', '10.9.0.3'
@@ -134,11 +135,21 @@ def master() -> int:
 
 
 def ask_worker(command: str) -> str:
-    with socket.socket(socket.AF_UNIX) as link:
-        link.connect(glob.glob('/run/jaco-ingress/*/master')[0])
-        link.sendall(f'@1 {command}\n'.encode())
-        link.shutdown(socket.SHUT_WR)
-        return link.makefile().read()
+    """Waits for HAProxy's master, which restarts once more after a reload."""
+    response = ''
+
+    def attempt() -> str:
+        nonlocal response
+        with contextlib.suppress(ConnectionError, IndexError), \
+                socket.socket(socket.AF_UNIX) as link:
+            link.connect(glob.glob('/run/jaco-ingress/*/master')[0])
+            link.sendall(f'@1 {command}\n'.encode())
+            link.shutdown(socket.SHUT_WR)
+            response = link.makefile().read()
+        return response
+
+    wait('a response from HAProxy', attempt)
+    return response
 
 
 class ProxyTest(unittest.TestCase):
