@@ -277,21 +277,26 @@ void CopySchedule::WatchClock(Instant now, int64_t wall_ms) {
       kHarmlessClockStep.milliseconds())
     next_expiry_ = now + kDeletedVolumeTime;
   clock_offset_ms_ = offset_ms;
+  if (!first_look_.has_value()) first_look_ = now;
 }
 
-// A leader's clock may have been wrong from its start.
-bool CopySchedule::MostNodesHaveReached(const JobTables& tables,
-                                        int64_t wall_ms) const {
-  int lead = 0;
+// A leader's clock may have been wrong from its start, so most nodes must agree
+// with it. A single node may share that clock. Then only the time that this
+// leader has measured is certain to have passed.
+bool CopySchedule::IsDateCertain(const JobTables& tables, Instant now,
+                                 int64_t wall_ms) const {
+  int agreeing = 0, others = 0;
   for (const auto& [id, host] : tables.hosts()) {
     if (!IsReady(host) || !HasLevel10Agent(host)) continue;
     const auto clock = clocks_.find(id);
-    lead += clock != clocks_.end() &&
-                    clock->second >= wall_ms - kHarmlessClockStep.milliseconds()
-                ? 1
-                : -1;
+    const bool agrees =
+        clock != clocks_.end() &&
+        clock->second >= wall_ms - kHarmlessClockStep.milliseconds();
+    ++(agrees ? agreeing : others);
   }
-  return lead > 0;
+  return agreeing > others &&
+         (agreeing > 1 ||
+          now - first_look_.value_or(now) >= kDeletedVolumeTime);
 }
 
 std::optional<VolumeCommand> CopySchedule::Next(const JobTables& tables,
@@ -323,7 +328,7 @@ std::optional<VolumeCommand> CopySchedule::Next(const JobTables& tables,
     cursor_ = it->first;
     const bool has_expired =
         may_expire && HasExpired(tables, it->second, wall_ms);
-    if (has_expired) may_expire = MostNodesHaveReached(tables, wall_ms);
+    if (has_expired) may_expire = IsDateCertain(tables, now, wall_ms);
     if (has_expired && may_expire) {
       VolumeCommand command;
       command.set_expire(it->first);

@@ -31,10 +31,12 @@ class CopySchedule {
   }
 
  private:
-  bool MostNodesHaveReached(const JobTables& tables, int64_t wall_ms) const;
+  bool IsDateCertain(const JobTables& tables, Instant now,
+                     int64_t wall_ms) const;
   void WatchClock(Instant now, int64_t wall_ms);
 
   Instant next_look_;
+  std::optional<Instant> first_look_;
   Instant next_expiry_;
   std::optional<int64_t> clock_offset_ms_;  // Wall time minus monotonic time.
   std::map<std::string, int64_t> clocks_;

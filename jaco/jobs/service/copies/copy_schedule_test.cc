@@ -126,6 +126,22 @@ TEST_F(CopyScheduleTest, AStepOfTheClockErasesNothing) {
   EXPECT_TRUE(schedule.Next(tables, step + kDeletedVolumeTime, 2 * week_ms));
 }
 
+TEST_F(CopyScheduleTest, ASingleNodeCountsOnlyTheTimeThatItHasMeasured) {
+  tables.Remove(*tables.FindRepository("r"));
+  tables.Put(testing::Parsed<Volume>(
+      "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  const Instant start = Instant() + kDeletedVolumeTime;
+  CopySchedule schedule;
+  const auto expires_after = [&](Duration time) {
+    const int64_t wall_ms = (kDeletedVolumeTime + time).milliseconds();
+    schedule.OnClock(HostId(1), wall_ms);
+    return schedule.Next(tables, start + time, wall_ms).has_value();
+  };
+  EXPECT_FALSE(expires_after(Duration()));
+  EXPECT_FALSE(expires_after(kDeletedVolumeTime - Seconds(1)));
+  EXPECT_TRUE(expires_after(kDeletedVolumeTime));
+}
+
 TEST_F(CopyScheduleTest, MostNodesMustAgreeWithTheLeadersClock) {
   tables.Remove(*tables.FindRepository("r"));
   for (int i = 0; i < 2; ++i)

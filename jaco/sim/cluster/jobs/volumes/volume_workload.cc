@@ -186,8 +186,9 @@ class VolumeWorkload final : public ClusterWorkload {
     const Duration before = world_.skipped();
     world_.SkipTime({1}, Seconds(24 * 3600) * (only_on_server ? 8 : 4),
                     Milliseconds(10));
-    if (only_on_server) return;
     const Duration time = world_.skipped() - before;
+    // The first node is on the server's machine.
+    if (only_on_server) return site_.nodes[0]->host().SkipTime(time);
     site_.skipped = site_.skipped + time;
     for (const auto& node : site_.nodes) node->host().SkipTime(time);
   }
