@@ -120,6 +120,7 @@ class VolumesTest(ContainersTest):
     latest, = self.copies('current')
     lost.kill_with_tasks()
     self.await_down()
+    self.assertRegex(self.node.jaco('doctor').stdout, 'missed heartbeats\n')
     self.assertRegex(
         self.volume('restore', 'rows', code=1),
         r'(?s)--accept-loss.*\ds old.*really be off.*standby .* is newer')
@@ -187,6 +188,8 @@ class VolumesTest(ContainersTest):
     self.node.configure(agent_dir=f'{self.node.root}/new-agent')
     self.node.start()
     self.await_down()
+    self.assertIn('the servers were restored, so it may have newer data',
+                  self.node.jaco('doctor').stdout)
     self.submit()
     self.await_reason('former node')
     self.volume('adopt', 'rows')

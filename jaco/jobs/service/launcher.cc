@@ -27,9 +27,7 @@ void SkipIfRestored(const JobTables& tables,
   for (auto event = audit.rbegin();
        event != audit.rend() && event->index() > record.modify_index();
        ++event) {
-    if (event->time_unix_ms() >= due_ms &&
-        (event->type() == fsm::AUDIT_TYPE_RESTORE_COMPLETED ||
-         event->type() == fsm::AUDIT_TYPE_SNAPSHOT_RESTORED)) {
+    if (event->time_unix_ms() >= due_ms && IsRestore(*event)) {
       launch.set_skip(true);
       return launch.set_unix_ms(
           std::min(launch.unix_ms(), event->time_unix_ms()));

@@ -23,6 +23,11 @@ namespace jaco::jobs {
 int64_t LaunchAfter(const Job& job, int64_t after_unix_ms,
                     const env::Clock& clock);
 
+inline bool IsRestore(const fsm::AuditEvent& event) {
+  return event.type() == fsm::AUDIT_TYPE_RESTORE_COMPLETED ||
+         event.type() == fsm::AUDIT_TYPE_SNAPSHOT_RESTORED;
+}
+
 // Turns `launch` into a skip if the job has been restored since that launch was
 // due. The cluster may have made the launch after the snapshot was taken.
 void SkipIfRestored(const JobTables& tables,

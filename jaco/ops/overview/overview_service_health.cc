@@ -1,6 +1,9 @@
 // Gathers the health of jobs and resources for the overview and the metrics.
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <deque>
 #include <iterator>
 #include <optional>
 #include <set>
@@ -9,14 +12,21 @@
 #include <vector>
 
 #include "jaco/jobs/certificates/ingress_state.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/service/jobs.h"
+#include "jaco/jobs/service/launcher.h"
 #include "jaco/ops/overview/overview_service.h"
 #include "jaco/ops/overview/resource_problems.h"
 #include "jaco/ops/overview/volume_problems.h"
 
 namespace jaco::server {
 namespace {
+
+int64_t LastRestoreTime(const std::deque<fsm::AuditEvent>& audit) {
+  const auto last = std::find_if(audit.rbegin(), audit.rend(), jobs::IsRestore);
+  return last == audit.rend() ? 0 : last->time_unix_ms();
+}
 
 void AddIfAny(std::optional<Problem> problem, std::vector<Problem>& problems) {
   if (problem) problems.push_back(*std::move(problem));
@@ -101,8 +111,12 @@ std::vector<Problem> OverviewService::LocalProblems() const {
 void OverviewService::AddNodeAndIngressProblems(
     std::vector<Problem>& problems) const {
   const jobs::JobTables& tables = parts_.job_service->tables();
-  for (const auto& [id, host] : tables.hosts())
-    AddIfAny(NodeProblem(host), problems);
+  std::optional<int64_t> restore_ms;  // Finding it parses the audit log.
+  for (const auto& [id, host] : tables.hosts()) {
+    if (jobs::IsReady(host)) continue;
+    if (!restore_ms) restore_ms = LastRestoreTime(parts_.node->state().audit());
+    AddIfAny(NodeProblem(host, *restore_ms), problems);
+  }
   const auto& state = parts_.node->state().Get<jobs::IngressState>();
   for (const auto& [domain, use] : jobs::HttpsDomainsOf(tables)) {
     AddIfAny(IngressProblem(domain, use, state.CertificateFor(domain),

@@ -14,6 +14,9 @@ constexpr uint32_t kNearlyFullPercent = 90;
 constexpr uint32_t kFullPercent = 99;
 // Shorter than the 30 days before expiry at which ACME clients renew.
 constexpr absl::Duration kExpiryNotice = absl::Hours(14 * 24);
+// Restored servers mark a node as down only once they run, and they may have
+// been restored offline.
+constexpr absl::Duration kRestoredStartDelay = absl::Hours(24);
 constexpr absl::Duration kBackupGrace = absl::Minutes(5);
 
 Problem::Severity BrokenIf(bool is_broken) {
@@ -28,16 +31,28 @@ std::string ExpiryText(absl::Time expiry, absl::Time now) {
 
 }  // namespace
 
-std::optional<Problem> NodeProblem(const jobs::Host& host) {
+std::optional<Problem> NodeProblem(const jobs::Host& host,
+                                   int64_t restore_unix_ms) {
   if (jobs::IsReady(host)) return std::nullopt;
   const std::string& name = host.facts().name();
-  return Problem{
+  Problem problem{
       Problem::Severity::kWarning,
       "host_down",
       absl::StrCat("node ", name, " is down: its agent missed heartbeats"),
       absl::StrCat("`jaco node status ", jobs::WordForShell(name), "`"),
       jobs::NodeLink(host.id()),
       name};
+  if (restore_unix_ms != 0 &&
+      host.status_unix_ms() <
+          restore_unix_ms + absl::ToInt64Milliseconds(kRestoredStartDelay)) {
+    problem.what +=
+        "; the servers were restored, so it may have newer data than the "
+        "volumes that are in use";
+    problem.next =
+        "start the node before you rely on any volume, or purge it if it is "
+        "gone";
+  }
+  return problem;
 }
 
 std::optional<Problem> VolumeProblem(const jobs::JobTables& tables,

@@ -4,6 +4,7 @@
 #ifndef JACO_OPS_OVERVIEW_RESOURCE_PROBLEMS_H_
 #define JACO_OPS_OVERVIEW_RESOURCE_PROBLEMS_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -17,7 +18,9 @@
 
 namespace jaco::server {
 
-std::optional<Problem> NodeProblem(const jobs::Host& host);
+// `restore_unix_ms` is when the servers were last restored, or 0.
+std::optional<Problem> NodeProblem(const jobs::Host& host,
+                                   int64_t restore_unix_ms);
 std::optional<Problem> VolumeProblem(const jobs::JobTables& tables,
                                      const jobs::FullDisk& disk);
 // `certificate` and `order` are null if the domain has none.

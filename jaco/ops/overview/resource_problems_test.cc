@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "absl/strings/match.h"
 #include "jaco/jobs/testing/job_rig.h"
 
 namespace jaco::server {
@@ -14,6 +15,21 @@ constexpr absl::Duration kOneDay = absl::Hours(24);
 
 absl::string_view LevelOf(const std::optional<Problem>& problem) {
   return problem ? SeverityName(problem->severity) : "none";
+}
+
+TEST(ResourceProblemsTest, ANodeThatIsDownAfterARestoreMayHaveNewerData) {
+  jobs::Host host;
+  EXPECT_EQ(LevelOf(NodeProblem(host, absl::ToUnixMillis(kToday))), "none");
+  host.set_down_index(5);
+  host.set_status_unix_ms(absl::ToUnixMillis(kToday));
+  const auto warns = [&host](absl::Time restore) {
+    return absl::StrContains(
+        NodeProblem(host, absl::ToUnixMillis(restore))->what, "newer data");
+  };
+  EXPECT_FALSE(warns(absl::UnixEpoch()));
+  EXPECT_FALSE(warns(kToday - 2 * kOneDay));
+  EXPECT_TRUE(warns(kToday - absl::Minutes(1)));
+  EXPECT_TRUE(warns(kToday + 9 * kOneDay));
 }
 
 TEST(ResourceProblemsTest, AVolumeWarnsBeforeItIsFull) {
