@@ -29,9 +29,8 @@ std::string EarlierBundle(const LaunchSpec& launch_spec,
 // string.
 std::string EarlierImageVolume(const LaunchSpec& launch_spec,
                                const std::string& target) {
-  for (const EarlierTask& earlier : launch_spec.spec.isolation->predecessors) {
-    std::string path =
-        ImageVolumePath(EarlierBundle(launch_spec, earlier), target);
+  for (const std::string& bundle : EarlierBundles(launch_spec)) {
+    std::string path = ImageVolumePath(bundle, target);
     if (access(path.c_str(), F_OK) == 0) return path;
   }
   return "";
@@ -70,6 +69,13 @@ absl::Status FillFromCopy(const LaunchSpec& launch_spec,
 std::string ImageVolumePath(const std::string& bundle,
                             const std::string& target) {
   return absl::StrCat(bundle, "/volumes/", Murmur3(NormalTarget(target)).low);
+}
+
+std::vector<std::string> EarlierBundles(const LaunchSpec& launch_spec) {
+  std::vector<std::string> bundles;
+  for (const EarlierTask& earlier : launch_spec.spec.isolation->predecessors)
+    bundles.push_back(EarlierBundle(launch_spec, earlier));
+  return bundles;
 }
 
 absl::Status InheritContainer(const LaunchSpec& launch_spec) {

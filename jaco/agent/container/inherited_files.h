@@ -5,6 +5,7 @@
 #define JACO_AGENT_CONTAINER_INHERITED_FILES_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "jaco/agent/images/image_text.h"
@@ -16,6 +17,9 @@ namespace jaco::agent {
 // Returns the directory for a VOLUME of the image that the job does not mount.
 std::string ImageVolumePath(const std::string& bundle,
                             const std::string& target);
+
+// Returns the bundles of the task's predecessors, newest first.
+std::vector<std::string> EarlierBundles(const LaunchSpec& launch_spec);
 
 // Takes over the bundle of a predecessor with the same settings.
 absl::Status InheritContainer(const LaunchSpec& launch_spec);

@@ -86,8 +86,10 @@ absl::StatusOr<env::Descriptor> NewMountFor(const TaskDirectory& home,
   return tree;
 }
 
-absl::Status MakeMount(const std::string& rootfs, const TaskDirectory& home,
-                       const Account& user, const TaskMount& mount) {
+absl::Status MakeMount(const std::string& rootfs,
+                       const std::vector<std::string>& earlier_bundles,
+                       const TaskDirectory& home, const Account& user,
+                       const TaskMount& mount) {
   const auto tree = NewMountFor(home, user, mount);
   if (!tree.ok()) return CannotMount(mount, tree.status().message());
   struct stat source = {}, point = {}, root = {};
@@ -110,8 +112,9 @@ absl::Status MakeMount(const std::string& rootfs, const TaskDirectory& home,
   }
   if (mount.kind == MountKind::kVolume && !mount.read_only &&
       S_ISREG(source.st_mode)) {
-    const absl::Status switched = SwitchDatabaseLogs(rootfs, mount);
-    if (!switched.ok()) return CannotMount(mount, switched.message());
+    const absl::Status provided =
+        ProvideDatabaseLogs(rootfs, earlier_bundles, mount, source.st_ino);
+    if (!provided.ok()) return CannotMount(mount, provided.message());
   }
   if (AttachMount(*tree, target)) return absl::OkStatus();
   return CannotMount(mount, env::ErrnoText(errno));
@@ -164,7 +167,8 @@ std::string NormalTarget(const std::string& path) {
 }
 
 absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
-    const std::string& rootfs, const TaskDirectory& home, const Account& user,
+    const std::string& rootfs, const std::vector<std::string>& earlier_bundles,
+    const TaskDirectory& home, const Account& user,
     std::vector<TaskMount> mounts) {
   absl::Status status = MakeSystemDirectories(rootfs);
   std::multimap<std::string, const TaskMount*> by_target;
@@ -178,7 +182,7 @@ absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
     if (IsSystemTarget(target)) {
       left.push_back(*mount);
     } else if (status.ok()) {
-      status = MakeMount(rootfs, home, user, *mount);
+      status = MakeMount(rootfs, earlier_bundles, home, user, *mount);
     }
   }
   if (!status.ok()) return status;

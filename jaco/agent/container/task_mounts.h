@@ -22,9 +22,11 @@ bool IsSystemTarget(const std::string& target);
 
 // Makes `mounts` in `rootfs`, parents first. Of two with the same target, the
 // later one is on top. Returns the mounts that are left to runc, because they
-// have system targets. Call EnterMountNamespace first. Blocks.
+// have system targets. `earlier_bundles` is for ProvideDatabaseLogs. Call
+// EnterMountNamespace first. Blocks.
 absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
-    const std::string& rootfs, const TaskDirectory& home, const Account& user,
+    const std::string& rootfs, const std::vector<std::string>& earlier_bundles,
+    const TaskDirectory& home, const Account& user,
     std::vector<TaskMount> mounts);
 
 }  // namespace jaco::agent
