@@ -13,10 +13,13 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/host/extended_attributes.h"
 #include "jaco/agent/host/mounts.h"
 #include "jaco/agent/supervisor/exec_helper.h"
 #include "jaco/agent/supervisor/exec_stream.h"
@@ -91,6 +94,28 @@ std::vector<std::string> ExportedMembers() {
   return {"--no-recursion", jobs::files::kStateDirectory, kContent};
 }
 
+// Without CAP_SYS_ADMIN, tar does not see the trusted.* attributes. This
+// process still has that capability.
+void WarnOfTrustedAttributes() {
+  const auto warn_about = [](const std::string& file) {
+    for (const auto& [name, value] : ExtendedAttributesOf(file)) {
+      if (!name.starts_with("trusted.")) continue;
+      env::WriteAll(
+          STDERR_FILENO,
+          absl::StrCat("Warning: the export lacks all trusted.* attributes, "
+                       "such as ",
+                       name, " of ", file, "; backups and moves keep them"));
+      return true;
+    }
+    return false;
+  };
+  if (warn_about(".")) return;
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator file(".", error), end;
+  while (!error && file != end && !warn_about(file->path()))
+    file.increment(error);
+}
+
 absl::Status RunTarInVolume(const std::string& path, bool imports) {
   if (absl::Status status = ConfineToVolume(path, imports); !status.ok())
     return status;
@@ -115,6 +140,7 @@ absl::Status RunTarInVolume(const std::string& path, bool imports) {
   // Tar succeeds if its input ends between two files.
   if (imports && !result->output.ends_with("** Block of NULs **\n"))
     return absl::DataLossError("tar: the archive is incomplete");
+  if (!imports) WarnOfTrustedAttributes();
   if (!imports || syncfs(env::OpenDirectoryAt(AT_FDCWD, ".").get()) == 0)
     return absl::OkStatus();
   return env::ErrnoStatus("sync", path, errno);

@@ -72,12 +72,12 @@ class BindsTest(ContainersTest):
   def inside(self, service, script):
     return self.cli('exec', f'shop/{service}', 'sh', '-ec', script).split()
 
-  def compose(self, **mounts):
+  def compose(self, script='sleep 600', **mounts):
     (self.home / 'compose.yaml').write_text(json.dumps({
         'volumes': {'named': {}},
         'services': {name: {
             'image': f'{self.registry.address}/busybox:1', 'volumes': volumes,
-            'entrypoint': ['sh', '-c', 'sleep 600'], 'stop_signal': 'SIGKILL',
+            'entrypoint': ['sh', '-c', script], 'stop_signal': 'SIGKILL',
             'deploy': {'update_config': {'monitor': '100ms'}},
         } for name, volumes in mounts.items()}}))
 
@@ -140,6 +140,20 @@ class BindsTest(ContainersTest):
     self.cli('apply', '--wait')
     volume = self.get('/v1/volumes')[0]['Name']
     self.assertIn('wal_checkpoint', self.cli('volume', 'export', volume, 'out'))
+
+    # The log follows its database through updates and rollbacks.
+    self.inside('web', 'echo 1 >/db-wal; chown 7:8 /db-wal; : >/own')
+    self.compose('sleep 601', web=['./data/db:/db'])
+    self.cli('apply', '--wait')
+    self.assertEqual(self.inside('web', 'test ! -e /own; stat -c %u:%g /db-wal;'
+                                 'echo 2 >>/db-wal'), ['7:8'])
+    self.cli('rollback', 'shop', '--wait')
+    self.assertEqual(self.inside('web', 'cat /db-wal'), ['1', '2'])
+    # It would corrupt another database.
+    self.local('echo other >data/db')
+    self.compose('sleep 602', web=['./data/db:/db'])
+    self.cli('apply', '--wait')
+    self.assertEqual(self.inside('web', 'cat /db*'), ['other'])
 
   @unittest.skipUnless(shutil.which('restic'), 'needs restic')
   def test_a_restore_names_the_way_back_from_a_removal(self):
@@ -245,7 +259,12 @@ class BindsTest(ContainersTest):
     for data in whole, whole[:512], b'no archive', b'':
       self.refused('tar:', 'volume', 'import', 'plain', '-', '--accept-loss',
                    stdin=data)
-    self.cli('volume', 'export', 'plain', 'again')
+    self.assertNotIn('trusted', self.cli('volume', 'export', 'plain', 'again'))
+    copy, = (one for one in self.get('/v1/volumes/copies?name=plain')
+             if one['Copy'] == 'current')
+    os.setxattr(copy['HostPath'] + '/sub/.git', 'trusted.a', b'1')
+    self.assertIn('such as trusted.a of ./sub/.git',
+                  self.cli('volume', 'export', 'plain', 'lacking'))
     self.local('test ! -e escaped; cmp d/hard again/hard')
     self.assertRegex(self.cli('audit'), 'volume_import(?s:.*)export')
     self.check_permissions()

@@ -61,10 +61,13 @@ absl::Status RunOnVolume(JobClient& client, const std::string& id,
   options.err = errors.fd();
   net::WebSocketClient socket(*std::move(connection));
   const auto code = AttachToExec(socket, options);
-  if (code.ok() && *code == 0) return absl::OkStatus();
   if (!code.ok())
     return MakeError(ErrorCode::kConflict, code.status().message());
   const std::string message = errors.Message();
+  if (*code == 0) {
+    if (!message.empty()) client.session().Tell(cmd::ShowText(message) + "\n");
+    return absl::OkStatus();
+  }
   return MakeError(ErrorCode::kConflict,
                    message.empty() ? "the transfer was interrupted"
                                    : "on the volume's node: " + message);
