@@ -194,8 +194,8 @@ schemas:
   VolumeOperation:
     {ID: text, Kind: text, Phase: text, Namespace: text, NodeID: text, NodeName: text, PeerName: text,
      Items: [{Name: text, SourceID: text, TargetID: text, Backup: text}], Repository: text,
-     Scheduled: bool, BytesDone: int, BytesTotal: int, Pause: int, Error: text, CreateIndex: int,
-     CreateTime: int, ModifyTime: int, StopTime: int, Backups: 'VolumeBackups?'}
+     Scheduled: bool, BytesDone: int, BytesTotal: int, Pause: int, Error: text, Warning: text,
+     CreateIndex: int, CreateTime: int, ModifyTime: int, StopTime: int, Backups: 'VolumeBackups?'}
   VolumeOperations: {Operations: [VolumeOperation], Notes: [text], Errors: [text]}
   RepositoryRequest:
     {Location: text, Passphrase: 'text?', AccessKeyID: 'text?', SecretAccessKey: 'text?', Region: 'text?',

@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/agent/copier/attribute_digest.h"
 #include "jaco/agent/copier/confined_tool.h"
 #include "jaco/agent/copier/file_versions.h"
 #include "jaco/agent/copier/repository.h"
@@ -64,6 +65,7 @@ class VolumeBackup {
       ReplaceContents(parent_file,
                       is_cloned_ ? parent_ : worker_.result().snapshots(0).id())
           .IgnoreError();
+    if (status.ok()) WarnOfUnstorableAttributes();
     return status;
   }
 
@@ -71,9 +73,36 @@ class VolumeBackup {
   std::string Tags() const {
     std::string tags = kVolumeTag;
     size_t i = 0;
-    for (const auto& item : worker_.step().items())
-      absl::StrAppend(&tags, ",", TagsOf(item.volume(), sizes_[i++]));
+    for (const auto& item : worker_.step().items()) {
+      absl::StrAppend(&tags, ",",
+                      TagsOf(item.volume(), sizes_[i], attributes_[i]));
+      ++i;
+    }
     return tags;
+  }
+
+  void WarnOfUnstorableAttributes() {
+    size_t i = 0;
+    for (const auto& item : worker_.step().items()) {
+      const std::string& example = attributes_[i++].unstorable;
+      if (example.empty()) continue;
+      return worker_.result().set_warning(
+          absl::StrCat("restic may not keep all extended attributes of volume ",
+                       item.volume().name(), ", such as ", example));
+    }
+  }
+
+  // Reads the attributes of the volumes in `parent`. If `again`, skips those
+  // that had none, so that most pauses do not get longer.
+  absl::Status ReadAttributes(const std::string& parent, bool again) {
+    attributes_.resize(names_.size());
+    for (size_t i = 0; i < names_.size(); ++i) {
+      if (again && attributes_[i].count == 0) continue;
+      auto digest = DigestAttributes(absl::StrCat(parent, "/", names_[i]));
+      if (!digest.ok()) return digest.status();
+      attributes_[i] = *std::move(digest);
+    }
+    return absl::OkStatus();
   }
 
   // Visits the files of all volumes, and measures the volumes.
@@ -144,7 +173,9 @@ class VolumeBackup {
       status = repository_.WriteDraft(BackupTool(), draft_);
     }
     if (!status.ok() && !absl::IsAborted(status)) return status;
-    const absl::Status marked = MarkChanges();
+    absl::Status marked =
+        ReadAttributes(worker_.order().volume_dir(), /*again=*/false);
+    if (marked.ok()) marked = MarkChanges();
     // Only a change excuses a file that could not be read.
     return marked.ok() && is_quiet_ ? status : marked;
   }
@@ -192,6 +223,8 @@ class VolumeBackup {
                                                             : pause.Check();
     };
     if (status.ok()) status = repository_.WriteDraft(tool, draft_);
+    if (status.ok())
+      status = ReadAttributes(worker_.order().volume_dir(), /*again=*/true);
     if (status.ok()) status = pause.End();
     return status.ok() ? MarkChanges() : status;
   }
@@ -230,6 +263,7 @@ class VolumeBackup {
       return absl::AbortedError(status.message());
     }
     if (status.ok()) status = pause.End();
+    if (status.ok()) status = ReadAttributes(clone, /*again=*/false);
     Tool tool = {.arguments = names_, .readable = {clone}, .directory = clone};
     tool.arguments.emplace_back("--force");
     return status.ok() ? repository_.WriteDraft(tool, draft_) : status;
@@ -239,6 +273,7 @@ class VolumeBackup {
   Repository& repository_;
   std::vector<std::string> names_, paths_;
   std::vector<uint64_t> sizes_;
+  std::vector<AttributeDigest> attributes_;  // As of the last draft.
   std::string parent_, draft_;
   VersionSet settled_;  // At the start of the last live pass.
   size_t settled_count_ = 0;

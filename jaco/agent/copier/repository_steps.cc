@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "jaco/agent/copier/attribute_digest.h"
 #include "jaco/agent/copier/confined_tool.h"
 #include "jaco/agent/copier/disk_space.h"
 #include "jaco/agent/copier/repository.h"
@@ -62,6 +63,26 @@ absl::StatusOr<std::string> RunClient(const Worker& worker,
   if (!result.ok()) return result.status();
   if (result->succeeded) return result->output;
   return absl::UnknownError("cannot back up the cluster: " + result->errors);
+}
+
+// The files are still worth having, so a difference is only a warning.
+absl::Status CompareAttributes(Worker& worker, const Backup& backup,
+                               const std::string& restored) {
+  if (!backup.attributes.has_value()) return absl::OkStatus();
+  const auto found = DigestAttributes(restored);
+  if (!found.ok() || found->hash == backup.attributes->hash)
+    return found.status();
+  const uint64_t expected = backup.attributes->count;
+  worker.result().set_warning(absl::StrCat(
+      "the files of volume ", backup.snapshot.volume().name(),
+      " are complete, ",
+      found->count < expected
+          ? absl::StrCat("but ", expected - found->count, " of their ",
+                         expected, " extended attributes and ACLs are missing")
+          : "but their extended attributes or ACLs differ from the original's",
+      "; either the backup could not store them, or the disk of node ",
+      worker.order().node_name(), " does not take them"));
+  return absl::OkStatus();
 }
 
 // restic 0.14 reports no progress, so the disk's free space stands in for it.
@@ -177,6 +198,7 @@ absl::Status RestoreVolumes(Worker& worker, Repository& repository) {
   for (const auto& [target, backup] : targets) {
     if (status.ok())
       status = RestoreOne(worker, repository, backup, target, free_before);
+    if (status.ok()) status = CompareAttributes(worker, backup, target);
   }
   return status.ok() ? SyncDisk(disk) : status;
 }

@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -30,6 +31,7 @@ namespace jaco::agent::copier {
 namespace {
 
 constexpr char kLabelTag[] = "label=";
+constexpr char kAttributesTag[] = "attributes=";
 constexpr size_t kSnapshotIdBytes = 64;
 constexpr size_t kHostNameBytesMax = 128;
 // A younger draft may belong to a backup that is still running.
@@ -77,6 +79,20 @@ bool ParseLabelTag(absl::string_view tag, Backup& backup) {
          !label.name_space().empty();
 }
 
+std::optional<AttributeDigest> AttributesIn(
+    const std::vector<std::string>& tags, const std::string& directory) {
+  const std::string prefix = absl::StrCat(kAttributesTag, directory, ":");
+  for (absl::string_view tag : tags) {
+    if (!absl::ConsumePrefix(&tag, prefix)) continue;
+    const std::pair<std::string, std::string> parts = absl::StrSplit(tag, ':');
+    AttributeDigest digest;
+    if (absl::SimpleAtoi(parts.first, &digest.count) &&
+        absl::SimpleAtoi(parts.second, &digest.hash))
+      return digest;
+  }
+  return std::nullopt;
+}
+
 void AddBackupsOf(const boost::json::value& snapshot, Backups& all) {
   const std::string id = TextOf(MemberOf(snapshot, "id"));
   absl::Time time;
@@ -102,6 +118,8 @@ void AddBackupsOf(const boost::json::value& snapshot, Backups& all) {
             ? absl::c_linear_search(tags, kClusterTag)
             : ParseLabelTag(tag, backup) &&
                   absl::c_linear_search(tags, kVolumeTag)) {
+      backup.attributes =
+          AttributesIn(tags, backup.snapshot.volume().directory());
       all.push_back(std::move(backup));
     }
   }
@@ -140,14 +158,20 @@ void KeepPeriods(const Backups& all, uint32_t count, absl::string_view format,
 
 }  // namespace
 
-std::string TagsOf(jobs::Volume label, uint64_t bytes) {
+std::string TagsOf(jobs::Volume label, uint64_t bytes,
+                   const AttributeDigest& attributes) {
   label.clear_history();
   // The first tag is for people, and must not be able to add other tags.
   std::string name = jobs::FullNameOf(label);
   std::erase(name, ',');
-  return absl::StrCat("volume=", name, ",directory=", name, ":",
-                      label.directory(), ",", kLabelTag, bytes, ":",
-                      absl::WebSafeBase64Escape(label.SerializeAsString()));
+  std::string tags =
+      absl::StrCat("volume=", name, ",directory=", name, ":", label.directory(),
+                   ",", kLabelTag, bytes, ":",
+                   absl::WebSafeBase64Escape(label.SerializeAsString()));
+  if (attributes.count > 0)
+    absl::StrAppend(&tags, ",", kAttributesTag, label.directory(), ":",
+                    attributes.count, ":", attributes.hash);
+  return tags;
 }
 
 absl::StatusOr<Backups> ParseBackups(absl::string_view json) {

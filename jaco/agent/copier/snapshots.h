@@ -8,11 +8,13 @@
 #define JACO_AGENT_COPIER_SNAPSHOTS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "jaco/agent/copier/attribute_digest.h"
 #include "jaco/jobs/model/volume.pb.h"
 
 namespace jaco::agent::copier {
@@ -30,11 +32,13 @@ struct Backup {
   std::string series;
   std::string draft_id;  // The ID that the snapshot had as a draft.
   std::string paths;
+  std::optional<AttributeDigest> attributes = {};  // Absent if there were none.
 };
 using Backups = std::vector<Backup>;
 
 // Returns the tags that describe a volume, separated by commas.
-std::string TagsOf(jobs::Volume label, uint64_t bytes);
+std::string TagsOf(jobs::Volume label, uint64_t bytes,
+                   const AttributeDigest& attributes = {});
 
 // Parses the output of `restic snapshots --json`. Returns the newest first, and
 // leaves out the snapshots that jaco has not made.

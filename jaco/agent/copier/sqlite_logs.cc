@@ -66,10 +66,14 @@ absl::Status CannotCopyDatabase(const jobs::OuterMount& mount,
 absl::Status CheckSqliteLogs(const Worker& worker,
                              const std::vector<std::string>& paths) {
   for (const jobs::OuterMount& one : MountsOfVolumes(worker, paths)) {
-    if (ExamineMount(worker.PathOf(one.directory()), one.subpath()) ==
-        LoneDatabase::kUsesLog)
+    const LoneDatabase state =
+        ExamineMount(worker.PathOf(one.directory()), one.subpath());
+    if (state == LoneDatabase::kUsesLog)
       return CannotCopyDatabase(
           one, "in WAL mode, so a copy may lack its latest writes");
+    if (state != LoneDatabase::kNone && one.is_in_other_mount())
+      return CannotCopyDatabase(
+          one, "has its journal in another mount, which a copy would lack");
   }
   return absl::OkStatus();
 }

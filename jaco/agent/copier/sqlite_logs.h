@@ -14,7 +14,7 @@
 
 namespace jaco::agent::copier {
 
-// Fails if one of these volumes has a database whose log is in a container.
+// Fails if one of these volumes has a database whose log no copy would have.
 absl::Status CheckSqliteLogs(const Worker& worker,
                              const std::vector<std::string>& paths);
 // Fails if a copy of this instant would need a journal that is in a container.

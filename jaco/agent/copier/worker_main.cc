@@ -85,14 +85,14 @@ absl::Status RunStep(Worker& worker) {
   }
 }
 
-// An error may quote file names, which need not be valid UTF-8.
-std::string ErrorTextOf(const absl::Status& status) {
-  std::string text(absl::StripAsciiWhitespace(
-      status.message().substr(0, kWorkErrorBytesMax)));
+// A message may quote file names, which need not be valid UTF-8.
+std::string PrintableMessage(absl::string_view message) {
+  std::string text(
+      absl::StripAsciiWhitespace(message.substr(0, kWorkErrorBytesMax)));
   for (char& c : text) {
     if (!absl::ascii_isprint(c)) c = c == '\n' ? ' ' : '?';
   }
-  return text.empty() ? "the copy has failed" : text;
+  return text;
 }
 
 }  // namespace
@@ -112,7 +112,10 @@ void WorkIfAsked(int argc, char** argv) {
   jobs::VolumeResult& result = worker.result();
   result.set_finished(true);
   result.set_bytes_done(result.bytes_total());
-  if (!status.ok()) result.set_error(ErrorTextOf(status));
+  result.set_warning(status.ok() ? PrintableMessage(result.warning()) : "");
+  result.set_error(PrintableMessage(status.message()));
+  if (!status.ok() && result.error().empty())
+    result.set_error("the copy has failed");
   _exit(result.SerializeToFileDescriptor(STDOUT_FILENO) ? 0 : 1);
 }
 

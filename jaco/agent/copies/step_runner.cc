@@ -205,6 +205,7 @@ void StepRunner::Copy(Run& run) {
         if (result.ok()) {
           run.result = *std::move(result);
           run.result.clear_finished();
+          run.result.set_warning(EventText(run.result.warning()));
         } else {
           const absl::string_view error = result.status().message();
           run.result.set_error(error.empty() ? "the copy has failed"

@@ -169,6 +169,7 @@ class VolumeCopiesTest(ContainersTest):
     self.check_move(first, second)
     self.check_standby(first)
     self.check_backup(first)
+    self.check_lost_attributes()
 
   def check_full_target(self, target):
     disk = Path(target.data + '-volumes')
@@ -214,17 +215,28 @@ class VolumeCopiesTest(ContainersTest):
     change = self.fill()
     self.add_repository(f'node:{node.name}')
     idle = self.outcome(self.operate('backup', 'rows'))
-    self.assertEqual((idle['Error'], idle['Pause']), ('', 0))
+    self.assertEqual((idle['Error'], idle['Warning'], idle['Pause']),
+                     ('', '', 0))
     change()
     self.volume('backup', 'rows')
     rows, wal = self.path(), self.path('wal')
     # A power failure can leave an empty index.
     Path(f'{node.data}-volumes/repositories/main/index', 'a' * 64).touch()
-    self.volume('restore', 'rows', '--accept-loss')
+    self.assertNotIn('Warning', self.volume('restore', 'rows', '--accept-loss'))
     self.assertNotEqual(self.path(), rows)
     self.assertEqual(describe(self.path()), describe(rows))
     self.volume('adopt', rows.name, '--accept-loss')
     self.assertEqual((self.path(), self.path('wal')), (rows, wal))
+
+  def check_lost_attributes(self):
+    os.setxattr(self.path() / 'same', b'user.\xff', b'1')
+    self.assertIn('such as user.? of /same', self.volume('backup', 'rows'))
+    self.assertIn('attributes or ACLs differ',
+                  self.volume('restore', 'rows', '--accept-loss'))
+    os.setxattr(self.path() / 'link', 'trusted.a', b'1', follow_symlinks=False)
+    self.assertIn('on a symlink', self.volume('backup', 'rows'))
+    self.assertRegex(self.volume('restore', 'rows', '--accept-loss'),
+                     'but 1 of their . extended attributes and ACLs are missing')
 
   def test_pauses(self):
     first, second = self.submit(
@@ -366,13 +378,16 @@ class VolumeCopiesTest(ContainersTest):
       with contextlib.closing(sqlite3.connect(file)) as database:
         database.executescript(script)
 
-    def mount_at(target):
+    def mount_at(target, script='sleep 600', more=''):
       self.submit([], 'durable = true\n' + self.container(
-          'app', 'sleep 600', MOUNTS + 'mount {\ntype = "volume"\n'
+          'app', script, MOUNTS + more + 'mount {\ntype = "volume"\n'
           f'source = "rows"\ntarget = "{target}"\n'
           'volume_options {\nsubpath = "db"\n}\n}\n'))
 
-    execute('PRAGMA journal_mode=WAL; CREATE TABLE t(x)')
+    execute('CREATE TABLE t(x)')
+    mount_at('/run/db', more='mount {\ntype = "tmpfs"\ntarget = "/run"\n}\n')
+    self.assertIn('in another mount', self.volume('backup', 'rows', code=1))
+    execute('PRAGMA journal_mode=WAL')
     mount_at('/wal/db')  # The log is in a volume too.
     self.volume('backup', 'rows')
     mount_at('/db')
@@ -389,6 +404,8 @@ class VolumeCopiesTest(ContainersTest):
     self.execute_in_app('cp /wal/journal /db-journal')
     self.assertIn('unfinished commit', self.volume(*move, code=1))
     self.execute_in_app('[ -e /db-journal ]')
+    mount_at('/db', 'sleep 601')  # The new container gets the journal.
+    self.execute_in_app('cmp /wal/journal /db-journal')
     with contextlib.closing(sqlite3.connect(file)) as database:
       database.execute('BEGIN IMMEDIATE')  # The journal now counts as in use.
       self.volume('backup', 'rows')

@@ -123,6 +123,9 @@ void OperationRunner::Follow(const std::optional<cmd::Json>& response) {
     if (operation) operations_.push_back(operation->Serialize());
     if (!detach_ && CheckDone(operation) && client_.wants_table())
       client_.Say(OperationSummary(*operation));
+    if (operation && !(*operation)["Warning"].Text().empty())
+      client_.session().Tell(
+          cmd::Line("Warning: ", (*operation)["Warning"].Text()));
   }
   for (const cmd::Json& error : (*response)["Errors"].Items()) {
     client_.Fail(ErrorCode::kConflict, error.Text());

@@ -3,7 +3,6 @@
 #include <set>
 #include <string>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/dry_run_result.h"
@@ -18,13 +17,19 @@ bool WritesToVolume(const Mount& mount) {
          !mount.source().empty();
 }
 
-bool HasLogInVolume(const Task& task, const Mount& mount) {
-  return absl::c_any_of(task.container().mounts(), [&](const Mount& outer) {
-    return WritesToVolume(outer) &&
-           (outer.target() == mount.target() + "-wal" ||
-            mount.target().starts_with(
-                absl::StrCat(absl::StripSuffix(outer.target(), "/"), "/")));
-  });
+// Returns the mount that would have the log of a database at `mount`, or null.
+const Mount* MountWithLogOf(const Task& task, const Mount& mount) {
+  const Mount* innermost = nullptr;
+  for (const Mount& outer : task.container().mounts()) {
+    if (outer.target() == mount.target() + "-wal") return &outer;
+    if (&outer != &mount &&
+        mount.target().starts_with(
+            absl::StrCat(absl::StripSuffix(outer.target(), "/"), "/")) &&
+        (innermost == nullptr ||
+         outer.target().size() > innermost->target().size()))
+      innermost = &outer;
+  }
+  return innermost;
 }
 
 // Returns true if the allocation's containers run or can start again.
@@ -47,15 +52,16 @@ void AddOuterMounts(const JobTables& tables, const Allocation& user,
   if (sources.empty() || !KeepsContainers(tables, user)) return;
   for (const Task& task : tables.GroupOf(user).tasks()) {
     for (const Mount& mount : task.container().mounts()) {
-      if (!WritesToVolume(mount) || !sources.contains(mount.source()) ||
-          HasLogInVolume(task, mount))
-        continue;
+      if (!WritesToVolume(mount) || !sources.contains(mount.source())) continue;
+      const Mount* outer = MountWithLogOf(task, mount);
+      if (outer != nullptr && WritesToVolume(*outer)) continue;
       OuterMount& added = *mounts.Add();
       added.set_directory(DirectoryOf(volume));
       added.set_subpath(mount.subpath());
       added.set_allocation_id(user.id());
       added.set_task(task.name());
       added.set_target(mount.target());
+      added.set_is_in_other_mount(outer != nullptr && !outer->read_only());
     }
   }
 }

@@ -179,6 +179,7 @@ void CopyChange::Take(const std::string& host_id, const VolumeResult& result) {
   const VolumeOperation* known = tables_.FindOperation(result.operation_id());
   if (known == nullptr || known->host_id() != host_id ||
       result.error().size() > kEventBytesMax ||
+      result.warning().size() > kEventBytesMax ||
       result.snapshots_size() > kSnapshotsMax ||
       result.changes().added_size() > kBackupIdsMax ||
       known->phase() != (result.is_final() ? VolumeOperation::PHASE_FINISHING

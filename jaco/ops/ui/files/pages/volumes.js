@@ -122,7 +122,7 @@ function operationRow(one) {
           gauge(
               BytesDone, BytesTotal,
               `${size(BytesDone)} of ${size(BytesTotal)}`),
-      reason(one.Error)
+      reason(one.Error || one.Warning)
     ],
     nodeLink(one),
     age(one.CreateTime),
