@@ -1,27 +1,31 @@
 // A database whose file is mounted alone keeps its log in the container. The
-// log must stay with that file, and must never meet another one.
+// log must stay with that file, and would corrupt any other state of it.
 
 #ifndef JACO_AGENT_CONTAINER_DATABASE_LOGS_H_
 #define JACO_AGENT_CONTAINER_DATABASE_LOGS_H_
 
-#include <sys/types.h>
+#include <sys/stat.h>
 
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "jaco/agent/env/processes.h"
+#include "jaco/agent/task/task_protocol.h"
 
 namespace jaco::agent {
 
-// Gives a container the log of the file with this `inode`, which it is about to
-// mount. A new container takes the log from the first of `earlier_bundles` that
-// has mounted the path. If the copy of the volume has changed since the last
-// start, the old copy's log is set aside, and the new copy's is brought back.
-// Can be repeated after a crash.
-absl::Status ProvideDatabaseLogs(
-    const std::string& rootfs, const std::vector<std::string>& earlier_bundles,
-    const TaskMount& mount, ino_t inode);
+// Returns true if the task's container, or that of a predecessor, has a log for
+// the file that `mount` shows.
+bool HasDatabaseLog(const LaunchSpec& launch_spec, const TaskMount& mount);
+
+// Gives the container at `rootfs` the log of `file`, which it is about to
+// mount. A new container takes over the logs of its predecessor. A log is set
+// aside while another copy of the volume is in use, and permanently if another
+// program has written to the file without it. Can be repeated after a crash.
+absl::Status ProvideDatabaseLogs(const LaunchSpec& launch_spec,
+                                 const std::string& rootfs,
+                                 const TaskMount& mount,
+                                 const struct stat& file);
 
 }  // namespace jaco::agent
 

@@ -361,8 +361,8 @@ class BundleMaker {
     ImageVolumeMounts volumes(launch_spec_, bundle_, mounts_);
     if (status.ok() && docker_) status = volumes.Add(image_.volumes);
     if (!status.ok()) return status;
-    const auto left = MountIntoRoot(rootfs_, EarlierBundles(launch_spec_), home,
-                                    container_.account, mounts_);
+    const auto left =
+        MountIntoRoot(launch_spec_, rootfs_, home, container_.account, mounts_);
     if (!left.ok()) return left.status();
     container_.system_mounts = *left;
     volumes.MakeInnerDirectories();

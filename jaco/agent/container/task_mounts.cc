@@ -86,8 +86,7 @@ absl::StatusOr<env::Descriptor> NewMountFor(const TaskDirectory& home,
   return tree;
 }
 
-absl::Status MakeMount(const std::string& rootfs,
-                       const std::vector<std::string>& earlier_bundles,
+absl::Status MakeMount(const LaunchSpec& launch_spec, const std::string& rootfs,
                        const TaskDirectory& home, const Account& user,
                        const TaskMount& mount) {
   const auto tree = NewMountFor(home, user, mount);
@@ -113,7 +112,7 @@ absl::Status MakeMount(const std::string& rootfs,
   if (mount.kind == MountKind::kVolume && !mount.read_only &&
       S_ISREG(source.st_mode)) {
     const absl::Status provided =
-        ProvideDatabaseLogs(rootfs, earlier_bundles, mount, source.st_ino);
+        ProvideDatabaseLogs(launch_spec, rootfs, mount, source);
     if (!provided.ok()) return CannotMount(mount, provided.message());
   }
   if (AttachMount(*tree, target)) return absl::OkStatus();
@@ -121,7 +120,8 @@ absl::Status MakeMount(const std::string& rootfs,
 }
 
 // Completes and checks `mount`, and fills its volume.
-absl::Status PrepareMount(const std::string& rootfs, const TaskDirectory& home,
+absl::Status PrepareMount(const LaunchSpec& launch_spec,
+                          const std::string& rootfs, const TaskDirectory& home,
                           const Account& user, TaskMount& mount) {
   mount.target = NormalTarget(mount.target);
   if (mount.tmpfs_mode == 0) mount.tmpfs_mode = 01777;
@@ -141,7 +141,8 @@ absl::Status PrepareMount(const std::string& rootfs, const TaskDirectory& home,
         mount, "only host paths can be mounted in /dev, /proc and /sys");
   }
   if (mount.kind != MountKind::kVolume) return absl::OkStatus();
-  const absl::Status filled = FillVolume(rootfs, home, user, mount);
+  const absl::Status filled =
+      FillVolume(rootfs, home, user, mount, HasDatabaseLog(launch_spec, mount));
   return filled.ok() ? filled : CannotMount(mount, filled.message());
 }
 
@@ -167,14 +168,15 @@ std::string NormalTarget(const std::string& path) {
 }
 
 absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
-    const std::string& rootfs, const std::vector<std::string>& earlier_bundles,
+    const LaunchSpec& launch_spec, const std::string& rootfs,
     const TaskDirectory& home, const Account& user,
     std::vector<TaskMount> mounts) {
   absl::Status status = MakeSystemDirectories(rootfs);
   std::multimap<std::string, const TaskMount*> by_target;
   for (TaskMount& mount : mounts) {
     if (mount.time_zone && !FindInRoot("/", mount.source).ok()) continue;
-    if (status.ok()) status = PrepareMount(rootfs, home, user, mount);
+    if (status.ok())
+      status = PrepareMount(launch_spec, rootfs, home, user, mount);
     by_target.emplace(mount.target, &mount);
   }
   std::vector<TaskMount> left;
@@ -182,7 +184,7 @@ absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
     if (IsSystemTarget(target)) {
       left.push_back(*mount);
     } else if (status.ok()) {
-      status = MakeMount(rootfs, earlier_bundles, home, user, *mount);
+      status = MakeMount(launch_spec, rootfs, home, user, *mount);
     }
   }
   if (!status.ok()) return status;

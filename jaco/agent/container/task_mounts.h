@@ -12,6 +12,7 @@
 #include "jaco/agent/env/processes.h"
 #include "jaco/agent/images/image_text.h"
 #include "jaco/agent/task/task_inputs.h"
+#include "jaco/agent/task/task_protocol.h"
 
 namespace jaco::agent {
 
@@ -22,10 +23,9 @@ bool IsSystemTarget(const std::string& target);
 
 // Makes `mounts` in `rootfs`, parents first. Of two with the same target, the
 // later one is on top. Returns the mounts that are left to runc, because they
-// have system targets. `earlier_bundles` is for ProvideDatabaseLogs. Call
-// EnterMountNamespace first. Blocks.
+// have system targets. Call EnterMountNamespace first. Blocks.
 absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
-    const std::string& rootfs, const std::vector<std::string>& earlier_bundles,
+    const LaunchSpec& launch_spec, const std::string& rootfs,
     const TaskDirectory& home, const Account& user,
     std::vector<TaskMount> mounts);
 

@@ -158,7 +158,7 @@ std::string ScopeOfMount(const TaskMount& mount) {
 }
 
 absl::Status MergeSeed(const TaskDirectory& home, const Account& owner,
-                       const TaskMount& mount) {
+                       const TaskMount& mount, bool has_log) {
   using jobs::files::ProjectVolume;
   using jobs::files::VolumeFiles;
   if (mount.seed.empty())
@@ -178,6 +178,11 @@ absl::Status MergeSeed(const TaskDirectory& home, const Account& owner,
   if (!volume.ok() || volume->layout() == VolumeFiles::kPlain ||
       volume->layout() == VolumeFiles::kUntracked)
     return volume.status();
+  if (has_log && volume->NeedsMerge(ScopeOfMount(mount), *changes))
+    return absl::FailedPreconditionError(
+        "this revision edits a database whose latest writes are in a log in "
+        "the container; undo the edit, or replace the data with `jaco volume "
+        "import --accept-loss`");
   return volume->Merge(ScopeOfMount(mount), *changes, seed->get(),
                        {owner.uid, owner.gid});
 }
@@ -233,9 +238,11 @@ absl::Status RescueCopy(const TaskDirectory& earlier, std::string source,
 }
 
 absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
-                        const Account& user, const TaskMount& mount) {
+                        const Account& user, const TaskMount& mount,
+                        bool has_log) {
   if (!mount.project.empty() && !(mount.fills_from_image && mount.seed.empty()))
-    return MergeSeed(home, SeedOwner(rootfs, user, mount.target), mount);
+    return MergeSeed(home, SeedOwner(rootfs, user, mount.target), mount,
+                     has_log);
   if (mount.seed.empty()) {
     // The token of a reader may lack permission to write to the volume.
     const bool fills = mount.fills_from_image &&

@@ -16,9 +16,11 @@ namespace jaco::agent {
 
 // Fills an empty volume from its seed in `home` or from the image in `rootfs`,
 // if `mount` asks for that. `user` is the task's user. The seed of a project's
-// volume is merged into it instead. Blocks.
+// volume is merged into it instead, which fails if that would edit a file that
+// `has_log` in the container. Blocks.
 absl::Status FillVolume(const std::string& rootfs, const TaskDirectory& home,
-                        const Account& user, const TaskMount& mount);
+                        const Account& user, const TaskMount& mount,
+                        bool has_log = false);
 
 // Merges what an exited task has written to its copy `source` into the volume
 // of `mount`, which needs a `project` and a `former_seed`. Does so only once

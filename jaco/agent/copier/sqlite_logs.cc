@@ -57,7 +57,7 @@ bool HasJournalInContainer(const Worker& worker,
 absl::Status CannotCopyDatabase(const jobs::OuterMount& mount,
                                 const char* why) {
   return absl::FailedPreconditionError(absl::StrCat(
-      "the SQLite file ", mount.target(), " of ", mount.task(),
+      "the database file ", mount.target(), " of ", mount.task(),
       " is mounted on its own and ", why, "; mount its directory instead"));
 }
 

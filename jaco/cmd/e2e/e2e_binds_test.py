@@ -18,6 +18,7 @@ import unittest.mock
 from harness.containers import ContainersTest
 from harness.images import Image
 from harness.main import main
+from harness.wait import wait
 
 # user::rw-, user:7:r--, group::r--, mask::r--, other::---
 ACL = struct.pack('<I' + 'HHi' * 5, 2, 1, 6, -1, 2, 4, 7, 4, 4, -1, 16, 4, -1,
@@ -150,10 +151,28 @@ class BindsTest(ContainersTest):
     self.cli('rollback', 'shop', '--wait')
     self.assertEqual(self.inside('web', 'cat /db-wal'), ['1', '2'])
     # It would corrupt another database.
-    self.local('echo other >data/db')
-    self.compose('sleep 602', web=['./data/db:/db'])
+    self.local('mv data/db original; echo other >data/db')
+    self.refused('both you and a service have changed', 'apply')
+    self.local('mv original data/db')
+    # Or one that has been written without it.
+    self.compose(renamed=['./data/db:/db'])
     self.cli('apply', '--wait')
-    self.assertEqual(self.inside('web', 'cat /db*'), ['other'])
+    self.inside('renamed', 'echo newer >/db')
+    self.compose(web=['./data/db:/db'])
+    self.cli('apply', '--wait')
+    self.assertEqual(self.inside('web', 'cat /db*'), ['newer'])
+
+  def test_an_edit_never_meets_the_log_of_the_old_file(self):
+    self.local('echo old >db')
+    self.compose(web=['./db:/db'])
+    self.cli('apply', '--wait')
+    self.inside('web', 'echo log >/db.wal')
+    self.local('echo new >db')
+    self.cli('apply')
+    wait('the refusal', lambda: 'in a log' in self.attempt('status', 'shop')[1])
+    self.local('echo old >db')
+    self.cli('apply', '--wait')
+    self.assertEqual(self.inside('web', 'cat /db /db.wal'), ['old', 'log'])
 
   @unittest.skipUnless(shutil.which('restic'), 'needs restic')
   def test_a_restore_names_the_way_back_from_a_removal(self):
@@ -245,6 +264,7 @@ class BindsTest(ContainersTest):
       self.local(f'cmp d/hard {name}/hard')
     self.refused('exists', 'volume', 'export', 'plain', 'd')
     self.refused('--accept-loss', 'volume', 'import', name, 'd')
+    self.refused('Error: conflict', 'volume', 'import', name, 'd')
     self.cli('volume', 'import', name, 'd/hard', '--accept-loss')
     self.cli('volume', 'export', name, 'file')
     self.local('cmp d/hard file')

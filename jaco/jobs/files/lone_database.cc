@@ -34,6 +34,14 @@ char SqliteWriteVersionOf(const env::Descriptor& file) {
   return header.back();
 }
 
+// DuckDB always has a write-ahead log.
+bool IsDuckDatabase(const env::Descriptor& file) {
+  constexpr off_t kMagicOffset = 8;
+  char magic[4] = {};
+  return pread(file.get(), magic, sizeof(magic), kMagicOffset) > 0 &&
+         absl::string_view(magic, sizeof(magic)) == "DUCK";
+}
+
 // Fails unless the mount is of a single file.
 env::Descriptor OpenLoneFile(const std::string& path,
                              const std::string& subpath) {
@@ -65,7 +73,8 @@ bool IsSqliteDatabase(int at, const std::string& name) {
 LoneDatabase ExamineMount(const std::string& path, const std::string& subpath) {
   const env::Descriptor file = OpenLoneFile(path, subpath);
   const char version = SqliteWriteVersionOf(file);
-  if (version == 0) return LoneDatabase::kNone;
+  if (version == 0)
+    return IsDuckDatabase(file) ? LoneDatabase::kUsesLog : LoneDatabase::kNone;
   if (version == kWalVersion) return LoneDatabase::kUsesLog;
   if (HasWriteLock(file, kPendingLockByte)) return LoneDatabase::kCommitting;
   return HasWriteLock(file, kReservedLockByte) ? LoneDatabase::kReserved

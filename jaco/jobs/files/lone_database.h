@@ -1,6 +1,6 @@
-// Recognizes an SQLite database that a volume cannot hold in full. If a task
-// mounts only the database's file, SQLite keeps its write-ahead log or journal
-// in the container.
+// Recognizes an SQLite or DuckDB database that a volume cannot hold in full. If
+// a task mounts only the database's file, the write-ahead log or journal is in
+// the container.
 
 #ifndef JACO_JOBS_FILES_LONE_DATABASE_H_
 #define JACO_JOBS_FILES_LONE_DATABASE_H_

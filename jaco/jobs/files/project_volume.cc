@@ -15,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/files/lone_database.h"
 
 namespace jaco::jobs::files {
 namespace {
@@ -312,6 +313,11 @@ absl::StatusOr<Verdict> ProjectVolume::Check(const Manifest& entries,
   auto conflicts = FindConflicts(edits);
   if (!conflicts.ok()) return conflicts.status();
   Verdict verdict{*std::move(conflicts), {}};
+  // Such a file can look unchanged while its writes are in a container's log.
+  if (const auto lone = edits.find(kContent);
+      lone != edits.end() && lone->second.Replaces() &&
+      UsesWriteAheadLog(volume_.get(), kContent))
+    verdict.conflicts[kContent] = lone->second.to;
   for (const auto& [path, edit] : edits) {
     if (edit.now == edit.to && !files_.applied.contains(path))
       verdict.agreed[path] = edit.to;
@@ -372,6 +378,12 @@ absl::Status ProjectVolume::Merge(const std::string& scope,
     return env::OpenRegularAt(seed, entry.content, O_RDONLY);
   };
   return MergeFrom(scope, PartOf(changes.entries, scope), open, owner);
+}
+
+bool ProjectVolume::NeedsMerge(const std::string& scope,
+                               const Changes& changes) const {
+  return changes.import_id == files_.import_id &&
+         PartOf(changes.entries, scope) != PartOf(files_.applied, scope);
 }
 
 // ---- The copies that tasks had before feature level 10.

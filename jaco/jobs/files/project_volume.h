@@ -39,6 +39,8 @@ class ProjectVolume {
   // conflict, and changes nothing, if a task has changed one of the files too.
   absl::Status Merge(const std::string& scope, const Changes& changes, int seed,
                      Owner owner);
+  // Returns true if Merge has changes that it has yet to make.
+  bool NeedsMerge(const std::string& scope, const Changes& changes) const;
   // Takes over what a task has written to `copy`, a copy of `original`, once
   // for each `key`. If that conflicts with another task's writes, calls
   // `set_aside` with a directory and a name under which to keep all of `copy`.

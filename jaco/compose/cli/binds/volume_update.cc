@@ -416,15 +416,15 @@ void VolumeUpdate::WarnOfLoneDatabase() const {
   const bool has_one = std::ranges::any_of(mounts(), [&](const BindMount& one) {
     const std::string& subpath = one.mount->subpath();
     return !one.mount->read_only() &&
-           jobs::files::UsesWriteAheadLog(
+           jobs::files::IsSqliteDatabase(
                AT_FDCWD,
                absl::StrCat(root, subpath.empty() ? "" : "/", subpath));
   });
   if (has_one)
     Warn(
-        "SQLite keeps its latest writes beside this file, so an update can "
-        "lose them, and backups and moves are refused; mount its directory "
-        "instead");
+        "SQLite keeps a log beside this file, in the container, so renaming or "
+        "deleting the service or changing this mount can lose writes, and "
+        "backups and moves may be refused; mount its directory instead");
 }
 
 bool VolumeUpdate::Complete() {

@@ -21,7 +21,9 @@ bool WritesToVolume(const Mount& mount) {
 const Mount* MountWithLogOf(const Task& task, const Mount& mount) {
   const Mount* innermost = nullptr;
   for (const Mount& outer : task.container().mounts()) {
-    if (outer.target() == mount.target() + "-wal") return &outer;
+    if (outer.target() == mount.target() + "-wal" ||
+        outer.target() == mount.target() + ".wal")
+      return &outer;
     if (&outer != &mount &&
         mount.target().starts_with(
             absl::StrCat(absl::StripSuffix(outer.target(), "/"), "/")) &&
