@@ -243,13 +243,17 @@ void ChangeImport(net::RouteCall call) {
     status.Update(
         PlanImport(jobs.tables(), volume, request, *command.mutable_volume()));
     if (!status.ok()) return answer.Fail(status);
-    jobs.Change(
-        caller, std::move(command),
-        std::move(answer).Then<Outcome>([](const Outcome& outcome) {
-          return net::Changed(
-              outcome.index(),
-              absl::StrCat(R"({"ID":")", outcome.operation_id(), "\"}"));
-        }));
+    auto respond = std::move(answer).Then<Outcome>([](const Outcome& outcome) {
+      return net::Changed(
+          outcome.index(),
+          absl::StrCat(R"({"ID":")", outcome.operation_id(), "\"}"));
+    });
+    jobs.Change(caller, std::move(command),
+                [respond = std::move(respond)](
+                    const absl::StatusOr<Outcome>& outcome) mutable {
+                  outcome.ok() ? respond(outcome)
+                               : respond(ErrorForClient(outcome.status()));
+                });
   });
 }
 

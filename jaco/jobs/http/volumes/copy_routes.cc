@@ -114,7 +114,7 @@ struct CopyPlanRun {
   }
 
   void Take(const absl::StatusOr<Outcome>& outcome) {
-    std::vector<std::string>& notes = plan.steps[next++].notes;
+    const std::vector<std::string>& notes = plan.steps[next++].notes;
     if (outcome.ok()) {
       index = outcome->index();
       if (!outcome->operation_id().empty())
@@ -122,12 +122,7 @@ struct CopyPlanRun {
       plan.notes.insert(plan.notes.end(), notes.begin(), notes.end());
       return;
     }
-    // To clients, data_loss means corruption and not a request for consent.
-    notes.emplace(notes.begin(), outcome.status().message());
-    plan.errors.push_back(
-        CodeOf(outcome.status()) == ErrorCode::kDataLoss
-            ? MakeError(ErrorCode::kConflict, absl::StrJoin(notes, "\n"))
-            : outcome.status());
+    plan.errors.push_back(ErrorForClient(outcome.status(), notes));
     if (!plan.continues_after_error) next = plan.steps.size();
   }
 

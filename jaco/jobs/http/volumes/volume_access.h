@@ -4,7 +4,9 @@
 #define JACO_JOBS_HTTP_VOLUMES_VOLUME_ACCESS_H_
 
 #include <cstdint>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +15,16 @@
 #include "jaco/server/permissions.h"
 
 namespace jaco::jobs::http {
+
+// The state machine asks for consent with data_loss, which means corruption to
+// clients. That becomes a conflict, with a line for each of `notes`.
+inline absl::Status ErrorForClient(const absl::Status& error,
+                                   const std::vector<std::string>& notes = {}) {
+  if (CodeOf(error) != ErrorCode::kDataLoss) return error;
+  std::string text(error.message());
+  for (const std::string& note : notes) absl::StrAppend(&text, "\n", note);
+  return MakeError(ErrorCode::kConflict, text);
+}
 
 // Returns permission_denied unless the caller has one of the three permissions
 // for volumes, `right`, in the namespace.
