@@ -80,7 +80,7 @@ class CopyChange {
   // Remembers the backups that a finished operation has made.
   void NoteBackups(const VolumeOperation& operation);
   // Returns the error of a check whose listing lacks backups, or an empty
-  // string. A volume without any then counts as never backed up.
+  // string. Each volume then gets the time of the newest backup that is left.
   std::string NoteLostBackups(const VolumeOperation& check);
   void OnChecked(VolumeOperation operation);
 

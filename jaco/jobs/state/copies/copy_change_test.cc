@@ -546,6 +546,22 @@ TEST_F(LostBackupsTest, AcceptingTheLossOfAllBackupsTakesOneCheck) {
       StatusOf(First().statuses(), COPY_KIND_BACKUP, "r").success_unix_ms(), 0);
 }
 
+TEST_F(LostBackupsTest, TheNewestBackupThatIsLeftCounts) {
+  const auto after_check = [&](const std::string& changes) {
+    StartCheck();
+    FinishStep(
+        "snapshots { id: '1' unix_ms: 7 volume { name: 'data' name_space: "
+        "'default' } } " +
+        changes);
+    if (Phase() == VolumeOperation::PHASE_FINISHING)
+      FinishStep("is_final: true");
+    return StatusOf(First().statuses(), COPY_KIND_BACKUP, "r")
+        .success_unix_ms();
+  };
+  EXPECT_GT(after_check(""), 7);
+  EXPECT_EQ(after_check("changes { lost: 3 }"), 7);
+}
+
 TEST_F(LostBackupsTest, ACancelledCheckAcceptsNoLoss) {
   StartCheck("accepts_loss: true");
   Do("volume { cancel: '" + operation_ + "' }");

@@ -1,7 +1,10 @@
 // Notices backups that something else has deleted. restic finds no fault in
 // such a repository, and a pruning would destroy what is left of them.
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -13,12 +16,21 @@
 namespace jaco::jobs {
 namespace {
 
-// Returns the volumes whose recorded backups are not in the listing of `check`.
-std::vector<const Volume*> VolumesWithLostBackups(
-    const JobTables& tables, const VolumeOperation& check) {
-  std::set<std::string> names;
+struct OutdatedBackup {
+  const Volume* volume;
+  std::optional<int64_t> listed_ms;  // The time of its newest backup, if any.
+};
+
+// Returns the volumes whose last recorded backup is newer than any in the
+// listing of `check`.
+std::vector<OutdatedBackup> OutdatedBackups(const JobTables& tables,
+                                            const VolumeOperation& check) {
+  std::map<std::string, int64_t> newest;
   for (const VolumeSnapshot& one : check.result().snapshots()) {
-    if (one.has_volume()) names.insert(FullNameOf(one.volume()));
+    if (one.has_volume()) {
+      int64_t& unix_ms = newest[FullNameOf(one.volume())];
+      unix_ms = std::max(unix_ms, one.unix_ms());
+    }
     if (one.id().empty()) return {};  // The listing is incomplete.
   }
   // These backups may have been stored after the listing.
@@ -27,17 +39,21 @@ std::vector<const Volume*> VolumesWithLostBackups(
         other.modify_index() < check.create_index())
       continue;
     for (const auto& item : other.items())
-      names.insert(other.name_space() + "/" + item.name());
+      newest[other.name_space() + "/" + item.name()] = INT64_MAX;
   }
-  std::vector<const Volume*> lost;
+  std::vector<OutdatedBackup> outdated;
   for (const auto& [id, volume] : tables.volumes()) {
     const CopyStatus& status =
         StatusOf(volume.statuses(), COPY_KIND_BACKUP, check.repository());
-    if (IsCurrent(volume) && status.success_unix_ms() != 0 &&
-        !names.contains(FullNameOf(volume)))
-      lost.push_back(&volume);
+    if (!IsCurrent(volume) || status.success_unix_ms() == 0) continue;
+    const auto listed = newest.find(FullNameOf(volume));
+    if (listed == newest.end()) {
+      outdated.push_back({&volume, std::nullopt});
+    } else if (listed->second < status.success_unix_ms()) {
+      outdated.push_back({&volume, listed->second});
+    }
   }
-  return lost;
+  return outdated;
 }
 
 // Another check may have pruned some since this one began.
@@ -105,14 +121,19 @@ void CopyChange::NoteBackups(const VolumeOperation& operation) {
 
 std::string CopyChange::NoteLostBackups(const VolumeOperation& check) {
   const std::vector<uint32_t> ids = LostBackupIds(tables_, check);
-  const auto lost = VolumesWithLostBackups(tables_, check);
+  const auto outdated = OutdatedBackups(tables_, check);
+  // A node's clock can make a backup look older, so a time proves no loss.
+  std::vector<const Volume*> lost;
+  for (const OutdatedBackup& one : outdated) {
+    if (!one.listed_ms.has_value()) lost.push_back(one.volume);
+  }
   if (lost.empty() && ids.empty()) return "";
   std::string error = DescribeLostBackups(check.repository(), ids, lost);
-  for (const Volume* row : lost) {
-    Volume volume = *row;
+  for (const OutdatedBackup& one : outdated) {
+    Volume volume = *one.volume;
     for (CopyStatus& status : *volume.mutable_statuses()) {
       if (status.repository() == check.repository())
-        status.clear_success_unix_ms();
+        status.set_success_unix_ms(one.listed_ms.value_or(0));
     }
     change_.Save(std::move(volume));
   }
