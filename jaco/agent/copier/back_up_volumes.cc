@@ -86,7 +86,7 @@ class VolumeBackup {
     for (const auto& item : worker_.step().items()) {
       const std::string& example = attributes_[i++].unstorable;
       if (example.empty()) continue;
-      return worker_.result().set_warning(
+      worker_.Warn(
           absl::StrCat("restic may not keep all extended attributes of volume ",
                        item.volume().name(), ", such as ", example));
     }
@@ -216,15 +216,25 @@ class VolumeBackup {
       tool.arguments.push_back("--exclude-file=" + gate);
       tool.readable.push_back(worker_.Scratch());
     }
-    tool.watch = [&] {
+    // The attributes are read while restic works, to keep the pause short.
+    bool has_attributes = false;
+    const auto read_attributes = [&] {
+      return std::exchange(has_attributes, true)
+                 ? absl::OkStatus()
+                 : ReadAttributes(worker_.order().volume_dir(), /*again=*/true);
+    };
+    const auto open_gate = [&] {
       const env::Descriptor opened(
           open(gate.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
       return opened.ok() && !std::exchange(has_begun, true) ? pause.Begin()
                                                             : pause.Check();
     };
+    tool.watch = [&] {
+      const absl::Status checked = open_gate();
+      return checked.ok() && has_begun ? read_attributes() : checked;
+    };
     if (status.ok()) status = repository_.WriteDraft(tool, draft_);
-    if (status.ok())
-      status = ReadAttributes(worker_.order().volume_dir(), /*again=*/true);
+    if (status.ok()) status = read_attributes();
     if (status.ok()) status = pause.End();
     return status.ok() ? MarkChanges() : status;
   }

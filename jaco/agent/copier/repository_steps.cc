@@ -66,23 +66,23 @@ absl::StatusOr<std::string> RunClient(const Worker& worker,
 }
 
 // The files are still worth having, so a difference is only a warning.
-absl::Status CompareAttributes(Worker& worker, const Backup& backup,
-                               const std::string& restored) {
-  if (!backup.attributes.has_value()) return absl::OkStatus();
+void CompareAttributes(Worker& worker, const Backup& backup,
+                       const std::string& restored) {
+  if (!backup.attributes.has_value()) return;
   const auto found = DigestAttributes(restored);
-  if (!found.ok() || found->hash == backup.attributes->hash)
-    return found.status();
+  if (found.ok() && found->hash == backup.attributes->hash) return;
   const uint64_t expected = backup.attributes->count;
-  worker.result().set_warning(absl::StrCat(
-      "the files of volume ", backup.snapshot.volume().name(),
-      " are complete, ",
-      found->count < expected
-          ? absl::StrCat("but ", expected - found->count, " of their ",
-                         expected, " extended attributes and ACLs are missing")
-          : "but their extended attributes or ACLs differ from the original's",
-      "; either the backup could not store them, or the disk of node ",
-      worker.order().node_name(), " does not take them"));
-  return absl::OkStatus();
+  std::string what = "differ from the original's";
+  if (!found.ok()) {
+    what = absl::StrCat("could not be checked: ", found.status().message());
+  } else if (found->count < expected) {
+    what = absl::StrCat(
+        "are incomplete: ", expected - found->count, " of ", expected,
+        " were not in the backup or were refused by the disk of ",
+        worker.order().node_name());
+  }
+  worker.Warn(absl::StrCat("the extended attributes and ACLs of volume ",
+                           backup.snapshot.volume().name(), " ", what));
 }
 
 // restic 0.14 reports no progress, so the disk's free space stands in for it.
@@ -198,7 +198,7 @@ absl::Status RestoreVolumes(Worker& worker, Repository& repository) {
   for (const auto& [target, backup] : targets) {
     if (status.ok())
       status = RestoreOne(worker, repository, backup, target, free_before);
-    if (status.ok()) status = CompareAttributes(worker, backup, target);
+    if (status.ok()) CompareAttributes(worker, backup, target);
   }
   return status.ok() ? SyncDisk(disk) : status;
 }

@@ -86,6 +86,11 @@ void Worker::Tell(absl::string_view word, absl::string_view rest) const {
   SendTaskMessage(agent_, word, rest);
 }
 
+void Worker::Warn(absl::string_view text) {
+  absl::StrAppend(result_.mutable_warning(),
+                  result_.warning().empty() ? "" : "; ", text);
+}
+
 void Worker::SetProgress(uint64_t bytes_done) {
   const Instant now = env::PosixClock().Now();
   if (now < next_progress_) return;

@@ -65,6 +65,8 @@ class Worker {
   absl::Status Sleep(Duration time) const;
 
   void Tell(absl::string_view word, absl::string_view rest = "") const;
+  // Adds to the result's warning.
+  void Warn(absl::string_view text);
   void SetProgress(uint64_t bytes_done);
   // Announces a pause, and returns the control directories of its tasks.
   absl::StatusOr<std::vector<std::string>> AskForWriters() const;

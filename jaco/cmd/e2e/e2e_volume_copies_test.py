@@ -231,12 +231,13 @@ class VolumeCopiesTest(ContainersTest):
   def check_lost_attributes(self):
     os.setxattr(self.path() / 'same', b'user.\xff', b'1')
     self.assertIn('such as user.? of /same', self.volume('backup', 'rows'))
-    self.assertIn('attributes or ACLs differ',
+    self.assertIn('ACLs of volume rows differ',
                   self.volume('restore', 'rows', '--accept-loss'))
     os.setxattr(self.path() / 'link', 'trusted.a', b'1', follow_symlinks=False)
     self.assertIn('on a symlink', self.volume('backup', 'rows'))
+    self.assertIn('on a symlink', self.node.jaco('doctor').stdout)
     self.assertRegex(self.volume('restore', 'rows', '--accept-loss'),
-                     'but 1 of their . extended attributes and ACLs are missing')
+                     'are incomplete: 1 of . were not in the backup')
 
   def test_pauses(self):
     first, second = self.submit(
@@ -367,6 +368,8 @@ class VolumeCopiesTest(ContainersTest):
     ending.start()
     self.volume('backup', 'rows')
     ending.join()
+    (self.path() / 'content').write_bytes(bytes(8) + b'DUCK' + bytes(99))
+    self.assertIn('in WAL mode', self.volume('backup', 'rows', code=1))
 
   def test_an_sqlite_file_of_a_directory(self):
     _, second = self.submit(self.begin(2),
@@ -412,6 +415,7 @@ class VolumeCopiesTest(ContainersTest):
     # The journal must meet only the copy that it belongs to.
     self.volume('restore', 'rows', '--accept-loss')
     self.execute_in_app('[ ! -e /db-journal ]')
+    mount_at('/db', 'sleep 602')
     self.volume('adopt', file.parent.name, '--accept-loss')
     self.execute_in_app('rm /db-journal')
     self.jaco('job', 'stop', 'db')

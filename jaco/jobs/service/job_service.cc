@@ -12,6 +12,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/scheduler/scheduler.h"
+#include "jaco/jobs/service/copies/skipped_hooks.h"
 #include "jaco/jobs/service/job_authorizer.h"
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/service/job_metrics.h"
@@ -396,6 +397,8 @@ void JobService::Report(AgentCall call, server::Reply<Work> reply) {
     VolumeReport& report = *command.mutable_volume()->mutable_report() =
         call.volume_report();
     report.set_host_id(call.host_id());
+    for (VolumeResult& result : *report.mutable_results())
+      WarnOfSkippedHooks(tables(), result);
     return ProposeJobs(*node_, {.identity = "system"}, std::move(command),
                        [reply = std::move(reply)](const auto& outcome) mutable {
                          outcome.ok() ? reply(Work()) : reply(outcome.status());

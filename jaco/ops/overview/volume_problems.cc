@@ -59,6 +59,7 @@ class VolumeAssessor {
     for (const auto& [id, host] : tables_.hosts()) {
       if (host.has_drain()) AssessDrain(host);
     }
+    NoteIncompleteBackups();
     for (const auto& [name_space, names] : unprotected_)
       NoteUnprotected(name_space, names);
     for (const auto& [key, record] : tables_.jobs())
@@ -260,6 +261,27 @@ class VolumeAssessor {
     if (is_protected) return;
     ++result_.unprotected;
     unprotected_[volume.name_space()].insert(volume.name());
+  }
+
+  // A scheduled backup has no other way to show its warning.
+  void NoteIncompleteBackups() {
+    for (const auto& [id, operation] : tables_.operations()) {
+      if (operation.kind() != jobs::COPY_KIND_BACKUP ||
+          operation.result().warning().empty())
+        continue;
+      const jobs::Volume* volume =
+          tables_.FindVolume(operation.items(0).source_id());
+      if (volume == nullptr ||
+          jobs::StatusOf(volume->statuses(), jobs::COPY_KIND_BACKUP,
+                         operation.repository())
+                  .success_unix_ms() != operation.create_unix_ms())
+        continue;
+      Problem problem =
+          About(*volume, "volume_backup", "status",
+                "has a backup with a warning: " + operation.result().warning());
+      problem.severity = Level::kNote;
+      Add(std::move(problem));
+    }
   }
 
   // This is only a note, because the operator may have other backups.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/model/volume_copies.h"
+#include "jaco/jobs/service/copies/skipped_hooks.h"
 #include "jaco/jobs/testing/job_rig.h"
 
 namespace jaco::jobs {
@@ -71,11 +72,22 @@ TEST_F(CopyScheduleTest, ANewCopyWaitsForAServiceWithAHook) {
       testing::JobOf("db", 1),
       "driver: 'docker' image: 'db' container { network_mode: 'host' mounts { "
       "kind: KIND_VOLUME target: '/d' source: 'v' } }");
+  tables.Put(
+      testing::Parsed<VolumeOperation>("id: 'o' kind: COPY_KIND_BACKUP phase: "
+                                       "PHASE_DONE items { source_id: 'v' }"));
+  const auto warning = [this] {
+    auto result =
+        testing::Parsed<VolumeResult>("operation_id: 'o' finished: true");
+    WarnOfSkippedHooks(tables, result);
+    return result.warning();
+  };
   Register(job);
   EXPECT_EQ(NextAfter(1), "backup 0");
+  EXPECT_EQ(warning(), "");
   Register(
       testing::WithTask(job, "actions { name: 'pre-backup' command: 'dump' }"));
   EXPECT_EQ(NextAfter(1), "backup 10");
+  EXPECT_TRUE(warning().starts_with("pre_backup did not run"));
 }
 
 TEST_F(CopyScheduleTest, RequestsDoNotHoldBackBackups) {

@@ -122,7 +122,7 @@ function operationRow(one) {
           gauge(
               BytesDone, BytesTotal,
               `${size(BytesDone)} of ${size(BytesTotal)}`),
-      reason(one.Error || one.Warning)
+      reason(one.Error || (one.Warning && `Warning: ${one.Warning}`))
     ],
     nodeLink(one),
     age(one.CreateTime),
@@ -135,7 +135,8 @@ function operationRow(one) {
 function operationsCard(operations) {
   const all = operations.filter(({Kind}) => Kind !== 'list')
                   .sort((a, b) => b.CreateIndex - a.CreateIndex);
-  const finished = all.filter((one) => !isUnfinished(one) && !one.Scheduled);
+  const finished = all.filter(
+      (one) => !isUnfinished(one) && (!one.Scheduled || one.Warning));
   const shown =
       [...all.filter(isUnfinished), ...finished.slice(0, FINISHED_SHOWN)];
   return shown.length > 0 &&
