@@ -140,8 +140,8 @@ def ask_worker(command: str) -> str:
 
     def attempt() -> str:
         nonlocal response
-        with contextlib.suppress(ConnectionError, IndexError), \
-                socket.socket(socket.AF_UNIX) as link:
+        with (contextlib.suppress(ConnectionError, IndexError),
+              socket.socket(socket.AF_UNIX) as link):
             link.connect(glob.glob('/run/jaco-ingress/*/master')[0])
             link.sendall(f'@1 {command}\n'.encode())
             link.shutdown(socket.SHUT_WR)
