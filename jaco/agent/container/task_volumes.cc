@@ -183,6 +183,8 @@ absl::Status MergeSeed(const TaskDirectory& home, const Account& owner,
         "this revision edits a database whose latest writes are in a log in "
         "the container; undo the edit, or replace the data with `jaco volume "
         "import --accept-loss`");
+  // A full disk must not keep the task from starting.
+  volume->Claim(mount.project, *changes).IgnoreError();
   return volume->Merge(ScopeOfMount(mount), *changes, seed->get(),
                        {owner.uid, owner.gid});
 }

@@ -380,6 +380,14 @@ absl::Status ProjectVolume::Merge(const std::string& scope,
   return MergeFrom(scope, PartOf(changes.entries, scope), open, owner);
 }
 
+absl::Status ProjectVolume::Claim(const std::string& project,
+                                  const Changes& changes) {
+  if (!files_.project.empty() || changes.import_id != files_.import_id)
+    return absl::OkStatus();
+  files_.project = project;
+  return Store(kProjectFile, project);
+}
+
 bool ProjectVolume::NeedsMerge(const std::string& scope,
                                const Changes& changes) const {
   return changes.import_id == files_.import_id &&

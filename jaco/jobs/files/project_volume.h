@@ -39,6 +39,9 @@ class ProjectVolume {
   // conflict, and changes nothing, if a task has changed one of the files too.
   absl::Status Merge(const std::string& scope, const Changes& changes, int seed,
                      Owner owner);
+  // Names the project of a volume that was imported without one, once a
+  // revision has been made for that import.
+  absl::Status Claim(const std::string& project, const Changes& changes);
   // Returns true if Merge has changes that it has yet to make.
   bool NeedsMerge(const std::string& scope, const Changes& changes) const;
   // Takes over what a task has written to `copy`, a copy of `original`, once

@@ -82,6 +82,12 @@ absl::StatusOr<LocalChanges> FindLocalChanges(
   changes.entries = changes.present;
   const bool was_imported = EntryAt(volume.imported, kContent).stamp ==
                             jobs::files::StampOfDirectory(AT_FDCWD, tree.path);
+  for (const auto& [path, entry] : changes.present) {
+    const Entry imported = EntryAt(volume.imported, path);
+    if (volume.project.empty() && !was_imported &&
+        imported.kind != Entry::kAbsent && !imported.HasContentOf(entry))
+      changes.displacing[path] = entry;
+  }
   for (const auto& [path, entry] : volume.imported) {
     if (entry.kind != Entry::kAbsent && !local->contains(path) &&
         (was_imported || entry.in_git) && CountsLocally(tree, path))

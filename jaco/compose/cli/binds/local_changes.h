@@ -24,6 +24,9 @@ struct LocalTree {
 struct LocalChanges {
   jobs::files::Manifest entries;  // For the whole volume.
   jobs::files::Manifest present;  // The entries that describe a local file.
+  // The local files that differ from those which `jaco volume import` has just
+  // taken from another place. These are not edits.
+  jobs::files::Manifest displacing;
 };
 
 // An imported file that is missing locally is removed only if this is the

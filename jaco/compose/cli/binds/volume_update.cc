@@ -283,6 +283,17 @@ absl::StatusOr<LocalChanges> VolumeUpdate::Compare(const Copy& copy) const {
         ErrorCode::kValidationFailed,
         absl::StrCat(changes.status().message(), WaysOut(source_)));
   if (copy.id.empty() || changes->entries == copy.files.applied) return changes;
+  if (!changes->displacing.empty()) {
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat(
+            ListPaths(changes->displacing, bind_.shown),
+            " would replace data that was imported from elsewhere into volume ",
+            copy.name,
+            ", so nothing was deployed.\n  To keep that data, remove your "
+            "version or replace it with that of `jaco volume export ",
+            copy.name, " PATH`.", WaysOut(copy.name)));
+  }
   const absl::Status owned =
       is_deployed_
           ? context_.origin.CheckStack(/*changes=*/true)
