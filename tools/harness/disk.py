@@ -1,7 +1,12 @@
-"""Fills a disk."""
+"""Fills a disk, and has an ACL for its files."""
 
 import errno
 import os
+import struct
+
+# user::rw-, user:7:r--, group::r--, mask::r--, other::---
+ACL = struct.pack('<I' + 'HHi' * 5, 2, 1, 6, -1, 2, 4, 7, 4, 4, -1, 16, 4, -1,
+                  32, 0, -1)
 
 
 class Filler:

@@ -297,7 +297,9 @@ absl::StatusOr<ToolExit> RunConfined(const Worker& worker, const Tool& tool) {
 absl::Status StatusOfExit(absl::string_view name,
                           const absl::StatusOr<ToolExit>& exit) {
   if (!exit.ok() || exit->code == 0) return exit.status();
-  if (absl::StrContains(exit->errors, "o space left on device"))
+  // That is also the error for an extended attribute that is too large.
+  if (absl::StrContains(exit->errors, "o space left on device") &&
+      !absl::StrContains(exit->errors, "setxattr"))
     return absl::ResourceExhaustedError(
         absl::StrCat(name, ": no space left on the disk that it writes to"));
   // The first line has the cause, and restic's "Fatal" line has the effect.

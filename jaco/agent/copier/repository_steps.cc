@@ -79,7 +79,8 @@ void CompareAttributes(Worker& worker, const Backup& backup,
     what = absl::StrCat(
         "are incomplete: ", expected - found->count, " of ", expected,
         " were not in the backup or were refused by the disk of ",
-        worker.order().node_name());
+        worker.order().node_name(),
+        ", and a file without its ACL may be open to its whole group");
   }
   worker.Warn(absl::StrCat("the extended attributes and ACLs of volume ",
                            backup.snapshot.volume().name(), " ", what));

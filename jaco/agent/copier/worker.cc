@@ -18,6 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "jaco/agent/host/extended_attributes.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/base/time.h"
@@ -51,6 +52,7 @@ std::string Worker::StatePath(absl::string_view directory,
 env::Descriptor Worker::TakeScratch() const {
   MakePrivateDirectory(order_.volume_dir()).IgnoreError();
   auto lock = LockDirectory(Scratch(), LOCK_EX);
+  RemoveInheritedAcls(Scratch());
   for (const std::string& name : NamesInPath(Scratch()))
     RemoveTree(absl::StrCat(Scratch(), "/", name));
   for (const std::string& name : NamesInPath(PathOf("."))) {

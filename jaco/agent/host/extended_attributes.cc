@@ -42,4 +42,10 @@ std::map<std::string, std::string> ExtendedAttributesOf(
   return attributes;
 }
 
+void RemoveInheritedAcls(const std::string& directory) {
+  for (const char* name :
+       {"system.posix_acl_default", "system.posix_acl_access"})
+    lremovexattr(directory.c_str(), name);
+}
+
 }  // namespace jaco::agent

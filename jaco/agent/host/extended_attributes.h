@@ -12,6 +12,10 @@ namespace jaco::agent {
 std::map<std::string, std::string> ExtendedAttributesOf(
     const std::string& path);
 
+// Removes the ACLs of a new directory, so that the files of a copy do not
+// inherit those of the disk.
+void RemoveInheritedAcls(const std::string& directory);
+
 }  // namespace jaco::agent
 
 #endif  // JACO_AGENT_HOST_EXTENDED_ATTRIBUTES_H_

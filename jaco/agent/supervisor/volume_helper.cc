@@ -121,6 +121,7 @@ absl::Status RunTarInVolume(const std::string& path, bool imports) {
     return status;
   std::vector<std::string> command = jobs::TarCommand(/*creates=*/!imports);
   if (imports) {
+    RemoveInheritedAcls(".");
     command.emplace_back("--block-number");
   } else {
     for (const std::string& word : ExportedMembers()) command.push_back(word);

@@ -9,20 +9,16 @@ import json
 import os
 import shutil
 import sqlite3
-import struct
 import subprocess
 import tarfile
 import unittest
 import unittest.mock
 
 from harness.containers import ContainersTest
+from harness.disk import ACL
 from harness.images import Image
 from harness.main import main
 from harness.wait import wait
-
-# user::rw-, user:7:r--, group::r--, mask::r--, other::---
-ACL = struct.pack('<I' + 'HHi' * 5, 2, 1, 6, -1, 2, 4, 7, 4, 4, -1, 16, 4, -1,
-                  32, 0, -1)
 
 
 def metadata(top):
@@ -162,6 +158,20 @@ class BindsTest(ContainersTest):
     self.cli('apply', '--wait')
     self.assertEqual(self.inside('web', 'cat /db*'), ['newer'])
 
+  def test_local_files_do_not_undo_an_import(self):
+    self.local('mkdir data ../other; echo 0 >data/db; echo real >../other/db')
+    self.compose(web=['./data:/data'])
+    self.cli('apply', '--wait')
+    volume = self.get('/v1/volumes')[0]['Name']
+    self.cli('volume', 'import', volume, '../other', '--accept-loss')
+    self.refused('./data/db would replace data that was imported', 'apply')
+    self.local('cp ../other/db data')
+    self.cli('apply', '--wait')
+    self.assertEqual(self.inside('web', 'cat /data/db'), ['real'])
+    self.local('echo edited >data/db')
+    self.cli('apply', '--wait')
+    self.assertEqual(self.inside('web', 'cat /data/db'), ['edited'])
+
   def test_an_edit_never_meets_the_log_of_the_old_file(self):
     self.local('echo old >db')
     self.compose(web=['./db:/db'])
@@ -257,6 +267,8 @@ class BindsTest(ContainersTest):
     os.setxattr(self.home / 'd/hard', 'system.posix_acl_access', ACL)
     os.setxattr(self.home / 'd/sub', 'system.posix_acl_default', ACL)
     self.maxDiff = None
+    os.setxattr(self.node.data + '-volumes',
+                'system.posix_acl_default', ACL)
     for name in 'plain', 'shop_d-566e7d3e':
       self.cli('volume', 'import', name, 'd')
       self.cli('volume', 'export', name, name)

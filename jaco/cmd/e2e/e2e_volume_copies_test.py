@@ -20,7 +20,7 @@ from pathlib import Path
 
 from harness.commands import run, shell, succeeds
 from harness.containers import ContainersTest
-from harness.disk import Filler
+from harness.disk import ACL, Filler
 from harness.jobs import QUICK, job, task
 from harness.main import main
 from harness.probe import require, require_programs
@@ -222,8 +222,10 @@ class VolumeCopiesTest(ContainersTest):
     rows, wal = self.path(), self.path('wal')
     # A power failure can leave an empty index.
     Path(f'{node.data}-volumes/repositories/main/index', 'a' * 64).touch()
+    os.setxattr(rows.parent, 'system.posix_acl_default', ACL)
     self.assertNotIn('Warning', self.volume('restore', 'rows', '--accept-loss'))
     self.assertNotEqual(self.path(), rows)
+    os.removexattr(rows.parent, 'system.posix_acl_default')
     self.assertEqual(describe(self.path()), describe(rows))
     self.volume('adopt', rows.name, '--accept-loss')
     self.assertEqual((self.path(), self.path('wal')), (rows, wal))
