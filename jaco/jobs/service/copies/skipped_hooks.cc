@@ -1,5 +1,9 @@
 #include "jaco/jobs/service/copies/skipped_hooks.h"
 
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 
 namespace jaco::jobs {
@@ -9,14 +13,19 @@ void WarnOfSkippedHooks(const JobTables& tables, VolumeResult& result) {
   if (backup == nullptr || backup->kind() != COPY_KIND_BACKUP ||
       !result.finished() || !result.error().empty())
     return;
-  for (const VolumeOperation::Item& item : backup->items()) {
+  const auto lacks_dump = [&](const VolumeOperation::Item& item) {
     const Volume* volume = tables.FindVolume(item.source_id());
-    if (volume != nullptr && tables.UsersOf(*volume).empty() &&
-        HasPreBackupAction(tables, *volume))
-      return result.set_warning(
-          "pre_backup did not run, because its service has no replica, so any "
-          "dump in this backup is old");
-  }
+    return volume != nullptr && tables.UsersOf(*volume).empty() &&
+           HasPreBackupAction(tables, *volume);
+  };
+  if (absl::c_none_of(backup->items(), lacks_dump)) return;
+  std::string text =
+      "pre_backup did not run, because its service has no replica, so any "
+      "dump in this backup is old";
+  const std::string more = "; " + result.warning();
+  if (!result.warning().empty() && text.size() + more.size() <= kEventBytesMax)
+    text += more;
+  result.set_warning(text);
 }
 
 }  // namespace jaco::jobs
