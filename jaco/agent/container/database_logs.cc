@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
@@ -23,6 +24,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/files/lone_database.h"
 #include "jaco/jobs/files/tree.h"
 
 namespace jaco::agent {
@@ -32,6 +34,8 @@ using LogPath = std::filesystem::path;
 
 // Those of SQLite and DuckDB.
 constexpr const char* kLogSuffixes[] = {"-journal", "-wal", "-shm", ".wal"};
+// Takes the place of a copy's name for a log that fits no copy.
+constexpr char kOutdatedLog[] = "outdated";
 
 // A file in the bundle of the container that has the logs of a mounted file.
 struct LogNote {
@@ -135,9 +139,11 @@ class DatabaseLogs {
     const env::Descriptor directory = OpenNotedDirectory(holder_, last_);
     return absl::c_any_of(kLogSuffixes, [&](const std::string& suffix) {
       struct stat info = {};
-      return suffix != "-shm" &&
-             StatRegularFile(directory.get(), name_ + suffix, info) &&
-             info.st_size > 0;
+      const std::string name = name_ + suffix;
+      return suffix != "-shm" && StatRegularFile(directory.get(), name, info) &&
+             info.st_size > 0 &&
+             (suffix != "-journal" ||
+              jobs::files::IsHotJournal(directory.get(), name));
     });
   }
 
@@ -146,12 +152,13 @@ class DatabaseLogs {
                        const struct stat& file) const {
     const LogNote now = {volume_.filename(), launch_spec_.id.allocation, path};
     absl::Status status;
-    if (holder_ != own_bundle_) status = CopyFromHolder(directory);
+    const bool is_new_container = holder_ != own_bundle_;
+    if (is_new_container) status = CopyFromHolder(directory);
     if (status.ok() && !last_.copy.empty()) {
       if (last_.copy != now.copy) {
         status = RenameLogs(directory, name_, AsideName(last_.copy));
-      } else if (HasChangedWithoutLog(file)) {
-        status = RenameLogs(directory, name_, AsideName("outdated"));
+      } else if (is_new_container && HasChangedWithoutLog(file)) {
+        status = RenameLogs(directory, name_, AsideName(kOutdatedLog));
       }
     }
     if (status.ok() && last_ != now) status = now.Write(NoteIn(own_bundle_));
@@ -182,7 +189,8 @@ class DatabaseLogs {
 
   // Returns the names that logs can have, as long as their copies exist.
   std::vector<std::string> PossibleNames() const {
-    const std::vector<std::string> copies = NamesInPath(volume_.parent_path());
+    std::vector<std::string> copies = NamesInPath(volume_.parent_path());
+    copies.emplace_back(kOutdatedLog);
     std::vector<std::string> names;
     for (const char* suffix : kLogSuffixes) {
       names.push_back(name_ + suffix);
@@ -201,10 +209,10 @@ class DatabaseLogs {
     return status;
   }
 
-  // Returns true if the file was written after an earlier allocation had left
-  // the log. That is unknown if a power failure ended the allocation.
+  // Returns true if the file may have been written after the log's allocation
+  // had ended. That is unknown after a power failure. An imported file can have
+  // an mtime in the future, and a change of owner sets only the ctime.
   bool HasChangedWithoutLog(const struct stat& file) const {
-    if (last_.allocation == launch_spec_.id.allocation) return false;
     const env::Descriptor control = env::OpenDirectoryAt(
         AT_FDCWD,
         ControlPath(launch_spec_.root, last_.allocation, launch_spec_.id.task));
@@ -213,7 +221,8 @@ class DatabaseLogs {
     return record.ok() && record->has_value() && (*record)->end.has_value() &&
            StatRegularFile(control.get(), absl::StrCat((*record)->attempt),
                            ended) &&
-           absl::TimeFromTimespec(file.st_mtim) >
+           std::min(absl::TimeFromTimespec(file.st_mtim),
+                    absl::TimeFromTimespec(file.st_ctim)) >
                absl::TimeFromTimespec(ended.st_mtim);
   }
 

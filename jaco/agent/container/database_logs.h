@@ -19,9 +19,9 @@ namespace jaco::agent {
 bool HasDatabaseLog(const LaunchSpec& launch_spec, const TaskMount& mount);
 
 // Gives the container at `rootfs` the log of `file`, which it is about to
-// mount. A new container takes over the logs of its predecessor. A log is set
-// aside while another copy of the volume is in use, and permanently if another
-// program has written to the file without it. Can be repeated after a crash.
+// mount. A log is set aside while another copy of the volume is in use. A new
+// container takes over the logs of its predecessor, but sets one aside if the
+// file has changed since. Can be repeated after a crash.
 absl::Status ProvideDatabaseLogs(const LaunchSpec& launch_spec,
                                  const std::string& rootfs,
                                  const TaskMount& mount,

@@ -129,6 +129,7 @@ class BindsTest(ContainersTest):
     database = sqlite3.connect(self.home / 'data/db')
     database.executescript('PRAGMA journal_mode=WAL; CREATE TABLE t(x)')
     database.close()
+    self.local('touch -d tomorrow data/db')  # This must not count as a write.
     for mount, warnings in ('data/db:/db', 1), ('data:/data', 0):
       self.compose(web=['./' + mount])
       output = self.cli('apply', '--dry-run')
@@ -147,14 +148,16 @@ class BindsTest(ContainersTest):
     self.cli('rollback', 'shop', '--wait')
     self.assertEqual(self.inside('web', 'cat /db-wal'), ['1', '2'])
     # It would corrupt another database.
-    self.local('mv data/db original; echo other >data/db')
+    self.local('cp data/db original; echo other >>data/db')
+    self.refused('both you and a service have changed', 'apply')
+    self.compose(web=['./data/db:/db'], other=['./data:/data'])
     self.refused('both you and a service have changed', 'apply')
     self.local('mv original data/db')
     # Or one that has been written without it.
     self.compose(renamed=['./data/db:/db'])
     self.cli('apply', '--wait')
     self.inside('renamed', 'echo newer >/db')
-    self.compose(web=['./data/db:/db'])
+    self.compose('sleep 602', web=['./data/db:/db'])
     self.cli('apply', '--wait')
     self.assertEqual(self.inside('web', 'cat /db*'), ['newer'])
 
@@ -164,8 +167,10 @@ class BindsTest(ContainersTest):
     self.cli('apply', '--wait')
     volume = self.get('/v1/volumes')[0]['Name']
     self.cli('volume', 'import', volume, '../other', '--accept-loss')
-    self.refused('./data/db would replace data that was imported', 'apply')
-    self.local('cp ../other/db data')
+    self.refused('./data/db would change data that was imported', 'apply')
+    self.local('cp ../other/db data; echo stale >data/db-wal')
+    self.refused('./data/db-wal would change', 'apply')
+    self.local('rm data/db-wal')
     self.cli('apply', '--wait')
     self.assertEqual(self.inside('web', 'cat /data/db'), ['real'])
     self.local('echo edited >data/db')

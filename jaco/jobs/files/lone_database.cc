@@ -34,8 +34,7 @@ char SqliteWriteVersionOf(const env::Descriptor& file) {
   return header.back();
 }
 
-// DuckDB always has a write-ahead log.
-bool IsDuckDatabase(const env::Descriptor& file) {
+bool HasDuckHeader(const env::Descriptor& file) {
   constexpr off_t kMagicOffset = 8;
   char magic[4] = {};
   return pread(file.get(), magic, sizeof(magic), kMagicOffset) > 0 &&
@@ -70,11 +69,15 @@ bool IsSqliteDatabase(int at, const std::string& name) {
   return SqliteWriteVersionOf(env::OpenRegularAt(at, name, O_RDONLY)) != 0;
 }
 
+bool IsDuckDatabase(int at, const std::string& name) {
+  return HasDuckHeader(env::OpenRegularAt(at, name, O_RDONLY));
+}
+
 LoneDatabase ExamineMount(const std::string& path, const std::string& subpath) {
   const env::Descriptor file = OpenLoneFile(path, subpath);
   const char version = SqliteWriteVersionOf(file);
   if (version == 0)
-    return IsDuckDatabase(file) ? LoneDatabase::kUsesLog : LoneDatabase::kNone;
+    return HasDuckHeader(file) ? LoneDatabase::kUsesLog : LoneDatabase::kNone;
   if (version == kWalVersion) return LoneDatabase::kUsesLog;
   if (HasWriteLock(file, kPendingLockByte)) return LoneDatabase::kCommitting;
   return HasWriteLock(file, kReservedLockByte) ? LoneDatabase::kReserved

@@ -14,6 +14,8 @@ namespace jaco::jobs::files {
 // directory or AT_FDCWD.
 bool UsesWriteAheadLog(int at, const std::string& name);
 bool IsSqliteDatabase(int at, const std::string& name);
+// DuckDB always has a write-ahead log.
+bool IsDuckDatabase(int at, const std::string& name);
 
 enum class LoneDatabase : uint8_t {
   kNone,  // A directory or another kind of file.

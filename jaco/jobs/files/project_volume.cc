@@ -15,7 +15,6 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/env/posix/errno_status.h"
-#include "jaco/jobs/files/lone_database.h"
 
 namespace jaco::jobs::files {
 namespace {
@@ -313,11 +312,6 @@ absl::StatusOr<Verdict> ProjectVolume::Check(const Manifest& entries,
   auto conflicts = FindConflicts(edits);
   if (!conflicts.ok()) return conflicts.status();
   Verdict verdict{*std::move(conflicts), {}};
-  // Such a file can look unchanged while its writes are in a container's log.
-  if (const auto lone = edits.find(kContent);
-      lone != edits.end() && lone->second.Replaces() &&
-      UsesWriteAheadLog(volume_.get(), kContent))
-    verdict.conflicts[kContent] = lone->second.to;
   for (const auto& [path, edit] : edits) {
     if (edit.now == edit.to && !files_.applied.contains(path))
       verdict.agreed[path] = edit.to;

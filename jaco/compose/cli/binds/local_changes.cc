@@ -83,9 +83,9 @@ absl::StatusOr<LocalChanges> FindLocalChanges(
   const bool was_imported = EntryAt(volume.imported, kContent).stamp ==
                             jobs::files::StampOfDirectory(AT_FDCWD, tree.path);
   for (const auto& [path, entry] : changes.present) {
-    const Entry imported = EntryAt(volume.imported, path);
     if (volume.project.empty() && !was_imported &&
-        imported.kind != Entry::kAbsent && !imported.HasContentOf(entry))
+        entry.kind != Entry::kDirectory &&
+        !EntryAt(volume.imported, path).HasContentOf(entry))
       changes.displacing[path] = entry;
   }
   for (const auto& [path, entry] : volume.imported) {

@@ -24,8 +24,8 @@ struct LocalTree {
 struct LocalChanges {
   jobs::files::Manifest entries;  // For the whole volume.
   jobs::files::Manifest present;  // The entries that describe a local file.
-  // The local files that differ from those which `jaco volume import` has just
-  // taken from another place. These are not edits.
+  // The local files that are not among those which `jaco volume import` has
+  // just taken from another place. These are not edits.
   jobs::files::Manifest displacing;
 };
 

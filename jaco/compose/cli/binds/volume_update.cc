@@ -106,6 +106,13 @@ LocalTree VolumeUpdate::Tree() const {
   return tree;
 }
 
+std::string VolumeUpdate::LocalPathOf(const BindMount& one) const {
+  const std::string& subpath = one.mount->subpath();
+  return absl::StrCat(
+      jobs::cli::ResolveLocalPath(bind_.path).value_or(bind_.path),
+      subpath.empty() ? "" : "/", subpath);
+}
+
 bool VolumeUpdate::HasLocalFiles() const {
   return std::ranges::any_of(Tree().scopes,
                              [](const auto& one) { return one.second; });
@@ -276,6 +283,27 @@ bool VolumeUpdate::ImportIfNew() {
 
 // ---- The changes.
 
+// Such a file looks unchanged while its writes are in a container's log.
+jobs::files::Manifest VolumeUpdate::EditedLoneDatabases(
+    const VolumeFiles& files, const LocalChanges& changes) const {
+  jobs::files::Manifest edited;
+  for (const BindMount& one : mounts()) {
+    const std::string scope = ScopeOf(one.mount->subpath()),
+                      path = LocalPathOf(one);
+    const jobs::files::Entry deployed = EntryAt(
+        files.applied.contains(scope) ? files.applied : files.imported, scope);
+    const jobs::files::Entry wanted = EntryAt(
+        changes.entries.contains(scope) ? changes.entries : files.imported,
+        scope);
+    if (!one.mount->read_only() && deployed.kind == jobs::files::Entry::kFile &&
+        !wanted.HasContentOf(deployed) &&
+        (jobs::files::UsesWriteAheadLog(AT_FDCWD, path) ||
+         jobs::files::IsDuckDatabase(AT_FDCWD, path)))
+      edited[scope] = wanted;
+  }
+  return edited;
+}
+
 absl::StatusOr<LocalChanges> VolumeUpdate::Compare(const Copy& copy) const {
   auto changes = FindLocalChanges(Tree(), copy.files);
   if (!changes.ok())
@@ -283,12 +311,12 @@ absl::StatusOr<LocalChanges> VolumeUpdate::Compare(const Copy& copy) const {
         ErrorCode::kValidationFailed,
         absl::StrCat(changes.status().message(), WaysOut(source_)));
   if (copy.id.empty() || changes->entries == copy.files.applied) return changes;
-  if (!changes->displacing.empty()) {
+  if (is_shared_ && !changes->displacing.empty()) {
     return MakeError(
         ErrorCode::kConflict,
         absl::StrCat(
             ListPaths(changes->displacing, bind_.shown),
-            " would replace data that was imported from elsewhere into volume ",
+            " would change data that was imported from elsewhere into volume ",
             copy.name,
             ", so nothing was deployed.\n  To keep that data, remove your "
             "version or replace it with that of `jaco volume export ",
@@ -304,9 +332,11 @@ absl::StatusOr<LocalChanges> VolumeUpdate::Compare(const Copy& copy) const {
                 is_shared_ && !context_.dry_run ? jobs::kAcceptAction
                                                 : jobs::kCheckAction,
                 Encode(changes->entries));
-  const auto verdict =
-      text.ok() ? jobs::files::DecodeVerdict(*text) : text.status();
+  auto verdict = text.ok() ? jobs::files::DecodeVerdict(*text) : text.status();
   if (!verdict.ok()) return verdict.status();
+  for (const auto& [path, entry] : EditedLoneDatabases(copy.files, *changes)) {
+    if (!verdict->agreed.contains(path)) verdict->conflicts[path] = entry;
+  }
   if (!verdict->conflicts.empty()) {
     return MakeError(
         ErrorCode::kConflict,
@@ -423,17 +453,16 @@ std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one) {
 }
 
 void VolumeUpdate::WarnOfLoneDatabase() const {
-  const std::string root = Tree().path;
   const bool has_one = std::ranges::any_of(mounts(), [&](const BindMount& one) {
-    const std::string& subpath = one.mount->subpath();
+    const std::string path = LocalPathOf(one);
     return !one.mount->read_only() &&
-           jobs::files::IsSqliteDatabase(
-               AT_FDCWD,
-               absl::StrCat(root, subpath.empty() ? "" : "/", subpath));
+           (jobs::files::IsSqliteDatabase(AT_FDCWD, path) ||
+            jobs::files::IsDuckDatabase(AT_FDCWD, path));
   });
   if (has_one)
     Warn(
-        "SQLite keeps a log beside this file, in the container, so renaming or "
+        "the database keeps a log beside this file, in the container, so "
+        "renaming or "
         "deleting the service or changing this mount can lose writes, and "
         "backups and moves may be refused; mount its directory instead");
 }

@@ -70,6 +70,7 @@ class VolumeUpdate {
   // Returns the overlay's choice for a subpath or the directory around it.
   std::string ChoiceFor(const std::string& subpath) const;
   LocalTree Tree() const;
+  std::string LocalPathOf(const BindMount& one) const;
   bool HasLocalFiles() const;
   // Returns true if the path is an empty directory whose owner or mode matters.
   bool IsPreparedDirectory() const;
@@ -81,6 +82,8 @@ class VolumeUpdate {
   bool CheckNotRenamed();
   void WarnOfLoneDatabase() const;
   bool ImportIfNew();
+  jobs::files::Manifest EditedLoneDatabases(
+      const jobs::files::VolumeFiles& files, const LocalChanges& changes) const;
   absl::StatusOr<LocalChanges> Compare(const Copy& copy) const;
   void TellRemovals(const Copy& copy) const;
   bool FindChanges();
