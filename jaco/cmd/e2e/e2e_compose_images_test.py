@@ -8,6 +8,7 @@ import base64
 import json
 import os
 import pathlib
+import time
 from typing import Any
 
 from harness.commands import shell
@@ -112,6 +113,7 @@ class ComposeImagesTest(ContainersTest):
     self.assertIn('No changes', apply(pull_policy='daily'))
     apply('--wait', volumes=['/data'], working_dir='/data')
     self.await_log('aa')
+    time.sleep(1.1)  # The last pull must be older than the policy allows.
     apply(pull_policy='every_1s')
     self.await_log('aab')
     wait('the check', lambda: 'ailing' in self.node.command('status'))
