@@ -323,6 +323,8 @@ class BindsTest(ContainersTest):
         (viewer, 'plain', 'export', 403), (root, 'plain', 'import', 404)]:
       target = f'/v1/volumes/stream/{ids[name]}?action={action}'
       self.assertEqual(self.node.ask(token, 'GET', target).status, status)
+    self.assertEqual(self.node.ask(
+        reader, 'GET', '/v1/volumes/files?namespace=other').status, 403)
     for token in reader, self.node.token('ci', '--role', 'jobs'):
       self.assertEqual(self.node.ask(
           token, 'PUT', '/v1/volumes/files?name=plain',

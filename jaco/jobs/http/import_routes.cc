@@ -115,6 +115,8 @@ std::string ObstacleToImport(const JobTables& tables, const Volume& volume) {
 }
 
 void ShowVolumeFiles(net::RouteCall call) {
+  if (const absl::Status may = CheckAccessToNamespace(call); !may.ok())
+    return call.answer.Fail(may);
   const Volume volume = VolumeNamedIn(call);
   const std::string id = call.query.First("import").value_or("");
   if (volume.name().empty()) return call.answer.Fail(NoVolumeName());
@@ -223,6 +225,8 @@ absl::Status PlanImport(const JobTables& tables, const Volume& volume,
 }
 
 void ChangeImport(net::RouteCall call) {
+  if (const absl::Status may = CheckAccessToNamespace(call); !may.ok())
+    return call.answer.Fail(may);
   const Volume volume = VolumeNamedIn(call);
   if (volume.name().empty()) return call.answer.Fail(NoVolumeName());
   auto request = job_body::Decode<ImportRequest>(call.body, ReadImportRequest);
@@ -289,6 +293,8 @@ struct VolumeStreamTarget {
 };
 
 void StreamVolumeFiles(net::RouteCall call) {
+  if (const absl::Status may = CheckAccessToNamespace(call); !may.ok())
+    return call.answer.Fail(may);
   const VolumeStreamTarget target{&call.services(), call.caller, call.argument,
                                   call.query.First("action").value_or("")};
   if (!IsVolumeAction(target.action))

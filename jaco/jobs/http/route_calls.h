@@ -31,6 +31,13 @@ Jobs* JobsOf(net::RouteCall& call);
 // if the caller lacks the route's access there.
 absl::StatusOr<std::string> KeyOfJob(const net::RouteCall& call,
                                      const std::string& id);
+// Returns permission_denied unless the caller has the route's access to some
+// job in the query's namespace. For routes that register jobs, the router
+// checks only that the caller has it in any namespace.
+inline absl::Status CheckAccessToNamespace(const net::RouteCall& call) {
+  return net::CheckAccess(
+      call.access, InAnyJob(call.caller, net::SingleNamespace(call.query)));
+}
 // Returns permission_denied unless `caller` has `access` to the job.
 absl::Status CheckJobAccess(net::Access access, const server::Caller& caller,
                             absl::string_view job_key);

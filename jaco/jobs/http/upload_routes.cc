@@ -21,9 +21,7 @@ struct UploadRequest {
 
 absl::StatusOr<UploadRequest> ReadUploadRequest(const net::RouteCall& call,
                                                 const std::string& parameter) {
-  const std::string name_space = net::SingleNamespace(call.query);
-  const absl::Status may =
-      net::CheckAccess(call.access, InAnyJob(call.caller, name_space));
+  const absl::Status may = CheckAccessToNamespace(call);
   if (!may.ok()) return may;
   const auto number = call.query.Number(parameter);
   if (!number.ok()) return number.status();
@@ -35,7 +33,7 @@ absl::StatusOr<UploadRequest> ReadUploadRequest(const net::RouteCall& call,
   }
   UploadRequest request{call.services().Find<UploadService>(), {}, **number};
   if (request.service == nullptr) return net::NoService();
-  request.blob.set_name_space(name_space);
+  request.blob.set_name_space(net::SingleNamespace(call.query));
   request.blob.set_digest(call.argument);
   return request;
 }
