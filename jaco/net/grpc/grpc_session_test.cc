@@ -54,6 +54,27 @@ TEST(GrpcSessionTest, AUnaryCallIsOneEvent) {
                           Pair("grpc-status", "0")));
 }
 
+TEST(GrpcSessionTest, AResetOfAnIdleStreamLeavesTheOtherCallsAlone) {
+  const auto reset = [](char stream) {
+    return std::string("\0\0\4\3\0\0\0\0", 8) + stream +
+           std::string("\0\0\0\10", 4);
+  };
+  for (size_t piece = 1; piece <= 40; ++piece) {
+    GrpcPair pair;
+    const int32_t kept = pair.client.Call("/test.Service/Unary", "");
+    const int32_t cancelled = pair.client.Call("/test.Service/Unary", "");
+    pair.ToServer();
+    const std::string bytes =
+        reset(101) + reset(static_cast<char>(cancelled)) + reset(103);
+    for (size_t at = 0; at < bytes.size(); at += piece)
+      ASSERT_TRUE(pair.server.Feed(bytes.substr(at, piece)).ok());
+    EXPECT_FALSE(pair.server.IsOpen(cancelled));
+    EXPECT_THAT(pair.FramesToClient(), IsEmpty());
+    EXPECT_TRUE(pair.server.IsOpen(kept));
+    EXPECT_TRUE(pair.EndOfCall("/test.Service/Unary").status.ok());
+  }
+}
+
 TEST(GrpcSessionTest, AnErrorBeforeAnyMessageIsOneFrame) {
   GrpcPair pair;
   const int32_t stream = pair.client.Call("/test.Service/Unary", "");

@@ -3,6 +3,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include <memory>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
@@ -69,6 +70,7 @@ Http2Connection::Http2Connection(Side side, const Callbacks& callbacks,
                                             : nghttp2_session_client_new2;
   JACO_CHECK(create(&session_, callbacks.get(), owner, options.get()) == 0);
   SubmitSettings(session_, streams_max);
+  if (side == Side::kServer) filter_.emplace();
 }
 
 Http2Connection::~Http2Connection() { nghttp2_session_del(session_); }
@@ -77,8 +79,14 @@ absl::Status Http2Connection::Feed(absl::string_view bytes) {
   if (failed_)
     return absl::FailedPreconditionError(
         "the HTTP/2 connection has already failed");
-  const ssize_t result = nghttp2_session_mem_recv(
-      session_, reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
+  ssize_t result = 0;
+  while (result >= 0 && !bytes.empty()) {
+    const absl::string_view part =
+        filter_.has_value() ? filter_->Next(bytes) : std::exchange(bytes, {});
+    if (part.empty()) continue;
+    result = nghttp2_session_mem_recv(
+        session_, reinterpret_cast<const uint8_t*>(part.data()), part.size());
+  }
   if (result >= 0) return absl::OkStatus();
   failed_ = true;
   return absl::InvalidArgumentError(

@@ -8,10 +8,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "jaco/net/grpc/idle_reset_filter.h"
 
 struct nghttp2_session;
 struct nghttp2_session_callbacks;
@@ -72,6 +74,7 @@ class Http2Connection {
 
  private:
   nghttp2_session* session_ = nullptr;
+  std::optional<IdleResetFilter> filter_;  // Only servers have one.
   bool failed_ = false;
 };
 
