@@ -14,8 +14,11 @@ import tempfile
 import unittest
 from unittest import mock
 
+from harness.commands import run
+from harness.disk import Filler
 from harness.etcd import Client, Member
 from harness.main import main
+from harness.probe import require_namespaces
 from harness.wait import wait
 
 JACO_ETCD = os.path.abspath(sys.argv[3])
@@ -90,6 +93,24 @@ class EtcdRestoreTest(unittest.TestCase):
         shutil.rmtree(directory / 'member')
         self.refuses(member, 'has not finished')
 
+    def test_a_snapshot_fails_without_space_for_its_conversion(self):
+        require_namespaces('mount')
+        run('mount', '-t', 'tmpfs', '-o', 'size=400m', 'none', self.root)
+        self.addCleanup(run, 'umount', '-l', self.root)
+        member = self.member('a')
+        client = Client(member.client_port)
+        self.start(member)
+        for i in range(20):
+            client.do('put', f'k{i}', text=os.urandom(500_000).hex())
+        target = self.enterContext(tempfile.TemporaryDirectory()) + '/snapshot'
+        client.do('snapshot', 'save', target)
+        os.remove(target)
+        Filler(self.root).fill(leave=90 << 20)
+        failed = client.run('snapshot', 'save', target)
+        self.assertNotEqual(failed.returncode, 0)
+        self.assertIn('not enough disk space', failed.stderr)
+        self.assertFalse(os.path.exists(target))
+
     def test_a_directory_is_restored_once(self):
         member = self.member('a')
         client = Client(member.client_port)
@@ -141,4 +162,4 @@ class EtcdRestoreTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    main()
+    main('mount')

@@ -60,20 +60,18 @@ void BackupService::CopyKeys(Reply<std::shared_ptr<ByteSource>> reply) {
         const net::ArchiveMeta meta = MetaOf(node_->state());
         const auto head = EncodeBackup({.meta = meta, .keys_only = true});
         if (!head.ok()) return reply(head.status());
-        const auto open =
-            [this, head = *head](Reply<std::shared_ptr<ByteSource>> opened) {
-              keys_->Archive(head, std::move(opened));
-            };
         // The programs of older servers cannot read etcd's format.
         if (!node_->state().Has(fsm::Feature::kRevisionJumps)) {
-          return open(std::move(reply));
+          return keys_->Archive(*head, std::move(reply));
         }
-        open([this, meta, open, reply = std::move(reply)](
-                 absl::StatusOr<std::shared_ptr<ByteSource>> archive) mutable {
-          if (!archive.ok()) return reply(archive.status());
-          reply(ConvertToEtcdDatabase(*node_, net::EncodeArchiveMeta(meta),
-                                      *std::move(archive), open));
-        });
+        keys_->Archive(
+            *head,
+            [this, meta, reply = std::move(reply)](
+                absl::StatusOr<std::shared_ptr<ByteSource>> archive) mutable {
+              if (!archive.ok()) return reply(archive.status());
+              reply(ConvertToEtcdDatabase(*node_, net::EncodeArchiveMeta(meta),
+                                          *std::move(archive)));
+            });
       });
 }
 

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/auth/role/role_state.h"
+#include "jaco/base/error.h"
 #include "jaco/base/logger.h"
 #include "jaco/env/environment.h"
 #include "jaco/env/file_system.h"
@@ -102,16 +103,13 @@ class EtcdDatabaseStream final
       public std::enable_shared_from_this<EtcdDatabaseStream> {
  public:
   EtcdDatabaseStream(const NodeHandle& node, std::string description,
-                     std::shared_ptr<ByteSource> archive,
-                     OpenKeysArchive fallback)
+                     std::shared_ptr<ByteSource> archive)
       : env_(node.env()),
         archive_(std::move(archive)),
-        fallback_(std::move(fallback)),
         conversion_(
             std::make_shared<EtcdConversion>(node, std::move(description))) {}
 
   void Next(Reply<std::string> reply) override {
-    if (conversion_ == nullptr) return archive_->Next(std::move(reply));
     if (!conversion_->needs_input()) return Step("", std::move(reply));
     archive_->Next([weak = weak_from_this(), reply = std::move(reply)](
                        absl::StatusOr<std::string> input) mutable {
@@ -134,7 +132,7 @@ class EtcdDatabaseStream final
           if (self == nullptr) return reply(absl::CancelledError());
           if (absl::IsResourceExhausted(status) &&
               self->conversion_->needs_input()) {
-            return self->FallBack(status, std::move(reply));
+            return reply(self->ExplainLackOfSpace(status));
           }
           if (!status.ok()) return reply(status);
           std::string output = self->conversion_->TakeOutput();
@@ -145,39 +143,28 @@ class EtcdDatabaseStream final
         });
   }
 
-  // A backup matters most when the disk is filling up, so it must not fail.
-  void FallBack(const absl::Status& why, Reply<std::string> reply) {
-    env_.logger->Write(
-        LogLevel::kWarning, "backup",
-        absl::StrCat(
-            "not enough disk space to write a snapshot in etcd's format (",
-            why.message(),
-            "); sending jaco's format, which has no users and which `jaco "
-            "restore` reads, but etcdutl does not"));
-    conversion_ = nullptr;
-    fallback_([weak = weak_from_this(), reply = std::move(reply)](
-                  absl::StatusOr<std::shared_ptr<ByteSource>> archive) mutable {
-      if (!archive.ok()) return reply(archive.status());
-      const auto self = weak.lock();
-      if (self == nullptr) return reply(absl::CancelledError());
-      self->archive_ = *std::move(archive);
-      self->Next(std::move(reply));
-    });
+  absl::Status ExplainLackOfSpace(const absl::Status& why) const {
+    const std::string text = absl::StrCat(
+        "not enough disk space to write a snapshot in etcd's format (",
+        why.message(),
+        "); free some, ask another server, or use `jaco backup`, which needs "
+        "none");
+    env_.logger->Write(LogLevel::kWarning, "backup", text);
+    return MakeError(ErrorCode::kDiskFull, text);
   }
 
   const env::Environment env_;
-  std::shared_ptr<ByteSource> archive_;
-  OpenKeysArchive fallback_;
-  std::shared_ptr<EtcdConversion> conversion_;  // Null after `FallBack`.
+  const std::shared_ptr<ByteSource> archive_;
+  const std::shared_ptr<EtcdConversion> conversion_;
 };
 
 }  // namespace
 
 std::shared_ptr<ByteSource> ConvertToEtcdDatabase(
     const NodeHandle& node, std::string description,
-    std::shared_ptr<ByteSource> archive, OpenKeysArchive fallback) {
-  return std::make_shared<EtcdDatabaseStream>(
-      node, std::move(description), std::move(archive), std::move(fallback));
+    std::shared_ptr<ByteSource> archive) {
+  return std::make_shared<EtcdDatabaseStream>(node, std::move(description),
+                                              std::move(archive));
 }
 
 }  // namespace jaco::server

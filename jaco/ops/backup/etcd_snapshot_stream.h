@@ -4,26 +4,21 @@
 #include <memory>
 #include <string>
 
-#include "absl/functional/any_invocable.h"
 #include "jaco/server/api.h"
 #include "jaco/server/node_handle.h"
 
 namespace jaco::server {
-
-// Starts a multi-part archive of the current keys.
-using OpenKeysArchive =
-    absl::AnyInvocable<void(Reply<std::shared_ptr<ByteSource>>)>;
 
 // Returns an etcd database with the keys of the multi-part `archive`, and with
 // the current users and roles of `node`, which must outlive the result.
 //
 // The first bytes arrive only after the whole archive has been sorted by
 // revision. That runs in slices on the snapshot lane, and may use a temporary
-// file in the data directory. If the disk lacks space for that file, the result
-// is the archive from `fallback` instead. Destroying the result stops the work.
+// file in the data directory. If the disk lacks space for that file, the first
+// read fails with disk_full. Destroying the result stops the work.
 std::shared_ptr<ByteSource> ConvertToEtcdDatabase(
     const NodeHandle& node, std::string description,
-    std::shared_ptr<ByteSource> archive, OpenKeysArchive fallback);
+    std::shared_ptr<ByteSource> archive);
 
 }  // namespace jaco::server
 
