@@ -63,6 +63,7 @@ int Compact(CliSession& session, uint64_t asked) {
     response = CompactionResponse();
   }
   if (!response.ok()) return Fail(session, response.status());
+  keys.SetCallTimeout(absl::Hours(1));  // A large store takes minutes.
   const auto tidied = keys.Ask<DefragmentResponse>("/maintenance/defragment",
                                                    DefragmentRequest());
   if (!tidied.ok()) return Fail(session, tidied.status());

@@ -79,6 +79,9 @@ class RocksDbBackend final : public Backend {
     return rows_->TableFiles();
   }
   void Defragment() override { rows_->Defragment(); }
+  bool NeedsMoreDefragmentSteps() const override {
+    return rows_->NeedsMoreDefragmentSteps();
+  }
   raft::LogIndex durable() const override { return rows_->durable(); }
   absl::StatusOr<std::shared_ptr<KvSnapshot>> Copy() override {
     return std::make_shared<DiskCopy>(rows_->BeginExport());

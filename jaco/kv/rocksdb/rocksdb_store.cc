@@ -359,16 +359,41 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
   reclaims_bulk_ = bulk_.empty() && std::exchange(has_deleted_bulk_, false);
   backlog_.is_awaited = defragment_ || reclaims_bulk_;
   UpdateWritePace();
+  // The other captures depend on the exports that are left.
+  std::vector<std::shared_ptr<StoreExport>> ended = TakeEndedExports();
   return [db = db_, layer = frozen_, header = header_, notes = metadata_digest_,
-          old = std::move(flushed_), exports = TakeEndedExports(),
+          old = std::move(flushed_), exports = std::move(ended),
           oldest = OldestNeededRevision(), reclaims = reclaims_bulk_,
-          tidy = std::exchange(defragment_, false)]() mutable -> absl::Status {
+          defragment = TakeDefragmentStep()]() mutable -> absl::Status {
     old.reset();  // Freeing a layer is slow, so it is done in the job.
     exports.clear();
     absl::Status status = WriteLayer(*layer, header, notes, *db);
     if (status.ok()) status = db->Drop(oldest);
     if (status.ok() && reclaims) status = db->ReclaimMetadata();
-    return status.ok() && tidy ? db->Defragment() : status;
+    return status.ok() && defragment != nullptr ? defragment() : status;
+  };
+}
+
+void RocksDbStore::Defragment() {
+  JACO_CHECK(!flushing());
+  defragment_ = true;
+  if (NeedsMoreDefragmentSteps() ||
+      db_->bytes() + active_->bytes() > db_->sizes().rewrite_bytes)
+    defragmenter_->Restart();
+}
+
+RocksDbStore::FlushJob RocksDbStore::TakeDefragmentStep() {
+  if (!defragment_) return nullptr;
+  if (!NeedsMoreDefragmentSteps()) {
+    defragment_ = false;
+    return [db = db_] { return db->Defragment(); };
+  }
+  return [db = db_, defragmenter = defragmenter_, exports = exports_,
+          oldest = OldestNeededRevision()] {
+    std::vector<const rocksdb::Snapshot*> snapshots;
+    snapshots.reserve(exports.size());
+    for (const auto& one : exports) snapshots.push_back(one->snapshot());
+    return defragmenter->Step(*db, oldest, snapshots);
   };
 }
 

@@ -32,6 +32,7 @@
 #include "absl/types/span.h"
 #include "jaco/base/hash.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/defragmenter.h"
 #include "jaco/kv/rocksdb/metadata_digest.h"
 #include "jaco/kv/rocksdb/range_index.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
@@ -118,7 +119,8 @@ class RocksDbStore final : public Store {
   uint64_t bytes() const;
   std::vector<std::string> TableFiles() const { return db_->TableFiles(); }
   void HurryFlush();
-  void Defragment() { defragment_ = true; }
+  void Defragment();
+  bool NeedsMoreDefragmentSteps() const { return !defragmenter_->is_done(); }
 
   // Returns the applied index that is guaranteed to survive a restart.
   raft::LogIndex durable() const { return stored_.applied; }
@@ -149,6 +151,8 @@ class RocksDbStore final : public Store {
   LayeredView View() const;
   // Removes and returns the exports that nothing else references.
   std::vector<std::shared_ptr<StoreExport>> TakeEndedExports();
+  // Returns the part of the next flush that defragments, or null.
+  FlushJob TakeDefragmentStep();
   // Returns the oldest revision that the store or any export still needs.
   Revision OldestNeededRevision() const;
 
@@ -188,7 +192,11 @@ class RocksDbStore final : public Store {
   // Rows that `Expect` has prefetched and that are in no layer.
   absl::flat_hash_map<std::string, std::optional<Row>> expected_;
   WriteBacklog backlog_{.flush_bytes = options_.flush_bytes};
-  bool defragment_ = false;  // True if the next flush should defragment.
+  // True until a flush rewrites the small column families. Before that, flushes
+  // run the steps of `defragmenter_`.
+  bool defragment_ = false;
+  const std::shared_ptr<Defragmenter> defragmenter_ =
+      std::make_shared<Defragmenter>();
 };
 
 }  // namespace jaco::kv

@@ -38,6 +38,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/rare.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/obsolete_rows.h"
 #include "jaco/kv/rocksdb/pausing_limiter.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
@@ -63,9 +64,8 @@ constexpr double kBloomBits = 10;
 // The size of a sliding window, in rows. RocksDB compacts a file if half of the
 // rows in any such window are deletions.
 constexpr size_t kDeletionWindow = size_t{2} * kManyDeletions;
-// The maximum size of a column family that Defragment rewrites. Rewriting this
-// much takes a few seconds.
-constexpr uint64_t kRewriteBytesMax = uint64_t{512} << 20;
+// The maximum size of the metadata that is rewritten. That takes a few seconds.
+constexpr uint64_t kMetadataRewriteBytesMax = uint64_t{512} << 20;
 
 // These settings apply when RocksDB runs its own background threads.
 constexpr int kBackgroundJobs = 2;
@@ -96,6 +96,10 @@ rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads,
     options.avoid_unnecessary_blocking_io = true;
     options.level0_slowdown_writes_trigger = kLevel0Slowdown;
     options.level0_stop_writes_trigger = kLevel0Stop;
+  } else {
+    // With the frozen clock, RocksDB would find every file too old, and merge
+    // all levels after each flush.
+    options.ttl = 0;
   }
   return options;
 }
@@ -177,7 +181,8 @@ KvDatabase::KvDatabase(env::FileSystem& fs, std::string directory,
       threads_(options.threads),
       sizes_(options.sizes),
       env_(fs, options.threads),
-      drop_old_(std::make_unique<DropOld>()) {}
+      drop_old_(std::make_unique<DropOld>()),
+      obsolete_rows_(std::make_shared<ObsoleteRows>()) {}
 
 KvDatabase::~KvDatabase() {
   if (db_ == nullptr) return;
@@ -221,6 +226,9 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
       of_family.target_file_size_base = sizes_.index_file_bytes;
     }
     if (family == Family::kLatest) {
+      of_family.compaction_filter_factory = obsolete_rows_;
+      // A filter would otherwise make RocksDB rewrite all files every month.
+      of_family.periodic_compaction_seconds = 0;
       // Compact files with many deletions. Otherwise their space is not
       // reclaimed until much more has been written.
       of_family.table_properties_collector_factories.push_back(
@@ -443,14 +451,28 @@ absl::Status KvDatabase::Defragment() {
   return status;
 }
 
+absl::StatusOr<bool> KvDatabase::DropGarbage(
+    Family family, const std::vector<std::string>& names, int level,
+    const std::vector<const rocksdb::Snapshot*>& snapshots) {
+  obsolete_rows_->Start(*db_, handle(Family::kLatest), snapshots);
+  drop_old_->ForgetValues(true);
+  absl::StatusOr<bool> done = CompactFiles(family, names, level);
+  drop_old_->ForgetValues(false);
+  obsolete_rows_->Stop();
+  CountBytes(*db_);
+  return done;
+}
+
 // Lists the files again if a background compaction got in between. If that
 // keeps happening, the space is left for that compaction to reclaim.
 absl::Status KvDatabase::Rewrite(Family family) {
   constexpr int kAttemptsMax = 3;
+  const uint64_t bytes_max =
+      family == Family::kMeta ? kMetadataRewriteBytesMax : sizes_.rewrite_bytes;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     rocksdb::ColumnFamilyMetaData files;
     db_->GetColumnFamilyMetaData(handle(family), &files);
-    if (files.size == 0 || files.size > kRewriteBytesMax) break;
+    if (files.size == 0 || files.size > bytes_max) break;
     std::vector<std::string> names;
     for (const rocksdb::LevelMetaData& level : files.levels) {
       for (const rocksdb::SstFileMetaData& file : level.files) {

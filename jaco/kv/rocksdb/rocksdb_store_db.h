@@ -37,6 +37,8 @@ class WriteBatch;
 
 namespace jaco::kv {
 
+class ObsoleteRows;
+
 enum class Family { kMeta, kLatest, kHistory, kIndex };
 inline constexpr int kFamilies = 4;
 
@@ -58,6 +60,9 @@ struct KvDatabaseSizes {
   // The minimum size of a layer that is written with NewTableWriter. For a
   // smaller layer, that writer's extra syncs outweigh its benefit.
   size_t ingest_bytes = size_t{4} << 20;
+  // The maximum size of a column family that is defragmented in one piece, and
+  // the amount of a larger one that is rewritten between two flushes.
+  uint64_t rewrite_bytes = uint64_t{128} << 20;
   // A chunk of an export ends with the row that reaches this size.
   size_t export_chunk_bytes = size_t{1} << 20;
   // The minimum size of the latest rows that are cached when the store opens.
@@ -139,9 +144,14 @@ class KvDatabase {
   // Reclaims the space of history before `revision`. The durable header must
   // already show that history as compacted.
   absl::Status Drop(Revision revision);
-  // Rewrites small column families to drop deleted data. Larger ones drop it
-  // over time through normal compactions.
+  // Rewrites small column families to drop deleted data. Larger ones need a
+  // Defragmenter.
   absl::Status Defragment();
+  // Like CompactFiles, but drops as much as Defragment does, except for the
+  // latest rows that one of `snapshots` sees. Every write must be durable.
+  absl::StatusOr<bool> DropGarbage(
+      Family family, const std::vector<std::string>& names, int level,
+      const std::vector<const rocksdb::Snapshot*>& snapshots);
   // Compacts the table files `names` of `family` into `level`. Returns false if
   // a background compaction is using one of them or has already replaced it.
   absl::StatusOr<bool> CompactFiles(Family family,
@@ -190,6 +200,7 @@ class KvDatabase {
   storage::RocksDbEnv env_;  // Must outlive `db_`.
   storage::ErrorSlot background_error_;
   std::unique_ptr<DropOld> drop_old_;
+  std::shared_ptr<ObsoleteRows> obsolete_rows_;
   std::atomic<uint64_t> metadata_bytes_ = 0;
   std::shared_ptr<rocksdb::RateLimiter> rate_limiter_;
   std::unique_ptr<rocksdb::DB> db_;

@@ -61,6 +61,7 @@ class StoreExport {
   StoreExport& operator=(const StoreExport&) = delete;
 
   const Header& header() const { return header_; }
+  const rocksdb::Snapshot* snapshot() const { return snapshot_; }
 
   // Returns the chunk that starts at `position`, which is "" or the end of an
   // earlier chunk. Returns kInvalidArgument for any other position, and

@@ -148,10 +148,18 @@ void KvApplier::Flush(ApplyBatch& batch) {
   defragment_ |= batch.defragment;
   if (broken_ || backend_->flushing()) return;
   const bool is_dirty = machine_->applied() > backend_->durable();
-  if (!backend_->WantsFlush() && !(is_asked && is_dirty) && !defragment_)
+  if (!backend_->WantsFlush() && !(is_asked && is_dirty) && !defragment_ &&
+      !defragmenting_)
     return;
-  batch.defragments = std::exchange(defragment_, false);
-  if (batch.defragments) backend_->Defragment();
+  if (std::exchange(defragment_, false)) {
+    backend_->Defragment();
+    defragmenting_ = true;
+  }
+  if (defragmenting_) {
+    defragmenting_ = backend_->NeedsMoreDefragmentSteps();
+    batch.defragments_partly = defragmenting_;
+    batch.defragments = !defragmenting_;
+  }
   if (machine_->installing()) split_import_ = last_import_;
   batch.flush_job = backend_->BeginFlush();
 }
@@ -176,6 +184,7 @@ void KvApplier::Report(ApplyBatch& batch) {
   batch.revision = rows_.revision();
   batch.compacted = rows_.compacted();
   batch.bytes = backend_->bytes();
+  batch.following = machine_->importer().following();
   batch.watchers = hub_ == nullptr ? 0 : hub_->watchers();
   const bool applies =
       backend_->HasRoom() && (current_.has_value() || !entries_.empty());

@@ -107,7 +107,8 @@ struct ApplyBatch {
   // Leases that were granted or removed. A removed lease has a TTL of 0.
   std::vector<kv::GrantedLease> leases;
   kv::Backend::FlushJob flush_job;  // If set, the caller must run it.
-  bool defragments = false;         // True if `flush_job` defragments.
+  bool defragments = false;  // True if `flush_job` ends a defragmentation.
+  bool defragments_partly = false;  // True if it is an earlier step of one.
   uint64_t bytes = 0;               // The size of the store.
   // True if the disk is nearly full. Checked only after a flush.
   bool lacks_space = false;
@@ -116,6 +117,7 @@ struct ApplyBatch {
   kv::Revision revision = 0;
   kv::Revision compacted = 0;  // History below this revision is gone.
   size_t watchers = 0;
+  bool following = false;  // True while the store follows another cluster.
   // True if the applier needs another batch even without new input.
   bool has_more_work = false;
   // True if nothing can become durable until the store is reopened.
@@ -213,9 +215,10 @@ class KvApplier {
   uint64_t free_bytes_to_open_;
   std::unique_ptr<kv::Backend> backend_;
   std::unique_ptr<kv::Machine> machine_;
-  std::string history_;  // The history ID in the store.
-  bool broken_ = false;  // True if nothing more can become durable.
-  bool defragment_ = false;
+  std::string history_;         // The history ID in the store.
+  bool broken_ = false;         // True if nothing more can become durable.
+  bool defragment_ = false;     // True if a defragmentation should begin.
+  bool defragmenting_ = false;  // True if one needs another flush.
   // See ApplyBatch::diverged. Stays set until a new store is open.
   bool diverged_ = false;
   // True from a kReset batch until the corrupt store has been moved aside. A

@@ -82,8 +82,8 @@ class KvService {
   // Returns a response header for the state that this server has applied.
   virtual etcdserverpb::ResponseHeader header() const = 0;
 
-  // Reclaims the disk space of deleted keys on this server only, as far as that
-  // can be done in seconds. Without this call, the space is reclaimed later.
+  // Reclaims the disk space of deleted keys on this server only, while other
+  // requests go on. Without this call, the space is reclaimed later.
   virtual void Defragment(absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
 

@@ -37,6 +37,13 @@ bool SpaceGuard::IsCorrupt() const {
   return HasAlarmOf(etcdserverpb::AlarmType::CORRUPT, node_->state());
 }
 
+// The stores of other servers than the leader are of slightly different sizes.
+bool SpaceGuard::IsFull() const {
+  return IsOverQuota() ||
+         (quota_bytes_ != 0 && bytes_ > quota_bytes_ - quota_bytes_ / 8 &&
+          HasAlarm());
+}
+
 // Parses the command only if the alarm is active or the quota is almost
 // reached.
 absl::Status SpaceGuard::Admit(absl::string_view payload) {

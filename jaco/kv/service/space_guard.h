@@ -36,6 +36,10 @@ class SpaceGuard {
     return quota_bytes_ != 0 && bytes_ > quota_bytes_;
   }
 
+  // Also returns true if the quota has rejected a command that would have
+  // exceeded it, and the alarm is still active.
+  bool IsFull() const;
+
   // Checks on the leader whether the command in `payload` may be proposed. If
   // not, returns kDiskFull with the text of etcd's error. Deletions,
   // compactions, and lease revocations and expiries are always admitted.

@@ -120,9 +120,12 @@ class Backend {
   // Returns the approximate size of the rows and their history, including
   // unflushed data. Deleted data counts until its space has been reclaimed.
   virtual uint64_t bytes() const = 0;
-  // Makes the next flush reclaim the space of deleted data, as far as that can
-  // be done in seconds rather than minutes.
+  // Makes the next flushes reclaim the space of deleted data, each a bounded
+  // amount. Requires !flushing().
   virtual void Defragment() = 0;
+  // Returns true if the next flush will not be the last of those. Requires
+  // !flushing().
+  virtual bool NeedsMoreDefragmentSteps() const { return false; }
 };
 
 // Creates the objects of one storage implementation. All functions return

@@ -18,7 +18,7 @@ void FlushScheduler::FlushBy(Instant deadline) {
   deadline_ = deadline;
   timer_.Start(deadline - env_.clock->Now(), [this] {
     flush_ = true;
-    defragment_ |= hooks_.is_over_quota();
+    defragment_ |= hooks_.is_full();
     hooks_.schedule();
   });
 }
@@ -43,6 +43,7 @@ void FlushScheduler::StartJob(ApplyBatch& batch) {
   if (batch.flush_job == nullptr) return;
   JACO_CHECK(IsIdle());
   running_ = true;
+  defragments_partly_ = batch.defragments_partly;
   timer_.Cancel();
   last_start_ = env_.clock->Now();
   env_.disk->Submit(
@@ -62,6 +63,8 @@ void FlushScheduler::OnJobDone(const absl::Status& status) {
                      "; keys are kept in memory until there is disk space"));
   }
   if (hooks_.is_open()) result_ = status;
+  if (defragments_partly_ && !status.ok())
+    defragments_running_ = std::exchange(defragments_waiting_, {});
   for (Done& done : std::exchange(defragments_running_, {})) done(status);
   hooks_.schedule();
 }

@@ -31,7 +31,7 @@ class FlushScheduler {
     // Returns false if the store is about to be rebuilt.
     absl::AnyInvocable<bool()> is_open;
     // Returns true if a timed flush should also defragment.
-    absl::AnyInvocable<bool()> is_over_quota;
+    absl::AnyInvocable<bool()> is_full;
     // Requests a batch.
     absl::AnyInvocable<void()> schedule;
   };
@@ -45,7 +45,7 @@ class FlushScheduler {
   void FlushSoon() { FlushBy(last_start_ + kFlushEvery); }
   // Requests a flush within kFlushAfter, unless one is running.
   void FlushEventually();
-  // Requests a flush that reclaims space, and passes `done` its result.
+  // Requests the flushes that reclaim space, and passes `done` their result.
   void Defragment(Done done);
 
   bool HasWork() const { return flush_ || defragment_ || result_.has_value(); }
@@ -71,6 +71,7 @@ class FlushScheduler {
   bool flush_ = false;
   bool defragment_ = false;
   bool running_ = false;
+  bool defragments_partly_ = false;  // Describes the running job.
   std::optional<absl::Status> result_;
   std::vector<Done> defragments_waiting_;
   std::vector<Done> defragments_running_;

@@ -34,7 +34,7 @@ class FlushSchedulerTest : public ::testing::Test {
   std::vector<absl::Status> results_;
   FlushScheduler flushes_{{.clock = &loop_, .loop = &loop_, .disk = &disk_},
                           {.is_open = [] { return true; },
-                           .is_over_quota = [] { return false; },
+                           .is_full = [] { return false; },
                            .schedule = [] {}}};
 };
 
@@ -57,6 +57,21 @@ TEST_F(FlushSchedulerTest, IsBusyUntilABatchReportsTheResult) {
   EXPECT_FALSE(flushes_.IsIdle());
   EXPECT_TRUE(NextBatch().flushed.has_value());
   EXPECT_TRUE(flushes_.IsIdle());
+}
+
+TEST_F(FlushSchedulerTest, AnEarlyStepEndsADefragmentationOnlyIfItFails) {
+  flushes_.Defragment(
+      [this](const absl::Status& status) { results_.push_back(status); });
+  for (const absl::Status& status :
+       {absl::OkStatus(), absl::InternalError("")}) {
+    EXPECT_TRUE(results_.empty());
+    ApplyBatch batch = NextBatch();
+    batch.defragments_partly = true;
+    batch.flush_job = [status](env::FileSystem&) { return status; };
+    flushes_.StartJob(batch);
+    loop_.Run();
+  }
+  EXPECT_EQ(results_, std::vector{absl::InternalError("")});
 }
 
 TEST_F(FlushSchedulerTest, IgnoresAJobFromBeforeAReset) {

@@ -67,7 +67,7 @@ ReadQueue::Hooks LocalStore::ReadHooks() {
 FlushScheduler::Hooks LocalStore::FlushHooks() {
   return {
       .is_open = [this] { return lifecycle_.is_open(); },
-      .is_over_quota = [this] { return space_->IsOverQuota(); },
+      .is_full = [this] { return space_->IsFull(); },
       .schedule = [this] { MaybeScheduleBatch(); },
   };
 }
@@ -223,6 +223,7 @@ void LocalStore::OnApplied(ApplyBatch& batch) {
   revision_ = std::max(revision_, batch.revision);
   compacted_ = batch.compacted;
   watchers_ = batch.watchers;
+  following_ = batch.following;
   watches_.SetRevision(revision_);
   hooks_.revisions(revision_, compacted_);
   space_->SetSize(batch.bytes);
@@ -319,7 +320,7 @@ void LocalStore::Leave(bool keep, absl::AnyInvocable<void()> closed) {
   flushes_.Reset();
   watches_.Reset();
   cursor_.Reset();
-  batch_running_ = dirty_ = false;
+  batch_running_ = dirty_ = following_ = false;
   durable_ = {};
   revision_ = kv::kFirstRevision;
   const bool was_used = lifecycle_.is_used();

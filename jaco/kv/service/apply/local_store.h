@@ -96,6 +96,7 @@ class LocalStore {
   kv::Revision revision() const { return revision_; }
   kv::Revision compacted() const { return compacted_; }
   size_t watchers() const { return watchers_; }
+  bool following() const { return following_; }
   // Identifies the history of the keys. Empty before the first write.
   std::string HistoryId() const;
 
@@ -144,6 +145,7 @@ class LocalStore {
   kv::Revision revision_ = kv::kFirstRevision;
   kv::Revision compacted_ = 0;
   size_t watchers_ = 0;
+  bool following_ = false;
 };
 
 // Returns the members of the current configuration other than this server.

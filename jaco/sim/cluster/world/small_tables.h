@@ -29,6 +29,7 @@ inline kv::RocksDbStoreOptions DrawSmallTables(Prng& prng) {
   sizes.export_chunk_bytes = size_t{16'384} << prng.Below(3);
   if (prng.Chance(1, 2)) sizes.send_files_bytes = 0;
   if (prng.Chance(1, 3)) sizes.preload_bytes = 0;
+  if (prng.Chance(2, 3)) sizes.rewrite_bytes = 2 * sizes.file_bytes;
   return options;
 }
 

@@ -250,6 +250,108 @@ TEST(RocksDbStoreTest, SpaceComesBackAfterALargeDeletion) {
   EXPECT_LT(fs.used_bytes(), 1'000'000u);
 }
 
+// A store of forty table files.
+class LargeDefragmentTest : public ::testing::Test {
+ protected:
+  static constexpr int kKeys = 2'000;
+  static constexpr uint64_t kFileBytes = 50'000;
+
+  LargeDefragmentTest() {
+    options_.db.sizes.file_bytes = kFileBytes;
+    options_.db.sizes.rewrite_bytes = 2 * kFileBytes;
+    Reopen();
+    for (int first = 0; first < 8; ++first) Set(first, 8, 'v');
+    DefragmentFully();
+    full_bytes_ = rows_->bytes();
+  }
+
+  void Reopen() {
+    rows_ = nullptr;
+    rows_ = *RocksDbStore::Open(fs_, kDirectory, options_);
+  }
+  // Changes every `stride`-th key, compacts and flushes. 0 deletes the keys.
+  void Set(int first, int stride, char letter, bool flushes = true) {
+    Batch batch{.applied = rows_->applied() + 1,
+                .revision = rows_->revision() + 1};
+    for (int i = first; i < kKeys; i += stride) {
+      Change change{.key = absl::StrCat(i)};
+      change.before = *rows_->Get(change.key);
+      if (letter != 0) change.now = Row{.value = std::string(1'000, letter)};
+      batch.changes.push_back(std::move(change));
+    }
+    ASSERT_TRUE(rows_->Write(std::move(batch)).ok());
+    ASSERT_TRUE(rows_->Compact(rows_->applied() + 1, rows_->revision()).ok());
+    if (flushes) ASSERT_TRUE(Flush(*rows_).ok());
+  }
+  // Returns the number of flushes.
+  int DefragmentFully() {
+    rows_->Defragment();
+    int flushes = 0;
+    for (bool more = true; more && flushes < 1'000; ++flushes) {
+      more = rows_->NeedsMoreDefragmentSteps();
+      EXPECT_TRUE(Flush(*rows_).ok());
+    }
+    return flushes;
+  }
+  int CountRows(char letter) {
+    int count = 0;
+    const auto add = [&](absl::string_view, const Row& row) {
+      count += row.value.view() == std::string(1'000, letter) ? 1 : 0;
+      return true;
+    };
+    EXPECT_TRUE(rows_->Scan({}, rows_->revision(), add).ok());
+    return count;
+  }
+
+  SimFileSystem fs_{Prng(1)};
+  RocksDbStoreOptions options_ = SmallOptions();
+  std::unique_ptr<RocksDbStore> rows_;
+  uint64_t full_bytes_ = 0;
+};
+
+TEST_F(LargeDefragmentTest, FreesSpaceInStepsOnANearlyFullDisk) {
+  Set(0, 10, 0, /*flushes=*/false);
+  Set(1, 10, 'w');
+  ASSERT_GT(rows_->bytes(), full_bytes_);
+  fs_.SetCapacity(fs_.used_bytes() + full_bytes_ / 8);
+  EXPECT_GT(DefragmentFully(), 10);
+  EXPECT_LT(rows_->bytes(), full_bytes_ * 92 / 100);
+  EXPECT_EQ(CountRows('v'), kKeys * 8 / 10);
+  EXPECT_EQ(CountRows('w'), kKeys / 10);
+  EXPECT_EQ(DefragmentFully(), 2);  // There is nothing more to rewrite.
+}
+
+TEST_F(LargeDefragmentTest, KeepsTheRowsOfAnExportUntilItEnds) {
+  std::shared_ptr<StoreExport> exported = rows_->BeginExport();
+  Set(0, 10, 0);
+  DefragmentFully();
+  int rows = 0;
+  std::string position;
+  do {
+    const absl::StatusOr<std::string> chunk = exported->Read(position);
+    ASSERT_TRUE(chunk.ok()) << chunk.status();
+    ReadChunk(
+        *chunk, [](absl::string_view, absl::string_view) {},
+        [&](absl::string_view, const Row&) { ++rows; });
+    position = EndOfChunk(*chunk);
+  } while (!position.empty());
+  EXPECT_EQ(rows, kKeys);
+  exported = nullptr;
+  DefragmentFully();
+  EXPECT_LT(rows_->bytes(), full_bytes_ * 92 / 100);
+}
+
+TEST_F(LargeDefragmentTest, KeepsRowsWhoseSuccessorsAreNotDurable) {
+  Set(0, 10, 0);
+  rows_->Defragment();
+  RocksDbStore::FlushJob step = rows_->BeginFlush();
+  Set(1, 2, 'w', /*flushes=*/false);
+  ASSERT_TRUE(step().ok());
+  step = nullptr;
+  Reopen();
+  EXPECT_EQ(CountRows('v'), kKeys * 9 / 10);
+}
+
 // A background compaction can replace a file after Defragment has listed it.
 TEST(RocksDbStoreTest, CompactingAReplacedFileIsNotAnError) {
   SimFileSystem fs(Prng(1));
