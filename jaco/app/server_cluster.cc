@@ -22,6 +22,7 @@
 #include "jaco/kv/etcd/methods/member_url.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/service/etcd_errors.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/crypto/token.h"
 
@@ -78,7 +79,8 @@ RaftStatus ServerCluster::raft() const {
   if (raft == nullptr) return {};
   return {.term = raft->term().value(),
           .commit_index = raft->commit().value(),
-          .applied_index = raft->applied().value()};
+          .applied_index = raft->applied().value(),
+          .lacks_member_quorum = server_->keys().LacksMemberQuorum()};
 }
 
 // ---- Members.

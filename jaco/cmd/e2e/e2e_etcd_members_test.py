@@ -17,6 +17,7 @@ import tempfile
 import unittest
 from unittest import mock
 
+from harness.commands import run
 from harness.etcd import Client, Member
 from harness.main import main
 from harness.network import free_port
@@ -139,6 +140,8 @@ class MembersTest(unittest.TestCase):
     self.assertIn('permanently removed', c.log())
 
     a.stop(signal.SIGKILL)
+    wait('the metric', lambda: 'etcd_server_has_leader 0' in run(
+        'curl', '-s', b.url + '/metrics'))
     b.stop(signal.SIGKILL)
     a.peer_port = free_port()
     self.start(a, '--force-new-cluster')

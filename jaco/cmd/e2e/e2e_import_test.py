@@ -155,7 +155,9 @@ class ImportTest(HostTest):
         host, client = self.new_cluster()
         self.follow(host, original.urls[0])
         source.kill()
+        self.assertIn('follows another cluster', host.jaco('doctor').stdout)
         self.assertIn('up to revision 14', host.command('kv', 'unfollow'))
+        self.assertNotIn('follows another', host.jaco('doctor').stdout)
         host.command('kv', 'put', 'a', 'b')
         self.assertGreater(state(client)[0], 10**9)
 

@@ -20,6 +20,8 @@ struct RaftStatus {
   uint64_t term = 0;
   uint64_t commit_index = 0;
   uint64_t applied_index = 0;
+  // True if this server leads only because fewer members vote than in etcd.
+  bool lacks_member_quorum = false;
 };
 
 // Members are identified by their Raft ids. All errors are etcd errors. Must be

@@ -122,7 +122,7 @@ void CollectEtcdMetrics(const EtcdContext& context,
   const RaftStatus raft = cluster.raft();
   gauge("etcd_server_has_leader",
         "1 if this server knows of a leader, otherwise 0.",
-        cluster.leader() != 0 ? 1 : 0);
+        cluster.leader() != 0 && !raft.lacks_member_quorum ? 1 : 0);
   gauge("etcd_server_is_leader", "1 if this server is the leader, otherwise 0.",
         cluster.leader() != 0 && cluster.leader() == cluster.self() ? 1 : 0);
   gauge("etcd_server_proposals_committed_total",

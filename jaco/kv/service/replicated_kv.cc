@@ -430,6 +430,11 @@ ReplicatedKv::Counts ReplicatedKv::counts() const {
           .proposals_failed = proposals_failed_};
 }
 
+bool ReplicatedKv::LacksMemberQuorum() const {
+  return node_->raft() != nullptr &&
+         !node_->replica()->CheckMemberQuorum().ok();
+}
+
 void ReplicatedKv::Defragment(absl::AnyInvocable<void(absl::Status)> done) {
   const absl::Status admitted = node_->CheckServing();
   if (!admitted.ok() || !store_.lifecycle().is_open()) {

@@ -92,6 +92,10 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // See SpaceGuard.
   void SetQuota(uint64_t bytes) { space_.SetQuota(bytes); }
   const SpaceGuard& space() const { return space_; }
+  // Returns true while a live import keeps clients from writing.
+  bool following() const { return store_.following(); }
+  // Returns true if this server leads, but reaches too few members for a write.
+  bool LacksMemberQuorum() const;
   // See AutoCompaction. Only the leader's setting takes effect.
   void SetRetention(const RetentionOptions& options) {
     compaction_.SetRetention(options);

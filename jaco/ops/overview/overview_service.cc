@@ -62,6 +62,7 @@ ServerStats VitalsOf(const VitalsReply& said, absl::Time asked,
 void FillStores(const fsm::ClusterState& state, const ReplicatedKv& keys,
                 ClusterView& view) {
   view.keys_revision = keys.counts().revision;
+  view.keys_following = keys.following();
   view.keys_bytes = keys.space().bytes();
   view.keys_quota_bytes = keys.space().quota_bytes();
   for (const auto& [key, alarm] : state.Get<fsm::AlarmState>().alarms()) {

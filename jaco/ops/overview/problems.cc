@@ -208,6 +208,13 @@ void AddStores(const ClusterView& view, Problems& problems) {
          "copy all data directories, and follow \"If there is no majority\" in "
          "the manual's integrity page"});
   }
+  if (view.keys_following) {
+    problems.push_back(
+        {Severity::kWarning, "keys_following",
+         "the key store follows another cluster and refuses writes; its keys "
+         "are current only while `jaco kv import --follow` runs",
+         "finish with `jaco kv import --switch`, or run `jaco kv unfollow`"});
+  }
   if (view.keys_full) {
     problems.push_back(
         {Severity::kBroken, "keys_full",

@@ -47,6 +47,7 @@ PageProbe::PageProbe(World& world, NodeNumber node, std::string target,
   }
   if (const raft::Raft* raft = server.raft()) {
     has_leader_ = raft->leader() != raft::kNoNode;
+    lacks_members_ = world.node(node).server()->keys().LacksMemberQuorum();
     is_leader_ = raft->role() == raft::Role::kLeader;
     commit_ = raft->commit().value();
     applied_ = raft->applied().value();
@@ -135,7 +136,7 @@ void PageProbe::CheckMetrics() {
             line));
   }
   const std::pair<const char*, uint64_t> expected[] = {
-      {"etcd_server_has_leader", has_leader_},
+      {"etcd_server_has_leader", has_leader_ && !lacks_members_},
       {"etcd_server_is_leader", is_leader_},
       {"etcd_server_proposals_committed_total", commit_},
       {"etcd_server_proposals_applied_total", applied_}};

@@ -46,6 +46,7 @@ class PageProbe {
   // The state of the server and the world when the request arrived.
   std::vector<std::string> alarms_;
   bool has_leader_ = false;
+  bool lacks_members_ = false;
   bool is_leader_ = false;
   uint64_t commit_ = 0;
   uint64_t applied_ = 0;
