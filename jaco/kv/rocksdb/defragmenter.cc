@@ -17,8 +17,10 @@
 namespace jaco::kv {
 namespace {
 
-// The wait for a background compaction that is using the next file.
-constexpr int kBusyFileWaitMicroseconds = 250'000;
+// A background compaction may be using the next file. A step waits several
+// times, because the flush before each step can start another compaction.
+constexpr int kBusyFileWaitMicroseconds = 100'000;
+constexpr int kBusyFileWaitsMax = 20;
 
 // Returns the level that takes the files of level 0. Those can overlap all
 // others, so it is never the last level, which has most of the data.
@@ -47,9 +49,8 @@ bool Defragmenter::MayHaveGarbage(const rocksdb::ColumnFamilyMetaData& files,
     return pass.oldest > clean_.oldest &&
            (family() == Family::kIndex || file.smallestkey < end);
   }
-  if (level_ == 0) return file.largest_seqno > clean_.sequence;
-  if (level_ == files.levels.back().level && file.num_deletions > 0)
-    return true;
+  // A file can have a row and its successor, if an export needed both.
+  if (file.largest_seqno > clean_.sequence) return true;
   for (const rocksdb::LevelMetaData& above : files.levels) {
     if (above.level == level_) break;
     for (const rocksdb::SstFileMetaData& newer : above.files) {
@@ -93,6 +94,7 @@ absl::Status Defragmenter::Step(
   // The next pass must find the rows that this one keeps for a snapshot.
   if (!snapshots.empty()) pass.sequence = clean_.sequence;
   pass_ = pass;
+  int waits = 0;
   for (uint64_t bytes = 0; !is_done() && bytes < db.sizes().rewrite_bytes;) {
     rocksdb::ColumnFamilyMetaData files;
     db.db().GetColumnFamilyMetaData(db.handle(family()), &files);
@@ -106,8 +108,9 @@ absl::Status Defragmenter::Step(
         db.DropGarbage(family(), rewrite.names, rewrite.level, snapshots);
     if (!done.ok()) return done.status();
     if (!*done) {
+      if (++waits > kBusyFileWaitsMax) break;
       db.db().GetEnv()->SleepForMicroseconds(kBusyFileWaitMicroseconds);
-      break;
+      continue;
     }
     bytes += rewrite.bytes;
     cursor_ = rewrite.largest_key;

@@ -377,8 +377,7 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
 void RocksDbStore::Defragment() {
   JACO_CHECK(!flushing());
   defragment_ = true;
-  if (NeedsMoreDefragmentSteps() ||
-      db_->bytes() + active_->bytes() > db_->sizes().rewrite_bytes)
+  if (db_->bytes() + active_->bytes() > db_->sizes().rewrite_bytes)
     defragmenter_->Restart();
 }
 

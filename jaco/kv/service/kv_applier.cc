@@ -145,20 +145,19 @@ void KvApplier::Flush(ApplyBatch& batch) {
                                  [this](const auto& read) {
                                    return read->durable > backend_->durable();
                                  });
-  defragment_ |= batch.defragment;
   if (broken_ || backend_->flushing()) return;
   const bool is_dirty = machine_->applied() > backend_->durable();
   if (!backend_->WantsFlush() && !(is_asked && is_dirty) && !defragment_ &&
       !defragmenting_)
     return;
-  if (std::exchange(defragment_, false)) {
+  // A request waits for the running defragmentation, or that might never end.
+  if (!defragmenting_ && std::exchange(defragment_, false)) {
     backend_->Defragment();
-    defragmenting_ = true;
+    batch.begins_defragment = defragmenting_ = true;
   }
   if (defragmenting_) {
     defragmenting_ = backend_->NeedsMoreDefragmentSteps();
-    batch.defragments_partly = defragmenting_;
-    batch.defragments = !defragmenting_;
+    batch.ends_defragment = !defragmenting_;
   }
   if (machine_->installing()) split_import_ = last_import_;
   batch.flush_job = backend_->BeginFlush();
@@ -208,8 +207,10 @@ void KvApplier::GiveResponses(ApplyBatch& batch) {
 // ---- Batches.
 
 absl::Status KvApplier::Work(ApplyBatch& batch) {
+  defragment_ |= batch.defragment;
   if (batch.flushed.has_value()) {
     const absl::Status flushed = backend_->EndFlush(*std::move(batch.flushed));
+    if (!flushed.ok()) defragmenting_ = false;
     broken_ = absl::IsResourceExhausted(flushed);
     if (!flushed.ok() && !broken_) return flushed;
   }

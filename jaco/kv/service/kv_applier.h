@@ -107,9 +107,10 @@ struct ApplyBatch {
   // Leases that were granted or removed. A removed lease has a TTL of 0.
   std::vector<kv::GrantedLease> leases;
   kv::Backend::FlushJob flush_job;  // If set, the caller must run it.
-  bool defragments = false;  // True if `flush_job` ends a defragmentation.
-  bool defragments_partly = false;  // True if it is an earlier step of one.
-  uint64_t bytes = 0;               // The size of the store.
+  // Whether `flush_job` is the first and the last of a defragmentation.
+  bool begins_defragment = false;
+  bool ends_defragment = false;
+  uint64_t bytes = 0;  // The size of the store.
   // True if the disk is nearly full. Checked only after a flush.
   bool lacks_space = false;
   raft::LogIndex applied;

@@ -14,6 +14,8 @@ namespace jaco::server {
 // The store is reopened when it can no longer flush, or when a newer snapshot
 // has been received.
 absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
+  // The new store knows nothing of a defragmentation.
+  defragment_ |= std::exchange(defragmenting_, false);
   diverged_ |= batch.diverged;
   if (backend_ != nullptr && batch.opening == ApplyBatch::Opening::kOpen) {
     // The current store keeps serving until there is enough space. Each failed

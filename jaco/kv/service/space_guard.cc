@@ -39,9 +39,9 @@ bool SpaceGuard::IsCorrupt() const {
 
 // The stores of other servers than the leader are of slightly different sizes.
 bool SpaceGuard::IsFull() const {
-  return IsOverQuota() ||
-         (quota_bytes_ != 0 && bytes_ > quota_bytes_ - quota_bytes_ / 8 &&
-          HasAlarm());
+  return quota_bytes_ != 0 &&
+         (bytes_ > quota_bytes_ ||
+          (bytes_ > quota_bytes_ - quota_bytes_ / 8 && HasAlarm()));
 }
 
 // Parses the command only if the alarm is active or the quota is almost

@@ -32,12 +32,9 @@ class SpaceGuard {
   void SetSize(uint64_t bytes) { bytes_ = bytes; }
   uint64_t bytes() const { return bytes_; }
   uint64_t quota_bytes() const { return quota_bytes_; }
-  bool IsOverQuota() const {
-    return quota_bytes_ != 0 && bytes_ > quota_bytes_;
-  }
 
-  // Also returns true if the quota has rejected a command that would have
-  // exceeded it, and the alarm is still active.
+  // Returns true if the store is over its quota, or close to it while the alarm
+  // is active.
   bool IsFull() const;
 
   // Checks on the leader whether the command in `payload` may be proposed. If

@@ -115,7 +115,7 @@ class KeysPass final : public MemberPass {
     // Postpone a non-urgent scrub while the store is over its quota. The scrub
     // reads an export, which keeps compacted history on disk while the operator
     // is waiting for that space to be freed.
-    if (!keys_->HasRows() || (keys_->space().IsOverQuota() && !is_urgent_)) {
+    if (!keys_->HasRows() || (keys_->space().IsFull() && !is_urgent_)) {
       return done(Interrupted());
     }
     if (next_ == Groups()) return ConfirmMissing(std::move(done));

@@ -2,12 +2,22 @@
 
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/proto/error.h"
 
 namespace jaco::server {
+namespace {
+
+void MoveAll(std::vector<FlushScheduler::Done>& from,
+             std::vector<FlushScheduler::Done>& to) {
+  for (FlushScheduler::Done& done : from) to.push_back(std::move(done));
+  from.clear();
+}
+
+}  // namespace
 
 void FlushScheduler::FlushEventually() {
   if (!running_) FlushBy(env_.clock->Now() + kFlushAfter);
@@ -18,7 +28,7 @@ void FlushScheduler::FlushBy(Instant deadline) {
   deadline_ = deadline;
   timer_.Start(deadline - env_.clock->Now(), [this] {
     flush_ = true;
-    defragment_ |= hooks_.is_full();
+    defragment_ |= hooks_.needs_space();
     hooks_.schedule();
   });
 }
@@ -33,17 +43,15 @@ void FlushScheduler::Feed(ApplyBatch& batch) {
   batch.flushed = std::exchange(result_, std::nullopt);
   batch.flush = std::exchange(flush_, false);
   batch.defragment = std::exchange(defragment_, false);
+  MoveAll(defragments_waiting_, defragments_fed_);
 }
 
 void FlushScheduler::StartJob(ApplyBatch& batch) {
-  if (batch.defragments) {
-    JACO_CHECK(defragments_running_.empty());
-    defragments_running_ = std::exchange(defragments_waiting_, {});
-  }
+  if (batch.begins_defragment) MoveAll(defragments_fed_, defragments_running_);
   if (batch.flush_job == nullptr) return;
   JACO_CHECK(IsIdle());
   running_ = true;
-  defragments_partly_ = batch.defragments_partly;
+  ends_defragment_ = batch.ends_defragment;
   timer_.Cancel();
   last_start_ = env_.clock->Now();
   env_.disk->Submit(
@@ -63,15 +71,16 @@ void FlushScheduler::OnJobDone(const absl::Status& status) {
                      "; keys are kept in memory until there is disk space"));
   }
   if (hooks_.is_open()) result_ = status;
-  if (defragments_partly_ && !status.ok())
-    defragments_running_ = std::exchange(defragments_waiting_, {});
-  for (Done& done : std::exchange(defragments_running_, {})) done(status);
+  if (ends_defragment_ || !status.ok()) {
+    for (Done& done : std::exchange(defragments_running_, {})) done(status);
+  }
   hooks_.schedule();
 }
 
 void FlushScheduler::Reset() {
   ++generation_;
-  for (auto* callbacks : {&defragments_waiting_, &defragments_running_}) {
+  for (auto* callbacks :
+       {&defragments_waiting_, &defragments_fed_, &defragments_running_}) {
     for (Done& done : std::exchange(*callbacks, {})) {
       done(etcd::MakeError(etcd::Error::kStopped));
     }

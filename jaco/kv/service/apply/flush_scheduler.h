@@ -31,7 +31,7 @@ class FlushScheduler {
     // Returns false if the store is about to be rebuilt.
     absl::AnyInvocable<bool()> is_open;
     // Returns true if a timed flush should also defragment.
-    absl::AnyInvocable<bool()> is_full;
+    absl::AnyInvocable<bool()> needs_space;
     // Requests a batch.
     absl::AnyInvocable<void()> schedule;
   };
@@ -71,9 +71,10 @@ class FlushScheduler {
   bool flush_ = false;
   bool defragment_ = false;
   bool running_ = false;
-  bool defragments_partly_ = false;  // Describes the running job.
+  bool ends_defragment_ = false;  // Describes the running job.
   std::optional<absl::Status> result_;
   std::vector<Done> defragments_waiting_;
+  std::vector<Done> defragments_fed_;  // The applier knows of these.
   std::vector<Done> defragments_running_;
   Instant last_start_;
   Instant deadline_;  // Valid while `timer_` is armed.

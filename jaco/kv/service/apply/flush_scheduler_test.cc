@@ -24,7 +24,7 @@ class FlushSchedulerTest : public ::testing::Test {
     flushes_.Defragment(
         [this](const absl::Status& status) { results_.push_back(status); });
     ApplyBatch batch = NextBatch();
-    batch.defragments = batch.defragment;
+    batch.begins_defragment = batch.ends_defragment = batch.defragment;
     batch.flush_job = [](env::FileSystem&) { return absl::OkStatus(); };
     flushes_.StartJob(batch);
   }
@@ -34,7 +34,7 @@ class FlushSchedulerTest : public ::testing::Test {
   std::vector<absl::Status> results_;
   FlushScheduler flushes_{{.clock = &loop_, .loop = &loop_, .disk = &disk_},
                           {.is_open = [] { return true; },
-                           .is_full = [] { return false; },
+                           .needs_space = [] { return false; },
                            .schedule = [] {}}};
 };
 
@@ -66,12 +66,24 @@ TEST_F(FlushSchedulerTest, AnEarlyStepEndsADefragmentationOnlyIfItFails) {
        {absl::OkStatus(), absl::InternalError("")}) {
     EXPECT_TRUE(results_.empty());
     ApplyBatch batch = NextBatch();
-    batch.defragments_partly = true;
+    batch.begins_defragment = batch.defragment;
     batch.flush_job = [status](env::FileSystem&) { return status; };
     flushes_.StartJob(batch);
     loop_.Run();
   }
   EXPECT_EQ(results_, std::vector{absl::InternalError("")});
+}
+
+TEST_F(FlushSchedulerTest, ALateRequestWaitsForItsOwnDefragmentation) {
+  ApplyBatch batch = NextBatch();
+  flushes_.Defragment(
+      [this](const absl::Status& status) { results_.push_back(status); });
+  batch.begins_defragment = batch.ends_defragment = true;
+  batch.flush_job = [](env::FileSystem&) { return absl::OkStatus(); };
+  flushes_.StartJob(batch);
+  loop_.Run();
+  EXPECT_TRUE(results_.empty());
+  EXPECT_TRUE(NextBatch().defragment);
 }
 
 TEST_F(FlushSchedulerTest, IgnoresAJobFromBeforeAReset) {

@@ -67,9 +67,22 @@ ReadQueue::Hooks LocalStore::ReadHooks() {
 FlushScheduler::Hooks LocalStore::FlushHooks() {
   return {
       .is_open = [this] { return lifecycle_.is_open(); },
-      .is_full = [this] { return space_->IsFull(); },
+      .needs_space = [this] { return MayDefragmentForSpace(); },
       .schedule = [this] { MaybeScheduleBatch(); },
   };
+}
+
+// A defragmentation may rewrite the whole store. Without a new compaction, it
+// can only free what an export or a failure has kept from the last one.
+bool LocalStore::MayDefragmentForSpace() {
+  constexpr Duration kRepeatAfter = Seconds(600);
+  const Instant now = env_.clock->Now();
+  if (!space_->IsFull() ||
+      (compacted_ == defragmented_for_ && now < repeat_defragment_))
+    return false;
+  defragmented_for_ = compacted_;
+  repeat_defragment_ = now + kRepeatAfter;
+  return true;
 }
 
 // ---- Starting batches.

@@ -103,6 +103,8 @@ class LocalStore {
  private:
   ReadQueue::Hooks ReadHooks();
   FlushScheduler::Hooks FlushHooks();
+  // Returns true if a full store should be defragmented now, and notes that.
+  bool MayDefragmentForSpace();
   bool CanStartBatch() const;
   bool HasWork() const;
   // Returns true if neither the log nor another member can rebuild the store.
@@ -146,6 +148,8 @@ class LocalStore {
   kv::Revision compacted_ = 0;
   size_t watchers_ = 0;
   bool following_ = false;
+  kv::Revision defragmented_for_ = 0;  // `compacted_` at the last time.
+  Instant repeat_defragment_;
 };
 
 // Returns the members of the current configuration other than this server.
