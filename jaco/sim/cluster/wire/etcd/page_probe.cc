@@ -12,6 +12,7 @@
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/etcd/etcd_version.h"
 #include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/raft.h"
 #include "jaco/sim/cluster/world/etcd/random_messages.h"
 
