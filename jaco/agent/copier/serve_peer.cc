@@ -23,6 +23,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/model/volume.pb.h"
+#include "jaco/jobs/model/volume_copies.h"
 
 namespace jaco::agent::copier {
 namespace {
