@@ -1,9 +1,11 @@
 #include "jaco/jobs/service/copies/copy_schedule.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -285,17 +287,20 @@ void CopySchedule::WatchClock(Instant now, int64_t wall_ms) {
 // leader has measured is certain to have passed.
 bool CopySchedule::IsDateCertain(const JobTables& tables, Instant now,
                                  int64_t wall_ms) const {
-  int agreeing = 0, others = 0;
+  // A wiped machine is ready under two IDs until the old one is declared down.
+  std::set<std::string> agreeing;
+  size_t others = 0;
   for (const auto& [id, host] : tables.hosts()) {
     if (!IsReady(host) || !HasLevel10Agent(host)) continue;
     const auto clock = clocks_.find(id);
-    const bool agrees =
-        clock != clocks_.end() &&
-        clock->second >= wall_ms - kHarmlessClockStep.milliseconds();
-    ++(agrees ? agreeing : others);
+    if (clock != clocks_.end() &&
+        clock->second >= wall_ms - kHarmlessClockStep.milliseconds())
+      agreeing.insert(host.facts().name());
+    else
+      ++others;
   }
-  return agreeing > others &&
-         (agreeing > 1 ||
+  return agreeing.size() > others &&
+         (agreeing.size() > 1 ||
           now - first_look_.value_or(now) >= kDeletedVolumeTime);
 }
 

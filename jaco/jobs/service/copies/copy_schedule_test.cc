@@ -169,6 +169,18 @@ TEST_F(CopyScheduleTest, MostNodesMustAgreeWithTheLeadersClock) {
   EXPECT_TRUE(schedule.Next(tables, Instant() + Seconds(1), week_ms));
 }
 
+TEST_F(CopyScheduleTest, AMachineThatRegistersAgainHasOnlyOneClock) {
+  tables.Remove(*tables.FindRepository("r"));
+  AddHostWith("name: 'h1' attributes { key: 'jaco.agent_level' value: '10' }");
+  tables.Put(testing::Parsed<Volume>(
+      "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  const int64_t week_ms = kDeletedVolumeTime.milliseconds();
+  CopySchedule schedule;
+  schedule.OnClock(HostId(1), week_ms);
+  schedule.OnClock(HostId(2), week_ms);
+  EXPECT_FALSE(schedule.Next(tables, Instant(), week_ms));
+}
+
 TEST_F(CopyScheduleTest, AFailedCheckWaitsForHours) {
   PutRepository(Failure("kind: COPY_KIND_PRUNE", 2000));
   EXPECT_EQ(NextAfter(2000), "prune 360");
