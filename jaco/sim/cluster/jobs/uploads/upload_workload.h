@@ -7,6 +7,7 @@
 #include <string>
 
 #include "jaco/fsm/cluster_state.h"
+#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/cluster/jobs/sim_processes.h"
