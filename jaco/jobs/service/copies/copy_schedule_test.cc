@@ -32,6 +32,11 @@ class CopyScheduleTest : public ::testing::Test, public testing::JobRig {
         "COPY_KIND_OPEN success_unix_ms: 60000 } " +
         fields));
   }
+  void ScheduleOnlyAnExpiry() {
+    tables.Remove(*tables.FindRepository("r"));
+    tables.Put(testing::Parsed<Volume>(
+        "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  }
   void FailBackup(int minute, const char* error) {
     auto volume = testing::Parsed<Volume>(
         "id: 'v' name: 'v' name_space: 'default' labelled_event: 1 " +
@@ -126,9 +131,7 @@ TEST_F(CopyScheduleTest, TooManyConnectedVolumesMakeAPartialBackup) {
 }
 
 TEST_F(CopyScheduleTest, AStepOfTheClockErasesNothing) {
-  tables.Remove(*tables.FindRepository("r"));
-  tables.Put(testing::Parsed<Volume>(
-      "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  ScheduleOnlyAnExpiry();
   const int64_t week_ms = kDeletedVolumeTime.milliseconds();
   const Instant step = Instant() + Seconds(1);
   CopySchedule schedule;
@@ -139,9 +142,7 @@ TEST_F(CopyScheduleTest, AStepOfTheClockErasesNothing) {
 }
 
 TEST_F(CopyScheduleTest, ASingleNodeCountsOnlyTheTimeThatItHasMeasured) {
-  tables.Remove(*tables.FindRepository("r"));
-  tables.Put(testing::Parsed<Volume>(
-      "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  ScheduleOnlyAnExpiry();
   const Instant start = Instant() + kDeletedVolumeTime;
   CopySchedule schedule;
   const auto expires_after = [&](Duration time) {
@@ -155,11 +156,9 @@ TEST_F(CopyScheduleTest, ASingleNodeCountsOnlyTheTimeThatItHasMeasured) {
 }
 
 TEST_F(CopyScheduleTest, MostNodesMustAgreeWithTheLeadersClock) {
-  tables.Remove(*tables.FindRepository("r"));
   for (int i = 0; i < 2; ++i)
     AddHostWith("attributes { key: 'jaco.agent_level' value: '10' }");
-  tables.Put(testing::Parsed<Volume>(
-      "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  ScheduleOnlyAnExpiry();
   const int64_t week_ms = kDeletedVolumeTime.milliseconds();
   CopySchedule schedule;
   schedule.OnClock(HostId(1), week_ms);
@@ -170,10 +169,8 @@ TEST_F(CopyScheduleTest, MostNodesMustAgreeWithTheLeadersClock) {
 }
 
 TEST_F(CopyScheduleTest, AMachineThatRegistersAgainHasOnlyOneClock) {
-  tables.Remove(*tables.FindRepository("r"));
   AddHostWith("name: 'h1' attributes { key: 'jaco.agent_level' value: '10' }");
-  tables.Put(testing::Parsed<Volume>(
-      "id: 'v' name: 'v' state: VOLUME_STATE_DELETED expire_unix_ms: 9000"));
+  ScheduleOnlyAnExpiry();
   const int64_t week_ms = kDeletedVolumeTime.milliseconds();
   CopySchedule schedule;
   schedule.OnClock(HostId(1), week_ms);
