@@ -51,6 +51,7 @@ ErrorCode CodeFor(etcd::Error error) {
       return ErrorCode::kRateLimited;
     case Error::kRequestTooLarge:
     case Error::kAnswerTooLarge:
+    case Error::kAnswerDropped:
       return ErrorCode::kTooLarge;
     case Error::kKeyNotFound:
     case Error::kLeaseNotFound:

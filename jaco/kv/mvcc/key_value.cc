@@ -1,5 +1,6 @@
 #include "jaco/kv/mvcc/key_value.h"
 
+#include <cstddef>
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
@@ -30,6 +31,15 @@ void Fill(absl::string_view key, const Row& row, mvccpb::KeyValue* out) {
 
 int64_t BytesOf(absl::string_view key, const Row& row) {
   return static_cast<int64_t>(key.size() + row.value.size()) + kFrameBytes;
+}
+
+int64_t BytesOf(const Change& change) {
+  constexpr size_t kOverheadBytes = 512;
+  // The key is also copied for its lease and for the flush.
+  return static_cast<int64_t>(
+      kOverheadBytes + 3 * change.key.size() +
+      (change.now ? change.now->value.size() : 0) +
+      (change.before ? change.before->value.size() : 0));
 }
 
 }  // namespace jaco::kv

@@ -18,6 +18,8 @@ void Fill(absl::string_view key, const Row& row, mvccpb::KeyValue* out);
 
 // Returns the size of the key and value plus an allowance for message overhead.
 int64_t BytesOf(absl::string_view key, const Row& row);
+// Returns an estimate of the memory that `change` needs until it is flushed.
+int64_t BytesOf(const Change& change);
 
 }  // namespace jaco::kv
 

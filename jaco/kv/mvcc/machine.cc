@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,15 +19,14 @@
 #include "jaco/base/hash.h"
 #include "jaco/base/rare.h"
 #include "jaco/kv/mvcc/check.h"
+#include "jaco/kv/mvcc/complete_revisions.h"
 #include "jaco/kv/mvcc/content_digest.h"
 #include "jaco/kv/mvcc/importer.h"
 #include "jaco/kv/mvcc/key_range.h"
-#include "jaco/kv/mvcc/key_value.h"
 #include "jaco/kv/mvcc/lease_table.h"
 #include "jaco/kv/mvcc/lost_revisions.h"
 #include "jaco/kv/mvcc/operations.h"
 #include "jaco/kv/mvcc/range_answer.h"
-#include "jaco/kv/mvcc/removal.h"
 #include "jaco/kv/mvcc/txn.h"
 #include "jaco/kv/mvcc/write_txn.h"
 #include "jaco/kv/proto/command.pb.h"
@@ -52,20 +52,16 @@ MachineStep Done(SharedEvents events, Answer answer) {
           .apply_result = ApplyResult{.response = std::move(answer)}};
 }
 
-// Returns the response to a delete request that made `changes` at `revision`.
-absl::StatusOr<etcdserverpb::DeleteRangeResponse> DeletionAnswer(
-    const std::vector<Change>& changes, bool prev_kv, Revision revision) {
-  etcdserverpb::DeleteRangeResponse response;
-  response.mutable_header()->set_revision(revision);
-  response.set_deleted(static_cast<int64_t>(changes.size()));
-  int64_t bytes = 0;
-  for (const Change& change : changes) {
-    if (!prev_kv) break;
-    bytes += BytesOf(change.key, *change.before);
-    if (bytes > kAnswerBytesMax) return MakeError(Error::kAnswerTooLarge);
-    Fill(change.key, *change.before, response.add_prev_kvs());
-  }
-  return response;
+template <typename Answer>
+absl::StatusOr<Response> AsResponse(absl::StatusOr<Answer> answer) {
+  if (!answer.ok()) return answer.status();
+  return Response(*std::move(answer));
+}
+
+template <typename Answer>
+ApplyResult ResultOf(Answer&& response, const AnswerSize& size) {
+  if (!size.is_kept()) return {.status = MakeError(Error::kAnswerDropped)};
+  return {.response = std::forward<Answer>(response)};
 }
 
 }  // namespace
@@ -102,7 +98,6 @@ void Machine::Begin(raft::LogIndex index, raft::Term term, Command command) {
   command_ = std::move(command);
   index_ = index;
   term_ = term;
-  found_.clear();
   next_expired_ = 0;
 }
 
@@ -120,7 +115,8 @@ absl::StatusOr<MachineStep> Machine::Step(int64_t rows_max) {
 
 absl::Status Machine::ApplyGroup(raft::LogIndex index, CommandGroup group,
                                  absl::FunctionRef<void(MachineStep&)> take) {
-  JACO_CHECK(!command_.has_value() && !installing() && index > applied());
+  JACO_CHECK(!command_.has_value() && !installing() &&
+             !has_partial_revision() && index > applied());
   index_ = index;
   in_group_ = true;
   for (Command& command : *group.mutable_commands()) {
@@ -128,7 +124,6 @@ absl::Status Machine::ApplyGroup(raft::LogIndex index, CommandGroup group,
         !command.has_delete_range()) {
       return UnknownCommandError();
     }
-    found_.clear();
     absl::StatusOr<MachineStep> step = MachineStep();
     while (step.ok() && !step->apply_result.has_value()) {
       step = Run(command, /*rows_max=*/INT64_MAX);
@@ -146,15 +141,17 @@ absl::Status Machine::ApplyGroup(raft::LogIndex index, CommandGroup group,
 }
 
 absl::Status Machine::AdvanceTo(raft::LogIndex index) {
+  JACO_CHECK(!has_partial_revision());
   return rows_.Write({.applied = index, .revision = rows_.revision()});
 }
 
 absl::StatusOr<ApplyResult> Machine::Read(
-    const etcdserverpb::TxnRequest& request) {
+    const etcdserverpb::TxnRequest& request, AnswerSize* answer) {
   JACO_CHECK(IsReadOnly(request));
+  AnswerSize unlimited;
   WriteTxn txn(rows_);
-  absl::StatusOr<etcdserverpb::TxnResponse> response =
-      RunTxn(request, leases_, rows_, txn);
+  absl::StatusOr<etcdserverpb::TxnResponse> response = RunTxn(
+      request, leases_, rows_, txn, answer != nullptr ? *answer : unlimited);
   if (response.ok()) return ApplyResult{.response = *std::move(response)};
   if (!etcd::ErrorOf(response.status()).has_value()) return response.status();
   return ApplyResult{.status = response.status()};
@@ -183,7 +180,11 @@ absl::StatusOr<MachineStep> Machine::Run(const Command& command,
     case Command::kDeleteRange:
       return DeleteRange(command.delete_range(), rows_max);
     case Command::kTxn:
-      return Txn(command.txn());
+      return Transact(
+          [&](Store& rows, WriteTxn& txn, AnswerSize& size) {
+            return AsResponse(RunTxn(command.txn(), leases_, rows, txn, size));
+          },
+          rows_max);
     case Command::kCompact:
       return Compact(command.compact());
     case Command::kLeaseGrant:
@@ -206,7 +207,8 @@ absl::StatusOr<MachineStep> Machine::Run(const Command& command,
 absl::StatusOr<MachineStep> Machine::Put(
     const etcdserverpb::PutRequest& request) {
   WriteTxn txn(rows_);
-  Operations operations(txn, leases_);
+  AnswerSize size{.kept_bytes_max = kept_answer_bytes_};
+  Operations operations(txn, leases_, size);
   absl::Status status = operations.CheckLease(request);
   if (status.ok()) status = operations.CheckKept(request);
   if (!status.ok()) return status;
@@ -214,31 +216,63 @@ absl::StatusOr<MachineStep> Machine::Put(
   if (!response.ok()) return response.status();
   auto events = WriteChanges(txn.TakeChanges());
   if (!events.ok()) return events.status();
-  return Done(*std::move(events), *std::move(response));
+  return MachineStep{*std::move(events), ResultOf(*std::move(response), size)};
 }
 
+// Only a response with the previous rows can make a deletion fail. Any other
+// deletion can start without reading its range first.
 absl::StatusOr<MachineStep> Machine::DeleteRange(
     const etcdserverpb::DeleteRangeRequest& request, int64_t rows_max) {
-  const KeyRange range = RangeOf(request.key(), request.range_end());
-  const auto all = FindInRange(rows_, range, rows_max, &found_);
-  if (!all.ok()) return all.status();
-  if (!*all) return MachineStep();
-  const Revision revision = rows_.revision() + (found_.empty() ? 0 : 1);
-  auto response = DeletionAnswer(found_, request.prev_kv(), revision);
-  if (!response.ok()) return response.status();
-  auto events = WriteChanges(std::move(found_));
+  if (request.prev_kv() || request.range_end().empty()) {
+    return Transact(
+        [&](Store&, WriteTxn& txn, AnswerSize& size) {
+          return AsResponse(
+              Operations(txn, leases_, size).DeleteRange(request));
+        },
+        rows_max);
+  }
+  if (!pending_.has_value()) {
+    pending_.emplace().AddDeletion(RangeOf(request.key(), request.range_end()));
+  }
+  auto events = WritePending(rows_max, LastPart());
   if (!events.ok()) return events.status();
-  return Done(*std::move(events), *std::move(response));
+  if (pending_.has_value()) return MachineStep();
+  etcdserverpb::DeleteRangeResponse response;
+  response.mutable_header()->set_revision(rows_.revision());
+  response.set_deleted(written_changes_);
+  return Done(*std::move(events), std::move(response));
 }
 
-absl::StatusOr<MachineStep> Machine::Txn(
-    const etcdserverpb::TxnRequest& request) {
-  WriteTxn txn(rows_);
-  auto response = RunTxn(request, leases_, rows_, txn);
-  if (!response.ok()) return response.status();
-  auto events = WriteChanges(txn.TakeChanges());
+// Most transactions are small and take one step. One that turns out to be large
+// is executed again, and so is one that was partly written before a restart.
+absl::StatusOr<MachineStep> Machine::Transact(Execute execute,
+                                              int64_t rows_max) {
+  if (!pending_.has_value() && !has_partial_revision()) {
+    WriteTxn txn(rows_, PartBytes());
+    AnswerSize size{.kept_bytes_max = kept_answer_bytes_};
+    absl::StatusOr<Response> response = execute(rows_, txn, size);
+    if (!txn.is_too_large()) {
+      if (!response.ok()) return response.status();
+      auto events = WriteChanges(txn.TakeChanges());
+      if (!events.ok()) return events.status();
+      return MachineStep{*std::move(events),
+                         ResultOf(*std::move(response), size)};
+    }
+  }
+  if (!pending_.has_value()) {
+    CompleteRevisions rows(rows_);
+    PendingChanges pending;
+    WriteTxn txn(rows, &pending);
+    AnswerSize size{.kept_bytes_max = kept_answer_bytes_};
+    absl::StatusOr<Response> response = execute(rows, txn, size);
+    if (!response.ok()) return response.status();
+    pending_ = std::move(pending);
+    pending_result_ = ResultOf(*std::move(response), size);
+  }
+  auto events = WritePending(rows_max, Part::kLast);
   if (!events.ok()) return events.status();
-  return Done(*std::move(events), *std::move(response));
+  if (pending_.has_value()) return MachineStep();
+  return MachineStep{*std::move(events), std::exchange(pending_result_, {})};
 }
 
 absl::StatusOr<MachineStep> Machine::Compact(
@@ -278,13 +312,10 @@ absl::StatusOr<MachineStep> Machine::Grant(
 }
 
 absl::StatusOr<MachineStep> Machine::Revoke(LeaseId id, int64_t rows_max) {
-  const Lease* lease = leases_.Find(id);
-  if (lease == nullptr) return MakeError(Error::kLeaseNotFound);
-  const auto all = FindKeys(rows_, lease->keys, rows_max, &found_);
-  if (!all.ok()) return all.status();
-  if (!*all) return MachineStep();
-  auto events = EndLease(id, Part::kLast);
+  if (leases_.Find(id) == nullptr) return MakeError(Error::kLeaseNotFound);
+  auto events = EndLease(id, rows_max, Part::kLast);
   if (!events.ok()) return events.status();
+  if (pending_.has_value()) return MachineStep();
   etcdserverpb::LeaseRevokeResponse response;
   response.mutable_header()->set_revision(rows_.revision());
   return Done(*std::move(events), std::move(response));
@@ -297,15 +328,11 @@ absl::StatusOr<MachineStep> Machine::Expire(const LeasesExpired& expired,
   const bool is_valid = expired.term() == term_.value();
   while (is_valid && next_expired_ < expired.ids_size()) {
     const LeaseId id = expired.ids(next_expired_);
-    const Lease* lease = leases_.Find(id);
-    if (lease == nullptr) {
+    if (leases_.Find(id) == nullptr) {
       ++next_expired_;
       continue;
     }
-    const auto all = FindKeys(rows_, lease->keys, rows_max, &found_);
-    if (!all.ok()) return all.status();
-    if (!*all) return MachineStep();
-    auto events = EndLease(id, Part::kOther);
+    auto events = EndLease(id, rows_max, Part::kOther);
     if (!events.ok()) return events.status();
     return MachineStep{.events = *std::move(events)};
   }
@@ -356,26 +383,46 @@ absl::Status Machine::JumpTo(Revision revision, Revision compacted) {
                                        : AdvanceTo(index_);
 }
 
-absl::StatusOr<SharedEvents> Machine::EndLease(LeaseId id, Part part) {
+absl::StatusOr<SharedEvents> Machine::EndLease(LeaseId id, int64_t rows_max,
+                                               Part part) {
+  if (!pending_.has_value()) pending_.emplace().AddDeletionOfKeys(id);
+  return WritePending(rows_max, part, id);
+}
+
+absl::StatusOr<SharedEvents> Machine::WritePending(int64_t rows_max, Part part,
+                                                   LeaseId ended) {
+  JACO_CHECK(pending_.has_value());
+  const absl::StatusOr<bool> all =
+      pending_->Collect(rows_, leases_, rows_max, PartBytes());
+  if (!all.ok()) return all.status();
+  if (!*all && pending_->bytes() < PartBytes()) return nullptr;
+  std::vector<Change> changes = pending_->Take();
   std::vector<MetadataEdit> notes;
-  for (const Change& change : found_) leases_.Take(change, &notes);
-  leases_.End(id, &notes);
-  return Write(std::exchange(found_, {}), std::move(notes), part);
+  for (const Change& change : changes) leases_.Take(change, &notes);
+  if (!*all) {
+    JACO_RARE("kv: a revision is written in parts");
+    return Write(std::move(changes), std::move(notes), Part::kPartial);
+  }
+  pending_.reset();
+  written_changes_ = rows_.partial_changes() + std::ssize(changes);
+  if (ended != 0) leases_.End(ended, &notes);
+  return Write(std::move(changes), std::move(notes), part);
 }
 
 absl::StatusOr<SharedEvents> Machine::WriteChanges(
     std::vector<Change> changes) {
   std::vector<MetadataEdit> notes;
   for (const Change& change : changes) leases_.Take(change, &notes);
-  return Write(std::move(changes), std::move(notes),
-               in_group_ ? Part::kInGroup : Part::kLast);
+  return Write(std::move(changes), std::move(notes), LastPart());
 }
 
 absl::StatusOr<SharedEvents> Machine::Write(std::vector<Change> changes,
                                             std::vector<MetadataEdit> notes,
                                             Part part, Revision revision_min) {
+  const bool continues = has_partial_revision();
+  JACO_CHECK(!continues || !changes.empty());
   const bool was_between = std::exchange(
-      between_entries_, part == Part::kOther || part == Part::kInGroup);
+      between_entries_, part != Part::kLast && part != Part::kBeforeJump);
   for (const Change& change : changes) content_.Take(change);
   if (part != Part::kInGroup &&
       (!changes.empty() || was_between != between_entries_)) {
@@ -385,13 +432,14 @@ absl::StatusOr<SharedEvents> Machine::Write(std::vector<Change> changes,
         {.name = std::string(kContentMetadataName), .value = std::move(value)});
   }
   Batch batch{.applied = part == Part::kLast ? index_ : rows_.applied(),
-              .revision = changes.empty()
+              .revision = changes.empty() || continues
                               ? rows_.revision()
                               : std::max(rows_.revision() + 1, revision_min),
               .notes = std::move(notes),
-              .in_group = in_group_};
+              .in_group = in_group_,
+              .is_partial = part == Part::kPartial};
   SharedEvents events;
-  if (!changes.empty()) {
+  if (!changes.empty() && !continues && !batch.is_partial) {
     Events made{.revision = batch.revision};
     if (reports_changes_) made.changes = changes;
     events = std::make_shared<const Events>(std::move(made));

@@ -24,6 +24,9 @@
 #include "jaco/kv/mvcc/content_digest.h"
 #include "jaco/kv/mvcc/importer.h"
 #include "jaco/kv/mvcc/lease_table.h"
+#include "jaco/kv/mvcc/pending_changes.h"
+#include "jaco/kv/mvcc/range_answer.h"
+#include "jaco/kv/mvcc/write_txn.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/store/store.h"
@@ -52,14 +55,15 @@ using Response =
 
 struct ApplyResult {
   // If not OK, the etcd error with which the command was rejected. A rejected
-  // command changes nothing.
+  // command changes nothing. kAnswerDropped is not a rejection.
   absl::Status status;
   Response response;  // Set only if `status` is OK.
 };
 
 struct MachineStep {
   // The changes of the revision that this step created, or null if it created
-  // none. An import or a skip moves the revision without events.
+  // none. An import, a skip and a revision that is written in parts move the
+  // revision without events.
   SharedEvents events;
   // The command's result, or nullopt if the command needs another step.
   std::optional<ApplyResult> apply_result;
@@ -79,8 +83,7 @@ class Machine {
 
   // Continues the current command. A step reads at most about `rows_max` rows,
   // so that removing a lease with many keys, or many leases, does not block
-  // other work. The deletions of one revision are still written atomically. A
-  // transaction always takes one step, however much it reads.
+  // other work. A transaction is evaluated in one step, however much it reads.
   absl::StatusOr<MachineStep> Step(int64_t rows_max);
 
   // Replaces `Begin` and `Step` for a group, and passes the only step of each
@@ -92,18 +95,28 @@ class Machine {
   // Sets whether `Events` include the changes or only the revision.
   void SetReportChanges(bool tell) { reports_changes_ = tell; }
 
+  // Sets the size of the changes above which a revision is written in parts,
+  // one step each. The revisions of a group never are.
+  void SetPartBytes(int64_t bytes) { part_bytes_ = bytes; }
+  // Sets the size of the keys and values above which the result of a command is
+  // kAnswerDropped instead of its response.
+  void SetKeptAnswerBytes(int64_t bytes) { kept_answer_bytes_ = bytes; }
+
   // Advances applied() past a log entry that is not a key store command.
   absl::Status AdvanceTo(raft::LogIndex index);
 
   // Executes a transaction for which IsReadOnly is true, and returns its
-  // result.
-  absl::StatusOr<ApplyResult> Read(const etcdserverpb::TxnRequest& request);
+  // result. `answer`, if set, limits and counts the size of the response.
+  absl::StatusOr<ApplyResult> Read(const etcdserverpb::TxnRequest& request,
+                                   AnswerSize* answer = nullptr);
 
   raft::LogIndex applied() const { return rows_.applied(); }
   const LeaseTable& leases() const { return leases_; }
   // Returns true while an import is partly applied, even if the machine was
   // reopened in that state. Clients must not see the store during that time.
   bool installing() const { return importer_.installing(); }
+  // The same for a revision that is partly written.
+  bool has_partial_revision() const { return rows_.partial_changes() > 0; }
   const Importer& importer() const { return importer_; }
 
   // Returns a hash of the keys, leases and revision that does not depend on
@@ -118,8 +131,12 @@ class Machine {
 
   // Says whether a write is the last one for its log entry. The entry counts as
   // applied only after its last write. After kBeforeJump, `JumpTo` completes
-  // the entry in the same step, and after kInGroup, `ApplyGroup` does.
-  enum class Part : uint8_t { kLast, kOther, kBeforeJump, kInGroup };
+  // the entry in the same step, and after kInGroup, `ApplyGroup` does. After
+  // kPartial, the next write continues the same revision.
+  enum class Part : uint8_t { kLast, kOther, kPartial, kBeforeJump, kInGroup };
+  // Runs the operations of a command on an empty WriteTxn of the store.
+  using Execute = absl::FunctionRef<absl::StatusOr<Response>(Store&, WriteTxn&,
+                                                             AnswerSize&)>;
 
   absl::Status Load();
 
@@ -129,7 +146,7 @@ class Machine {
   absl::StatusOr<MachineStep> Put(const etcdserverpb::PutRequest& request);
   absl::StatusOr<MachineStep> DeleteRange(
       const etcdserverpb::DeleteRangeRequest& request, int64_t rows_max);
-  absl::StatusOr<MachineStep> Txn(const etcdserverpb::TxnRequest& request);
+  absl::StatusOr<MachineStep> Transact(Execute execute, int64_t rows_max);
   absl::StatusOr<MachineStep> Compact(
       const etcdserverpb::CompactionRequest& request);
   absl::StatusOr<MachineStep> Grant(
@@ -143,9 +160,15 @@ class Machine {
   // Completes the entry, and raises the revision and the compacted revision to
   // at least these values. Raising the revision compacts all history.
   absl::Status JumpTo(Revision revision, Revision compacted);
-  // Removes the lease and deletes its keys, which have been collected in
-  // `found_`.
-  absl::StatusOr<SharedEvents> EndLease(LeaseId id, Part part);
+  // Takes one step towards writing `pending_` as one revision, and resets it
+  // after the last. That write is `part`, and removes the lease `ended` if that
+  // is not 0.
+  absl::StatusOr<SharedEvents> WritePending(int64_t rows_max, Part part,
+                                            LeaseId ended = 0);
+  absl::StatusOr<SharedEvents> EndLease(LeaseId id, int64_t rows_max,
+                                        Part part);
+  int64_t PartBytes() const { return in_group_ ? INT64_MAX : part_bytes_; }
+  Part LastPart() const { return in_group_ ? Part::kInGroup : Part::kLast; }
   absl::StatusOr<SharedEvents> WriteChanges(std::vector<Change> changes);
   // The changes get the next revision, or `revision_min` if that is higher.
   absl::StatusOr<SharedEvents> Write(std::vector<Change> changes,
@@ -159,14 +182,21 @@ class Machine {
   // True if the store contains part of the effects of the next log entry.
   bool between_entries_ = false;
   bool reports_changes_ = true;
+  int64_t part_bytes_ = INT64_MAX;
+  int64_t kept_answer_bytes_ = kAnswerBytesMax;
 
   // The command that is being applied.
   std::optional<Command> command_;
   bool in_group_ = false;
   raft::LogIndex index_;
   raft::Term term_;
-  std::vector<Change> found_;  // Deletions for the next revision.
-  int next_expired_ = 0;       // Position in the command's list of lease IDs.
+  // The unwritten changes of a revision that takes several steps, and the
+  // result of the transaction that made them.
+  std::optional<PendingChanges> pending_;
+  ApplyResult pending_result_;
+  int64_t written_changes_ =
+      0;                  // Of the last revision that WritePending wrote.
+  int next_expired_ = 0;  // Position in the command's list of lease IDs.
 };
 
 }  // namespace jaco::kv

@@ -4,7 +4,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -61,9 +60,9 @@ absl::Status Operations::CheckLease(const PutRequest& request) const {
 }
 
 absl::Status Operations::Spend(int64_t bytes) {
-  answer_bytes_left_ -= bytes;
-  return answer_bytes_left_ >= 0 ? absl::OkStatus()
-                                 : MakeError(Error::kAnswerTooLarge);
+  answer_.bytes += bytes;
+  return answer_.bytes <= kAnswerBytesMax ? absl::OkStatus()
+                                          : MakeError(Error::kAnswerTooLarge);
 }
 
 absl::StatusOr<PutResponse> Operations::Put(const PutRequest& request) {
@@ -73,38 +72,32 @@ absl::StatusOr<PutResponse> Operations::Put(const PutRequest& request) {
   if (request.prev_kv() && before->has_value()) {
     const absl::Status spent = Spend(BytesOf(request.key(), **before));
     if (!spent.ok()) return spent;
-    Fill(request.key(), **before, response.mutable_prev_kv());
+    if (answer_.is_kept())
+      Fill(request.key(), **before, response.mutable_prev_kv());
   }
   Row now = NextRow(request, *before, write_txn_.next_revision());
-  write_txn_.Add({.key = request.key(),
-                  .now = std::move(now),
-                  .before = *std::move(before)});
+  const absl::Status buffered = write_txn_.Put({.key = request.key(),
+                                                .now = std::move(now),
+                                                .before = *std::move(before)});
+  if (!buffered.ok()) return buffered;
   response.mutable_header()->set_revision(write_txn_.revision());
   return response;
 }
 
 absl::StatusOr<DeleteRangeResponse> Operations::DeleteRange(
     const DeleteRangeRequest& request) {
-  const KeyRange range = RangeOf(request.key(), request.range_end());
-  std::vector<Change> changes;
-  if (!IsEmpty(range)) {
-    const absl::Status scanned =
-        write_txn_.Scan(range, [&](absl::string_view key, const Row& row) {
-          changes.push_back({.key = std::string(key), .before = row});
-          return true;
-        });
-    if (!scanned.ok()) return scanned;
-  }
   DeleteRangeResponse response;
-  response.set_deleted(static_cast<int64_t>(changes.size()));
-  for (Change& change : changes) {
-    if (request.prev_kv()) {
-      const absl::Status spent = Spend(BytesOf(change.key, *change.before));
-      if (!spent.ok()) return spent;
-      Fill(change.key, *change.before, response.add_prev_kvs());
-    }
-    write_txn_.Add(std::move(change));
-  }
+  const auto add = [&](absl::string_view key, const Row& row) {
+    absl::Status spent = Spend(BytesOf(key, row));
+    if (answer_.is_kept()) Fill(key, row, response.add_prev_kvs());
+    return spent;
+  };
+  std::optional<WriteTxn::VisitDeleted> visit;
+  if (request.prev_kv()) visit.emplace(add);
+  const absl::StatusOr<int64_t> deleted =
+      write_txn_.Delete(RangeOf(request.key(), request.range_end()), visit);
+  if (!deleted.ok()) return deleted.status();
+  response.set_deleted(*deleted);
   response.mutable_header()->set_revision(write_txn_.revision());
   return response;
 }
@@ -113,7 +106,8 @@ absl::StatusOr<RangeResponse> Operations::Range(const RangeRequest& request) {
   const absl::StatusOr<Revision> at =
       RevisionToRead(write_txn_.rows(), request.revision());
   if (!at.ok()) return at.status();
-  RangeAnswer answer(request, answer_bytes_left_);
+  RangeAnswer answer(request, kAnswerBytesMax - answer_.bytes);
+  answer.SetKeptBytesMax(answer_.kept_bytes_max - answer_.bytes);
   const KeyRange range = RangeOf(request.key(), request.range_end());
   if (answer.WantsCount()) {
     answer.SetRemaining(request.revision() > 0

@@ -21,9 +21,9 @@ namespace jaco::kv {
 // is set in response headers.
 class Operations {
  public:
-  // `txn` and `leases` must outlive this object.
-  Operations(WriteTxn& txn, const LeaseTable& leases)
-      : write_txn_(txn), leases_(leases) {}
+  // The arguments must outlive this object.
+  Operations(WriteTxn& txn, const LeaseTable& leases, AnswerSize& answer)
+      : write_txn_(txn), leases_(leases), answer_(answer) {}
 
   // Returns kKeyNotFound if the request sets `ignore_value` or `ignore_lease`
   // and the key does not exist.
@@ -45,7 +45,7 @@ class Operations {
 
   WriteTxn& write_txn_;
   const LeaseTable& leases_;
-  int64_t answer_bytes_left_ = kAnswerBytesMax;
+  AnswerSize& answer_;
 };
 
 }  // namespace jaco::kv

@@ -80,8 +80,7 @@ bool RangeAnswer::IsComplete() const {
 
 bool RangeAnswer::IsFull() const {
   return request_.limit() > 0 &&
-         static_cast<int64_t>(held_.size()) + serialized_keys_ >=
-             request_.limit();
+         static_cast<int64_t>(held_.size()) + unheld_keys_ >= request_.limit();
 }
 
 bool RangeAnswer::Add(absl::string_view key, const Row& row) {
@@ -128,8 +127,13 @@ bool RangeAnswer::Before(const KeyValue& a, const KeyValue& b) const {
 
 void RangeAnswer::Hold(KeyValue kv) {
   bytes_ += BytesOfMessage(kv);
+  const bool is_heap = !in_order_ && request_.limit() > 0;
+  if (!is_heap && bytes_ > kept_bytes_max_) {
+    ++unheld_keys_;
+    return;
+  }
   held_.push_back(std::move(kv));
-  if (in_order_ || request_.limit() <= 0) return;
+  if (!is_heap) return;
   std::push_heap(
       held_.begin(), held_.end(),
       [this](const KeyValue& a, const KeyValue& b) { return Before(a, b); });
@@ -139,7 +143,7 @@ void RangeAnswer::Hold(KeyValue kv) {
 void RangeAnswer::Serialize(absl::string_view key, const Row& row) {
   KeyValue* const kv = one_key_.mutable_kvs(0);
   (needs_value_ ? Fill : FillWithoutValue)(key, row, kv);
-  if (serialized_keys_++ == 0 && total_.has_value()) {
+  if (unheld_keys_++ == 0 && total_.has_value()) {
     constexpr int64_t kReservedBytesMax = int64_t{4} << 20;
     const int64_t keys = std::min(*total_, request_.limit());
     serialized_->reserve(static_cast<size_t>(

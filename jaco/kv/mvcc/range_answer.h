@@ -19,6 +19,17 @@ namespace jaco::kv {
 // commands in the log, so it must be the same on every server.
 inline constexpr int64_t kAnswerBytesMax = int64_t{512} << 20;
 
+// Counts the size of the response to one request.
+struct AnswerSize {
+  // Returns false if rows are only counted from now on, and the response is
+  // therefore useless.
+  bool is_kept() const { return bytes <= kept_bytes_max; }
+
+  // Unlike kAnswerBytesMax, this limit does not change what a command does.
+  int64_t kept_bytes_max = kAnswerBytesMax;
+  int64_t bytes = 0;
+};
+
 // Never holds more rows than the request's limit, whatever the sort order.
 class RangeAnswer {
  public:
@@ -29,6 +40,10 @@ class RangeAnswer {
   // If the response is in ascending key order, serializes its `kvs` into `out`
   // and leaves them out of `Take`. That saves five allocations for each key.
   void SerializeKeysTo(std::string* out);
+
+  // Makes `Add` only count the rows beyond this size, unless it needs them to
+  // find the first rows of another sort order.
+  void SetKeptBytesMax(int64_t bytes) { kept_bytes_max_ = bytes; }
 
   // Returns true if knowing the size of the range could end the scan early.
   bool WantsCount() const;
@@ -67,7 +82,8 @@ class RangeAnswer {
   // order, this is a heap whose top is the row that sorts last.
   std::vector<mvccpb::KeyValue> held_;
   std::string* serialized_ = nullptr;
-  int64_t serialized_keys_ = 0;
+  int64_t kept_bytes_max_ = INT64_MAX;
+  int64_t unheld_keys_ = 0;  // Rows of the response that are not in `held_`.
   etcdserverpb::RangeResponse one_key_;  // A buffer for `Serialize`.
   int64_t bytes_ = 0;
   int64_t count_ = 0;             // The number of rows added so far.

@@ -166,10 +166,10 @@ bool All(const TxnRequest& request, const Pass& pass) {
 
 absl::StatusOr<TxnResponse> RunTxn(const TxnRequest& request,
                                    const LeaseTable& leases, Store& rows,
-                                   WriteTxn& txn) {
+                                   WriteTxn& txn, AnswerSize& answer) {
   const absl::StatusOr<Plan> plan = Decide(request, rows);
   if (!plan.ok()) return plan.status();
-  Operations operations(txn, leases);
+  Operations operations(txn, leases, answer);
   absl::Status status = CheckPuts(*plan, operations);
   if (status.ok()) status = CheckRanges(*plan, rows);
   TxnResponse response;

@@ -6,18 +6,20 @@
 
 #include "absl/status/statusor.h"
 #include "jaco/kv/mvcc/lease_table.h"
+#include "jaco/kv/mvcc/range_answer.h"
 #include "jaco/kv/mvcc/write_txn.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
 
-// Executes `request` on the empty WriteTxn `txn` and returns the response.
+// Executes `request` on `txn`, an empty WriteTxn of `rows`, and returns the
+// response.
 // `request` must have passed `Check`. Returns etcd errors and errors from
 // `rows`. After an etcd error, discard `txn`.
 absl::StatusOr<etcdserverpb::TxnResponse> RunTxn(
     const etcdserverpb::TxnRequest& request, const LeaseTable& leases,
-    Store& rows, WriteTxn& txn);
+    Store& rows, WriteTxn& txn, AnswerSize& answer);
 
 // Returns true if neither branch can modify the store. Such a transaction does
 // not need to go through the Raft log.

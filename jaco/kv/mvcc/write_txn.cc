@@ -1,7 +1,9 @@
 #include "jaco/kv/mvcc/write_txn.h"
 
 #include <cstdint>
+#include <iterator>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -10,11 +12,13 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/mvcc/key_value.h"
 #include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
 
 absl::StatusOr<std::optional<Row>> WriteTxn::Get(absl::string_view key) {
+  if (has_deleted_ && deleted_.Contains(key)) return std::nullopt;
   if (changes_.empty()) return rows_.Get(key);
   FindPlaces();
   const auto place = places_.find(key);
@@ -44,7 +48,7 @@ absl::Status WriteTxn::Scan(const KeyRange& range, Store::Visit visit) {
     if (!wanted) return false;
     if (changed != places_.end() && changed->first == key) {
       visit_changed();
-    } else {
+    } else if (!has_deleted_ || !deleted_.Contains(key)) {
       wanted = visit(key, row);
     }
     return wanted;
@@ -59,6 +63,7 @@ absl::Status WriteTxn::Scan(const KeyRange& range, Store::Visit visit) {
 }
 
 std::optional<int64_t> WriteTxn::Count(const KeyRange& range) const {
+  if (has_deleted_) return std::nullopt;
   std::optional<int64_t> count = rows_.Count(range, rows_.revision());
   if (!count.has_value()) return std::nullopt;
   for (const Change& change : changes_) {
@@ -69,6 +74,70 @@ std::optional<int64_t> WriteTxn::Count(const KeyRange& range) const {
   return count;
 }
 
+absl::Status WriteTxn::Charge(const Change& change) {
+  bytes_left_ -= BytesOf(change);
+  return is_too_large() ? absl::OutOfRangeError("the transaction is too large")
+                        : absl::OkStatus();
+}
+
+absl::Status WriteTxn::Put(Change change) {
+  JACO_CHECK(change.now.has_value());
+  if (pending_ != nullptr) {
+    pending_->AddPut(change.key, *change.now);
+    if (change.before.has_value()) change.before->value = Value();
+  } else if (absl::Status s = Charge(change); !s.ok()) {
+    return s;
+  }
+  Add(std::move(change));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<int64_t> WriteTxn::Delete(const KeyRange& range,
+                                         std::optional<VisitDeleted> visit) {
+  if (IsEmpty(range)) return 0;
+  if (pending_ != nullptr) return DeleteLater(range, visit);
+  std::vector<Change> found;
+  absl::Status status;
+  const absl::Status scanned =
+      Scan(range, [&](absl::string_view key, const Row& row) {
+        found.push_back({.key = std::string(key), .before = row});
+        status = Charge(found.back());
+        if (status.ok() && visit.has_value()) status = (*visit)(key, row);
+        return status.ok();
+      });
+  if (!scanned.ok()) return scanned;
+  if (!status.ok()) return status;
+  for (Change& change : found) Add(std::move(change));
+  return std::ssize(found);
+}
+
+absl::StatusOr<int64_t> WriteTxn::DeleteLater(
+    const KeyRange& range, std::optional<VisitDeleted> visit) {
+  const Revision at = rows_.revision();
+  int64_t count = 0;
+  absl::Status status;
+  const auto take = [&](absl::string_view key, const Row& row) {
+    ++count;
+    if (visit.has_value()) status = (*visit)(key, row);
+    return status.ok();
+  };
+  for (KeyRange& part : deleted_.Add(range)) {
+    absl::Status scanned;
+    if (visit.has_value()) {
+      scanned = rows_.Scan(part, at, take);
+    } else if (const std::optional<int64_t> known = rows_.Count(part, at)) {
+      count += *known;
+    } else {
+      scanned = rows_.ScanKeys(part, at, take);
+    }
+    if (!scanned.ok()) return scanned;
+    if (!status.ok()) return status;
+    pending_->AddDeletion(std::move(part));
+  }
+  has_deleted_ |= count > 0;
+  return count;
+}
+
 void WriteTxn::Add(Change change) {
   FindPlaces();
   JACO_CHECK_MSG(!places_.contains(change.key), "key ", change.key);
@@ -76,6 +145,7 @@ void WriteTxn::Add(Change change) {
 }
 
 std::vector<Change> WriteTxn::TakeChanges() {
+  JACO_CHECK(pending_ == nullptr);
   places_.clear();
   return std::exchange(changes_, {});
 }

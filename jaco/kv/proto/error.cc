@@ -75,6 +75,9 @@ constexpr ErrorRow kErrors[] = {
      "etcdserver: too many requests"},
     {Error::kAnswerTooLarge, absl::StatusCode::kResourceExhausted,
      "etcdserver: answer is too large, read it in parts"},
+    {Error::kAnswerDropped, absl::StatusCode::kResourceExhausted,
+     "etcdserver: request was applied, but its response does not fit into "
+     "memory"},
     {Error::kLeaseExists, absl::StatusCode::kFailedPrecondition,
      "etcdserver: lease already exists"},
     {Error::kMemberIdExists, absl::StatusCode::kFailedPrecondition,

@@ -45,6 +45,7 @@ enum class Error {
   kNoSpace,
   kTooManyRequests,
   kAnswerTooLarge,  // jaco only; etcd does not limit responses
+  kAnswerDropped,   // jaco only; the write took effect
   // Failed precondition.
   kLeaseExists,
   kMemberIdExists,

@@ -13,8 +13,8 @@ namespace jaco::kv {
 MergedKeys::MergedKeys(const LayeredView& view, const KeyRange& range,
                        Revision since, FamilyIterator& latest)
     : view_(view), range_(range), latest_(latest) {
-  if (since < view.stored) {
-    changed_.emplace(view.db, range.end, view.stored);
+  if (view.HasStoredAfter(since)) {
+    changed_.emplace(view.db, range.end, view.stored_end);
     changed_->Seek(range.begin, After(since));
   }
   for (MemoryLayer* layer : view.layers) {
@@ -60,9 +60,9 @@ bool MergedKeys::FindKey() {
   return true;
 }
 
-absl::StatusOr<const Row*> MergedKeys::RecentRow(Revision at) {
+absl::StatusOr<const Row*> MergedKeys::RecentRow(Place end) {
   JACO_CHECK(has_key_);
-  if (const auto* row = view_.FindInLayers(key_, at)) return RowOrNull(*row);
+  if (const auto* row = view_.FindInLayers(key_, end)) return RowOrNull(*row);
   if (!latest_.Valid() || latest_.key() != key_) return nullptr;
   if (!DecodeRow(latest_.value(), &row_)) {
     return view_.db.Damage("a row cannot be read");

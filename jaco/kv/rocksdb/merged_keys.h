@@ -33,10 +33,10 @@ class MergedKeys {
   // revision `since`, or nullptr if there is none. The caller may advance the
   // cursor over the changes of key().
   ChangedKeys* stored_changes() { return is_changed_ ? &*changed_ : nullptr; }
-  // Returns the row of key() at revision `at` or, if that is earlier, at
-  // `view.stored`. The result is nullptr if the key did not exist, and is valid
+  // Returns the row of key() just before `end` or `view.stored_end`, whichever
+  // is later. The result is nullptr if the key did not exist, and is valid
   // until the next call.
-  absl::StatusOr<const Row*> RecentRow(Revision at);
+  absl::StatusOr<const Row*> RecentRow(Place end);
 
  private:
   struct LayerCursor {

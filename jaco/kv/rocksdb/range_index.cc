@@ -129,7 +129,7 @@ absl::Status RangeIndex::Load(const LayeredView& view, const Header& header,
 
 absl::Status RangeIndex::LoadSlice(const LayeredView& view,
                                    const Header& header, int64_t keys_max) {
-  if (next_row_stored_ != view.stored) next_row_ = next_key_;
+  if (next_row_stored_ != view.stored_end) next_row_ = next_key_;
   const auto latest = view.db.Iterate(Family::kLatest, std::nullopt, nullptr,
                                       IteratorUse::kOnePass);
   if (next_row_.has_value()) latest->Seek(*next_row_);
@@ -149,13 +149,13 @@ absl::Status RangeIndex::LoadSlice(const LayeredView& view,
   next_key_ = keys.key();
   next_row_.reset();
   if (latest->Valid()) next_row_ = std::string(latest->key());
-  next_row_stored_ = view.stored;
+  next_row_stored_ = view.stored_end;
   return absl::OkStatus();
 }
 
 absl::Status RangeIndex::LoadKey(const LayeredView& view, MergedKeys& keys,
                                  int64_t* bytes) {
-  const absl::StatusOr<const Row*> stored = keys.RecentRow(view.stored);
+  const absl::StatusOr<const Row*> stored = keys.RecentRow(view.stored_end);
   if (!stored.ok()) return stored.status();
   const absl::Status status =
       LoadStoredEvents(view.db, keys, *stored, keys_, bytes);

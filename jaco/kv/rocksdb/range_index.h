@@ -73,10 +73,10 @@ class RangeIndex {
   std::string next_key_;
   ContentDigest loaded_;
   // The database's first latest row that has not been loaded, or nullopt if
-  // there is none, as of revision `next_row_stored_`. Without this, each slice
+  // there is none, as of `next_row_stored_`. Without this, each slice
   // of deleted keys would step over all the remaining tombstones.
   std::optional<std::string> next_row_;
-  Revision next_row_stored_ = 0;
+  Place next_row_stored_;
 };
 
 }  // namespace jaco::kv

@@ -120,6 +120,7 @@ BackendFactory RocksDbBackendFactory(const RocksDbStoreOptions& options) {
   // Require space for two flushes, because new files are written before the
   // files that they replace are deleted.
   format.free_bytes_to_open = 2 * uint64_t{options.flush_bytes};
+  format.memory = options.memory;
   return format;
 }
 

@@ -189,7 +189,7 @@ absl::Status RocksDbStore::Expect(absl::Span<const absl::string_view> keys) {
 }
 
 LayeredView RocksDbStore::View() const {
-  LayeredView view{.db = *db_, .stored = stored_.revision};
+  LayeredView view{.db = *db_, .stored_end = stored_.end()};
   if (frozen_ != nullptr) view.layers.push_back(frozen_.get());
   view.layers.push_back(active_.get());
   return view;
@@ -237,9 +237,9 @@ absl::StatusOr<bool> RocksDbStore::LoadIndex(int64_t keys_max) {
   return index_.is_ready();
 }
 
-absl::Status RocksDbStore::Replay(Revision from, VisitChange visit) {
-  JACO_CHECK(from > 0);
-  return ReplayChanges(View(), std::max(from, compacted()), visit);
+absl::Status RocksDbStore::ReplayFrom(Place from, VisitChange visit) {
+  JACO_CHECK(from.revision > 0);
+  return ReplayChanges(View(), std::max(from, Place{compacted(), 0}), visit);
 }
 
 absl::Status RocksDbStore::ScanMetadata(absl::string_view prefix,
@@ -277,17 +277,21 @@ absl::Status RocksDbStore::Write(Batch batch) {
   JACO_CHECK(HasRoom() || batch.in_group ||
              (batch.changes.empty() && batch.notes.empty()));
   JACO_CHECK(batch.applied >= applied());
-  JACO_CHECK(batch.changes.empty() ? batch.revision == revision()
-                                   : batch.revision > revision());
+  JACO_CHECK(batch.changes.empty() || partial_changes() > 0
+                 ? batch.revision == revision()
+                 : batch.revision > revision());
   header_.applied = batch.applied;
   header_.revision = batch.revision;
-  Place place{batch.revision, 0};
+  Place place{batch.revision, partial_changes()};
   for (Change& change : batch.changes) {
     cache_.Set(HashedKey(change.key), change.now,
                /*is_wanted=*/change.before.has_value());
     index_.Apply(batch.revision, change);
     active_->Add(place, std::move(change));
     ++place.order;
+  }
+  if (!batch.changes.empty()) {
+    header_.partial_changes = batch.is_partial ? place.order : 0;
   }
   for (MetadataEdit& edit : batch.notes) {
     EditNote(edit);
@@ -420,13 +424,13 @@ uint64_t RocksDbStore::bytes() const {
 }
 
 std::shared_ptr<StoreExport> RocksDbStore::BeginExport() {
-  JACO_CHECK(!flushing());
+  JACO_CHECK(!flushing() && stored_.partial_changes == 0);
   exports_.push_back(std::make_shared<StoreExport>(db_, stored_));
   return exports_.back();
 }
 
 std::shared_ptr<KvSnapshot> RocksDbStore::ExportFiles(env::FileSystem& fs) {
-  JACO_CHECK(!flushing());
+  JACO_CHECK(!flushing() && stored_.partial_changes == 0);
   return SendFiles(fs, *db_, stored_);
 }
 

@@ -43,6 +43,7 @@
 #include "jaco/kv/rocksdb/row_cache.h"
 #include "jaco/kv/rocksdb/write_pace.h"
 #include "jaco/kv/store/backend.h"
+#include "jaco/kv/store/memory_limits.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
 
@@ -56,6 +57,7 @@ struct RocksDbStoreOptions {
   // and the last flushed layer.
   size_t waiting_bytes_max = size_t{192} << 20;
   KvDatabaseOptions db;
+  MemoryLimits memory = {};
 };
 
 class RocksDbStore final : public Store {
@@ -76,6 +78,7 @@ class RocksDbStore final : public Store {
   raft::LogIndex applied() const override { return header_.applied; }
   Revision revision() const override { return header_.revision; }
   Revision compacted() const override { return header_.compacted; }
+  uint32_t partial_changes() const override { return header_.partial_changes; }
 
   absl::StatusOr<std::optional<Row>> Get(absl::string_view key) override;
   absl::Status Expect(absl::Span<const absl::string_view> keys) override;
@@ -84,7 +87,7 @@ class RocksDbStore final : public Store {
                         Visit visit) override;
   std::optional<int64_t> Count(const KeyRange& range,
                                Revision at) const override;
-  absl::Status Replay(Revision from, VisitChange visit) override;
+  absl::Status ReplayFrom(Place from, VisitChange visit) override;
   absl::Status ScanMetadata(absl::string_view prefix,
                             VisitMetadata visit) override;
   // Requires HasRoom(), unless the batch is part of a group or only advances

@@ -19,6 +19,9 @@ namespace {
 
 constexpr absl::string_view kMagic = "JACOKEYS";
 constexpr uint8_t kVersion = 1;
+// Used only while a revision is partly written. A build that knows no such
+// revisions would finish it wrongly, so it must refuse the store.
+constexpr uint8_t kPartialVersion = 2;
 constexpr size_t kPlaceBytes = 12;
 
 // Escape sequences: a zero byte within a key, the key terminator, and an upper
@@ -136,10 +139,12 @@ std::optional<Undo> DecodeUndo(absl::string_view bytes) {
 
 std::string EncodeHeader(const Header& header) {
   std::string bytes(kMagic);
-  AppendLittleEndian(kVersion, &bytes);
+  const bool is_partial = header.partial_changes > 0;
+  AppendLittleEndian(is_partial ? kPartialVersion : kVersion, &bytes);
   AppendLittleEndian(header.applied.value(), &bytes);
   AppendLittleEndian(header.revision, &bytes);
   AppendLittleEndian(header.compacted, &bytes);
+  if (is_partial) AppendLittleEndian(header.partial_changes, &bytes);
   return bytes;
 }
 
@@ -148,16 +153,20 @@ absl::StatusOr<Header> DecodeHeader(absl::string_view bytes,
   ByteReader reader(bytes);
   const bool magic = reader.ReadBytes(kMagic.size()) == kMagic;
   const auto version = reader.Read<uint8_t>();
-  if (magic && reader.ok() && version != kVersion) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(directory, ": key store format version ", version,
-                     ", this build knows only ", kVersion));
+  const bool is_partial = version == kPartialVersion;
+  if (magic && reader.ok() && version != kVersion && !is_partial) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        directory, ": key store format version ", version,
+        ", this build knows only ", kVersion, " and ", kPartialVersion));
   }
   Header header;
   header.applied = raft::LogIndex(reader.Read<uint64_t>());
   header.revision = reader.Read<Revision>();
   header.compacted = reader.Read<Revision>();
+  if (is_partial) header.partial_changes = reader.Read<uint32_t>();
   if (!magic || !reader.AtEnd() || header.revision < kFirstRevision ||
+      (is_partial &&
+       (header.partial_changes == 0 || header.compacted == header.revision)) ||
       header.compacted < 0 || header.compacted > header.revision) {
     return storage::DamageError(
         absl::StrCat(directory, ": the header of the key store is corrupt"));

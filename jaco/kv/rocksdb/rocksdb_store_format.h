@@ -4,7 +4,6 @@
 #ifndef JACO_KV_ROCKSDB_ROCKSDB_STORE_FORMAT_H_
 #define JACO_KV_ROCKSDB_ROCKSDB_STORE_FORMAT_H_
 
-#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -16,22 +15,18 @@
 
 namespace jaco::kv {
 
-// Identifies a change by its revision and its position within that revision.
-struct Place {
-  Revision revision = 0;
-  uint32_t order = 0;
-
-  friend auto operator<=>(const Place&, const Place&) = default;
-};
-// Returns the first place after all changes of `revision`.
-inline Place After(Revision revision) { return {revision + 1, 0}; }
-
 // Identifies the state of a store.
 struct Header {
   raft::LogIndex applied;
   Revision revision = kFirstRevision;
   Revision compacted = 0;
+  uint32_t partial_changes = 0;  // See Store::partial_changes.
 
+  // Returns the first place after all changes.
+  Place end() const {
+    return partial_changes > 0 ? Place{revision, partial_changes}
+                               : After(revision);
+  }
   friend bool operator==(const Header&, const Header&) = default;
 };
 

@@ -23,9 +23,9 @@ std::optional<std::string> Ended(std::optional<absl::string_view> key) {
 }  // namespace
 
 ChangedKeys::ChangedKeys(KvDatabase& db, std::optional<absl::string_view> end,
-                         Revision stored)
+                         Place stored_end)
     : db_(db),
-      stored_(stored),
+      stored_end_(stored_end),
       iterator_(db.Iterate(Family::kIndex, Ended(end))) {}
 
 void ChangedKeys::Seek(absl::string_view key, Place place) {
@@ -44,7 +44,7 @@ bool ChangedKeys::FindUpTo(std::optional<absl::string_view> last) {
       AppendTerminatedKey(key_, &buffer_);
       AppendPlace(place_, &buffer_);
       SkipToBuffer();
-    } else if (change_.revision > stored_) {
+    } else if (change_ >= stored_end_) {
       SkipKey();
     } else {
       return true;

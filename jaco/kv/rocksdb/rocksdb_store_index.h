@@ -17,10 +17,10 @@ namespace jaco::kv {
 // Iterates over the changed keys in the index column family, in key order.
 class ChangedKeys {
  public:
-  // Considers only keys before `end`, if set, and changes up to revision
-  // `stored`. `db` must outlive this object.
+  // Considers only keys before `end`, if set, and changes before
+  // `stored_end`. `db` must outlive this object.
   ChangedKeys(KvDatabase& db, std::optional<absl::string_view> end,
-              Revision stored);
+              Place stored_end);
 
   // Starts at `key`, and considers only changes at or after `place`.
   void Seek(absl::string_view key, Place place);
@@ -46,7 +46,7 @@ class ChangedKeys {
   void DecodeEntry();
 
   KvDatabase& db_;
-  const Revision stored_;
+  const Place stored_end_;
   std::unique_ptr<FamilyIterator> iterator_;
   Place place_;
   std::string key_;

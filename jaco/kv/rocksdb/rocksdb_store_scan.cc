@@ -24,13 +24,13 @@ namespace {
 class Replay {
  public:
   explicit Replay(const LayeredView& view)
-      : view_(view), changed_(view.db, std::nullopt, view.stored) {}
+      : view_(view), changed_(view.db, std::nullopt, view.stored_end) {}
 
   // Replays the changes in the database. Returns false if `visit` stopped the
   // replay.
-  absl::StatusOr<bool> Database(Revision from, Store::VisitChange visit) {
+  absl::StatusOr<bool> Database(Place from, Store::VisitChange visit) {
     std::string first;
-    AppendPlace({from, 0}, &first);
+    AppendPlace(from, &first);
     const auto history = view_.db.Iterate(Family::kHistory);
     for (history->Seek(first); history->Valid(); history->Next()) {
       const std::optional<Place> place = DecodePlace(history->key());
@@ -38,7 +38,7 @@ class Replay {
       if (!place.has_value() || !undo.has_value()) {
         return view_.db.Damage("a row of history cannot be read");
       }
-      if (place->revision > view_.stored) break;
+      if (*place >= view_.stored_end) break;
       Change change{.key = std::string(undo->key),
                     .before = std::move(undo->before)};
       auto now = RowAfter(change.key, *place);
@@ -51,10 +51,10 @@ class Replay {
     return true;
   }
 
-  static bool Layer(const MemoryLayer& layer, Revision from,
+  static bool Layer(const MemoryLayer& layer, Place from,
                     Store::VisitChange visit) {
     const auto& history = layer.history();
-    for (size_t i = layer.FindPlace({from, 0}); i < history.size(); ++i) {
+    for (size_t i = layer.FindPlace(from); i < history.size(); ++i) {
       const MemoryLayer::Past& past = history[i];
       const std::optional<Row>* now =
           layer.RowAt(*past.entry, Next(past.place));
@@ -90,13 +90,13 @@ class Replay {
 }  // namespace
 
 const std::optional<Row>* LayeredView::FindInLayers(absl::string_view key,
-                                                    Revision at) const {
+                                                    Place end) const {
   const HashedKey hashed(key);
   const std::optional<Row>* now = nullptr;
   for (const MemoryLayer* layer : layers) {
     const MemoryLayer::Entry* entry = layer->Find(hashed);
     if (entry == nullptr) continue;
-    if (const auto* row = layer->RowAt(*entry, After(at))) return row;
+    if (const auto* row = layer->RowAt(*entry, end)) return row;
     now = &entry->now;
   }
   return now;
@@ -118,7 +118,7 @@ absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
       if (!row.ok()) return row.status();
       if (row->has_value() && !visit(keys.key(), **row)) break;
     } else {
-      const absl::StatusOr<const Row*> row = keys.RecentRow(at);
+      const absl::StatusOr<const Row*> row = keys.RecentRow(After(at));
       if (!row.ok()) return row.status();
       if (*row != nullptr && !visit(keys.key(), **row)) break;
     }
@@ -126,9 +126,9 @@ absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
   return absl::OkStatus();
 }
 
-absl::Status ReplayChanges(const LayeredView& view, Revision from,
+absl::Status ReplayChanges(const LayeredView& view, Place from,
                            Store::VisitChange visit) {
-  if (from <= view.stored) {
+  if (from < view.stored_end) {
     JACO_RARE("store: history is replayed from table files");
     const absl::StatusOr<bool> more = Replay(view).Database(from, visit);
     if (!more.ok() || !*more) return more.status();

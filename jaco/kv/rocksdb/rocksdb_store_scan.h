@@ -18,13 +18,15 @@ namespace jaco::kv {
 // flushing the oldest layer, the database may already contain some of that
 // layer's rows. The layer takes precedence.
 struct LayeredView {
-  // Returns the row of `key` at revision `at` or at `stored`, whichever is
+  // Returns the row of `key` just before `end` or `stored_end`, whichever is
   // later. Returns nullptr if no layer has changed the key.
   const std::optional<Row>* FindInLayers(absl::string_view key,
-                                         Revision at) const;
+                                         Place end) const;
+  // Returns true if the database may have changes after revision `at`.
+  bool HasStoredAfter(Revision at) const { return After(at) < stored_end; }
 
   KvDatabase& db;
-  Revision stored;  // The database has all changes up to this revision.
+  Place stored_end;  // The database has all changes before this place.
   std::vector<MemoryLayer*> layers;  // Oldest first.
 };
 
@@ -35,7 +37,7 @@ inline const Row* RowOrNull(const std::optional<Row>& row) {
 // These implement Store::Scan, until RangeIndex is ready, and Store::Replay.
 absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
                       Revision at, Store::Visit visit);
-absl::Status ReplayChanges(const LayeredView& view, Revision from,
+absl::Status ReplayChanges(const LayeredView& view, Place from,
                            Store::VisitChange visit);
 
 }  // namespace jaco::kv

@@ -21,7 +21,7 @@ constexpr size_t kCachedBlocksMax = 8;
 
 absl::StatusOr<const Row*> RowFinder::Find(absl::string_view key) {
   absl::StatusOr<const Row*> row = FindRecent(key);
-  if (row.ok() && at_ < view_.stored &&
+  if (row.ok() && view_.HasStoredAfter(at_) &&
       (*row == nullptr || (*row)->mod_revision > at_)) {
     row = FindReplaced(key);
   }
@@ -31,7 +31,8 @@ absl::StatusOr<const Row*> RowFinder::Find(absl::string_view key) {
 }
 
 absl::StatusOr<const Row*> RowFinder::FindRecent(absl::string_view key) {
-  if (const auto* row = view_.FindInLayers(key, at_)) return RowOrNull(*row);
+  if (const auto* row = view_.FindInLayers(key, After(at_)))
+    return RowOrNull(*row);
   // A long list would evict the blocks that other requests need, and filling
   // the cache costs more than reading the files again.
   const size_t cached_bytes_max =
@@ -60,7 +61,7 @@ absl::StatusOr<const Row*> RowFinder::FindRecent(absl::string_view key) {
 
 absl::StatusOr<const Row*> RowFinder::FindReplaced(absl::string_view key) {
   if (!changed_.has_value())
-    changed_.emplace(view_.db, range_.end, view_.stored);
+    changed_.emplace(view_.db, range_.end, view_.stored_end);
   changed_->Seek(key, After(at_));
   if (!changed_->FindUpTo(key)) {
     if (!changed_->status().ok()) return changed_->status();

@@ -27,7 +27,7 @@ class RowFinder {
   absl::StatusOr<const Row*> Find(absl::string_view key);
 
  private:
-  // Returns the row at `at_` or at `view_.stored`, whichever is later, or
+  // Returns the row at `at_` or at `view_.stored_end`, whichever is later, or
   // nullptr if there is none.
   absl::StatusOr<const Row*> FindRecent(absl::string_view key);
   // Returns the row that the first change in the database after `at_` replaced,

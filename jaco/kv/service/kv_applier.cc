@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/base/rare.h"
+#include "jaco/kv/mvcc/complete_revisions.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/service/batch_keys.h"
 #include "jaco/storage/damage.h"
@@ -129,7 +130,7 @@ bool KvApplier::IsBrief(const ApplyBatch& batch) const {
   const bool is_idle = entries_.empty() && !current_.has_value() &&
                        watch_ops_.empty() && full_.empty() &&
                        !hub_->HasWork() && !broken_ && backend_->HasRoom() &&
-                       !backend_->WantsFlush();
+                       !backend_->WantsFlush() && !parts_.needs_flush();
   size_t bytes = 0;
   for (const KeyEntry& entry : batch.entries) bytes += entry.entry->data.size();
   return is_plain && is_idle &&
@@ -147,9 +148,15 @@ void KvApplier::Flush(ApplyBatch& batch) {
                                  });
   if (broken_ || backend_->flushing()) return;
   const bool is_dirty = machine_->applied() > backend_->durable();
-  if (!backend_->WantsFlush() && !(is_asked && is_dirty) && !defragment_ &&
-      !defragmenting_)
+  if (!backend_->WantsFlush() && !(is_asked && is_dirty) &&
+      !parts_.needs_flush() && !defragment_ && !defragmenting_)
     return;
+  const bool is_partial = machine_->has_partial_revision();
+  if (is_partial && parts_.needs_flush() && parts_.needs_space()) {
+    JACO_RARE("kv: a deletion waits for the space of its last part");
+    defragment_ = true;
+  }
+  parts_.OnFlushStarted(is_partial);
   // A request waits for the running defragmentation, or that might never end.
   if (!defragmenting_ && std::exchange(defragment_, false)) {
     backend_->Defragment();
@@ -159,7 +166,8 @@ void KvApplier::Flush(ApplyBatch& batch) {
     defragmenting_ = backend_->NeedsMoreDefragmentSteps();
     batch.ends_defragment = !defragmenting_;
   }
-  if (machine_->installing()) split_import_ = last_import_;
+  if (IsInsideEntry() && current_.has_value())
+    split_entry_ = current_->entry->id.index;
   batch.flush_job = backend_->BeginFlush();
 }
 
@@ -172,6 +180,7 @@ uint64_t KvApplier::DiskReserve(const kv::BackendFactory& factory) {
 absl::Status KvApplier::CheckFreeSpace(env::FileSystem& fs, ApplyBatch& batch) {
   const absl::Status room = dir_.CheckSpace(fs, DiskReserve(factory_));
   batch.lacks_space = absl::IsResourceExhausted(room);
+  parts_.SetLacksSpace(batch.lacks_space);
   return batch.lacks_space ? absl::OkStatus() : room;
 }
 
@@ -180,19 +189,20 @@ void KvApplier::Report(ApplyBatch& batch) {
   GiveResponses(batch);
   batch.applied = machine_->applied();
   batch.durable = backend_->durable();
-  batch.revision = rows_.revision();
+  batch.revision = kv::CompleteRevisions(rows_).revision();
   batch.compacted = rows_.compacted();
   batch.bytes = backend_->bytes();
   batch.following = machine_->importer().following();
   batch.watchers = hub_ == nullptr ? 0 : hub_->watchers();
-  const bool applies =
-      backend_->HasRoom() && (current_.has_value() || !entries_.empty());
+  const bool applies = (current_.has_value() || !entries_.empty()) &&
+                       backend_->HasRoom() && MayStep();
   const bool answers =
       std::any_of(batch.reads.begin(), batch.reads.end(),
                   [this](const auto& read) { return MayAnswer(*read); });
   const bool watches = !IsBehind() && (!watch_ops_.empty() || !full_.empty() ||
                                        (batch.catch_up && hub_->HasWork()));
-  batch.has_more_work = applies || answers || watches;
+  const bool flushes = parts_.needs_flush() && !backend_->flushing();
+  batch.has_more_work = applies || answers || watches || flushes;
   batch.broken = broken_;
 }
 
@@ -213,6 +223,7 @@ absl::Status KvApplier::Work(ApplyBatch& batch) {
     if (!flushed.ok()) defragmenting_ = false;
     broken_ = absl::IsResourceExhausted(flushed);
     if (!flushed.ok() && !broken_) return flushed;
+    broken_ ? parts_.OnDiskFull() : parts_.OnFlushed();
   }
   absl::Status status = WriteHistoryId(batch.history);
   if (status.ok()) status = Apply(batch);
@@ -224,7 +235,8 @@ absl::Status KvApplier::Work(ApplyBatch& batch) {
     return read->durable.value() != 0;
   };
   if (backend_->flushing() &&
-      (defragment_ || std::ranges::any_of(batch.reads, needs_flush))) {
+      (defragment_ || machine_->has_partial_revision() ||
+       std::ranges::any_of(batch.reads, needs_flush))) {
     backend_->HurryFlush();
   }
   return status;
@@ -270,13 +282,11 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
   batch.entries.clear();
   upto_ = std::max(upto_, batch.upto);
   machine_->SetReportChanges(hub_->HasWatchers());
-  int imported = 0;
+  machine_->SetPartBytes(parts_.part_bytes());
+  imported_ = 0;
   grouped_writes_ = 0;
   while (current_.has_value() || !entries_.empty()) {
-    const bool has_room =
-        backend_->HasRoom() ||
-        (!current_.has_value() && IsCompaction(entries_.front()));
-    if (!has_room || steps_ >= kStepsPerBatch ||
+    if (!MayStep() || steps_ >= kStepsPerBatch ||
         grouped_writes_ >= kGroupedWritesPerBatch) {
       return absl::OkStatus();
     }
@@ -284,20 +294,43 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
       if (absl::Status s = BeginNext(batch); !s.ok()) return s;
       if (!current_.has_value()) continue;
     }
-    absl::StatusOr<kv::MachineStep> step = machine_->Step(kRowsPerStep);
-    if (!step.ok()) return step.status();
-    if (step->events != nullptr) Publish(*step->events);
-    if (step->apply_result.has_value()) {
-      Conclude(*std::move(step->apply_result), batch);
-    } else if (!machine_->installing() ||
-               ++imported % kImportedRevisionsPerStep == 0) {
-      ++steps_;
-    }
+    if (absl::Status s = Step(batch); !s.ok()) return s;
   }
   if (upto_ <= machine_->applied() || !backend_->HasRoom()) {
     return absl::OkStatus();
   }
   return machine_->AdvanceTo(upto_);
+}
+
+// A part is written only when the previous one is on disk. That bounds both the
+// memory and the disk space of a large revision.
+bool KvApplier::MayStep() const {
+  if (!current_.has_value()) {
+    return backend_->HasRoom() || IsCompaction(entries_.front());
+  }
+  if (!machine_->has_partial_revision()) return backend_->HasRoom();
+  return backend_->HasRoom() && !parts_.needs_flush() &&
+         !backend_->flushing() &&
+         !(parts_.needs_space() && (defragment_ || defragmenting_));
+}
+
+absl::Status KvApplier::Step(ApplyBatch& batch) {
+  const uint32_t partial_changes = rows_.partial_changes();
+  absl::StatusOr<kv::MachineStep> step = machine_->Step(kRowsPerStep);
+  if (!step.ok()) return step.status();
+  if (rows_.partial_changes() != partial_changes) parts_.OnPart();
+  if (step->events != nullptr) Publish(*step->events);
+  if (rows_.revision() > published_ && !IsInsideEntry()) {
+    hub_->OnStoreReplaced();  // The revision moved without events.
+    published_ = rows_.revision();
+  }
+  if (step->apply_result.has_value()) {
+    Conclude(*std::move(step->apply_result), batch);
+  } else if (!machine_->installing() ||
+             ++imported_ % kImportedRevisionsPerStep == 0) {
+    ++steps_;
+  }
+  return absl::OkStatus();
 }
 
 absl::Status KvApplier::BeginNext(ApplyBatch& batch) {
@@ -313,12 +346,15 @@ absl::Status KvApplier::BeginNext(ApplyBatch& batch) {
         absl::StrCat("unknown command of the key store at index ",
                      entry.id.index.value(), ", this build cannot apply it"));
   }
+  machine_->SetKeptAnswerBytes(
+      current_->awaited ? factory_.memory.request_bytes / kv::kResponseCopies
+                        : 0);
   if (command.has_group()) {
     return ApplyGroup(std::move(*command.mutable_group()), batch);
   }
   ending_ = EndedBy(command);
   if (command.import_step().has_commit()) last_import_ = entry.id.index;
-  if (machine_->installing()) split_import_ = last_import_;
+  if (IsInsideEntry()) split_entry_ = entry.id.index;
   machine_->Begin(entry.id.index, entry.id.term, std::move(command));
   return absl::OkStatus();
 }
@@ -344,10 +380,6 @@ absl::Status KvApplier::ApplyGroup(kv::CommandGroup group, ApplyBatch& batch) {
 void KvApplier::Conclude(kv::ApplyResult result, ApplyBatch& batch) {
   const KeyEntry done = *std::exchange(current_, std::nullopt);
   RecordDigest();
-  if (rows_.revision() > published_) {  // The revision moved without events.
-    hub_->OnStoreReplaced();
-    published_ = rows_.revision();
-  }
   ReportLeaseChanges(done.entry->id.index, result, batch);
   if (!done.awaited) return;
   batch.results.push_back({.index = done.entry->id.index});
@@ -392,7 +424,10 @@ void KvApplier::Publish(const kv::Events& events) {
 // ---- Reads.
 
 bool KvApplier::MayAnswer(const PendingRead& read) const {
-  if (IsBehind() || read.applied > machine_->applied()) return false;
+  if (read.applied > machine_->applied()) return false;
+  if (IsBehind() &&
+      !(read.ignores_contents && machine_->has_partial_revision()))
+    return false;
   if (read.durable.value() == 0) return true;
   return !backend_->flushing() && read.durable <= backend_->durable();
 }
@@ -405,9 +440,10 @@ absl::Status KvApplier::Answer(ApplyBatch& batch) {
   int steps = 0;
   absl::Status status;
   for (std::unique_ptr<PendingRead>& read : batch.reads) {
-    // A backup must not be taken from a flush in the middle of an import.
+    // A backup must not be taken from a flush in the middle of an import or
+    // of a revision.
     if (read->durable.value() != 0) {
-      read->durable = std::max(read->durable, split_import_);
+      read->durable = std::max(read->durable, split_entry_);
     }
     if (!status.ok() || steps == kStepsPerBatch || !MayAnswer(*read)) {
       waiting.push_back(std::move(read));

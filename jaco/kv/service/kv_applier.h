@@ -25,10 +25,11 @@
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/service/digest_history.h"
-#include "jaco/kv/service/forwarding_store.h"
+#include "jaco/kv/service/part_pacer.h"
 #include "jaco/kv/service/pending_read.h"
 #include "jaco/kv/service/write_results.h"
 #include "jaco/kv/store/backend.h"
+#include "jaco/kv/store/forwarding_store.h"
 #include "jaco/kv/store/store_dir.h"
 #include "jaco/kv/watch/watch_hub.h"
 #include "jaco/raft/types.h"
@@ -180,6 +181,9 @@ class KvApplier {
   absl::Status WriteHistoryId(const std::string& history);
   absl::Status Work(ApplyBatch& batch);
   absl::Status Apply(ApplyBatch& batch);
+  // Returns true if the current or the next command may take a step.
+  bool MayStep() const;
+  absl::Status Step(ApplyBatch& batch);
   bool IsBrief(const ApplyBatch& batch) const;
   absl::Status PrefetchEntries();
   absl::Status PrefetchReads(const ApplyBatch& batch);
@@ -203,11 +207,15 @@ class KvApplier {
   void TakeWatchOps(ApplyBatch& batch);
   void GiveResponses(ApplyBatch& batch);
   // Returns true if the store was reopened and has not yet reapplied everything
-  // that it had applied before, or if it has only part of an import. A batch
-  // that met corruption may have published revisions beyond `highest_`.
+  // that it had applied before, or if it has only part of an import or of a
+  // revision. A batch that met corruption may have published revisions beyond
+  // `highest_`.
   bool IsBehind() const {
     return machine_->applied() < highest_ || rows_.revision() < published_ ||
-           machine_->installing();
+           IsInsideEntry();
+  }
+  bool IsInsideEntry() const {
+    return machine_->installing() || machine_->has_partial_revision();
   }
 
   const kv::StoreDir dir_;
@@ -227,8 +235,10 @@ class KvApplier {
   bool must_set_aside_ = false;
   raft::LogIndex highest_;
   raft::LogIndex last_import_;  // The latest entry that commits an import.
-  // The latest such entry of which a flush may have written only a part.
-  raft::LogIndex split_import_;
+  // The latest entry of which a flush may have written a part that no snapshot
+  // may end with.
+  raft::LogIndex split_entry_;
+  PartPacer parts_{factory_.memory};
   DigestHistory digests_;
 
   std::deque<KeyEntry> entries_;
@@ -236,9 +246,10 @@ class KvApplier {
   std::optional<KeyEntry> current_;  // The command being applied.
   std::vector<kv::LeaseId> ending_;  // Leases that `current_` may remove.
   int steps_ = 0;                    // Steps taken in this batch.
+  int imported_ = 0;                 // Revisions installed in this batch.
   int grouped_writes_ = 0;           // Applied in this batch.
 
-  ForwardingStore rows_;
+  kv::ForwardingStore rows_;
   std::unique_ptr<kv::WatchHub> hub_;
   kv::Revision published_ = 0;
   std::deque<WatchOp> watch_ops_;

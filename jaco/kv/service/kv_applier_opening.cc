@@ -58,7 +58,7 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
   digests_.Clear();
   RecordDigest();
   if (hub_ == nullptr) {
-    hub_ = std::make_unique<kv::WatchHub>(rows_);
+    hub_ = std::make_unique<kv::WatchHub>(rows_, factory_.memory);
     published_ = rows_.revision();
   } else if (diverged_) {
     hub_->OnHistoryDiscarded();

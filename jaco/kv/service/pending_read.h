@@ -47,6 +47,8 @@ class PendingRead {
   raft::LogIndex durable;
   // The read fails if it is still waiting for those indexes at this time.
   Instant deadline;
+  // If true, the read may run while a revision is partly written.
+  bool ignores_contents = false;
   // If not empty, the read needs only the latest row of this key.
   std::string only_key;
   // If set, this is called on the event loop before each step. The read fails

@@ -161,18 +161,18 @@ void ReplicatedKv::ReadImportStatus(Done<kv::ImportStatus> done) {
 }
 
 void ReplicatedKv::Probe(absl::AnyInvocable<void(absl::Status)> done) {
-  store_.reads().Submit(
-      MakePendingRead<bool>(
-          [](ReadContext store,
-             int64_t) -> absl::StatusOr<std::optional<bool>> {
-            const auto row = store.backend.rows().Get("health");
-            if (!row.ok()) return row.status();
-            return std::optional<bool>(true);
-          },
-          [done = std::move(done)](const absl::StatusOr<bool>& read) mutable {
-            done(read.status());
-          }),
-      /*serializable=*/true);
+  auto probe = MakePendingRead<bool>(
+      [](ReadContext store, int64_t) -> absl::StatusOr<std::optional<bool>> {
+        const auto row = store.backend.rows().Get("health");
+        if (!row.ok()) return row.status();
+        return std::optional<bool>(true);
+      },
+      [done = std::move(done)](const absl::StatusOr<bool>& read) mutable {
+        done(read.status());
+      });
+  // A liveness probe must not end a server during a long deletion.
+  probe->ignores_contents = true;
+  store_.reads().Submit(std::move(probe), /*serializable=*/true);
 }
 
 void ReplicatedKv::Digest(Done<StateDigest> done) {

@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/store/memory_limits.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
 
@@ -157,6 +158,8 @@ struct BackendFactory {
   // After a flush has failed on a full disk, the store is reopened only when
   // this many bytes are free.
   uint64_t free_bytes_to_open = 0;
+  // By default no revision is written in parts, which a backend must support.
+  MemoryLimits memory = {.part_bytes = INT64_MAX};
 };
 
 }  // namespace jaco::kv

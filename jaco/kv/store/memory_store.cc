@@ -1,6 +1,5 @@
 #include "jaco/kv/store/memory_store.h"
 
-#include <cstddef>
 #include <cstdint>
 #include <iterator>
 #include <optional>
@@ -49,16 +48,16 @@ absl::Status MemoryStore::Scan(const KeyRange& range, Revision at,
   return absl::OkStatus();
 }
 
-absl::Status MemoryStore::Replay(Revision from, VisitChange visit) {
-  JACO_CHECK(from > 0);
-  auto changed = changed_keys_.lower_bound({from, 0});
+absl::Status MemoryStore::ReplayFrom(Place from, VisitChange visit) {
+  JACO_CHECK(from.revision > 0);
+  auto changed = changed_keys_.lower_bound(from);
   for (; changed != changed_keys_.end(); ++changed) {
     const auto& [place, key] = *changed;
     const Versions& versions = keys_.find(key)->second;
     const auto now = versions.find(place);
     Change change{.key = key, .now = now->second};
     if (now != versions.begin()) change.before = std::prev(now)->second;
-    if (!visit(place.first, change)) break;
+    if (!visit(place.revision, change)) break;
   }
   return absl::OkStatus();
 }
@@ -75,12 +74,13 @@ absl::Status MemoryStore::ScanMetadata(absl::string_view prefix,
 
 absl::Status MemoryStore::Write(Batch batch) {
   JACO_CHECK(batch.applied >= applied_);
-  JACO_CHECK(batch.changes.empty() ? batch.revision == revision_
-                                   : batch.revision > revision_);
+  JACO_CHECK(batch.changes.empty() || partial_changes_ > 0
+                 ? batch.revision == revision_
+                 : batch.revision > revision_);
   applied_ = batch.applied;
   revision_ = batch.revision;
-  for (size_t i = 0; i < batch.changes.size(); ++i) {
-    Change& change = batch.changes[i];
+  uint32_t order = partial_changes_;
+  for (Change& change : batch.changes) {
     bytes_ += BytesOf(change.key, change.now);
     Versions& versions = keys_[change.key];
     const bool existed =
@@ -88,11 +88,12 @@ absl::Status MemoryStore::Write(Batch batch) {
     if (existed != change.now.has_value()) {
       live_keys_.Record(change.key, revision_, /*created=*/!existed);
     }
-    const Place place(revision_, i);
+    const Place place{revision_, order++};
     versions.emplace_hint(versions.end(), place, std::move(change.now));
     changed_keys_.emplace_hint(changed_keys_.end(), place,
                                std::move(change.key));
   }
+  if (!batch.changes.empty()) partial_changes_ = batch.is_partial ? order : 0;
   for (MetadataEdit& edit : batch.notes) {
     if (edit.value.has_value()) {
       metadata_[std::move(edit.name)] = *std::move(edit.value);

@@ -4,13 +4,11 @@
 #ifndef JACO_KV_STORE_MEMORY_STORE_H_
 #define JACO_KV_STORE_MEMORY_STORE_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -28,6 +26,7 @@ class MemoryStore final : public Store {
   raft::LogIndex applied() const override { return applied_; }
   Revision revision() const override { return revision_; }
   Revision compacted() const override { return compacted_; }
+  uint32_t partial_changes() const override { return partial_changes_; }
 
   absl::StatusOr<std::optional<Row>> Get(absl::string_view key) override;
   absl::Status Expect(absl::Span<const absl::string_view> keys) override;
@@ -36,7 +35,7 @@ class MemoryStore final : public Store {
                                Revision at) const override {
     return live_keys_.Count(range, at);
   }
-  absl::Status Replay(Revision from, VisitChange visit) override;
+  absl::Status ReplayFrom(Place from, VisitChange visit) override;
   absl::Status ScanMetadata(absl::string_view prefix,
                             VisitMetadata visit) override;
   absl::Status Write(Batch batch) override;
@@ -47,8 +46,6 @@ class MemoryStore final : public Store {
   uint64_t bytes() const { return bytes_; }
 
  private:
-  // Identifies a change by its revision and its position within that revision.
-  using Place = std::pair<Revision, size_t>;
   // The row of one key after each change. nullopt marks a deletion.
   using Versions = std::map<Place, std::optional<Row>>;
 
@@ -61,6 +58,7 @@ class MemoryStore final : public Store {
   raft::LogIndex applied_;
   Revision revision_ = kFirstRevision;
   Revision compacted_ = 0;
+  uint32_t partial_changes_ = 0;
   uint64_t bytes_ = 0;
 };
 

@@ -5,6 +5,7 @@
 #ifndef JACO_KV_STORE_STORE_H_
 #define JACO_KV_STORE_STORE_H_
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -43,6 +44,16 @@ struct Change {
   std::optional<Row> before;  // nullopt if the key did not exist.
 };
 
+// Identifies a change by its revision and its position within that revision.
+struct Place {
+  Revision revision = 0;
+  uint32_t order = 0;
+
+  friend auto operator<=>(const Place&, const Place&) = default;
+};
+// Returns the first place after all changes of `revision`.
+inline Place After(Revision revision) { return {revision + 1, 0}; }
+
 // Sets a metadata record, or removes it if `value` is nullopt. Metadata is
 // state other than keys, such as a lease or an alarm.
 struct MetadataEdit {
@@ -61,18 +72,21 @@ struct KeyRange {
 };
 
 // An atomic write of at most one revision. A log entry usually produces one
-// batch. An entry that creates several revisions produces several batches.
+// batch. An entry that creates several revisions, or a very large one, produces
+// several batches.
 struct Batch {
   // The last log entry that is completely applied once this batch is written.
   raft::LogIndex applied;
-  // The revision of `changes`, or the store's current revision if `changes` is
-  // empty.
+  // The revision of `changes`. It is the store's current revision if `changes`
+  // is empty or continues that revision.
   Revision revision = 0;
   std::vector<Change> changes;  // In the order of the operations.
   std::vector<MetadataEdit> notes;
   // True for the batches of a CommandGroup. They must be flushed together, so
   // they may overfill the write buffer.
   bool in_group = false;
+  // True if the next batch with changes will add them to the same revision.
+  bool is_partial = false;
 };
 
 // Not thread-safe. Any call may block on disk I/O. The same sequence of calls
@@ -93,6 +107,9 @@ class Store {
   // Returns the revision below which history has been discarded, or 0 if the
   // store was never compacted.
   virtual Revision compacted() const = 0;
+  // Returns 0 if revision() is complete, and otherwise the number of changes
+  // that it has so far. The store may be reopened in that state.
+  virtual uint32_t partial_changes() const = 0;
 
   // Returns the latest row of `key`, or nullopt if the key does not exist.
   virtual absl::StatusOr<std::optional<Row>> Get(absl::string_view key) = 0;
@@ -125,7 +142,11 @@ class Store {
   // it may be skipped or lack their `before` row. Changes at exactly
   // compacted() are complete unless that revision replaced a lot of data or
   // Backend::Defragment has been called.
-  virtual absl::Status Replay(Revision from, VisitChange visit) = 0;
+  absl::Status Replay(Revision from, VisitChange visit) {
+    return ReplayFrom({from, 0}, visit);
+  }
+  // Like `Replay`, but may start in the middle of a revision.
+  virtual absl::Status ReplayFrom(Place from, VisitChange visit) = 0;
 
   // Visits the metadata records whose names start with `prefix`, in name order.
   virtual absl::Status ScanMetadata(absl::string_view prefix,

@@ -33,8 +33,21 @@ absl::Status HistoryWindow::Extend(Store& store, Revision last,
   const ptrdiff_t old_size = std::ssize(entries_);
   const int64_t old_bytes = bytes_;
   Revision next = last + 1;
+  // The state of the window before the revision that is being read.
+  size_t complete_size = entries_.size();
+  int64_t complete_bytes = bytes_;
   const auto append = [&](Revision revision, const Change& change) {
     if (revision > last) return false;
+    if (entries_.empty() || revision != entries_.back().revision) {
+      complete_size = entries_.size();
+      complete_bytes = bytes_;
+    } else if (bytes_ - complete_bytes > revision_bytes_max_) {
+      entries_.resize(complete_size);
+      bytes_ = complete_bytes;
+      is_blocked_ = true;
+      next = revision;
+      return false;
+    }
     const bool is_enough = std::ssize(entries_) - old_size >= rows_max ||
                            bytes_ - old_bytes >= kSliceBytesMax;
     if (is_enough && revision != entries_.back().revision) {

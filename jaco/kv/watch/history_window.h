@@ -30,8 +30,10 @@ class HistoryWindow {
     int64_t bytes = 0;    // The approximate size of the events.
   };
 
-  // Creates an empty window that will start at revision `from`.
-  explicit HistoryWindow(Revision from) : from_(from), until_(from) {}
+  // Creates an empty window that will start at revision `from`. It ends before
+  // any revision that is larger than `revision_bytes_max`.
+  HistoryWindow(Revision from, int64_t revision_bytes_max)
+      : from_(from), until_(from), revision_bytes_max_(revision_bytes_max) {}
 
   // The window has the revisions r with from() <= r < until().
   Revision from() const { return from_; }
@@ -39,6 +41,8 @@ class HistoryWindow {
   bool Covers(Revision revision) const {
     return from_ <= revision && revision < until_;
   }
+  // Returns true if revision until() is too large for a window.
+  bool is_blocked() const { return is_blocked_; }
   size_t changes() const { return entries_.size(); }
   // Returns the approximate memory use.
   int64_t bytes() const { return bytes_; }
@@ -69,6 +73,8 @@ class HistoryWindow {
 
   Revision from_;
   Revision until_;
+  int64_t revision_bytes_max_;
+  bool is_blocked_ = false;
   int64_t bytes_ = 0;
   std::vector<Entry> entries_;  // Oldest first.
   std::vector<size_t> by_key_;  // Positions in `entries_`, ordered by key.

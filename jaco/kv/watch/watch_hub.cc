@@ -167,11 +167,15 @@ void WatchHub::Remove(WatcherId id) {
   stream.watchers.erase(watcher->second.watch_id);
   to_notify_.erase(id);
   watchers_.erase(watcher);
-  if (lagging_ == 0) window_.reset();
+  if (lagging_ == 0) {
+    window_.reset();
+    large_.reset();
+  }
   AnswerProgress(stream);
 }
 
-void WatchHub::CancelAsCompacted(WatcherId id, Revision compacted) {
+void WatchHub::CancelAsCompacted(WatcherId id, Revision compacted,
+                                 absl::string_view reason) {
   const Watcher& watcher = watchers_.at(id);
   WatchResponse response = ResponseFor(watcher.watch_id);
   response.set_canceled(true);
@@ -179,6 +183,7 @@ void WatchHub::CancelAsCompacted(WatcherId id, Revision compacted) {
     JACO_RARE("watch: compaction overtakes a watcher");
   }
   response.set_compact_revision(compacted);
+  if (!reason.empty()) response.set_cancel_reason(std::string(reason));
   streams_.at(watcher.stream).sink->Send(std::move(response));
   Remove(id);
 }

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
@@ -22,8 +23,10 @@
 #include "absl/strings/string_view.h"
 #include "jaco/kv/mvcc/machine.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/memory_limits.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/kv/watch/history_window.h"
+#include "jaco/kv/watch/large_revision.h"
 #include "jaco/kv/watch/watch_events.h"
 #include "jaco/kv/watch/watch_index.h"
 
@@ -54,7 +57,8 @@ using WatchStreamId = uint64_t;
 class WatchHub {
  public:
   // `rows` must outlive the hub.
-  explicit WatchHub(Store& rows) : rows_(rows), revision_(rows.revision()) {}
+  explicit WatchHub(Store& rows, const MemoryLimits& limits = {})
+      : rows_(rows), limits_(limits), revision_(rows.revision()) {}
   WatchHub(const WatchHub&) = delete;
   WatchHub& operator=(const WatchHub&) = delete;
 
@@ -77,8 +81,9 @@ class WatchHub {
   // this before any other method.
   void Publish(const Events& events);
 
-  // Call this when a snapshot of a later revision has replaced the store.
-  // Watchers read the changes that they missed from history.
+  // Call this when the store has reached a later revision without events, as
+  // when a snapshot has replaced it. Watchers read the changes that they missed
+  // from history.
   void OnStoreReplaced();
 
   // Call this when the store was replaced because its history was wrong. The
@@ -147,7 +152,8 @@ class WatchHub {
   void Enter(WatcherId id, Watcher& watcher);
   void Leave(WatcherId id, const Watcher& watcher);
   void Remove(WatcherId id);
-  void CancelAsCompacted(WatcherId id, Revision compacted);
+  void CancelAsCompacted(WatcherId id, Revision compacted,
+                         absl::string_view reason = "");
   // Updates the stream's entries in `ready_` and `ready_by_revision_`.
   void UpdateReady(WatchStreamId id, const Stream& stream);
 
@@ -161,6 +167,12 @@ class WatchHub {
   // Advances the watchers of the next stream that are closest to being live.
   absl::Status StepRoundRobin(int64_t rows_max);
   bool ShouldWindowGrow();
+  // These advance the watchers whose next revision is too large for a window.
+  void BeginLargeRevision(Revision revision);
+  absl::Status StepLargeRevision(int64_t rows_max);
+  // Returns the watchers of ready streams whose oldest watchers need
+  // `revision`.
+  std::vector<WatcherId> WaitingFor(Revision revision) const;
   // Serves the watchers of `stream` that are in `window`, while it has room.
   // Returns false if `budget` ran out first.
   bool Serve(WatchStreamId stream, const HistoryWindow& window, Budget& budget);
@@ -170,6 +182,7 @@ class WatchHub {
   void AnswerProgress(Stream& stream);
 
   Store& rows_;
+  const MemoryLimits limits_;
   Revision revision_;  // The last published revision.
   absl::btree_map<WatchStreamId, Stream> streams_;
   absl::btree_map<WatcherId, Watcher> watchers_;
@@ -190,6 +203,7 @@ class WatchHub {
   std::optional<HistoryWindow> window_;
   bool is_loading_ = false;  // True until `window_` is complete and indexed.
   size_t waiting_ = 0;  // Watchers in the window when they were last counted.
+  std::optional<LargeRevision> large_;  // Kept for the same reason.
   uint64_t steps_ = 0;
   WatchStreamId round_robin_ = 0;  // The stream that last had its turn.
 };

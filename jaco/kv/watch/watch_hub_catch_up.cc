@@ -1,12 +1,17 @@
 // The part of WatchHub that serves lagging watchers from history.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/container/btree_set.h"
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/check.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/mvcc/range.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/watch/history_window.h"
@@ -15,14 +20,17 @@
 namespace jaco::kv {
 namespace {
 
-// A window stops growing at this size. A huge revision can exceed it by far,
-// because revisions are never split.
+// A window stops growing at this size. Its last revision can exceed it, because
+// revisions are never split.
 constexpr int64_t kWindowBytes = int64_t{16} << 20;
 
 // One step in this many goes to the streams in turn, and not to the oldest
 // watcher. Otherwise a watcher that is slightly behind would wait for the whole
 // pass, and clients that keep asking for old revisions would starve the others.
 constexpr uint64_t kRoundRobinEvery = 5;
+
+constexpr absl::string_view kRevisionTooLarge =
+    "etcdserver: the events of one revision do not fit into memory";
 
 // Returns the first ID in a set of (revision, ID) that `window` covers.
 std::optional<uint64_t> FirstCovered(
@@ -61,6 +69,7 @@ absl::Status WatchHub::Step(int64_t rows_max) {
   if (!status.ok() || lagging_ == 0 || (ready_.empty() && is_huge)) {
     window_.reset();
   }
+  if (!status.ok() || lagging_ == 0) large_.reset();
   return status;
 }
 
@@ -76,11 +85,20 @@ bool WatchHub::CancelCompactedWatchers(int64_t count_max) {
 }
 
 absl::Status WatchHub::StepPass(int64_t rows_max) {
+  const Revision oldest = ready_by_revision_.begin()->first;
+  if (large_.has_value() && large_->revision() == oldest) {
+    return StepLargeRevision(rows_max);
+  }
   const bool is_in_use =
       window_.has_value() &&
       (is_loading_ || FirstCovered(*window_, ready_by_revision_).has_value());
   if (!is_in_use) {
-    window_.emplace(ready_by_revision_.begin()->first);
+    if (window_.has_value() && window_->is_blocked() &&
+        window_->until() == oldest) {
+      BeginLargeRevision(oldest);
+      return absl::OkStatus();
+    }
+    window_.emplace(oldest, limits_.part_bytes);
     is_loading_ = true;
     waiting_ = 0;
   }
@@ -106,7 +124,9 @@ absl::Status WatchHub::StepRoundRobin(int64_t rows_max) {
     Serve(round_robin_, *window_, budget);
     return absl::OkStatus();
   }
-  HistoryWindow slice(from);
+  if (large_.has_value() && large_->revision() == from)
+    return StepPass(rows_max);
+  HistoryWindow slice(from, limits_.part_bytes);
   if (absl::Status s = slice.Extend(rows_, revision_, budget.rows); !s.ok()) {
     return s;
   }
@@ -118,7 +138,8 @@ absl::Status WatchHub::StepRoundRobin(int64_t rows_max) {
 // Every watcher costs a lookup per window, even if nothing matches. With as
 // many changes as watchers in a window, that is one lookup per change.
 bool WatchHub::ShouldWindowGrow() {
-  if (window_->until() > revision_ || window_->bytes() >= kWindowBytes) {
+  if (window_->until() > revision_ || window_->is_blocked() ||
+      window_->bytes() >= kWindowBytes) {
     return false;
   }
   if (window_->changes() < waiting_) return true;
@@ -150,6 +171,66 @@ bool WatchHub::Serve(WatchStreamId stream_id, const HistoryWindow& window,
   AnswerProgress(stream);
   UpdateReady(stream_id, stream);
   return true;
+}
+
+std::vector<WatcherId> WatchHub::WaitingFor(Revision revision) const {
+  std::vector<WatcherId> waiting;
+  for (auto ready = ready_by_revision_.lower_bound({revision, 0});
+       ready != ready_by_revision_.end() && ready->first == revision; ++ready) {
+    for (const auto& [next, id] : streams_.at(ready->second).behind) {
+      if (next != revision) break;
+      waiting.push_back(id);
+    }
+  }
+  return waiting;
+}
+
+void WatchHub::BeginLargeRevision(Revision revision) {
+  JACO_RARE("watch: a revision is too large for a window");
+  window_.reset();
+  large_.emplace(revision, limits_.request_bytes / kResponseCopies);
+  for (const WatcherId id : WaitingFor(revision)) {
+    large_->Select(watchers_.at(id).range, watchers_.at(id).options);
+  }
+}
+
+absl::Status WatchHub::StepLargeRevision(int64_t rows_max) {
+  JACO_CHECK(large_.has_value());
+  if (!large_->is_read()) return large_->Read(rows_, rows_max);
+  const Revision revision = large_->revision();
+  bool found_any = false;
+  for (const WatcherId id : WaitingFor(revision)) {
+    Watcher& watcher = watchers_.at(id);
+    const WatchStreamId stream_id = watcher.stream;
+    Stream& stream = streams_.at(stream_id);
+    const auto* selection = large_->Find(watcher.range, watcher.options);
+    found_any |= selection != nullptr;
+    if (selection == nullptr || !stream.sink->HasRoom()) {
+      UpdateReady(stream_id, stream);
+    } else if (selection->state == LargeRevision::Selection::State::kTooLarge) {
+      // Clients answer a compaction by reading the keys again.
+      CancelAsCompacted(id, revision + 1, kRevisionTooLarge);
+      if (!large_.has_value()) return absl::OkStatus();
+    } else {
+      etcdserverpb::WatchResponse response = ResponseFor(watcher.watch_id);
+      *response.mutable_events() = selection->response.events();
+      SendEvents(watcher, std::move(response));
+      Leave(id, watcher);
+      watcher.next = revision + 1;
+      Enter(id, watcher);
+      AnswerProgress(stream);
+    }
+  }
+  const auto still_waits = [revision](const auto& stream) {
+    const auto first = stream.second.behind.lower_bound({revision, 0});
+    return first != stream.second.behind.end() && first->first == revision;
+  };
+  if (std::ranges::none_of(streams_, still_waits)) {
+    large_.reset();
+  } else if (!found_any) {
+    BeginLargeRevision(revision);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace jaco::kv

@@ -115,6 +115,9 @@ constexpr KnownError kKnownErrors[] = {
     {Error::kCompareInvalid, 3, "etcdserver: invalid compare option"},
     {Error::kAnswerTooLarge, 8,
      "etcdserver: answer is too large, read it in parts"},
+    {Error::kAnswerDropped, 8,
+     "etcdserver: request was applied, but its response does not fit into "
+     "memory"},
     {Error::kFollowing, 9,
      "etcdserver: this cluster follows another one and is read-only until "
      "`jaco kv import --switch`"},

@@ -1,7 +1,7 @@
 // A stable reference to a Store that may be replaced.
 
-#ifndef JACO_KV_SERVICE_FORWARDING_STORE_H_
-#define JACO_KV_SERVICE_FORWARDING_STORE_H_
+#ifndef JACO_KV_STORE_FORWARDING_STORE_H_
+#define JACO_KV_STORE_FORWARDING_STORE_H_
 
 #include <cstdint>
 #include <optional>
@@ -15,56 +15,56 @@
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
 
-namespace jaco::server {
+namespace jaco::kv {
 
 // Forwards every call to the store last passed to `Set`. That store must stay
 // alive until the next call to `Set`.
-class ForwardingStore final : public kv::Store {
+class ForwardingStore : public Store {
  public:
-  void Set(kv::Store* rows) { rows_ = rows; }
+  void Set(Store* rows) { rows_ = rows; }
 
   raft::LogIndex applied() const override { return rows_->applied(); }
-  kv::Revision revision() const override { return rows_->revision(); }
-  kv::Revision compacted() const override { return rows_->compacted(); }
-  absl::StatusOr<std::optional<kv::Row>> Get(absl::string_view key) override {
+  Revision revision() const override { return rows_->revision(); }
+  Revision compacted() const override { return rows_->compacted(); }
+  uint32_t partial_changes() const override { return rows_->partial_changes(); }
+  absl::StatusOr<std::optional<Row>> Get(absl::string_view key) override {
     return rows_->Get(key);
   }
   absl::Status Expect(absl::Span<const absl::string_view> keys) override {
     return rows_->Expect(keys);
   }
-  absl::Status Scan(const kv::KeyRange& range, kv::Revision at,
-                    Visit visit) override {
+  absl::Status Scan(const KeyRange& range, Revision at, Visit visit) override {
     return rows_->Scan(range, at, visit);
   }
-  absl::Status ScanKeys(const kv::KeyRange& range, kv::Revision at,
+  absl::Status ScanKeys(const KeyRange& range, Revision at,
                         Visit visit) override {
     return rows_->ScanKeys(range, at, visit);
   }
-  std::optional<int64_t> Count(const kv::KeyRange& range,
-                               kv::Revision at) const override {
+  std::optional<int64_t> Count(const KeyRange& range,
+                               Revision at) const override {
     return rows_->Count(range, at);
   }
-  absl::Status Replay(kv::Revision from, VisitChange visit) override {
-    return rows_->Replay(from, visit);
+  absl::Status ReplayFrom(Place from, VisitChange visit) override {
+    return rows_->ReplayFrom(from, visit);
   }
   absl::Status ScanMetadata(absl::string_view prefix,
                             VisitMetadata visit) override {
     return rows_->ScanMetadata(prefix, visit);
   }
-  absl::Status Write(kv::Batch batch) override {
+  absl::Status Write(Batch batch) override {
     return rows_->Write(std::move(batch));
   }
-  absl::Status Compact(raft::LogIndex applied, kv::Revision revision) override {
+  absl::Status Compact(raft::LogIndex applied, Revision revision) override {
     return rows_->Compact(applied, revision);
   }
-  absl::Status SkipTo(raft::LogIndex applied, kv::Revision revision) override {
+  absl::Status SkipTo(raft::LogIndex applied, Revision revision) override {
     return rows_->SkipTo(applied, revision);
   }
 
  private:
-  kv::Store* rows_ = nullptr;
+  Store* rows_ = nullptr;
 };
 
-}  // namespace jaco::server
+}  // namespace jaco::kv
 
-#endif  // JACO_KV_SERVICE_FORWARDING_STORE_H_
+#endif  // JACO_KV_STORE_FORWARDING_STORE_H_
