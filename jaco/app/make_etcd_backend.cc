@@ -1,5 +1,7 @@
 #include "jaco/app/make_etcd_backend.h"
 
+#include <cstddef>
+#include <cstdint>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -9,6 +11,7 @@
 #include "jaco/cluster/operator_api.h"
 #include "jaco/env/disk.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/monitor/raft_metrics.h"
 
 namespace jaco::app {
@@ -16,6 +19,11 @@ namespace jaco::app {
 net::EtcdBackend MakeEtcdBackend(const net::EtcdWireSettings& settings,
                                  const env::Environment& environment,
                                  App* app) {
+  const kv::MemoryLimits& memory = app->inside().server().keys().memory();
+  net::GrpcSessionOptions grpc = net::SessionOptionsOf(settings);
+  // Reads wait for memory before they reach this limit.
+  grpc.all_unread_bytes_max =
+      static_cast<size_t>(2 * memory.all_responses_bytes());
   return {
       .cluster = &app->inside().cluster(),
       .service = app,
@@ -39,7 +47,7 @@ net::EtcdBackend MakeEtcdBackend(const net::EtcdWireSettings& settings,
                      metric.name.starts_with("jaco_service_");
             });
           },
-      .grpc = net::SessionOptionsOf(settings),
+      .grpc = std::move(grpc),
       .compute =
           [disk = environment.disk](net::EtcdBackend::Work job,
                                     net::EtcdBackend::Work done) {
@@ -53,7 +61,12 @@ net::EtcdBackend MakeEtcdBackend(const net::EtcdWireSettings& settings,
                   done();
                 });
           },
-      .gateway = net::GatewayOptionsOf(settings, environment.loop)};
+      .gateway = net::GatewayOptionsOf(settings, environment.loop),
+      .report_unsent =
+          [app](size_t bytes) {
+            app->SetUnsentBytes(static_cast<int64_t>(bytes));
+          },
+      .unsent_bytes_max = static_cast<size_t>(memory.request_bytes / 2)};
 }
 
 }  // namespace jaco::app

@@ -84,6 +84,10 @@ void ServerApp::Leave(Done done) {
       });
 }
 
+void ServerApp::SetUnsentBytes(int64_t bytes) {
+  server_.keys().SetUnsentBytes(bytes);
+}
+
 void ServerApp::Report(const server::BackupStatus& status) {
   server_.Get<server::DaemonStatus>().Set(status);
 }

@@ -49,6 +49,7 @@ class ServerApp final : public App, public MetricsSource {
   bool HandOver() override { return server_.HandOver(); }
   void Leave(Done done) override;
   void EndWaits() override { server_.EndWaits(); }
+  void SetUnsentBytes(int64_t bytes) override;
   void Report(const server::BackupStatus& status) override;
   void Report(const server::BrowserTlsStatus& status) override;
   ServerApp& inside() override { return *this; }

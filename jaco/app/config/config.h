@@ -70,6 +70,7 @@ struct Config {
   raft::Options raft;
   EtcdConfig etcd;
   std::optional<uint64_t> keys_quota_bytes;  // of the key store
+  int64_t memory_budget_bytes = 0;           // 0: the machine's or the cgroup's
   // Former values of keys, as in server::RetentionOptions.
   Duration keys_history = Seconds(int64_t{24} * 3600);
   int64_t keys_history_revisions = 0;

@@ -5,6 +5,7 @@
 #include <functional>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/app/config/memory_budget.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/secret_text.h"
@@ -164,6 +166,12 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
     options.autopilot.config.set_cleanup_dead_servers(false);
   }
   FitKeys(host.DiskBytes(config.data_dir), &options.keys);
+  const std::optional<int64_t> memory = config.memory_budget_bytes > 0
+                                            ? config.memory_budget_bytes
+                                            : AvailableMemory(host);
+  if (memory.has_value()) FitKeysToMemory(*memory, &options.keys);
+  options.keys.memory.part_bytes =
+      static_cast<int64_t>(options.keys.flush_bytes);
   return options;
 }
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "jaco/app/config/memory_budget.h"
 #include "jaco/app/config/setting_values.h"
 #include "jaco/app/config/settings_access.h"
 #include "jaco/app/config/settings_etcd.h"
@@ -308,6 +309,15 @@ constexpr Setting kSettings[] = {
      .fallback = "`1073741824`",
      .help = "Maximum total size of recordings, in bytes. A single recording "
              "uses at most half of it"},
+    {.key = "memory_budget_bytes",
+     .parse =
+         [](const std::string& value, Config* config) {
+           return ParseNumber(value, kMemoryBudgetMin, int64_t{1} << 50,
+                              &config->memory_budget_bytes);
+         },
+     .fallback = "the limit of the cgroup, or the machine's memory",
+     .help = "[Memory](limits.md#memory) in bytes for which the key-value "
+             "store sizes its caches, buffers and responses"},
     {.key = "keys_quota_bytes",
      .parse = SetKeysQuota,
      .fallback = "`34359738368`",

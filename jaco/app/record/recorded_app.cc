@@ -215,6 +215,10 @@ void RecordedApp::EndWaits() {
   input_log().Enter(Input::kOrder, Order::kEndWaits);
 }
 
+void RecordedApp::SetUnsentBytes(int64_t bytes) {
+  input_log().Enter(Input::kOrder, Order::kUnsentBytes, bytes);
+}
+
 void RecordedApp::Report(const server::BackupStatus& status) {
   input_log().Enter(Input::kOrder, Order::kBackupStatus, status);
 }
@@ -236,6 +240,8 @@ void RecordedApp::OnOrder(Unpacker& arguments) {
       return app_->Leave(Outward(done_));
     case Order::kEndWaits:
       return app_->EndWaits();
+    case Order::kUnsentBytes:
+      return app_->SetUnsentBytes(arguments.Take<int64_t>());
     case Order::kBackupStatus:
       return app_->Report(arguments.Take<server::BackupStatus>());
     case Order::kBrowserTlsStatus:

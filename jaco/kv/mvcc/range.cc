@@ -1,5 +1,7 @@
 #include "jaco/kv/mvcc/range.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,6 +16,7 @@
 #include "jaco/kv/mvcc/range_answer.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/memory_limits.h"
 #include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
@@ -74,10 +77,31 @@ absl::StatusOr<bool> RangeReader::Step(Store& rows, int64_t rows_max) {
                                    ? rows.Scan(rest_, at_, add)
                                    : rows.ScanKeys(rest_, at_, add);
   if (!scanned.ok()) return scanned;
-  if (!fits) return MakeError(Error::kAnswerTooLarge);
+  if (!fits || MemoryBytes() > memory_bytes_max_) {
+    Restart();
+    return MakeError(Error::kAnswerTooLarge);
+  }
   if (!next.has_value()) return true;
+  // A string that grows needs twice its size, but unused capacity needs
+  // nothing.
+  if (answer_->is_serialized() && answer_->bytes() > 4 * kSliceBytesMax) {
+    serialized_->reserve(static_cast<size_t>(
+        std::min(bytes_max_, memory_bytes_max_) + 4 * kSliceBytesMax));
+  }
   rest_.begin = *std::move(next);
   return false;
+}
+
+int64_t RangeReader::MemoryBytes() const {
+  if (!answer_.has_value()) return 0;
+  return answer_->bytes() * (answer_->is_serialized() ? 1 : kResponseCopies);
+}
+
+void RangeReader::Restart() {
+  at_ = 0;
+  ended_early_ = false;
+  answer_.reset();
+  if (serialized_ != nullptr) std::string().swap(*serialized_);
 }
 
 etcdserverpb::RangeResponse RangeReader::Take() {

@@ -51,6 +51,14 @@ class RangeReader {
   // client, and errors from `rows`.
   absl::StatusOr<bool> Step(Store& rows, int64_t rows_max);
 
+  // Returns the memory that the response needs so far, including the copies
+  // that are made to send it.
+  int64_t MemoryBytes() const;
+  // Makes a response fail if it needs more than `bytes`.
+  void SetMemoryBytesMax(int64_t bytes) { memory_bytes_max_ = bytes; }
+  // Frees the response. The next step starts again, as a new read would.
+  void Restart();
+
   // Returns the response. Call this once, after `Step` has returned true.
   etcdserverpb::RangeResponse Take();
 
@@ -59,6 +67,7 @@ class RangeReader {
 
   const etcdserverpb::RangeRequest request_;
   const int64_t bytes_max_;
+  int64_t memory_bytes_max_ = INT64_MAX;
   int64_t chunk_bytes_ = 0;
   std::shared_ptr<std::string> serialized_;
   bool ended_early_ = false;

@@ -61,6 +61,7 @@ class RangeAnswer {
   bool Add(absl::string_view key, const Row& row);
 
   int64_t bytes() const { return bytes_; }
+  bool is_serialized() const { return serialized_ != nullptr; }
 
   // Returns the response. The object must not be used afterwards.
   etcdserverpb::RangeResponse Take(Revision revision);

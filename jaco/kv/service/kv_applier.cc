@@ -50,10 +50,18 @@ class KvApplier::Stream final : public kv::WatchSink {
   Stream(kv::WatchStreamId id, KvApplier* applier)
       : id_(id), applier_(applier) {}
 
-  bool HasRoom() const override { return client_is_writable && !IsFull(); }
+  bool HasRoom() const override {
+    if (!client_is_writable || IsFull()) return false;
+    if (applier_->memory_.HasRoomForEvents()) return true;
+    applier_->starved_.insert(id_);
+    return false;
+  }
   bool IsFull() const { return bytes_ >= kStreamBytesPerBatch; }
   void Send(etcdserverpb::WatchResponse response) override {
-    bytes_ += response.ByteSizeLong();
+    const size_t bytes = response.ByteSizeLong();
+    bytes_ += bytes;
+    applier_->memory_.AddEvents(kv::kResponseCopies *
+                                static_cast<int64_t>(bytes));
     if (IsFull() && !std::exchange(is_listed_as_full, true)) {
       applier_->full_.push_back(id_);
     }
@@ -78,8 +86,14 @@ KvApplier::KvApplier(kv::StoreDir dir, kv::BackendFactory factory)
 
 KvApplier::~KvApplier() = default;
 
-absl::Status KvApplier::Run(env::FileSystem& fs, ApplyBatch& batch) {
+void KvApplier::BeginBatch(const ApplyBatch& batch) {
   steps_ = 0;
+  memory_ = ResponseMemory(factory_.memory, batch.unsent_bytes);
+  for (const auto& read : batch.reads) memory_.Add(read->memory);
+}
+
+absl::Status KvApplier::Run(env::FileSystem& fs, ApplyBatch& batch) {
+  BeginBatch(batch);
   const bool flushed = batch.flushed.has_value();
   absl::Status status =
       batch.opening == ApplyBatch::Opening::kNo ? Work(batch) : Open(fs, batch);
@@ -111,7 +125,7 @@ std::optional<absl::Status> KvApplier::RunIfBrief(ApplyBatch& batch) {
       !backend_->HasInMemory(needed.keys, kBriefBytes / copies)) {
     return std::nullopt;
   }
-  steps_ = 0;
+  BeginBatch(batch);
   for (KeyEntry& entry : batch.entries) entry.prefetched = true;
   absl::Status status = Apply(batch);
   if (status.ok()) status = Answer(batch);
@@ -127,10 +141,10 @@ bool KvApplier::IsBrief(const ApplyBatch& batch) const {
   const bool is_plain = batch.history.empty() && batch.watch_ops.empty() &&
                         !batch.flushed.has_value() && !batch.flush &&
                         !batch.defragment && !batch.notify_progress;
-  const bool is_idle = entries_.empty() && !current_.has_value() &&
-                       watch_ops_.empty() && full_.empty() &&
-                       !hub_->HasWork() && !broken_ && backend_->HasRoom() &&
-                       !backend_->WantsFlush() && !parts_.needs_flush();
+  const bool is_idle =
+      entries_.empty() && !current_.has_value() && watch_ops_.empty() &&
+      full_.empty() && starved_.empty() && !hub_->HasWork() && !broken_ &&
+      backend_->HasRoom() && !backend_->WantsFlush() && !parts_.needs_flush();
   size_t bytes = 0;
   for (const KeyEntry& entry : batch.entries) bytes += entry.entry->data.size();
   return is_plain && is_idle &&
@@ -187,6 +201,14 @@ absl::Status KvApplier::CheckFreeSpace(env::FileSystem& fs, ApplyBatch& batch) {
 void KvApplier::Report(ApplyBatch& batch) {
   highest_ = std::max(highest_, machine_->applied());
   GiveResponses(batch);
+  // The next batch will count this one's responses only if they are still
+  // unsent.
+  BeginBatch(batch);
+  batch.waits_for_memory =
+      !starved_.empty() ||
+      std::ranges::any_of(batch.reads, [](const auto& read) {
+        return read->memory.wanted > 0;
+      });
   batch.applied = machine_->applied();
   batch.durable = backend_->durable();
   batch.revision = kv::CompleteRevisions(rows_).revision();
@@ -199,8 +221,10 @@ void KvApplier::Report(ApplyBatch& batch) {
   const bool answers =
       std::any_of(batch.reads.begin(), batch.reads.end(),
                   [this](const auto& read) { return MayAnswer(*read); });
-  const bool watches = !IsBehind() && (!watch_ops_.empty() || !full_.empty() ||
-                                       (batch.catch_up && hub_->HasWork()));
+  const bool watches =
+      !IsBehind() && (!watch_ops_.empty() || !full_.empty() ||
+                      (!starved_.empty() && memory_.HasRoomForEvents()) ||
+                      (batch.catch_up && hub_->HasWork()));
   const bool flushes = parts_.needs_flush() && !backend_->flushing();
   batch.has_more_work = applies || answers || watches || flushes;
   batch.broken = broken_;
@@ -424,7 +448,8 @@ void KvApplier::Publish(const kv::Events& events) {
 // ---- Reads.
 
 bool KvApplier::MayAnswer(const PendingRead& read) const {
-  if (read.applied > machine_->applied()) return false;
+  if (read.applied > machine_->applied() || !memory_.MayStep(read.memory))
+    return false;
   if (IsBehind() &&
       !(read.ignores_contents && machine_->has_partial_revision()))
     return false;
@@ -449,8 +474,8 @@ absl::Status KvApplier::Answer(ApplyBatch& batch) {
       waiting.push_back(std::move(read));
       continue;
     }
-    const absl::StatusOr<bool> answered =
-        read->Step({*machine_, *backend_, digests_}, kRowsPerStep);
+    const absl::StatusOr<bool> answered = read->Step(
+        {*machine_, *backend_, digests_, memory_, read->memory}, kRowsPerStep);
     if (!answered.ok()) {
       const absl::Status& error = answered.status();
       (storage::IsDamage(error) ? batch.read_error : status).Update(error);
@@ -491,6 +516,11 @@ absl::Status KvApplier::Watch(ApplyBatch& batch) {
     stream->second->is_listed_as_full = false;
     hub_->OnWritable(stream->second->in_hub);
   }
+  if (!starved_.empty() && memory_.HasRoomForEvents()) {
+    for (const kv::WatchStreamId id : std::exchange(starved_, {})) {
+      hub_->OnWritable(streams_.at(id)->in_hub);
+    }
+  }
   if (batch.notify_progress) hub_->NotifyProgress();
   if (!batch.catch_up) return absl::OkStatus();
   for (int step = 0; step < kStepsPerBatch && hub_->HasWork(); ++step) {
@@ -521,6 +551,7 @@ void KvApplier::Follow(const WatchOp& op) {
     case WatchOp::Kind::kClose:
       hub_->Close(stream.in_hub);
       streams_.erase(op.stream);
+      starved_.erase(op.stream);
       break;
   }
 }

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +28,7 @@
 #include "jaco/kv/service/digest_history.h"
 #include "jaco/kv/service/part_pacer.h"
 #include "jaco/kv/service/pending_read.h"
+#include "jaco/kv/service/response_memory.h"
 #include "jaco/kv/service/write_results.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/kv/store/forwarding_store.h"
@@ -91,6 +93,7 @@ struct ApplyBatch {
   bool defragment = false;              // Make the next flush reclaim space.
   bool notify_progress = false;  // Send progress notifications to watchers.
   bool catch_up = true;          // Serve lagging watchers from history.
+  int64_t unsent_bytes = 0;      // See ResponseMemory.
 
   // The applier sets the remaining fields. Reads that it has not completed stay
   // in `reads`.
@@ -122,6 +125,8 @@ struct ApplyBatch {
   bool following = false;  // True while the store follows another cluster.
   // True if the applier needs another batch even without new input.
   bool has_more_work = false;
+  // True if it needs one once `unsent_bytes` has fallen.
+  bool waits_for_memory = false;
   // True if nothing can become durable until the store is reopened.
   bool broken = false;
   // If not OK, the store is corrupt and the next batch must set `opening`.
@@ -179,6 +184,7 @@ class KvApplier {
   absl::Status OpenPresent(env::FileSystem& fs, raft::LogIndex applied_min);
   absl::StatusOr<std::string> ReadHistory();
   absl::Status WriteHistoryId(const std::string& history);
+  void BeginBatch(const ApplyBatch& batch);
   absl::Status Work(ApplyBatch& batch);
   absl::Status Apply(ApplyBatch& batch);
   // Returns true if the current or the next command may take a step.
@@ -256,6 +262,9 @@ class KvApplier {
   std::map<kv::WatchStreamId, std::unique_ptr<Stream>> streams_;
   // Streams that reached kStreamBytesPerBatch.
   std::vector<kv::WatchStreamId> full_;
+  // Streams that were refused events for lack of memory.
+  std::set<kv::WatchStreamId> starved_;
+  ResponseMemory memory_{factory_.memory};
   std::vector<std::pair<kv::WatchStreamId, etcdserverpb::WatchResponse>>
       responses_;  // Watch responses produced in this batch.
 };

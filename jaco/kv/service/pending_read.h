@@ -17,6 +17,7 @@
 #include "jaco/kv/mvcc/machine.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/service/digest_history.h"
+#include "jaco/kv/service/response_memory.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/raft/types.h"
 
@@ -27,6 +28,9 @@ struct ReadContext {
   kv::Machine& machine;
   kv::Backend& backend;
   const DigestHistory& digests;
+  // A read whose response can be large must claim its memory after each step.
+  ResponseMemory& memory;
+  ReadMemory& own_memory;
 };
 
 class PendingRead {
@@ -47,6 +51,7 @@ class PendingRead {
   raft::LogIndex durable;
   // The read fails if it is still waiting for those indexes at this time.
   Instant deadline;
+  ReadMemory memory;
   // If true, the read may run while a revision is partly written.
   bool ignores_contents = false;
   // If not empty, the read needs only the latest row of this key.

@@ -32,9 +32,11 @@ namespace {
 
 kv::BackendFactory BackendFor(const NodeOptions& options,
                               const kv::RocksDbStoreOptions& disk) {
-  return options.use_rocksdb
-             ? kv::RocksDbBackendFactory(disk)
-             : kv::MemoryBackendFactory(options.store.flush_entries);
+  if (options.use_rocksdb) return kv::RocksDbBackendFactory(disk);
+  kv::BackendFactory factory =
+      kv::MemoryBackendFactory(options.store.flush_entries);
+  factory.memory.request_bytes = disk.memory.request_bytes;
+  return factory;
 }
 
 bool AllowsLargeRequests(const Node& node) {
@@ -206,7 +208,8 @@ absl::Status ReplicatedKv::Admit(absl::string_view command) {
     return error.has_value() ? FenceError(*error) : absl::OkStatus();
   }
   if (store_.writes().size() >= kAwaitedMax ||
-      store_.cursor().backlog_bytes() >= kBacklogBytesMax) {
+      std::cmp_greater_equal(store_.cursor().backlog_bytes(),
+                             memory().backlog_bytes)) {
     return MakeError(ErrorCode::kRateLimited,
                      "the key store is too far behind the log");
   }

@@ -56,10 +56,6 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // The leader rejects new commands while callers are waiting for this many log
   // entries to be applied.
   static constexpr size_t kAwaitedMax = 8192;
-  // The leader also rejects new commands when unapplied commands reach this
-  // size, whether or not a caller still waits. The log keeps them in memory
-  // until they are applied.
-  static constexpr size_t kBacklogBytesMax = size_t{128} << 20;
 
   static constexpr Duration kSnapshotWaitTimeout = ReadQueue::kDurableTimeout;
   static constexpr Duration kFlushAfter = FlushScheduler::kFlushAfter;
@@ -92,6 +88,9 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // See SpaceGuard.
   void SetQuota(uint64_t bytes) { space_.SetQuota(bytes); }
   const SpaceGuard& space() const { return space_; }
+  const kv::MemoryLimits& memory() const { return store_.factory().memory; }
+  // Reports the size of the responses that clients have not received yet.
+  void SetUnsentBytes(int64_t bytes) { store_.SetUnsentBytes(bytes); }
   // Returns true while a live import keeps clients from writing.
   bool following() const { return store_.following(); }
   // Returns true if this server leads, but reaches too few members for a write.

@@ -13,10 +13,13 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "jaco/base/check.h"
 #include "jaco/base/hash.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/mvcc/content_digest.h"
 #include "jaco/kv/mvcc/range.h"
 #include "jaco/kv/mvcc/txn.h"
+#include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/service/apply/local_store.h"
 #include "jaco/kv/service/kv_service.h"
@@ -36,6 +39,24 @@ KvService::Done<Response> WithHeader(const LocalStore& store,
     if (response.ok()) store.FillHeader(response->mutable_header());
     done(std::move(response));
   };
+}
+
+// Returns nullopt if the response has to wait for memory.
+absl::StatusOr<std::optional<etcdserverpb::TxnResponse>> ReadTxn(
+    const etcdserverpb::TxnRequest& request, ReadContext store) {
+  kv::AnswerSize size{.kept_bytes_max =
+                          store.memory.Allowance(store.own_memory) /
+                          kv::kResponseCopies};
+  absl::StatusOr<kv::ApplyResult> result = store.machine.Read(request, &size);
+  if (!result.ok()) return result.status();
+  if (!result->status.ok()) return result->status;
+  const int64_t bytes = size.bytes * kv::kResponseCopies;
+  if (bytes > store.memory.request_bytes()) {
+    return etcd::MakeError(etcd::Error::kAnswerTooLarge);
+  }
+  if (!store.memory.Claim(store.own_memory, bytes)) return std::nullopt;
+  JACO_CHECK(size.is_kept());
+  return std::get<etcdserverpb::TxnResponse>(std::move(result->response));
 }
 
 }  // namespace
@@ -67,6 +88,7 @@ void ReplicatedKv::ReadRange(etcdserverpb::RangeRequest request,
   const bool is_one = request.range_end().empty() && request.revision() <= 0;
   std::string only_key = is_one ? request.key() : "";
   auto reader = std::make_unique<kv::RangeReader>(std::move(request));
+  reader->SetMemoryBytesMax(memory().request_bytes);
   reader->SetChunkBytes(options.chunk_bytes);
   reader->SerializeKeysTo(std::move(options.serialized_keys));
   auto read = MakePendingRead<Response>(
@@ -74,6 +96,11 @@ void ReplicatedKv::ReadRange(etcdserverpb::RangeRequest request,
           -> absl::StatusOr<std::optional<Response>> {
         const auto all = reader->Step(store.backend.rows(), rows_max);
         if (!all.ok()) return all.status();
+        if (!store.memory.Claim(store.own_memory, reader->MemoryBytes())) {
+          JACO_RARE("kv: a read waits for memory");
+          reader->Restart();
+          return std::nullopt;
+        }
         if (!*all) return std::nullopt;
         return reader->Take();
       },
@@ -90,11 +117,7 @@ void ReplicatedKv::Read(etcdserverpb::TxnRequest request,
   SubmitKeyRead(MakePendingRead<Response>(
                     [request = std::move(request)](ReadContext store, int64_t)
                         -> absl::StatusOr<std::optional<Response>> {
-                      absl::StatusOr<kv::ApplyResult> result =
-                          store.machine.Read(request);
-                      if (!result.ok()) return result.status();
-                      if (!result->status.ok()) return result->status;
-                      return std::get<Response>(std::move(result->response));
+                      return ReadTxn(request, store);
                     },
                     WithHeader<Response>(store_, std::move(done))),
                 serializable);

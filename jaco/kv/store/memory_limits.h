@@ -16,8 +16,21 @@ struct MemoryLimits {
   // A revision whose changes are larger than this is written in parts of this
   // size.
   int64_t part_bytes = int64_t{64} << 20;
-  // The most that a single request may use.
+  // The most that a single request may use. All responses together may use a
+  // quarter more.
   int64_t request_bytes = int64_t{2} << 30;
+  // Only one response at a time may grow beyond this size.
+  int64_t ordinary_response_bytes = int64_t{16} << 20;
+  // A response of this size never waits for memory.
+  int64_t small_response_bytes = int64_t{16} << 10;
+  // The leader rejects new commands when unapplied commands reach this size,
+  // whether or not a caller still waits. The log keeps them in memory until
+  // they are applied.
+  int64_t backlog_bytes = int64_t{128} << 20;
+
+  int64_t all_responses_bytes() const {
+    return request_bytes + request_bytes / 4;
+  }
 };
 
 }  // namespace jaco::kv

@@ -59,6 +59,10 @@ struct EtcdBackend {
   using Work = absl::AnyInvocable<void()>;
   std::function<void(Work job, Work done)> compute;
   GatewayOptions gateway = {};
+  // Receives the approximate size of the responses that all connections hold.
+  std::function<void(size_t)> report_unsent = nullptr;
+  // Above this size, clients that hardly read their responses are disconnected.
+  size_t unsent_bytes_max = SIZE_MAX;
 };
 
 // The settings that affect connections.

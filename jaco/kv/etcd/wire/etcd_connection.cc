@@ -100,8 +100,10 @@ void EtcdConnection::MarkDirty() {
 
 void EtcdConnection::Flush() {
   is_dirty_ = false;
-  if (owner_ == nullptr || is_writing_ || is_ending_) return;
+  if (owner_ == nullptr || is_ending_) return;
+  if (is_writing_) return CountUnsent();
   wire_->Drain(kWriteBytes, &out_);
+  CountUnsent();
   fed_ = 0;
   if (!is_reading_ && wire_->WantsBytes()) Read();
   if (out_.empty()) {
@@ -112,6 +114,17 @@ void EtcdConnection::Flush() {
   is_writing_ = true;
   written_ = 0;
   Write();
+}
+
+void EtcdConnection::CountUnsent() {
+  const size_t before =
+      std::exchange(unsent_bytes_, wire_->UnsentBytes() + out_.size());
+  if (before != unsent_bytes_) owner_->OnUnsent(this, before);
+}
+
+bool EtcdConnection::TakeIsSlow() {
+  return std::exchange(written_since_, 0) <
+         std::exchange(sampled_bytes_, unsent_bytes_) / 10;
 }
 
 // Resets the deadline for each partial write, so that a slow client is not
@@ -125,6 +138,7 @@ void EtcdConnection::Write() {
         if (self->owner_ == nullptr) return;
         if (!size.ok()) return self->End();
         self->written_ += *size;
+        self->written_since_ += *size;
         if (self->written_ < self->out_.size()) return self->Write();
         self->is_writing_ = false;
         self->OnWritten();
@@ -137,6 +151,7 @@ void EtcdConnection::OnWritten() {
   } else {
     out_.clear();
   }
+  CountUnsent();
   wire_->OnWritten();
   // Also flush if reading is paused, because `Flush` resumes it.
   if (wire_->wants_to_send() || wire_->done() || !is_reading_ ||

@@ -26,6 +26,8 @@ class EtcdConnectionOwner {
   virtual void OnDirty(EtcdConnection* connection) = 0;
   // Called when the connection has ended. No other callback follows.
   virtual void OnEnd(EtcdConnection* connection) = 0;
+  // Called when the result of unsent_bytes() has changed from `before`.
+  virtual void OnUnsent(EtcdConnection* connection, size_t before) = 0;
   virtual Instant Now() const = 0;
 };
 
@@ -53,12 +55,18 @@ class EtcdConnection final
   // Returns true if the client has taken too long to read, or to send its first
   // bytes.
   bool IsStuck(Instant now) const;
+  // Returns the size of the responses that the connection holds.
+  size_t unsent_bytes() const { return unsent_bytes_; }
+  // Returns true if the client has received less than a tenth of what was
+  // unsent at the previous call.
+  bool TakeIsSlow();
 
  private:
   void Read();
   void OnRead(absl::string_view bytes);
   bool FindProtocol(absl::string_view* bytes);
   void MarkDirty();
+  void CountUnsent();
   void Write();
   void OnWritten();
   bool IsDrained() const;
@@ -78,6 +86,10 @@ class EtcdConnection final
   size_t written_ = 0;  // bytes of out_ already written
   size_t fed_ = 0;      // bytes received since the last `Drain`
   Instant deadline_;    // for the write, or for the client's first bytes
+  size_t unsent_bytes_ = 0;
+  // What was unsent at the last TakeIsSlow, and what has been written since.
+  size_t sampled_bytes_ = 0;
+  size_t written_since_ = 0;
   bool is_dirty_ = false;
   bool is_reading_ = false;
   bool is_writing_ = false;

@@ -1,5 +1,9 @@
 #include "jaco/kv/etcd/wire/etcd_connections.h"
 
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <utility>
 
 #include "jaco/base/check.h"
@@ -9,6 +13,10 @@ namespace jaco::net {
 namespace {
 
 constexpr Duration kReviewEvery = Seconds(1);
+// Slow clients are looked for in one review of this many.
+constexpr uint64_t kSlowReviews = 10;
+// Smaller changes of the unsent responses are not reported.
+constexpr size_t kReportedBytes = 256 << 10;
 // When the server stops, streams continue for the first period, and calls that
 // await a response for both. That is enough for an election.
 constexpr Duration kStreamGrace = Milliseconds(500);
@@ -23,6 +31,8 @@ void EtcdConnections::Serve(std::unique_ptr<env::ClientStream> stream,
                             std::string certificate_name,
                             const EtcdBackend* backend) {
   JACO_CHECK(!is_finishing_);
+  report_unsent_ = backend->report_unsent;
+  unsent_bytes_max_ = backend->unsent_bytes_max;
   EtcdConnectionOwner* const owner = this;
   const auto connection = std::make_shared<EtcdConnection>(
       ++last_id_, std::move(stream), std::move(certificate_name), backend,
@@ -43,8 +53,38 @@ void EtcdConnections::OnDirty(EtcdConnection* connection) {
 }
 
 void EtcdConnections::OnEnd(EtcdConnection* connection) {
-  connections_.erase(connection->id());
+  if (connections_.contains(connection->id())) {
+    unsent_bytes_ -= connection->unsent_bytes();
+    connections_.erase(connection->id());
+    ReportUnsent();
+  }
   TellWhenFinished();
+}
+
+void EtcdConnections::OnUnsent(EtcdConnection* connection, size_t before) {
+  unsent_bytes_ = unsent_bytes_ - before + connection->unsent_bytes();
+  ReportUnsent();
+}
+
+void EtcdConnections::ReportUnsent() {
+  const size_t rounded = unsent_bytes_ - unsent_bytes_ % kReportedBytes;
+  if (std::exchange(reported_bytes_, rounded) != rounded &&
+      report_unsent_ != nullptr) {
+    report_unsent_(rounded);
+  }
+}
+
+// Their responses would make the reads of all other clients wait.
+void EtcdConnections::CloseSlowConnections() {
+  List slow = All();
+  std::erase_if(
+      slow, [](const auto& connection) { return !connection->TakeIsSlow(); });
+  std::ranges::stable_sort(slow, std::greater(), &EtcdConnection::unsent_bytes);
+  for (const auto& connection : slow) {
+    if (unsent_bytes_ <= unsent_bytes_max_) break;
+    connection->Close();
+    OnEnd(connection.get());
+  }
 }
 
 EtcdConnections::List EtcdConnections::All() const {
@@ -66,6 +106,7 @@ void EtcdConnections::ScheduleReview() {
       connection->Close();
       OnEnd(connection.get());
     }
+    if (++reviews_ % kSlowReviews == 0) CloseSlowConnections();
     ScheduleReview();
   });
 }
@@ -98,6 +139,7 @@ void EtcdConnections::Close() {
 void EtcdConnections::CloseAll() {
   for (const auto& connection : All()) connection->Close();
   connections_.clear();
+  unsent_bytes_ = 0;
 }
 
 void EtcdConnections::TellWhenFinished() {

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -48,11 +49,14 @@ class EtcdConnections final : private EtcdConnectionOwner {
 
   void OnDirty(EtcdConnection* connection) override;
   void OnEnd(EtcdConnection* connection) override;
+  void OnUnsent(EtcdConnection* connection, size_t before) override;
   Instant Now() const override { return reactor_->Now(); }
 
   // Returns a copy, because connections may end during an iteration.
   List All() const;
   void ScheduleReview();
+  void ReportUnsent();
+  void CloseSlowConnections();
   void CutStreams();
   void CloseAll();
   void TellWhenFinished();
@@ -63,6 +67,12 @@ class EtcdConnections final : private EtcdConnectionOwner {
   uint64_t last_id_ = 0;
   // Shared with the task that flushes them, which may outlive this object.
   const std::shared_ptr<List> dirty_ = std::make_shared<List>();
+  // The total of all connections, and what the backends say about it.
+  size_t unsent_bytes_ = 0;
+  size_t reported_bytes_ = 0;
+  size_t unsent_bytes_max_ = SIZE_MAX;
+  std::function<void(size_t)> report_unsent_;
+  uint64_t reviews_ = 0;
   bool is_review_scheduled_ = false;
   bool is_finishing_ = false;
   env::Task finished_;

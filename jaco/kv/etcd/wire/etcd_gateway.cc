@@ -51,6 +51,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
     ProcessInput();
   }
   bool wants_to_send() const override { return http_.output_bytes() > 0; }
+  size_t UnsentBytes() const override { return http_.output_bytes(); }
   bool HasUnansweredCalls() const override { return is_unanswered_; }
   bool done() const override { return http_.closed() && !wants_to_send(); }
   void Shutdown() override {

@@ -39,6 +39,7 @@ class EtcdGrpc final : public EtcdProtocol {
     gateway_.OnDrained();
   }
   bool wants_to_send() const override { return session_.wants_to_send(); }
+  size_t UnsentBytes() const override { return session_.all_unread_bytes(); }
   bool HasUnreadAnswers() const override { return session_.HasUnreadAnswers(); }
   bool HasUnansweredCalls() const override {
     return session_.HasUnansweredCalls();

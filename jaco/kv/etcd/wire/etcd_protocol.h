@@ -34,6 +34,8 @@ class EtcdProtocol {
   // Signals that all drained output has been written.
   virtual void OnWritten() = 0;
   virtual bool wants_to_send() const = 0;
+  // Returns the size of the responses that have not been drained.
+  virtual size_t UnsentBytes() const = 0;
   // Returns true if a complete response cannot be drained until the client
   // reads.
   virtual bool HasUnreadAnswers() const { return false; }

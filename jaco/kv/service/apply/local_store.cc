@@ -102,6 +102,13 @@ void LocalStore::MaybeScheduleBatch() {
   });
 }
 
+void LocalStore::SetUnsentBytes(int64_t bytes) {
+  const bool has_fallen = bytes < std::exchange(unsent_bytes_, bytes);
+  if (!has_fallen || !waits_for_memory_) return;
+  MarkDirty();
+  MaybeScheduleBatch();
+}
+
 // A server that was removed from the cluster also runs batches. If it is added
 // again, it must catch up before its local state shows that it is a member.
 bool LocalStore::CanStartBatch() const {
@@ -142,6 +149,7 @@ void LocalStore::StartBatch() {
     batch.history = HistoryId();
     history_sent_ = !batch.history.empty();
   }
+  batch.unsent_bytes = unsent_bytes_;
   cursor_.Feed(writes_, batch);
   reads_.Feed(batch);
   watches_.Feed(batch);
@@ -231,7 +239,9 @@ void LocalStore::LoadIndex() {
 }
 
 void LocalStore::OnApplied(ApplyBatch& batch) {
-  dirty_ |= batch.has_more_work;
+  waits_for_memory_ = batch.waits_for_memory;
+  dirty_ |= batch.has_more_work ||
+            (waits_for_memory_ && unsent_bytes_ < batch.unsent_bytes);
   cursor_.SetApplied(batch.applied);
   revision_ = std::max(revision_, batch.revision);
   compacted_ = batch.compacted;

@@ -70,6 +70,9 @@ class LocalStore {
   // Makes the next MaybeScheduleBatch run a batch even without other work.
   void MarkDirty() { dirty_ = true; }
 
+  // See ReplicatedKv.
+  void SetUnsentBytes(int64_t bytes);
+
   // Replaces the store with the snapshot in StoreDir::received(), which
   // includes index `applied`, unless the store has caught up in the meantime.
   void InstallSnapshot(raft::LogIndex applied);
@@ -148,6 +151,8 @@ class LocalStore {
   kv::Revision compacted_ = 0;
   size_t watchers_ = 0;
   bool following_ = false;
+  bool waits_for_memory_ = false;
+  int64_t unsent_bytes_ = 0;
   kv::Revision defragmented_for_ = 0;  // `compacted_` at the last time.
   Instant repeat_defragment_;
 };

@@ -112,6 +112,7 @@ void ReadQueue::ArmTimer() {
 void ReadQueue::Expire() {
   const Progress progress = hooks_.progress();
   const auto stays = [&progress, now = env_.clock->Now()](const auto& read) {
+    if (read->memory.wanted > 0) return read->deadline + kMemoryTimeout > now;
     return read->deadline > now || (read->applied <= progress.applied &&
                                     read->durable <= progress.durable);
   };
@@ -122,7 +123,14 @@ void ReadQueue::Expire() {
   queued_.erase(late, queued_.end());
   if (progress.batch_running || !queued_.empty()) ArmTimer();
   for (const auto& read : expired) {
-    read->Finish(etcd::MakeError(etcd::Error::kTimeoutAppliedIndex));
+    read->Finish(etcd::MakeError(read->memory.wanted > 0
+                                     ? etcd::Error::kTooManyRequests
+                                     : etcd::Error::kTimeoutAppliedIndex));
+  }
+  // The read that holds their memory may have expired or been cancelled.
+  if (std::ranges::any_of(
+          queued_, [](const auto& read) { return read->memory.wanted > 0; })) {
+    hooks_.schedule();
   }
 }
 

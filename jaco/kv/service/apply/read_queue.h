@@ -27,6 +27,8 @@ class ReadQueue {
   static constexpr Duration kAppliedTimeout = Seconds(10);
   // How long a read waits if its index must also be durable.
   static constexpr Duration kDurableTimeout = Seconds(30);
+  // How much longer a read may wait for the memory of its response.
+  static constexpr Duration kMemoryTimeout = Seconds(120);
   static constexpr Duration kExpireEvery = Seconds(1);
 
   struct Progress {

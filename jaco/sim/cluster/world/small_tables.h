@@ -31,6 +31,10 @@ inline kv::RocksDbStoreOptions DrawSmallTables(Prng& prng) {
   if (prng.Chance(1, 3)) sizes.preload_bytes = 0;
   if (prng.Chance(2, 3)) sizes.rewrite_bytes = 2 * sizes.file_bytes;
   options.memory.part_bytes = int64_t{1024} << prng.Below(7);
+  if (prng.Chance(1, 2)) {
+    options.memory.ordinary_response_bytes = 4096;
+    options.memory.small_response_bytes = 0;
+  }
   return options;
 }
 

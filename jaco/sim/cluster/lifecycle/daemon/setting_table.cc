@@ -75,6 +75,8 @@ struct SettingRowBuilder {
         LogLevelName(config.log_level), "info");
     Add("seal_key_file", kKeyFile, config.seal_key_file);
     Add("leave_on_terminate", kBool, config.leave_on_terminate, "0");
+    Add("memory_budget_bytes", "#268435456 1125899906842624",
+        config.memory_budget_bytes, "0");
     Add("keys_quota_bytes", kCount,
         settings.keys_quota_bytes.value_or(uint64_t{32} << 30), "34359738368");
     Add("keys_history_seconds", "0|1>1000|315360000>315360000000|!315360001",

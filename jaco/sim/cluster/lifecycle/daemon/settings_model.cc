@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -298,9 +299,14 @@ class SettingsModel {
             is_etcd ? Value("etcd_initial_peer_urls") : "");
     Compare("cleanup_dead_servers",
             options.autopilot.config.cleanup_dead_servers(), !is_etcd);
-    Compare(
-        "the size of a flush", options.keys.flush_bytes,
-        std::clamp<uint64_t>(case_.host.disk_bytes / 32, 8 << 20, 64 << 20));
+    uint64_t flush_bytes =
+        std::clamp<uint64_t>(case_.host.disk_bytes / 32, 8 << 20, 64 << 20);
+    if (uint64_t memory = 0;
+        Has("memory_budget_bytes") &&
+        absl::SimpleAtoi(Value("memory_budget_bytes"), &memory)) {
+      flush_bytes = std::min(flush_bytes, memory / 64);
+    }
+    Compare("the size of a flush", options.keys.flush_bytes, flush_bytes);
     Compare("having the seal key",
             options.seal_key != nullptr &&
                 absl::StrContains(options.seal_key->Encode(),
