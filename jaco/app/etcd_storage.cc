@@ -75,6 +75,10 @@ int64_t EtcdStorage::size_bytes() const {
   return static_cast<int64_t>(server_->keys().space().bytes());
 }
 
+int64_t EtcdStorage::used_bytes() const {
+  return static_cast<int64_t>(server_->keys().space().used_bytes());
+}
+
 int64_t EtcdStorage::quota_bytes() const {
   return static_cast<int64_t>(server_->keys().space().quota_bytes());
 }

@@ -16,7 +16,7 @@ class EtcdStorage final : public server::KeyStorage {
   explicit EtcdStorage(server::Server* server) : server_(server) {}
 
   int64_t size_bytes() const override;
-  int64_t used_bytes() const override { return size_bytes(); }
+  int64_t used_bytes() const override;
   int64_t quota_bytes() const override;
   void Export(server::Reply<std::unique_ptr<server::KeyExport>> reply) override;
 

@@ -29,6 +29,12 @@ constexpr int64_t kLoadSliceBytesMax = int64_t{1} << 20;
 // Reading a change counts as this many bytes, even if its value is empty.
 constexpr int64_t kBytesPerChange = 512;
 
+// Returns the size of `row` in a table file, or 0 if it is null.
+uint64_t StoredBytes(absl::string_view key, const Row* row) {
+  constexpr size_t kOverheadBytes = 48;
+  return row == nullptr ? 0 : key.size() + row->value.size() + kOverheadBytes;
+}
+
 using Places = absl::InlinedVector<Place, 4>;
 
 // Returns the changes of the current key in the database. Leaves out those
@@ -170,6 +176,7 @@ absl::Status RangeIndex::LoadKey(const LayeredView& view, MergedKeys& keys,
   }
   if (latest == nullptr) return absl::OkStatus();
   loaded_.Add(keys.key(), *latest);
+  live_bytes_ += StoredBytes(keys.key(), latest);
   if (cache_ != nullptr && cache_->HasRoom()) {
     cache_->Set(key, *latest, /*is_wanted=*/true);
   }
@@ -186,6 +193,8 @@ void RangeIndex::Apply(Revision revision, const Change& change) {
     if (!is_loading() || change.key >= next_key_) return;
     loaded_.Take(change);
   }
+  live_bytes_ += StoredBytes(change.key, RowOrNull(change.now));
+  live_bytes_ -= StoredBytes(change.key, RowOrNull(change.before));
   if (change.now.has_value() != change.before.has_value()) {
     keys_.Record(change.key, revision, change.now.has_value());
   }

@@ -46,6 +46,10 @@ class RangeIndex {
   void Apply(Revision revision, const Change& change);
   void Compact(Revision revision) { keys_.Compact(revision); }
 
+  // Returns the approximate size of the latest rows in table files that hold
+  // nothing else. Requires is_ready().
+  uint64_t live_bytes() const { return live_bytes_; }
+
   // These implement Store's Count, Scan and ScanKeys. They require is_ready().
   int64_t Count(const KeyRange& range, Revision at) const;
   absl::Status Scan(const LayeredView& view, const KeyRange& range, Revision at,
@@ -65,6 +69,7 @@ class RangeIndex {
   State state_;
   RowCache* cache_ = nullptr;
   LiveKeyIndex keys_;
+  uint64_t live_bytes_ = 0;
   // The latest rows that have large values, without those values.
   absl::btree_map<std::string, Row> large_rows_;
 

@@ -75,6 +75,7 @@ class RocksDbBackend final : public Backend {
     return rows_->EndFlush(std::move(status));
   }
   uint64_t bytes() const override { return rows_->bytes(); }
+  uint64_t garbage_bytes() const override { return rows_->garbage_bytes(); }
   std::vector<std::string> TableFiles() const override {
     return rows_->TableFiles();
   }

@@ -58,6 +58,7 @@ absl::StatusOr<std::unique_ptr<RocksDbStore>> RocksDbStore::Open(
   if (!read.ok()) return read;
   const absl::Status verified = rows->VerifyNotes();
   if (!verified.ok()) return verified;
+  rows->db_->CountCompactedHistory(header->compacted);
   return rows;
 }
 
@@ -361,7 +362,7 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
   expected_.clear();
   cache_.Trim();
   reclaims_bulk_ = bulk_.empty() && std::exchange(has_deleted_bulk_, false);
-  backlog_.is_awaited = defragment_ || reclaims_bulk_;
+  backlog_.is_awaited = reclaims_bulk_;
   UpdateWritePace();
   // The other captures depend on the exports that are left.
   std::vector<std::shared_ptr<StoreExport>> ended = TakeEndedExports();
@@ -374,7 +375,9 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
     absl::Status status = WriteLayer(*layer, header, notes, *db);
     if (status.ok()) status = db->Drop(oldest);
     if (status.ok() && reclaims) status = db->ReclaimMetadata();
-    return status.ok() && defragment != nullptr ? defragment() : status;
+    if (status.ok() && defragment != nullptr) status = defragment();
+    if (status.ok()) db->CountCompactedHistory(header.compacted);
+    return status;
   };
 }
 
@@ -421,6 +424,13 @@ uint64_t RocksDbStore::bytes() const {
   const uint64_t bulk = db_->metadata_bytes() + active_->bulk_bytes() +
                         (frozen_ == nullptr ? 0 : frozen_->bulk_bytes());
   return all - std::min(all, bulk) + bulk_bytes_;
+}
+
+uint64_t RocksDbStore::garbage_bytes() const {
+  const uint64_t files = db_->LatestBytes();
+  const uint64_t live = index_.is_ready() ? index_.live_bytes() : files;
+  return std::min(
+      bytes(), files - std::min(files, live) + db_->compacted_history_bytes());
 }
 
 std::shared_ptr<StoreExport> RocksDbStore::BeginExport() {

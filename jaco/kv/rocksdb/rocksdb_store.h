@@ -120,6 +120,7 @@ class RocksDbStore final : public Store {
   bool HasInMemory(absl::Span<const absl::string_view> keys, size_t bytes_max);
   absl::StatusOr<bool> LoadIndex(int64_t keys_max);
   uint64_t bytes() const;
+  uint64_t garbage_bytes() const;
   std::vector<std::string> TableFiles() const { return db_->TableFiles(); }
   void HurryFlush();
   void Defragment();

@@ -186,6 +186,10 @@ KvDatabase::KvDatabase(env::FileSystem& fs, std::string directory,
 
 KvDatabase::~KvDatabase() {
   if (db_ == nullptr) return;
+  // The listener uses the handles.
+  if (threads_ == RocksDbThreads::kSystem)
+    rocksdb::CancelAllBackgroundWork(db_.get(), /*wait=*/true);
+  is_open_ = false;
   for (rocksdb::ColumnFamilyHandle* handle : handles_) {
     if (handle != nullptr) {
       db_->DestroyColumnFamilyHandle(handle).PermitUncheckedError();
@@ -249,6 +253,7 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
   // In a read-only open, InvalidArgument means that the manifest ends before it
   // has listed all column families, which is corruption.
   if (read_only && status.IsInvalidArgument()) return Damage(status.ToString());
+  is_open_ = status.ok();
   if (status.ok()) CountBytes(*db_);
   return Finish(status);
 }

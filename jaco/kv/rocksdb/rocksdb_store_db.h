@@ -167,7 +167,11 @@ class KvDatabase {
   // Returns the total size of the table files. Thread-safe.
   uint64_t bytes() const { return bytes_; }
   // Returns the part of bytes() that is in Family::kLatest.
-  uint64_t LatestBytes() const;
+  uint64_t LatestBytes() const { return latest_bytes_; }
+  // Measures the history up to and including revision `compacted`, of which the
+  // next method returns the size. Only that one is thread-safe.
+  void CountCompactedHistory(Revision compacted);
+  uint64_t compacted_history_bytes() const { return compacted_history_bytes_; }
   // Returns the sorted paths of the table files. Thread-safe.
   std::vector<std::string> TableFiles() const;
 
@@ -211,6 +215,9 @@ class KvDatabase {
   std::optional<std::string> thin_from_;
   Revision thinned_for_ = 0;
   std::atomic<uint64_t> bytes_ = 0;
+  std::atomic<bool> is_open_ = false;  // True while `handles_` are valid.
+  std::atomic<uint64_t> latest_bytes_ = 0;
+  std::atomic<uint64_t> compacted_history_bytes_ = 0;
 };
 
 }  // namespace jaco::kv

@@ -25,13 +25,24 @@ void KvDatabase::CountBytes(rocksdb::DB& db) {
   if (db.GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
     metadata_bytes_ = bytes;
   }
+  // RocksDB's threads may call this before the database is open.
+  if (is_open_ &&
+      db.GetIntProperty(handle(Family::kLatest),
+                        rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
+    latest_bytes_ = bytes;
+  }
 }
 
-uint64_t KvDatabase::LatestBytes() const {
+void KvDatabase::CountCompactedHistory(Revision compacted) {
+  if (compacted == 0) return;
+  std::string end;
+  AppendPlace(After(compacted), &end);
+  const rocksdb::Range range("", end);
   uint64_t bytes = 0;
-  db_->GetIntProperty(handle(Family::kLatest),
-                      rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
-  return bytes;
+  if (db_->GetApproximateSizes(handle(Family::kHistory), &range, 1, &bytes)
+          .ok()) {
+    compacted_history_bytes_ = bytes;
+  }
 }
 
 void KvDatabase::SetWritePace(int64_t bytes_per_second) {

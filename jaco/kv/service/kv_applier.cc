@@ -214,6 +214,7 @@ void KvApplier::Report(ApplyBatch& batch) {
   batch.revision = kv::CompleteRevisions(rows_).revision();
   batch.compacted = rows_.compacted();
   batch.bytes = backend_->bytes();
+  batch.garbage_bytes = backend_->garbage_bytes();
   batch.following = machine_->importer().following();
   batch.watchers = hub_ == nullptr ? 0 : hub_->watchers();
   const bool applies = (current_.has_value() || !entries_.empty()) &&
@@ -241,7 +242,9 @@ void KvApplier::GiveResponses(ApplyBatch& batch) {
 // ---- Batches.
 
 absl::Status KvApplier::Work(ApplyBatch& batch) {
+  if (!defragment_ && !defragmenting_) hurries_defragment_ = false;
   defragment_ |= batch.defragment;
+  hurries_defragment_ |= batch.is_defragment_awaited;
   if (batch.flushed.has_value()) {
     const absl::Status flushed = backend_->EndFlush(*std::move(batch.flushed));
     if (!flushed.ok()) defragmenting_ = false;
@@ -259,7 +262,7 @@ absl::Status KvApplier::Work(ApplyBatch& batch) {
     return read->durable.value() != 0;
   };
   if (backend_->flushing() &&
-      (defragment_ || machine_->has_partial_revision() ||
+      (hurries_defragment_ || machine_->has_partial_revision() ||
        std::ranges::any_of(batch.reads, needs_flush))) {
     backend_->HurryFlush();
   }

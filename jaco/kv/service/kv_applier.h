@@ -91,6 +91,7 @@ struct ApplyBatch {
   std::optional<absl::Status> flushed;  // The result of the last FlushJob.
   bool flush = false;                   // Flush even if little has changed.
   bool defragment = false;              // Make the next flush reclaim space.
+  bool is_defragment_awaited = false;   // Run it at full speed.
   bool notify_progress = false;  // Send progress notifications to watchers.
   bool catch_up = true;          // Serve lagging watchers from history.
   int64_t unsent_bytes = 0;      // See ResponseMemory.
@@ -114,7 +115,8 @@ struct ApplyBatch {
   // Whether `flush_job` is the first and the last of a defragmentation.
   bool begins_defragment = false;
   bool ends_defragment = false;
-  uint64_t bytes = 0;  // The size of the store.
+  uint64_t bytes = 0;          // The size of the store.
+  uint64_t garbage_bytes = 0;  // See Backend::garbage_bytes.
   // True if the disk is nearly full. Checked only after a flush.
   bool lacks_space = false;
   raft::LogIndex applied;
@@ -230,10 +232,11 @@ class KvApplier {
   uint64_t free_bytes_to_open_;
   std::unique_ptr<kv::Backend> backend_;
   std::unique_ptr<kv::Machine> machine_;
-  std::string history_;         // The history ID in the store.
-  bool broken_ = false;         // True if nothing more can become durable.
-  bool defragment_ = false;     // True if a defragmentation should begin.
-  bool defragmenting_ = false;  // True if one needs another flush.
+  std::string history_;              // The history ID in the store.
+  bool broken_ = false;              // True if nothing more can become durable.
+  bool defragment_ = false;          // True if a defragmentation should begin.
+  bool defragmenting_ = false;       // True if one needs another flush.
+  bool hurries_defragment_ = false;  // Until neither of the two above is set.
   // See ApplyBatch::diverged. Stays set until a new store is open.
   bool diverged_ = false;
   // True from a kReset batch until the corrupt store has been moved aside. A

@@ -29,8 +29,12 @@ class SpaceGuard {
   void SetQuota(uint64_t bytes) { quota_bytes_ = bytes; }
 
   // Reports the current size of this server's store.
-  void SetSize(uint64_t bytes) { bytes_ = bytes; }
+  void SetSize(uint64_t bytes, uint64_t garbage_bytes) {
+    bytes_ = bytes;
+    used_bytes_ = bytes - garbage_bytes;
+  }
   uint64_t bytes() const { return bytes_; }
+  uint64_t used_bytes() const { return used_bytes_; }
   uint64_t quota_bytes() const { return quota_bytes_; }
 
   // Returns true if the store is over its quota, or close to it while the alarm
@@ -60,6 +64,7 @@ class SpaceGuard {
   DiskSpaceMonitor disk_;
   uint64_t quota_bytes_ = kQuotaBytes;
   uint64_t bytes_ = 0;
+  uint64_t used_bytes_ = 0;
   bool raising_ = false;
 };
 

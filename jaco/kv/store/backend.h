@@ -121,6 +121,8 @@ class Backend {
   // Returns the approximate size of the rows and their history, including
   // unflushed data. Deleted data counts until its space has been reclaimed.
   virtual uint64_t bytes() const = 0;
+  // Returns an estimate of the part of bytes() that Defragment would free.
+  virtual uint64_t garbage_bytes() const { return 0; }
   // Makes the next flushes reclaim the space of deleted data, each a bounded
   // amount. Requires !flushing().
   virtual void Defragment() = 0;

@@ -28,14 +28,15 @@ void FlushScheduler::FlushBy(Instant deadline) {
   deadline_ = deadline;
   timer_.Start(deadline - env_.clock->Now(), [this] {
     flush_ = true;
-    defragment_ |= hooks_.needs_space();
+    if (hooks_.needs_space()) defragment_ = is_defragment_awaited_ = true;
     hooks_.schedule();
   });
 }
 
-void FlushScheduler::Defragment(Done done) {
+void FlushScheduler::Defragment(Done done, bool is_awaited) {
   defragments_waiting_.push_back(std::move(done));
   defragment_ = true;
+  is_defragment_awaited_ |= is_awaited;
   hooks_.schedule();
 }
 
@@ -43,6 +44,7 @@ void FlushScheduler::Feed(ApplyBatch& batch) {
   batch.flushed = std::exchange(result_, std::nullopt);
   batch.flush = std::exchange(flush_, false);
   batch.defragment = std::exchange(defragment_, false);
+  batch.is_defragment_awaited = std::exchange(is_defragment_awaited_, false);
   MoveAll(defragments_waiting_, defragments_fed_);
 }
 

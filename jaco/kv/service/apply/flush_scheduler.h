@@ -46,7 +46,8 @@ class FlushScheduler {
   // Requests a flush within kFlushAfter, unless one is running.
   void FlushEventually();
   // Requests the flushes that reclaim space, and passes `done` their result.
-  void Defragment(Done done);
+  // Unless a client is waiting, they give way to other writes.
+  void Defragment(Done done, bool is_awaited = true);
 
   bool HasWork() const { return flush_ || defragment_ || result_.has_value(); }
   // Returns true if no flush is running or has an unreported result.
@@ -70,6 +71,7 @@ class FlushScheduler {
   uint64_t generation_ = 0;  // The number of calls to Reset.
   bool flush_ = false;
   bool defragment_ = false;
+  bool is_defragment_awaited_ = false;
   bool running_ = false;
   bool ends_defragment_ = false;  // Describes the running job.
   std::optional<absl::Status> result_;

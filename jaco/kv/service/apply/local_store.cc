@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/hash.h"
+#include "jaco/base/rare.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/kv/service/pending_read.h"
 
@@ -31,7 +32,9 @@ LocalStore::LocalStore(Node* node, kv::BackendFactory factory,
       writes_(env_),
       reads_(env_, ReadHooks()),
       watches_(env_.loop, [this] { MaybeScheduleBatch(); }),
-      flushes_(env_, FlushHooks()) {
+      flushes_(env_, FlushHooks()),
+      reclaimer_(env_.loop, factory_.free_bytes_to_open / 8,
+                 [this](env::Task done) { Reclaim(std::move(done)); }) {
   space_->SetDiskReserve(KvApplier::DiskReserve(factory_));
 }
 
@@ -83,6 +86,14 @@ bool LocalStore::MayDefragmentForSpace() {
   defragmented_for_ = compacted_;
   repeat_defragment_ = now + kRepeatAfter;
   return true;
+}
+
+void LocalStore::Reclaim(env::Task done) {
+  if (!lifecycle_.is_open()) return done();
+  JACO_RARE("kv: space is reclaimed without a request");
+  flushes_.Defragment(
+      [done = std::move(done)](const absl::Status&) mutable { done(); },
+      /*is_awaited=*/false);
 }
 
 // ---- Starting batches.
@@ -208,7 +219,7 @@ void LocalStore::OnOpened(const ApplyBatch& batch) {
   durable_ = std::min(durable_, batch.durable);
   revision_ = std::max(revision_, batch.revision);
   hooks_.revisions(revision_, batch.compacted);
-  space_->SetSize(batch.bytes);
+  OnSize(batch);
   OnDurable(batch.durable);
   if (node_->options().use_rocksdb && batch.revision > kv::kFirstRevision) {
     LoadIndex();
@@ -244,16 +255,29 @@ void LocalStore::OnApplied(ApplyBatch& batch) {
             (waits_for_memory_ && unsent_bytes_ < batch.unsent_bytes);
   cursor_.SetApplied(batch.applied);
   revision_ = std::max(revision_, batch.revision);
-  compacted_ = batch.compacted;
+  // Only a flush finds out how much a compaction has freed.
+  if (batch.compacted > std::exchange(compacted_, batch.compacted) &&
+      (lacks_disk_ || space_->IsFull())) {
+    flushes_.FlushSoon();
+  }
   watchers_ = batch.watchers;
   following_ = batch.following;
   watches_.SetRevision(revision_);
   hooks_.revisions(revision_, compacted_);
-  space_->SetSize(batch.bytes);
+  OnSize(batch);
   if (batch.lacks_space) space_->OnLowDisk();
   flushes_.StartJob(batch);
   if (batch.broken) lifecycle_.OnFlushFailed();
   OnDurable(batch.durable);
+}
+
+void LocalStore::OnSize(const ApplyBatch& batch) {
+  if (batch.flushed.has_value()) lacks_disk_ = batch.lacks_space;
+  space_->SetSize(batch.bytes, batch.garbage_bytes);
+  reclaimer_.Update({.bytes = batch.bytes,
+                     .garbage_bytes = batch.garbage_bytes,
+                     .quota_bytes = space_->quota_bytes(),
+                     .lacks_disk = lacks_disk_});
 }
 
 void LocalStore::OnDurable(raft::LogIndex durable) {
@@ -341,6 +365,7 @@ void LocalStore::Leave(bool keep, absl::AnyInvocable<void()> closed) {
   writes_.Reset();
   reads_.Reset();
   flushes_.Reset();
+  reclaimer_.Update({});
   watches_.Reset();
   cursor_.Reset();
   batch_running_ = dirty_ = following_ = false;

@@ -19,6 +19,7 @@
 #include "jaco/kv/service/apply/log_cursor.h"
 #include "jaco/kv/service/apply/pending_writes.h"
 #include "jaco/kv/service/apply/read_queue.h"
+#include "jaco/kv/service/apply/space_reclaimer.h"
 #include "jaco/kv/service/apply/store_lifecycle.h"
 #include "jaco/kv/service/apply/watch_streams.h"
 #include "jaco/kv/service/kv_applier.h"
@@ -108,6 +109,7 @@ class LocalStore {
   FlushScheduler::Hooks FlushHooks();
   // Returns true if a full store should be defragmented now, and notes that.
   bool MayDefragmentForSpace();
+  void Reclaim(env::Task done);
   bool CanStartBatch() const;
   bool HasWork() const;
   // Returns true if neither the log nor another member can rebuild the store.
@@ -119,6 +121,7 @@ class LocalStore {
   void OnOpened(const ApplyBatch& batch);
   void LoadIndex();
   void OnApplied(ApplyBatch& batch);
+  void OnSize(const ApplyBatch& batch);
   void OnDurable(raft::LogIndex durable);
   void Deliver(ApplyBatch& batch);
   void Close(bool keep, std::shared_ptr<KvApplier> applier,
@@ -138,6 +141,7 @@ class LocalStore {
   ReadQueue reads_;
   WatchStreams watches_;
   FlushScheduler flushes_;
+  SpaceReclaimer reclaimer_;
 
   uint64_t generation_ = 0;  // Incremented when this server leaves a cluster.
   bool batch_posted_ = false;
@@ -151,6 +155,7 @@ class LocalStore {
   kv::Revision compacted_ = 0;
   size_t watchers_ = 0;
   bool following_ = false;
+  bool lacks_disk_ = false;
   bool waits_for_memory_ = false;
   int64_t unsent_bytes_ = 0;
   kv::Revision defragmented_for_ = 0;  // `compacted_` at the last time.
