@@ -61,6 +61,8 @@ enum class Feature : uint32_t {
   // Volumes have labels, copies and backups. Jobs may name exact images, and
   // keep the files of their containers.
   kDataSafety = 10,
+  // The log says how much time the leases have left that nobody renews.
+  kLeaseClock = 10,
 };
 
 }  // namespace jaco::fsm

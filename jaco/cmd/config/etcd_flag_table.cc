@@ -62,8 +62,7 @@ constexpr char kNoteIntegrity[] =
 constexpr char kNoteKeepalive[] =
     "jaco accepts pings at any rate, and finds dead clients with TCP keepalive";
 constexpr char kNoteLease[] =
-    "A new leader gives every lease its full TTL again, as etcd does by "
-    "default";
+    "jaco always saves the remaining time of leases that are not renewed";
 constexpr char kNoteLogSize[] =
     "jaco decides by itself when to take snapshots and truncate its log";
 constexpr char kNoteLogging[] = "jaco logs text to standard error";
@@ -156,8 +155,8 @@ constexpr EtcdFlag kEtcdFlags[] = {
     Harmless("experimental-initial-corrupt-check", kNoteIntegrity).Switch(),
     Harmless("experimental-compact-hash-check-enabled", kNoteIntegrity)
         .Switch(),
-    Differs("experimental-enable-lease-checkpoint", kNoteLease).Switch(),
-    Differs("experimental-enable-lease-checkpoint-persist", kNoteLease)
+    Harmless("experimental-enable-lease-checkpoint", kNoteLease).Switch(),
+    Harmless("experimental-enable-lease-checkpoint-persist", kNoteLease)
         .Switch(),
 
     // Security of clients.
@@ -310,15 +309,13 @@ constexpr EtcdFlag kFeatureGates[] = {
     Harmless("StopGRPCServiceOnDefrag", kNoteDefrag).Switch(),
     Harmless("TxnModeWriteWithSharedBuffer", kNoteBbolt).Switch(),
     Harmless("AllBeta", kNoteBbolt).Switch(),
-    Differs("LeaseCheckpoint", kNoteLease).Switch(),
-    Differs("LeaseCheckpointPersist", kNoteLease).Switch(),
+    Harmless("LeaseCheckpoint", kNoteLease).Switch(),
+    Harmless("LeaseCheckpointPersist", kNoteLease).Switch(),
     Differs(
         "SetMemberLocalAddr",
         "The kernel chooses the source address of connections to other members")
         .Switch(),
-    Differs("AllAlpha",
-            "jaco has neither `LeaseCheckpoint` nor `SetMemberLocalAddr`")
-        .Switch(),
+    Differs("AllAlpha", "jaco does not have `SetMemberLocalAddr`").Switch(),
 };
 
 }  // namespace

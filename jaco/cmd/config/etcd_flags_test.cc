@@ -249,7 +249,8 @@ TEST(EtcdFlagsTest, SwitchesAndGatesAreValidated) {
               ElementsAre(HasSubstr("no such gate")));
   EXPECT_FALSE(Parse({"--feature-gates=LeaseCheckpoint"}).ok());
   EXPECT_THAT(
-      Parse({"--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=true"})
+      Parse(
+          {"--feature-gates=InitialCorruptCheck=true,SetMemberLocalAddr=true"})
           ->log,
       ElementsAre(HasSubstr("without effect"), HasSubstr("warning")));
 }

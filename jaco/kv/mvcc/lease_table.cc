@@ -24,11 +24,18 @@ constexpr absl::string_view kLeasePrefix = "lease/";
 // The name prefix of a metadata record that attaches a key to a lease. The
 // 8-byte lease ID and the key follow the prefix. The record's value is empty.
 constexpr absl::string_view kKeyPrefix = "lease_key/";
+// The same as kLeasePrefix for Lease::end_us, if that is not 0.
+constexpr absl::string_view kEndPrefix = "lease_end/";
+constexpr absl::string_view kClockName = "lease_clock";
+
+std::string WithNumber(absl::string_view prefix, int64_t number) {
+  std::string bytes(prefix);
+  AppendLittleEndian(number, &bytes);
+  return bytes;
+}
 
 std::string LeaseMetadataName(LeaseId id) {
-  std::string name(kLeasePrefix);
-  AppendLittleEndian(id, &name);
-  return name;
+  return WithNumber(kLeasePrefix, id);
 }
 
 std::string KeyMetadataName(LeaseId id, absl::string_view key) {
@@ -65,6 +72,7 @@ std::optional<std::pair<LeaseId, int64_t>> LeaseOfMetadataName(
 absl::Status LeaseTable::Load(Store& rows) {
   leases_.clear();
   sum_ = {};
+  clock_us_ = 0;
   absl::Status sound;
   const auto load_lease = [&](absl::string_view name, absl::string_view value) {
     ByteReader id(name.substr(kLeasePrefix.size()));
@@ -85,8 +93,25 @@ absl::Status LeaseTable::Load(Store& rows) {
     lease->second.keys.emplace(reader.ReadBytes(reader.remaining()));
     return true;
   };
+  const auto load_end = [&](absl::string_view name, absl::string_view value) {
+    ByteReader id(name.substr(kEndPrefix.size()));
+    ByteReader end(value);
+    const auto lease = leases_.find(id.Read<LeaseId>());
+    if (lease != leases_.end()) lease->second.end_us = end.Read<int64_t>();
+    if (lease == leases_.end() || !id.AtEnd() || !end.AtEnd())
+      sound = Damaged(name);
+    return sound.ok();
+  };
+  const auto load_clock = [&](absl::string_view name, absl::string_view value) {
+    ByteReader clock(value);
+    clock_us_ = clock.Read<int64_t>();
+    if (!clock.AtEnd()) sound = Damaged(name);
+    return sound.ok();
+  };
   absl::Status read = rows.ScanMetadata(kLeasePrefix, load_lease);
   if (read.ok() && sound.ok()) read = rows.ScanMetadata(kKeyPrefix, load_key);
+  if (read.ok() && sound.ok()) read = rows.ScanMetadata(kEndPrefix, load_end);
+  if (read.ok() && sound.ok()) read = rows.ScanMetadata(kClockName, load_clock);
   return read.ok() ? sound : read;
 }
 
@@ -100,9 +125,8 @@ void LeaseTable::Grant(LeaseId id, int64_t ttl_seconds,
   const bool added = leases_.try_emplace(id, Lease{ttl_seconds, {}}).second;
   JACO_CHECK_MSG(added, "lease ", id);
   sum_.Add(HashOfLease(id, ttl_seconds));
-  std::string value;
-  AppendLittleEndian(ttl_seconds, &value);
-  notes->push_back({.name = LeaseMetadataName(id), .value = std::move(value)});
+  notes->push_back(
+      {.name = LeaseMetadataName(id), .value = WithNumber("", ttl_seconds)});
 }
 
 void LeaseTable::SetTtl(LeaseId id, int64_t ttl_seconds,
@@ -113,11 +137,28 @@ void LeaseTable::SetTtl(LeaseId id, int64_t ttl_seconds,
   leases_.at(id).keys = std::move(keys);
 }
 
+void LeaseTable::SetTimes(const LeaseTimes& times,
+                          std::vector<MetadataEdit>* notes) {
+  if (times.clock_us() <= clock_us_) return;
+  clock_us_ = times.clock_us();
+  notes->push_back(
+      {.name = std::string(kClockName), .value = WithNumber("", clock_us_)});
+  for (const LeaseTimes::End& end : times.ends()) {
+    const auto lease = leases_.find(end.id());
+    if (lease == leases_.end()) continue;
+    lease->second.end_us = end.end_us();
+    notes->push_back({.name = WithNumber(kEndPrefix, end.id())});
+    if (end.end_us() != 0) notes->back().value = WithNumber("", end.end_us());
+  }
+}
+
 void LeaseTable::End(LeaseId id, std::vector<MetadataEdit>* notes) {
   const auto lease = leases_.find(id);
   JACO_CHECK_MSG(lease != leases_.end() && lease->second.keys.empty(), "lease ",
                  id);
   sum_.Remove(HashOfLease(id, lease->second.ttl_seconds));
+  if (lease->second.end_us != 0)
+    notes->push_back({.name = WithNumber(kEndPrefix, id)});
   leases_.erase(lease);
   notes->push_back({.name = LeaseMetadataName(id)});
 }

@@ -1,5 +1,5 @@
-// The table of granted leases and the keys attached to each. It does not track
-// expiry times; the leader's `Lessor` does.
+// The table of granted leases and the keys attached to each. The leader's
+// `Lessor` tracks when they expire, and saves some of those times here.
 
 #ifndef JACO_KV_MVCC_LEASE_TABLE_H_
 #define JACO_KV_MVCC_LEASE_TABLE_H_
@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/hash.h"
 #include "jaco/kv/mvcc/hash_sum.h"
+#include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
@@ -26,6 +27,7 @@ using LeaseId = int64_t;
 struct Lease {
   int64_t ttl_seconds = 0;
   absl::btree_set<std::string> keys;
+  int64_t end_us = 0;  // See LeaseTimes::End.
 };
 
 // Parses the metadata record of a lease. Returns the lease ID and its TTL in
@@ -48,7 +50,9 @@ class LeaseTable {
   // the next non-const call.
   const Lease* Find(LeaseId id) const;
 
-  // Returns a hash of the leases, excluding their keys.
+  int64_t clock_us() const { return clock_us_; }  // See LeaseTimes.
+
+  // Returns a hash of the leases, excluding their keys and times.
   Hash128 digest() const { return sum_.value(); }
 
   // Adds a lease. `id` must not be in use.
@@ -56,6 +60,8 @@ class LeaseTable {
   // Changes the TTL of an existing lease.
   void SetTtl(LeaseId id, int64_t ttl_seconds,
               std::vector<MetadataEdit>* notes);
+  // Ignores the leases that do not exist.
+  void SetTimes(const LeaseTimes& times, std::vector<MetadataEdit>* notes);
   // Removes a lease, which must have no keys attached.
   void End(LeaseId id, std::vector<MetadataEdit>* notes);
   // Moves the changed key from its previous lease, if any, to its new lease, if
@@ -65,6 +71,7 @@ class LeaseTable {
  private:
   Leases leases_;
   HashSum sum_;
+  int64_t clock_us_ = 0;
 };
 
 }  // namespace jaco::kv

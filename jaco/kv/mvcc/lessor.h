@@ -7,6 +7,14 @@
 //   lessor.OnEnded(id)           for each expiry that is applied, or
 //   lessor.OnNotProposed(ids)    if the proposal did not reach the log
 //   lessor.Resign()
+//
+// The next leader gives every lease its full TTL, unless the log has the time
+// at which it ends. That time is saved for leases that are not being renewed,
+// and must be removed again before such a lease is renewed:
+//
+//   lessor.FindIdle(now)           regularly
+//   times = lessor.TakeTimes(now)  propose them, one command at a time
+//   lessor.OnTimesDone(times, ...)
 
 #ifndef JACO_KV_MVCC_LESSOR_H_
 #define JACO_KV_MVCC_LESSOR_H_
@@ -21,6 +29,7 @@
 #include "absl/container/btree_set.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/mvcc/lease_table.h"
+#include "jaco/kv/proto/command.pb.h"
 
 namespace jaco::kv {
 
@@ -32,6 +41,7 @@ struct GrantedLease {
   int64_t ttl_seconds = 0;
   // If true, a lease that the lessor already tracks keeps its expiry time.
   bool may_be_known = false;
+  int64_t end_us = 0;  // See LeaseTimes::End. Only `Lead` uses it.
 };
 
 // All instants must come from one monotonic clock and must never decrease.
@@ -40,10 +50,11 @@ class Lessor {
   // Starts tracking `leases`, discarding any earlier state. Pass the leases
   // that exist after the first entry of this term is applied: by then, every
   // expiry that an earlier leader put in the log has been applied. Each lease
-  // gets its full TTL plus `grace`, which gives clients time to find the new
-  // leader.
+  // gets the time that it has left by the lease clock, which reads `clock_us`,
+  // or else its full TTL. It also gets `grace`, in which clients can find the
+  // new leader.
   void Lead(const std::vector<GrantedLease>& leases, Instant now,
-            Duration grace);
+            Duration grace, int64_t clock_us = 0);
   // Stops tracking all leases until the next call to `Lead`.
   void Resign();
 
@@ -55,6 +66,7 @@ class Lessor {
     kRenewed,
     kUnknown,
     kEnding,  // Its expiry has been proposed; retry once that is decided.
+    kSaving,  // Its saved end must be removed; retry after OnTimesDone.
   };
   // Resets the lease's remaining time to its full TTL.
   Renewal KeepAlive(LeaseId id, Instant now);
@@ -73,17 +85,45 @@ class Lessor {
   // TakeEnded returns them again.
   void OnNotProposed(const std::vector<LeaseId>& ids);
 
+  // Looks at some more leases, and notes those whose end should be saved.
+  void FindIdle(Instant now);
+  // Returns true if TakeTimes would return an end.
+  bool has_unsaved() const { return !unsaved_.empty(); }
+  // Returns true if the lease clock matters to any lease.
+  bool has_saved() const { return saved_ > 0; }
+  // Returns the lease clock and the next ends to save or to remove.
+  LeaseTimes TakeTimes(Instant now);
+  // Reports whether `times` are known to be applied.
+  void OnTimesDone(const LeaseTimes& times, bool applied, Instant now);
+
  private:
+  enum class Saved : uint8_t {
+    kNo,
+    kMaybe,     // The log may have the lease's end.
+    kRemoving,  // The same, and a renewal waits for its removal.
+  };
   struct Timed {
+    // A lease that is neither ending nor kRemoving is in `ends_`.
     Duration ttl;
     Instant end;
-    bool is_ending = false;  // If false, the lease is in `ends_`.
+    bool is_ending = false;
+    bool was_renewed = false;
+    Saved saved = Saved::kNo;
   };
 
-  void Start(const GrantedLease& lease, Instant from);
+  void Start(LeaseId id, Timed timed);
+  int64_t ClockAt(Instant time) const;
 
   absl::btree_map<LeaseId, Timed> leases_;
   absl::btree_set<std::pair<Instant, LeaseId>> ends_;
+
+  // The lease clock read `base_us_` at `base_time_`.
+  int64_t base_us_ = 0;
+  Instant base_time_;
+  int64_t taken_us_ = 0;              // The clock of the last TakeTimes.
+  size_t saved_ = 0;                  // The leases that are not Saved::kNo.
+  absl::btree_set<LeaseId> unsaved_;  // The leases that TakeTimes must return.
+  LeaseId next_idle_ = INT64_MIN;     // Where FindIdle continues.
 };
 
 }  // namespace jaco::kv

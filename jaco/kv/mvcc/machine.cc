@@ -193,6 +193,8 @@ absl::StatusOr<MachineStep> Machine::Run(const Command& command,
       return Revoke(command.lease_revoke().id(), rows_max);
     case Command::kLeasesExpired:
       return Expire(command.leases_expired(), rows_max);
+    case Command::kLeaseTimes:
+      return SetLeaseTimes(command.lease_times());
     case Command::kImportStep:
       return Import(command.import_step());
     case Command::kSkipLostRevisions:
@@ -337,6 +339,14 @@ absl::StatusOr<MachineStep> Machine::Expire(const LeasesExpired& expired,
     return MachineStep{.events = *std::move(events)};
   }
   const auto written = Write({}, {}, Part::kLast);
+  if (!written.ok()) return written.status();
+  return Done(nullptr, std::monostate());
+}
+
+absl::StatusOr<MachineStep> Machine::SetLeaseTimes(const LeaseTimes& times) {
+  std::vector<MetadataEdit> notes;
+  if (times.term() == term_.value()) leases_.SetTimes(times, &notes);
+  const auto written = Write({}, std::move(notes), Part::kLast);
   if (!written.ok()) return written.status();
   return Done(nullptr, std::monostate());
 }

@@ -45,7 +45,7 @@ struct Events {
 using SharedEvents = std::shared_ptr<const Events>;
 
 // The response that matches the command's type, or std::monostate for
-// LeasesExpired and SkipLostRevisions. Only the revision is set in the header.
+// the commands that no client sends. Only the revision is set in the header.
 using Response =
     std::variant<std::monostate, etcdserverpb::PutResponse,
                  etcdserverpb::DeleteRangeResponse, etcdserverpb::TxnResponse,
@@ -154,6 +154,7 @@ class Machine {
   absl::StatusOr<MachineStep> Revoke(LeaseId id, int64_t rows_max);
   absl::StatusOr<MachineStep> Expire(const LeasesExpired& expired,
                                      int64_t rows_max);
+  absl::StatusOr<MachineStep> SetLeaseTimes(const LeaseTimes& times);
   absl::StatusOr<MachineStep> Import(const ImportStep& step);
   absl::StatusOr<MachineStep> Skip(const SkipLostRevisions& skip);
 

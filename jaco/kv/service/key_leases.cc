@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -19,14 +20,15 @@ using etcd::Error;
 // which waiting keep-alives are checked.
 constexpr Duration kRetry = Milliseconds(500);
 
-// Removes the leases that the log revokes after `applied`. Their expiry would
-// come later in the log, where it could end a new lease with the same ID.
-void DropRevokedLeases(const raft::Raft& raft, raft::LogIndex applied,
-                       std::vector<kv::LeaseId>& ids) {
+// Returns the leases that the log revokes after `applied`. A command about them
+// would come later in the log, where it could hit a new lease with the same ID.
+std::set<kv::LeaseId> RevokedLeases(const raft::Raft& raft,
+                                    raft::LogIndex applied) {
+  std::set<kv::LeaseId> ids;
   // Larger entries are not revocations, and would be slow to parse.
   constexpr size_t kRevocationBytesMax = 64;
   raft::LogIndex index = std::max(applied, raft.log().start().index);
-  while (!ids.empty() && index < raft.last().index) {
+  while (index < raft.last().index) {
     index = index.Next();
     const raft::Entry& entry = *raft.log().At(index);
     kv::Command command;
@@ -34,10 +36,10 @@ void DropRevokedLeases(const raft::Raft& raft, raft::LogIndex applied,
         entry.data.size() <= kRevocationBytesMax &&
         fsm::KeysPayload(entry.data).has_value() &&
         ParseKeysEntry(entry, &command) && command.has_lease_revoke()) {
-      JACO_RARE("lease: an expiry is due while a revocation is pending");
-      std::erase(ids, command.lease_revoke().id());
+      ids.insert(command.lease_revoke().id());
     }
   }
+  return ids;
 }
 
 }  // namespace
@@ -53,7 +55,8 @@ void KeyLeases::Resign() {
   leads_ = false;
   lessor_.Resign();
   undecided_.clear();
-  retry_at_ = {};
+  retry_at_ = save_retry_at_ = {};
+  is_saving_ = false;
   env_.loop->Cancel(std::exchange(timer_, 0));
   for (Waiting& waiting : std::exchange(waiting_, {})) {
     waiting.done(etcd::MakeError(Error::kLeaderChanged));
@@ -76,8 +79,7 @@ void KeyLeases::OnApplied() {
 
 // The read times out if the store is busy for long, as with a large import.
 void KeyLeases::ListLeases() {
-  hooks_.list([this, term = term_](
-                  absl::StatusOr<std::vector<kv::GrantedLease>> leases) {
+  hooks_.list([this, term = term_](absl::StatusOr<Listed> leases) {
     if (term != term_) return;
     if (leases.ok()) return Lead(*leases);
     if (etcd::ErrorOf(leases.status()) == Error::kTimeoutAppliedIndex) {
@@ -86,9 +88,9 @@ void KeyLeases::ListLeases() {
   });
 }
 
-void KeyLeases::Lead(const std::vector<kv::GrantedLease>& leases) {
+void KeyLeases::Lead(const Listed& listed) {
   leads_ = true;
-  lessor_.Lead(leases, env_.clock->Now(), grace_);
+  lessor_.Lead(listed.leases, env_.clock->Now(), grace_, listed.clock_us);
   AnswerWaiting();
   Arm();
 }
@@ -122,30 +124,42 @@ void KeyLeases::OnMachine(raft::LogIndex applied) {
 // ---- Clients.
 
 void KeyLeases::KeepAlive(kv::LeaseId id, Renewed done) {
-  if (waiting_.size() == kWaitingMax) {
-    return done(etcd::MakeError(Error::kTooManyRequests));
+  Waiting waiting{id, env_.clock->Now(), std::move(done)};
+  if (Answer(waiting)) return Arm();
+  if (waiting_.size() >= kWaitingMax) {
+    waiting.done(etcd::MakeError(Error::kTooManyRequests));
+  } else {
+    waiting_.push_back(std::move(waiting));
   }
-  waiting_.push_back({id, env_.clock->Now(), std::move(done)});
-  AnswerWaiting();
+  SaveTimes();
   Arm();
 }
 
-// Responds to waiting keep-alives. If a lease's expiry has been proposed, its
-// keep-alive waits for the outcome of that proposal.
-void KeyLeases::AnswerWaiting() {
+// If a lease's expiry has been proposed, or its saved end must be removed, its
+// keep-alive waits for the outcome.
+bool KeyLeases::Answer(Waiting& waiting) {
+  using Renewal = kv::Lessor::Renewal;
   const Instant now = env_.clock->Now();
-  std::vector<Waiting> all = std::exchange(waiting_, {});
-  for (Waiting& waiting : all) {
-    const auto renewal = leads_ ? lessor_.KeepAlive(waiting.id, now)
-                                : kv::Lessor::Renewal::kEnding;
-    if (renewal != kv::Lessor::Renewal::kEnding) {
-      waiting.done(lessor_.TimeLeft(waiting.id, now));
-    } else if (now - waiting.since >= kWaitTimeout) {
-      waiting.done(etcd::MakeError(Error::kTimeout));
+  const Renewal renewal =
+      leads_ ? lessor_.KeepAlive(waiting.id, now) : Renewal::kEnding;
+  if (renewal == Renewal::kRenewed || renewal == Renewal::kUnknown) {
+    waiting.done(lessor_.TimeLeft(waiting.id, now));
+  } else if (now - waiting.since >= kWaitTimeout) {
+    waiting.done(etcd::MakeError(Error::kTimeout));
+  } else {
+    if (renewal == Renewal::kSaving) {
+      JACO_RARE("lease: a renewal waits for the removal of a saved end");
     } else {
       JACO_RARE("lease: a renewal waits for an expiry or a new leader");
-      waiting_.push_back(std::move(waiting));
     }
+    return false;
+  }
+  return true;
+}
+
+void KeyLeases::AnswerWaiting() {
+  for (Waiting& waiting : std::exchange(waiting_, {})) {
+    if (!Answer(waiting)) waiting_.push_back(std::move(waiting));
   }
 }
 
@@ -164,6 +178,8 @@ void KeyLeases::Arm() {
   if (!waiting_.empty() || !undecided_.empty()) {
     next = std::min(next, now + kRetry);
   }
+  if (lessor_.size() > 0 && hooks_.may_save_times())
+    next = std::min(next, std::max(find_idle_at_, now));
   if (next == Instant::Never() || (timer_ != 0 && timer_at_ <= next)) return;
   env_.loop->Cancel(timer_);
   timer_at_ = next;
@@ -173,6 +189,11 @@ void KeyLeases::Arm() {
 void KeyLeases::OnTimer() {
   timer_ = 0;
   if (leads_) EndLeases();
+  if (const Instant now = env_.clock->Now(); now >= find_idle_at_) {
+    find_idle_at_ = now + kFindIdleEvery;
+    if (hooks_.may_save_times()) lessor_.FindIdle(now);
+  }
+  SaveTimes();
   AnswerWaiting();
   OnMachine(machine_);
   Arm();
@@ -182,8 +203,11 @@ void KeyLeases::EndLeases() {
   const Instant now = env_.clock->Now();
   if (now < retry_at_) return;
   std::vector<kv::LeaseId> ids = lessor_.TakeEnded(now);
-  if (const raft::Raft* raft = hooks_.core()) {
-    DropRevokedLeases(*raft, machine_, ids);
+  if (const raft::Raft* raft = hooks_.core(); raft != nullptr && !ids.empty()) {
+    for (const kv::LeaseId id : RevokedLeases(*raft, machine_)) {
+      JACO_RARE("lease: an expiry is due while a revocation is pending");
+      std::erase(ids, id);
+    }
   }
   if (ids.empty()) return;
   kv::Command command;
@@ -199,6 +223,42 @@ void KeyLeases::EndLeases() {
     retry_at_ = env_.clock->Now() + kRetry;
     Arm();
   });
+}
+
+// ---- The lease clock.
+
+void KeyLeases::SaveTimes() {
+  const raft::Raft* raft = hooks_.core();
+  const Instant now = env_.clock->Now();
+  const bool is_due =
+      lessor_.has_unsaved() || (lessor_.has_saved() && now >= save_clock_at_);
+  if (!leads_ || raft == nullptr || !is_due || is_saving_ ||
+      now < save_retry_at_)
+    return;
+  kv::LeaseTimes times = lessor_.TakeTimes(now);
+  kv::Command command;
+  kv::LeaseTimes& proposed = *command.mutable_lease_times();
+  proposed.set_term(term_.value());
+  proposed.set_clock_us(times.clock_us());
+  const std::set<kv::LeaseId> revoked = RevokedLeases(*raft, machine_);
+  for (const kv::LeaseTimes::End& end : times.ends()) {
+    if (end.end_us() == 0 || !revoked.contains(end.id()))
+      *proposed.add_ends() = end;
+  }
+  is_saving_ = true;
+  save_clock_at_ = now + kSaveClockEvery;
+  hooks_.propose(std::move(command),
+                 [this, term = term_,
+                  times = std::move(times)](const absl::Status& status) {
+                   if (term != term_) return;
+                   is_saving_ = false;
+                   if (!status.ok())
+                     save_retry_at_ = env_.clock->Now() + kRetry;
+                   lessor_.OnTimesDone(times, status.ok(), env_.clock->Now());
+                   AnswerWaiting();
+                   SaveTimes();
+                   Arm();
+                 });
 }
 
 }  // namespace jaco::server

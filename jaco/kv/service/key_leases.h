@@ -1,6 +1,7 @@
 // Lease management on the leader. Renews leases for clients of any server, and
 // expires leases with a command that takes effect only if it is logged in the
-// term that proposed it.
+// term that proposed it. Saves the remaining time of idle leases for the next
+// leader.
 
 #ifndef JACO_KV_SERVICE_KEY_LEASES_H_
 #define JACO_KV_SERVICE_KEY_LEASES_H_
@@ -35,7 +36,18 @@ class KeyLeases {
   // The maximum number of waiting keep-alives.
   static constexpr size_t kWaitingMax = 10'000;
 
+  // How often idle leases are looked for, and how often the lease clock is
+  // saved while there are any. An election adds up to the latter to a lease.
+  static constexpr Duration kFindIdleEvery = Seconds(1);
+  static constexpr Duration kSaveClockEvery = Seconds(5);
+
+  struct Listed {
+    std::vector<kv::GrantedLease> leases;
+    int64_t clock_us = 0;
+  };
   struct Hooks {
+    // Returns true if all members can apply LeaseTimes.
+    absl::AnyInvocable<bool()> may_save_times;
     // Returns the Raft core, or nullptr if this server is not a member.
     absl::AnyInvocable<const raft::Raft*()> core;
     // Proposes a command. After an error, the command may still be committed.
@@ -44,8 +56,7 @@ class KeyLeases {
         propose;
     // `list` passes all leases to its callback, once the key store has applied
     // every entry that this server has applied so far.
-    using Found =
-        absl::AnyInvocable<void(absl::StatusOr<std::vector<kv::GrantedLease>>)>;
+    using Found = absl::AnyInvocable<void(absl::StatusOr<Listed>)>;
     absl::AnyInvocable<void(Found)> list;
   };
 
@@ -95,11 +106,14 @@ class KeyLeases {
   };
 
   void ListLeases();
-  void Lead(const std::vector<kv::GrantedLease>& leases);
+  void Lead(const Listed& listed);
+  // Returns false if the keep-alive must go on waiting.
+  bool Answer(Waiting& waiting);
   void AnswerWaiting();
   void Arm();
   void OnTimer();
   void EndLeases();
+  void SaveTimes();
 
   const env::Environment env_;
   const Duration grace_;
@@ -110,7 +124,11 @@ class KeyLeases {
   raft::LogIndex machine_;
   std::vector<Waiting> waiting_;
   std::vector<Undecided> undecided_;
-  Instant retry_at_;  // No expiry is proposed before this time.
+  Instant retry_at_;        // No expiry is proposed before this time.
+  bool is_saving_ = false;  // True while LeaseTimes are being proposed.
+  Instant find_idle_at_;
+  Instant save_clock_at_;
+  Instant save_retry_at_;
   env::TimerId timer_ = 0;
   Instant timer_at_;
 };

@@ -122,8 +122,10 @@ LocalStore::Hooks ReplicatedKv::StoreHooks() {
 }
 
 KeyLeases::Hooks ReplicatedKv::LeaseHooks() {
-  using Granted = std::vector<kv::GrantedLease>;
+  using Granted = KeyLeases::Listed;
   return {
+      .may_save_times =
+          [this] { return node_->state().Has(fsm::Feature::kLeaseClock); },
       .core = [this] { return node_->raft(); },
       .propose =
           [this](kv::Command command,
@@ -142,12 +144,15 @@ KeyLeases::Hooks ReplicatedKv::LeaseHooks() {
                 [](ReadContext store,
                    int64_t) -> absl::StatusOr<std::optional<Granted>> {
                   Granted all;
+                  all.clock_us = store.machine.leases().clock_us();
                   // Only the source expires the leases of a store that follows
                   // it.
                   if (store.machine.importer().following()) return all;
                   for (const auto& [id, lease] :
                        store.machine.leases().leases()) {
-                    all.push_back({id, lease.ttl_seconds});
+                    all.leases.push_back({.id = id,
+                                          .ttl_seconds = lease.ttl_seconds,
+                                          .end_us = lease.end_us});
                   }
                   return all;
                 },

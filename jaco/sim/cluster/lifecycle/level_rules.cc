@@ -27,6 +27,7 @@ namespace {
 uint32_t LevelOfKeyCommand(absl::string_view payload) {
   kv::Command command;
   command.ParseFromString(std::string(payload));
+  if (command.has_lease_times()) return 10;
   if (command.has_group()) return 9;
   return command.has_import_step() || command.has_skip_lost_revisions() ||
                  command.unlimited_operations()

@@ -68,6 +68,8 @@ void CallChecker::OnCommitted(const raft::Entry& entry, Instant now) {
 void CallChecker::OnCommand(const std::shared_ptr<const kv::Command>& shared,
                             raft::EntryId id, Instant now) {
   const kv::Command& command = *shared;
+  // Clients see these only in how long leases last, which `promises_` checks.
+  if (command.has_lease_times()) return;
   const State before = model_.latest();
   const Outcome outcome = model_.Apply(command, id, now);
   const State& after = model_.latest();
