@@ -56,6 +56,21 @@ bool Covers(std::vector<kv::KeyRange> ranges, const kv::KeyRange& wanted) {
   return false;
 }
 
+std::vector<kv::KeyRange> AllowedRanges(const fsm::ClusterState& state,
+                                        const Account& account, KeyUse use) {
+  const auto& roles = state.Get<RoleState>().roles();
+  std::vector<kv::KeyRange> allowed;
+  for (const std::string& name : account.roles) {
+    const auto role = roles.find(name);
+    if (role == roles.end()) continue;
+    for (const KeyPermission& permission : role->second.permissions()) {
+      if (!Allows(permission, use)) continue;
+      allowed.push_back(kv::RangeOf(permission.key(), permission.range_end()));
+    }
+  }
+  return allowed;
+}
+
 }  // namespace
 
 Account FindAccount(const fsm::ClusterState& state, const std::string& name) {
@@ -105,17 +120,16 @@ std::string CheckAuthToken(const fsm::ClusterState& state,
 bool MayUse(const fsm::ClusterState& state, const Account& account, KeyUse use,
             const kv::KeyRange& range) {
   if (HasRole(account, RoleState::kRootRole) || kv::IsEmpty(range)) return true;
-  const auto& roles = state.Get<RoleState>().roles();
-  std::vector<kv::KeyRange> allowed;
-  for (const std::string& name : account.roles) {
-    const auto role = roles.find(name);
-    if (role == roles.end()) continue;
-    for (const KeyPermission& permission : role->second.permissions()) {
-      if (!Allows(permission, use)) continue;
-      allowed.push_back(kv::RangeOf(permission.key(), permission.range_end()));
-    }
-  }
-  return Covers(std::move(allowed), range);
+  return Covers(AllowedRanges(state, account, use), range);
+}
+
+std::vector<kv::KeyRange> ForbiddenRanges(const fsm::ClusterState& state,
+                                          const Account& account, KeyUse use) {
+  if (HasRole(account, RoleState::kRootRole)) return {};
+  kv::KeyRangeSet keys;
+  for (const kv::KeyRange& range : AllowedRanges(state, account, use))
+    keys.Add(range);
+  return keys.Add({.begin = ""});
 }
 
 }  // namespace jaco::server

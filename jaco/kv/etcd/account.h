@@ -42,6 +42,9 @@ std::string CheckAuthToken(const fsm::ClusterState& state,
 enum class KeyUse { kRead, kWrite };
 bool MayUse(const fsm::ClusterState& state, const Account& account, KeyUse use,
             const kv::KeyRange& range);
+// Returns the keys that they do not allow, in key order.
+std::vector<kv::KeyRange> ForbiddenRanges(const fsm::ClusterState& state,
+                                          const Account& account, KeyUse use);
 
 }  // namespace jaco::server
 

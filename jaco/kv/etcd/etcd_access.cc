@@ -1,14 +1,18 @@
 #include "jaco/kv/etcd/etcd_access.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "google/protobuf/message.h"
 #include "jaco/auth/role/role_state.h"
+#include "jaco/base/check.h"
 #include "jaco/kv/etcd/account.h"
 #include "jaco/kv/etcd/required_permissions.h"
 #include "jaco/kv/mvcc/key_range.h"
@@ -90,16 +94,7 @@ void EtcdAccess::Authorize(const std::shared_ptr<PendingRequest>& query) {
   if (!rights.ok() || HasRole(AccountOf(*query), RoleState::kRootRole)) {
     return query->done(rights);
   }
-  if (!query->needs.reads_all_leases) return AuthorizeLeases(query, 0);
-  keys_->Leases(
-      [this,
-       query](const absl::StatusOr<etcdserverpb::LeaseLeasesResponse>& leases) {
-        if (!leases.ok()) return query->done(leases.status());
-        for (const etcdserverpb::LeaseStatus& lease : leases->leases()) {
-          query->needs.read_leases.push_back(lease.id());
-        }
-        AuthorizeLeases(query, 0);
-      });
+  AuthorizeLeases(query);
 }
 
 absl::Status EtcdAccess::CheckPermissions(
@@ -125,37 +120,30 @@ absl::Status EtcdAccess::CheckPermissions(
   return may_all ? absl::OkStatus() : denied;
 }
 
-void EtcdAccess::AuthorizeLeases(const std::shared_ptr<PendingRequest>& query,
-                                 size_t next) {
+// Looks for a forbidden key instead of checking each key, because a lease may
+// have millions.
+void EtcdAccess::AuthorizeLeases(const std::shared_ptr<PendingRequest>& query) {
   const RequiredPermissions& needs = query->needs;
-  const size_t reads = needs.read_leases.size();
-  if (next == reads + needs.written_leases.size()) {
-    // All leases have passed. Check the caller again, because the password or
-    // the permissions may have changed during the lease lookups.
-    const bool has_waited = next > 0 || needs.reads_all_leases;
-    return query->done(has_waited ? CheckCaller(*query) : absl::OkStatus());
-  }
-  const KeyUse use = next < reads ? KeyUse::kRead : KeyUse::kWrite;
-  etcdserverpb::LeaseTimeToLiveRequest request;
-  request.set_id(next < reads ? needs.read_leases[next]
-                              : needs.written_leases[next - reads]);
-  request.set_keys(true);
-  keys_->TimeToLive(
-      std::move(request),
-      [this, query, next, use](
-          const absl::StatusOr<etcdserverpb::LeaseTimeToLiveResponse>& lease) {
-        if (!lease.ok()) return query->done(lease.status());
-        const Account account = AccountOf(*query);
-        const bool may_all =
-            std::all_of(lease->keys().begin(), lease->keys().end(),
-                        [&](const std::string& key) {
-                          return MayUse(accounts_->state(), account, use,
-                                        kv::RangeOf(key, ""));
-                        });
-        if (!may_all) {
-          return query->done(MakeError(Error::kPermissionDenied));
-        }
-        AuthorizeLeases(query, next + 1);
+  const bool writes = !needs.written_leases.empty();
+  const bool reads = needs.reads_all_leases || !needs.read_leases.empty();
+  if (!writes && !reads) return query->done(absl::OkStatus());
+  JACO_CHECK(writes != reads);
+  const auto forbidden = [this, query,
+                          use = writes ? KeyUse::kWrite : KeyUse::kRead] {
+    return ForbiddenRanges(accounts_->state(), AccountOf(*query), use);
+  };
+  std::optional<std::vector<int64_t>> leases;
+  if (!needs.reads_all_leases)
+    leases = writes ? needs.written_leases : needs.read_leases;
+  keys_->LeasesHaveKeyIn(
+      std::move(leases), forbidden(),
+      [this, query, forbidden,
+       asked = forbidden()](const absl::StatusOr<bool>& found) {
+        if (!found.ok()) return query->done(found.status());
+        // The password or the permissions may have changed in the meantime.
+        if (forbidden() != asked) return Authorize(query);
+        query->done(*found ? MakeError(Error::kPermissionDenied)
+                           : CheckCaller(*query));
       });
 }
 

@@ -47,9 +47,8 @@ class EtcdAccess final : public Access {
   void Authorize(const std::shared_ptr<PendingRequest>& query);
   absl::Status CheckPermissions(const Account& account,
                                 const RequiredPermissions& needs) const;
-  // Looks up and checks the keys attached to each lease, one lease at a time.
-  void AuthorizeLeases(const std::shared_ptr<PendingRequest>& query,
-                       size_t next);
+  // Checks the keys that are attached to the leases of the request.
+  void AuthorizeLeases(const std::shared_ptr<PendingRequest>& query);
 
   AccountStore* const accounts_;
   KvService* const keys_;

@@ -1,5 +1,6 @@
 #include "jaco/kv/mvcc/lease_table.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/endian.h"
 #include "jaco/base/hash.h"
+#include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
@@ -118,6 +120,23 @@ absl::Status LeaseTable::Load(Store& rows) {
 const Lease* LeaseTable::Find(LeaseId id) const {
   const auto lease = leases_.find(id);
   return lease == leases_.end() ? nullptr : &lease->second;
+}
+
+bool LeaseTable::HasKeyIn(const std::optional<std::vector<LeaseId>>& ids,
+                          const std::vector<KeyRange>& ranges) const {
+  const auto has_key = [&ranges](const Lease* lease) {
+    return lease != nullptr &&
+           std::ranges::any_of(ranges, [lease](const KeyRange& range) {
+             const auto key = lease->keys.lower_bound(range.begin);
+             return key != lease->keys.end() && Contains(range, *key);
+           });
+  };
+  if (!ids.has_value()) {
+    return std::ranges::any_of(
+        leases_, [&](const auto& lease) { return has_key(&lease.second); });
+  }
+  return std::ranges::any_of(*ids,
+                             [&](LeaseId id) { return has_key(Find(id)); });
 }
 
 void LeaseTable::Grant(LeaseId id, int64_t ttl_seconds,

@@ -50,6 +50,11 @@ class LeaseTable {
   // the next non-const call.
   const Lease* Find(LeaseId id) const;
 
+  // Returns true if one of the leases `ids`, or any lease if that is nullopt,
+  // has a key in one of `ranges`.
+  bool HasKeyIn(const std::optional<std::vector<LeaseId>>& ids,
+                const std::vector<KeyRange>& ranges) const;
+
   int64_t clock_us() const { return clock_us_; }  // See LeaseTimes.
 
   // Returns a hash of the leases, excluding their keys and times.

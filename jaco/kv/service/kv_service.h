@@ -5,8 +5,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -78,6 +80,10 @@ class KvService {
   virtual void TimeToLive(etcdserverpb::LeaseTimeToLiveRequest request,
                           Done<etcdserverpb::LeaseTimeToLiveResponse> done) = 0;
   virtual void Leases(Done<etcdserverpb::LeaseLeasesResponse> done) = 0;
+  // Evaluates kv::LeaseTable::HasKeyIn linearizably.
+  virtual void LeasesHaveKeyIn(std::optional<std::vector<int64_t>> leases,
+                               std::vector<kv::KeyRange> ranges,
+                               Done<bool> done) = 0;
 
   // Returns a response header for the state that this server has applied.
   virtual etcdserverpb::ResponseHeader header() const = 0;

@@ -83,6 +83,9 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   void TimeToLive(etcdserverpb::LeaseTimeToLiveRequest request,
                   Done<etcdserverpb::LeaseTimeToLiveResponse> done) override;
   void Leases(Done<etcdserverpb::LeaseLeasesResponse> done) override;
+  void LeasesHaveKeyIn(std::optional<std::vector<int64_t>> leases,
+                       std::vector<kv::KeyRange> ranges,
+                       Done<bool> done) override;
   void Defragment(absl::AnyInvocable<void(absl::Status)> done) override;
   etcdserverpb::ResponseHeader header() const override;
   // See SpaceGuard.

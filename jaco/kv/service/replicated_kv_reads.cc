@@ -166,6 +166,21 @@ void ReplicatedKv::Leases(Done<etcdserverpb::LeaseLeasesResponse> done) {
       /*serializable=*/false);
 }
 
+void ReplicatedKv::LeasesHaveKeyIn(std::optional<std::vector<int64_t>> leases,
+                                   std::vector<kv::KeyRange> ranges,
+                                   Done<bool> done) {
+  store_.reads().Submit(
+      MakePendingRead<bool>(
+          [leases = std::move(leases), ranges = std::move(ranges)](
+              ReadContext store,
+              int64_t) -> absl::StatusOr<std::optional<bool>> {
+            return std::optional<bool>(
+                store.machine.leases().HasKeyIn(leases, ranges));
+          },
+          std::move(done)),
+      /*serializable=*/false);
+}
+
 void ReplicatedKv::ReadImportStatus(Done<kv::ImportStatus> done) {
   using Response = kv::ImportStatus;
   SubmitKeyRead(MakePendingRead<Response>(

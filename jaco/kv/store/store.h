@@ -69,6 +69,8 @@ inline constexpr absl::string_view kBulkMetadataPrefix = "bulk/";
 struct KeyRange {
   std::string begin;
   std::optional<std::string> end;  // nullopt means no upper bound.
+
+  friend bool operator==(const KeyRange&, const KeyRange&) = default;
 };
 
 // An atomic write of at most one revision. A log entry usually produces one

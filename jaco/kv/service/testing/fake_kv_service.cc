@@ -285,4 +285,12 @@ void FakeKvService::Leases(Done<etcdserverpb::LeaseLeasesResponse> done) {
   Answer<Response>(std::move(response), std::move(done));
 }
 
+void FakeKvService::LeasesHaveKeyIn(std::optional<std::vector<int64_t>> leases,
+                                    std::vector<kv::KeyRange> ranges,
+                                    Done<bool> done) {
+  if (!failure_.ok()) return Answer<bool>(failure_, std::move(done));
+  Answer<bool>(store_.machine().leases().HasKeyIn(leases, ranges),
+               std::move(done));
+}
+
 }  // namespace jaco::server::testing

@@ -67,6 +67,9 @@ class FakeKvService final : public KvService {
   void TimeToLive(etcdserverpb::LeaseTimeToLiveRequest request,
                   Done<etcdserverpb::LeaseTimeToLiveResponse> done) override;
   void Leases(Done<etcdserverpb::LeaseLeasesResponse> done) override;
+  void LeasesHaveKeyIn(std::optional<std::vector<int64_t>> leases,
+                       std::vector<kv::KeyRange> ranges,
+                       Done<bool> done) override;
 
   etcdserverpb::ResponseHeader header() const override;
 
