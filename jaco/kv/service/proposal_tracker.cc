@@ -24,9 +24,9 @@ constexpr char kProposalIdTag = kv::Command::kProposalIdFieldNumber << 3 | 1;
 constexpr size_t kProposalIdBytes = 1 + sizeof(uint64_t);
 
 // Puts the ID first, so that it can be read without parsing the command.
-std::string EncodeProposal(uint64_t id, const kv::Command& command) {
-  std::string bytes =
-      fsm::BeginKeysCommand(kProposalIdBytes + command.ByteSizeLong());
+std::string EncodeProposal(uint64_t id, const kv::Command& command,
+                           size_t size) {
+  std::string bytes = fsm::BeginKeysCommand(kProposalIdBytes + size);
   bytes.push_back(kProposalIdTag);
   AppendLittleEndian(id, &bytes);
   command.AppendToString(&bytes);
@@ -49,9 +49,59 @@ absl::Status UnknownOutcomeError() {
                    "effect, or take effect later");
 }
 
+absl::Status QueueFullError() {
+  return MakeError(ErrorCode::kRateLimited,
+                   "too many writes are waiting to be forwarded to the leader; "
+                   "try again later");
+}
+
 }  // namespace
 
+bool ProposalTracker::Forwards() const {
+  const raft::Raft* raft = node_->raft();
+  return raft != nullptr && raft->leader() != raft::kNoNode &&
+         raft->leader() != raft->id();
+}
+
+// Leaves room for the other commands and calls of this server.
+bool ProposalTracker::MayForward(size_t bytes) const {
+  const size_t limit = node_->options().limits.forward_bytes;
+  return forwarded_bytes_ == 0 || forwarded_bytes_ + bytes <= limit - limit / 8;
+}
+
 void ProposalTracker::Propose(const kv::Command& command, WriteDone done) {
+  const size_t bytes = command.ByteSizeLong();
+  if (!Forwards() || (queued_.empty() && MayForward(bytes))) {
+    return Start(command, bytes, std::move(done));
+  }
+  const env::Environment& environment = node_->env();
+  if (queued_bytes_ + bytes > queued_bytes_max_) {
+    return PostError(*environment.loop, QueueFullError(), std::move(done));
+  }
+  queued_bytes_ += bytes;
+  queued_.push_back(
+      {command, bytes,
+       environment.clock->Now() + node_->options().limits.propose_timeout,
+       std::move(done)});
+}
+
+// Commands wait only while others are forwarded, and each of those ends in
+// time.
+void ProposalTracker::StartQueued() {
+  while (!queued_.empty() && MayForward(queued_.front().bytes)) {
+    Queued next = std::move(queued_.front());
+    queued_.pop_front();
+    queued_bytes_ -= next.bytes;
+    if (node_->env().clock->Now() < next.deadline) {
+      Start(next.command, next.bytes, std::move(next.done));
+    } else {
+      PostError(*node_->env().loop, QueueFullError(), std::move(next.done));
+    }
+  }
+}
+
+void ProposalTracker::Start(const kv::Command& command, size_t bytes,
+                            WriteDone done) {
   const env::Environment& environment = node_->env();
   if (absl::Status serving = node_->CheckServing(); !serving.ok()) {
     return PostError(*environment.loop, std::move(serving), std::move(done));
@@ -66,14 +116,23 @@ void ProposalTracker::Propose(const kv::Command& command, WriteDone done) {
       Proposal{.term = raft.term(),
                .deadline = environment.clock->Now() +
                            node_->options().limits.propose_timeout,
-               .forwarded =
-                   raft.leader() != raft::kNoNode && raft.leader() != raft.id(),
+               .forwarded = Forwards(),
                .changes_leases =
                    command.has_lease_grant() || command.has_lease_revoke(),
                .done = std::move(done)});
+  if (Forwards()) {
+    forwarded_.emplace_hint(forwarded_.end(), id, bytes);
+    forwarded_bytes_ += bytes;
+  }
   node_->ProposeToSecond(
-      EncodeProposal(id, command), [this, id, is_group = command.has_group()](
-                                       const absl::StatusOr<Applied>& reply) {
+      EncodeProposal(id, command, bytes),
+      [this, id,
+       is_group = command.has_group()](const absl::StatusOr<Applied>& reply) {
+        if (const auto answered = forwarded_.extract(id)) {
+          forwarded_bytes_ -= answered.mapped();
+          if (!queued_.empty())
+            node_->env().loop->Post([this] { StartQueued(); });
+        }
         if (!reply.ok()) return OnResponse(id, reply.status());
         if (!is_group) return OnResponse(id, DecodeResults(*reply));
         // Only the local store has the results, so keep waiting for it.
@@ -218,6 +277,10 @@ void ProposalTracker::Finish(uint64_t id, absl::StatusOr<WriteResults> result) {
 
 void ProposalTracker::Reset() {
   timer_.Cancel();
+  forwarded_.clear();
+  forwarded_bytes_ = queued_bytes_ = 0;
+  for (Queued& queued : std::exchange(queued_, {}))
+    queued.done(UnknownOutcomeError());
   for (auto& [id, proposal] : std::exchange(proposals_, {})) {
     proposal.done(UnknownOutcomeError());
   }

@@ -4,7 +4,9 @@
 #ifndef JACO_KV_SERVICE_PROPOSAL_TRACKER_H_
 #define JACO_KV_SERVICE_PROPOSAL_TRACKER_H_
 
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 
@@ -26,9 +28,13 @@ namespace jaco::server {
 // precedes that entry or will never be committed.
 class ProposalTracker {
  public:
-  // `node` and `writes` must outlive this object.
-  ProposalTracker(Node* node, PendingWrites* writes)
-      : node_(node), writes_(writes), timer_(node->env().loop) {}
+  // `node` and `writes` must outlive this object. Up to `queued_bytes_max` of
+  // commands wait while a follower forwards as much as it may.
+  ProposalTracker(Node* node, PendingWrites* writes, size_t queued_bytes_max)
+      : node_(node),
+        writes_(writes),
+        queued_bytes_max_(queued_bytes_max),
+        timer_(node->env().loop) {}
 
   // Like Replica::Propose. After no_leader, it is safe to propose the command
   // again.
@@ -57,6 +63,17 @@ class ProposalTracker {
     WriteDone done;
   };
 
+  struct Queued {
+    kv::Command command;
+    size_t bytes = 0;
+    Instant deadline;
+    WriteDone done;
+  };
+
+  bool Forwards() const;
+  bool MayForward(size_t bytes) const;
+  void Start(const kv::Command& command, size_t bytes, WriteDone done);
+  void StartQueued();
   void OnResponse(uint64_t id, absl::StatusOr<WriteResults> response);
   void OnEntry(const raft::Entry& entry);
   void OnLocalResult(uint64_t id, absl::StatusOr<WriteResults> result);
@@ -68,6 +85,12 @@ class ProposalTracker {
 
   Node* const node_;
   PendingWrites* const writes_;
+  const size_t queued_bytes_max_;
+  std::deque<Queued> queued_;
+  size_t queued_bytes_ = 0;
+  // The size of the commands that the leader has not answered, by their IDs.
+  std::map<uint64_t, size_t> forwarded_;
+  size_t forwarded_bytes_ = 0;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Proposal> proposals_;  // By ID, and so also by term.
   raft::LogIndex scanned_;                  // Valid while there are proposals.
