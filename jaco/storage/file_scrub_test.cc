@@ -85,7 +85,7 @@ TEST_F(LogScrubTest, RewritingRepairsALogWithoutEntries) {
   CompactTo(kEntries);
   fs_->FlipBit(Segments().back(), 20, 0);
   ASSERT_PRED1(IsDamage, ScrubLog(*fs_, directory_));
-  ASSERT_TRUE(log_->RewriteIfEmpty().ok());
+  ASSERT_TRUE(log_->ReplaceSegments().ok());
   EXPECT_EQ(ScrubLog(*fs_, directory_), absl::OkStatus());
   log_ = nullptr;
   ASSERT_TRUE(RaftLog::Open(*fs_, TestOptions(), &recovered_).ok());
@@ -94,11 +94,16 @@ TEST_F(LogScrubTest, RewritingRepairsALogWithoutEntries) {
             (raft::HardState{raft::Term(1), raft::NodeId(1)}));
 }
 
-TEST_F(LogScrubTest, ALogWithEntriesIsNotRewritten) {
+TEST_F(LogScrubTest, ReplacingSegmentsKeepsTheEntries) {
   CompactTo(kEntries - 1);
-  const std::vector<std::string> before = Segments();
-  ASSERT_TRUE(log_->RewriteIfEmpty().ok());
-  EXPECT_EQ(Segments(), before);
+  ASSERT_TRUE(log_->ReplaceSegments().ok());
+  const std::vector<std::string> segments = Segments();
+  ASSERT_TRUE(log_->ReplaceSegments().ok());
+  EXPECT_EQ(Segments(), segments);
+  log_ = nullptr;
+  ASSERT_TRUE(RaftLog::Open(*fs_, TestOptions(), &recovered_).ok());
+  ASSERT_FALSE(recovered_.entries.empty());
+  EXPECT_EQ(recovered_.entries.back()->id.index.value(), kEntries);
 }
 
 }  // namespace

@@ -162,10 +162,15 @@ class SegmentedLog final : public RaftLog {
     return status.ok() ? DropOld() : status;
   }
 
-  absl::Status RewriteIfEmpty() override {
+  absl::Status ReplaceSegments() override {
     if (!failed_.ok()) return failed_;
-    if (last_.index.value() == 0 || last_ != start_.raft.last) {
-      return absl::OkStatus();
+    if (last_.index.value() == 0) return absl::OkStatus();
+    if (last_ != start_.raft.last) {
+      // Later entries would keep the only segment in use until it is full.
+      if (writer_->sequence() != start_.first_segment) return absl::OkStatus();
+      return BeginSegment(
+          {start_.raft, start_.first_segment, RepairAbove(last_)}, hard_state_,
+          0);
     }
     return BeginSegment(
         {start_.raft, writer_->sequence() + 1, RepairAbove(last_)}, hard_state_,

@@ -136,9 +136,11 @@ class RaftLog {
   // of Write; after kResourceExhausted the log says the same as before.
   virtual absl::Status CompactTo(const raft::LogStart& start) = 0;
 
-  // If all entries have been compacted away, replaces the remaining segments
-  // with a new one, which repairs them. Errors are those of CompactTo.
-  virtual absl::Status RewriteIfEmpty() = 0;
+  // Begins to replace the segments, which repairs them. If all entries have
+  // been compacted away, that is done at once. Otherwise it makes sure that
+  // compacting the present entries drops the oldest segment. Errors are those
+  // of CompactTo.
+  virtual absl::Status ReplaceSegments() = 0;
 
   // For the recovery of a cluster that has lost its quorum: puts
   // `configuration` into every configuration entry of the log, and where the

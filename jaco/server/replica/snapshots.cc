@@ -259,7 +259,7 @@ void Snapshots::ReplaceLog() {
   if (stopped_) return;
   env_.disk->Submit(
       env::Lane::kLog,
-      [log = log_](env::FileSystem&) { return log->RewriteIfEmpty(); },
+      [log = log_](env::FileSystem&) { return log->ReplaceSegments(); },
       [this](const absl::Status& status) {
         // After a full disk, the next scrub tries again.
         if (stopped_ || absl::IsResourceExhausted(status)) return;

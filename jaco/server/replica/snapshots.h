@@ -68,7 +68,7 @@ class Snapshots {
   // There is no room for the log to go on: all of it goes that nobody needs who
   // answers, and a snapshot is taken to let more of it go.
   void MakeRoom();
-  // Like MakeRoom, and also rewrites a log that has no entries left to drop.
+  // Like MakeRoom, and also lets go of the segment that is being written.
   void ReplaceLog();
   // Takes a snapshot of the applied state, even if there is one already.
   void TakeNow();
