@@ -171,7 +171,7 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
                                             : AvailableMemory(host);
   if (memory.has_value()) FitKeysToMemory(*memory, &options.keys);
   options.keys.memory.part_bytes =
-      static_cast<int64_t>(options.keys.flush_bytes);
+      static_cast<int64_t>(options.keys.flush_bytes / 2);
   return options;
 }
 

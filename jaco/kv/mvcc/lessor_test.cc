@@ -57,6 +57,42 @@ TEST(LessorTest, RetriesExpiriesThatWereNotProposed) {
   EXPECT_EQ(lessor.NextEnd(), At(21));
 }
 
+TEST(LessorTest, SavesOnlyTheEndsOfIdleLeases) {
+  Lessor lessor;
+  lessor.Lead({{1, 60}, {2, 60}}, At(100), Duration(), /*clock_us=*/7);
+  lessor.KeepAlive(2, At(100));
+  lessor.FindIdle(At(109));
+  EXPECT_FALSE(lessor.has_unsaved());
+  lessor.FindIdle(At(129));
+  const LeaseTimes times = lessor.TakeTimes(At(129));
+  EXPECT_EQ(times.clock_us(), 29'000'007);
+  ASSERT_EQ(times.ends_size(), 1);
+  EXPECT_EQ(times.ends(0).id(), 1);
+
+  Lessor next;
+  next.Lead(
+      {{.id = 1, .ttl_seconds = 60, .end_us = times.ends(0).end_us()}, {2, 60}},
+      At(0), Seconds(1), times.clock_us());
+  EXPECT_EQ(next.TimeLeft(1, At(0)), Seconds(32) + Microseconds(1));
+  EXPECT_EQ(next.TimeLeft(2, At(0)), Seconds(61));
+}
+
+TEST(LessorTest, ARenewalWaitsUntilNoSavedEndCanRemain) {
+  Lessor lessor;
+  lessor.Lead({{1, 10}}, At(0), Duration());
+  lessor.FindIdle(At(5));
+  const LeaseTimes saving = lessor.TakeTimes(At(5));
+  EXPECT_EQ(lessor.KeepAlive(1, At(6)), Renewal::kSaving);
+  lessor.OnTimesDone(saving, /*applied=*/true, At(7));
+  lessor.OnTimesDone(lessor.TakeTimes(At(7)), /*applied=*/false, At(12));
+  EXPECT_EQ(lessor.KeepAlive(1, At(12)), Renewal::kSaving);
+  EXPECT_THAT(lessor.TakeEnded(At(12)), IsEmpty());
+  lessor.OnTimesDone(lessor.TakeTimes(At(12)), /*applied=*/true, At(13));
+  EXPECT_EQ(lessor.KeepAlive(1, At(13)), Renewal::kRenewed);
+  EXPECT_FALSE(lessor.has_saved());
+  EXPECT_EQ(lessor.NextEnd(), At(23));
+}
+
 TEST(LessorTest, NewLeaderGivesTheWholeTimeAndTheGrace) {
   Lessor lessor;
   lessor.OnGranted({.id = 9, .ttl_seconds = 1}, At(0));

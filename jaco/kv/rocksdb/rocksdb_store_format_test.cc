@@ -99,10 +99,16 @@ TEST(RocksDbStoreFormatTest, HeaderRoundTripsOrIsRejected) {
   EXPECT_TRUE(storage::IsDamage(DecodeHeader(bytes + "x", "d").status()));
   EXPECT_TRUE(storage::IsDamage(
       DecodeHeader(bytes.substr(0, bytes.size() - 1), "d").status()));
-  ++bytes[8];
-  EXPECT_EQ(DecodeHeader(bytes, "d").status(),
-            absl::FailedPreconditionError(
-                "d: key store format version 2, this build knows only 1"));
+  Header partial = header;
+  partial.partial_changes = 3;
+  EXPECT_EQ(*DecodeHeader(EncodeHeader(partial), "d"), partial);
+  EXPECT_EQ(bytes[8], 1);
+  EXPECT_EQ(EncodeHeader(partial)[8], 2) << "which earlier releases refuse";
+  bytes[8] = 3;
+  EXPECT_EQ(
+      DecodeHeader(bytes, "d").status(),
+      absl::FailedPreconditionError(
+          "d: key store format version 3, this build knows only 1 and 2"));
 }
 
 }  // namespace

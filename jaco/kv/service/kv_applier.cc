@@ -166,7 +166,7 @@ void KvApplier::Flush(ApplyBatch& batch) {
       !parts_.needs_flush() && !defragment_ && !defragmenting_)
     return;
   const bool is_partial = machine_->has_partial_revision();
-  if (is_partial && parts_.needs_flush() && parts_.needs_space()) {
+  if (is_partial && backend_->WantsFlush() && parts_.needs_space()) {
     JACO_RARE("kv: a deletion waits for the space of its last part");
     defragment_ = true;
   }
@@ -329,23 +329,25 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
   return machine_->AdvanceTo(upto_);
 }
 
-// A part is written only when the previous one is on disk. That bounds both the
-// memory and the disk space of a large revision.
+// Parts do not pile up behind a flush. That bounds both the memory and the disk
+// space of a large revision.
 bool KvApplier::MayStep() const {
   if (!current_.has_value()) {
     return backend_->HasRoom() || IsCompaction(entries_.front());
   }
   if (!machine_->has_partial_revision()) return backend_->HasRoom();
-  return backend_->HasRoom() && !parts_.needs_flush() &&
+  return backend_->HasRoom() && !backend_->WantsFlush() &&
          !backend_->flushing() &&
          !(parts_.needs_space() && (defragment_ || defragmenting_));
 }
 
 absl::Status KvApplier::Step(ApplyBatch& batch) {
-  const uint32_t partial_changes = rows_.partial_changes();
+  const bool was_partial = machine_->has_partial_revision();
   absl::StatusOr<kv::MachineStep> step = machine_->Step(kRowsPerStep);
   if (!step.ok()) return step.status();
-  if (rows_.partial_changes() != partial_changes) parts_.OnPart();
+  if (was_partial && !machine_->has_partial_revision() &&
+      split_entry_ > backend_->durable())
+    parts_.OnLastPart();
   if (step->events != nullptr) Publish(*step->events);
   if (rows_.revision() > published_ && !IsInsideEntry()) {
     hub_->OnStoreReplaced();  // The revision moved without events.

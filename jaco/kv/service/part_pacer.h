@@ -23,12 +23,14 @@ class PartPacer {
     return std::max(limits_.part_bytes, limits_.request_bytes / 2);
   }
 
-  // Call this when the store has more of a revision that is written in parts,
-  // including the last part.
-  void OnPart() { needs_flush_ = true; }
+  // Call this after the last part of a revision of which the disk has a part.
+  // No snapshot can be taken, and no earlier release started, until the next
+  // flush.
+  void OnLastPart() { needs_flush_ = true; }
   // Returns true if a flush should start now.
   bool needs_flush() const { return needs_flush_; }
-  // Returns true if the space of each part must be reclaimed before the next.
+  // Returns true if the space of each flush must be reclaimed before the next
+  // part.
   bool needs_space() const { return lacks_space_; }
 
   // `is_partial` says whether the flush ends in the middle of a revision.
@@ -36,9 +38,9 @@ class PartPacer {
     needs_flush_ = false;
     flushes_part_ = is_partial;
   }
-  // If not even one part fits on the disk, the rest of the revision is tried in
-  // memory, where a compaction can discard the deleted values. If that is too
-  // much for the memory, small parts get another try.
+  // If not even one flush fits on the disk, the rest of the revision is tried
+  // in memory, where a compaction can discard the deleted values. If that is
+  // too much for the memory, small parts get another try.
   void OnDiskFull() {
     if (flushes_part_) avoids_flushes_ = !avoids_flushes_;
   }

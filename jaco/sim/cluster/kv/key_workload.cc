@@ -153,6 +153,7 @@ void KeyWorkload::AskDigest(NodeNumber node) {
        node](const absl::StatusOr<server::ReplicatedKv::StateDigest>& digest) {
         if (comparing_ > 0) --comparing_;
         if (!digest.ok() || !digest->hash.has_value()) return;
+        AfterEvent();  // Some checks run the world without calling this.
         digests_.Check(node, digest->applied, *digest->hash, world_.findings());
       });
 }

@@ -245,14 +245,13 @@ TEST_F(KeysTest, LeasesLiveAsLongAsTheyAreRenewed) {
   ExpectSameEverywhere();
 }
 
-// A new leader resets the lease to its full TTL.
 TEST_F(KeysTest, LeasesSurviveTheirLeader) {
   FoundWithKeys(3);
   EXPECT_EQ(Grant(1, 5, /*ttl=*/6), 6);
   const NodeNumber leader = Leader();
   const auto other = static_cast<NodeNumber>(1 + leader % 3);
   ASSERT_TRUE(Write(other, PutOf("k", "v", 5)).ok());
-  Run(Seconds(4));
+  Run(Seconds(2));
   PowerLoss(leader);
   Run(Seconds(5));
   EXPECT_EQ(All(other).size(), 1u);
