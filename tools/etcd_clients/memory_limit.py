@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """Uses a store that is eight times as large as its servers' memory limit.
 
-Each server runs in a cgroup of its own, which needs root. The disk of /tmp needs
-room for four times the store. Prints the peak of each step, without the page
-cache, which the kernel takes back at the limit.
+Each server runs in a cgroup of its own, which needs root. /tmp needs room for
+four times the store. Prints the peak of each step, without the page cache,
+which the kernel takes back at the limit.
 """
 
 import contextlib
@@ -14,10 +14,10 @@ import time
 from pathlib import Path
 from typing import Any, Iterator, List
 
-import grpc
-from etcd3 import etcdrpc
+import grpc  # type: ignore[import]
+from etcd3 import etcdrpc  # type: ignore[import]
 
-from harness.wait import check, wait
+from harness.wait import Failure, check, wait
 from servers import Server, Servers, parser, program_of
 
 MIB = 1 << 20
@@ -43,8 +43,9 @@ class LimitedServer:
     self.cgroup.mkdir()
     (self.cgroup / limit_file).write_text(str(limit))
     self.launcher = Path(server.data + '.sh')
-    self.launcher.write_text(f'#!/bin/sh -e\necho $$ >{self.cgroup}/cgroup.procs\n'
-                             f'exec {server.program} "$@"\n')
+    self.launcher.write_text(
+        f'#!/bin/sh -e\necho $$ >{self.cgroup}/cgroup.procs\n'
+        f'exec {server.program} "$@"\n')
     self.launcher.chmod(0o755)
     self.channel = grpc.insecure_channel(
         server.url.removeprefix('http://'),
@@ -71,8 +72,9 @@ class LimitedServer:
 
   def check_alive(self) -> None:
     process = self.server.process
-    check(process is None or process.poll() is None,
-          f'{self.server.name} has exited:\n{process and self.server.log()[-2000:]}')
+    if process is not None and process.poll() is not None:
+      raise Failure(f'{self.server.name} has exited with {process.poll()}:\n' +
+                    self.server.log()[-2000:])
 
   def count(self) -> int:
     """Returns the number of keys, or -1 if the server does not answer."""
@@ -160,7 +162,7 @@ class Drill:
           key=b'k%09d' % key, range_end=b'l', limit=page).SerializeToString(),
           STEP_SECONDS) for key in range(first, first + 16 * page, page)]
       total += sum(call.result() for call in calls)
-    check(total > self.keys * len(self.value), f'only {total} bytes were listed')
+    check(total > self.keys * len(self.value), f'listed {total} bytes')
 
   def snapshot(self) -> None:
     path = self.first.server.data + '.db'

@@ -73,6 +73,9 @@ void FitKeysToMemory(int64_t budget, kv::RocksDbStoreOptions* keys) {
   budget = std::max(budget, kMemoryBudgetMin);
   const auto bytes = static_cast<size_t>(budget);
   keys->db.cache_bytes = std::min(keys->db.cache_bytes, bytes / 8);
+  // Table files and log segments do not shrink, so neither may the disk
+  // reserve.
+  keys->free_bytes_to_open = 2 * uint64_t{keys->flush_bytes};
   keys->flush_bytes = std::min(keys->flush_bytes, bytes / 64);
   keys->waiting_bytes_max = 3 * keys->flush_bytes;
   kv::MemoryLimits& memory = keys->memory;

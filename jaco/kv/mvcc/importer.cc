@@ -342,6 +342,8 @@ void Importer::ImportLease(LeaseId id, int64_t ttl_seconds,
     leases_.Grant(id, ttl_seconds, &write.notes);
   } else if (following() || known->ttl_seconds == kPlaceholderTtlSeconds) {
     leases_.SetTtl(id, ttl_seconds, &write.notes);
+  } else if (known->end_us != 0) {
+    leases_.SetTtl(id, known->ttl_seconds, &write.notes);  // Removes that end.
   }
 }
 

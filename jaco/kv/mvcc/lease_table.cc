@@ -171,6 +171,13 @@ void LeaseTable::SetTimes(const LeaseTimes& times,
   }
 }
 
+void LeaseTable::RemoveEnds(std::vector<MetadataEdit>* notes) {
+  for (auto& [id, lease] : leases_) {
+    if (std::exchange(lease.end_us, 0) != 0)
+      notes->push_back({.name = WithNumber(kEndPrefix, id)});
+  }
+}
+
 void LeaseTable::End(LeaseId id, std::vector<MetadataEdit>* notes) {
   const auto lease = leases_.find(id);
   JACO_CHECK_MSG(lease != leases_.end() && lease->second.keys.empty(), "lease ",

@@ -67,6 +67,8 @@ class LeaseTable {
               std::vector<MetadataEdit>* notes);
   // Ignores the leases that do not exist.
   void SetTimes(const LeaseTimes& times, std::vector<MetadataEdit>* notes);
+  // Removes all saved ends, because later renewals may have been lost.
+  void RemoveEnds(std::vector<MetadataEdit>* notes);
   // Removes a lease, which must have no keys attached.
   void End(LeaseId id, std::vector<MetadataEdit>* notes);
   // Moves the changed key from its previous lease, if any, to its new lease, if

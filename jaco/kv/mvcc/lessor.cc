@@ -167,11 +167,11 @@ LeaseTimes Lessor::TakeTimes(Instant now) {
   return times;
 }
 
-void Lessor::OnTimesDone(const LeaseTimes& times, bool applied, Instant now) {
+void Lessor::OnTimesDone(const LeaseTimes& times, bool committed, Instant now) {
   for (const LeaseTimes::End& end : times.ends()) {
     const auto lease = leases_.find(end.id());
     if (lease == leases_.end() || lease->second.saved == Saved::kNo) continue;
-    if (!applied) {
+    if (!committed) {
       unsaved_.insert(end.id());
     } else if (end.end_us() == 0 && lease->second.saved == Saved::kRemoving) {
       lease->second.saved = Saved::kNo;

@@ -93,8 +93,8 @@ class Lessor {
   bool has_saved() const { return saved_ > 0; }
   // Returns the lease clock and the next ends to save or to remove.
   LeaseTimes TakeTimes(Instant now);
-  // Reports whether `times` are known to be applied.
-  void OnTimesDone(const LeaseTimes& times, bool applied, Instant now);
+  // Reports whether `times` are known to be committed.
+  void OnTimesDone(const LeaseTimes& times, bool committed, Instant now);
 
  private:
   enum class Saved : uint8_t {

@@ -83,11 +83,11 @@ TEST(LessorTest, ARenewalWaitsUntilNoSavedEndCanRemain) {
   lessor.FindIdle(At(5));
   const LeaseTimes saving = lessor.TakeTimes(At(5));
   EXPECT_EQ(lessor.KeepAlive(1, At(6)), Renewal::kSaving);
-  lessor.OnTimesDone(saving, /*applied=*/true, At(7));
-  lessor.OnTimesDone(lessor.TakeTimes(At(7)), /*applied=*/false, At(12));
+  lessor.OnTimesDone(saving, /*committed=*/true, At(7));
+  lessor.OnTimesDone(lessor.TakeTimes(At(7)), /*committed=*/false, At(12));
   EXPECT_EQ(lessor.KeepAlive(1, At(12)), Renewal::kSaving);
   EXPECT_THAT(lessor.TakeEnded(At(12)), IsEmpty());
-  lessor.OnTimesDone(lessor.TakeTimes(At(12)), /*applied=*/true, At(13));
+  lessor.OnTimesDone(lessor.TakeTimes(At(12)), /*committed=*/true, At(13));
   EXPECT_EQ(lessor.KeepAlive(1, At(13)), Renewal::kRenewed);
   EXPECT_FALSE(lessor.has_saved());
   EXPECT_EQ(lessor.NextEnd(), At(23));

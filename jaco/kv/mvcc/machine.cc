@@ -41,6 +41,10 @@ namespace {
 using etcd::Error;
 using etcd::MakeError;
 
+// The metadata record with the term and index of the entry whose revision is
+// partly written.
+constexpr absl::string_view kPartialEntryName = "partial_entry";
+
 absl::Status UnknownCommandError() {
   return absl::UnimplementedError(
       "the log has a command that this version does not know");
@@ -87,6 +91,14 @@ absl::Status Machine::Load() {
       rows_.ScanMetadata(kContentMetadataName, load_content);
   if (!read.ok()) return read;
   if (!sound) return absl::DataLossError("the key store's digest is corrupt");
+  const absl::Status found = rows_.ScanMetadata(
+      kPartialEntryName, [this](absl::string_view, absl::string_view value) {
+        ByteReader reader(value);
+        partial_entry_.term = raft::Term(reader.Read<uint64_t>());
+        partial_entry_.index = raft::LogIndex(reader.Read<uint64_t>());
+        return false;
+      });
+  if (!found.ok()) return found;
   if (absl::Status s = importer_.Load(); !s.ok()) return s;
   return leases_.Load(rows_);
 }
@@ -98,6 +110,7 @@ void Machine::Begin(raft::LogIndex index, raft::Term term, Command command) {
   command_ = std::move(command);
   index_ = index;
   term_ = term;
+  NewAnswer();
   next_expired_ = 0;
 }
 
@@ -209,7 +222,7 @@ absl::StatusOr<MachineStep> Machine::Run(const Command& command,
 absl::StatusOr<MachineStep> Machine::Put(
     const etcdserverpb::PutRequest& request) {
   WriteTxn txn(rows_);
-  AnswerSize size{.kept_bytes_max = kept_answer_bytes_};
+  AnswerSize& size = NewAnswer();
   Operations operations(txn, leases_, size);
   absl::Status status = operations.CheckLease(request);
   if (status.ok()) status = operations.CheckKept(request);
@@ -251,7 +264,7 @@ absl::StatusOr<MachineStep> Machine::Transact(Execute execute,
                                               int64_t rows_max) {
   if (!pending_.has_value() && !has_partial_revision()) {
     WriteTxn txn(rows_, PartBytes());
-    AnswerSize size{.kept_bytes_max = kept_answer_bytes_};
+    AnswerSize& size = NewAnswer();
     absl::StatusOr<Response> response = execute(rows_, txn, size);
     if (!txn.is_too_large()) {
       if (!response.ok()) return response.status();
@@ -265,7 +278,7 @@ absl::StatusOr<MachineStep> Machine::Transact(Execute execute,
     CompleteRevisions rows(rows_);
     PendingChanges pending;
     WriteTxn txn(rows, &pending);
-    AnswerSize size{.kept_bytes_max = kept_answer_bytes_};
+    AnswerSize& size = NewAnswer();
     absl::StatusOr<Response> response = execute(rows, txn, size);
     if (!response.ok()) return response.status();
     pending_ = std::move(pending);
@@ -377,8 +390,9 @@ absl::StatusOr<MachineStep> Machine::Skip(const SkipLostRevisions& skip) {
   if (!needed.ok()) return needed.status();
   Revision revision = rows_.revision();
   if (*needed) {
-    const auto written =
-        Write({}, {EpochMetadata(skip.epoch())}, Part::kBeforeJump);
+    std::vector<MetadataEdit> notes = {EpochMetadata(skip.epoch())};
+    leases_.RemoveEnds(&notes);
+    const auto written = Write({}, std::move(notes), Part::kBeforeJump);
     if (!written.ok()) return written.status();
     revision = RevisionAfterLoss(revision, skip.time_unix_us());
   }
@@ -411,9 +425,16 @@ absl::StatusOr<SharedEvents> Machine::WritePending(int64_t rows_max, Part part,
   for (const Change& change : changes) leases_.Take(change, &notes);
   if (!*all) {
     JACO_RARE("kv: a revision is written in parts");
+    partial_entry_ = {term_, index_};
+    std::string entry;
+    AppendLittleEndian(term_.value(), &entry);
+    AppendLittleEndian(index_.value(), &entry);
+    notes.push_back({std::string(kPartialEntryName), std::move(entry)});
     return Write(std::move(changes), std::move(notes), Part::kPartial);
   }
   pending_.reset();
+  if (has_partial_revision())
+    notes.push_back({.name = std::string(kPartialEntryName)});
   written_changes_ = rows_.partial_changes() + std::ssize(changes);
   if (ended != 0) leases_.End(ended, &notes);
   return Write(std::move(changes), std::move(notes), part);

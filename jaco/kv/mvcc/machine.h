@@ -100,7 +100,7 @@ class Machine {
   void SetPartBytes(int64_t bytes) { part_bytes_ = bytes; }
   // Sets the size of the keys and values above which the result of a command is
   // kAnswerDropped instead of its response.
-  void SetKeptAnswerBytes(int64_t bytes) { kept_answer_bytes_ = bytes; }
+  void SetKeptAnswerBytes(int64_t bytes) { answer_.kept_bytes_max = bytes; }
 
   // Advances applied() past a log entry that is not a key store command.
   absl::Status AdvanceTo(raft::LogIndex index);
@@ -117,6 +117,10 @@ class Machine {
   bool installing() const { return importer_.installing(); }
   // The same for a revision that is partly written.
   bool has_partial_revision() const { return rows_.partial_changes() > 0; }
+  // Returns the entry that must finish that revision.
+  raft::EntryId partial_entry() const { return partial_entry_; }
+  // Returns the size of the keys and values in the last result, if it was kept.
+  int64_t answer_bytes() const { return answer_.is_kept() ? answer_.bytes : 0; }
   const Importer& importer() const { return importer_; }
 
   // Returns a hash of the keys, leases and revision that does not depend on
@@ -168,6 +172,10 @@ class Machine {
                                             LeaseId ended = 0);
   absl::StatusOr<SharedEvents> EndLease(LeaseId id, int64_t rows_max,
                                         Part part);
+  AnswerSize& NewAnswer() {
+    answer_.bytes = 0;
+    return answer_;
+  }
   int64_t PartBytes() const { return in_group_ ? INT64_MAX : part_bytes_; }
   Part LastPart() const { return in_group_ ? Part::kInGroup : Part::kLast; }
   absl::StatusOr<SharedEvents> WriteChanges(std::vector<Change> changes);
@@ -184,7 +192,8 @@ class Machine {
   bool between_entries_ = false;
   bool reports_changes_ = true;
   int64_t part_bytes_ = INT64_MAX;
-  int64_t kept_answer_bytes_ = kAnswerBytesMax;
+  AnswerSize answer_;  // Of the current or last command.
+  raft::EntryId partial_entry_;
 
   // The command that is being applied.
   std::optional<Command> command_;

@@ -1,5 +1,6 @@
 #include "jaco/kv/rocksdb/rocksdb_backend.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -120,7 +121,8 @@ BackendFactory RocksDbBackendFactory(const RocksDbStoreOptions& options) {
   format.check_before_open = &KvDatabase::CheckBeforeOpen;
   // Require space for two flushes, because new files are written before the
   // files that they replace are deleted.
-  format.free_bytes_to_open = 2 * uint64_t{options.flush_bytes};
+  format.free_bytes_to_open =
+      std::max(2 * uint64_t{options.flush_bytes}, options.free_bytes_to_open);
   format.memory = options.memory;
   return format;
 }

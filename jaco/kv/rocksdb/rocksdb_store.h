@@ -58,6 +58,9 @@ struct RocksDbStoreOptions {
   size_t waiting_bytes_max = size_t{192} << 20;
   KvDatabaseOptions db;
   MemoryLimits memory = {};
+  // If this is more than two flushes, it is the free space that reopening
+  // needs.
+  uint64_t free_bytes_to_open = 0;
 };
 
 class RocksDbStore final : public Store {

@@ -63,6 +63,15 @@ bool ParseKeysEntry(const raft::Entry& entry, kv::Command* command) {
   return command->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
+// The field follows the proposal ID. Wire type 2 is that of a message.
+bool IsLeaseTimes(absl::string_view payload) {
+  constexpr size_t kProposalIdBytes = 9;
+  constexpr char kIdTag = kv::Command::kProposalIdFieldNumber << 3 | 1;
+  constexpr char kTag = kv::Command::kLeaseTimesFieldNumber << 3 | 2;
+  return payload.size() > kProposalIdBytes && payload[0] == kIdTag &&
+         payload[kProposalIdBytes] == kTag;
+}
+
 void BatchKeys::Add(KeyEntry& entry) {
   if (!entry.command.has_value() &&
       !ParseKeysEntry(*entry.entry, &entry.command.emplace())) {

@@ -15,6 +15,9 @@ namespace jaco::server {
 // Parses `entry`, which must be a key store command, into `command`. Returns
 // false if this build cannot parse it.
 bool ParseKeysEntry(const raft::Entry& entry, kv::Command* command);
+// Returns true if the payload of a key store command is LeaseTimes. Reads only
+// its first bytes.
+bool IsLeaseTimes(absl::string_view payload);
 
 // Takes a key and the size of the value that is written to it, if any.
 using VisitKey = absl::FunctionRef<void(absl::string_view, size_t)>;

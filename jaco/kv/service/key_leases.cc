@@ -56,7 +56,7 @@ void KeyLeases::Resign() {
   lessor_.Resign();
   undecided_.clear();
   retry_at_ = save_retry_at_ = {};
-  is_saving_ = false;
+  saving_.reset();
   env_.loop->Cancel(std::exchange(timer_, 0));
   for (Waiting& waiting : std::exchange(waiting_, {})) {
     waiting.done(etcd::MakeError(Error::kLeaderChanged));
@@ -75,6 +75,7 @@ void KeyLeases::OnApplied() {
     term_ = raft->term();
     ListLeases();
   }
+  if (saving_.has_value()) FindSavedTimes(*raft);
 }
 
 // The read times out if the store is busy for long, as with a large import.
@@ -180,6 +181,8 @@ void KeyLeases::Arm() {
   }
   if (lessor_.size() > 0 && hooks_.may_save_times())
     next = std::min(next, std::max(find_idle_at_, now));
+  if (lessor_.has_unsaved() && !saving_.has_value())
+    next = std::min(next, std::max(save_retry_at_, now));
   if (next == Instant::Never() || (timer_ != 0 && timer_at_ <= next)) return;
   env_.loop->Cancel(timer_);
   timer_at_ = next;
@@ -232,7 +235,7 @@ void KeyLeases::SaveTimes() {
   const Instant now = env_.clock->Now();
   const bool is_due =
       lessor_.has_unsaved() || (lessor_.has_saved() && now >= save_clock_at_);
-  if (!leads_ || raft == nullptr || !is_due || is_saving_ ||
+  if (!leads_ || raft == nullptr || !is_due || saving_.has_value() ||
       now < save_retry_at_)
     return;
   kv::LeaseTimes times = lessor_.TakeTimes(now);
@@ -245,20 +248,41 @@ void KeyLeases::SaveTimes() {
     if (end.end_us() == 0 || !revoked.contains(end.id()))
       *proposed.add_ends() = end;
   }
-  is_saving_ = true;
+  const int64_t clock_us = times.clock_us();
+  saving_ = std::move(times);
+  searched_ = raft->last().index;
   save_clock_at_ = now + kSaveClockEvery;
   hooks_.propose(std::move(command),
-                 [this, term = term_,
-                  times = std::move(times)](const absl::Status& status) {
-                   if (term != term_) return;
-                   is_saving_ = false;
-                   if (!status.ok())
-                     save_retry_at_ = env_.clock->Now() + kRetry;
-                   lessor_.OnTimesDone(times, status.ok(), env_.clock->Now());
-                   AnswerWaiting();
-                   SaveTimes();
-                   Arm();
+                 [this, term = term_, clock_us](const absl::Status& status) {
+                   if (term == term_) OnTimesDone(clock_us, status.ok());
                  });
+}
+
+// A renewal need not wait for the store, because the next leader applies every
+// committed entry before it lists the leases.
+void KeyLeases::FindSavedTimes(const raft::Raft& raft) {
+  searched_ = std::max(searched_, raft.log().start().index);
+  while (saving_.has_value() && searched_ < raft.applied()) {
+    searched_ = searched_.Next();
+    const raft::Entry& entry = *raft.log().At(searched_);
+    if (entry.kind != raft::EntryKind::kCommand) continue;
+    kv::Command command;
+    if (IsLeaseTimes(fsm::KeysPayload(entry.data).value_or("")) &&
+        ParseKeysEntry(entry, &command) &&
+        command.lease_times().term() == term_.value()) {
+      OnTimesDone(command.lease_times().clock_us(), /*committed=*/true);
+    }
+  }
+}
+
+void KeyLeases::OnTimesDone(int64_t clock_us, bool committed) {
+  if (!saving_.has_value() || saving_->clock_us() != clock_us) return;
+  const Instant now = env_.clock->Now();
+  if (!committed) save_retry_at_ = now + kRetry;
+  lessor_.OnTimesDone(*saving_, committed, now);
+  saving_.reset();
+  AnswerWaiting();
+  Arm();
 }
 
 }  // namespace jaco::server

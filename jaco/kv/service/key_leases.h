@@ -114,6 +114,8 @@ class KeyLeases {
   void OnTimer();
   void EndLeases();
   void SaveTimes();
+  void FindSavedTimes(const raft::Raft& raft);
+  void OnTimesDone(int64_t clock_us, bool committed);
 
   const env::Environment env_;
   const Duration grace_;
@@ -124,8 +126,11 @@ class KeyLeases {
   raft::LogIndex machine_;
   std::vector<Waiting> waiting_;
   std::vector<Undecided> undecided_;
-  Instant retry_at_;        // No expiry is proposed before this time.
-  bool is_saving_ = false;  // True while LeaseTimes are being proposed.
+  Instant retry_at_;  // No expiry is proposed before this time.
+  // The times that are being proposed, and up to where the log does not have
+  // them.
+  std::optional<kv::LeaseTimes> saving_;
+  raft::LogIndex searched_;
   Instant find_idle_at_;
   Instant save_clock_at_;
   Instant save_retry_at_;

@@ -11,6 +11,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/rare.h"
 #include "jaco/kv/mvcc/complete_revisions.h"
+#include "jaco/kv/mvcc/range.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/service/batch_keys.h"
 #include "jaco/storage/damage.h"
@@ -28,6 +29,12 @@ constexpr uint64_t kReserve = 2;
 bool IsCompaction(const KeyEntry& entry) {
   kv::Command command;
   return ParseKeysEntry(*entry.entry, &command) && command.has_compact();
+}
+
+// A forced recovery can replace an entry that was committed.
+absl::Status LostEntryError() {
+  return storage::DamageError(
+      "the key store has part of a write that is no longer in the log");
 }
 
 // Returns the leases that `command` removes if it succeeds.
@@ -60,8 +67,7 @@ class KvApplier::Stream final : public kv::WatchSink {
   void Send(etcdserverpb::WatchResponse response) override {
     const size_t bytes = response.ByteSizeLong();
     bytes_ += bytes;
-    applier_->memory_.AddEvents(kv::kResponseCopies *
-                                static_cast<int64_t>(bytes));
+    applier_->memory_.AddResponse(static_cast<int64_t>(bytes));
     if (IsFull() && !std::exchange(is_listed_as_full, true)) {
       applier_->full_.push_back(id_);
     }
@@ -214,7 +220,7 @@ void KvApplier::Report(ApplyBatch& batch) {
   batch.revision = kv::CompleteRevisions(rows_).revision();
   batch.compacted = rows_.compacted();
   batch.bytes = backend_->bytes();
-  batch.garbage_bytes = backend_->garbage_bytes();
+  batch.garbage_bytes = std::min(batch.bytes, backend_->garbage_bytes());
   batch.following = machine_->importer().following();
   batch.watchers = hub_ == nullptr ? 0 : hub_->watchers();
   const bool applies = (current_.has_value() || !entries_.empty()) &&
@@ -323,6 +329,10 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
     }
     if (absl::Status s = Step(batch); !s.ok()) return s;
   }
+  if (machine_->has_partial_revision()) {
+    return upto_ < machine_->partial_entry().index ? absl::OkStatus()
+                                                   : LostEntryError();
+  }
   if (upto_ <= machine_->applied() || !backend_->HasRoom()) {
     return absl::OkStatus();
   }
@@ -367,6 +377,8 @@ absl::Status KvApplier::BeginNext(ApplyBatch& batch) {
   current_ = std::move(entries_.front());
   entries_.pop_front();
   const raft::Entry& entry = *current_->entry;
+  if (machine_->has_partial_revision() && entry.id != machine_->partial_entry())
+    return LostEntryError();
   kv::Command command;
   if (current_->command.has_value()) {
     command = *std::exchange(current_->command, std::nullopt);
@@ -375,9 +387,8 @@ absl::Status KvApplier::BeginNext(ApplyBatch& batch) {
         absl::StrCat("unknown command of the key store at index ",
                      entry.id.index.value(), ", this build cannot apply it"));
   }
-  machine_->SetKeptAnswerBytes(
-      current_->awaited ? factory_.memory.request_bytes / kv::kResponseCopies
-                        : 0);
+  machine_->SetKeptAnswerBytes(current_->awaited ? memory_.WriteAnswerBytes()
+                                                 : 0);
   if (command.has_group()) {
     return ApplyGroup(std::move(*command.mutable_group()), batch);
   }
@@ -397,6 +408,7 @@ absl::Status KvApplier::ApplyGroup(kv::CommandGroup group, ApplyBatch& batch) {
       written.index, std::move(group), [&](kv::MachineStep& step) {
         if (step.events != nullptr) Publish(*step.events);
         if (!entry.awaited) return;
+        memory_.AddResponse(machine_->answer_bytes());
         written.results.push_back(*std::move(step.apply_result));
       });
   if (!status.ok()) return status;
@@ -408,6 +420,8 @@ absl::Status KvApplier::ApplyGroup(kv::CommandGroup group, ApplyBatch& batch) {
 
 void KvApplier::Conclude(kv::ApplyResult result, ApplyBatch& batch) {
   const KeyEntry done = *std::exchange(current_, std::nullopt);
+  memory_.AddResponse(machine_->answer_bytes());
+  if (machine_->answer_bytes() >= kv::kSliceBytesMax) ++steps_;
   RecordDigest();
   ReportLeaseChanges(done.entry->id.index, result, batch);
   if (!done.awaited) return;

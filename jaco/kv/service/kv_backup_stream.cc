@@ -2,8 +2,10 @@
 
 #include <cstddef>
 #include <utility>
+#include <vector>
 
 #include "jaco/base/error.h"
+#include "jaco/kv/mvcc/lease_table.h"
 #include "jaco/kv/mvcc/lost_revisions.h"
 #include "jaco/kv/service/kv_applier.h"
 #include "jaco/kv/service/recovery_fence.h"
@@ -145,12 +147,16 @@ absl::Status KvRestorer::Renew(kv::Backend& kept, env::FileSystem& fs,
       rows.revision() > static_cast<kv::Revision>(kSane)) {
     return Damaged("its key store does not match its cluster state");
   }
+  std::vector<kv::MetadataEdit> notes = {
+      {.name = std::string(kHistoryMetadataName), .value = start.history},
+      kv::EpochMetadata(EpochOf(start.entry.term))};
+  kv::LeaseTable leases;
+  if (absl::Status s = leases.Load(rows); !s.ok()) return s;
+  leases.RemoveEnds(&notes);
   absl::Status status =
       rows.Write({.applied = start.keep_revision ? applied : rows.applied(),
                   .revision = rows.revision(),
-                  .notes = {{.name = std::string(kHistoryMetadataName),
-                             .value = start.history},
-                            kv::EpochMetadata(EpochOf(start.entry.term))}});
+                  .notes = std::move(notes)});
   if (status.ok() && !start.keep_revision) {
     status = rows.SkipTo(
         applied,

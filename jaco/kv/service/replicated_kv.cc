@@ -17,8 +17,10 @@
 #include "jaco/base/error.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/fsm/keys_command.h"
+#include "jaco/kv/mvcc/lost_revisions.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/rocksdb/rocksdb_backend.h"
+#include "jaco/kv/service/batch_keys.h"
 #include "jaco/kv/service/command_limits.h"
 #include "jaco/kv/service/etcd_errors.h"
 #include "jaco/kv/service/keys_call.pb.h"
@@ -142,8 +144,13 @@ KeyLeases::Hooks ReplicatedKv::LeaseHooks() {
               return found(Granted());
             }
             auto read = MakePendingRead<Granted>(
-                [](ReadContext store,
-                   int64_t) -> absl::StatusOr<std::optional<Granted>> {
+                [epoch = EpochOf(node_->raft()->term())](
+                    ReadContext store,
+                    int64_t) -> absl::StatusOr<std::optional<Granted>> {
+                  // A skip of lost revisions will remove the saved ends.
+                  const auto skips =
+                      kv::MustSkipRevisions(store.backend.rows(), epoch);
+                  if (!skips.ok()) return skips.status();
                   Granted all;
                   all.clock_us = store.machine.leases().clock_us();
                   // Only the source expires the leases of a store that follows
@@ -153,7 +160,7 @@ KeyLeases::Hooks ReplicatedKv::LeaseHooks() {
                        store.machine.leases().leases()) {
                     all.leases.push_back({.id = id,
                                           .ttl_seconds = lease.ttl_seconds,
-                                          .end_us = lease.end_us});
+                                          .end_us = *skips ? 0 : lease.end_us});
                   }
                   return all;
                 },
@@ -213,9 +220,11 @@ absl::Status ReplicatedKv::Admit(absl::string_view command) {
         fence_.CheckClusterCommand(*node_->raft(), node_->state(), command);
     return error.has_value() ? FenceError(*error) : absl::OkStatus();
   }
-  if (store_.writes().size() >= kAwaitedMax ||
-      std::cmp_greater_equal(store_.cursor().backlog_bytes(),
-                             memory().backlog_bytes)) {
+  const bool is_behind = store_.writes().size() >= kAwaitedMax ||
+                         std::cmp_greater_equal(store_.cursor().backlog_bytes(),
+                                                memory().backlog_bytes);
+  // Renewals of leases must not depend on the store.
+  if (is_behind && !IsLeaseTimes(*payload)) {
     return MakeError(ErrorCode::kRateLimited,
                      "the key store is too far behind the log");
   }

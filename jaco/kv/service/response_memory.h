@@ -31,8 +31,8 @@ class ResponseMemory {
     used_ += read.held;
     has_large_read_ |= IsLarge(read);
   }
-  // Counts the responses to watchers.
-  void AddEvents(int64_t bytes) { used_ += bytes; }
+  // Counts a response to a watcher or to a write.
+  void AddResponse(int64_t bytes) { used_ += kv::kResponseCopies * bytes; }
 
   int64_t used() const { return used_; }
   int64_t request_bytes() const { return limits_.request_bytes; }
@@ -51,6 +51,13 @@ class ResponseMemory {
     }
     return std::min(std::max(allowed, limits_.small_response_bytes),
                     limits_.request_bytes);
+  }
+  // Returns the size of the largest response to a write. Writes cannot wait.
+  int64_t WriteAnswerBytes() const {
+    const int64_t free = limits_.all_responses_bytes() - used_;
+    return std::min(std::max(free, limits_.ordinary_response_bytes),
+                    limits_.request_bytes) /
+           kv::kResponseCopies;
   }
   bool MayStep(const ReadMemory& read) const {
     return read.wanted == 0 || read.wanted <= Allowance(read);

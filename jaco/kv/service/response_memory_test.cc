@@ -43,9 +43,10 @@ TEST(ResponseMemoryTest, EventsAndSmallReadsAreTheLastToWait) {
   ReadMemory read;
   EXPECT_FALSE(memory.Claim(read, 11));
   EXPECT_TRUE(memory.HasRoomForEvents());
-  memory.AddEvents(100);
+  memory.AddResponse(34);
   EXPECT_FALSE(memory.HasRoomForEvents());
   EXPECT_TRUE(memory.Claim(read, 10));
+  EXPECT_EQ(memory.WriteAnswerBytes(), 33);
 }
 
 }  // namespace

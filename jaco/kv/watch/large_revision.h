@@ -40,6 +40,7 @@ class LargeRevision {
       : next_{revision, 0}, bytes_max_(bytes_max) {}
 
   Revision revision() const { return next_.revision; }
+  int64_t bytes() const { return bytes_; }
   bool is_read() const { return is_read_; }
 
   // Adds a watcher. Call this before `Read`.

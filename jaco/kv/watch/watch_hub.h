@@ -170,8 +170,7 @@ class WatchHub {
   // These advance the watchers whose next revision is too large for a window.
   void BeginLargeRevision(Revision revision);
   absl::Status StepLargeRevision(int64_t rows_max);
-  // Returns the watchers of ready streams whose oldest watchers need
-  // `revision`.
+  // Returns the watchers of ready streams that need `revision` next.
   std::vector<WatcherId> WaitingFor(Revision revision) const;
   // Serves the watchers of `stream` that are in `window`, while it has room.
   // Returns false if `budget` ran out first.

@@ -69,7 +69,11 @@ absl::Status WatchHub::Step(int64_t rows_max) {
   if (!status.ok() || lagging_ == 0 || (ready_.empty() && is_huge)) {
     window_.reset();
   }
-  if (!status.ok() || lagging_ == 0) large_.reset();
+  if (!status.ok() || lagging_ == 0 ||
+      (large_.has_value() && large_->bytes() > 2 * kWindowBytes &&
+       WaitingFor(large_->revision()).empty())) {
+    large_.reset();
+  }
   return status;
 }
 
@@ -95,6 +99,7 @@ absl::Status WatchHub::StepPass(int64_t rows_max) {
   if (!is_in_use) {
     if (window_.has_value() && window_->is_blocked() &&
         window_->until() == oldest) {
+      window_.reset();
       BeginLargeRevision(oldest);
       return absl::OkStatus();
     }
@@ -125,10 +130,15 @@ absl::Status WatchHub::StepRoundRobin(int64_t rows_max) {
     return absl::OkStatus();
   }
   if (large_.has_value() && large_->revision() == from)
-    return StepPass(rows_max);
+    return StepLargeRevision(rows_max);
   HistoryWindow slice(from, limits_.part_bytes);
   if (absl::Status s = slice.Extend(rows_, revision_, budget.rows); !s.ok()) {
     return s;
+  }
+  if (slice.is_blocked() && slice.until() == from &&
+      (!large_.has_value() || WaitingFor(large_->revision()).empty())) {
+    BeginLargeRevision(from);
+    return absl::OkStatus();
   }
   slice.BuildIndex();
   Serve(round_robin_, slice, budget);
@@ -175,11 +185,12 @@ bool WatchHub::Serve(WatchStreamId stream_id, const HistoryWindow& window,
 
 std::vector<WatcherId> WatchHub::WaitingFor(Revision revision) const {
   std::vector<WatcherId> waiting;
-  for (auto ready = ready_by_revision_.lower_bound({revision, 0});
-       ready != ready_by_revision_.end() && ready->first == revision; ++ready) {
-    for (const auto& [next, id] : streams_.at(ready->second).behind) {
-      if (next != revision) break;
-      waiting.push_back(id);
+  for (const auto& [oldest, stream] : ready_by_revision_) {
+    if (oldest > revision) break;
+    const auto& behind = streams_.at(stream).behind;
+    for (auto watcher = behind.lower_bound({revision, 0});
+         watcher != behind.end() && watcher->first == revision; ++watcher) {
+      waiting.push_back(watcher->second);
     }
   }
   return waiting;
@@ -187,7 +198,6 @@ std::vector<WatcherId> WatchHub::WaitingFor(Revision revision) const {
 
 void WatchHub::BeginLargeRevision(Revision revision) {
   JACO_RARE("watch: a revision is too large for a window");
-  window_.reset();
   large_.emplace(revision, limits_.request_bytes / kResponseCopies);
   for (const WatcherId id : WaitingFor(revision)) {
     large_->Select(watchers_.at(id).range, watchers_.at(id).options);

@@ -61,7 +61,8 @@ struct EtcdBackend {
   GatewayOptions gateway = {};
   // Receives the approximate size of the responses that all connections hold.
   std::function<void(size_t)> report_unsent = nullptr;
-  // Above this size, clients that hardly read their responses are disconnected.
+  // Clients that hardly read are disconnected if they hold more than this
+  // together.
   size_t unsent_bytes_max = SIZE_MAX;
 };
 

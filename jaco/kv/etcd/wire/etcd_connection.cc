@@ -62,6 +62,7 @@ void EtcdConnection::OnRead(absl::string_view bytes) {
   const absl::Status status = wire_->Feed(bytes);
   begin_.clear();
   if (!status.ok()) return End();
+  CountUnsent();  // The client may have cancelled calls.
   if (wire_->wants_to_send() || wire_->done() || cuts_streams_) MarkDirty();
   // Keep reading if more input is allowed. Otherwise reading pauses until
   // `Flush` resumes it.

@@ -80,8 +80,11 @@ void EtcdConnections::CloseSlowConnections() {
   std::erase_if(
       slow, [](const auto& connection) { return !connection->TakeIsSlow(); });
   std::ranges::stable_sort(slow, std::greater(), &EtcdConnection::unsent_bytes);
+  size_t held = 0;
+  for (const auto& connection : slow) held += connection->unsent_bytes();
   for (const auto& connection : slow) {
-    if (unsent_bytes_ <= unsent_bytes_max_) break;
+    if (held <= unsent_bytes_max_) break;
+    held -= connection->unsent_bytes();
     connection->Close();
     OnEnd(connection.get());
   }

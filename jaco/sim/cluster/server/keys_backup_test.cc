@@ -164,7 +164,7 @@ TEST_F(KeysBackupTest, ComeBackWithRevisionsVersionsAndLeases) {
     PutSoon(1, absl::StrCat("k", i % 15),
             std::string(9000, static_cast<char>('a' + i % 9)), i == 39 ? 7 : 0);
   }
-  Run(Seconds(1));
+  Run(Seconds(20));  // The end of the lease is saved, but must not be restored.
   const etcdserverpb::RangeResponse before = All(1);
   const uint32_t hash = Hash(1);
   const std::string archive = Backup(1);

@@ -123,6 +123,13 @@ TEST_P(KeysDeletionTest, IsOneRevisionForReadersAndWatchers) {
 TEST_P(KeysDeletionTest, ResumesAfterPowerLosses) {
   Fill(3);
   const NodeNumber follower = static_cast<NodeNumber>(1 + Leader() % 3);
+  // The store does not apply the entries of elections by themselves.
+  const NodeNumber third = static_cast<NodeNumber>(1 + follower % 3);
+  const NodeNumber first = Leader();
+  for (const NodeNumber next : {third, first}) {
+    ASSERT_TRUE(At(Leader()).TransferLeadership(raft::NodeId(next)).ok());
+    Run(Seconds(1));
+  }
   At(Leader()).keys().Write(Deletion(GetParam()), [](const auto&) {});
   int losses = 0;
   uint64_t operations = files_[follower]->operations();

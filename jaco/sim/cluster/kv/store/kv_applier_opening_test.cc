@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
+#include "jaco/kv/mvcc/machine.h"
 #include "jaco/kv/rocksdb/rocksdb_backend.h"
 #include "jaco/kv/service/kv_applier.h"
 #include "jaco/kv/store/memory_backend.h"
@@ -34,6 +35,33 @@ TEST(KvApplierOpeningTest, ChecksAStoreRestoredAfterAnInterruptedReplacement) {
   ASSERT_EQ(applier.Run(fs, batch), absl::OkStatus());
   EXPECT_TRUE(storage::IsDamage(batch.damage));
   EXPECT_FALSE(batch.opened);
+}
+
+TEST(KvApplierOpeningTest, OnlyItsOwnEntryMayFinishAPartialRevision) {
+  sim::SimFileSystem fs(Prng(1));
+  ASSERT_TRUE(fs.CreateDirectory("/data").ok());
+  const kv::BackendFactory factory = kv::RocksDbBackendFactory({});
+  {
+    const auto backend = factory.open(fs, "/data/keys").value();
+    const auto machine = kv::Machine::Open(backend->rows()).value();
+    kv::Command command;
+    for (const char* key : {"a", "b"}) {
+      command.mutable_txn()->add_success()->mutable_request_put()->set_key(key);
+    }
+    machine->SetPartBytes(1);
+    machine->Begin(raft::LogIndex(5), raft::Term(1), command);
+    ASSERT_TRUE(machine->Step(1).ok() && machine->has_partial_revision());
+    ASSERT_TRUE(backend->EndFlush(backend->BeginFlush()(fs)).ok());
+  }
+  KvApplier applier({"/data"}, factory);
+  ApplyBatch open{.opening = ApplyBatch::Opening::kOpen};
+  ASSERT_TRUE(applier.Run(fs, open).ok() && open.opened);
+  ApplyBatch earlier{.upto = raft::LogIndex(4)};
+  ASSERT_TRUE(applier.Run(fs, earlier).ok());
+  EXPECT_EQ(earlier.damage, absl::OkStatus());
+  ApplyBatch replaced{.upto = raft::LogIndex(5)};
+  ASSERT_TRUE(applier.Run(fs, replaced).ok());
+  EXPECT_TRUE(storage::IsDamage(replaced.damage));
 }
 
 TEST(KvApplierOpeningTest, RetriesSettingTheStoreAsideAfterAFullDisk) {
