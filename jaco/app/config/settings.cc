@@ -316,6 +316,7 @@ constexpr Setting kSettings[] = {
                               &config->memory_budget_bytes);
          },
      .fallback = "the limit of the cgroup, or the machine's memory",
+     .example = "1073741824",
      .help = "[Memory](limits.md#memory) in bytes for which the key-value "
              "store sizes its caches, buffers and responses"},
     {.key = "keys_quota_bytes",

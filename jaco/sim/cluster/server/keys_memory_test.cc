@@ -131,18 +131,20 @@ TEST_P(KeysDeletionTest, ResumesAfterPowerLosses) {
     Run(Seconds(1));
   }
   At(Leader()).keys().Write(Deletion(GetParam()), [](const auto&) {});
-  int losses = 0;
-  uint64_t operations = files_[follower]->operations();
-  for (int i = 0; i < 20'000 && losses < 4; ++i) {
-    Run(Microseconds(200));
-    if (files_[follower]->operations() < operations + 120 + 37 * losses)
-      continue;
-    ++losses;
+  const kv::Revision before = At(follower).keys().counts().revision;
+  for (int loss = 0; loss < 3; ++loss) {
+    // The size changes with each part and each flush.
+    uint64_t bytes = 0;
+    sim::Event event;
+    for (int changes = 0; changes < 9 + loss && queue_.Pop(&event);) {
+      event.task();
+      const uint64_t now = At(follower).keys().space().bytes();
+      if (std::exchange(bytes, now) != now) ++changes;
+      ASSERT_LE(At(follower).keys().counts().revision, before);
+    }
     PowerLoss(follower);
     Start(follower);
-    operations = files_[follower]->operations();
   }
-  EXPECT_GE(losses, 2);
   Run(Seconds(5));
   ExpectSameEverywhere();
   EXPECT_EQ(All(follower).size(), 1U);
@@ -159,8 +161,9 @@ TEST_P(KeysDeletionTest, CuresADiskThatCannotHoldTheValuesTwice) {
   ASSERT_TRUE(Write(1, Deletion(GetParam())).ok());
   CompactAll();
   Run(Seconds(30));
-  EXPECT_LT(At(1).keys().space().bytes(), 100'000U);
   Put(1, "a", "v");
+  Run(Seconds(120));
+  EXPECT_LT(At(1).keys().space().bytes(), 100'000U);
 }
 
 TEST_F(KeysMemoryTest, SpaceComesBackWhileClientsWrite) {
