@@ -247,7 +247,7 @@ TEST(EtcdFlagsTest, SwitchesAndGatesAreValidated) {
   EXPECT_FALSE(Parse({"--client-cert-auth=ture"}).ok());
   EXPECT_THAT(Parse({"--feature-gates=Colour=true"})->log,
               ElementsAre(HasSubstr("no such gate")));
-  EXPECT_FALSE(Parse({"--feature-gates=LeaseCheckpoint"}).ok());
+  EXPECT_FALSE(Parse({"--feature-gates=SetMemberLocalAddr"}).ok());
   EXPECT_THAT(
       Parse(
           {"--feature-gates=InitialCorruptCheck=true,SetMemberLocalAddr=true"})

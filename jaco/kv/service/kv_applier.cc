@@ -315,7 +315,6 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
   batch.entries.clear();
   upto_ = std::max(upto_, batch.upto);
   machine_->SetReportChanges(hub_->HasWatchers());
-  machine_->SetPartBytes(parts_.part_bytes());
   imported_ = 0;
   grouped_writes_ = 0;
   while (current_.has_value() || !entries_.empty()) {
@@ -352,7 +351,15 @@ bool KvApplier::MayStep() const {
 }
 
 absl::Status KvApplier::Step(ApplyBatch& batch) {
+  JACO_CHECK(current_.has_value());
   const bool was_partial = machine_->has_partial_revision();
+  // On a low disk, the first attempt is in memory, because that needs no space.
+  const bool is_first_attempt =
+      !was_partial && current_->entry->id.index > split_entry_;
+  machine_->SetPartBytes(
+      parts_.needs_space() && is_first_attempt
+          ? std::max(parts_.part_bytes(), factory_.memory.request_bytes / 2)
+          : parts_.part_bytes());
   absl::StatusOr<kv::MachineStep> step = machine_->Step(kRowsPerStep);
   if (!step.ok()) return step.status();
   if (was_partial && !machine_->has_partial_revision() &&

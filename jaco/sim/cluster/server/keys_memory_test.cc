@@ -158,7 +158,10 @@ TEST_P(KeysDeletionTest, CuresADiskThatCannotHoldTheValuesTwice) {
   Run(Seconds(3));
   ASSERT_EQ(etcd::ErrorOf(Write(1, PutOf("a", "v")).status()),
             etcd::Error::kNoSpace);
-  ASSERT_TRUE(Write(1, Deletion(GetParam())).ok());
+  // It is too large for the memory, and its client may time out.
+  At(1).keys().Write(Deletion(GetParam()), [](const auto&) {});
+  Run(Seconds(60));
+  ASSERT_EQ(All(1).size(), 1U);
   CompactAll();
   Run(Seconds(30));
   Put(1, "a", "v");
