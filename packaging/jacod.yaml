@@ -73,6 +73,10 @@
 # half of it.
 #record_bytes: 1073741824
 
+# Memory in bytes for which the key-value store sizes its caches, buffers and
+# responses.
+#memory_budget_bytes: 1073741824   # example
+
 # Storage quota in bytes for keys and their history on the leader's disk. Writes
 # are rejected above it; `0` means no limit. Uploads may use a quarter. Use the
 # same value on all servers.

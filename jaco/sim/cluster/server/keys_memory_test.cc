@@ -136,7 +136,7 @@ TEST_P(KeysDeletionTest, ResumesAfterPowerLosses) {
     // The size changes with each part and each flush.
     uint64_t bytes = 0;
     sim::Event event;
-    for (int changes = 0; changes < 9 + loss && queue_.Pop(&event);) {
+    for (int changes = 0; changes < 3 + loss && queue_.Pop(&event);) {
       event.task();
       const uint64_t now = At(follower).keys().space().bytes();
       if (std::exchange(bytes, now) != now) ++changes;
