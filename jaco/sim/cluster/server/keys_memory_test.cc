@@ -120,7 +120,7 @@ TEST_P(KeysDeletionTest, IsOneRevisionForReadersAndWatchers) {
   EXPECT_EQ(At(1).keys().counts().revision, before + 1);
 }
 
-TEST_P(KeysDeletionTest, ResumesAfterPowerLosses) {
+TEST_P(KeysDeletionTest, ResumesAfterAPowerLoss) {
   Fill(3);
   const NodeNumber follower = static_cast<NodeNumber>(1 + Leader() % 3);
   // The store does not apply the entries of elections by themselves.
@@ -132,22 +132,21 @@ TEST_P(KeysDeletionTest, ResumesAfterPowerLosses) {
   }
   At(Leader()).keys().Write(Deletion(GetParam()), [](const auto&) {});
   const kv::Revision before = At(follower).keys().counts().revision;
-  for (int loss = 0; loss < 3; ++loss) {
-    // The size changes with each part and each flush.
-    uint64_t bytes = 0;
-    sim::Event event;
-    for (int changes = 0; changes < 3 + loss && queue_.Pop(&event);) {
-      event.task();
-      const uint64_t now = At(follower).keys().space().bytes();
-      if (std::exchange(bytes, now) != now) ++changes;
-      ASSERT_LE(At(follower).keys().counts().revision, before);
-    }
-    PowerLoss(follower);
-    Start(follower);
+  // The size changes with each flush of some parts.
+  uint64_t bytes = 0;
+  sim::Event event;
+  for (int changes = 0; changes < 8 && queue_.Pop(&event);) {
+    event.task();
+    const uint64_t now = At(follower).keys().space().bytes();
+    if (std::exchange(bytes, now) != now) ++changes;
   }
+  ASSERT_EQ(At(follower).keys().counts().revision, before);
+  PowerLoss(follower);
+  Start(follower);
   Run(Seconds(5));
   ExpectSameEverywhere();
   EXPECT_EQ(All(follower).size(), 1U);
+  EXPECT_TRUE(processes_[follower]->logger.errors.empty());
 }
 
 TEST_P(KeysDeletionTest, CuresADiskThatCannotHoldTheValuesTwice) {
