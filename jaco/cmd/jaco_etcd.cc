@@ -30,6 +30,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
 #include "jaco/cli/cli_output.h"
+#include "jaco/cli/command_answer.h"
 #include "jaco/cmd/config/etcd_addresses.h"
 #include "jaco/cmd/config/etcd_config_file.h"
 #include "jaco/cmd/config/etcd_flags.h"
@@ -189,13 +190,27 @@ absl::Status PrepareDirectory(const EtcdFlags& flags,
                          directory);
 }
 
-// Waits until the server knows a leader, then prints the lines that programs
-// which start etcd wait for. Returns early if the process `server` exits.
+// Returns true if the server knows a leader and has applied its own addition to
+// the cluster. Before that, it cannot tell whether it is a learner.
+bool IsPublished(const std::string& socket) {
+  const auto get = [&socket](const char* path) {
+    const auto answer =
+        net::CallUnixSocket(socket, "GET", path, "", absl::Seconds(1));
+    return answer.ok() && answer->status == 200 ? Json::Parse(answer->body)
+                                                : std::nullopt;
+  };
+  if (!get("/v1/agent/health")) return false;
+  const Json status = get("/v1/cluster/status").value_or(Json());
+  return std::ranges::any_of(status["nodes"].Items(), [&](const Json& node) {
+    return node["hostname"].Text() == status["node_name"].Text();
+  });
+}
+
+// Prints the lines that programs which start etcd wait for. Returns early if
+// the process `server` exits.
 void Announce(const EtcdFlags& flags, const std::string& socket, pid_t server) {
   while (kill(server, 0) == 0) {
-    const auto answer = net::CallUnixSocket(socket, "GET", "/v1/agent/health",
-                                            "", absl::Seconds(1));
-    if (answer.ok() && answer->status == 200) {
+    if (IsPublished(socket)) {
       // Meanwhile the server announces its URLs to the other members.
       absl::SleepFor(kPollInterval);
       Log(absl::StrCat("enabled capabilities for version ",
