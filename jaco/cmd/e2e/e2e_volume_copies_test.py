@@ -291,11 +291,15 @@ class VolumeCopiesTest(ContainersTest):
 
   def stall_backup(self, node):
     """Stops restic in a pause. Returns the operation, guard and worker."""
+    volumes, agent = self.path().parent, agent_in(node.agent_dir)
     backup = self.operate('backup', 'rows')
-    agent = agent_in(node.agent_dir)
-    wait('the guard', lambda: descendants(agent, 'jaco-pause'), pause=0.001)
-    self.stalled = os.pidfd_open(descendants(agent, 'restic')[0])
-    signal.pidfd_send_signal(self.stalled, signal.SIGSTOP)
+    gate = volumes / f'.copy-{backup}' / 'gate'
+    wait('the gate', gate.exists, pause=0.001)
+    # restic reads this FIFO to its end, so it cannot finish before the signal.
+    with gate.open('wb'):
+      wait('the guard', lambda: descendants(agent, 'jaco-pause'), pause=0.001)
+      self.stalled = os.pidfd_open(descendants(agent, 'restic')[0])
+      signal.pidfd_send_signal(self.stalled, signal.SIGSTOP)
     pid = next(Path(node.agent_dir).glob('alloc/*/t/local/pid')).read_text()
     self.raw_task = Path(f'/proc/{int(pid)}/status')
     wait('the pause', lambda: 'stopped' in self.raw_task.read_text())
