@@ -163,12 +163,13 @@ std::optional<ChosenForm> ChooseForm(jobs::cli::JobClient& client,
                   : deployed->IsNull() ? ReadNewDeployment(client, files)
                                        : ReadUpdate(files, *deployed));
   if (!composed) return std::nullopt;
-  if (const absl::Status owned =
-          ProjectOrigin(*composed, *deployed).CheckStack();
-      !owned.ok()) {
+  const ProjectOrigin origin(*composed, *deployed);
+  if (const absl::Status owned = origin.CheckStack(); !owned.ok()) {
     client.Fail(CodeOf(owned), owned.message());
     return std::nullopt;
   }
+  if (std::string warning = origin.WarningForStack(); !warning.empty())
+    composed->warnings.push_back(std::move(warning));
   return ChosenForm{*std::move(composed), *deployed, files.keeps_data};
 }
 

@@ -96,6 +96,32 @@ TEST(ProjectOriginTest, AnUnnamedProjectElsewhereRemovesNoService) {
   EXPECT_TRUE(fits());
 }
 
+TEST(ProjectOriginTest, WarnsIfTheOwnerOfAStackIsAGuess) {
+  ComposedJob composed = TwoWriters("", "");
+  cmd::Json deployed;
+  const auto warning = [&] {
+    return ProjectOrigin(composed, deployed).WarningForStack();
+  };
+  EXPECT_EQ(warning(), "");
+  deployed = AsDeployed(composed);  // As by 0.3.0.
+  EXPECT_THAT(warning(), testing::HasSubstr("an unknown directory"));
+  ProjectOrigin(composed, {}).RecordIn(composed.job);
+  deployed = AsDeployed(composed);
+  EXPECT_EQ(warning(), "");
+  composed.directory = "/elsewhere/shop";
+  EXPECT_THAT(warning(), testing::HasSubstr("from /nowhere/shop;"));
+  composed.is_named = true;
+  EXPECT_EQ(warning(), "");
+}
+
+TEST(ProjectOriginTest, WarnsWithoutAnOriginIfAServiceIsRemoved) {
+  ComposedJob composed = TwoWriters("", "", /*keeps_data=*/false);
+  const cmd::Json deployed = AsDeployed(composed);
+  EXPECT_EQ(ProjectOrigin(composed, deployed).WarningForStack(), "");
+  composed.job.mutable_groups()->RemoveLast();
+  EXPECT_NE(ProjectOrigin(composed, deployed).WarningForStack(), "");
+}
+
 TEST(LocalChangesTest, ACheckoutRemovesOnlyWhatItHasHad) {
   std::string root = testing::TempDir() + "/checkout-XXXXXX";
   ASSERT_NE(mkdtemp(root.data()), nullptr);

@@ -76,7 +76,10 @@ std::string DirectoryOfOrigin(absl::string_view origin) {
 
 ProjectOrigin::ProjectOrigin(const ComposedJob& composed,
                              const cmd::Json& deployed)
-    : name_(composed.job.id()), is_named_(composed.is_named) {
+    : name_(composed.job.id()),
+      is_named_(composed.is_named),
+      is_recordable_(!composed.job.groups().empty() &&
+                     composed.job.groups(0).durable()) {
   for (const cmd::Json& task : ServiceTasksOf(deployed)) {
     deployed_services_ +=
         ServiceWord(task["Name"].Text(), task["Config"]["image"].Text());
@@ -121,6 +124,26 @@ absl::Status ProjectOrigin::CheckVolume(const std::string& origin,
                                         bool changes) const {
   return origin == recorded_ ? CheckStack(changes)
                              : Check(origin, origin, changes);
+}
+
+std::string ProjectOrigin::WarningForStack() const {
+  if (is_named_ || deployed_services_.empty()) return "";
+  const std::string directory = DirectoryOfOrigin(recorded_);
+  if (directory == DirectoryOfOrigin(own_) ||
+      (!OriginValues(own_, "git").empty() &&
+       !OriginValues(recorded_, "git").empty()))
+    return "";
+  // Such a stack will never have an origin, so it would warn at every update.
+  if (directory.empty() && !is_recordable_ &&
+      std::ranges::includes(OriginValues(own_services_, "service"),
+                            OriginValues(deployed_services_, "service")))
+    return "";
+  return absl::StrCat("this project has no name, and takes over the stack \"",
+                      name_, "\" and its data, which come from ",
+                      directory.empty() ? "an unknown directory" : directory,
+                      "; if that is another project, run `jaco rollback ",
+                      name_,
+                      "` and give this one a `name:` in its compose file");
 }
 
 absl::Status ProjectOrigin::Check(const std::string& origin,

@@ -29,12 +29,17 @@ class ProjectOrigin {
   absl::Status CheckStack(bool changes = false) const;
   absl::Status CheckVolume(const std::string& origin, bool changes) const;
 
+  // Returns a warning if it is only a guess that the stack is this project's,
+  // and an empty string otherwise.
+  std::string WarningForStack() const;
+
  private:
   absl::Status Check(const std::string& origin, const std::string& services,
                      bool changes) const;
 
   std::string name_;
   bool is_named_;
+  bool is_recordable_;
   std::string own_, own_services_;
   std::string recorded_, deployed_services_;
 };
