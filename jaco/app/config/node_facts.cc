@@ -276,7 +276,11 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
   AddAttributes(machine, &facts);
   AddFeatures(agent, machine, &facts);
   AddMesh(agent, machine, &facts);
-  SetAttribute("unique.storage.volume_dir", VolumeDirectoryOf(config), &facts);
+  const std::string volume_dir = VolumeDirectoryOf(config);
+  SetAttribute("unique.storage.volume_dir", volume_dir, &facts);
+  if (volume_dir.starts_with(
+          absl::StrCat(absl::StripSuffix(config.data_dir, "/"), "/")))
+    SetAttribute("unique.storage.volumes_in_data_dir", "true", &facts);
   AddStaticVolumes(agent, &facts);
   *facts.mutable_devices() = machine.devices;
   AddHostNetworks(agent, machine, previous, &facts);

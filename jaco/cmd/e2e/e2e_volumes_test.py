@@ -174,6 +174,8 @@ class VolumesTest(ContainersTest):
     self.volume('adopt', '--all')
     self.await_start('found')
     self.assertIn('already in use', self.volume('adopt', 'rows'))
+    self.assertIn('nodes that joined after the backup',
+                  self.node.jaco('doctor').stdout)
     self.stop_job()
 
   def check_undelete(self) -> None:

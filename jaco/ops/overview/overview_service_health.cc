@@ -132,6 +132,11 @@ void OverviewService::FillWorkloads(const jobs::HealthSummary& summary,
   view.jobs = tables.jobs().size();
   view.hosts = tables.hosts().size();
   AddNodeAndIngressProblems(view.workload_problems);
+  if (!tables.volumes().empty()) {
+    AddIfAny(RestoreProblem(LastRestoreTime(parts_.node->state().audit()),
+                            parts_.node->env().clock->WallNow()),
+             view.workload_problems);
+  }
   view.workload_problems.insert(view.workload_problems.end(),
                                 summary.problems.begin(),
                                 summary.problems.end());

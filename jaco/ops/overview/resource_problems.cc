@@ -17,6 +17,7 @@ constexpr absl::Duration kExpiryNotice = absl::Hours(14 * 24);
 // Restored servers mark a node as down only once they run, and they may have
 // been restored offline.
 constexpr absl::Duration kRestoredStartDelay = absl::Hours(24);
+constexpr absl::Duration kRestoreNotice = absl::Hours(7 * 24);
 constexpr absl::Duration kBackupGrace = absl::Minutes(5);
 
 Problem::Severity BrokenIf(bool is_broken) {
@@ -53,6 +54,21 @@ std::optional<Problem> NodeProblem(const jobs::Host& host,
         "gone";
   }
   return problem;
+}
+
+// This is only a note, because the servers cannot tell whether such nodes
+// exist.
+std::optional<Problem> RestoreProblem(int64_t restore_unix_ms, absl::Time now) {
+  if (restore_unix_ms == 0 ||
+      now >= absl::FromUnixMillis(restore_unix_ms) + kRestoreNotice)
+    return std::nullopt;
+  return Problem{Problem::Severity::kNote, "restored",
+                 "the servers were restored, so they do not know nodes that "
+                 "joined after the backup; while such a node is down, its "
+                 "services can run on older or empty volumes",
+                 "compare `jaco node status` with your machines, and start "
+                 "those that are missing",
+                 "/ui/"};
 }
 
 std::optional<Problem> VolumeProblem(const jobs::JobTables& tables,

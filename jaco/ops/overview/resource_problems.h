@@ -21,6 +21,8 @@ namespace jaco::server {
 // `restore_unix_ms` is when the servers were last restored, or 0.
 std::optional<Problem> NodeProblem(const jobs::Host& host,
                                    int64_t restore_unix_ms);
+// For a cluster with volumes.
+std::optional<Problem> RestoreProblem(int64_t restore_unix_ms, absl::Time now);
 std::optional<Problem> VolumeProblem(const jobs::JobTables& tables,
                                      const jobs::FullDisk& disk);
 // `certificate` and `order` are null if the domain has none.

@@ -17,6 +17,13 @@ absl::string_view LevelOf(const std::optional<Problem>& problem) {
   return problem ? SeverityName(problem->severity) : "none";
 }
 
+TEST(ResourceProblemsTest, NotesUnknownNodesForAWeekAfterARestore) {
+  const int64_t restore_ms = absl::ToUnixMillis(kToday);
+  EXPECT_EQ(LevelOf(RestoreProblem(0, absl::UnixEpoch())), "none");
+  EXPECT_EQ(LevelOf(RestoreProblem(restore_ms, kToday + 6 * kOneDay)), "note");
+  EXPECT_EQ(LevelOf(RestoreProblem(restore_ms, kToday + 7 * kOneDay)), "none");
+}
+
 TEST(ResourceProblemsTest, ANodeThatIsDownAfterARestoreMayHaveNewerData) {
   jobs::Host host;
   EXPECT_EQ(LevelOf(NodeProblem(host, absl::ToUnixMillis(kToday))), "none");

@@ -58,6 +58,7 @@ class VolumeAssessor {
       AssessRepository(one);
     for (const auto& [id, host] : tables_.hosts()) {
       if (host.has_drain()) AssessDrain(host);
+      if (hosts_with_volumes_.contains(id)) NoteIfInDataDirectory(host);
     }
     NoteIncompleteBackups();
     for (const auto& [name_space, names] : unprotected_)
@@ -227,6 +228,7 @@ class VolumeAssessor {
   }
 
   void AssessCurrent(const jobs::Volume& volume) {
+    hosts_with_volumes_.insert(volume.host_id());
     WarnIfCopiedInParts(volume);
     // A job reports the volumes that it uses.
     if (jobs::HasLostDirectory(volume) && tables_.UsersOf(volume).empty()) {
@@ -301,6 +303,20 @@ class VolumeAssessor {
          "`jaco volume repository add`, `jaco volume backup` or `jaco volume "
          "standby`",
          "/ui/volumes", "", name_space});
+  }
+
+  void NoteIfInDataDirectory(const jobs::Host& host) {
+    if (jobs::FindValue(host.facts().attributes(),
+                        "unique.storage.volumes_in_data_dir") == nullptr)
+      return;
+    const std::string& name = host.facts().name();
+    Add({Level::kNote, "volumes_in_data_dir",
+         absl::StrCat("the volumes of node ", name,
+                      " are inside its data_dir, so emptying that directory "
+                      "destroys them"),
+         "keep them when you wipe the server, or move them to another node "
+         "and set agent_volume_dir",
+         jobs::NodeLink(host.id()), name});
   }
 
   // The servers cannot tell whether such a stack has data outside its volumes.
@@ -411,6 +427,7 @@ class VolumeAssessor {
   std::map<std::pair<std::string, Level>, size_t> seen_;
   std::map<std::string, std::set<absl::string_view>> unprotected_;
   std::set<std::pair<std::string, std::string>> copied_in_parts_;
+  std::set<absl::string_view> hosts_with_volumes_;
 };
 
 }  // namespace

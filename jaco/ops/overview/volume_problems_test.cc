@@ -85,6 +85,20 @@ class VolumeSafetyTest : public ::testing::Test, public jobs::testing::JobRig {
   std::string id_;
 };
 
+TEST_F(VolumeSafetyTest, NotesVolumesInsideTheDataDirectory) {
+  PutStandby();
+  const auto mark = [this](const std::string& host_id) {
+    jobs::Host host = *tables.FindHost(host_id);
+    jobs::SetValue("unique.storage.volumes_in_data_dir", "true",
+                   host.mutable_facts()->mutable_attributes());
+    tables.Put(host);
+  };
+  mark(HostId(2));
+  EXPECT_EQ(Codes(), "");
+  mark(tables.FindVolume(id_)->host_id());
+  EXPECT_EQ(Codes(), "note volumes_in_data_dir;");
+}
+
 TEST_F(VolumeSafetyTest, NotesAStackUntilItsReplicasLast) {
   PutStandby();
   jobs::Job job = jobs::testing::WithTask(
