@@ -40,32 +40,16 @@ bool Allows(const KeyPermission& permission, KeyUse use) {
                                                       : KeyPermission::WRITE);
 }
 
-// Returns true if `ranges` cover `wanted` without a gap.
-bool Covers(std::vector<kv::KeyRange> ranges, const kv::KeyRange& wanted) {
-  std::sort(ranges.begin(), ranges.end(),
-            [](const kv::KeyRange& a, const kv::KeyRange& b) {
-              return a.begin < b.begin;
-            });
-  std::string reached = wanted.begin;
-  for (const kv::KeyRange& range : ranges) {
-    if (range.begin > reached) return false;
-    if (!range.end.has_value()) return true;
-    reached = std::max(reached, *range.end);
-    if (wanted.end.has_value() && reached >= *wanted.end) return true;
-  }
-  return false;
-}
-
-std::vector<kv::KeyRange> AllowedRanges(const fsm::ClusterState& state,
-                                        const Account& account, KeyUse use) {
+kv::KeyRangeSet AllowedKeys(const fsm::ClusterState& state,
+                            const Account& account, KeyUse use) {
   const auto& roles = state.Get<RoleState>().roles();
-  std::vector<kv::KeyRange> allowed;
+  kv::KeyRangeSet allowed;
   for (const std::string& name : account.roles) {
     const auto role = roles.find(name);
     if (role == roles.end()) continue;
     for (const KeyPermission& permission : role->second.permissions()) {
       if (!Allows(permission, use)) continue;
-      allowed.push_back(kv::RangeOf(permission.key(), permission.range_end()));
+      allowed.Add(kv::RangeOf(permission.key(), permission.range_end()));
     }
   }
   return allowed;
@@ -120,16 +104,13 @@ std::string CheckAuthToken(const fsm::ClusterState& state,
 bool MayUse(const fsm::ClusterState& state, const Account& account, KeyUse use,
             const kv::KeyRange& range) {
   if (HasRole(account, RoleState::kRootRole) || kv::IsEmpty(range)) return true;
-  return Covers(AllowedRanges(state, account, use), range);
+  return AllowedKeys(state, account, use).Add(range).empty();
 }
 
 std::vector<kv::KeyRange> ForbiddenRanges(const fsm::ClusterState& state,
                                           const Account& account, KeyUse use) {
   if (HasRole(account, RoleState::kRootRole)) return {};
-  kv::KeyRangeSet keys;
-  for (const kv::KeyRange& range : AllowedRanges(state, account, use))
-    keys.Add(range);
-  return keys.Add({.begin = ""});
+  return AllowedKeys(state, account, use).Add({.begin = ""});
 }
 
 }  // namespace jaco::server

@@ -135,10 +135,10 @@ void EtcdAccess::AuthorizeLeases(const std::shared_ptr<PendingRequest>& query) {
   std::optional<std::vector<int64_t>> leases;
   if (!needs.reads_all_leases)
     leases = writes ? needs.written_leases : needs.read_leases;
+  const std::vector<kv::KeyRange> asked = forbidden();
   keys_->LeasesHaveKeyIn(
-      std::move(leases), forbidden(),
-      [this, query, forbidden,
-       asked = forbidden()](const absl::StatusOr<bool>& found) {
+      std::move(leases), asked,
+      [this, query, forbidden, asked](const absl::StatusOr<bool>& found) {
         if (!found.ok()) return query->done(found.status());
         // The password or the permissions may have changed in the meantime.
         if (forbidden() != asked) return Authorize(query);
