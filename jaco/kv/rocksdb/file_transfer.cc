@@ -21,13 +21,14 @@
 #include "jaco/kv/rocksdb/rocksdb_store_chunk.h"
 #include "jaco/kv/rocksdb/rocksdb_store_export.h"
 #include "jaco/storage/atomic_file.h"
+#include "jaco/storage/file_scrub.h"
 
 namespace jaco::kv {
 namespace {
 
 constexpr absl::string_view kManifestPrefix = "MANIFEST-";
 // Each file of a snapshot takes a file descriptor.
-constexpr size_t kSentFilesMax = 512;
+constexpr size_t kSentFilesMax = 2048;
 
 bool IsTableOrManifest(absl::string_view name) {
   constexpr size_t kDigitsMax = 20;
@@ -120,22 +121,34 @@ class FileSink final : public KvSnapshotSink {
     status = Append("CURRENT", absl::StrCat(name_, "\n"));
     if (status.ok()) status = file_->Sync();
     if (status.ok()) status = fs_.SyncDirectory(directory_);
-    if (!status.ok()) return status;
-    status = Verify(reader->header());
+    if (status.ok()) status = AsVerdict(Verify(reader->header()));
     done_ = status.ok();
-    if (done_ || absl::IsResourceExhausted(status)) return status;
-    return absl::InvalidArgumentError(
-        absl::StrCat("the received files failed verification; the sender's "
-                     "disk or this server's may be at fault: ",
-                     status.message()));
+    return status;
   }
 
  private:
-  // Syncs the previous file if `name` is a new one.
+  static absl::Status AsVerdict(const absl::Status& verified) {
+    if (verified.ok() || absl::IsResourceExhausted(verified)) return verified;
+    return absl::InvalidArgumentError(
+        absl::StrCat("the received files failed verification; the sender's "
+                     "disk or this server's may be at fault: ",
+                     verified.message()));
+  }
+
+  // Checks the blocks of a table file while the next chunks are on their way.
+  // The final scan of the rows does not read all blocks.
+  absl::Status FinishFile() {
+    if (file_ == nullptr) return absl::OkStatus();
+    const absl::Status synced = file_->Sync();
+    if (!synced.ok() || !absl::EndsWith(name_, ".sst")) return synced;
+    return AsVerdict(
+        storage::ScrubTableFile(fs_, absl::StrCat(directory_, "/", name_)));
+  }
+
+  // Finishes the previous file if `name` is a new one.
   absl::Status Append(absl::string_view name, absl::string_view bytes) {
     if (name != name_) {
-      absl::Status synced = file_ == nullptr ? absl::OkStatus() : file_->Sync();
-      if (!synced.ok()) return synced;
+      if (absl::Status s = FinishFile(); !s.ok()) return s;
       auto file = fs_.Open(absl::StrCat(directory_, "/", name),
                            env::OpenMode::kCreateTruncate);
       if (!file.ok()) return file.status();
@@ -153,10 +166,8 @@ class FileSink final : public KvSnapshotSink {
     const absl::StatusOr<Header> found = db.ReadHeader();
     if (!found.ok()) return found.status();
     if (*found != header) return db.Damage("it is at another log index");
-    // The scan of the rows does not read the filter blocks.
-    absl::Status status = db.Translate(db.db().VerifyChecksum());
     ExportVerifier verifier;
-    if (status.ok()) status = verifier.AddDatabase(header, db);
+    const absl::Status status = verifier.AddDatabase(header, db);
     return status.ok() ? verifier.Finish(header) : status;
   }
 

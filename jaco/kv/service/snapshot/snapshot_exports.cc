@@ -36,8 +36,12 @@ SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
 // therefore estimated. Rows need no pacing, because the scan limits their rate.
 void SnapshotExports::ServeFetch(FetchCall call, ProposeDone done) {
   const size_t bytes = sender_.MeanFileChunkBytes(call.copy());
-  if (bytes == 0) return SendChunk(std::move(call), std::move(done));
-  pacer_.Send(bytes, store_->cursor().scanned_bytes(),
+  if (bytes == 0 || node_->raft() == nullptr)
+    return SendChunk(std::move(call), std::move(done));
+  pacer_.Send(bytes,
+              {.bytes = store_->cursor().scanned_bytes(),
+               .appended = node_->raft()->last().index,
+               .applied = store_->cursor().Reached()},
               [this, call = std::move(call), done = std::move(done)]() mutable {
                 SendChunk(std::move(call), std::move(done));
               });

@@ -7,15 +7,28 @@
 
 namespace jaco::server {
 
-void TransferPacer::Send(size_t bytes, uint64_t written, env::Task send) {
+// Looks at one entry at a time, which costs the writes nothing.
+void TransferPacer::MeasureLatency(const Writes& writes, Instant now) {
+  // A new leader may have removed the entry.
+  if (writes.applied >= measured_ || writes.appended < measured_) {
+    measured_ = writes.appended;
+    measured_since_ = now;
+  } else if (now - measured_since_ >= kSlowAfter) {
+    slow_until_ = now + kRecoveredAfter;
+  }
+}
+
+void TransferPacer::Send(size_t bytes, const Writes& writes, env::Task send) {
   const Instant now = clock_->Now();
-  const uint64_t new_bytes = written - std::exchange(written_, written);
+  MeasureLatency(writes, now);
+  const uint64_t new_bytes =
+      writes.bytes - std::exchange(written_, writes.bytes);
   if (new_bytes > 0) busy_until_ = now + kIdleAfter;
   const Instant due = std::clamp(next_turn_, now, now + kDelayMax);
   credit_ = std::min(credit_ + new_bytes * kCreditPerWrittenByte, kCreditMax);
   const uint64_t exempt = std::min<uint64_t>(bytes, credit_);
   credit_ -= exempt;
-  if (now < busy_until_) {
+  if (now < busy_until_ && now < slow_until_) {
     next_turn_ =
         due + Seconds(static_cast<int64_t>(bytes - exempt)) / kBytesPerSecond;
   }

@@ -21,9 +21,16 @@ class TransferPacerTest : public ::testing::Test {
   static constexpr size_t kChunkBytes =
       TransferPacer::kBytesPerSecond / 40 + 10;
 
+  // By default, an entry has waited too long and is never applied.
+  TransferPacerTest() {
+    pacer_->Send(0, writes_, [] {});
+    loop_.Advance(TransferPacer::kSlowAfter);
+  }
+
   void Send(int chunks, uint64_t written) {
+    writes_.bytes = written;
     for (int i = 0; i < chunks; ++i) {
-      pacer_->Send(kChunkBytes, written, [this, offered = loop_.Now()] {
+      pacer_->Send(kChunkBytes, writes_, [this, offered = loop_.Now()] {
         delays_ms_.push_back((loop_.Now() - offered).nanoseconds() / 1'000'000);
       });
     }
@@ -34,6 +41,7 @@ class TransferPacerTest : public ::testing::Test {
   }
 
   testing::ManualLoop loop_;
+  TransferPacer::Writes writes_ = {.appended = raft::LogIndex(1)};
   std::vector<int64_t> delays_ms_;
   std::optional<TransferPacer> pacer_{
       env::Environment{.clock = &loop_, .loop = &loop_}};
@@ -45,6 +53,19 @@ TEST_F(TransferPacerTest, LimitsTheRateOnlyWhileClientsWrite) {
   Send(3, /*written=*/1);
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0));
   Send(3, /*written=*/2);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50));
+}
+
+TEST_F(TransferPacerTest, LimitsTheRateOnlyWhileWritesAreSlow) {
+  Send(3, /*written=*/1);
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50));
+  for (uint64_t i = 2; i <= 5; ++i) {
+    writes_.applied = std::exchange(writes_.appended, raft::LogIndex(i));
+    Send(1, /*written=*/i);
+    loop_.Advance(TransferPacer::kSlowAfter / 2);
+  }
+  EXPECT_THAT(DelaysMs(), ElementsAre(0, 0, 0, 0));
+  Send(3, /*written=*/6);
   EXPECT_THAT(DelaysMs(), ElementsAre(0, 25, 50));
 }
 

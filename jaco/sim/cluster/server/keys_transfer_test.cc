@@ -80,8 +80,9 @@ class QueuedChunksTest : public KeysTest {
   }
 
   // Returns the rate of a transfer of files after its initial burst, while a
-  // client writes `write_bytes` every 30 ms, or nothing if that is 0.
-  int64_t MeasureBytesPerSecond(size_t write_bytes) {
+  // client writes `write_bytes` every 30 ms, or nothing if that is 0. A slow
+  // write takes most of that time.
+  int64_t MeasureBytesPerSecond(size_t write_bytes, bool are_slow = true) {
     constexpr int64_t kBurstBytes = 20'000'000;
     sends_files_ = true;
     chunk_bytes_ = 1'000'000;
@@ -95,9 +96,14 @@ class QueuedChunksTest : public KeysTest {
           if (bytes > 0) sent.push_back(queue_.now());
         });
     StartTransfer();
+    const NodeNumber leader = Leader();
+    const auto voter = static_cast<NodeNumber>(1 + 2 + 3 - leader - behind_);
     for (int i = 0; write_bytes > 0 && i < 20; ++i) {
-      PutSoon(Leader(), "new", std::string(write_bytes, 'v'));
-      Run(Milliseconds(30));
+      if (are_slow) fabric_.Clog(leader, voter);
+      PutSoon(leader, "new", std::string(write_bytes, 'v'));
+      Run(Milliseconds(27));
+      if (are_slow) fabric_.Release(leader, voter);
+      Run(Milliseconds(3));
     }
     ExpectCatchUp();
     fabric_.SetSendObserver(nullptr);
@@ -171,11 +177,16 @@ TEST_F(QueuedChunksTest, AreFetchedOneAtATimeOverAVerySlowLink) {
   ExpectCatchUp();
 }
 
-TEST_F(QueuedChunksTest, ArePacedWhileClientsWriteIfTheyAreFiles) {
+TEST_F(QueuedChunksTest, ArePacedWhileWritesAreSlowIfTheyAreFiles) {
   const int64_t rate = MeasureBytesPerSecond(/*write_bytes=*/1);
   // The pacer only estimates the size of each chunk.
   EXPECT_LT(rate, TransferPacer::kBytesPerSecond * 5 / 4);
   EXPECT_GT(rate, TransferPacer::kBytesPerSecond / 2);
+}
+
+TEST_F(QueuedChunksTest, AreNotPacedWhileWritesAreFast) {
+  EXPECT_GT(MeasureBytesPerSecond(/*write_bytes=*/1, /*are_slow=*/false),
+            TransferPacer::kBytesPerSecond * 3 / 2);
 }
 
 TEST_F(QueuedChunksTest, AreFasterUnderHeavyWrites) {
