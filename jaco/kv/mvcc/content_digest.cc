@@ -16,9 +16,9 @@
 #include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
-namespace {
 
-Hash128 HashOf(absl::string_view key, const Row& row) {
+Hash128 HashOfRow(absl::string_view key, const Row& row) {
+  if (row.value.is_reference()) return row.value.reference().row_hash;
   char numbers[4 * sizeof(int64_t)];
   StoreLittleEndian(row.create_revision, numbers);
   StoreLittleEndian(row.mod_revision, numbers + 8);
@@ -28,14 +28,12 @@ Hash128 HashOf(absl::string_view key, const Row& row) {
                  Murmur3(key, Murmur3({numbers, sizeof(numbers)})));
 }
 
-}  // namespace
-
 void ContentDigest::Add(absl::string_view key, const Row& row) {
-  rows_.Add(HashOf(key, row));
+  rows_.Add(HashOfRow(key, row));
 }
 
 void ContentDigest::Remove(absl::string_view key, const Row& row) {
-  rows_.Remove(HashOf(key, row));
+  rows_.Remove(HashOfRow(key, row));
 }
 
 void ContentDigest::Take(const Change& change) {

@@ -22,6 +22,9 @@ namespace jaco::kv {
 // more byte follows, which is 1 while a log entry is only partly applied.
 inline constexpr absl::string_view kContentMetadataName = "content";
 
+// Returns what `row` adds to a ContentDigest.
+Hash128 HashOfRow(absl::string_view key, const Row& row);
+
 class ContentDigest {
  public:
   static constexpr size_t kEncodedBytes = 16;

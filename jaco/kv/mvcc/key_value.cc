@@ -38,8 +38,8 @@ int64_t BytesOf(const Change& change) {
   // The key is also copied for its lease and for the flush.
   return static_cast<int64_t>(
       kOverheadBytes + 3 * change.key.size() +
-      (change.now ? change.now->value.size() : 0) +
-      (change.before ? change.before->value.size() : 0));
+      (change.now ? change.now->value.memory_bytes() : 0) +
+      (change.before ? change.before->value.memory_bytes() : 0));
 }
 
 }  // namespace jaco::kv

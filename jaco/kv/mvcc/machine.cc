@@ -454,7 +454,12 @@ absl::StatusOr<SharedEvents> Machine::Write(std::vector<Change> changes,
   JACO_CHECK(!continues || !changes.empty());
   const bool was_between = std::exchange(
       between_entries_, part != Part::kLast && part != Part::kBeforeJump);
-  for (const Change& change : changes) content_.Take(change);
+  size_t replaced_bytes = 0;
+  for (const Change& change : changes) {
+    content_.Take(change);
+    if (change.before) replaced_bytes += change.before->value.memory_bytes();
+  }
+  peak_replaced_bytes_ = std::max(peak_replaced_bytes_, replaced_bytes);
   if (part != Part::kInGroup &&
       (!changes.empty() || was_between != between_entries_)) {
     std::string value = content_.Encode();

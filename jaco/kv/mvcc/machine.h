@@ -121,6 +121,8 @@ class Machine {
   raft::EntryId partial_entry() const { return partial_entry_; }
   // Returns the size of the keys and values in the last result, if it was kept.
   int64_t answer_bytes() const { return answer_.is_kept() ? answer_.bytes : 0; }
+  // Returns the largest size of previous values that a write has held at once.
+  size_t peak_replaced_bytes() const { return peak_replaced_bytes_; }
   const Importer& importer() const { return importer_; }
 
   // Returns a hash of the keys, leases and revision that does not depend on
@@ -188,6 +190,7 @@ class Machine {
   LeaseTable leases_;
   Importer importer_{&rows_, &leases_};
   ContentDigest content_;
+  size_t peak_replaced_bytes_ = 0;
   // True if the store contains part of the effects of the next log entry.
   bool between_entries_ = false;
   bool reports_changes_ = true;

@@ -19,6 +19,27 @@
 #include "jaco/kv/mvcc/range.h"
 
 namespace jaco::kv {
+namespace {
+
+// A revision that is written in parts creates no events, so nothing reads the
+// values that it deletes.
+bool NeedsValues(const Store& rows) { return rows.partial_changes() == 0; }
+
+absl::StatusOr<std::optional<Row>> GetDeletedRow(Store& rows,
+                                                 const std::string& key) {
+  if (NeedsValues(rows)) return rows.Get(key);
+  std::optional<Row> found;
+  const absl::Status scanned =
+      rows.ScanReferences({key, KeyAfter(key)}, rows.revision(),
+                          [&](absl::string_view, const Row& row) {
+                            found = row;
+                            return false;
+                          });
+  if (!scanned.ok()) return scanned;
+  return found;
+}
+
+}  // namespace
 
 void PendingChanges::AddPut(std::string key, Row row) {
   remaining_.emplace_back(Put{std::move(key), std::move(row)});
@@ -78,15 +99,17 @@ absl::StatusOr<bool> PendingChanges::CollectPut(Put& put, Store& rows) {
 absl::StatusOr<bool> PendingChanges::CollectRange(KeyRange& range,
                                                   Store& rows) {
   std::optional<std::string> next;
-  const absl::Status scanned = rows.Scan(
-      range, rows.revision(), [&](absl::string_view key, const Row& row) {
-        if (IsSliceFull()) {
-          next = std::string(key);
-        } else {
-          Add({.key = std::string(key), .before = row});
-        }
-        return !next.has_value();
-      });
+  const auto take = [&](absl::string_view key, const Row& row) {
+    if (IsSliceFull()) {
+      next = std::string(key);
+    } else {
+      Add({.key = std::string(key), .before = row});
+    }
+    return !next.has_value();
+  };
+  const absl::Status scanned =
+      NeedsValues(rows) ? rows.Scan(range, rows.revision(), take)
+                        : rows.ScanReferences(range, rows.revision(), take);
   if (!scanned.ok()) return scanned;
   if (!next.has_value()) return true;
   range.begin = *std::move(next);
@@ -101,7 +124,7 @@ absl::StatusOr<bool> PendingChanges::CollectKeys(LeaseKeys& keys,
   auto key = lease.keys.lower_bound(keys.next_key);
   auto prefetched = key;
   for (; key != lease.keys.end() && !IsSliceFull(); ++key) {
-    if (key == prefetched) {
+    if (key == prefetched && NeedsValues(rows)) {
       std::vector<absl::string_view> names;
       for (; prefetched != lease.keys.end() &&
              std::ssize(names) < std::min(rows_left_, kPrefetchedMax);
@@ -110,7 +133,7 @@ absl::StatusOr<bool> PendingChanges::CollectKeys(LeaseKeys& keys,
       }
       if (absl::Status s = rows.Expect(names); !s.ok()) return s;
     }
-    absl::StatusOr<std::optional<Row>> row = rows.Get(*key);
+    absl::StatusOr<std::optional<Row>> row = GetDeletedRow(rows, *key);
     if (!row.ok()) return row.status();
     if (!row->has_value()) {
       return absl::DataLossError(

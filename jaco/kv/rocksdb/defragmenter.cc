@@ -4,6 +4,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/metadata.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -31,12 +32,50 @@ int LevelBelowZero(const rocksdb::ColumnFamilyMetaData& files) {
   return static_cast<int>(level);
 }
 
+// Files must not be merged across such a file. RocksDB 7.8 could move it down
+// into the gap between them meanwhile, and the output would then overlap it.
+bool HasFileAbove(const rocksdb::ColumnFamilyMetaData& files, int level,
+                  const std::string& smallest, const std::string& largest) {
+  for (const rocksdb::LevelMetaData& above : files.levels) {
+    if (above.level == level) break;
+    for (const rocksdb::SstFileMetaData& file : above.files) {
+      if (file.smallestkey <= largest && file.largestkey >= smallest)
+        return true;
+    }
+  }
+  return false;
+}
+
+// Returns the first run of at least four files in `level` whose rows fit into
+// `file_bytes`, or nothing.
+std::vector<std::string> FindSmallFiles(
+    const rocksdb::ColumnFamilyMetaData& family,
+    const rocksdb::LevelMetaData& level, uint64_t file_bytes) {
+  constexpr size_t kRunFiles = 4;
+  constexpr uint64_t kEmptyFileBytes = 1000;
+  for (size_t first = 0; first + kRunFiles <= level.files.size(); ++first) {
+    std::vector<std::string> names;
+    uint64_t bytes = 0;
+    for (size_t i = first; i < level.files.size(); ++i) {
+      const rocksdb::SstFileMetaData& file = level.files[i];
+      bytes += file.size - std::min(file.size, kEmptyFileBytes);
+      if (bytes > file_bytes ||
+          HasFileAbove(family, level.level, level.files[first].smallestkey,
+                       file.largestkey))
+        break;
+      names.push_back(file.relative_filename);
+    }
+    if (names.size() >= kRunFiles) return names;
+  }
+  return {};
+}
+
 }  // namespace
 
 void Defragmenter::Restart() {
   pass_.reset();
-  family_ = static_cast<int>(Family::kLatest);
-  level_ = 1;
+  family_ = first_;
+  level_ = top_level_;
   cursor_.reset();
 }
 
@@ -64,30 +103,42 @@ bool Defragmenter::MayHaveGarbage(const rocksdb::ColumnFamilyMetaData& files,
 }
 
 Defragmenter::Rewrite Defragmenter::NextRewrite(
-    const rocksdb::ColumnFamilyMetaData& files) const {
+    const rocksdb::ColumnFamilyMetaData& files, uint64_t file_bytes) const {
   Rewrite rewrite = {.level = level_ == 0 ? LevelBelowZero(files) : level_};
-  for (const rocksdb::SstFileMetaData& file :
-       files.levels[static_cast<size_t>(level_)].files) {
+  const bool are_values = family() == Family::kValues;
+  const auto& in_level = files.levels[static_cast<size_t>(level_)].files;
+  std::string smallest_key;
+  for (size_t i = 0; i < in_level.size(); ++i) {
+    // Level 0 lists its newest file first, but must lose its oldest first.
+    const rocksdb::SstFileMetaData& file =
+        in_level[level_ == 0 ? in_level.size() - 1 - i : i];
     if ((cursor_.has_value() && file.largestkey <= *cursor_) ||
         !MayHaveGarbage(files, file))
       continue;
+    if (rewrite.names.empty()) {
+      smallest_key = file.smallestkey;
+    } else if (are_values ? rewrite.bytes + file.size > file_bytes ||
+                                HasFileAbove(files, level_, smallest_key,
+                                             file.largestkey)
+                          : level_ != 0) {
+      break;
+    }
     rewrite.names.push_back(file.relative_filename);
     rewrite.bytes += file.size;
     rewrite.largest_key = file.largestkey;
-    if (level_ != 0) break;
   }
   return rewrite;
 }
 
 void Defragmenter::FinishLevel(const rocksdb::ColumnFamilyMetaData& files) {
   cursor_.reset();
-  if (level_ == 0) ++family_;
   level_ = level_ == files.levels.back().level ? 0 : level_ + 1;
+  if (level_ == top_level_) ++family_;
   if (is_done()) clean_ = pass_.value_or(clean_);
 }
 
 absl::Status Defragmenter::Step(
-    KvDatabase& db, Revision oldest,
+    KvDatabase& db, uint64_t bytes_max, Revision oldest,
     const std::vector<const rocksdb::Snapshot*>& snapshots) {
   Coverage pass =
       pass_.value_or(Coverage{db.db().GetLatestSequenceNumber(), oldest});
@@ -95,17 +146,17 @@ absl::Status Defragmenter::Step(
   if (!snapshots.empty()) pass.sequence = clean_.sequence;
   pass_ = pass;
   int waits = 0;
-  for (uint64_t bytes = 0; !is_done() && bytes < db.sizes().rewrite_bytes;) {
+  for (uint64_t bytes = 0; !is_done() && bytes < bytes_max;) {
     rocksdb::ColumnFamilyMetaData files;
     db.db().GetColumnFamilyMetaData(db.handle(family()), &files);
-    const Rewrite rewrite = NextRewrite(files);
+    const Rewrite rewrite = NextRewrite(files, db.sizes().file_bytes);
     if (rewrite.names.empty()) {
       FinishLevel(files);
       continue;
     }
     JACO_RARE("store: a large family is defragmented file by file");
-    const absl::StatusOr<bool> done =
-        db.DropGarbage(family(), rewrite.names, rewrite.level, snapshots);
+    const absl::StatusOr<bool> done = db.DropGarbage(
+        family(), rewrite.names, rewrite.level, oldest, snapshots);
     if (!done.ok()) return done.status();
     if (!*done) {
       if (++waits > kBusyFileWaitsMax) break;
@@ -113,8 +164,31 @@ absl::Status Defragmenter::Step(
       continue;
     }
     bytes += rewrite.bytes;
-    cursor_ = rewrite.largest_key;
-    if (level_ == 0) FinishLevel(files);
+    if (level_ != 0) {
+      cursor_ = rewrite.largest_key;
+    } else if (family() != Family::kValues) {
+      FinishLevel(files);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MergeSmallFiles(KvDatabase& db) {
+  for (const Family family :
+       {Family::kValues, Family::kHistory, Family::kLatest, Family::kIndex}) {
+    if (db.handle(family) == nullptr) continue;
+    rocksdb::ColumnFamilyMetaData files;
+    db.db().GetColumnFamilyMetaData(db.handle(family), &files);
+    // Files of rows are soon compacted or dropped, so they are worth less work.
+    const uint64_t bytes_max =
+        db.sizes().file_bytes / (family == Family::kValues ? 1 : 4);
+    for (const rocksdb::LevelMetaData& level : files.levels) {
+      if (level.level == 0) continue;
+      const auto names = FindSmallFiles(files, level, bytes_max);
+      if (names.empty()) continue;
+      JACO_RARE("store: small table files are merged");
+      return db.CompactFiles(family, names, level.level).status();
+    }
   }
   return absl::OkStatus();
 }

@@ -23,17 +23,25 @@ namespace jaco::kv {
 
 // A pass visits the levels from the top, and each level in key order. Rows move
 // only downward, so a background compaction cannot hide any from it. Level 0
-// comes last, because merging its files needs more space. Not thread-safe.
+// comes last, because merging its files needs more space. For separate values
+// it comes first, because a background compaction would drop none of them. Not
+// thread-safe.
 class Defragmenter {
  public:
+  // A pass covers the families from `first` to `last`.
+  Defragmenter(Family first, Family last)
+      : first_(static_cast<int>(first)),
+        end_(static_cast<int>(last) + 1),
+        top_level_(first == Family::kValues ? 0 : 1) {}
+
   // Begins a pass, which will cover everything written before its first step.
   void Restart();
-  bool is_done() const { return family_ == kFamilies; }
+  bool is_done() const { return family_ == end_; }
 
-  // Rewrites about KvDatabaseSizes::rewrite_bytes. Every write to `db` must be
-  // durable. History before `oldest` is dropped, and what `snapshots` see of
-  // the latest rows is kept.
-  absl::Status Step(KvDatabase& db, Revision oldest,
+  // Rewrites about `bytes_max`. Every write to `db` must be durable. Drops the
+  // history before `oldest`, and the values that were replaced up to it. Keeps
+  // what `snapshots` see of the latest rows.
+  absl::Status Step(KvDatabase& db, uint64_t bytes_max, Revision oldest,
                     const std::vector<const rocksdb::Snapshot*>& snapshots);
 
  private:
@@ -53,15 +61,23 @@ class Defragmenter {
   bool MayHaveGarbage(const rocksdb::ColumnFamilyMetaData& files,
                       const rocksdb::SstFileMetaData& file) const;
   // Returns no names if nothing is left to do at the cursor's level.
-  Rewrite NextRewrite(const rocksdb::ColumnFamilyMetaData& files) const;
+  Rewrite NextRewrite(const rocksdb::ColumnFamilyMetaData& files,
+                      uint64_t file_bytes) const;
   void FinishLevel(const rocksdb::ColumnFamilyMetaData& files);
 
+  const int first_;
+  const int end_;
+  const int top_level_;           // The level at which each family starts.
   Coverage clean_;                // That of the last complete pass.
   std::optional<Coverage> pass_;  // Absent before the first step.
-  int family_ = kFamilies;
-  int level_ = 1;
+  int family_ = end_;
+  int level_ = top_level_;
   std::optional<std::string> cursor_;  // The last key done at this level.
 };
+
+// Merges one run of small table files, if there is any. RocksDB merges only
+// files that overlap, so each flush of a slow writer would add one for good.
+absl::Status MergeSmallFiles(KvDatabase& db);
 
 }  // namespace jaco::kv
 

@@ -15,6 +15,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_chunk.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
+#include "jaco/kv/rocksdb/separate_values.h"
 #include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
@@ -42,12 +43,17 @@ absl::Status ExportVerifier::Add(ChunkReader chunk) {
 }
 
 absl::Status ExportVerifier::AddDatabase(const Header& header, KvDatabase& db) {
+  const ValueReader values(db);
+  std::string buffer;
   for (int i = 0; i < kFamilies; ++i) {
     const auto family = static_cast<Family>(i);
     const auto rows =
         db.Iterate(family, std::nullopt, nullptr, IteratorUse::kOnePass);
     for (rows->Seek(""); rows->Valid(); rows->Next()) {
-      AddRow(header, {family, rows->key(), rows->value()});
+      const absl::StatusOr<absl::string_view> value = values.Expand(
+          {family, rows->key(), rows->value()}, header.compacted, buffer);
+      if (!value.ok()) return value.status();
+      AddRow(header, {family, rows->key(), *value});
     }
     const absl::Status status = db.StatusOf(*rows);
     if (!status.ok()) return status;
@@ -69,6 +75,9 @@ void ExportVerifier::AddRow(const Header& header, const ChunkRow& row) {
       break;
     case Family::kIndex:
       well_formed = AddIndex(header, row.key);
+      break;
+    case Family::kValues:
+      well_formed = false;
       break;
   }
   if (!well_formed) ++malformed_rows_;

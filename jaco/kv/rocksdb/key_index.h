@@ -24,8 +24,13 @@ struct HashedKey {
   absl::string_view text;
 };
 
+// Returns the memory that the value of `row` takes.
 inline size_t ValueBytes(const std::optional<Row>& row) {
-  return row.has_value() ? row->value.size() : 0;
+  return row.has_value() ? row->value.memory_bytes() : 0;
+}
+
+inline bool HasReference(const std::optional<Row>& row) {
+  return row.has_value() && row->value.is_reference();
 }
 
 // Prefetches `size` bytes, or at most the first 512, into the CPU cache. Cache
@@ -45,7 +50,7 @@ inline void PrefetchBytes(const void* begin, size_t size) {
 inline void PrefetchValue(const std::optional<Row>& row) {
   // The reference count follows the bytes.
   constexpr size_t kCountBytes = 16;
-  if (row.has_value())
+  if (row.has_value() && !HasReference(row))
     PrefetchBytes(row->value.data(), row->value.size() + kCountBytes);
 }
 

@@ -64,7 +64,7 @@ absl::StatusOr<const Row*> MergedKeys::RecentRow(Place end) {
   JACO_CHECK(has_key_);
   if (const auto* row = view_.FindInLayers(key_, end)) return RowOrNull(*row);
   if (!latest_.Valid() || latest_.key() != key_) return nullptr;
-  if (!DecodeRow(latest_.value(), &row_)) {
+  if (!DecodeStoredRow(latest_.value(), &row_)) {
     return view_.db.Damage("a row cannot be read");
   }
   return &row_;

@@ -4,9 +4,13 @@
 #include <rocksdb/slice.h>
 #include <rocksdb/status.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
+
+#include "jaco/kv/rocksdb/rocksdb_store_slice.h"
+#include "jaco/kv/rocksdb/separate_values.h"
 
 namespace jaco::kv {
 
@@ -16,32 +20,38 @@ class ObsoleteRows::RowFilter final : public rocksdb::CompactionFilter {
 
   const char* Name() const override { return owner_.Name(); }
 
-  // A row is kept if a read fails.
   bool Filter(int /*level*/, const rocksdb::Slice& key,
               const rocksdb::Slice& value, std::string* /*new_value*/,
               bool* /*changed*/) const override {
-    rocksdb::ReadOptions options;
-    options.fill_cache = false;
-    for (const rocksdb::Snapshot* state : owner_.states_) {
-      options.snapshot = state;
-      rocksdb::PinnableSlice visible;
-      const rocksdb::Status status =
-          owner_.db_->Get(options, owner_.family_, key, &visible);
-      if (!status.IsNotFound() && (!status.ok() || visible == value))
-        return false;
-    }
-    return true;
+    return std::ranges::none_of(owner_.states_, [&](const auto* state) {
+      return owner_.IsNeeded(key, value, state);
+    });
   }
 
  private:
   const ObsoleteRows& owner_;
 };
 
+bool ObsoleteRows::IsNeeded(const rocksdb::Slice& key,
+                            const rocksdb::Slice& value,
+                            const rocksdb::Snapshot* state) const {
+  if (family_ == Family::kValues)
+    return ValueReader(*db_, state).IsNeeded(ViewOf(key), oldest_);
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  options.snapshot = state;
+  rocksdb::PinnableSlice visible;
+  const rocksdb::Status status =
+      db_->db().Get(options, db_->handle(family_), key, &visible);
+  return !status.IsNotFound() && (!status.ok() || visible == value);
+}
+
 void ObsoleteRows::Start(
-    rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family,
+    KvDatabase& db, Family family, Revision oldest,
     const std::vector<const rocksdb::Snapshot*>& snapshots) {
   db_ = &db;
   family_ = family;
+  oldest_ = oldest;
   states_ = {nullptr};
   states_.insert(states_.end(), snapshots.begin(), snapshots.end());
 }

@@ -17,6 +17,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
 #include "jaco/kv/rocksdb/rocksdb_store_layer.h"
 #include "jaco/kv/rocksdb/row_finder.h"
+#include "jaco/kv/rocksdb/value_usage.h"
 
 namespace jaco::kv {
 namespace {
@@ -32,7 +33,15 @@ constexpr int64_t kBytesPerChange = 512;
 // Returns the size of `row` in a table file, or 0 if it is null.
 uint64_t StoredBytes(absl::string_view key, const Row* row) {
   constexpr size_t kOverheadBytes = 48;
-  return row == nullptr ? 0 : key.size() + row->value.size() + kOverheadBytes;
+  if (row == nullptr) return 0;
+  return key.size() + kOverheadBytes +
+         (row->value.size() < kLargeValueBytes
+              ? row->value.size()
+              : sizeof(ValueReference) + SeparateValueBytes(key, row->value));
+}
+
+bool HasLargeValue(const std::optional<Row>& row) {
+  return row.has_value() && row->value.size() >= kLargeValueBytes;
 }
 
 using Places = absl::InlinedVector<Place, 4>;
@@ -177,10 +186,11 @@ absl::Status RangeIndex::LoadKey(const LayeredView& view, MergedKeys& keys,
   if (latest == nullptr) return absl::OkStatus();
   loaded_.Add(keys.key(), *latest);
   live_bytes_ += StoredBytes(keys.key(), latest);
-  if (cache_ != nullptr && cache_->HasRoom()) {
+  if (cache_ != nullptr && cache_->HasRoom() && !latest->value.is_reference()) {
     cache_->Set(key, *latest, /*is_wanted=*/true);
   }
-  *bytes += static_cast<int64_t>(keys.key().size() + latest->value.size());
+  *bytes +=
+      static_cast<int64_t>(keys.key().size() + latest->value.memory_bytes());
   if (latest->value.size() >= kLargeValueBytes)
     SetLargeRow(keys.key(), *latest);
   return absl::OkStatus();
@@ -198,9 +208,9 @@ void RangeIndex::Apply(Revision revision, const Change& change) {
   if (change.now.has_value() != change.before.has_value()) {
     keys_.Record(change.key, revision, change.now.has_value());
   }
-  if (ValueBytes(change.now) >= kLargeValueBytes) {
+  if (HasLargeValue(change.now)) {
     SetLargeRow(change.key, *change.now);
-  } else if (ValueBytes(change.before) >= kLargeValueBytes) {
+  } else if (HasLargeValue(change.before)) {
     large_rows_.erase(change.key);
   }
 }

@@ -51,6 +51,7 @@ class RangeIndex {
   uint64_t live_bytes() const { return live_bytes_; }
 
   // These implement Store's Count, Scan and ScanKeys. They require is_ready().
+  // A row may have a reference.
   int64_t Count(const KeyRange& range, Revision at) const;
   absl::Status Scan(const LayeredView& view, const KeyRange& range, Revision at,
                     bool needs_values, Store::Visit visit);

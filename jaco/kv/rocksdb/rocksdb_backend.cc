@@ -65,6 +65,7 @@ class RocksDbBackend final : public Backend {
   absl::StatusOr<bool> LoadIndex(int64_t keys_max) override {
     return rows_->LoadIndex(keys_max);
   }
+  void AllowSeparateValues() override { rows_->AllowSeparateValues(); }
   bool WantsFlush() const override { return rows_->WantsFlush(); }
   bool flushing() const override { return rows_->flushing(); }
   FlushJob BeginFlush() override {

@@ -27,19 +27,10 @@
 #include "jaco/kv/rocksdb/rocksdb_store_flush.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_layer.h"
-#include "jaco/kv/rocksdb/rocksdb_store_scan.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
 
 namespace jaco::kv {
-namespace {
-
-bool IsOneKey(const KeyRange& range) {
-  return range.end.has_value() && range.end->size() == range.begin.size() + 1 &&
-         range.end->back() == '\0' && absl::StartsWith(*range.end, range.begin);
-}
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<RocksDbStore>> RocksDbStore::Open(
     env::FileSystem& fs, const std::string& directory,
@@ -56,7 +47,8 @@ absl::StatusOr<std::unique_ptr<RocksDbStore>> RocksDbStore::Open(
         return true;
       });
   if (!read.ok()) return read;
-  const absl::Status verified = rows->VerifyNotes();
+  absl::Status verified = rows->VerifyNotes();
+  if (verified.ok()) verified = rows->ReadValueUsage();
   if (!verified.ok()) return verified;
   rows->db_->CountCompactedHistory(header->compacted);
   return rows;
@@ -69,6 +61,16 @@ absl::Status RocksDbStore::VerifyNotes() {
       MetadataDigest::Comparison::kDifferent) {
     return db_->Damage("leases and metadata do not match their digest");
   }
+  return absl::OkStatus();
+}
+
+absl::Status RocksDbStore::ReadValueUsage() {
+  if (!db_->has_values()) return absl::OkStatus();
+  const auto stored = db_->ReadMeta(kValueUsageKey);
+  if (!stored.ok() || !stored->has_value()) return stored.status();
+  std::optional<ValueUsage> usage = ValueUsage::Decode(**stored);
+  if (!usage.has_value()) return db_->Damage("its sizes cannot be read");
+  value_usage_ = *std::move(usage);
   return absl::OkStatus();
 }
 
@@ -189,41 +191,6 @@ absl::Status RocksDbStore::Expect(absl::Span<const absl::string_view> keys) {
   return absl::OkStatus();
 }
 
-LayeredView RocksDbStore::View() const {
-  LayeredView view{.db = *db_, .stored_end = stored_.end()};
-  if (frozen_ != nullptr) view.layers.push_back(frozen_.get());
-  view.layers.push_back(active_.get());
-  return view;
-}
-
-absl::Status RocksDbStore::Scan(const KeyRange& range, Revision at,
-                                Visit visit) {
-  JACO_CHECK(at >= compacted() && at <= revision());
-  if (at < revision() || !IsOneKey(range)) {
-    if (!index_.is_ready()) return ScanRows(View(), range, at, visit);
-    return index_.Scan(View(), range, at, /*needs_values=*/true, visit);
-  }
-  const absl::StatusOr<std::optional<Row>> row = Get(range.begin);
-  if (row.ok() && row->has_value()) visit(range.begin, **row);
-  return row.status();
-}
-
-// A single key goes through the row cache, because HasInMemory may have
-// promised that reading it needs no file.
-absl::Status RocksDbStore::ScanKeys(const KeyRange& range, Revision at,
-                                    Visit visit) {
-  JACO_CHECK(at >= compacted() && at <= revision());
-  if (!index_.is_ready() || IsOneKey(range)) return Scan(range, at, visit);
-  return index_.Scan(View(), range, at, /*needs_values=*/false, visit);
-}
-
-std::optional<int64_t> RocksDbStore::Count(const KeyRange& range,
-                                           Revision at) const {
-  JACO_CHECK(at >= compacted() && at <= revision());
-  if (!index_.is_ready()) return std::nullopt;
-  return index_.Count(range, at);
-}
-
 absl::StatusOr<bool> RocksDbStore::LoadIndex(int64_t keys_max) {
   if (!index_.is_loading()) return true;
   // There is no digest if `Machine` has never written to the store.
@@ -236,11 +203,6 @@ absl::StatusOr<bool> RocksDbStore::LoadIndex(int64_t keys_max) {
   const absl::Status status = index_.Load(View(), header_, content, keys_max);
   if (!status.ok()) return status;
   return index_.is_ready();
-}
-
-absl::Status RocksDbStore::ReplayFrom(Place from, VisitChange visit) {
-  JACO_CHECK(from.revision > 0);
-  return ReplayChanges(View(), std::max(from, Place{compacted(), 0}), visit);
 }
 
 absl::Status RocksDbStore::ScanMetadata(absl::string_view prefix,
@@ -364,18 +326,25 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
   reclaims_bulk_ = bulk_.empty() && std::exchange(has_deleted_bulk_, false);
   backlog_.is_awaited = reclaims_bulk_;
   UpdateWritePace();
+  frozen_value_usage_ = std::make_shared<ValueUsage>(value_usage_);
+  const bool creates_values =
+      may_separate_values_ && !db_->has_values() &&
+      frozen_->largest_value_bytes() >= db_->sizes().separate_value_bytes;
   // The other captures depend on the exports that are left.
   std::vector<std::shared_ptr<StoreExport>> ended = TakeEndedExports();
   return [db = db_, layer = frozen_, header = header_, notes = metadata_digest_,
+          usage = frozen_value_usage_, creates_values,
           old = std::move(flushed_), exports = std::move(ended),
           oldest = OldestNeededRevision(), reclaims = reclaims_bulk_,
           defragment = TakeDefragmentStep()]() mutable -> absl::Status {
     old.reset();  // Freeing a layer is slow, so it is done in the job.
     exports.clear();
-    absl::Status status = WriteLayer(*layer, header, notes, *db);
+    absl::Status status =
+        creates_values ? db->CreateValues() : absl::OkStatus();
+    if (status.ok()) status = WriteLayer(*layer, header, notes, *usage, *db);
     if (status.ok()) status = db->Drop(oldest);
     if (status.ok() && reclaims) status = db->ReclaimMetadata();
-    if (status.ok() && defragment != nullptr) status = defragment();
+    if (status.ok()) status = defragment ? defragment() : MergeSmallFiles(*db);
     if (status.ok()) db->CountCompactedHistory(header.compacted);
     return status;
   };
@@ -384,22 +353,44 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
 void RocksDbStore::Defragment() {
   JACO_CHECK(!flushing());
   defragment_ = true;
-  if (db_->bytes() + active_->bytes() > db_->sizes().rewrite_bytes)
+  if (db_->has_values()) value_defragmenter_->Restart();
+  if (db_->bytes() - std::min(db_->bytes(), db_->value_bytes()) +
+          active_->bytes() >
+      db_->sizes().rewrite_bytes)
     defragmenter_->Restart();
 }
 
+bool RocksDbStore::HasManyOldValues() const {
+  const uint64_t needed =
+      value_usage_.latest_bytes() +
+      value_usage_.BytesReplacedAfter(OldestNeededRevision() - 1);
+  return db_->value_bytes() >=
+         needed + std::max(needed, db_->sizes().file_bytes);
+}
+
 RocksDbStore::FlushJob RocksDbStore::TakeDefragmentStep() {
-  if (!defragment_) return nullptr;
-  if (!NeedsMoreDefragmentSteps()) {
+  if (defragment_ && !NeedsMoreDefragmentSteps()) {
     defragment_ = false;
     return [db = db_] { return db->Defragment(); };
   }
-  return [db = db_, defragmenter = defragmenter_, exports = exports_,
-          oldest = OldestNeededRevision()] {
+  if (!defragment_ && value_defragmenter_->is_done()) {
+    if (!HasManyOldValues()) return nullptr;
+    JACO_RARE("store: old values are dropped without a defragmentation");
+    value_defragmenter_->Restart();
+  }
+  const bool is_for_values = !value_defragmenter_->is_done();
+  // Only a defragmentation drops what the oldest revision has replaced.
+  const Revision oldest = OldestNeededRevision() - (defragment_ ? 0 : 1);
+  // Values must be dropped faster than they are written.
+  const uint64_t bytes_max =
+      db_->sizes().rewrite_bytes + (is_for_values ? 2 * frozen_->bytes() : 0);
+  return [db = db_,
+          defragmenter = is_for_values ? value_defragmenter_ : defragmenter_,
+          exports = exports_, oldest, bytes_max] {
     std::vector<const rocksdb::Snapshot*> snapshots;
     snapshots.reserve(exports.size());
     for (const auto& one : exports) snapshots.push_back(one->snapshot());
-    return defragmenter->Step(*db, oldest, snapshots);
+    return defragmenter->Step(*db, bytes_max, oldest, snapshots);
   };
 }
 
@@ -427,10 +418,16 @@ uint64_t RocksDbStore::bytes() const {
 }
 
 uint64_t RocksDbStore::garbage_bytes() const {
-  const uint64_t files = db_->LatestBytes();
-  const uint64_t live = index_.is_ready() ? index_.live_bytes() : files;
-  return std::min(
-      bytes(), files - std::min(files, live) + db_->compacted_history_bytes());
+  const uint64_t files = db_->LatestBytes() + db_->value_bytes();
+  uint64_t needed = index_.is_ready()
+                        ? index_.live_bytes()
+                        : db_->LatestBytes() + value_usage_.latest_bytes();
+  needed += value_usage_.BytesReplacedAfter(compacted());
+  if (index_.is_ready()) {
+    needed += active_->ReferencedBytes(compacted()) +
+              (flushing() ? frozen_->ReferencedBytes(compacted()) : 0);
+  }
+  return files - std::min(files, needed) + db_->compacted_history_bytes();
 }
 
 std::shared_ptr<StoreExport> RocksDbStore::BeginExport() {
@@ -468,6 +465,7 @@ absl::Status RocksDbStore::EndFlush(absl::Status status) {
   flushed_ = std::move(frozen_);
   frozen_ = nullptr;
   stored_ = frozen_header_;
+  value_usage_ = std::move(*frozen_value_usage_);
   reclaims_bulk_ = false;
   // Compactions continue at the last pace of this flush.
   backlog_.excess_files = db_->CountExcessFiles();

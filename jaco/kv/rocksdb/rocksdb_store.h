@@ -41,6 +41,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_layer.h"
 #include "jaco/kv/rocksdb/rocksdb_store_scan.h"
 #include "jaco/kv/rocksdb/row_cache.h"
+#include "jaco/kv/rocksdb/value_usage.h"
 #include "jaco/kv/rocksdb/write_pace.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/kv/store/memory_limits.h"
@@ -88,9 +89,13 @@ class RocksDbStore final : public Store {
   absl::Status Scan(const KeyRange& range, Revision at, Visit visit) override;
   absl::Status ScanKeys(const KeyRange& range, Revision at,
                         Visit visit) override;
+  absl::Status ScanReferences(const KeyRange& range, Revision at,
+                              Visit visit) override;
   std::optional<int64_t> Count(const KeyRange& range,
                                Revision at) const override;
   absl::Status ReplayFrom(Place from, VisitChange visit) override;
+  absl::Status ReplayReferences(Place from, VisitChange visit) override;
+  absl::Status Load(absl::string_view key, Row& row) override;
   absl::Status ScanMetadata(absl::string_view prefix,
                             VisitMetadata visit) override;
   // Requires HasRoom(), unless the batch is part of a group or only advances
@@ -122,12 +127,16 @@ class RocksDbStore final : public Store {
   // See the methods with the same names in `Backend`.
   bool HasInMemory(absl::Span<const absl::string_view> keys, size_t bytes_max);
   absl::StatusOr<bool> LoadIndex(int64_t keys_max);
+  void AllowSeparateValues() { may_separate_values_ = true; }
   uint64_t bytes() const;
   uint64_t garbage_bytes() const;
   std::vector<std::string> TableFiles() const { return db_->TableFiles(); }
   void HurryFlush();
   void Defragment();
-  bool NeedsMoreDefragmentSteps() const { return !defragmenter_->is_done(); }
+  bool NeedsMoreDefragmentSteps() const {
+    return defragment_ &&
+           !(value_defragmenter_->is_done() && defragmenter_->is_done());
+  }
 
   // Returns the applied index that is guaranteed to survive a restart.
   raft::LogIndex durable() const { return stored_.applied; }
@@ -138,6 +147,7 @@ class RocksDbStore final : public Store {
 
   // Checks the metadata that was read at startup against its stored digest.
   absl::Status VerifyNotes();
+  absl::Status ReadValueUsage();
   void EditNote(const MetadataEdit& edit);
   void EditBulkNote(const MetadataEdit& edit);
   absl::StatusOr<std::string> ReadBulkNote(const std::string& name) const;
@@ -160,6 +170,8 @@ class RocksDbStore final : public Store {
   std::vector<std::shared_ptr<StoreExport>> TakeEndedExports();
   // Returns the part of the next flush that defragments, or null.
   FlushJob TakeDefragmentStep();
+  // Returns true if at least half of the separate values can be dropped.
+  bool HasManyOldValues() const;
   // Returns the oldest revision that the store or any export still needs.
   Revision OldestNeededRevision() const;
 
@@ -203,7 +215,15 @@ class RocksDbStore final : public Store {
   // run the steps of `defragmenter_`.
   bool defragment_ = false;
   const std::shared_ptr<Defragmenter> defragmenter_ =
-      std::make_shared<Defragmenter>();
+      std::make_shared<Defragmenter>(Family::kLatest, Family::kIndex);
+  // Also runs without a defragmentation, because RocksDB's compactions drop no
+  // values.
+  const std::shared_ptr<Defragmenter> value_defragmenter_ =
+      std::make_shared<Defragmenter>(Family::kValues, Family::kValues);
+  bool may_separate_values_ = false;
+  ValueUsage value_usage_;  // As of `stored_`.
+  // The copy that the flush in progress updates.
+  std::shared_ptr<ValueUsage> frozen_value_usage_;
 };
 
 }  // namespace jaco::kv

@@ -31,6 +31,7 @@
 #include "absl/memory/memory.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -38,11 +39,13 @@
 #include "jaco/base/check.h"
 #include "jaco/base/rare.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/key_index.h"
 #include "jaco/kv/rocksdb/obsolete_rows.h"
 #include "jaco/kv/rocksdb/pausing_limiter.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
 #include "jaco/kv/rocksdb/rocksdb_store_slice.h"
+#include "jaco/kv/rocksdb/separate_values.h"
 #include "jaco/kv/rocksdb/write_pace.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/storage/atomic_file.h"
@@ -56,8 +59,8 @@ namespace {
 
 using storage::RocksDbThreads;
 
-constexpr const char* kNames[kFamilies] = {"default", "latest", "history",
-                                           "index"};
+constexpr const char* kNames[kStoredFamilies] = {"default", "latest", "history",
+                                                 "index", "values"};
 
 constexpr int kOpenFilesMax = 512;
 constexpr double kBloomBits = 10;
@@ -160,7 +163,7 @@ class KvDatabase::DropOld final : public rocksdb::CompactionFilter {
     JACO_CHECK(place.has_value());
     const Revision oldest = oldest_.load(std::memory_order_relaxed);
     if (place->revision == oldest && forgets_values_ && !value.empty()) {
-      const std::optional<Undo> undo = DecodeUndo(ViewOf(value));
+      const std::optional<Undo> undo = DecodeStoredUndo(ViewOf(value));
       *changed = undo.has_value();
       if (*changed) AppendUndo(undo->key, std::nullopt, new_value);
     }
@@ -190,11 +193,15 @@ KvDatabase::~KvDatabase() {
   if (threads_ == RocksDbThreads::kSystem)
     rocksdb::CancelAllBackgroundWork(db_.get(), /*wait=*/true);
   is_open_ = false;
-  for (rocksdb::ColumnFamilyHandle* handle : handles_) {
-    if (handle != nullptr) {
-      db_->DestroyColumnFamilyHandle(handle).PermitUncheckedError();
-    }
-  }
+  for (rocksdb::ColumnFamilyHandle* handle : Handles())
+    db_->DestroyColumnFamilyHandle(handle).PermitUncheckedError();
+}
+
+std::vector<rocksdb::ColumnFamilyHandle*> KvDatabase::Handles() const {
+  std::vector<rocksdb::ColumnFamilyHandle*> handles(handles_.begin(),
+                                                    handles_.end());
+  std::erase(handles, nullptr);
+  return handles;
 }
 
 absl::StatusOr<std::unique_ptr<KvDatabase>> KvDatabase::Open(
@@ -218,8 +225,8 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
   auto tables = storage::RepeatableTableOptions(cache_bytes);
   tables.block_size = sizes_.block_bytes;
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
-  families.reserve(kFamilies);
-  for (int i = 0; i < kFamilies; ++i) {
+  families.reserve(kStoredFamilies);
+  for (int i = 0; i < kStoredFamilies; ++i) {
     const auto family = static_cast<Family>(i);
     rocksdb::ColumnFamilyOptions of_family(options);
     SetTables(tables, family, of_family);
@@ -229,10 +236,12 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
     if (family == Family::kIndex) {
       of_family.target_file_size_base = sizes_.index_file_bytes;
     }
-    if (family == Family::kLatest) {
+    if (family == Family::kLatest || family == Family::kValues) {
       of_family.compaction_filter_factory = obsolete_rows_;
       // A filter would otherwise make RocksDB rewrite all files every month.
       of_family.periodic_compaction_seconds = 0;
+    }
+    if (family == Family::kLatest) {
       // Compact files with many deletions. Otherwise their space is not
       // reclaimed until much more has been written.
       of_family.table_properties_collector_factories.push_back(
@@ -243,11 +252,18 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
   }
   rocksdb::DB* db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  const rocksdb::Status status =
-      read_only
-          ? rocksdb::DB::OpenForReadOnly(options, directory_, families,
-                                         &handles, &db)
-          : rocksdb::DB::Open(options, directory_, families, &handles, &db);
+  value_options_ =
+      std::make_unique<rocksdb::ColumnFamilyOptions>(families.back().options);
+  // Opening must not create Family::kValues, which older releases refuse.
+  const std::vector usual(families.begin(), families.begin() + kFamilies);
+  rocksdb::Status status =
+      read_only ? rocksdb::DB::OpenForReadOnly(options, directory_, usual,
+                                               &handles, &db)
+                : rocksdb::DB::Open(options, directory_, usual, &handles, &db);
+  if (!read_only && status.IsInvalidArgument() &&
+      absl::StrContains(status.ToString(), "not opened: values")) {
+    status = rocksdb::DB::Open(options, directory_, families, &handles, &db);
+  }
   db_.reset(db);
   std::copy(handles.begin(), handles.end(), handles_.begin());
   // In a read-only open, InvalidArgument means that the manifest ends before it
@@ -255,6 +271,16 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
   if (read_only && status.IsInvalidArgument()) return Damage(status.ToString());
   is_open_ = status.ok();
   if (status.ok()) CountBytes(*db_);
+  return Finish(status);
+}
+
+absl::Status KvDatabase::CreateValues() {
+  JACO_CHECK(!has_values());
+  constexpr auto kNumber = static_cast<size_t>(Family::kValues);
+  rocksdb::ColumnFamilyHandle* created = nullptr;
+  const rocksdb::Status status =
+      db_->CreateColumnFamily(*value_options_, kNames[kNumber], &created);
+  handles_[kNumber] = created;
   return Finish(status);
 }
 
@@ -314,6 +340,20 @@ absl::Status KvDatabase::ReclaimMetadata() {
 }
 
 absl::StatusOr<std::optional<Row>> KvDatabase::Get(absl::string_view key) {
+  return WithValue(key, GetStored(key));
+}
+
+absl::StatusOr<std::optional<Row>> KvDatabase::WithValue(
+    absl::string_view key, absl::StatusOr<std::optional<Row>> stored) {
+  if (!stored.ok() || !HasReference(*stored)) return stored;
+  const absl::Status status =
+      ValueReader(*this).Load(key, **stored, ValueReader::Caching::kFills);
+  if (!status.ok()) return status;
+  return stored;
+}
+
+absl::StatusOr<std::optional<Row>> KvDatabase::GetStored(
+    absl::string_view key) {
   rocksdb::PinnableSlice value;
   const rocksdb::Status status = db_->Get(
       rocksdb::ReadOptions(), handle(Family::kLatest), SliceOf(key), &value);
@@ -329,7 +369,10 @@ bool KvDatabase::GetCached(absl::string_view key, std::optional<Row>* row) {
   if (status.IsNotFound()) return true;
   // If the key may be in an uncached block, RocksDB can return an empty value,
   // which does not decode as a row.
-  return status.ok() && DecodeRow(ViewOf(value), &row->emplace());
+  return status.ok() && DecodeStoredRow(ViewOf(value), &row->emplace()) &&
+         ValueReader(*this)
+             .Load(key, **row, ValueReader::Caching::kReadsNoFile)
+             .ok();
 }
 
 absl::StatusOr<std::optional<Row>> KvDatabase::ReadRow(
@@ -337,7 +380,8 @@ absl::StatusOr<std::optional<Row>> KvDatabase::ReadRow(
   if (status.IsNotFound()) return std::nullopt;
   if (!status.ok()) return Translate(status);
   std::optional<Row> row = Row();
-  if (!DecodeRow(ViewOf(value), &*row)) return Damage("a row cannot be read");
+  if (!DecodeStoredRow(ViewOf(value), &*row))
+    return Damage("a row cannot be read");
   return row;
 }
 
@@ -353,7 +397,7 @@ absl::StatusOr<std::vector<std::optional<Row>>> KvDatabase::GetAll(
   std::vector<std::optional<Row>> rows;
   rows.reserve(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) {
-    auto row = ReadRow(statuses[i], values[i]);
+    auto row = WithValue(keys[i], ReadRow(statuses[i], values[i]));
     if (!row.ok()) return row.status();
     rows.push_back(*std::move(row));
   }
@@ -368,7 +412,7 @@ absl::StatusOr<std::optional<Row>> KvDatabase::GetBefore(Place place) {
       db_->Get(rocksdb::ReadOptions(), handle(Family::kHistory), key, &value);
   if (!status.ok() && !status.IsNotFound()) return Translate(status);
   std::optional<Undo> undo;
-  if (status.ok()) undo = DecodeUndo(ViewOf(value));
+  if (status.ok()) undo = DecodeStoredUndo(ViewOf(value));
   if (!undo.has_value()) {
     return Damage(absl::StrCat("history lacks revision ", place.revision));
   }
@@ -415,8 +459,7 @@ absl::Status KvDatabase::Flush() {
   rocksdb::FlushOptions options;
   options.wait = threads_ == RocksDbThreads::kSystem;
   options.allow_write_stall = true;
-  const std::vector<rocksdb::ColumnFamilyHandle*> families(handles_.begin(),
-                                                           handles_.end());
+  const std::vector<rocksdb::ColumnFamilyHandle*> families = Handles();
   const absl::Status status = Finish(db_->Flush(options, families));
   if (!status.ok()) return status;
   for (rocksdb::ColumnFamilyHandle* family : families) {
@@ -458,8 +501,8 @@ absl::Status KvDatabase::Defragment() {
 
 absl::StatusOr<bool> KvDatabase::DropGarbage(
     Family family, const std::vector<std::string>& names, int level,
-    const std::vector<const rocksdb::Snapshot*>& snapshots) {
-  obsolete_rows_->Start(*db_, handle(Family::kLatest), snapshots);
+    Revision oldest, const std::vector<const rocksdb::Snapshot*>& snapshots) {
+  obsolete_rows_->Start(*this, family, oldest, snapshots);
   drop_old_->ForgetValues(true);
   absl::StatusOr<bool> done = CompactFiles(family, names, level);
   drop_old_->ForgetValues(false);

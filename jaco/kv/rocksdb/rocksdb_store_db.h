@@ -27,6 +27,7 @@
 // Forward declarations, because RocksDB's headers are slow to compile.
 namespace rocksdb {
 class ColumnFamilyHandle;
+struct ColumnFamilyOptions;
 class DB;
 class RateLimiter;
 class Slice;
@@ -39,8 +40,10 @@ namespace jaco::kv {
 
 class ObsoleteRows;
 
-enum class Family { kMeta, kLatest, kHistory, kIndex };
+enum class Family { kMeta, kLatest, kHistory, kIndex, kValues };
+// The families that every store and every export has.
 inline constexpr int kFamilies = 4;
+inline constexpr int kStoredFamilies = 5;
 
 // The minimum number of deletions that can trigger a RocksDB compaction.
 inline constexpr int kManyDeletions = 512;
@@ -67,6 +70,8 @@ struct KvDatabaseSizes {
   size_t export_chunk_bytes = size_t{1} << 20;
   // The minimum size of the latest rows that are cached when the store opens.
   uint64_t preload_bytes = uint64_t{1} << 20;
+  // The minimum size of a value that is stored apart from its row.
+  size_t separate_value_bytes = size_t{8} << 10;
   // The minimum size of a store that is sent to other servers as files.
   uint64_t send_files_bytes = uint64_t{32} << 20;
 };
@@ -112,14 +117,16 @@ class KvDatabase {
   // Returns the part of bytes() that is metadata.
   uint64_t metadata_bytes() const { return metadata_bytes_; }
   absl::StatusOr<std::optional<Row>> Get(absl::string_view key);
+  // Like `Get`, but the row may have a reference.
+  absl::StatusOr<std::optional<Row>> GetStored(absl::string_view key);
   // Like `Get`, but never reads a file. Returns false if the result is not
   // cached.
   bool GetCached(absl::string_view key, std::optional<Row>* row);
   // Returns the latest rows of `keys`, in the same order.
   absl::StatusOr<std::vector<std::optional<Row>>> GetAll(
       absl::Span<const absl::string_view> keys);
-  // Returns the row that the change at `place` replaced, or a corruption error
-  // if there is no such change.
+  // Returns the row that the change at `place` replaced, which may have a
+  // reference. Returns a corruption error if there is no such change.
   absl::StatusOr<std::optional<Row>> GetBefore(Place place);
   // Returns an iterator over `family` that stops before `end`, if set. It reads
   // at `snapshot`, or the current state if that is null. This object and the
@@ -137,6 +144,9 @@ class KvDatabase {
 
   // Writes.
 
+  // Creates Family::kValues. Requires !has_values().
+  absl::Status CreateValues();
+  bool has_values() const { return handle(Family::kValues) != nullptr; }
   // Applies and clears `batch`. Later reads see it, but it is not durable yet.
   absl::Status Write(rocksdb::WriteBatch& batch);
   // Makes all earlier writes durable, atomically.
@@ -144,14 +154,15 @@ class KvDatabase {
   // Reclaims the space of history before `revision`. The durable header must
   // already show that history as compacted.
   absl::Status Drop(Revision revision);
-  // Rewrites small column families to drop deleted data. Larger ones need a
-  // Defragmenter.
+  // Rewrites small column families to drop deleted data. Larger ones, and
+  // Family::kValues, need a Defragmenter.
   absl::Status Defragment();
-  // Like CompactFiles, but drops as much as Defragment does, except for the
-  // latest rows that one of `snapshots` sees. Every write must be durable.
+  // Like CompactFiles, but drops as much as Defragment does, and the separate
+  // values that were replaced up to revision `oldest`. Keeps the latest rows
+  // and values that one of `snapshots` needs. Every write must be durable.
   absl::StatusOr<bool> DropGarbage(
       Family family, const std::vector<std::string>& names, int level,
-      const std::vector<const rocksdb::Snapshot*>& snapshots);
+      Revision oldest, const std::vector<const rocksdb::Snapshot*>& snapshots);
   // Compacts the table files `names` of `family` into `level`. Returns false if
   // a background compaction is using one of them or has already replaced it.
   absl::StatusOr<bool> CompactFiles(Family family,
@@ -168,6 +179,8 @@ class KvDatabase {
   uint64_t bytes() const { return bytes_; }
   // Returns the part of bytes() that is in Family::kLatest.
   uint64_t LatestBytes() const { return latest_bytes_; }
+  // Returns the part of bytes() that is in Family::kValues.
+  uint64_t value_bytes() const { return value_bytes_; }
   // Measures the history up to and including revision `compacted`, of which the
   // next method returns the size. Only that one is thread-safe.
   void CountCompactedHistory(Revision compacted);
@@ -189,6 +202,11 @@ class KvDatabase {
   // Returns a corruption error if there are table files but no CURRENT file.
   absl::Status CheckCurrentFile(env::FileSystem& fs) const;
   absl::Status OpenFamilies(size_t cache_bytes, bool read_only);
+  // Returns the handles of the column families that exist.
+  std::vector<rocksdb::ColumnFamilyHandle*> Handles() const;
+  // Returns `stored` with its value instead of a reference.
+  absl::StatusOr<std::optional<Row>> WithValue(
+      absl::string_view key, absl::StatusOr<std::optional<Row>> stored);
   absl::StatusOr<std::optional<Row>> ReadRow(const rocksdb::Status& status,
                                              const rocksdb::Slice& value) const;
   // Runs RocksDB's queued background work. Returns any background error, or
@@ -208,7 +226,9 @@ class KvDatabase {
   std::atomic<uint64_t> metadata_bytes_ = 0;
   std::shared_ptr<rocksdb::RateLimiter> rate_limiter_;
   std::unique_ptr<rocksdb::DB> db_;
-  std::array<rocksdb::ColumnFamilyHandle*, kFamilies> handles_ = {};
+  std::array<std::atomic<rocksdb::ColumnFamilyHandle*>, kStoredFamilies>
+      handles_ = {};
+  std::unique_ptr<rocksdb::ColumnFamilyOptions> value_options_;
 
   // The key at which PruneIndex resumes, or nullopt if it has finished the pass
   // for revision `thinned_for_`.
@@ -217,6 +237,7 @@ class KvDatabase {
   std::atomic<uint64_t> bytes_ = 0;
   std::atomic<bool> is_open_ = false;  // True while `handles_` are valid.
   std::atomic<uint64_t> latest_bytes_ = 0;
+  std::atomic<uint64_t> value_bytes_ = 0;
   std::atomic<uint64_t> compacted_history_bytes_ = 0;
 };
 

@@ -31,6 +31,11 @@ void KvDatabase::CountBytes(rocksdb::DB& db) {
                         rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
     latest_bytes_ = bytes;
   }
+  if (is_open_ && has_values() &&
+      db.GetIntProperty(handle(Family::kValues),
+                        rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
+    value_bytes_ = bytes;
+  }
 }
 
 void KvDatabase::CountCompactedHistory(Revision compacted) {
@@ -56,7 +61,7 @@ size_t KvDatabase::CountExcessFiles() const {
   if (rate_limiter_ == nullptr) return 0;
   const int trigger = db_->GetOptions().level0_file_num_compaction_trigger;
   int most = trigger;
-  for (rocksdb::ColumnFamilyHandle* family : handles_) {
+  for (rocksdb::ColumnFamilyHandle* family : Handles()) {
     std::string text;
     int files = 0;
     if (db_->GetProperty(family, "rocksdb.num-files-at-level0", &text) &&

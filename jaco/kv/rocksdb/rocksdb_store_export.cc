@@ -25,6 +25,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
 #include "jaco/kv/rocksdb/rocksdb_store_writer.h"
+#include "jaco/kv/rocksdb/separate_values.h"
 
 namespace jaco::kv {
 namespace {
@@ -36,7 +37,8 @@ constexpr size_t kSaveEvery = size_t{64} << 20;
 // Returns true if the row belongs in an export. Compacted history is left out,
 // because its presence depends on which files RocksDB has compacted.
 bool IsOfUse(Family family, absl::string_view key, const Header& header) {
-  if (family == Family::kMeta) return key != kHeaderKey;
+  if (family == Family::kMeta)
+    return key != kHeaderKey && key != kValueUsageKey;
   if (family != Family::kIndex || header.compacted == 0) return true;
   std::string name;
   Place place;
@@ -128,6 +130,8 @@ absl::StatusOr<std::string> StoreExport::Scan(
     return absl::InvalidArgumentError("invalid export position");
   }
   ChunkBuilder chunk(header_, position);
+  const ValueReader values(*db_, snapshot_);
+  std::string buffer;
   for (size_t i = first; i < kFamilies; ++i) {
     const auto family = static_cast<Family>(i);
     const auto rows =
@@ -136,7 +140,10 @@ absl::StatusOr<std::string> StoreExport::Scan(
                                                : FirstKey(family, header_));
     for (; rows->Valid(); rows->Next()) {
       if (!IsOfUse(family, rows->key(), header_)) continue;
-      chunk.Add({family, rows->key(), rows->value()});
+      const absl::StatusOr<absl::string_view> value = values.Expand(
+          {family, rows->key(), rows->value()}, header_.compacted, buffer);
+      if (!value.ok()) return value.status();
+      chunk.Add({family, rows->key(), *value});
       if (chunk.size() >= db_->sizes().export_chunk_bytes) {
         JACO_RARE("store: an export takes several chunks");
         return chunk.Finish(chunk.position());

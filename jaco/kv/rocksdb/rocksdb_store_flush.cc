@@ -17,6 +17,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_layer.h"
 #include "jaco/kv/rocksdb/rocksdb_store_writer.h"
+#include "jaco/kv/rocksdb/value_separator.h"
 
 namespace jaco::kv {
 namespace {
@@ -28,10 +29,11 @@ using Entry = MemoryLayer::Entry;
 constexpr size_t kAhead = 6;
 
 void WriteLatest(const MemoryLayer& layer, const Entry& entry,
-                 std::string& value, SortedRowWriter& writer) {
+                 const ValueSeparator& values, std::string& value,
+                 SortedRowWriter& writer) {
   if (entry.now.has_value()) {
     value.clear();
-    AppendRow(*entry.now, &value);
+    AppendRow(*values.Stored(entry.now), &value);
     writer.Put(Family::kLatest, entry.key, value);
   } else if (layer.history()[entry.changes.front()].before.has_value()) {
     writer.Delete(Family::kLatest, entry.key);
@@ -51,7 +53,7 @@ void WriteIndex(const MemoryLayer& layer, const Entry& entry,
 }
 
 void WriteEntries(const MemoryLayer& layer, Revision compacted,
-                  SortedRowWriter& writer) {
+                  const ValueSeparator& values, SortedRowWriter& writer) {
   const std::vector<const Entry*> entries = layer.InOrder();
   std::string scratch;
   for (size_t i = 0; i < entries.size(); ++i) {
@@ -64,7 +66,7 @@ void WriteEntries(const MemoryLayer& layer, Revision compacted,
         PrefetchBytes(&layer.history()[change], sizeof(Place));
       }
     }
-    WriteLatest(layer, *entries[i], scratch, writer);
+    WriteLatest(layer, *entries[i], values, scratch, writer);
     WriteIndex(layer, *entries[i], compacted, scratch, writer);
   }
 }
@@ -84,12 +86,12 @@ bool ForgetsOldest(const MemoryLayer& layer, Revision compacted) {
   return bytes > kBytesMax;
 }
 
-void WriteHistory(const MemoryLayer& layer, Revision compacted,
-                  SortedRowWriter& writer) {
+// Leaves out the previous rows of the changes before revision `oldest`.
+void WriteHistory(const MemoryLayer& layer, Revision compacted, Revision oldest,
+                  const ValueSeparator& values, SortedRowWriter& writer) {
   std::string key;
   std::string value;
   const std::optional<Row> nothing;
-  const bool forgets = ForgetsOldest(layer, compacted);
   const auto& history = layer.history();
   for (size_t i = layer.FindPlace({compacted, 0}); i < history.size(); ++i) {
     if (i + 2 * kAhead < history.size()) {
@@ -102,8 +104,9 @@ void WriteHistory(const MemoryLayer& layer, Revision compacted,
     key.clear();
     AppendPlace(place, &key);
     value.clear();
-    const bool is_left_out = forgets && place.revision == compacted;
-    AppendUndo(entry->key, is_left_out ? nothing : before, &value);
+    AppendUndo(entry->key,
+               place.revision < oldest ? nothing : values.Stored(before),
+               &value);
     writer.Put(Family::kHistory, key, value);
   }
 }
@@ -121,10 +124,21 @@ void WriteMetadata(const MemoryLayer& layer, SortedRowWriter& writer) {
 
 // Writes the rows of each column family in ascending order.
 absl::Status WriteAll(const MemoryLayer& layer, const Header& header,
-                      const MetadataDigest& notes, SortedRowWriter& writer) {
-  WriteEntries(layer, header.compacted, writer);
-  WriteHistory(layer, header.compacted, writer);
+                      const MetadataDigest& notes, ValueUsage& usage,
+                      KvDatabase& db, SortedRowWriter& writer) {
+  const Revision oldest =
+      header.compacted + (ForgetsOldest(layer, header.compacted) ? 1 : 0);
+  ValueSeparator values(layer, db);
+  if (db.has_values()) {
+    const absl::Status status = values.WriteValues(oldest, usage, writer);
+    if (!status.ok()) return status;
+    usage.Compact(header.compacted);
+  }
+  WriteEntries(layer, header.compacted, values, writer);
+  WriteHistory(layer, header.compacted, oldest, values, writer);
   writer.Put(Family::kMeta, kMetadataDigestKey, notes.Encode(header));
+  if (db.has_values())
+    writer.Put(Family::kMeta, kValueUsageKey, usage.Encode());
   writer.Put(Family::kMeta, kHeaderKey, EncodeHeader(header));
   WriteMetadata(layer, writer);
   return writer.Commit();
@@ -154,17 +168,18 @@ bool CompactionsLag(KvDatabase& db) {
 }  // namespace
 
 absl::Status WriteLayer(const MemoryLayer& layer, const Header& header,
-                        const MetadataDigest& notes, KvDatabase& db) {
+                        const MetadataDigest& notes, ValueUsage& usage,
+                        KvDatabase& db) {
   if (layer.bytes() >= db.sizes().ingest_bytes) {
     // Create the table writer even if it will not be used, because creating it
     // removes leftover files.
     const auto tables = NewTableWriter(db);
     if (!DeletesMuch(layer) && !CompactionsLag(db)) {
       JACO_RARE("store: a flush ingests table files");
-      return WriteAll(layer, header, notes, *tables);
+      return WriteAll(layer, header, notes, usage, db, *tables);
     }
   }
-  return WriteAll(layer, header, notes, *NewBatchWriter(db));
+  return WriteAll(layer, header, notes, usage, db, *NewBatchWriter(db));
 }
 
 }  // namespace jaco::kv

@@ -6,14 +6,17 @@
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_layer.h"
+#include "jaco/kv/rocksdb/value_usage.h"
 
 namespace jaco::kv {
 
 // Writes `layer` to `db` atomically and durably. `header` describes the
 // resulting state, and `notes` is the digest of all metadata in that state.
-// Propagates errors from KvDatabase.
+// Updates `usage` if `db` has separate values. Propagates errors from
+// KvDatabase.
 absl::Status WriteLayer(const MemoryLayer& layer, const Header& header,
-                        const MetadataDigest& notes, KvDatabase& db);
+                        const MetadataDigest& notes, ValueUsage& usage,
+                        KvDatabase& db);
 
 }  // namespace jaco::kv
 

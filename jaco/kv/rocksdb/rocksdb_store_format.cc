@@ -23,6 +23,8 @@ constexpr uint8_t kVersion = 1;
 // revisions would finish it wrongly, so it must refuse the store.
 constexpr uint8_t kPartialVersion = 2;
 constexpr size_t kPlaceBytes = 12;
+// Set in the mod_revision of a row that has a reference.
+constexpr int64_t kReferenceBit = INT64_MIN;
 
 // Escape sequences: a zero byte within a key, the key terminator, and an upper
 // bound that occurs in no encoded key.
@@ -102,21 +104,53 @@ bool DecodeIndexKey(absl::string_view bytes, std::string* key, Place* place) {
 }
 
 void AppendRow(const Row& row, std::string* out) {
+  const bool has_reference = row.value.is_reference();
   AppendLittleEndian(row.create_revision, out);
-  AppendLittleEndian(row.mod_revision, out);
+  AppendLittleEndian(row.mod_revision | (has_reference ? kReferenceBit : 0),
+                     out);
   AppendLittleEndian(row.version, out);
   AppendLittleEndian(row.lease, out);
-  out->append(row.value.data(), row.value.size());
+  if (!has_reference) {
+    out->append(row.value.data(), row.value.size());
+    return;
+  }
+  const ValueReference reference = row.value.reference();
+  AppendLittleEndian(reference.revision, out);
+  AppendLittleEndian(reference.order, out);
+  AppendLittleEndian(reference.size, out);
+  AppendLittleEndian(reference.row_hash.high, out);
+  AppendLittleEndian(reference.row_hash.low, out);
+}
+
+bool IsRowWithReference(absl::string_view bytes) {
+  ByteReader reader(bytes);
+  reader.Read<int64_t>();
+  return (reader.Read<int64_t>() & kReferenceBit) != 0;
 }
 
 bool DecodeRow(absl::string_view bytes, Row* row) {
+  return DecodeStoredRow(bytes, row) && !row->value.is_reference();
+}
+
+bool DecodeStoredRow(absl::string_view bytes, Row* row) {
   ByteReader reader(bytes);
   row->create_revision = reader.Read<int64_t>();
   row->mod_revision = reader.Read<int64_t>();
   row->version = reader.Read<int64_t>();
   row->lease = reader.Read<int64_t>();
-  row->value = Value(reader.ReadBytes(reader.remaining()));
-  return reader.ok();
+  if ((row->mod_revision & kReferenceBit) == 0) {
+    row->value = Value(reader.ReadBytes(reader.remaining()));
+    return reader.ok();
+  }
+  row->mod_revision &= ~kReferenceBit;
+  ValueReference reference;
+  reference.revision = reader.Read<int64_t>();
+  reference.order = reader.Read<uint32_t>();
+  reference.size = reader.Read<uint32_t>();
+  reference.row_hash.high = reader.Read<uint64_t>();
+  reference.row_hash.low = reader.Read<uint64_t>();
+  row->value = Value(reference);
+  return reader.AtEnd();
 }
 
 void AppendUndo(absl::string_view key, const std::optional<Row>& before,
@@ -125,16 +159,44 @@ void AppendUndo(absl::string_view key, const std::optional<Row>& before,
   if (before.has_value()) AppendRow(*before, out);
 }
 
+bool IsUndoWithReference(absl::string_view bytes) {
+  ByteReader reader(bytes);
+  reader.ReadSized();
+  return IsRowWithReference(reader.ReadBytes(reader.remaining()));
+}
+
 std::optional<Undo> DecodeUndo(absl::string_view bytes) {
+  if (IsUndoWithReference(bytes)) return std::nullopt;
+  return DecodeStoredUndo(bytes);
+}
+
+std::optional<Undo> DecodeStoredUndo(absl::string_view bytes) {
   ByteReader reader(bytes);
   Undo undo{.key = reader.ReadSized()};
   if (!reader.ok()) return std::nullopt;
   if (reader.AtEnd()) return undo;
   undo.before.emplace();
-  if (!DecodeRow(reader.ReadBytes(reader.remaining()), &*undo.before)) {
+  if (!DecodeStoredRow(reader.ReadBytes(reader.remaining()), &*undo.before)) {
     return std::nullopt;
   }
   return undo;
+}
+
+std::string ValueKey(Place place, absl::string_view key) {
+  std::string bytes;
+  AppendPlace(place, &bytes);
+  absl::StrAppend(&bytes, key);
+  return bytes;
+}
+
+bool DecodeValueKey(absl::string_view bytes, Place* place,
+                    absl::string_view* key) {
+  const std::optional<Place> decoded =
+      DecodePlace(bytes.substr(0, kPlaceBytes));
+  if (!decoded.has_value()) return false;
+  *place = *decoded;
+  *key = bytes.substr(kPlaceBytes);
+  return true;
 }
 
 std::string EncodeHeader(const Header& header) {

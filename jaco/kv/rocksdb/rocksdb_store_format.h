@@ -53,12 +53,26 @@ void AppendKeyUpperBound(absl::string_view key, std::string* out);
 // Splits an index key into its key and the place that follows it.
 bool DecodeIndexKey(absl::string_view bytes, std::string* key, Place* place);
 
+// A row in the database may have a reference instead of its value. A row in an
+// export may not, so only the decoders of stored rows accept one.
 void AppendRow(const Row& row, std::string* out);
 bool DecodeRow(absl::string_view bytes, Row* row);
+bool DecodeStoredRow(absl::string_view bytes, Row* row);
+bool IsRowWithReference(absl::string_view bytes);
 
 void AppendUndo(absl::string_view key, const std::optional<Row>& before,
                 std::string* out);
 std::optional<Undo> DecodeUndo(absl::string_view bytes);
+std::optional<Undo> DecodeStoredUndo(absl::string_view bytes);
+bool IsUndoWithReference(absl::string_view bytes);
+
+// The key of a separate value: the change that wrote it, and the changed key.
+std::string ValueKey(Place place, absl::string_view key);
+bool DecodeValueKey(absl::string_view bytes, Place* place,
+                    absl::string_view* key);
+inline Place PlaceOf(const ValueReference& reference) {
+  return {reference.revision, reference.order};
+}
 
 // Keys in the metadata column family. kImportKey replaces kHeaderKey while a
 // store is being imported. The keys of metadata records start with
@@ -69,6 +83,8 @@ inline constexpr char kMetadataPrefix[] = "n";
 // Holds the MetadataDigest. It sorts before the metadata records, where older
 // versions of jaco ignore it.
 inline constexpr char kMetadataDigestKey[] = "d";
+// Holds the ValueUsage of a store that has separate values.
+inline constexpr char kValueUsageKey[] = "e";
 
 std::string EncodeHeader(const Header& header);
 // Returns the decoded header, kFailedPrecondition for an unsupported format

@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
+#include "jaco/kv/rocksdb/value_usage.h"
 #include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
@@ -22,6 +23,11 @@ void MemoryLayer::Add(Place place, Change change) {
   bytes_ += sizeof(Past) + ValueBytes(change.before) + ValueBytes(change.now);
   bytes_ -= ValueBytes(entry.now);
   if (!change.now.has_value()) ++deletions_;
+  largest_value_bytes_ = std::max(largest_value_bytes_, ValueBytes(change.now));
+  if (HasReference(change.before)) {
+    referenced_bytes_ += SeparateValueBytes(entry.key, change.before->value);
+    last_reference_ = place.revision;
+  }
   entry.now = std::move(change.now);
   entry.changes.push_back(static_cast<uint32_t>(history_.size()));
   history_.push_back({place, &entry, std::move(change.before)});

@@ -75,6 +75,12 @@ class MemoryLayer {
   size_t FindPlace(Place place) const;
   // Returns the number of changes that deleted a key.
   size_t deletions() const { return deletions_; }
+  size_t largest_value_bytes() const { return largest_value_bytes_; }
+  // Returns the size of the separate values that `before` rows refer to, or 0
+  // if all of those changes are `compacted`.
+  uint64_t ReferencedBytes(Revision compacted) const {
+    return last_reference_ > compacted ? referenced_bytes_ : 0;
+  }
   // Returns the part of bytes() that is bulk metadata.
   size_t bulk_bytes() const { return bulk_bytes_; }
   const std::map<std::string, std::optional<std::string>>& notes() const {
@@ -98,6 +104,9 @@ class MemoryLayer {
   std::deque<Past> history_;
   std::map<std::string, std::optional<std::string>> metadata_;
   size_t deletions_ = 0;
+  size_t largest_value_bytes_ = 0;
+  uint64_t referenced_bytes_ = 0;
+  Revision last_reference_ = 0;
   size_t bulk_bytes_ = 0;
   size_t bytes_ = 0;
 };

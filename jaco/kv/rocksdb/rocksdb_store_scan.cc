@@ -34,7 +34,7 @@ class Replay {
     const auto history = view_.db.Iterate(Family::kHistory);
     for (history->Seek(first); history->Valid(); history->Next()) {
       const std::optional<Place> place = DecodePlace(history->key());
-      std::optional<Undo> undo = DecodeUndo(history->value());
+      std::optional<Undo> undo = DecodeStoredUndo(history->value());
       if (!place.has_value() || !undo.has_value()) {
         return view_.db.Damage("a row of history cannot be read");
       }

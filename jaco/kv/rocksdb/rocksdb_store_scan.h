@@ -35,6 +35,7 @@ inline const Row* RowOrNull(const std::optional<Row>& row) {
 }
 
 // These implement Store::Scan, until RangeIndex is ready, and Store::Replay.
+// Any row may have a reference.
 absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
                       Revision at, Store::Visit visit);
 absl::Status ReplayChanges(const LayeredView& view, Place from,

@@ -110,7 +110,7 @@ class TableWriter final : public SortedRowWriter {
   void RemoveFiles();
 
   KvDatabase& db_;
-  std::array<std::unique_ptr<rocksdb::SstFileWriter>, kFamilies> files_;
+  std::array<std::unique_ptr<rocksdb::SstFileWriter>, kStoredFamilies> files_;
   rocksdb::Status status_;
 };
 
@@ -121,7 +121,8 @@ std::string TableWriter::PathOf(size_t family) const {
 }
 
 void TableWriter::RemoveFiles() {
-  for (size_t family = 0; family < kFamilies; ++family) {
+  for (size_t family = 0; family < kStoredFamilies; ++family) {
+    if (db_.handle(static_cast<Family>(family)) == nullptr) continue;
     db_.db().GetEnv()->DeleteFile(PathOf(family)).PermitUncheckedError();
   }
 }
@@ -155,7 +156,7 @@ void TableWriter::Delete(Family family, absl::string_view key) {
 
 absl::Status TableWriter::Commit() {
   std::vector<rocksdb::IngestExternalFileArg> tables;
-  for (size_t family = 0; family < kFamilies && status_.ok(); ++family) {
+  for (size_t family = 0; family < kStoredFamilies && status_.ok(); ++family) {
     if (files_[family] == nullptr) continue;
     status_ = files_[family]->Finish();  // Also syncs the file.
     rocksdb::IngestExternalFileArg& table = tables.emplace_back();

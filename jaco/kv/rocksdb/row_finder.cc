@@ -51,7 +51,7 @@ absl::StatusOr<const Row*> RowFinder::FindRecent(absl::string_view key) {
     if (!status.ok()) return status;
   }
   if (!latest_->Valid() || latest_->key() != key) return nullptr;
-  if (!DecodeRow(latest_->value(), &recent_)) {
+  if (!DecodeStoredRow(latest_->value(), &recent_)) {
     return view_.db.Damage("a row cannot be read");
   }
   bytes_read_ += latest_->value().size();

@@ -92,9 +92,10 @@ struct ApplyBatch {
   bool flush = false;                   // Flush even if little has changed.
   bool defragment = false;              // Make the next flush reclaim space.
   bool is_defragment_awaited = false;   // Run it at full speed.
-  bool notify_progress = false;  // Send progress notifications to watchers.
-  bool catch_up = true;          // Serve lagging watchers from history.
-  int64_t unsent_bytes = 0;      // See ResponseMemory.
+  bool notify_progress = false;      // Send progress notifications to watchers.
+  bool catch_up = true;              // Serve lagging watchers from history.
+  bool may_separate_values = false;  // See Backend::AllowSeparateValues.
+  int64_t unsent_bytes = 0;          // See ResponseMemory.
 
   // The applier sets the remaining fields. Reads that it has not completed stay
   // in `reads`.
@@ -124,6 +125,7 @@ struct ApplyBatch {
   kv::Revision revision = 0;
   kv::Revision compacted = 0;  // History below this revision is gone.
   size_t watchers = 0;
+  size_t peak_replaced_bytes = 0;  // See Machine.
   bool following = false;  // True while the store follows another cluster.
   // True if the applier needs another batch even without new input.
   bool has_more_work = false;

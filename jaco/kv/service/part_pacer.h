@@ -11,14 +11,17 @@
 
 namespace jaco::server {
 
-// A deletion moves values into the history, which takes disk space until their
-// old files are rewritten.
+// A deletion moves small values into the history, which takes disk space until
+// their old files are rewritten.
 class PartPacer {
  public:
   explicit PartPacer(const kv::MemoryLimits& limits) : limits_(limits) {}
 
-  int64_t part_bytes() const {
-    if (!avoids_flushes_) return limits_.part_bytes;
+  // On a low disk, the first attempt at a revision is in memory, because that
+  // needs no space.
+  int64_t PartBytes(bool is_first_attempt) const {
+    if (!avoids_flushes_ && !(lacks_space_ && is_first_attempt))
+      return limits_.part_bytes;
     // The write buffer holds a copy while it is flushed.
     return std::max(limits_.part_bytes, limits_.request_bytes / 2);
   }

@@ -445,7 +445,8 @@ ReplicatedKv::Counts ReplicatedKv::counts() const {
           .backlog = store_.cursor().backlog(),
           .leases = leases_.count(),
           .proposals_pending = proposals_pending_,
-          .proposals_failed = proposals_failed_};
+          .proposals_failed = proposals_failed_,
+          .peak_replaced_bytes = store_.peak_replaced_bytes()};
 }
 
 bool ReplicatedKv::LacksMemberQuorum() const {

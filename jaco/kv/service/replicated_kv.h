@@ -116,6 +116,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
     std::optional<size_t> leases;  // Known only on the leader.
     uint64_t proposals_pending = 0;
     uint64_t proposals_failed = 0;
+    size_t peak_replaced_bytes = 0;  // See kv::Machine.
   };
   Counts counts() const;
 

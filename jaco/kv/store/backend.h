@@ -92,6 +92,10 @@ class Backend {
   // error. The store is usable without the index, even after such an error.
   virtual absl::StatusOr<bool> LoadIndex(int64_t /*keys_max*/) { return true; }
 
+  // Lets later flushes store large values apart from their rows. Releases below
+  // feature level 10 cannot open the store afterwards.
+  virtual void AllowSeparateValues() {}
+
   // Returns true if enough has changed for a flush and no flush is in progress.
   virtual bool WantsFlush() const = 0;
   virtual bool flushing() const = 0;

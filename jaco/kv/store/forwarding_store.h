@@ -40,12 +40,22 @@ class ForwardingStore : public Store {
                         Visit visit) override {
     return rows_->ScanKeys(range, at, visit);
   }
+  absl::Status ScanReferences(const KeyRange& range, Revision at,
+                              Visit visit) override {
+    return rows_->ScanReferences(range, at, visit);
+  }
   std::optional<int64_t> Count(const KeyRange& range,
                                Revision at) const override {
     return rows_->Count(range, at);
   }
   absl::Status ReplayFrom(Place from, VisitChange visit) override {
     return rows_->ReplayFrom(from, visit);
+  }
+  absl::Status ReplayReferences(Place from, VisitChange visit) override {
+    return rows_->ReplayReferences(from, visit);
+  }
+  absl::Status Load(absl::string_view key, Row& row) override {
+    return rows_->Load(key, row);
   }
   absl::Status ScanMetadata(absl::string_view prefix,
                             VisitMetadata visit) override {

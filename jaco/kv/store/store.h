@@ -131,6 +131,13 @@ class Store {
     return Scan(range, at, visit);
   }
 
+  // Like `Scan`, but a large value may be a reference. Such a row can be the
+  // `before` row of a change, as long as it is still the latest.
+  virtual absl::Status ScanReferences(const KeyRange& range, Revision at,
+                                      Visit visit) {
+    return Scan(range, at, visit);
+  }
+
   // Returns the number of rows that `Scan` would visit, without reading them.
   // Returns nullopt if the caller has to scan instead. Whether that happens can
   // differ between servers; see Backend::LoadIndex.
@@ -149,6 +156,15 @@ class Store {
   }
   // Like `Replay`, but may start in the middle of a revision.
   virtual absl::Status ReplayFrom(Place from, VisitChange visit) = 0;
+  // Like `ReplayFrom`, but a large value may be a reference, which `visit` can
+  // pass to `Load`.
+  virtual absl::Status ReplayReferences(Place from, VisitChange visit) {
+    return ReplayFrom(from, visit);
+  }
+  // Replaces a reference in a row of `key` with its value.
+  virtual absl::Status Load(absl::string_view /*key*/, Row& /*row*/) {
+    return absl::OkStatus();
+  }
 
   // Visits the metadata records whose names start with `prefix`, in name order.
   virtual absl::Status ScanMetadata(absl::string_view prefix,

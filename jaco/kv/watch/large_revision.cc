@@ -24,27 +24,39 @@ absl::Status LargeRevision::Read(Store& store, int64_t rows_max) {
   int64_t rows = 0;
   int64_t bytes = 0;
   is_read_ = true;
-  return store.ReplayFrom(next_, [&](Revision revision, const Change& change) {
+  absl::Status status;
+  const auto take = [&](Revision revision, const Change& change) {
     if (revision != next_.revision || kept_ == 0) return false;
     is_read_ = rows < rows_max && bytes < kSliceBytesMax;
     if (!is_read_) return false;
     ++rows;
-    bytes += BytesOf(change);
     ++next_.order;
-    Add(change);
-    return true;
-  });
+    const int64_t kept_bytes = bytes_;
+    status = Add(store, change);
+    bytes += std::max(BytesOf(change), bytes_ - kept_bytes);
+    return status.ok();
+  };
+  const absl::Status replayed = store.ReplayReferences(next_, take);
+  return replayed.ok() ? status : replayed;
 }
 
-void LargeRevision::Add(const Change& change) {
+// Reads a value only if a watcher gets it.
+absl::Status LargeRevision::Add(Store& store, Change change) {
+  absl::Status status;
   index_.Find(change.key, [&](WatcherId id) {
     Selection& selection = selections_[id];
+    if (status.ok() && selection.options.puts && change.now.has_value())
+      status = store.Load(change.key, *change.now);
+    if (status.ok() && selection.options.prev_kv && change.before.has_value())
+      status = store.Load(change.key, *change.before);
+    if (!status.ok()) return;
     const int64_t added =
         AddEvent(revision(), change, selection.options, &selection.response);
     selection.bytes += added;
     bytes_ += added;
   });
   while (bytes_ > bytes_max_) DropLargest();
+  return status;
 }
 
 void LargeRevision::DropLargest() {

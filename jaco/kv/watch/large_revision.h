@@ -59,7 +59,7 @@ class LargeRevision {
     return {range.begin, range.end, options.prev_kv, options.puts,
             options.deletes};
   }
-  void Add(const Change& change);
+  absl::Status Add(Store& store, Change change);
   void DropLargest();
 
   Place next_;

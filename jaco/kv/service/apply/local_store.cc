@@ -15,6 +15,7 @@
 #include "jaco/base/rare.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/kv/service/pending_read.h"
+#include "jaco/kv/service/store_levels.h"
 
 namespace jaco::server {
 
@@ -161,6 +162,8 @@ void LocalStore::StartBatch() {
     history_sent_ = !batch.history.empty();
   }
   batch.unsent_bytes = unsent_bytes_;
+  batch.may_separate_values =
+      node_->state().feature_level() >= kSeparateValuesLevel;
   cursor_.Feed(writes_, batch);
   reads_.Feed(batch);
   watches_.Feed(batch);
@@ -261,6 +264,7 @@ void LocalStore::OnApplied(ApplyBatch& batch) {
     flushes_.FlushSoon();
   }
   watchers_ = batch.watchers;
+  peak_replaced_bytes_ = batch.peak_replaced_bytes;
   following_ = batch.following;
   watches_.SetRevision(revision_);
   hooks_.revisions(revision_, compacted_);

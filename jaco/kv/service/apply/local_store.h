@@ -100,6 +100,7 @@ class LocalStore {
   kv::Revision revision() const { return revision_; }
   kv::Revision compacted() const { return compacted_; }
   size_t watchers() const { return watchers_; }
+  size_t peak_replaced_bytes() const { return peak_replaced_bytes_; }
   bool following() const { return following_; }
   // Identifies the history of the keys. Empty before the first write.
   std::string HistoryId() const;
@@ -154,6 +155,7 @@ class LocalStore {
   kv::Revision revision_ = kv::kFirstRevision;
   kv::Revision compacted_ = 0;
   size_t watchers_ = 0;
+  size_t peak_replaced_bytes_ = 0;
   bool following_ = false;
   bool lacks_disk_ = false;
   bool waits_for_memory_ = false;

@@ -35,6 +35,8 @@ inline kv::RocksDbStoreOptions DrawSmallTables(Prng& prng) {
     options.memory.ordinary_response_bytes = 4096;
     options.memory.small_response_bytes = 0;
   }
+  if (prng.Chance(2, 3))
+    sizes.separate_value_bytes = size_t{1} << prng.Below(9);
   return options;
 }
 

@@ -119,7 +119,9 @@ class CompleteScansTest : public ::testing::Test {
   // Each flush has new keys, so its files join the last level without a
   // compaction. The two last flushes overwrite keys and stay in level 0.
   void SetUp() override {
-    const auto rows = *RocksDbStore::Open(fs_, kDirectory, {});
+    RocksDbStoreOptions options;
+    options.db.sizes.file_bytes = 1;  // Keeps small files from being merged.
+    const auto rows = *RocksDbStore::Open(fs_, kDirectory, options);
     const auto machine = *Machine::Open(*rows);
     Command grant;
     grant.mutable_lease_grant()->set_id(7);

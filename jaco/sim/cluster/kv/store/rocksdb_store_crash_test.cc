@@ -45,6 +45,7 @@ struct Script {
   std::vector<Step> steps;
   std::map<LogIndex, std::vector<std::string>> states;
   bool has_large_flushes = false;  // If true, three of four flushes are large.
+  bool separates_values = false;
 };
 
 Script DrawScript(int count) {
@@ -68,9 +69,12 @@ struct Progress {
 // Runs the steps that the store has not applied yet. Flushes after every eighth
 // step.
 Progress RunScript(env::FileSystem& fs, const Script& script) {
-  auto opened = RocksDbStore::Open(fs, kDirectory, {});
+  RocksDbStoreOptions options;
+  if (script.separates_values) SeparateSmallValues(options.db.sizes);
+  auto opened = RocksDbStore::Open(fs, kDirectory, options);
   if (!opened.ok()) return {.status = opened.status()};
   RocksDbStore& rows = **opened;
+  if (script.separates_values) rows.AllowSeparateValues();
   Progress progress{.durable = rows.durable()};
   for (size_t i = 0; i < script.steps.size(); ++i) {
     if (script.steps[i].applied <= rows.applied()) continue;
@@ -147,6 +151,17 @@ TEST_P(RocksDbStoreCrashTest, LargeFlushesRecoverAnEarlierState) {
   EXPECT_GT(FailEveryOperation(script), 100);
 }
 
+// Covers the first separate values of an older store, and dropping old ones.
+TEST_P(RocksDbStoreCrashTest, SeparateValuesRecoverAnEarlierState) {
+  ASSERT_TRUE(RunScript(disk_, DrawScript(24)).status.ok());
+  for (const bool has_large_flushes : {false, true}) {
+    Script script = DrawScript(has_large_flushes ? 40 : 80);
+    script.has_large_flushes = has_large_flushes;
+    script.separates_values = true;
+    EXPECT_GT(FailEveryOperation(script), 100);
+  }
+}
+
 TEST_P(RocksDbStoreCrashTest, LeavesAStoreThatCanBeMade) {
   EXPECT_GT(FailEveryOperation(DrawScript(0)), 50);
 }
@@ -159,7 +174,8 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair(Fault::kIoError, absl::StatusCode::kDataLoss)));
 
 TEST(RocksDbStoreDiskTest, TheSameCallsMakeTheSameFileOperations) {
-  const Script script = DrawScript(1'000);
+  Script script = DrawScript(1'000);
+  script.separates_values = true;
   std::vector<std::string> traces[2];
   for (std::vector<std::string>& trace : traces) {
     SimFileSystem fs(Prng(1));

@@ -36,13 +36,19 @@ using sim::SimFileSystem;
 
 constexpr char kDirectory[] = "keys";
 
-RocksDbStoreOptions SmallOptions() {
-  return {.flush_bytes = 20'000, .db = {.cache_bytes = 16 << 10}};
+RocksDbStoreOptions SmallOptions(bool separates_values = false) {
+  RocksDbStoreOptions options = {.flush_bytes = 20'000,
+                                 .db = {.cache_bytes = 16 << 10}};
+  if (separates_values) SeparateSmallValues(options.db.sizes);
+  return options;
 }
 
-std::unique_ptr<RocksDbStore> OpenOrDie(env::FileSystem& fs) {
-  auto rows = RocksDbStore::Open(fs, kDirectory, SmallOptions());
+std::unique_ptr<RocksDbStore> OpenOrDie(env::FileSystem& fs,
+                                        bool separates_values = false) {
+  auto rows =
+      RocksDbStore::Open(fs, kDirectory, SmallOptions(separates_values));
   EXPECT_TRUE(rows.ok()) << rows.status();
+  if (separates_values) (*rows)->AllowSeparateValues();
   return *std::move(rows);
 }
 
@@ -72,7 +78,9 @@ void CheckCounts(Store& rows, Store& model, Prng& prng) {
 // what a restart loses.
 class World {
  public:
-  explicit World(uint64_t seed) : prng_(seed), fs_(Prng(seed)) {}
+  // With an even seed, the store separates values after its first restart.
+  explicit World(uint64_t seed)
+      : separates_values_(seed % 2 == 0), prng_(seed), fs_(Prng(seed)) {}
 
   void Go() {
     switch (prng_.Below(60)) {
@@ -127,7 +135,7 @@ class World {
     } else {
       fs_.Restart();
     }
-    disk_ = OpenOrDie(fs_);
+    disk_ = OpenOrDie(fs_, separates_values_);
     ASSERT_GE(disk_->applied(), durable);
     for (const Step& step : log_) {
       if (step.applied <= disk_->applied()) continue;
@@ -136,6 +144,7 @@ class World {
     CheckAll();
   }
 
+  const bool separates_values_;
   Prng prng_;
   SimFileSystem fs_;
   MemoryStore model_;
@@ -146,7 +155,7 @@ class World {
 };
 
 TEST(RocksDbStoreTest, AnswersAsMemoryDoes) {
-  for (uint64_t seed = 1; seed <= 10; ++seed) {
+  for (uint64_t seed = 1; seed <= 14; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     World world(seed);
     for (int i = 0; i < 600; ++i) {
@@ -165,7 +174,7 @@ TEST(RocksDbStoreTest, AnswersWhileAnotherThreadFlushes) {
        {storage::RocksDbThreads::kCaller, storage::RocksDbThreads::kSystem}) {
     SimFileSystem disk(Prng(1));
     LockedFileSystem<std::mutex> fs(disk);
-    RocksDbStoreOptions options = SmallOptions();
+    RocksDbStoreOptions options = SmallOptions(/*separates_values=*/true);
     options.db.threads = threads;
     auto rows = RocksDbStore::Open(fs, kDirectory, options);
     ASSERT_TRUE(rows.ok()) << rows.status();
@@ -178,6 +187,7 @@ TEST(RocksDbStoreTest, AnswersWhileAnotherThreadFlushes) {
         rows = RocksDbStore::Open(fs, kDirectory, options);
         ASSERT_TRUE(rows.ok()) << rows.status();
       }
+      if (flushes == 15) (*rows)->AllowSeparateValues();
       if (flushes % 4 != 0) {
         ASSERT_TRUE(AddBallast(**rows).ok());
       }

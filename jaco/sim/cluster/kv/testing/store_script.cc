@@ -145,6 +145,11 @@ absl::Status AddBallast(Store& rows) {
   return rows.Write(std::move(batch));
 }
 
+void SeparateSmallValues(KvDatabaseSizes& sizes) {
+  sizes.separate_value_bytes = kValueBytesMax / 2;
+  sizes.file_bytes = 4096;
+}
+
 absl::StatusOr<std::vector<std::string>> Ask(Store& rows, Prng prng) {
   std::vector<std::string> lines;
   Answers answers(rows, lines);

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/base/prng.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
 
@@ -31,6 +32,10 @@ absl::Status Run(const Step& step, Store& rows);
 // Makes RocksDbStore treat its next flush as a large one, without changing the
 // contents of the store.
 absl::Status AddBallast(Store& rows);
+
+// Makes half of the values of the steps count as large, and has the flushes
+// drop old ones as soon as they can.
+void SeparateSmallValues(KvDatabaseSizes& sizes);
 
 // Runs random queries and returns their results as lines of text. The queries
 // depend only on `prng` and on the revision counters of `rows`.
