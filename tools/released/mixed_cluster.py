@@ -240,7 +240,7 @@ class Mixed:
     wait('a single feature level', lambda: len(levels(old)) == 1)
     say('all servers are at feature level %d' % min(levels(old)))
     self.check()
-    self.write(lambda: self.join(self.new))
+    self.write(lambda: self.join_from_snapshot(self.new))
     if self.data:
       self.data.update_service(old)
     self.check()

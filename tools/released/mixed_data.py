@@ -100,6 +100,11 @@ class Data:
       if keys != keys_of(members[0], revision=revision):
         raise Failure('%s and %s have different keys' %
                       (host.name, members[0].name))
+      hashes = {kv(one, 'maintenance/hashkv', revision=revision)['hash']
+                for one in (host, members[0])}
+      if len(hashes) != 1:
+        raise Failure('%s and %s have different hashes' %
+                      (host.name, members[0].name))
       found = {key: (row['value'], row['mod_revision'])
                for key, row in keys.items() if row['lease'] == self.LEASE}
       jobs = {job['ID'] for job in ask(host, '/v1/jobs?stale')}

@@ -17,6 +17,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/base/rare.h"
 #include "jaco/kv/mvcc/content_digest.h"
+#include "jaco/kv/mvcc/history_reader.h"
 #include "jaco/kv/mvcc/range.h"
 #include "jaco/kv/mvcc/txn.h"
 #include "jaco/kv/proto/error.h"
@@ -25,6 +26,7 @@
 #include "jaco/kv/service/kv_service.h"
 #include "jaco/kv/service/pending_read.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/kv/service/store_levels.h"
 #include "jaco/raft/types.h"
 
 namespace jaco::server {
@@ -127,23 +129,31 @@ void ReplicatedKv::Hash(kv::Revision revision,
                         Done<etcdserverpb::HashKVResponse> done) {
   using Response = etcdserverpb::HashKVResponse;
   auto reader = std::make_unique<kv::ContentReader>(revision);
+  const bool has_history =
+      node_->state().feature_level() >= kHashedHistoryLevel;
   store_.reads().Submit(
       MakePendingRead<Response>(
-          [reader = std::move(reader), revision](
-              ReadContext store,
-              int64_t rows_max) -> absl::StatusOr<std::optional<Response>> {
-            const auto all = reader->Step(store.backend.rows(), rows_max);
+          [reader = std::move(reader), revision, has_history,
+           history = kv::HistoryReader(),
+           has_keys = false](ReadContext store, int64_t rows_max) mutable
+          -> absl::StatusOr<std::optional<Response>> {
+            kv::Store& rows = store.backend.rows();
+            absl::StatusOr<bool> all = true;
+            if (!has_keys) all = reader->Step(rows, rows_max);
+            has_keys = all.value_or(false);
+            if (has_keys && has_history)
+              all = history.Step(rows, reader->revision(), rows_max);
             if (!all.ok()) return all.status();
             if (!*all) return std::nullopt;
             Response response;
-            response.set_hash(
-                static_cast<uint32_t>(reader->digest().value().low));
+            response.set_hash(static_cast<uint32_t>(
+                reader->digest().value().low + history.hash().low));
             response.set_hash_revision(reader->revision());
             // Older clients know only the header, so it must match the hash.
             if (revision <= 0) {
               response.mutable_header()->set_revision(reader->revision());
             }
-            response.set_compact_revision(store.backend.rows().compacted());
+            response.set_compact_revision(rows.compacted());
             return response;
           },
           WithHeader<Response>(store_, std::move(done))),

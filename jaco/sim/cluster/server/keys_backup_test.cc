@@ -102,7 +102,7 @@ class KeysBackupTest : public TokenJoinTest {
     for (const auto& kv : range.kvs()) values[kv.key()] = kv.value();
     return values;
   }
-  // Returns a hash of the keys with their values, versions and revisions.
+  // Returns a hash of the keys and their history.
   uint32_t Hash(NodeNumber node) {
     const auto hash = Await<etcdserverpb::HashKVResponse>(
         [&](auto done) { At(node).keys().Hash(0, std::move(done)); });
@@ -166,13 +166,19 @@ TEST_F(KeysBackupTest, ComeBackWithRevisionsVersionsAndLeases) {
   }
   Run(Seconds(20));  // The end of the lease is saved, but must not be restored.
   const etcdserverpb::RangeResponse before = All(1);
-  const uint32_t hash = Hash(1);
+  // A restore discards the history.
+  const auto rows_of = [this](NodeNumber node) {
+    etcdserverpb::RangeResponse all = All(node);
+    all.clear_header();
+    return all.SerializeAsString();
+  };
+  const std::string rows = rows_of(1);
   const std::string archive = Backup(1);
   EXPECT_TRUE(DecodeBackup(archive).ok());
   NewDisks(1);
   Start(4);
   EXPECT_EQ(Restore(4, archive, 5000), "ok");
-  EXPECT_EQ(Hash(4), hash);
+  EXPECT_TRUE(rows_of(4) == rows);
   const etcdserverpb::RangeResponse after = All(4);
   ASSERT_EQ(after.kvs_size(), before.kvs_size());
   for (int i = 0; i < after.kvs_size(); ++i) {

@@ -528,6 +528,24 @@ TEST_F(KeysTest, AnExpiryDoesNotHitTheNextLeaseWithTheSameId) {
   EXPECT_EQ(KeepAlive(1, 7), 60);
 }
 
+TEST_F(KeysTest, AHashCoversTheHistory) {
+  FoundWithKeys(1);
+  const auto hash = [this] {
+    return Await<etcdserverpb::HashKVResponse>(
+               [&](auto done) { At(1).keys().Hash(0, std::move(done)); })
+        .value()
+        .hash();
+  };
+  const uint32_t empty = hash();
+  Put(1, "k", "a");
+  kv::Command deletion;
+  deletion.mutable_delete_range()->set_key("k");
+  ASSERT_TRUE(Await<kv::Response>([&](auto done) {
+                At(1).keys().Write(deletion, std::move(done));
+              }).ok());
+  EXPECT_NE(hash(), empty);
+}
+
 TEST_F(KeysTest, AHashNamesItsRevision) {
   FoundWithKeys(1);
   Put(1, "k", "a");

@@ -15,6 +15,7 @@
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/service/batch_keys.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/kv/service/store_levels.h"
 #include "jaco/raft/types.h"
 #include "jaco/sim/cluster/kv/model/call_record.h"
 #include "jaco/sim/cluster/kv/model/etcd_model.h"
@@ -126,6 +127,8 @@ ServerView ClientContext::ViewOf(NodeNumber node) {
   view.term = server->raft()->term().value();
   view.applied = server->state().applied().value();
   view.revision = servers_[node].revision;
+  view.hashes_history =
+      server->state().feature_level() >= server::kHashedHistoryLevel;
   const auto& jumps =
       world_.options().faults[static_cast<size_t>(FaultKind::kWallJump)];
   if (jumps.interval == Duration()) {
@@ -151,9 +154,10 @@ CallPtr ClientContext::NewCall(const std::string& track,
 void ClientContext::CloseView(NodeNumber node, ServerView& view) {
   const ServerView now = ViewOf(node);
   view.wall_until = now.wall_until;
+  if (now.hashes_history != view.hashes_history) view.hashes_history.reset();
   if (now.incarnation != view.incarnation || now.replayed != view.replayed ||
       (view.member != 0 && now.member != view.member)) {
-    view = {};
+    view = {.hashes_history = std::nullopt};
   }
 }
 

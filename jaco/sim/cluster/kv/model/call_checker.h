@@ -124,7 +124,8 @@ class CallChecker {
   std::set<pb::AlarmType> expected_alarms_;
   // For each contender's key, the calls that allow a server to remove it.
   std::map<std::string, int> withdrawals_;
-  std::map<int64_t, std::pair<uint32_t, CallPtr>> hashes_;  // By revision.
+  // By the compacted revision, or -1 if it does not count, and by revision.
+  std::map<int64_t, std::map<int64_t, std::pair<uint32_t, CallPtr>>> hashes_;
 };
 
 }  // namespace jaco::sim::key_api

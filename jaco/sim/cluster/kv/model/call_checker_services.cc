@@ -285,7 +285,8 @@ void CallChecker::CheckStatus(const CallRecord& call) {
   }
 }
 
-// Any hash function will do if all members agree and it depends on the keys.
+// Any hash function will do if it depends on the keys, and members with the
+// same history agree.
 void CallChecker::CheckHash(const CallPtr& call, int64_t asked) {
   const Outcome& outcome = call->outcome;
   const auto* full =
@@ -317,12 +318,15 @@ void CallChecker::CheckHash(const CallPtr& call, int64_t asked) {
     return Report("key_digest", *call,
                   "the header has another revision than the hash");
   }
-  const auto known = hashes_.try_emplace(hashed, full->hash(), call).first;
+  if (!call->server.hashes_history.has_value()) return;
+  auto& hashes =
+      hashes_[*call->server.hashes_history ? full->compact_revision() : -1];
+  const auto known = hashes.try_emplace(hashed, full->hash(), call).first;
   if (known->second.first != full->hash()) {
     Report("key_digest", *call, "the same revision had another hash",
            {known->second.second->AsEvidence()});
   }
-  if (known == hashes_.begin()) return;
+  if (known == hashes.begin()) return;
   const auto& [revision, earlier] = *std::prev(known);
   const Span all = {"", NoEnd()};
   if (earlier.first == full->hash() &&

@@ -48,6 +48,8 @@ struct ServerView {
   uint64_t applied = 0;   // The log index of its users, roles and alarms.
   uint64_t replayed = 0;  // The index that it must reach before it serves.
   int64_t revision = 0;   // It has shown this revision to a client.
+  // Whether HashKV covers the history. Unknown if that changed during the call.
+  std::optional<bool> hashes_history = false;
   // The range of its wall clock during the call.
   absl::Time wall_from = absl::InfinitePast();
   absl::Time wall_until = absl::InfiniteFuture();
