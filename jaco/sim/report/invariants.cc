@@ -179,6 +179,7 @@ constexpr Sentence kSentences[] = {
     {"key_history",
      "Every key-value response matches the history of revisions."},
     {"key_lease", "Responses about a lease match its TTL and its keys."},
+    {"key_memory", "No request exceeds its share of the memory."},
     {"key_status",
      "Response headers and Status describe the member that sent them."},
     {"key_write",

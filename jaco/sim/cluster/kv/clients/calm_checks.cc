@@ -57,7 +57,7 @@ bool CalmChecks::Run() {
          WatchesCatchUp() && CloseWatches() && RequestsAreServed() &&
          WatchesSurviveSnapshot() &&
          (prng_.Chance(1, 2) || DeposedLeaderServesNothingStale()) &&
-         (!profile.alarms || AlarmsWork()) &&
+         (!profile.alarms || (AlarmsWork() && FullStoreRecovers())) &&
          (prng_.Chance(2, 3) || SnapshotIsComplete()) &&
          (!profile.large_values ||
           (prng_.Chance(2, 3) ? LargeValuesWork() : LargestRequestsWork())) &&

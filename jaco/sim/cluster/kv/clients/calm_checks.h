@@ -5,6 +5,7 @@
 #ifndef JACO_SIM_CLUSTER_KV_CLIENTS_CALM_CHECKS_H_
 #define JACO_SIM_CLUSTER_KV_CLIENTS_CALM_CHECKS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -83,6 +84,8 @@ class CalmChecks {
 
   // calm_checks_maintenance.cc
   bool QuotaRaisesAlarm();
+  bool FullStoreRecovers();
+  bool DeletionStaysInBounds(size_t value_bytes);
   bool PageIsRight(std::string target);
   bool AlarmsWork();
   bool SnapshotIsComplete();
