@@ -132,7 +132,7 @@ void OverviewService::FillWorkloads(const jobs::HealthSummary& summary,
   view.jobs = tables.jobs().size();
   view.hosts = tables.hosts().size();
   AddNodeAndIngressProblems(view.workload_problems);
-  if (!tables.volumes().empty()) {
+  if (!tables.hosts().empty()) {
     AddIfAny(RestoreProblem(LastRestoreTime(parts_.node->state().audit()),
                             parts_.node->env().clock->WallNow()),
              view.workload_problems);

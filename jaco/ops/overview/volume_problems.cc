@@ -48,6 +48,7 @@ class VolumeAssessor {
 
   VolumeSafety Run() && {
     for (const auto& [id, copy] : tables_.volumes()) {
+      hosts_with_volumes_.insert(copy.host_id());
       if (jobs::IsStrayCopy(tables_, copy)) ReportFound(copy);
       // A stack's .host-paths only ties services to a node, and holds no data.
       if (jobs::IsCurrent(copy) && !copy.deleting() &&
@@ -228,7 +229,6 @@ class VolumeAssessor {
   }
 
   void AssessCurrent(const jobs::Volume& volume) {
-    hosts_with_volumes_.insert(volume.host_id());
     WarnIfCopiedInParts(volume);
     // A job reports the volumes that it uses.
     if (jobs::HasLostDirectory(volume) && tables_.UsersOf(volume).empty()) {

@@ -86,7 +86,6 @@ class VolumeSafetyTest : public ::testing::Test, public jobs::testing::JobRig {
 };
 
 TEST_F(VolumeSafetyTest, NotesVolumesInsideTheDataDirectory) {
-  PutStandby();
   const auto mark = [this](const std::string& host_id) {
     jobs::Host host = *tables.FindHost(host_id);
     jobs::SetValue("unique.storage.volumes_in_data_dir", "true",
@@ -94,9 +93,9 @@ TEST_F(VolumeSafetyTest, NotesVolumesInsideTheDataDirectory) {
     tables.Put(host);
   };
   mark(HostId(2));
-  EXPECT_EQ(Codes(), "");
+  EXPECT_EQ(Codes(), "note volume_unprotected;");
   mark(tables.FindVolume(id_)->host_id());
-  EXPECT_EQ(Codes(), "note volumes_in_data_dir;");
+  EXPECT_EQ(Codes(), "note volumes_in_data_dir;note volume_unprotected;");
 }
 
 TEST_F(VolumeSafetyTest, NotesAStackUntilItsReplicasLast) {

@@ -114,6 +114,15 @@ TEST(ProjectOriginTest, WarnsIfTheOwnerOfAStackIsAGuess) {
   EXPECT_EQ(warning(), "");
 }
 
+TEST(ProjectOriginTest, WarnsOfAVolumeThatAnotherDirectoryHasLeft) {
+  ComposedJob composed = TwoWriters("", "");
+  const std::string origin = ProjectOrigin(composed, {}).text();
+  EXPECT_EQ(ProjectOrigin(composed, {}).WarningForVolume(origin), "");
+  composed.directory = "/elsewhere/shop";
+  EXPECT_THAT(ProjectOrigin(composed, {}).WarningForVolume(origin),
+              testing::HasSubstr("a volume from /nowhere/shop;"));
+}
+
 TEST(ProjectOriginTest, WarnsWithoutAnOriginIfAServiceIsRemoved) {
   ComposedJob composed = TwoWriters("", "", /*keeps_data=*/false);
   const cmd::Json deployed = AsDeployed(composed);

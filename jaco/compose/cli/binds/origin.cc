@@ -127,23 +127,34 @@ absl::Status ProjectOrigin::CheckVolume(const std::string& origin,
 }
 
 std::string ProjectOrigin::WarningForStack() const {
-  if (is_named_ || deployed_services_.empty()) return "";
-  const std::string directory = DirectoryOfOrigin(recorded_);
-  if (directory == DirectoryOfOrigin(own_) ||
-      (!OriginValues(own_, "git").empty() &&
-       !OriginValues(recorded_, "git").empty()))
-    return "";
+  if (deployed_services_.empty()) return "";
   // Such a stack will never have an origin, so it would warn at every update.
-  if (directory.empty() && !is_recordable_ &&
+  if (recorded_.empty() && !is_recordable_ &&
       std::ranges::includes(OriginValues(own_services_, "service"),
                             OriginValues(deployed_services_, "service")))
     return "";
-  return absl::StrCat("this project has no name, and takes over the stack \"",
-                      name_, "\" and its data, which come from ",
-                      directory.empty() ? "an unknown directory" : directory,
-                      "; if that is another project, run `jaco rollback ",
-                      name_,
-                      "` and give this one a `name:` in its compose file");
+  return Warning(recorded_, absl::StrCat("the stack \"", name_, "\""));
+}
+
+// The warning for a deployed stack covers the volumes that it has created.
+std::string ProjectOrigin::WarningForVolume(const std::string& origin) const {
+  return origin.empty() || origin == recorded_ ? ""
+                                               : Warning(origin, "a volume");
+}
+
+std::string ProjectOrigin::Warning(const std::string& origin,
+                                   const std::string& subject) const {
+  const std::string directory = DirectoryOfOrigin(origin);
+  if (is_named_ || directory == DirectoryOfOrigin(own_) ||
+      (!OriginValues(own_, "git").empty() &&
+       !OriginValues(origin, "git").empty()))
+    return "";
+  return absl::StrCat(
+      "this project has no name, so it takes over ", subject, " from ",
+      directory.empty() ? "an unknown directory" : directory,
+      "; add `name: ", name_,
+      "` to its compose file if that is the same project, and another name if "
+      "it is not");
 }
 
 absl::Status ProjectOrigin::Check(const std::string& origin,

@@ -29,11 +29,14 @@ class ProjectOrigin {
   absl::Status CheckStack(bool changes = false) const;
   absl::Status CheckVolume(const std::string& origin, bool changes) const;
 
-  // Returns a warning if it is only a guess that the stack is this project's,
-  // and an empty string otherwise.
+  // These return a warning if it is only a guess that the stack or the volume
+  // is this project's, and an empty string otherwise.
   std::string WarningForStack() const;
+  std::string WarningForVolume(const std::string& origin) const;
 
  private:
+  std::string Warning(const std::string& origin,
+                      const std::string& subject) const;
   absl::Status Check(const std::string& origin, const std::string& services,
                      bool changes) const;
 

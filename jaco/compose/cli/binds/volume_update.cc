@@ -165,6 +165,8 @@ bool VolumeUpdate::InspectNamed(const std::string& name) {
     if (!files || (!is_deployed_ && !Report(context_.origin.CheckVolume(
                                         files->project, /*changes=*/false))))
       return false;
+    const std::string guess = context_.origin.WarningForVolume(files->project);
+    if (!is_deployed_ && !guess.empty()) Warn(guess);
     if (!files->set_aside.empty()) {
       Warn(
           absl::StrCat("the copies of two replicas could not be merged; take "
