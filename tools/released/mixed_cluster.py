@@ -12,6 +12,7 @@ from harness import probe
 from harness.cluster import Writer, agreed_leader
 from harness.commands import run
 from harness.images import BUSYBOX
+from harness.network import free_port
 from harness.server import Host, UnixConnection, agent_in
 from harness.wait import Failure, wait
 from released.mixed_containers import Containers
@@ -83,7 +84,8 @@ class Mixed:
     if self.data:
       host.has_agent = True
       # A slow restart on a busy machine must not count as a lost node.
-      host.configure(agent_task_user=probe.TASK_USER, heartbeat_grace='60s')
+      host.configure(agent_task_user=probe.TASK_USER, heartbeat_grace='60s',
+                     etcd_listen='http://127.0.0.1:%d' % free_port())
     host.start()
     return host
 

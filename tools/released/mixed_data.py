@@ -9,6 +9,7 @@ import threading
 from typing import Dict, List, Optional, Set, Tuple
 
 from e2e_released import Json, ask, deploy, encode, job_of, keys_of, kv, put
+from harness.etcd import Client
 from harness.server import Host
 from harness.wait import Failure, wait
 
@@ -19,6 +20,13 @@ def snapshot_index(host: Host) -> int:
   """Returns the last log index that the server's newest snapshot includes."""
   files = pathlib.Path(host.data, 'snapshots').glob('*.snapshot')
   return max((int(file.name.split('-')[0]) for file in files), default=0)
+
+
+def hash_of(host: Host, revision: int) -> int:
+  """Returns the result of HashKV, which only the etcd listener serves."""
+  port = int(host.settings['etcd_listen'].rpartition(':')[2])
+  return int(Client(port).post('/v3/maintenance/hashkv',
+                               {'revision': revision})['hash'])
 
 
 class Data:
@@ -100,9 +108,7 @@ class Data:
       if keys != keys_of(members[0], revision=revision):
         raise Failure('%s and %s have different keys' %
                       (host.name, members[0].name))
-      hashes = {kv(one, 'maintenance/hashkv', revision=revision)['hash']
-                for one in (host, members[0])}
-      if len(hashes) != 1:
+      if hash_of(host, revision) != hash_of(members[0], revision):
         raise Failure('%s and %s have different hashes' %
                       (host.name, members[0].name))
       found = {key: (row['value'], row['mod_revision'])

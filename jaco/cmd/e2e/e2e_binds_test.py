@@ -101,7 +101,8 @@ class BindsTest(ContainersTest):
 
     self.enter('checkout')
     self.local('cp -r ../../a/shop/* .; rm -r app/x new file')
-    self.assertEqual(self.cli('apply'), 'No changes\n')
+    self.assertRegex(self.cli('apply'),
+                     r'^Warning: .* takes over the stack .*\nNo changes\n$')
     self.local('echo other >app/code')
     self.refused('another project', 'apply')
     self.compose(blog=['./app:/app'])

@@ -97,6 +97,7 @@ class QueuedChunksTest : public KeysTest {
         });
     StartTransfer();
     const NodeNumber leader = Leader();
+    fabric_.SetBandwidth(leader, behind_, {400'000'000, 10'000'000});
     const auto voter = static_cast<NodeNumber>(1 + 2 + 3 - leader - behind_);
     for (int i = 0; write_bytes > 0 && i < 20; ++i) {
       if (are_slow) fabric_.Clog(leader, voter);
