@@ -33,7 +33,7 @@ void WriteLatest(const MemoryLayer& layer, const Entry& entry,
                  SortedRowWriter& writer) {
   if (entry.now.has_value()) {
     value.clear();
-    AppendRow(*values.Stored(entry.now), &value);
+    AppendRow(*values.Stored(&entry.now), &value);
     writer.Put(Family::kLatest, entry.key, value);
   } else if (layer.history()[entry.changes.front()].before.has_value()) {
     writer.Delete(Family::kLatest, entry.key);
@@ -105,7 +105,7 @@ void WriteHistory(const MemoryLayer& layer, Revision compacted, Revision oldest,
     AppendPlace(place, &key);
     value.clear();
     AppendUndo(entry->key,
-               place.revision < oldest ? nothing : values.Stored(before),
+               place.revision < oldest ? nothing : values.Stored(&before),
                &value);
     writer.Put(Family::kHistory, key, value);
   }

@@ -20,7 +20,7 @@ absl::Status ValueSeparator::WriteValues(Revision oldest, ValueUsage& usage,
     if (IsLarge(past.before) && entry.changes.front() == i) {
       if (absl::Status s = FindStoredReference(past); !s.ok()) return s;
     }
-    if (HasReference(Stored(past.before))) {
+    if (HasReference(Stored(&past.before))) {
       usage.Replace(past.place.revision,
                     SeparateValueBytes(entry.key, past.before->value));
     }

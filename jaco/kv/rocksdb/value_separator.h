@@ -28,12 +28,12 @@ class ValueSeparator {
   absl::Status WriteValues(Revision oldest, ValueUsage& usage,
                            SortedRowWriter& writer);
 
-  // Returns what the database stores for `row`, which must be a member of the
-  // layer rather than a copy.
-  const std::optional<Row>& Stored(const std::optional<Row>& row) const {
-    if (!IsLarge(row)) return row;
-    const auto found = with_references_.find(&row);
-    return found == with_references_.end() ? row : found->second;
+  // Returns what the database stores for `row`, which must point into the
+  // layer.
+  const std::optional<Row>& Stored(const std::optional<Row>* row) const {
+    if (!IsLarge(*row)) return *row;
+    const auto found = with_references_.find(row);
+    return found == with_references_.end() ? *row : found->second;
   }
 
  private:

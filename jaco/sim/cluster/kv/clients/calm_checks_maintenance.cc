@@ -154,8 +154,7 @@ bool CalmChecks::DeletionStaysInBounds(size_t value_bytes) {
   pb::TxnRequest txn;
   *txn.add_success()->mutable_request_delete_range() = deletion;
   const Instant start = world_.now();
-  if (!Do(prng_.Chance(1, 3) ? Share(std::move(txn)) : Share(deletion)))
-    return false;
+  if (!Do(prng_.Chance(1, 3) ? Share(txn) : Share(deletion))) return false;
   for (const auto& [node, limit] : limits) {
     auto* const server = world_.node(node).server();
     if (server == nullptr) continue;
