@@ -76,7 +76,7 @@ class Defragmenter {
 };
 
 // Merges one run of small table files, if there is any. RocksDB merges only
-// files that overlap, so each flush of a slow writer would add one for good.
+// files that overlap, so a slow writer would leave one for each flush.
 absl::Status MergeSmallFiles(KvDatabase& db);
 
 }  // namespace jaco::kv
