@@ -32,6 +32,8 @@ class ConfigHost {
   // Returns the size of the file system that holds `path`, or the largest
   // possible value if it is unknown.
   virtual uint64_t DiskBytes(const std::string& path) const = 0;
+  // Returns the size of the machine's memory, or nullopt if it is unknown.
+  virtual std::optional<int64_t> MemoryBytes() const = 0;
 };
 
 }  // namespace jaco::cmd

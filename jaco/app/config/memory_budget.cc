@@ -38,18 +38,23 @@ void AddCgroupLimits(const ConfigHost& host, absl::string_view root,
   }
 }
 
+// With cgroups v1, a container can see the limits of its ancestors only here.
+void AddInheritedLimit(const ConfigHost& host, std::vector<int64_t>& limits) {
+  for (absl::string_view line : absl::StrSplit(
+           TextOf(host, "/sys/fs/cgroup/memory/memory.stat"), '\n')) {
+    int64_t bytes = 0;
+    if (absl::ConsumePrefix(&line, "hierarchical_memory_limit ") &&
+        absl::SimpleAtoi(line, &bytes)) {
+      limits.push_back(bytes);
+    }
+  }
+}
+
 }  // namespace
 
 std::optional<int64_t> AvailableMemory(const ConfigHost& host) {
   std::vector<int64_t> limits;
-  for (absl::string_view line :
-       absl::StrSplit(TextOf(host, "/proc/meminfo"), '\n')) {
-    uint32_t kibibytes = 0;
-    if (absl::ConsumePrefix(&line, "MemTotal:") &&
-        absl::SimpleAtoi(absl::StripSuffix(line, "kB"), &kibibytes)) {
-      limits.push_back(int64_t{kibibytes} << 10);
-    }
-  }
+  if (const auto machine = host.MemoryBytes()) limits.push_back(*machine);
   for (const absl::string_view line :
        absl::StrSplit(TextOf(host, "/proc/self/cgroup"), '\n')) {
     const std::vector<absl::string_view> fields =
@@ -63,10 +68,27 @@ std::optional<int64_t> AvailableMemory(const ConfigHost& host) {
     } else if (fields[1] == "memory") {
       AddCgroupLimits(host, "/sys/fs/cgroup/memory", fields[2],
                       "memory.limit_in_bytes", limits);
+      AddInheritedLimit(host, limits);
     }
   }
   if (limits.empty()) return std::nullopt;
   return std::ranges::min(limits);
+}
+
+std::string DescribeMemoryBudget(int64_t setting,
+                                 std::optional<int64_t> available) {
+  if (setting == 0 && !available.has_value())
+    return "the size of the memory is unknown; set memory_budget_bytes";
+  const int64_t budget =
+      std::max(setting > 0 ? setting : *available, kMemoryBudgetMin);
+  std::string text = absl::StrCat(
+      "memory budget ", budget >> 20, " MiB, from ",
+      setting > 0 ? "memory_budget_bytes" : "the cgroup or the machine");
+  if (available.value_or(budget) < budget) {
+    absl::StrAppend(&text, ", but only ", *available >> 20,
+                    " MiB are available, so the server may be killed");
+  }
+  return text;
 }
 
 void FitKeysToMemory(int64_t budget, kv::RocksDbStoreOptions* keys) {

@@ -27,14 +27,16 @@ struct Host final : ConfigHost {
     return path;
   }
   uint64_t DiskBytes(const std::string&) const override { return 0; }
+  std::optional<int64_t> MemoryBytes() const override { return memory; }
 
+  std::optional<int64_t> memory;
   std::map<std::string, std::string> files;
 };
 
 TEST(MemoryBudgetTest, TakesTheLowestLimitOfTheMachineAndTheCgroups) {
   Host host;
   EXPECT_EQ(AvailableMemory(host), std::nullopt);
-  host.files["/proc/meminfo"] = "MemTotal:           8 kB\nMemFree:   1 kB\n";
+  host.memory = 8192;
   host.files["/proc/self/cgroup"] = "0::/system.slice/a:b.service\n";
   host.files["/sys/fs/cgroup/system.slice/a:b.service/memory.max"] = "max\n";
   EXPECT_EQ(AvailableMemory(host), 8192);
@@ -49,6 +51,17 @@ TEST(MemoryBudgetTest, FindsTheLimitOfAContainerWithCgroupsV1) {
   host.files["/proc/self/cgroup"] = "5:pids:/x\n4:memory:/docker/abc\n0::/\n";
   host.files["/sys/fs/cgroup/memory/memory.limit_in_bytes"] = "3000\n";
   EXPECT_EQ(AvailableMemory(host), 3000);
+  host.files["/sys/fs/cgroup/memory/memory.stat"] =
+      "cache 1\nhierarchical_memory_limit 2000\n";
+  EXPECT_EQ(AvailableMemory(host), 2000);
+}
+
+TEST(MemoryBudgetTest, SaysIfTheBudgetExceedsTheMemory) {
+  EXPECT_EQ(DescribeMemoryBudget(0, 1 << 30),
+            "memory budget 1024 MiB, from the cgroup or the machine");
+  EXPECT_EQ(DescribeMemoryBudget(1 << 30, 512 << 20),
+            "memory budget 1024 MiB, from memory_budget_bytes, but only 512 "
+            "MiB are available, so the server may be killed");
 }
 
 TEST(MemoryBudgetTest, ALargeBudgetKeepsTheDefaultBuffers) {

@@ -315,6 +315,7 @@ constexpr Setting kSettings[] = {
            return ParseNumber(value, kMemoryBudgetMin, int64_t{1} << 50,
                               &config->memory_budget_bytes);
          },
+     .variable = "JACO_MEMORY_BUDGET_BYTES",
      .fallback = "the limit of the cgroup, or the machine's memory",
      .example = "1073741824",
      .help = "[Memory](limits.md#memory) in bytes for which the key-value "

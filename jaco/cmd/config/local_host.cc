@@ -1,5 +1,7 @@
 #include "jaco/cmd/config/local_host.h"
 
+#include <sys/sysinfo.h>
+
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
@@ -57,6 +59,13 @@ absl::StatusOr<std::string> LocalHost::AbsolutePath(
 uint64_t LocalHost::DiskBytes(const std::string& path) const {
   std::error_code ignored;
   return std::filesystem::space(path, ignored).capacity;
+}
+
+// The systemd unit hides /proc/meminfo.
+std::optional<int64_t> LocalHost::MemoryBytes() const {
+  struct sysinfo info = {};
+  if (sysinfo(&info) != 0) return std::nullopt;
+  return static_cast<int64_t>(info.totalram) * info.mem_unit;
 }
 
 absl::StatusOr<net::TlsCredentials> ProvisionalCredentials(const Config& config,

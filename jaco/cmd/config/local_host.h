@@ -28,6 +28,7 @@ class LocalHost final : public ConfigHost {
   absl::StatusOr<std::string> AbsolutePath(
       const std::string& path) const override;
   uint64_t DiskBytes(const std::string& path) const override;
+  std::optional<int64_t> MemoryBytes() const override;
 };
 
 // Returns the certificate that a server presents until it has a cluster. The

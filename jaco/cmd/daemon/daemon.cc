@@ -17,6 +17,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "jaco/app/config/memory_budget.h"
 #include "jaco/app/config/raft_settings.h"
 #include "jaco/app/config/server_options.h"
 #include "jaco/app/server.h"
@@ -291,6 +292,8 @@ class Daemon {
     Log(absl::StrCat("jacod ", kVersion, ", node ", config_.node_name,
                      ", data in ", config_.data_dir));
     Log(DescribeRaft(options->raft));
+    Log(DescribeMemoryBudget(config_.memory_budget_bytes,
+                             AvailableMemory(LocalHost())));
     return absl::OkStatus();
   }
 

@@ -35,6 +35,7 @@ struct SimConfigHost final : cmd::ConfigHost {
   uint64_t DiskBytes(const std::string& /*path*/) const override {
     return disk_bytes;
   }
+  std::optional<int64_t> MemoryBytes() const override { return std::nullopt; }
 
   std::string name = "machine";
   std::map<std::string, std::string> files;
