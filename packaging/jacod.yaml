@@ -202,6 +202,10 @@
 # Maximum number of open calls on one HTTP/2 connection of an etcd client.
 #etcd_max_concurrent_streams: 16384
 
+# Whether the connections of etcd clients have a thread of their own. That takes
+# more CPU time, but relieves the main thread.
+#etcd_client_thread: true   # example
+
 # Time between progress notifications to idle watches that request them, at
 # least `100ms`.
 #etcd_watch_progress_interval: 10m

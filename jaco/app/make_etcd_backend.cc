@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -11,10 +12,32 @@
 #include "jaco/cluster/operator_api.h"
 #include "jaco/env/disk.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/etcd/pages.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/net/api/metrics_text.h"
 #include "jaco/ops/monitor/raft_metrics.h"
 
 namespace jaco::app {
+namespace {
+
+server::EtcdPage MetricsPage(ServerApp& inside) {
+  Metrics metrics;
+  net::AppendRaftMetrics(inside.server().Get<server::OperatorApi>().Agent(),
+                         &metrics);
+  inside.Collect(&metrics);
+  // This port requires no token, so omit the metrics that contain job names.
+  std::erase_if(metrics, [](const Metric& metric) {
+    return metric.name.starts_with("nomad_") ||
+           metric.name.starts_with("jaco_alloc_") ||
+           metric.name.starts_with("jaco_volume_") ||
+           metric.name.ends_with("_problem") ||
+           metric.name.starts_with("jaco_service_");
+  });
+  return {.content_type = std::string(net::kPrometheusContentType),
+          .body = net::EncodePrometheus(metrics)};
+}
+
+}  // namespace
 
 net::EtcdBackend MakeEtcdBackend(const net::EtcdWireSettings& settings,
                                  const env::Environment& environment,
@@ -25,27 +48,14 @@ net::EtcdBackend MakeEtcdBackend(const net::EtcdWireSettings& settings,
   grpc.all_unread_bytes_max =
       static_cast<size_t>(2 * memory.all_responses_bytes());
   return {
-      .cluster = &app->inside().cluster(),
       .service = app,
-      .health =
+      .page =
           [app](absl::string_view path, const server::HealthRequest& request,
                 server::PageDone done) {
+            if (path == "/version")
+              return done(server::VersionPage(app->inside().cluster()));
+            if (path == "/metrics") return done(MetricsPage(app->inside()));
             app->AskHealth(path, request, std::move(done));
-          },
-      .collect =
-          [&inside = app->inside()](Metrics* metrics) {
-            net::AppendRaftMetrics(
-                inside.server().Get<server::OperatorApi>().Agent(), metrics);
-            inside.Collect(metrics);
-            // This port requires no token, so omit the metrics that contain
-            // job names.
-            std::erase_if(*metrics, [](const Metric& metric) {
-              return metric.name.starts_with("nomad_") ||
-                     metric.name.starts_with("jaco_alloc_") ||
-                     metric.name.starts_with("jaco_volume_") ||
-                     metric.name.ends_with("_problem") ||
-                     metric.name.starts_with("jaco_service_");
-            });
           },
       .grpc = std::move(grpc),
       .compute =

@@ -4,6 +4,7 @@
 #define JACO_APP_CONFIG_ETCD_CONFIG_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -69,6 +70,7 @@ struct EtcdConfig {
   uint32_t streams_max = 16'384;
   // If true, streams_max also limits all calls of the JSON gateway together.
   bool limits_gateway = false;
+  std::optional<bool> client_thread;  // If unset, the cores decide.
   server::EtcdOptions options;
 };
 

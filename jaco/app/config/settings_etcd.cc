@@ -297,6 +297,16 @@ constexpr Setting kEtcdSettings[] = {
      .fallback = "`16384`",
      .help = "Maximum number of open calls on one HTTP/2 connection of an etcd "
              "client"},
+    {.key = "etcd_client_thread",
+     .parse =
+         [](const std::string& value, Config* config) {
+           return ParseBool(value, &config->etcd.client_thread.emplace());
+         },
+     .variable = "JACO_ETCD_CLIENT_THREAD",
+     .fallback = "`true` with four or more cores",
+     .example = "true",
+     .help = "Whether the connections of etcd clients have a thread of their "
+             "own. That takes more CPU time, but relieves the main thread"},
     {.key = "etcd_watch_progress_interval",
      .parse =
          [](const std::string& value, Config* config) {

@@ -1,6 +1,7 @@
 #include "jaco/cmd/daemon/etcd_api.h"
 
 #include <filesystem>
+#include <memory>
 #include <system_error>
 #include <utility>
 
@@ -50,9 +51,38 @@ EtcdApi::EtcdApi(const Config& config, boost::asio::io_context& context,
       logger_(environment.logger),
       loop_(environment.loop),
       app_(app),
-      listener_(
-          context, environment.logger,
-          app::MakeEtcdBackend(WireSettingsOf(config_), environment, app)) {}
+      thread_(config_.client_thread.value_or(net::ClientThread::HasSpareCore())
+                  ? std::make_unique<net::ClientThread>(loop_)
+                  : nullptr),
+      listener_(thread_ == nullptr ? context : thread_->loop().io_context(),
+                environment.logger, MakeBackend(environment)) {}
+
+EtcdApi::~EtcdApi() {
+  loop_->Cancel(timer_);
+  if (thread_ != nullptr) thread_->Stop();
+}
+
+net::EtcdBackend EtcdApi::MakeBackend(const env::Environment& environment) {
+  const net::EtcdWireSettings settings = WireSettingsOf(config_);
+  net::EtcdBackend backend = app::MakeEtcdBackend(settings, environment, app_);
+  if (thread_ == nullptr) return backend;
+  backend.gateway = net::GatewayOptionsOf(settings, &thread_->loop());
+  bridge_ = std::make_unique<net::BackendBridge>(
+      std::move(backend),
+      net::BackendBridge::Loops{loop_, &thread_->loop(),
+                                &thread_->paced_server()},
+      &thread_->clock());
+  return bridge_->ClientBackend();
+}
+
+void EtcdApi::Finish(absl::AnyInvocable<void()> done) {
+  if (thread_ == nullptr) return listener_.Finish(std::move(done));
+  thread_->loop().Post([this, done = std::move(done)]() mutable {
+    listener_.Finish([this, done = std::move(done)]() mutable {
+      loop_->Post(std::move(done));
+    });
+  });
+}
 
 absl::Status EtcdApi::Listen() {
   absl::Status status = CheckEtcdFiles(config_);
@@ -60,7 +90,7 @@ absl::Status EtcdApi::Listen() {
   for (const net::EtcdEndpoint& listener : config_.listeners) {
     if (status.ok()) status = ListenOn(listener);
   }
-  if (status.ok()) AdvertiseUrls();
+  if (status.ok()) StartServing();
   const bool has_files = !config_.cert_file.empty() || config_.client_cert_auth;
   if (status.ok() && has_files) ReloadChangedFiles();
   return status;
@@ -72,11 +102,12 @@ absl::Status EtcdApi::ListenForDev() {
     logger_->Write(LogLevel::kWarning, "etcd", status.message());
     status = ListenOn({.tls = false, .host_port = "127.0.0.1:0"});
   }
-  if (status.ok()) AdvertiseUrls();
+  if (status.ok()) StartServing();
   return status;
 }
 
-void EtcdApi::AdvertiseUrls() {
+void EtcdApi::StartServing() {
+  if (thread_ != nullptr) thread_->Start();
   const std::vector<std::string>& clients = config_.advertise_urls;
   const std::vector<std::string>& peers = config_.advertise_peer_urls;
   app_->SetEtcdUrls(
@@ -116,7 +147,9 @@ absl::Status EtcdApi::ReloadCertificates() {
   files_stamp_ = StampOf(config_);
   auto tls = ReadEtcdTls(config_, credentials_);
   if (!tls.ok()) return tls.status();
-  if (*tls != nullptr) listener_.UseTls(*std::move(tls));
+  if (*tls == nullptr) return absl::OkStatus();
+  const auto use = [this, tls = *std::move(tls)] { listener_.UseTls(tls); };
+  thread_ == nullptr ? use() : thread_->loop().Post(use);
   return absl::OkStatus();
 }
 

@@ -4,6 +4,7 @@
 #define JACO_CMD_DAEMON_ETCD_API_H_
 
 #include <boost/asio/io_context.hpp>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,7 +15,9 @@
 #include "jaco/app/config/config.h"
 #include "jaco/base/logger.h"
 #include "jaco/env/environment.h"
+#include "jaco/kv/etcd/transport/client_thread.h"
 #include "jaco/kv/etcd/transport/etcd_listener.h"
+#include "jaco/kv/etcd/wire/backend_bridge.h"
 #include "jaco/server/crypto/secrets.h"
 
 namespace jaco::cmd {
@@ -28,7 +31,7 @@ class EtcdApi {
   // outlive this object.
   EtcdApi(const Config& config, boost::asio::io_context& context,
           const env::Environment& environment, app::App* app);
-  ~EtcdApi() { loop_->Cancel(timer_); }
+  ~EtcdApi();
 
   // Listens on the configured addresses. Returns file system errors and the
   // errors of net::Listen.
@@ -45,13 +48,13 @@ class EtcdApi {
   // another one.
   absl::Status UseCredentials(const server::Credentials& credentials);
 
-  void Finish(absl::AnyInvocable<void()> done) {
-    listener_.Finish(std::move(done));
-  }
+  // See EtcdListener.
+  void Finish(absl::AnyInvocable<void()> done);
 
  private:
+  net::EtcdBackend MakeBackend(const env::Environment& environment);
   absl::Status ListenOn(const net::EtcdEndpoint& endpoint);
-  void AdvertiseUrls();
+  void StartServing();
   void ReloadChangedFiles();
 
   const EtcdConfig config_;
@@ -64,6 +67,9 @@ class EtcdApi {
   std::optional<server::Credentials> credentials_;
   app::App* const app_;
   std::vector<std::string> listening_;  // The client URLs being served.
+  // Both are null if the connections run on the server's event loop.
+  const std::unique_ptr<net::ClientThread> thread_;
+  std::unique_ptr<net::BackendBridge> bridge_;
   net::EtcdListener listener_;
 };
 

@@ -23,10 +23,13 @@ LIST = json.dumps({'key': encode('k'), 'range_end': encode('l')}).encode()
 class ResponseMemoryTest(HostTest):
   """A list has 16 MB of JSON, and all responses may take 80 MiB."""
 
+  CLIENT_THREAD = 'false'
+
   def setUp(self) -> None:
     self.port = free_port()
     host = self.started_host(etcd_listen=f'[http://127.0.0.1:{self.port}]',
-                             memory_budget_bytes=256 << 20)
+                             memory_budget_bytes=256 << 20,
+                             etcd_client_thread=self.CLIENT_THREAD)
     host.init()
     for key in range(KEYS):
       self.call('put', {'key': encode(f'k{key}'), 'value': encode('v' * 10**6)})
@@ -66,6 +69,19 @@ class ResponseMemoryTest(HostTest):
     self.assertEqual(len(json.load(waiting.getresponse())['kvs']), KEYS)
     # After 60 s, any connection that reads nothing is closed.
     self.assertLess(time.monotonic() - started, 55)
+
+
+class ClientThreadTest(ResponseMemoryTest):
+  """The same, with the connections on a thread of their own."""
+
+  CLIENT_THREAD = 'true'
+
+  def test_pages_come_from_the_server(self) -> None:
+    for path, part in (('version', b'etcdcluster'), ('health', b'"true"'),
+                       ('metrics', b'etcd_server_has_leader 1')):
+      url = f'http://127.0.0.1:{self.port}/{path}'
+      with urllib.request.urlopen(url, timeout=55) as reply:
+        self.assertIn(part, reply.read())
 
 
 if __name__ == '__main__':

@@ -16,7 +16,7 @@ VOTERS_MAX = 7
 # With more clients than this, a system may reject writes as overload.
 WAITING_MAX = 8192
 # The event loop, and the threads that apply commands and flush the store.
-THREADS = ('jacod', 'jaco-keys', 'jaco-keys-flush')
+THREADS = ('jacod', 'jaco-clients', 'jaco-keys', 'jaco-keys-flush')
 
 
 def _add_refused(results: Results, cluster: Cluster, of: str,

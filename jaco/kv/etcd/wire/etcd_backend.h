@@ -12,10 +12,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
-#include "jaco/base/metrics.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/kv/etcd/call.h"
-#include "jaco/kv/etcd/cluster.h"
 #include "jaco/kv/etcd/etcd_endpoint.h"
 #include "jaco/kv/etcd/pages.h"
 #include "jaco/kv/etcd/wire/call_slots.h"
@@ -46,14 +44,11 @@ struct GatewayOptions {
 
 // The components that serve the calls. Must outlive every EtcdProtocol.
 struct EtcdBackend {
-  const server::EtcdCluster* cluster = nullptr;
   server::CallSource* service = nullptr;
-  // Behaves like server::AskHealth.
+  // Serves /version, /metrics, and the paths of server::AskHealth.
   std::function<void(absl::string_view path, const server::HealthRequest&,
                      server::PageDone)>
-      health;
-  // Appends the metrics for /metrics.
-  std::function<void(Metrics*)> collect;
+      page;
   GrpcSessionOptions grpc;  // see EtcdSessionOptions
   // Runs `job` on another thread and then `done` on the event loop thread.
   using Work = absl::AnyInvocable<void()>;

@@ -41,13 +41,14 @@ class EtcdGatewayTest : public testing::Test {
   EtcdBackend::Work computed_;
   server::testing::EtcdWorld world_;
   EtcdBackend backend_{
-      .cluster = world_.context().cluster,
       .service = &world_.service(),
-      .health =
+      .page =
           [this](absl::string_view path, const auto& query, auto done) {
+            if (path == "/metrics") return done(server::EtcdPage());
+            if (path == "/version")
+              return done(server::VersionPage(world_.cluster()));
             server::AskHealth(world_.context(), path, query, std::move(done));
           },
-      .collect = [](Metrics*) {},
       .grpc = {},
       .compute =
           [this](auto job, auto done) {

@@ -7,11 +7,9 @@
 #include "absl/strings/match.h"
 #include "jaco/base/check.h"
 #include "jaco/base/host_port.h"
-#include "jaco/base/metrics.h"
 #include "jaco/base/rare.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/gateway_json.h"
-#include "jaco/net/api/metrics_text.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::net {
@@ -150,30 +148,19 @@ void GatewayHandler::OnWritten() {
 // ---- Version, health and metrics endpoints.
 
 bool GatewayHandler::OnPage(absl::string_view target, absl::string_view path) {
-  if (path == "/version") {
-    AnswerPage(server::VersionPage(*backend_->cluster));
-  } else if (path == "/metrics") {
-    Metrics metrics;
-    backend_->collect(&metrics);
-    Answer(200, kPrometheusContentType, EncodePrometheus(metrics));
-  } else if (path == "/health" || absl::StartsWith(path, "/livez") ||
-             absl::StartsWith(path, "/readyz")) {
-    // The path is copied because an immediate response releases the request.
-    backend_->health(std::string(path), HealthRequestOf(target),
-                     [self = std::weak_ptr<GatewayHandler*>(self_)](
-                         const server::EtcdPage& page) {
-                       if (const auto gateway = self.lock()) {
-                         (*gateway)->AnswerPage(page);
-                       }
-                     });
-  } else {
+  if (path != "/version" && path != "/metrics" && path != "/health" &&
+      !absl::StartsWith(path, "/livez") && !absl::StartsWith(path, "/readyz"))
     return false;
-  }
+  // The path is copied because an immediate response releases the request.
+  backend_->page(
+      std::string(path), HealthRequestOf(target),
+      [self = std::weak_ptr<GatewayHandler*>(self_)](server::EtcdPage page) {
+        if (const auto gateway = self.lock()) {
+          (*gateway)->Answer(page.http_status, page.content_type,
+                             std::move(page.body));
+        }
+      });
   return true;
-}
-
-void GatewayHandler::AnswerPage(const server::EtcdPage& page) {
-  Answer(page.http_status, page.content_type, page.body);
 }
 
 // ---- Calls.

@@ -71,7 +71,6 @@ class GatewayHandler final : private server::Responder {
 
  private:
   bool OnPage(absl::string_view target, absl::string_view path);
-  void AnswerPage(const server::EtcdPage& page);
   void OnCall(const GatewayRequest& request, absl::string_view path);
   void ReleaseSlot();
 

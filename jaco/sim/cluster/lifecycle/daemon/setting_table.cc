@@ -169,6 +169,7 @@ struct SettingRowBuilder {
     Add("etcd_advertise_peer_urls", "https://[::1]:2|!unix:///s|!http://a:0",
         etcd.advertise_peer_urls);
     Add("etcd_gateway", kBool, etcd.gateway, "1");
+    Add("etcd_client_thread", kBool, etcd.client_thread.value_or(false), "0");
     Add("etcd_cors_origins", kText, etcd.cors_origins);
     Add("etcd_allowed_hosts", kText, etcd.allowed_hosts);
     Add("etcd_auth_token_ttl", "1s>1000|1h1m>3660000|!999ms|!5",

@@ -178,16 +178,19 @@ class SettingsCaseBuilder {
       absl::string_view key;
       const char* variable;
       const char* flag;
-    } kSources[] = {{"data_dir", "JACO_DATA_DIR", "--data-dir"},
-                    {"unix_socket", "JACO_SOCKET", "--socket"},
-                    {"log_level", "JACO_LOG", "--log-level"},
-                    {"record_dir", nullptr, "--record"},
-                    {"record_bytes", nullptr, "--record-bytes"},
-                    {"seal_key_file", "JACO_SEAL_KEY_FILE", nullptr},
-                    {"bootstrap_key", "JACO_BOOTSTRAP_KEY", nullptr},
-                    {"bootstrap_key_file", "JACO_BOOTSTRAP_KEY_FILE", nullptr},
-                    {"agent", "JACO_AGENT", nullptr},
-                    {"agent_token", "JACO_AGENT_TOKEN", nullptr}};
+    } kSources[] = {
+        {"data_dir", "JACO_DATA_DIR", "--data-dir"},
+        {"unix_socket", "JACO_SOCKET", "--socket"},
+        {"log_level", "JACO_LOG", "--log-level"},
+        {"record_dir", nullptr, "--record"},
+        {"record_bytes", nullptr, "--record-bytes"},
+        {"seal_key_file", "JACO_SEAL_KEY_FILE", nullptr},
+        {"bootstrap_key", "JACO_BOOTSTRAP_KEY", nullptr},
+        {"bootstrap_key_file", "JACO_BOOTSTRAP_KEY_FILE", nullptr},
+        {"memory_budget_bytes", "JACO_MEMORY_BUDGET_BYTES", nullptr},
+        {"etcd_client_thread", "JACO_ETCD_CLIENT_THREAD", nullptr},
+        {"agent", "JACO_AGENT", nullptr},
+        {"agent_token", "JACO_AGENT_TOKEN", nullptr}};
     for (const auto& [name, variable, flag] : kSources) {
       if (name != row.key || !prng_.Chance(1, 6)) continue;
       const std::string key(name);

@@ -123,8 +123,8 @@ void ProbeRoutes(Rig& rig) {
   rig.endpoint().tls = prng.Chance(1, 4);
   rig.endpoint().serves =
       Pick(prng, {Serves::kAll, Serves::kAll, Serves::kHttp, Serves::kMetrics});
-  rig.backend().health = [](absl::string_view, const server::HealthRequest&,
-                            server::PageDone done) { done({.body = "ok"}); };
+  rig.backend().page = [](absl::string_view, const server::HealthRequest&,
+                          server::PageDone done) { done({.body = "ok"}); };
   rig.OnRequest(EchoLimit);
   WireClient& client = ConnectForJson(rig);
   for (int i = 0; i < 6; ++i) AskRoute(rig, client, settings);

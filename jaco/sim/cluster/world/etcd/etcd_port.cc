@@ -106,10 +106,18 @@ void EtcdPort::UseByteStreams(app::App* app,
   const etcd_wire::Channel::Options options = {
       .gateway_percent = etcd_wire::Pick<uint64_t>(prng, {0, 2, 5, 20}),
       .gateway_slots = settings.limits_gateway ? settings.streams_max : 0};
+  net::EtcdBackend backend = app::MakeEtcdBackend(settings, environment, app);
+  if (prng.Chance(1, 3)) {
+    env::EventLoop* const loop = environment.loop;
+    bridge_ = std::make_unique<net::BackendBridge>(
+        std::move(backend), net::BackendBridge::Loops{loop, loop, loop},
+        environment.clock);
+    backend = bridge_->ClientBackend();
+  }
   channel_ = std::make_unique<etcd_wire::Channel>(
       etcd_wire::Site{queue, node, *environment.loop, *environment.clock,
                       findings},
-      app::MakeEtcdBackend(settings, environment, app), options, prng);
+      std::move(backend), options, prng);
 }
 
 }  // namespace jaco::sim

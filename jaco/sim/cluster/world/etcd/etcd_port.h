@@ -15,6 +15,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/env/environment.h"
 #include "jaco/kv/etcd/call.h"
+#include "jaco/kv/etcd/wire/backend_bridge.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/env/event_queue.h"
@@ -102,6 +103,7 @@ class EtcdPort {
   friend class EtcdCall;
 
   server::CallSource& service_;
+  std::unique_ptr<net::BackendBridge> bridge_;  // May be null.
   std::unique_ptr<etcd_wire::Channel> channel_;
   std::list<EtcdCall*> calls_;
 };
