@@ -41,8 +41,8 @@ absl::StatusOr<std::optional<Row>> GetDeletedRow(Store& rows,
 
 }  // namespace
 
-void PendingChanges::AddPut(std::string key, Row row) {
-  remaining_.emplace_back(Put{std::move(key), std::move(row)});
+void PendingChanges::AddPut(std::string key, Row row, bool keeps_value) {
+  remaining_.emplace_back(Put{std::move(key), std::move(row), keeps_value});
 }
 
 void PendingChanges::AddDeletion(KeyRange range) {
@@ -90,6 +90,10 @@ absl::StatusOr<bool> PendingChanges::CollectPut(Put& put, Store& rows) {
     return true;  // It was written before the store was reopened.
   }
   if (IsSliceFull()) return false;
+  if (put.keeps_value) {
+    JACO_CHECK(before.has_value());
+    put.row.value = before->value;
+  }
   Add({.key = std::move(put.key),
        .now = std::move(put.row),
        .before = std::move(before)});

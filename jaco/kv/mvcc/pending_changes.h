@@ -22,7 +22,8 @@ namespace jaco::kv {
 class PendingChanges {
  public:
   // These add the next changes. No key may be changed twice.
-  void AddPut(std::string key, Row row);
+  // With `keeps_value`, the row gets the value that it replaces.
+  void AddPut(std::string key, Row row, bool keeps_value);
   void AddDeletion(KeyRange range);
   void AddDeletionOfKeys(LeaseId lease);
 
@@ -44,6 +45,7 @@ class PendingChanges {
   struct Put {
     std::string key;
     Row row;
+    bool keeps_value = false;
   };
   struct LeaseKeys {
     LeaseId id = 0;

@@ -22,8 +22,18 @@ absl::StatusOr<std::optional<Row>> WriteTxn::Get(absl::string_view key) {
   if (changes_.empty()) return rows_.Get(key);
   FindPlaces();
   const auto place = places_.find(key);
-  if (place != places_.end()) return changes_[place->second].now;
-  return rows_.Get(key);
+  if (place == places_.end()) return rows_.Get(key);
+  if (!unchanged_values_.contains(place->second))
+    return changes_[place->second].now;
+  absl::StatusOr<std::optional<Row>> stored = rows_.Get(key);
+  if (!stored.ok() || !stored->has_value()) return stored;
+  return WithStoredValue(place->second, **stored);
+}
+
+Row WriteTxn::WithStoredValue(size_t place, const Row& stored) const {
+  Row row = changes_[place].now.value_or(stored);
+  row.value = stored.value;
+  return row;
 }
 
 // Brings `places_` up to date. Only the latest change can be missing from it.
@@ -47,7 +57,11 @@ absl::Status WriteTxn::Scan(const KeyRange& range, Store::Visit visit) {
     }
     if (!wanted) return false;
     if (changed != places_.end() && changed->first == key) {
-      visit_changed();
+      if (unchanged_values_.contains(changed->second)) {
+        wanted = visit(key, WithStoredValue((changed++)->second, row));
+      } else {
+        visit_changed();
+      }
     } else if (!has_deleted_ || !deleted_.Contains(key)) {
       wanted = visit(key, row);
     }
@@ -83,7 +97,13 @@ absl::Status WriteTxn::Charge(const Change& change) {
 absl::Status WriteTxn::Put(Change change) {
   JACO_CHECK(change.now.has_value());
   if (pending_ != nullptr) {
-    pending_->AddPut(change.key, *change.now);
+    const bool keeps_value =
+        change.before.has_value() && change.before->value == change.now->value;
+    if (keeps_value) {
+      unchanged_values_.insert(changes_.size());
+      change.now->value = Value();
+    }
+    pending_->AddPut(change.key, *change.now, keeps_value);
     if (change.before.has_value()) change.before->value = Value();
   } else if (absl::Status s = Charge(change); !s.ok()) {
     return s;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -74,6 +75,8 @@ class WriteTxn {
   absl::Status Charge(const Change& change);
   void Add(Change change);
   void FindPlaces();
+  // Returns the row of the change at `place`, whose key has the row `stored`.
+  Row WithStoredValue(size_t place, const Row& stored) const;
 
   Store& rows_;
   int64_t bytes_left_ = INT64_MAX;
@@ -81,6 +84,9 @@ class WriteTxn {
   // and `deleted_` has the deletions.
   PendingChanges* const pending_ = nullptr;
   KeyRangeSet deleted_;
+  // The positions of the puts whose value is left in the store, as it does not
+  // change. A small request can name many large values with `ignore_value`.
+  absl::btree_set<size_t> unchanged_values_;
   bool has_deleted_ = false;  // True if `deleted_` includes a live key.
   std::vector<Change> changes_;
   // Maps each key to its position in `changes_`. Filled lazily, because most
