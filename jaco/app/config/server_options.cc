@@ -103,6 +103,12 @@ void FitKeys(uintmax_t capacity, kv::RocksDbStoreOptions* keys) {
   if (fitting >= keys->flush_bytes) return;
   keys->flush_bytes = fitting;
   keys->waiting_bytes_max = 3 * fitting;
+  // Each step that frees space must fit into the room for those four flushes.
+  kv::KvDatabaseSizes& sizes = keys->db.sizes;
+  sizes.file_bytes = fitting / 2;
+  sizes.index_file_bytes = std::min(sizes.index_file_bytes, sizes.file_bytes);
+  sizes.rewrite_bytes = 2 * fitting;
+  sizes.level_bytes = 4 * fitting;
 }
 
 bool HasOpenEtcdPort(const EtcdConfig& etcd) {

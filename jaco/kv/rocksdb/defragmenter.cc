@@ -77,6 +77,7 @@ void Defragmenter::Restart() {
   family_ = first_;
   level_ = top_level_;
   cursor_.reset();
+  unmerged_.reset();
 }
 
 bool Defragmenter::MayHaveGarbage(const rocksdb::ColumnFamilyMetaData& files,
@@ -91,7 +92,7 @@ bool Defragmenter::MayHaveGarbage(const rocksdb::ColumnFamilyMetaData& files,
   // A file can have a row and its successor, if an export needed both.
   if (file.largest_seqno > clean_.sequence) return true;
   for (const rocksdb::LevelMetaData& above : files.levels) {
-    if (above.level == level_) break;
+    if (above.level >= std::max(level_, 1)) break;
     for (const rocksdb::SstFileMetaData& newer : above.files) {
       if (newer.largest_seqno > clean_.sequence &&
           newer.smallestkey <= file.largestkey &&
@@ -130,7 +131,19 @@ Defragmenter::Rewrite Defragmenter::NextRewrite(
   return rewrite;
 }
 
+Defragmenter::Rewrite Defragmenter::NextUnmerged(
+    const rocksdb::ColumnFamilyMetaData& files) {
+  for (; unmerged_.has_value() && !unmerged_->empty(); unmerged_->pop_back()) {
+    for (const rocksdb::SstFileMetaData& file : files.levels[0].files) {
+      if (file.relative_filename == unmerged_->back())
+        return {{file.relative_filename}, 0, file.size, file.largestkey};
+    }
+  }
+  return {};
+}
+
 void Defragmenter::FinishLevel(const rocksdb::ColumnFamilyMetaData& files) {
+  unmerged_.reset();
   cursor_.reset();
   level_ = level_ == files.levels.back().level ? 0 : level_ + 1;
   if (level_ == top_level_) ++family_;
@@ -149,9 +162,20 @@ absl::Status Defragmenter::Step(
   for (uint64_t bytes = 0; !is_done() && bytes < bytes_max;) {
     rocksdb::ColumnFamilyMetaData files;
     db.db().GetColumnFamilyMetaData(db.handle(family()), &files);
-    const Rewrite rewrite = NextRewrite(files, db.sizes().file_bytes);
+    const Rewrite rewrite = unmerged_.has_value()
+                                ? NextUnmerged(files)
+                                : NextRewrite(files, db.sizes().file_bytes);
     if (rewrite.names.empty()) {
       FinishLevel(files);
+      continue;
+    }
+    const bool merges =
+        level_ == 0 && rewrite.level != 0 && family() != Family::kValues;
+    if (merges &&
+        !db.HasRoomFor(files.levels[0].size +
+                       files.levels[static_cast<size_t>(rewrite.level)].size)) {
+      JACO_RARE("store: level 0 is defragmented in place");
+      unmerged_ = rewrite.names;
       continue;
     }
     JACO_RARE("store: a large family is defragmented file by file");
@@ -164,11 +188,8 @@ absl::Status Defragmenter::Step(
       continue;
     }
     bytes += rewrite.bytes;
-    if (level_ != 0) {
-      cursor_ = rewrite.largest_key;
-    } else if (family() != Family::kValues) {
-      FinishLevel(files);
-    }
+    if (level_ != 0) cursor_ = rewrite.largest_key;
+    if (merges) FinishLevel(files);
   }
   return absl::OkStatus();
 }
@@ -183,11 +204,13 @@ absl::Status MergeSmallFiles(KvDatabase& db) {
     const uint64_t bytes_max =
         db.sizes().file_bytes / (family == Family::kValues ? 1 : 4);
     for (const rocksdb::LevelMetaData& level : files.levels) {
-      if (level.level == 0) continue;
+      if (level.level == 0 && !db.compactions_are_paused()) continue;
       const auto names = FindSmallFiles(files, level, bytes_max);
       if (names.empty()) continue;
       JACO_RARE("store: small table files are merged");
-      return db.CompactFiles(family, names, level.level).status();
+      const auto merged = db.CompactFiles(family, names, level.level);
+      if (!merged.ok()) return merged.status();
+      break;
     }
   }
   return absl::OkStatus();

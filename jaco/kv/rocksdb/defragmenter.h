@@ -23,9 +23,9 @@ namespace jaco::kv {
 
 // A pass visits the levels from the top, and each level in key order. Rows move
 // only downward, so a background compaction cannot hide any from it. Level 0
-// comes last, because merging its files needs more space. For separate values
-// it comes first, because a background compaction would drop none of them. Not
-// thread-safe.
+// comes last, because merging its files needs more space; without that space,
+// they stay where they are. For separate values it comes first, because a
+// background compaction would drop none of them. Not thread-safe.
 class Defragmenter {
  public:
   // A pass covers the families from `first` to `last`.
@@ -63,6 +63,8 @@ class Defragmenter {
   // Returns no names if nothing is left to do at the cursor's level.
   Rewrite NextRewrite(const rocksdb::ColumnFamilyMetaData& files,
                       uint64_t file_bytes) const;
+  // Returns the next of `unmerged_` that still exists.
+  Rewrite NextUnmerged(const rocksdb::ColumnFamilyMetaData& files);
   void FinishLevel(const rocksdb::ColumnFamilyMetaData& files);
 
   const int first_;
@@ -73,9 +75,11 @@ class Defragmenter {
   int family_ = end_;
   int level_ = top_level_;
   std::optional<std::string> cursor_;  // The last key done at this level.
+  // The files that remain, if those of level 0 are rewritten one by one.
+  std::optional<std::vector<std::string>> unmerged_;
 };
 
-// Merges one run of small table files, if there is any. RocksDB merges only
+// Merges one run of small table files in each family. RocksDB merges only
 // files that overlap, so a slow writer would leave one for each flush.
 absl::Status MergeSmallFiles(KvDatabase& db);
 

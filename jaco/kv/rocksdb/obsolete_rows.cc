@@ -37,9 +37,7 @@ bool ObsoleteRows::IsNeeded(const rocksdb::Slice& key,
                             const rocksdb::Snapshot* state) const {
   if (family_ == Family::kValues)
     return ValueReader(*db_, state).IsNeeded(ViewOf(key), oldest_);
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  options.snapshot = state;
+  const auto options = ReadAt{state, /*fills_cache=*/false}.Options();
   rocksdb::PinnableSlice visible;
   const rocksdb::Status status =
       db_->db().Get(options, db_->handle(family_), key, &visible);

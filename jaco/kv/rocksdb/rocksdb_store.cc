@@ -299,6 +299,8 @@ absl::Status RocksDbStore::Compact(raft::LogIndex applied, Revision revision) {
   header_.applied = applied;
   header_.compacted = revision;
   index_.Compact(revision);
+  active_->Compact(revision);
+  if (flushing()) frozen_->Compact(revision);
   return absl::OkStatus();
 }
 
@@ -341,6 +343,8 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
     exports.clear();
     absl::Status status =
         creates_values ? db->CreateValues() : absl::OkStatus();
+    if (status.ok() && (defragment || db->compactions_are_paused()))
+      status = db->FitCompactionsToDisk();
     if (status.ok()) status = WriteLayer(*layer, header, notes, *usage, *db);
     if (status.ok()) status = db->Drop(oldest);
     if (status.ok() && reclaims) status = db->ReclaimMetadata();
@@ -354,9 +358,10 @@ void RocksDbStore::Defragment() {
   JACO_CHECK(!flushing());
   defragment_ = true;
   if (db_->has_values()) value_defragmenter_->Restart();
-  if (db_->bytes() - std::min(db_->bytes(), db_->value_bytes()) +
-          active_->bytes() >
-      db_->sizes().rewrite_bytes)
+  const uint64_t bytes = db_->bytes() -
+                         std::min(db_->bytes(), db_->value_bytes()) +
+                         active_->bytes();
+  if (bytes > db_->sizes().rewrite_bytes || !db_->HasRoomFor(bytes))
     defragmenter_->Restart();
 }
 
@@ -371,7 +376,10 @@ bool RocksDbStore::HasManyOldValues() const {
 RocksDbStore::FlushJob RocksDbStore::TakeDefragmentStep() {
   if (defragment_ && !NeedsMoreDefragmentSteps()) {
     defragment_ = false;
-    return [db = db_] { return db->Defragment(); };
+    return [db = db_] {
+      const absl::Status status = db->Defragment();
+      return status.ok() ? MergeSmallFiles(*db) : status;
+    };
   }
   if (!defragment_ && value_defragmenter_->is_done()) {
     if (!HasManyOldValues()) return nullptr;
@@ -386,11 +394,16 @@ RocksDbStore::FlushJob RocksDbStore::TakeDefragmentStep() {
       db_->sizes().rewrite_bytes + (is_for_values ? 2 * frozen_->bytes() : 0);
   return [db = db_,
           defragmenter = is_for_values ? value_defragmenter_ : defragmenter_,
-          exports = exports_, oldest, bytes_max] {
+          exports = exports_, oldest, bytes_max, merges = !defragment_] {
     std::vector<const rocksdb::Snapshot*> snapshots;
     snapshots.reserve(exports.size());
     for (const auto& one : exports) snapshots.push_back(one->snapshot());
-    return defragmenter->Step(*db, bytes_max, oldest, snapshots);
+    const absl::Status status =
+        defragmenter->Step(*db, bytes_max, oldest, snapshots);
+    // A pass that can drop nothing yet is repeated with every flush.
+    return status.ok() && merges && defragmenter->is_done()
+               ? MergeSmallFiles(*db)
+               : status;
   };
 }
 
@@ -418,16 +431,17 @@ uint64_t RocksDbStore::bytes() const {
 }
 
 uint64_t RocksDbStore::garbage_bytes() const {
-  const uint64_t files = db_->LatestBytes() + db_->value_bytes();
+  uint64_t rows = db_->LatestBytes() + db_->value_bytes();
   uint64_t needed = index_.is_ready()
                         ? index_.live_bytes()
                         : db_->LatestBytes() + value_usage_.latest_bytes();
   needed += value_usage_.BytesReplacedAfter(compacted());
-  if (index_.is_ready()) {
-    needed += active_->ReferencedBytes(compacted()) +
-              (flushing() ? frozen_->ReferencedBytes(compacted()) : 0);
+  for (const MemoryLayer* layer : {active_.get(), frozen_.get()}) {
+    if (layer == nullptr || !index_.is_ready()) continue;
+    rows += layer->bytes() - layer->retained_bytes();
+    needed += layer->ReferencedBytes(compacted());
   }
-  return files - std::min(files, needed) + db_->compacted_history_bytes();
+  return rows - std::min(rows, needed) + db_->compacted_history_bytes();
 }
 
 std::shared_ptr<StoreExport> RocksDbStore::BeginExport() {

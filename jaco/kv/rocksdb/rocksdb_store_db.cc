@@ -5,12 +5,10 @@
 
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 
-#include <rocksdb/compaction_filter.h>
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
-#include <rocksdb/metadata.h>
 #include <rocksdb/options.h>
 #include <rocksdb/slice.h>
 #include <rocksdb/status.h>
@@ -39,6 +37,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/rare.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/drop_old_filter.h"
 #include "jaco/kv/rocksdb/key_index.h"
 #include "jaco/kv/rocksdb/obsolete_rows.h"
 #include "jaco/kv/rocksdb/pausing_limiter.h"
@@ -67,8 +66,6 @@ constexpr double kBloomBits = 10;
 // The size of a sliding window, in rows. RocksDB compacts a file if half of the
 // rows in any such window are deletions.
 constexpr size_t kDeletionWindow = size_t{2} * kManyDeletions;
-// The maximum size of the metadata that is rewritten. That takes a few seconds.
-constexpr uint64_t kMetadataRewriteBytesMax = uint64_t{512} << 20;
 
 // These settings apply when RocksDB runs its own background threads.
 constexpr int kBackgroundJobs = 2;
@@ -121,6 +118,13 @@ void SetTables(rocksdb::BlockBasedTableOptions tables, Family family,
 
 }  // namespace
 
+rocksdb::ReadOptions ReadAt::Options() const {
+  rocksdb::ReadOptions options;
+  options.snapshot = snapshot;
+  options.fill_cache = fills_cache;
+  return options;
+}
+
 // Records errors of background flushes and compactions, which no caller would
 // see otherwise, and keeps the size up to date.
 class KvDatabase::Listener final : public rocksdb::EventListener {
@@ -146,41 +150,10 @@ class KvDatabase::Listener final : public rocksdb::EventListener {
   KvDatabase& db_;
 };
 
-// A compaction filter that drops compacted history and index rows, whose keys
-// end with a `Place`. During defragmentation it also drops the values that the
-// oldest retained revision overwrote or deleted. Those values would otherwise
-// stay on disk until a later revision is compacted.
-class KvDatabase::DropOld final : public rocksdb::CompactionFilter {
- public:
-  const char* Name() const override { return "JacoDropOld"; }
-
-  bool Filter(int, const rocksdb::Slice& key, const rocksdb::Slice& value,
-              std::string* new_value, bool* changed) const override {
-    constexpr size_t kPlaceBytes = 12;
-    if (key.size() < kPlaceBytes) return false;
-    const std::optional<Place> place =
-        DecodePlace(ViewOf(key).substr(key.size() - kPlaceBytes));
-    JACO_CHECK(place.has_value());
-    const Revision oldest = oldest_.load(std::memory_order_relaxed);
-    if (place->revision == oldest && forgets_values_ && !value.empty()) {
-      const std::optional<Undo> undo = DecodeStoredUndo(ViewOf(value));
-      *changed = undo.has_value();
-      if (*changed) AppendUndo(undo->key, std::nullopt, new_value);
-    }
-    return place->revision < oldest;
-  }
-
-  void SetOldest(Revision revision) { oldest_ = revision; }
-  void ForgetValues(bool forget) { forgets_values_ = forget; }
-
- private:
-  std::atomic<bool> forgets_values_ = false;
-  std::atomic<Revision> oldest_ = 0;
-};
-
 KvDatabase::KvDatabase(env::FileSystem& fs, std::string directory,
                        const KvDatabaseOptions& options)
-    : directory_(std::move(directory)),
+    : fs_(fs),
+      directory_(std::move(directory)),
       threads_(options.threads),
       sizes_(options.sizes),
       env_(fs, options.threads),
@@ -212,7 +185,10 @@ absl::StatusOr<std::unique_ptr<KvDatabase>> KvDatabase::Open(
   auto db = absl::WrapUnique(new KvDatabase(fs, directory, options));
   status = db->CheckCurrentFile(fs);
   if (!status.ok()) return status;
+  db->compactions_are_paused_ = !db->HasRoomFor(db->LargestCompactionBytes());
   status = db->OpenFamilies(options.cache_bytes, /*read_only=*/false);
+  if (status.ok() && db->compactions_are_paused_)
+    status = db->FitCompactionsToDisk();
   if (!status.ok()) return status;
   return db;
 }
@@ -232,6 +208,9 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
     SetTables(tables, family, of_family);
     if (family == Family::kHistory || family == Family::kIndex) {
       of_family.compaction_filter = drop_old_.get();
+    }
+    if (family == Family::kLatest || family == Family::kIndex) {
+      of_family.disable_auto_compactions = compactions_are_paused_;
     }
     if (family == Family::kIndex) {
       of_family.target_file_size_base = sizes_.index_file_bytes;
@@ -317,28 +296,6 @@ absl::Status KvDatabase::ReadAllMetadata(Store::VisitMetadata visit) {
   return StatusOf(*meta);
 }
 
-// CompactRange needs RocksDB's background threads. One pass can leave deleted
-// values behind, so it is repeated while the metadata is large.
-absl::Status KvDatabase::ReclaimMetadata() {
-  constexpr int kPassesMax = 4;
-  rocksdb::CompactRangeOptions options;
-  options.exclusive_manual_compaction = true;
-  options.bottommost_level_compaction =
-      rocksdb::BottommostLevelCompaction::kForceOptimized;
-  for (int pass = 1;; ++pass) {
-    const absl::Status status =
-        threads_ == RocksDbThreads::kSystem
-            ? Finish(db_->CompactRange(options, handle(Family::kMeta), nullptr,
-                                       nullptr))
-            : Rewrite(Family::kMeta);
-    CountBytes(*db_);
-    if (!status.ok() || metadata_bytes_ < sizes_.file_bytes ||
-        pass == kPassesMax) {
-      return status;
-    }
-  }
-}
-
 absl::StatusOr<std::optional<Row>> KvDatabase::Get(absl::string_view key) {
   return WithValue(key, GetStored(key));
 }
@@ -352,11 +309,11 @@ absl::StatusOr<std::optional<Row>> KvDatabase::WithValue(
   return stored;
 }
 
-absl::StatusOr<std::optional<Row>> KvDatabase::GetStored(
-    absl::string_view key) {
+absl::StatusOr<std::optional<Row>> KvDatabase::GetStored(absl::string_view key,
+                                                         ReadAt at) {
   rocksdb::PinnableSlice value;
-  const rocksdb::Status status = db_->Get(
-      rocksdb::ReadOptions(), handle(Family::kLatest), SliceOf(key), &value);
+  const rocksdb::Status status =
+      db_->Get(at.Options(), handle(Family::kLatest), SliceOf(key), &value);
   return ReadRow(status, value);
 }
 
@@ -404,12 +361,13 @@ absl::StatusOr<std::vector<std::optional<Row>>> KvDatabase::GetAll(
   return rows;
 }
 
-absl::StatusOr<std::optional<Row>> KvDatabase::GetBefore(Place place) {
+absl::StatusOr<std::optional<Row>> KvDatabase::GetBefore(Place place,
+                                                         ReadAt at) {
   std::string key;
   AppendPlace(place, &key);
   rocksdb::PinnableSlice value;
   const rocksdb::Status status =
-      db_->Get(rocksdb::ReadOptions(), handle(Family::kHistory), key, &value);
+      db_->Get(at.Options(), handle(Family::kHistory), key, &value);
   if (!status.ok() && !status.IsNotFound()) return Translate(status);
   std::optional<Undo> undo;
   if (status.ok()) undo = DecodeStoredUndo(ViewOf(value));
@@ -473,112 +431,6 @@ absl::Status KvDatabase::Flush() {
     }
   }
   return absl::OkStatus();
-}
-
-absl::Status KvDatabase::Drop(Revision revision) {
-  drop_old_->SetOldest(revision);
-  std::string end;
-  AppendPlace({revision, 0}, &end);
-  const rocksdb::Slice end_slice(end);
-  const absl::Status status = Finish(rocksdb::DeleteFilesInRange(
-      db_.get(), handle(Family::kHistory), nullptr, &end_slice,
-      /*include_end=*/false));
-  CountBytes(*db_);
-  return status.ok() ? PruneIndex(revision) : status;
-}
-
-absl::Status KvDatabase::Defragment() {
-  absl::Status status;
-  drop_old_->ForgetValues(true);
-  for (const Family family :
-       {Family::kLatest, Family::kHistory, Family::kIndex}) {
-    if (status.ok()) status = Rewrite(family);
-  }
-  drop_old_->ForgetValues(false);
-  CountBytes(*db_);
-  return status;
-}
-
-absl::StatusOr<bool> KvDatabase::DropGarbage(
-    Family family, const std::vector<std::string>& names, int level,
-    Revision oldest, const std::vector<const rocksdb::Snapshot*>& snapshots) {
-  obsolete_rows_->Start(*this, family, oldest, snapshots);
-  drop_old_->ForgetValues(true);
-  absl::StatusOr<bool> done = CompactFiles(family, names, level);
-  drop_old_->ForgetValues(false);
-  obsolete_rows_->Stop();
-  CountBytes(*db_);
-  return done;
-}
-
-// Lists the files again if a background compaction got in between. If that
-// keeps happening, the space is left for that compaction to reclaim.
-absl::Status KvDatabase::Rewrite(Family family) {
-  constexpr int kAttemptsMax = 3;
-  const uint64_t bytes_max =
-      family == Family::kMeta ? kMetadataRewriteBytesMax : sizes_.rewrite_bytes;
-  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    rocksdb::ColumnFamilyMetaData files;
-    db_->GetColumnFamilyMetaData(handle(family), &files);
-    if (files.size == 0 || files.size > bytes_max) break;
-    std::vector<std::string> names;
-    for (const rocksdb::LevelMetaData& level : files.levels) {
-      for (const rocksdb::SstFileMetaData& file : level.files) {
-        names.push_back(file.relative_filename);
-      }
-    }
-    const auto done = CompactFiles(family, names, files.levels.back().level);
-    if (!done.ok() || *done) return done.status();
-    if (threads_ != RocksDbThreads::kSystem) continue;
-    // CompactFiles fails at once while that compaction runs, but CompactRange
-    // waits for it. One starts after many deletions or after a backup.
-    const absl::Status waited =
-        Finish(db_->CompactRange({}, handle(family), nullptr, nullptr));
-    if (!waited.ok()) return waited;
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<bool> KvDatabase::CompactFiles(
-    Family family, const std::vector<std::string>& names, int level) {
-  rocksdb::CompactionOptions options;
-  options.compression = rocksdb::kDisableCompressionOption;
-  options.output_file_size_limit =
-      family == Family::kIndex ? sizes_.index_file_bytes : sizes_.file_bytes;
-  const rocksdb::Status status =
-      db_->CompactFiles(options, handle(family), names, level);
-  const bool taken = status.IsAborted() || status.IsInvalidArgument();
-  const absl::Status finished = Finish(taken ? rocksdb::Status::OK() : status);
-  if (!finished.ok()) return finished;
-  return !taken;
-}
-
-// Prunes the index by rewriting one file of the last level per call, in key
-// order. RocksDB's own compactions are triggered by writes, so they never visit
-// keys that are no longer written.
-absl::Status KvDatabase::PruneIndex(Revision revision) {
-  if (!thin_from_.has_value()) {
-    if (revision - thinned_for_ < sizes_.prune_revisions)
-      return absl::OkStatus();
-    thinned_for_ = revision;
-    thin_from_ = "";
-  }
-  rocksdb::ColumnFamilyMetaData index;
-  db_->GetColumnFamilyMetaData(handle(Family::kIndex), &index);
-  const rocksdb::LevelMetaData& last = index.levels.back();
-  const rocksdb::SstFileMetaData* next = nullptr;
-  for (const rocksdb::SstFileMetaData& file : last.files) {
-    if (file.smallestkey < *thin_from_ || file.being_compacted) continue;
-    if (next == nullptr || file.smallestkey < next->smallestkey) next = &file;
-  }
-  if (next == nullptr) {
-    thin_from_ = std::nullopt;
-    return absl::OkStatus();
-  }
-  thin_from_ = next->largestkey;
-  JACO_RARE("store: a file of the index is pruned");
-  return CompactFiles(Family::kIndex, {next->relative_filename}, last.level)
-      .status();
 }
 
 }  // namespace jaco::kv

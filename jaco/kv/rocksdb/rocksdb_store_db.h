@@ -30,6 +30,7 @@ class ColumnFamilyHandle;
 struct ColumnFamilyOptions;
 class DB;
 class RateLimiter;
+struct ReadOptions;
 class Slice;
 class Snapshot;
 class Status;
@@ -82,6 +83,13 @@ struct KvDatabaseOptions {
   KvDatabaseSizes sizes = {};
 };
 
+struct ReadAt {
+  const rocksdb::Snapshot* snapshot = nullptr;  // Null for the current state.
+  bool fills_cache = true;
+
+  rocksdb::ReadOptions Options() const;
+};
+
 // One thread at a time may write, while other threads read.
 class KvDatabase {
  public:
@@ -118,7 +126,8 @@ class KvDatabase {
   uint64_t metadata_bytes() const { return metadata_bytes_; }
   absl::StatusOr<std::optional<Row>> Get(absl::string_view key);
   // Like `Get`, but the row may have a reference.
-  absl::StatusOr<std::optional<Row>> GetStored(absl::string_view key);
+  absl::StatusOr<std::optional<Row>> GetStored(absl::string_view key,
+                                               ReadAt at = {});
   // Like `Get`, but never reads a file. Returns false if the result is not
   // cached.
   bool GetCached(absl::string_view key, std::optional<Row>* row);
@@ -127,7 +136,7 @@ class KvDatabase {
       absl::Span<const absl::string_view> keys);
   // Returns the row that the change at `place` replaced, which may have a
   // reference. Returns a corruption error if there is no such change.
-  absl::StatusOr<std::optional<Row>> GetBefore(Place place);
+  absl::StatusOr<std::optional<Row>> GetBefore(Place place, ReadAt at = {});
   // Returns an iterator over `family` that stops before `end`, if set. It reads
   // at `snapshot`, or the current state if that is null. This object and the
   // snapshot must outlive the iterator.
@@ -169,6 +178,14 @@ class KvDatabase {
                                     const std::vector<std::string>& names,
                                     int level);
 
+  // Returns true if the disk can take `bytes` now. One table file always counts
+  // as fitting, because no step can be smaller.
+  bool HasRoomFor(uint64_t bytes);
+  // Pauses RocksDB's own compactions if one might not fit on the disk, or
+  // resumes them. A compaction that fails makes the database unusable.
+  absl::Status FitCompactionsToDisk();
+  bool compactions_are_paused() const { return compactions_are_paused_; }
+
   // Limits the rate of writes to table files, which is unlimited at first. Has
   // no effect without RocksDB's own threads. Thread-safe.
   void SetWritePace(int64_t bytes_per_second);
@@ -181,8 +198,8 @@ class KvDatabase {
   uint64_t LatestBytes() const { return latest_bytes_; }
   // Returns the part of bytes() that is in Family::kValues.
   uint64_t value_bytes() const { return value_bytes_; }
-  // Measures the history up to and including revision `compacted`, of which the
-  // next method returns the size. Only that one is thread-safe.
+  // Measures the history up to and including revision `compacted`, with its
+  // part of the index. The next method returns the result, and is thread-safe.
   void CountCompactedHistory(Revision compacted);
   uint64_t compacted_history_bytes() const { return compacted_history_bytes_; }
   // Returns the sorted paths of the table files. Thread-safe.
@@ -212,10 +229,13 @@ class KvDatabase {
   // Runs RocksDB's queued background work. Returns any background error, or
   // else `status`.
   absl::Status Finish(const rocksdb::Status& status);
+  // Returns a bound on the size of any compaction, before the database is open.
+  uint64_t LargestCompactionBytes() const;
   absl::Status PruneIndex(Revision revision);
   absl::Status Rewrite(Family family);
   void CountBytes(rocksdb::DB& db);
 
+  env::FileSystem& fs_;
   const std::string directory_;
   const storage::RocksDbThreads threads_;
   const KvDatabaseSizes sizes_;
@@ -234,6 +254,7 @@ class KvDatabase {
   // for revision `thinned_for_`.
   std::optional<std::string> thin_from_;
   Revision thinned_for_ = 0;
+  bool compactions_are_paused_ = false;
   std::atomic<uint64_t> bytes_ = 0;
   std::atomic<bool> is_open_ = false;  // True while `handles_` are valid.
   std::atomic<uint64_t> latest_bytes_ = 0;

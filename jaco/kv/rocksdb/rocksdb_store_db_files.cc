@@ -44,10 +44,17 @@ void KvDatabase::CountCompactedHistory(Revision compacted) {
   AppendPlace(After(compacted), &end);
   const rocksdb::Range range("", end);
   uint64_t bytes = 0;
-  if (db_->GetApproximateSizes(handle(Family::kHistory), &range, 1, &bytes)
-          .ok()) {
-    compacted_history_bytes_ = bytes;
-  }
+  uint64_t history = 0;
+  uint64_t index = 0;
+  const std::string& size = rocksdb::DB::Properties::kLiveSstFilesSize;
+  if (!db_->GetApproximateSizes(handle(Family::kHistory), &range, 1, &bytes)
+           .ok() ||
+      !db_->GetIntProperty(handle(Family::kHistory), size, &history) ||
+      !db_->GetIntProperty(handle(Family::kIndex), size, &index))
+    return;
+  // A change takes no more space in the index than in the history.
+  const uint64_t kept = history - std::min(history, bytes);
+  compacted_history_bytes_ = bytes + index - std::min(index, kept);
 }
 
 void KvDatabase::SetWritePace(int64_t bytes_per_second) {

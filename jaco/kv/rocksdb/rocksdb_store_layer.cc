@@ -22,6 +22,7 @@ void MemoryLayer::Add(Place place, Change change) {
   Entry& entry = FindOrAdd(std::move(change.key));
   bytes_ += sizeof(Past) + ValueBytes(change.before) + ValueBytes(change.now);
   bytes_ -= ValueBytes(entry.now);
+  retained_bytes_ += sizeof(Past) + ValueBytes(change.before);
   if (!change.now.has_value()) ++deletions_;
   largest_value_bytes_ = std::max(largest_value_bytes_, ValueBytes(change.now));
   if (HasReference(change.before)) {
@@ -33,9 +34,19 @@ void MemoryLayer::Add(Place place, Change change) {
   history_.push_back({place, &entry, std::move(change.before)});
 }
 
+void MemoryLayer::Compact(Revision revision) {
+  for (const size_t end = FindPlace(After(revision)); compacted_changes_ < end;
+       ++compacted_changes_) {
+    retained_bytes_ -=
+        sizeof(Past) + ValueBytes(history_[compacted_changes_].before);
+  }
+}
+
 void MemoryLayer::AddMetadata(MetadataEdit edit) {
-  bytes_ +=
+  const size_t bytes =
       edit.name.size() + (edit.value.has_value() ? edit.value->size() : 0);
+  bytes_ += bytes;
+  retained_bytes_ += bytes;
   if (edit.value.has_value() &&
       absl::StartsWith(edit.name, kBulkMetadataPrefix)) {
     bulk_bytes_ += edit.value->size();

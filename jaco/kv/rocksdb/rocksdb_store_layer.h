@@ -22,7 +22,8 @@
 
 namespace jaco::kv {
 
-// Const methods may run concurrently with each other and with `Sorted`.
+// Const methods may run concurrently with each other and with `Sorted`, and
+// those that a flush needs also with `Compact`.
 class MemoryLayer {
  public:
   // A changed key and its latest row.
@@ -54,6 +55,8 @@ class MemoryLayer {
   // Records `change`. `place` must be after the place of every earlier change.
   void Add(Place place, Change change);
   void AddMetadata(MetadataEdit edit);
+  // Stops counting the changes up to `revision` in retained_bytes().
+  void Compact(Revision revision);
 
   // Returns the entry for `key`, or nullptr if the key has not changed in this
   // layer.
@@ -81,6 +84,8 @@ class MemoryLayer {
   uint64_t ReferencedBytes(Revision compacted) const {
     return last_reference_ > compacted ? referenced_bytes_ : 0;
   }
+  // Returns the part of bytes() that is metadata or uncompacted history.
+  size_t retained_bytes() const { return retained_bytes_; }
   // Returns the part of bytes() that is bulk metadata.
   size_t bulk_bytes() const { return bulk_bytes_; }
   const std::map<std::string, std::optional<std::string>>& notes() const {
@@ -107,6 +112,8 @@ class MemoryLayer {
   size_t largest_value_bytes_ = 0;
   uint64_t referenced_bytes_ = 0;
   Revision last_reference_ = 0;
+  size_t compacted_changes_ = 0;
+  size_t retained_bytes_ = 0;
   size_t bulk_bytes_ = 0;
   size_t bytes_ = 0;
 };

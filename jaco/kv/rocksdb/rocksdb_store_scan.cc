@@ -80,7 +80,7 @@ class Replay {
       const MemoryLayer::Entry* entry = layer->Find(HashedKey(key));
       if (entry != nullptr) return *layer->RowAt(*entry, Next(place));
     }
-    return view_.db.Get(key);
+    return view_.db.GetStored(key);
   }
 
   const LayeredView& view_;

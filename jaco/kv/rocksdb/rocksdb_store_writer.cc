@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -103,7 +104,8 @@ class TableWriter final : public SortedRowWriter {
   absl::Status Commit() override;
 
  private:
-  std::string PathOf(size_t family) const;
+  static constexpr char kSuffix[] = ".new";
+
   // Returns the file for `family`, creating it if needed, or nullptr after an
   // error.
   rocksdb::SstFileWriter* FileOf(Family family);
@@ -111,32 +113,40 @@ class TableWriter final : public SortedRowWriter {
 
   KvDatabase& db_;
   std::array<std::unique_ptr<rocksdb::SstFileWriter>, kStoredFamilies> files_;
+  std::array<std::vector<std::string>, kStoredFamilies> paths_;
   rocksdb::Status status_;
 };
 
-std::string TableWriter::PathOf(size_t family) const {
-  return absl::StrCat(db_.db().GetName(), "/",
-                      db_.handle(static_cast<Family>(family))->GetName(),
-                      ".new");
-}
-
 void TableWriter::RemoveFiles() {
-  for (size_t family = 0; family < kStoredFamilies; ++family) {
-    if (db_.handle(static_cast<Family>(family)) == nullptr) continue;
-    db_.db().GetEnv()->DeleteFile(PathOf(family)).PermitUncheckedError();
+  rocksdb::Env& env = *db_.db().GetEnv();
+  const std::string& directory = db_.db().GetName();
+  std::vector<std::string> names;
+  env.GetChildren(directory, &names).PermitUncheckedError();
+  for (const std::string& name : names) {
+    if (name.ends_with(kSuffix))
+      env.DeleteFile(absl::StrCat(directory, "/", name)).PermitUncheckedError();
   }
 }
 
+// A layer can be much larger than usual. Its files must not be, because
+// freeing the space of one takes room for a second copy.
 rocksdb::SstFileWriter* TableWriter::FileOf(Family family) {
   const auto number = static_cast<size_t>(family);
   std::unique_ptr<rocksdb::SstFileWriter>& file = files_[number];
+  if (status_.ok() && file != nullptr &&
+      file->FileSize() >= 2 * db_.sizes().file_bytes) {
+    status_ = std::exchange(file, nullptr)->Finish();
+  }
   if (status_.ok() && file == nullptr) {
     rocksdb::ColumnFamilyHandle* handle = db_.handle(family);
     const rocksdb::Options options = db_.db().GetOptions(handle);
     file = std::make_unique<rocksdb::SstFileWriter>(
         rocksdb::EnvOptions(options), options, handle,
         /*invalidate_page_cache=*/false, rocksdb::Env::IO_HIGH);
-    status_ = file->Open(PathOf(number));
+    std::vector<std::string>& paths = paths_[number];
+    paths.push_back(absl::StrCat(db_.db().GetName(), "/", handle->GetName(),
+                                 ".", paths.size(), kSuffix));
+    status_ = file->Open(paths.back());
   }
   return status_.ok() ? file.get() : nullptr;
 }
@@ -161,15 +171,16 @@ absl::Status TableWriter::Commit() {
     status_ = files_[family]->Finish();  // Also syncs the file.
     rocksdb::IngestExternalFileArg& table = tables.emplace_back();
     table.column_family = db_.handle(static_cast<Family>(family));
-    table.external_files = {PathOf(family)};
+    table.external_files = paths_[family];
     table.options.move_files = true;
     // Writing it would invalidate the checksum of the properties block.
     table.options.write_global_seqno = false;
   }
   for (const rocksdb::IngestExternalFileArg& table : tables) {
-    if (!status_.ok()) break;
-    status_ = ReadEnds(db_.db().GetOptions(table.column_family),
-                       table.external_files.front());
+    for (const std::string& path : table.external_files) {
+      if (status_.ok())
+        status_ = ReadEnds(db_.db().GetOptions(table.column_family), path);
+    }
   }
   if (status_.ok()) status_ = Ingest(db_.db(), tables);
   // The flush has nothing to write, but it runs any compactions that are due.

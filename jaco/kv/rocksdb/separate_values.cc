@@ -19,13 +19,6 @@
 namespace jaco::kv {
 namespace {
 
-rocksdb::ReadOptions UncachedReadAt(const rocksdb::Snapshot* snapshot) {
-  rocksdb::ReadOptions options;
-  options.snapshot = snapshot;
-  options.fill_cache = false;
-  return options;
-}
-
 bool RefersTo(const std::optional<Row>& row, Place place) {
   return HasReference(row) && PlaceOf(row->value.reference()) == place;
 }
@@ -37,8 +30,8 @@ absl::StatusOr<bool> ValueReader::TryLoad(absl::string_view key, Row& row,
   if (!row.value.is_reference()) return true;
   if (!db_.has_values()) return false;
   const ValueReference reference = row.value.reference();
-  rocksdb::ReadOptions options = UncachedReadAt(snapshot_);
-  options.fill_cache = caching != Caching::kNone;
+  rocksdb::ReadOptions options =
+      ReadAt{snapshot_, caching != Caching::kNone}.Options();
   if (caching == Caching::kReadsNoFile)
     options.read_tier = rocksdb::kBlockCacheTier;
   rocksdb::PinnableSlice value;
@@ -103,23 +96,10 @@ bool ValueReader::IsNeeded(absl::string_view value_key,
                            Revision revision) const {
   Place place;
   absl::string_view key;
-  return !DecodeValueKey(value_key, &place, &key) ||
-         IsInLatestRow(key, place).value_or(true) ||
+  if (!DecodeValueKey(value_key, &place, &key)) return true;
+  const auto latest = db_.GetStored(key, {snapshot_, /*fills_cache=*/false});
+  return !latest.ok() || RefersTo(*latest, place) ||
          IsInHistory(key, place, revision).value_or(true);
-}
-
-absl::StatusOr<bool> ValueReader::IsInLatestRow(absl::string_view key,
-                                                Place place) const {
-  rocksdb::PinnableSlice value;
-  const rocksdb::Status status =
-      db_.db().Get(UncachedReadAt(snapshot_), db_.handle(Family::kLatest),
-                   SliceOf(key), &value);
-  if (status.IsNotFound()) return false;
-  if (!status.ok()) return db_.Translate(status);
-  std::optional<Row> row = Row();
-  if (!DecodeStoredRow(ViewOf(value), &*row))
-    return db_.Damage("a row cannot be read");
-  return RefersTo(row, place);
 }
 
 // Only the next change of the key can refer to a value.
@@ -140,14 +120,11 @@ absl::StatusOr<bool> ValueReader::IsInHistory(absl::string_view key,
     if (!status.ok()) return status;
     return false;
   }
-  rocksdb::PinnableSlice value;
-  const rocksdb::Status status =
-      db_.db().Get(UncachedReadAt(snapshot_), db_.handle(Family::kHistory),
-                   SliceOf(index->key().substr(key_bytes)), &value);
-  if (!status.ok()) return db_.Translate(status);
-  const std::optional<Undo> undo = DecodeStoredUndo(ViewOf(value));
-  if (!undo.has_value()) return db_.Damage("a row of history cannot be read");
-  return RefersTo(undo->before, place);
+  const std::optional<Place> next = DecodePlace(index->key().substr(key_bytes));
+  if (!next.has_value()) return db_.Damage("a row of the index cannot be read");
+  const auto before = db_.GetBefore(*next, {snapshot_, /*fills_cache=*/false});
+  if (!before.ok()) return before.status();
+  return RefersTo(*before, place);
 }
 
 }  // namespace jaco::kv

@@ -50,7 +50,6 @@ class ValueReader {
   // Returns false if the value does not exist.
   absl::StatusOr<bool> TryLoad(absl::string_view key, Row& row,
                                Caching caching) const;
-  absl::StatusOr<bool> IsInLatestRow(absl::string_view key, Place place) const;
   absl::StatusOr<bool> IsInHistory(absl::string_view key, Place place,
                                    Revision revision) const;
 

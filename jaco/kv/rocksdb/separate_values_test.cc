@@ -264,6 +264,36 @@ TEST_F(SeparateValuesTest, AFullDiskIsCuredByDeletingAndCompacting) {
   EXPECT_LT(fs_.used_bytes(), kAllBytes / 10);
 }
 
+TEST_F(SeparateValuesTest, CompactedChangesInTheWriteBufferAreNotInUse) {
+  LoadIndex();
+  for (uint64_t key = 0; key < 10; ++key) Put(key);
+  Delete(0, 3);
+  Put(3, 1);
+  EXPECT_GT(UsedBytes(), 10 * kValueBytes);
+  Compact(rows_->revision());
+  EXPECT_GT(UsedBytes(), 6 * kValueBytes);
+  EXPECT_LT(UsedBytes(), 7 * kValueBytes);
+}
+
+// Every file overlaps all others, and there is no room to merge them.
+TEST_F(SeparateValuesTest, SmallValuesAreFreedWithRoomForOneFile) {
+  for (uint64_t i = 0; i < 120; ++i) Put(i * 37 % 120, kValueBytes / 2);
+  Flush();
+  const uint64_t full = fs_.used_bytes();
+  fs_.SetCapacity(full + 28 * kValueBytes);
+  Open();
+  for (uint64_t key = 0; key < 120 && !HasFailure(); key += 10) {
+    Delete(key, key + 8);
+    Defragment();
+  }
+  ExpectSameContents();
+  Compact(rows_->revision());
+  Defragment();
+  EXPECT_LT(fs_.used_bytes(), full / 2);
+  Open();
+  ExpectSameContents();
+}
+
 TEST_F(SeparateValuesTest, AStoreOfAnEarlierReleaseKeepsItsFormatUntilAllowed) {
   separates_ = false;
   Open();
