@@ -119,6 +119,8 @@ constexpr Row kRows[] = {
     {ErrorCode::kTimeout, "", "",
      "The outcome is unknown: the write may still take effect",
      "Check with a read, such as `jaco token list`, before you retry"},
+    {ErrorCode::kDiskFull, "database space exceeded",
+     "`jaco doctor` says how to make room in the key store"},
     {ErrorCode::kDiskFull, "", "free up space on that disk",
      "The disk that holds `data_dir` is full. For a write, \"nothing is "
      "written\" means that it failed, and \"may take effect later\" means the "

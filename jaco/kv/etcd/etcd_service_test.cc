@@ -279,7 +279,7 @@ TEST(LeaseTest, KeepAliveAnswersInOrderAndEnds) {
 TEST(AlarmTest, AFullStoreTakesNothingNewUntilItIsDisarmed) {
   EtcdWorld world;
   world.Do("KV/Put", "key: 'k'");
-  world.storage().SetQuota(20'100);
+  world.storage().SetQuota(10'100);
   const std::string full = "error 8 etcdserver: mvcc: database space exceeded";
   EXPECT_EQ(world.Do("KV/Put", "key: 'k'"), full);
   world.storage().SetQuota(1'000'000);

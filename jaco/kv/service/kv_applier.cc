@@ -130,7 +130,7 @@ void KvApplier::Flush(ApplyBatch& batch) {
       !parts_.needs_flush() && !defragment_ && !defragmenting_)
     return;
   const bool is_partial = machine_->has_partial_revision();
-  if (is_partial && backend_->WantsFlush() && parts_.needs_space()) {
+  if (is_partial && backend_->WantsFlush() && parts_.TakeNeedsSpace()) {
     JACO_RARE("kv: a deletion waits for the space of its last part");
     defragment_ = true;
   }
@@ -181,6 +181,7 @@ void KvApplier::Report(ApplyBatch& batch) {
   batch.bytes = backend_->bytes();
   batch.garbage_bytes = std::min(batch.bytes, backend_->garbage_bytes());
   batch.peak_replaced_bytes = machine_->peak_replaced_bytes();
+  batch.has_partial_revision = machine_->has_partial_revision();
   batch.following = machine_->importer().following();
   batch.watchers = hub_ == nullptr ? 0 : hub_->watchers();
   const bool applies = (current_.has_value() || !entries_.empty()) &&
@@ -189,9 +190,10 @@ void KvApplier::Report(ApplyBatch& batch) {
       std::any_of(batch.reads.begin(), batch.reads.end(),
                   [this](const auto& read) { return MayAnswer(*read); });
   const bool watches =
-      !IsBehind() && (!watch_ops_.empty() || !full_.empty() ||
-                      (!starved_.empty() && memory_.HasRoomForEvents()) ||
-                      (batch.catch_up && hub_->HasWork()));
+      !IsBehind() &&
+      (!watch_ops_.empty() || !full_.empty() ||
+       (!starved_.empty() && memory_.HasRoomForEvents()) ||
+       (batch.catch_up && hub_->HasWork()) || CompactionAwaitsWatchers());
   const bool flushes = parts_.needs_flush() && !backend_->flushing();
   batch.has_more_work = applies || answers || watches || flushes;
   batch.broken = broken_;
@@ -294,20 +296,25 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
 // space of a large revision.
 bool KvApplier::MayStep() const {
   if (!current_.has_value()) {
-    return backend_->HasRoom() || IsCompaction(entries_.front());
+    return (backend_->HasRoom() || IsCompaction(entries_.front())) &&
+           !CompactionAwaitsWatchers();
   }
   if (!machine_->has_partial_revision()) return backend_->HasRoom();
   return backend_->HasRoom() && !backend_->WantsFlush() &&
          !backend_->flushing() &&
-         !(parts_.needs_space() && (defragment_ || defragmenting_));
+         !(parts_.lacks_space() && (defragment_ || defragmenting_));
+}
+
+bool KvApplier::CompactionAwaitsWatchers() const {
+  return unpublished_ != 0 && !current_.has_value() && !entries_.empty() &&
+         !IsBehind() && hub_->HasWorkFrom(unpublished_) &&
+         IsCompaction(entries_.front());
 }
 
 absl::Status KvApplier::Step(ApplyBatch& batch) {
   JACO_CHECK(current_.has_value());
   const bool was_partial = machine_->has_partial_revision();
-  machine_->SetPartBytes(parts_.PartBytes(
-      /*is_first_attempt=*/!was_partial &&
-      current_->entry->id.index > split_entry_));
+  machine_->SetPartBytes(parts_.PartBytes());
   absl::StatusOr<kv::MachineStep> step = machine_->Step(kRowsPerStep);
   if (!step.ok()) return step.status();
   if (was_partial && !machine_->has_partial_revision() &&
@@ -316,6 +323,7 @@ absl::Status KvApplier::Step(ApplyBatch& batch) {
   if (step->events != nullptr) Publish(*step->events);
   if (rows_.revision() > published_ && !IsInsideEntry()) {
     hub_->OnStoreReplaced();  // The revision moved without events.
+    if (unpublished_ == 0) unpublished_ = published_ + 1;
     published_ = rows_.revision();
   }
   if (step->apply_result.has_value()) {

@@ -125,7 +125,8 @@ struct ApplyBatch {
   kv::Revision revision = 0;
   kv::Revision compacted = 0;  // History below this revision is gone.
   size_t watchers = 0;
-  size_t peak_replaced_bytes = 0;  // See Machine.
+  size_t peak_replaced_bytes = 0;     // See Machine.
+  bool has_partial_revision = false;  // See Machine.
   bool following = false;  // True while the store follows another cluster.
   // True if the applier needs another batch even without new input.
   bool has_more_work = false;
@@ -193,6 +194,9 @@ class KvApplier {
   absl::Status Apply(ApplyBatch& batch);
   // Returns true if the current or the next command may take a step.
   bool MayStep() const;
+  // Returns true if the next command is a compaction that would cancel watchers
+  // which lag only because of a large revision.
+  bool CompactionAwaitsWatchers() const;
   absl::Status Step(ApplyBatch& batch);
   bool IsBrief(const ApplyBatch& batch) const;
   absl::Status PrefetchEntries();
@@ -249,7 +253,7 @@ class KvApplier {
   // The latest entry of which a flush may have written a part that no snapshot
   // may end with.
   raft::LogIndex split_entry_;
-  PartPacer parts_{factory_.memory};
+  PartPacer parts_{factory_.memory, DiskReserve(factory_)};
   DigestHistory digests_;
 
   std::deque<KeyEntry> entries_;
@@ -263,6 +267,8 @@ class KvApplier {
   kv::ForwardingStore rows_;
   std::unique_ptr<kv::WatchHub> hub_;
   kv::Revision published_ = 0;
+  // A revision without events from which watchers are catching up, or 0.
+  kv::Revision unpublished_ = 0;
   std::deque<WatchOp> watch_ops_;
   std::map<kv::WatchStreamId, std::unique_ptr<Stream>> streams_;
   // Streams that reached kStreamBytesPerBatch.

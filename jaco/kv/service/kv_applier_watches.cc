@@ -71,7 +71,10 @@ void KvApplier::TakeWatchOps(ApplyBatch& batch) {
 absl::Status KvApplier::Watch(ApplyBatch& batch) {
   TakeWatchOps(batch);
   if (IsBehind()) return absl::OkStatus();
+  const bool is_awaited = CompactionAwaitsWatchers();
   while (!watch_ops_.empty()) {
+    // New watchers could keep the compaction waiting forever.
+    if (is_awaited && watch_ops_.front().kind == WatchOp::Kind::kAsk) break;
     Follow(watch_ops_.front());
     watch_ops_.pop_front();
   }
@@ -92,10 +95,11 @@ absl::Status KvApplier::Watch(ApplyBatch& batch) {
     }
   }
   if (batch.notify_progress) hub_->NotifyProgress();
-  if (!batch.catch_up) return absl::OkStatus();
+  if (!batch.catch_up && !is_awaited) return absl::OkStatus();
   for (int step = 0; step < kStepsPerBatch && hub_->HasWork(); ++step) {
     if (absl::Status s = hub_->Step(kRowsPerStep); !s.ok()) return s;
   }
+  if (!hub_->HasWorkFrom(unpublished_)) unpublished_ = 0;
   return absl::OkStatus();
 }
 

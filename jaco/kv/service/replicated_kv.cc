@@ -194,6 +194,7 @@ AutoCompaction::Hooks ReplicatedKv::CompactionHooks() {
 
 void ReplicatedKv::OnStateChange() {
   if (node_->state().keys_since().value() != 0) store_.Use();
+  space_.LogAlarmChange();
   proposals_.OnCommitted();
   store_.cursor().Scan();
   store_.cursor().UpdateReplayTarget();

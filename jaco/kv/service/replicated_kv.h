@@ -96,6 +96,9 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   void SetUnsentBytes(int64_t bytes) { store_.SetUnsentBytes(bytes); }
   // Returns true while a live import keeps clients from writing.
   bool following() const { return store_.following(); }
+  // See LocalStore.
+  bool has_partial_revision() const { return store_.has_partial_revision(); }
+  bool cannot_flush() const { return store_.cannot_flush(); }
   // Returns true if this server leads, but reaches too few members for a write.
   bool LacksMemberQuorum() const;
   // See AutoCompaction. Only the leader's setting takes effect.
@@ -143,6 +146,8 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
 
   // Returns true if the store is open and not about to be replaced.
   bool HasRows() const;
+  // Says whether space waits to be freed, which an archive can prevent.
+  SpaceReclaimer::Need space_need() const { return store_.reclaimer().need(); }
   // Returns a number that changes before the store's files are closed or
   // replaced. The result of an integrity check is valid only while this number
   // stays the same.

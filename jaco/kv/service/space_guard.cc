@@ -40,16 +40,17 @@ bool SpaceGuard::IsCorrupt() const {
 // The stores of other servers than the leader are of slightly different sizes.
 bool SpaceGuard::IsFull() const {
   return quota_bytes_ != 0 &&
-         (bytes_ > quota_bytes_ ||
-          (bytes_ > quota_bytes_ - quota_bytes_ / 8 && HasAlarm()));
+         (used_bytes_ > quota_bytes_ ||
+          (used_bytes_ > quota_bytes_ - quota_bytes_ / 8 && HasAlarm()));
 }
 
 // Parses the command only if the alarm is active or the quota is almost
 // reached.
 absl::Status SpaceGuard::Admit(absl::string_view payload) {
   const bool has_alarm = HasAlarm();
-  const bool is_close = quota_bytes_ != 0 &&
-                        bytes_ + payload.size() + kOverheadMax > quota_bytes_;
+  const bool is_close =
+      quota_bytes_ != 0 &&
+      used_bytes_ + payload.size() + kOverheadMax > quota_bytes_;
   if (!has_alarm && !is_close) return absl::OkStatus();
   kv::Command command;
   if (!command.ParseFromArray(payload.data(),
@@ -58,13 +59,25 @@ absl::Status SpaceGuard::Admit(absl::string_view payload) {
   }
   const auto added = static_cast<uint64_t>(kv::BytesToAdd(command));
   if (added == 0) return absl::OkStatus();
-  if (!has_alarm && bytes_ + added <= quota_bytes_) return absl::OkStatus();
+  if (!has_alarm && used_bytes_ + added <= quota_bytes_)
+    return absl::OkStatus();
   // An import that does not fit must not stop the writes of other clients.
   if (!has_alarm && !command.has_import_step()) {
     RaiseAlarm("the key store has reached its quota");
   }
   return MakeError(ErrorCode::kDiskFull,
                    etcd::ErrorText(etcd::Error::kNoSpace));
+}
+
+void SpaceGuard::LogAlarmChange() {
+  if (!node_->HasCaughtUp()) return;
+  const bool has_alarm = HasAlarm();
+  if (has_alarm == std::exchange(had_alarm_, has_alarm)) return;
+  node_->env().logger->Write(
+      has_alarm ? LogLevel::kWarning : LogLevel::kInfo, "keys",
+      has_alarm ? "the NOSPACE alarm is active, so writes that add data fail; "
+                  "run `jaco doctor`"
+                : "the NOSPACE alarm is no longer active");
 }
 
 void SpaceGuard::OnLowDisk() {

@@ -25,7 +25,8 @@ class SpaceGuard {
   // `node` must outlive this object.
   explicit SpaceGuard(Node* node) : node_(node), disk_(node) {}
 
-  // Sets the quota; 0 means unlimited. Only the leader's quota is enforced.
+  // Sets the quota for used_bytes(); 0 means unlimited. Garbage does not count,
+  // because the store frees it by itself.
   void SetQuota(uint64_t bytes) { quota_bytes_ = bytes; }
 
   // Reports the current size of this server's store.
@@ -49,6 +50,9 @@ class SpaceGuard {
   // Returns true if the CORRUPT alarm is active for any member.
   bool IsCorrupt() const;
 
+  // Call this when the cluster state has changed.
+  void LogAlarmChange();
+
   // See DiskSpaceMonitor. Below Feature::kSpaceQuorum, OnLowDisk raises an
   // alarm that an operator must clear.
   void SetDiskReserve(uint64_t bytes) { disk_.SetReserve(bytes); }
@@ -66,6 +70,7 @@ class SpaceGuard {
   uint64_t bytes_ = 0;
   uint64_t used_bytes_ = 0;
   bool raising_ = false;
+  bool had_alarm_ = false;
 };
 
 }  // namespace jaco::server

@@ -165,7 +165,21 @@ class MemoryBackend final : public Backend {
     return status;
   }
 
-  uint64_t bytes() const override { return rows_->bytes(); }
+  // Leaves out the rows that the compacted revision has replaced. Only a later
+  // revision can free them, which a full store would not allow.
+  uint64_t bytes() const override {
+    const Revision oldest = rows_->compacted();
+    if (oldest != std::exchange(counted_revision_, oldest)) {
+      replaced_bytes_ = 0;
+      const auto count = [&](Revision revision, const Change& change) {
+        if (revision == oldest && change.before.has_value())
+          replaced_bytes_ += change.key.size() + change.before->value.size();
+        return revision == oldest;
+      };
+      JACO_CHECK(rows_->Replay(oldest, count).ok());
+    }
+    return rows_->bytes() - replaced_bytes_;
+  }
   void Defragment() override {}
   raft::LogIndex durable() const override { return durable_; }
 
@@ -184,6 +198,8 @@ class MemoryBackend final : public Backend {
   raft::LogIndex durable_;
   // The index that the running flush will make durable.
   std::optional<raft::LogIndex> flushing_;
+  mutable Revision counted_revision_ = 0;
+  mutable uint64_t replaced_bytes_ = 0;
 };
 
 absl::StatusOr<std::unique_ptr<Backend>> Open(env::FileSystem& fs,

@@ -1,6 +1,7 @@
 #include "jaco/kv/watch/watch_hub.h"
 
 #include <cstdint>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,6 +37,10 @@ KeyRange RangeOfRequest(const WatchCreateRequest& request) {
                  request.range_end());
 }
 
+int64_t KeyBytes(const KeyRange& range) {
+  return std::ssize(range.begin) + (range.end ? std::ssize(*range.end) : 0);
+}
+
 }  // namespace
 
 WatchStreamId WatchHub::Open(WatchSink* sink) {
@@ -67,7 +72,9 @@ absl::string_view WatchHub::Refusal(const Stream& stream, const KeyRange& range,
   if (request.watch_id() != 0 && stream.watchers.contains(request.watch_id())) {
     return kIdInUse;
   }
-  if (watchers_.size() >= kWatchersMax) {
+  // The hub keeps two copies of each range.
+  if (watchers_.size() >= kWatchersMax ||
+      key_bytes_ + KeyBytes(range) > limits_.request_bytes / 4) {
     return etcd::ErrorText(etcd::Error::kTooManyRequests);
   }
   return "";
@@ -103,6 +110,7 @@ void WatchHub::Create(WatchStreamId stream_id,
   WatchResponse response = ResponseFor(watch_id);
   response.set_created(true);
   stream.sink->Send(std::move(response));
+  key_bytes_ += KeyBytes(range);
   Watcher& watcher = watchers_[id];
   watcher = {.stream = stream_id,
              .watch_id = watch_id,
@@ -166,6 +174,7 @@ void WatchHub::Remove(WatcherId id) {
   Stream& stream = streams_.at(watcher->second.stream);
   stream.watchers.erase(watcher->second.watch_id);
   to_notify_.erase(id);
+  key_bytes_ -= KeyBytes(watcher->second.range);
   watchers_.erase(watcher);
   if (lagging_ == 0) {
     window_.reset();

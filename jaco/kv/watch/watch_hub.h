@@ -97,6 +97,10 @@ class WatchHub {
 
   // Returns true if `Step` should be called.
   bool HasWork() const { return !ready_.empty(); }
+  // The same, but only for streams that need nothing before `revision`.
+  bool HasWorkFrom(Revision revision) const {
+    return HasWork() && ready_by_revision_.rbegin()->first >= revision;
+  }
   // Advances lagging watchers. Reads and sends up to about `rows_max` changes,
   // but never splits a revision. Propagates errors from the store.
   absl::Status Step(int64_t rows_max);
@@ -188,6 +192,7 @@ class WatchHub {
   WatchStreamId next_stream_ = 1;
   WatcherId next_watcher_ = 1;
 
+  int64_t key_bytes_ = 0;  // Of the ranges of all watchers.
   WatchIndex index_;
   // Watchers of future revisions, ordered by their start revision.
   absl::btree_set<std::pair<Revision, WatcherId>> future_;

@@ -54,6 +54,18 @@ class WatchHubTest : public ::testing::Test {
 // numbering is shared with jaco/kv/mvcc/traps_test.cc, which has the cases
 // about requests.
 
+TEST_F(WatchHubTest, LimitsTheSizeOfAllWatchedKeys) {
+  WatchHub hub(store_.rows(), {.request_bytes = 10'000});
+  const WatchStreamId stream = hub.Open(&sink_);
+  etcdserverpb::WatchCreateRequest request;
+  request.set_key(std::string(500, 'k'));
+  for (int i = 0; i < 3; ++i) hub.Create(stream, request);
+  EXPECT_EQ(hub.watchers(), 2U);
+  hub.Cancel(stream, 0);
+  hub.Create(stream, request);
+  EXPECT_EQ(hub.watchers(), 2U);
+}
+
 TEST_F(WatchHubTest, Trap26LeaseEndsInOneResponseByKey) {
   Do("lease_grant { ID: 7 TTL: 60 }");
   Do("put { key: 'b' lease: 7 }");

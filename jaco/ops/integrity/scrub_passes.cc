@@ -112,14 +112,13 @@ class KeysPass final : public MemberPass {
     if (node_->state().keys_since().value() == 0) {
       return done(Progress{.finished = true});
     }
-    // Postpone a non-urgent scrub while the store is over its quota. The scrub
-    // reads an export, which keeps compacted history on disk while the operator
-    // is waiting for that space to be freed.
-    if (!keys_->HasRows() || (keys_->space().IsFull() && !is_urgent_)) {
-      return done(Interrupted());
-    }
+    if (!keys_->HasRows()) return done(Interrupted());
     if (next_ == Groups()) return ConfirmMissing(std::move(done));
     if (paths_ != nullptr) return VerifyGroup(std::move(done));
+    // The export keeps deleted data on the disk, so a full store comes first.
+    if (!is_urgent_ && (keys_->space().IsFull() ||
+                        keys_->space_need() == SpaceReclaimer::Need::kUrgent))
+      return done(Interrupted());
     if (rows_ != nullptr) return ReadRows(std::move(done));
     keys_->Archive("scrub", [this, done = std::move(done)](auto rows) mutable {
       if (!rows.ok()) return done(rows.status());
@@ -129,14 +128,16 @@ class KeysPass final : public MemberPass {
   }
 
   // Reads the next chunk of the export and discards it. The export verifies the
-  // rows when its last chunk is read.
+  // rows when its last chunk is read. There is no pause while space waits to be
+  // freed. Starting over instead could keep a busy store from being scrubbed.
   void ReadRows(Done done) {
     rows_->Next([this, done = std::move(done)](
                     const absl::StatusOr<std::string>& piece) mutable {
       if (!piece.ok()) return done(piece.status());
       if (piece->empty()) return ListTables(std::move(done));
       row_bytes_ += piece->size();
-      done(Progress{.bytes = piece->size()});
+      const bool pauses = keys_->space_need() == SpaceReclaimer::Need::kNone;
+      done(Progress{.bytes = pauses ? piece->size() : 0});
     });
   }
 

@@ -73,6 +73,7 @@ struct ClusterView {
 
   int64_t keys_revision = 0;
   uint64_t keys_bytes = 0;
+  uint64_t keys_used_bytes = 0;
   uint64_t keys_quota_bytes = 0;  // 0 means no quota
   // Whether the NOSPACE and CORRUPT alarms, respectively, are raised.
   bool keys_full = false;

@@ -64,6 +64,7 @@ void FillStores(const fsm::ClusterState& state, const ReplicatedKv& keys,
   view.keys_revision = keys.counts().revision;
   view.keys_following = keys.following();
   view.keys_bytes = keys.space().bytes();
+  view.keys_used_bytes = keys.space().used_bytes();
   view.keys_quota_bytes = keys.space().quota_bytes();
   for (const auto& [key, alarm] : state.Get<fsm::AlarmState>().alarms()) {
     view.keys_full |= alarm.type() == etcdserverpb::NOSPACE;

@@ -103,6 +103,17 @@ std::vector<Problem> OverviewService::LocalProblems() const {
   AddIfAny(BackupProblem(name, parts_.daemon->backup(), now), problems);
   AddIfAny(BrowserCertificateProblem(name, browser.expiry, browser.error, now),
            problems);
+  if (parts_.keys->cannot_flush()) {
+    problems.push_back(
+        {Problem::Severity::kBroken, "keys_disk_full",
+         "the key store of " + name + " lacks the disk space for its changes",
+         "free or add disk space on " + name + "; never delete jacod's files"});
+  } else if (parts_.keys->has_partial_revision()) {
+    problems.push_back(
+        {Problem::Severity::kWarning, "keys_busy",
+         name + " is applying a large change, and its requests for keys wait",
+         "wait until it has finished"});
+  }
   for (const jobs::FullDisk& disk : parts_.job_service->KnownFullDisks())
     AddIfAny(VolumeProblem(parts_.job_service->tables(), disk), problems);
   return problems;

@@ -198,7 +198,7 @@ void AddMembers(const ClusterView& view, Problems& problems) {
 
 void AddStores(const ClusterView& view, Problems& problems) {
   constexpr char kFreeSpaceAdvice[] =
-      "run `jaco kv compact`, or raise keys_quota_bytes";
+      "delete keys and run `jaco kv compact`, or raise keys_quota_bytes";
   if (view.keys_corrupt) {
     problems.push_back(
         {Severity::kBroken, "keys_corrupt",
@@ -222,14 +222,14 @@ void AddStores(const ClusterView& view, Problems& problems) {
          "quota, or a disk was full",
          absl::StrCat(kFreeSpaceAdvice, "; then `jaco alarm disarm`")});
   } else if (view.keys_quota_bytes != 0 &&
-             static_cast<double>(view.keys_bytes) >
+             static_cast<double>(view.keys_used_bytes) >
                  kNearlyFull * static_cast<double>(view.keys_quota_bytes)) {
-    problems.push_back(
-        {Severity::kWarning, "keys_nearly_full",
-         absl::StrCat("the key store uses ", FormatByteSize(view.keys_bytes),
-                      " and refuses writes beyond ",
-                      FormatByteSize(view.keys_quota_bytes)),
-         kFreeSpaceAdvice});
+    problems.push_back({Severity::kWarning, "keys_nearly_full",
+                        absl::StrCat("the key store uses ",
+                                     FormatByteSize(view.keys_used_bytes),
+                                     " and refuses writes beyond ",
+                                     FormatByteSize(view.keys_quota_bytes)),
+                        kFreeSpaceAdvice});
   }
   if (view.variables_filled > kNearlyFull) {
     problems.push_back({Severity::kWarning, "variables_nearly_full",

@@ -102,7 +102,7 @@ TEST(ProblemsTest, ThingsThatWillBreakAreWarnings) {
   EXPECT_EQ(
       After([](ClusterView& view) {
         view.keys_quota_bytes = 100;
-        view.keys_bytes = 81;
+        view.keys_used_bytes = 81;
         view.tokens_ending = {"ci"};
         view.members[1].health->healthy = false;
       }),

@@ -37,7 +37,7 @@ absl::Status CheckSpace(const EtcdContext& context, int64_t bytes) {
   if (bytes == 0) return absl::OkStatus();
   if (HasAlarm(context, AlarmType::NOSPACE)) return MakeError(Error::kNoSpace);
   const int64_t quota = context.storage->quota_bytes();
-  if (quota <= 0 || context.storage->size_bytes() + bytes <= quota) {
+  if (quota <= 0 || context.storage->used_bytes() + bytes <= quota) {
     return absl::OkStatus();
   }
   return MakeError(Error::kNoSpace);

@@ -94,7 +94,7 @@ void LocalStore::Reclaim(env::Task done) {
   JACO_RARE("kv: space is reclaimed without a request");
   flushes_.Defragment(
       [done = std::move(done)](const absl::Status&) mutable { done(); },
-      /*is_awaited=*/false);
+      /*is_awaited=*/reclaimer_.need() == SpaceReclaimer::Need::kUrgent);
 }
 
 // ---- Starting batches.
@@ -196,7 +196,10 @@ void LocalStore::OnBatchDone(ApplyBatch& batch, const absl::Status& status) {
     env_.logger->Write(LogLevel::kError, "keys", batch.note);
   }
   const bool opens = batch.opening != ApplyBatch::Opening::kNo;
-  if (opens) lifecycle_.EndOpening(batch);
+  if (opens) {
+    lifecycle_.EndOpening(batch);
+    cannot_flush_ |= !batch.opened && batch.damage.ok();
+  }
   if (!batch.damage.ok() && !SetAside(batch.damage, /*diverged=*/false)) return;
   reads_.Requeue(batch);
   // If the store has been set aside, only the batch's responses are valid.
@@ -216,6 +219,7 @@ void LocalStore::OnBatchDone(ApplyBatch& batch, const absl::Status& status) {
 void LocalStore::OnOpened(const ApplyBatch& batch) {
   // Retry the flush that failed, because there may be disk space now.
   if (lifecycle_.TakeDiskWasFull()) flushes_.FlushNow();
+  if (batch.applied >= cursor_.last_command()) cannot_flush_ = false;
   history_sent_ = false;
   dirty_ = true;
   cursor_.Seek(batch.applied);
@@ -266,6 +270,8 @@ void LocalStore::OnApplied(ApplyBatch& batch) {
   watchers_ = batch.watchers;
   peak_replaced_bytes_ = batch.peak_replaced_bytes;
   following_ = batch.following;
+  has_partial_revision_ = batch.has_partial_revision;
+  if (batch.flushed.has_value()) cannot_flush_ = batch.broken;
   watches_.SetRevision(revision_);
   hooks_.revisions(revision_, compacted_);
   OnSize(batch);
@@ -373,6 +379,7 @@ void LocalStore::Leave(bool keep, absl::AnyInvocable<void()> closed) {
   watches_.Reset();
   cursor_.Reset();
   batch_running_ = dirty_ = following_ = false;
+  has_partial_revision_ = cannot_flush_ = false;
   durable_ = {};
   revision_ = kv::kFirstRevision;
   const bool was_used = lifecycle_.is_used();

@@ -62,6 +62,7 @@ class LocalStore {
   WatchStreams& watches() { return watches_; }
   const WatchStreams& watches() const { return watches_; }
   FlushScheduler& flushes() { return flushes_; }
+  const SpaceReclaimer& reclaimer() const { return reclaimer_; }
   const StoreLifecycle& lifecycle() const { return lifecycle_; }
 
   // Allows batches. Until the first call, the store creates no files.
@@ -102,6 +103,9 @@ class LocalStore {
   size_t watchers() const { return watchers_; }
   size_t peak_replaced_bytes() const { return peak_replaced_bytes_; }
   bool following() const { return following_; }
+  bool has_partial_revision() const { return has_partial_revision_; }
+  // Returns true from a lack of disk space until the next successful flush.
+  bool cannot_flush() const { return cannot_flush_; }
   // Identifies the history of the keys. Empty before the first write.
   std::string HistoryId() const;
 
@@ -157,6 +161,8 @@ class LocalStore {
   size_t watchers_ = 0;
   size_t peak_replaced_bytes_ = 0;
   bool following_ = false;
+  bool has_partial_revision_ = false;
+  bool cannot_flush_ = false;
   bool lacks_disk_ = false;
   bool waits_for_memory_ = false;
   int64_t unsent_bytes_ = 0;

@@ -29,6 +29,7 @@ class SpaceReclaimer {
     uint64_t quota_bytes = 0;    // 0 if there is none.
     bool lacks_disk = false;
   };
+  enum class Need : uint8_t { kNone, kOrdinary, kUrgent };
   // Runs a defragmentation, and then its argument.
   using Defragment = absl::AnyInvocable<void(env::Task)>;
 
@@ -42,6 +43,8 @@ class SpaceReclaimer {
   // Call this whenever the size may have changed.
   void Update(const Space& space) {
     if (is_running_) return;
+    garbage_bytes_ = space.garbage_bytes;
+    if (garbage_bytes_ < attempted_bytes_ / 2) attempts_ = 0;
     const Need need = NeedOf(space);
     if (need == std::exchange(need_, need) &&
         (need == Need::kNone || timer_.armed()))
@@ -57,13 +60,16 @@ class SpaceReclaimer {
         [this] {
           is_running_ = true;
           ++attempts_;
+          attempted_bytes_ = garbage_bytes_;
           defragment_([this] { is_running_ = false; });
         });
   }
 
- private:
-  enum class Need : uint8_t { kNone, kOrdinary, kUrgent };
+  // Garbage that several attempts could not free is no reason for others to
+  // wait.
+  Need need() const { return attempts_ > 6 ? Need::kNone : need_; }
 
+ private:
   // A defragmentation may rewrite everything, so it must free a fixed share of
   // the store to keep its cost proportional to the writes.
   Need NeedOf(const Space& space) const {
@@ -80,7 +86,9 @@ class SpaceReclaimer {
   const uint64_t bytes_min_;
   Defragment defragment_;
   Need need_ = Need::kNone;
-  int attempts_ = 0;  // Since there was last no need.
+  int attempts_ = 0;  // Since there was last no need, or one freed much.
+  uint64_t garbage_bytes_ = 0;
+  uint64_t attempted_bytes_ = 0;  // The garbage before the last attempt.
   bool is_running_ = false;
   OneShotTimer timer_;
 };

@@ -45,6 +45,11 @@ TEST_F(SpaceReclaimerTest, WaitsLongerAfterEachUselessPass) {
   EXPECT_EQ(PassesIn(Seconds(60), {.bytes = 1000, .garbage_bytes = 400}), 1);
 }
 
+TEST_F(SpaceReclaimerTest, WaitsNoLongerAfterAUsefulPass) {
+  EXPECT_EQ(PassesIn(Seconds(60), {.bytes = 2000, .garbage_bytes = 1500}), 1);
+  EXPECT_EQ(PassesIn(Seconds(60), {.bytes = 1000, .garbage_bytes = 500}), 1);
+}
+
 TEST_F(SpaceReclaimerTest, HurriesNearTheQuotaAndOnAFullDisk) {
   EXPECT_EQ(PassesIn(Seconds(1),
                      {.bytes = 950, .garbage_bytes = 90, .quota_bytes = 1000}),

@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/watch/watch_hub.h"
+#include "jaco/ops/integrity/integrity_options.h"
 #include "jaco/sim/cluster/server/testing/keys_cluster.h"
 
 namespace jaco::server {
@@ -168,6 +169,19 @@ TEST_P(KeysDeletionTest, CuresADiskThatCannotHoldTheValuesTwice) {
   EXPECT_LT(At(1).keys().space().bytes(), 100'000U);
 }
 
+TEST_F(KeysMemoryTest, ACompactionWaitsForTheWatchersOfALargeDeletion) {
+  Fill(1);
+  Watch(sink_);
+  kv::Command compaction;
+  compaction.mutable_compact()->set_revision(At(1).keys().counts().revision +
+                                             2);
+  At(1).keys().Write(Deletion(/*by_lease=*/false), [](const auto&) {});
+  At(1).keys().Write(PutOf("a", "v"), [](const auto&) {});
+  ASSERT_TRUE(Write(1, compaction).ok());
+  Run(Seconds(1));
+  EXPECT_EQ(sink_.events, kKeys);
+}
+
 TEST_F(KeysMemoryTest, SpaceComesBackWhileClientsWrite) {
   Fill(1);
   const SpaceGuard& space = At(1).keys().space();
@@ -182,6 +196,38 @@ TEST_F(KeysMemoryTest, SpaceComesBackWhileClientsWrite) {
   }
   EXPECT_TRUE(was_reported);
   EXPECT_LT(space.bytes(), 100'000U);
+}
+
+// Its scrub takes hours, in steps of a few seconds.
+class KeysScrubTest : public KeysMemoryTest {
+ protected:
+  void Adjust(NodeNumber node, ServerOptions* options) override {
+    KeysMemoryTest::Adjust(node, options);
+    options->keys.db.sizes.export_chunk_bytes = 1;
+    options->integrity.scrub_bytes_per_second = 400;
+  }
+  void DeleteDuringScrub() {
+    Fill(1);
+    PowerLoss(1);
+    Start(1);
+    Run(IntegrityOptions().initial_delay + Seconds(10));
+    ASSERT_TRUE(Write(1, Deletion(/*by_lease=*/false)).ok());
+    Put(1, "a", "v");
+    CompactAll();
+  }
+};
+
+TEST_F(KeysScrubTest, HurriesForSpaceThatItHolds) {
+  DeleteDuringScrub();
+  Run(Seconds(150));
+  EXPECT_LT(At(1).keys().space().bytes(), 100'000U);
+}
+
+TEST_F(KeysScrubTest, GivesWayNearTheQuota) {
+  DeleteDuringScrub();
+  At(1).keys().SetQuota(2'000'000);
+  Run(Seconds(100));
+  EXPECT_LT(At(1).keys().space().bytes(), 100'000U);
 }
 
 TEST_F(KeysMemoryTest, ReadsAndWatchesWaitForUnsentResponses) {

@@ -127,6 +127,21 @@ TEST_F(DiskQuotaTest, DefragmentFreesSpace) {
   EXPECT_GT(Fill(1), 10);
 }
 
+// The compacted revision keeps two copies of each key that it has deleted.
+TEST_F(DiskQuotaTest, DeletingLongKeysCuresTheQuota) {
+  FoundWithKeys(1);
+  for (int i = 0; i < 80; ++i)
+    Put(1, absl::StrCat("k", i, std::string(1000, 'k')), "");
+  ASSERT_TRUE(Compact(1).ok());
+  RunPastFlush();
+  SetQuotas(120'000);
+  ASSERT_TRUE(Delete(1, "k").ok());
+  ASSERT_TRUE(Compact(1).ok());
+  RunPastFlush();
+  EXPECT_GT(At(1).keys().space().bytes(), 120'000u);
+  EXPECT_EQ(Write(1, PutOf("a", "v")).status(), absl::OkStatus());
+}
+
 // The alarm is raised while there is still disk space for deletes. Older
 // leaders do not track who has space, so one server is enough.
 TEST_F(DiskQuotaTest, ADiskThatIsNearlyFullRaisesTheAlarmInAMixedCluster) {
@@ -180,6 +195,7 @@ TEST_F(FullRowsTest, StoreWorksWithLittleDiskSpace) {
   Put(1, "k", std::string(12'000, 'v'));
   Run(Seconds(20));
   EXPECT_EQ(At(1).keys().durable(), before);
+  EXPECT_TRUE(At(1).keys().cannot_flush());
   EXPECT_THAT(
       processes_[1]->logger.errors,
       ::testing::Contains(::testing::HasSubstr("keys are kept in memory")));
@@ -188,6 +204,9 @@ TEST_F(FullRowsTest, StoreWorksWithLittleDiskSpace) {
   files_[1]->SetCapacity(files_[1]->used_bytes() + 19'000);
   Run(Seconds(60));
   EXPECT_GT(At(1).keys().durable(), before);
+  files_[1]->SetCapacity(uint64_t{1} << 40);
+  Run(Seconds(60));
+  EXPECT_FALSE(At(1).keys().cannot_flush());
 }
 
 }  // namespace
