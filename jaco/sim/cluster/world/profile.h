@@ -19,6 +19,9 @@ inline bool IsEnabled(const SwarmOptions& options) {
 // The servers' setting in worlds with key_auth.
 inline constexpr Duration kTokenTtl = Seconds(8);
 
+// MemoryLimits::request_bytes in worlds with little memory.
+inline constexpr int64_t kLittleRequestBytes = int64_t{6} << 20;
+
 struct ClientKinds {
   explicit ClientKinds(const SwarmOptions& options);
 
@@ -37,6 +40,9 @@ struct Profile {
   // feature can hide the bugs of another.
   // Some other kinds are rare, so that their effects last.
   bool Includes(const Operation& candidate) const;
+
+  // Only the final checks of such a world have large responses.
+  bool has_little_memory() const { return alarms && !large_values; }
 
   uint64_t salt = 0;
   uint64_t keys = 0;   // The number of key names.

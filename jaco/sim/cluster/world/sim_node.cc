@@ -92,6 +92,9 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
   SetDrawnLimits(options, result.raft, result.limits);
   result.raft.member_quorum = options.member_quorum && options.voter_policy;
   if (options.small_tables) result.keys = DrawSmallTables(incarnation);
+  if (key_api::IsEnabled(options) &&
+      key_api::Profile(context.seed, options).has_little_memory())
+    result.keys.memory.request_bytes = key_api::kLittleRequestBytes;
   result.snapshots.transfer_log_bytes = options.transfer_log_bytes;
   result.snapshots.entries = options.snapshot_entries;
   result.snapshots.trailing_entries = options.snapshot_trailing;

@@ -82,12 +82,18 @@ class CalmChecks {
   bool LocksAreHandedOn();
   bool LeasesExpire();
 
+  // calm_checks_limits.cc
+  bool FullStoreRecovers();
+  bool ResponsesStayInBounds(NodeNumber node);
+  bool DeletionStaysInBounds(size_t value_bytes);
+
   // calm_checks_maintenance.cc
   bool QuotaRaisesAlarm();
-  bool FullStoreRecovers();
-  bool DeletionStaysInBounds(size_t value_bytes);
   bool PageIsRight(std::string target);
   bool AlarmsWork();
+  // Clears all alarms until a put succeeds. Runs `before` ahead of each.
+  bool ClearAlarms(absl::string_view goal,
+                   absl::FunctionRef<bool(pb::AlarmType)> before);
   bool SnapshotIsComplete();
   bool MetricsAreRight(NodeNumber node);
   bool MembersAgree();

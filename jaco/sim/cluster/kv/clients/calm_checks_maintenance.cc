@@ -66,111 +66,6 @@ bool CalmChecks::QuotaRaisesAlarm() {
   });
 }
 
-// Nobody defragments. The quota leaves half of the new data as a margin for
-// what the store cannot free.
-bool CalmChecks::FullStoreRecovers() {
-  constexpr size_t kBytes = size_t{512} << 10;
-  constexpr size_t kTxnBytes = size_t{64} << 10;
-  // Byte streams may split so much data into too many events.
-  if (world_.options().client_streams || world_.options().peer_streams ||
-      prng_.Chance(1, 2))
-    return true;
-  const size_t value_bytes = kTxnBytes >> prng_.Below(6);
-  for (size_t filled = 0; filled < kBytes;) {
-    pb::TxnRequest txn;
-    do {
-      *txn.add_success()->mutable_request_put() =
-          PutOf(absl::StrCat(kBulkKeys, filled), std::string(value_bytes, 'v'));
-      filled += value_bytes;
-    } while (filled % kTxnBytes != 0);
-    if (!Do(Share(std::move(txn)))) return false;
-  }
-  std::map<NodeNumber, uint64_t> quotas;
-  for (NodeNumber node = 1; node <= world_.servers(); ++node) {
-    if (!context_.IsMember(node)) continue;
-    if (!Do(Share(RequestFor<pb::RangeRequest>({"za"})), node)) return false;
-    auto* const server = world_.node(node).server();
-    if (server == nullptr || server->keys().space().used_bytes() < kBytes)
-      continue;
-    quotas[node] = server->keys().space().quota_bytes();
-  }
-  context_.set_keeps_alarms(true);
-  context_.checker().ExpectAlarm(pb::NOSPACE);
-  const auto set_quotas = [&](bool is_tight) {
-    for (const auto& [node, usual] : quotas) {
-      auto* const server = world_.node(node).server();
-      if (server == nullptr) continue;
-      const uint64_t used = server->keys().space().used_bytes();
-      server->keys().SetQuota(is_tight ? std::max(used, kBytes) - kBytes / 2
-                                       : usual);
-    }
-  };
-  set_quotas(/*is_tight=*/true);
-  const absl::Cleanup restore = [&] {
-    set_quotas(/*is_tight=*/false);
-    context_.set_keeps_alarms(false);
-  };
-  if (!Try(Share(PutOf("za", "full"))) || !DeletionStaysInBounds(value_bytes))
-    return false;
-  pb::CompactionRequest compaction;
-  compaction.set_revision(latest().revision);
-  if (!Do(Share(compaction))) return false;
-  // A recent snapshot transfer keeps the data alive for up to two minutes, and
-  // the pauses between the store's attempts double meanwhile.
-  const Instant deadline = world_.now() + Seconds(300);
-  const auto is_full = [this](const auto& quota) {
-    auto* const server = world_.node(quota.first).server();
-    return server != nullptr && server->keys().space().IsFull();
-  };
-  while (world_.now() < deadline && std::ranges::any_of(quotas, is_full)) {
-    if (!Sleep(Milliseconds(500))) return false;
-  }
-  const std::string goal = "deleting and compacting cures a full store";
-  return Eventually([&]() -> std::string {
-    const State::Alarms alarms = *latest().alarms;
-    for (const auto& [alarm, automatic] : alarms) {
-      if (!Do(AlarmOf(pb::AlarmRequest::DEACTIVATE, alarm.first, alarm.second)))
-        return goal;
-    }
-    return Try(Share(PutOf("za", "cured"))) && last_.ok() &&
-                   latest().alarms->empty()
-               ? ""
-               : goal;
-  });
-}
-
-// Deletes the bulk keys, which have `value_bytes` each.
-bool CalmChecks::DeletionStaysInBounds(size_t value_bytes) {
-  std::map<NodeNumber, size_t> limits;
-  for (NodeNumber node = 1; node <= world_.servers(); ++node) {
-    if (auto* const server = world_.node(node).server()) {
-      const auto part = static_cast<size_t>(server->keys().memory().part_bytes);
-      limits[node] = std::max(server->keys().counts().peak_replaced_bytes,
-                              part + value_bytes);
-    }
-  }
-  auto deletion = RequestFor<pb::DeleteRangeRequest>(bulk_);
-  deletion.set_prev_kv(prng_.Chance(1, 3));
-  pb::TxnRequest txn;
-  *txn.add_success()->mutable_request_delete_range() = deletion;
-  const Instant start = world_.now();
-  if (!Do(prng_.Chance(1, 3) ? Share(txn) : Share(deletion))) return false;
-  for (const auto& [node, limit] : limits) {
-    auto* const server = world_.node(node).server();
-    if (server == nullptr) continue;
-    const size_t peak = server->keys().counts().peak_replaced_bytes;
-    if (peak <= limit) continue;
-    world_.findings().Report(
-        "key_memory",
-        absl::StrCat("node ", node, " held ", peak,
-                     " bytes of a deletion in memory, but its limit is ",
-                     limit),
-        {{"etcd operator", start, world_.now(), "DeleteRange"}});
-    return false;
-  }
-  return true;
-}
-
 bool CalmChecks::PageIsRight(std::string target) {
   const NodeNumber leader = world_.Leader();
   if (leader == kWorld) return true;
@@ -208,22 +103,25 @@ bool CalmChecks::AlarmsWork() {
         "/health?serializable=true", "/livez", "/readyz"}) {
     if (prng_.Chance(1, 2) && !PageIsRight(target)) return false;
   }
-  return Eventually([&]() -> std::string {
+  return ClearAlarms("all alarms are cleared", [this](pb::AlarmType type) {
+    return Do(Share(pb::StatusRequest())) && Try(DrawRequest()) &&
+           Try(DrawRequest()) && Do(AlarmOf(pb::AlarmRequest::GET, type, 0));
+  });
+}
+
+bool CalmChecks::ClearAlarms(absl::string_view goal,
+                             absl::FunctionRef<bool(pb::AlarmType)> before) {
+  return Eventually([&] {
     const State::Alarms alarms = *latest().alarms;
     for (const auto& [alarm, automatic] : alarms) {
-      if (!Do(Share(pb::StatusRequest())) || !Try(DrawRequest()) ||
-          !Try(DrawRequest()) ||
-          !Do(AlarmOf(pb::AlarmRequest::GET, alarm.first, 0)) ||
-          !Do(AlarmOf(pb::AlarmRequest::DEACTIVATE, alarm.first,
-                      alarm.second))) {
+      if (!before(alarm.first) ||
+          !Do(AlarmOf(pb::AlarmRequest::DEACTIVATE, alarm.first, alarm.second)))
         break;
-      }
     }
     // The put follows every alarm that is still on its way to the log.
-    return Try(Share(PutOf("za", "disarmed"))) && last_.ok() &&
-                   latest().alarms->empty()
-               ? ""
-               : "all alarms are cleared";
+    const bool is_cleared = Try(Share(PutOf("za", "disarmed"))) && last_.ok() &&
+                            latest().alarms->empty();
+    return std::string(is_cleared ? "" : goal);
   });
 }
 
