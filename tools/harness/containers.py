@@ -4,12 +4,13 @@ import functools
 import http.server
 import json
 import pathlib
+import socket
 import tempfile
 import threading
 from typing import Any, List
 
 from harness.cases import Server
-from harness.commands import shell
+from harness.commands import shell, succeeds
 from harness.images import Image, Registry
 from harness.jobs import JobsTest
 from harness.probe import require_containers, require_namespaces
@@ -28,6 +29,10 @@ class ContainersTest(JobsTest):
     shell('mount -t tmpfs -o mode=755 none /run')
 
   def setUp(self) -> None:
+    # The mesh of a killed agent would overlap that of the next one.
+    for _, link in socket.if_nameindex():
+      if link.startswith('jacom'):
+        succeeds('ip', 'link', 'delete', link)
     self.registry = Registry(Image({}))
     self.addCleanup(self.registry.close)
     self.files = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
