@@ -99,7 +99,13 @@ bool CalmChecks::FullStoreRecovers() {
   while (world_.now() < deadline && std::ranges::any_of(quotas, is_full)) {
     if (!Sleep(Milliseconds(500))) return false;
   }
-  return ClearAlarms("deleting and compacting cures a full store",
+  // The quota ignores garbage, so a put does not show that it has been freed.
+  const auto has_freed = [&] {
+    const auto leader = quotas.find(world_.Leader());
+    return leader == quotas.end() || !is_full(*leader);
+  };
+  return Await("the leader frees the space of a full store", has_freed) &&
+         ClearAlarms("deleting and compacting cures a full store",
                      [](pb::AlarmType) { return true; });
 }
 
