@@ -81,6 +81,7 @@ class Waiters {
     bool stale = false;
     Reply<uint64_t> reply;
     env::TimerId timer = 0;
+    bool confirming = false;
   };
   using Key = std::pair<Topic, uint64_t>;  // the number makes the key unique
   using Place = typename std::map<Key, Waiter>::iterator;
@@ -127,11 +128,31 @@ class Waiters {
       auto it = waiters_.lower_bound({topic, 0});
       while (it != waiters_.end() && it->first.first == topic) {
         const Place waiter = it++;
-        if (index > waiter->second.after || index < waiter->second.found) {
+        const bool went_back = index < waiter->second.found;
+        if (index > waiter->second.after ||
+            (went_back && waiter->second.stale)) {
           Take(waiter)(index);
+        } else if (went_back &&
+                   !std::exchange(waiter->second.confirming, true)) {
+          ConfirmThatIndexWentBack(waiter->first);
         }
       }
     }
+  }
+
+  // A restore lowers an index for the whole cluster. But a server that was
+  // removed and has joined again also passes through old states.
+  void ConfirmThatIndexWentBack(const Key& key) {
+    hold_.Read([this, key](const absl::Status& read) {
+      const Place waiter = waiters_.find(key);
+      if (waiter == waiters_.end()) return;
+      if (!read.ok()) return Take(waiter)(read);
+      waiter->second.confirming = false;
+      const uint64_t index = IndexNow(key.first);
+      if (index > waiter->second.after || index < waiter->second.found) {
+        Take(waiter)(index);
+      }
+    });
   }
 
   env::EventLoop& loop_;

@@ -2,6 +2,7 @@
 // wrong; and what becomes of their servers.
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,7 @@
 #include "jaco/cluster/operator_api.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/cluster/server/testing/joining_cluster.h"
+#include "jaco/variables/variables.h"
 
 namespace jaco::server {
 namespace {
@@ -358,6 +360,34 @@ TEST_F(LeaveTest, ARemovedServerHasTheKeysAgainOnceItIsIn) {
   });
   Run(Seconds(1));
   EXPECT_EQ(count, 1);
+}
+
+TEST_F(LeaveTest, AQueryDoesNotSeeTheOldStatesOfAServerThatJoinsAgain) {
+  // The server catches up from the log, one entry at a time.
+  tune_ = [](ServerOptions& options) {
+    options.raft.committed_entries_max = 1;
+    options.snapshots.entries = 1000;
+  };
+  Anew();
+  Form(3);
+  const NodeNumber gone = Follower();
+  uint64_t written = 0;
+  for (int i = 0; i < 5; ++i) {
+    At(Leader()).Get<Variables>().Change(
+        {}, {.path = "a", .items = Items{{"value", absl::StrCat(i)}}},
+        [&written](const auto& change) { written = change->index; });
+    Run(Seconds(1));
+  }
+  std::optional<absl::StatusOr<uint64_t>> answer;
+  At(gone).Get<Variables>().Await(
+      "a", /*is_prefix=*/false, {.after = written, .limit = Seconds(60)},
+      [&answer](absl::StatusOr<uint64_t> index) { answer = std::move(index); });
+  EXPECT_EQ(Remove(Leader(), gone), "ok");
+  EXPECT_EQ(Join(gone, Leader(), NewJoinToken("", Leader())), "ok");
+  Run(Seconds(8));
+  EXPECT_FALSE(answer.has_value()) << answer->value_or(0);
+  Run(Seconds(60));
+  EXPECT_EQ(answer, absl::StatusOr<uint64_t>(written));
 }
 
 // The power fails at every operation of its disk: then it is what it was, or
