@@ -56,7 +56,8 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
                const std::string& name, const Need& need, bool preempts) {
   const jobs::Job& job = need.version->job();
   const jobs::Group& group = *jobs::FindGroup(job, name);
-  if (host.down_index() != 0 || host.ineligible() || !Meets(job, group, host))
+  if (host.down_index() != 0 || host.ineligible() ||
+      !MeetsForPlacement(job, group, host))
     return false;
   if (need.only != nullptr && need.only != &host) return false;
   const Allocation* gone =
@@ -151,7 +152,8 @@ class GroupGoal {
     if (tables_.StatusOf(version_.job().id()) == jobs::JobStatus::kDead) return;
     verdict_.may_block = true;
     for (const auto& [id, host] : tables_.hosts()) {
-      if (!jobs::IsSchedulable(host) || !Meets(version_.job(), group_, host) ||
+      if (!jobs::IsSchedulable(host) ||
+          !MeetsForPlacement(version_.job(), group_, host) ||
           !OffersVolumes(tables_, {version_.job(), group_, 0, host}))
         continue;
       verdict_.may_block = false;
@@ -328,6 +330,15 @@ bool Meets(const jobs::Job& job, const jobs::Group& group,
          absl::c_all_of(group.tasks(), [&host](const jobs::Task& task) {
            return jobs::FindValue(host.facts().attributes(),
                                   "driver." + task.driver()) != nullptr;
+         });
+}
+
+bool MeetsForPlacement(const jobs::Job& job, const jobs::Group& group,
+                       const jobs::Host& host) {
+  return Meets(job, group, host) &&
+         absl::c_all_of(group.tasks(), [&host](const jobs::Task& task) {
+           return *jobs::FindValue(host.facts().attributes(),
+                                   "driver." + task.driver()) == "1";
          });
 }
 

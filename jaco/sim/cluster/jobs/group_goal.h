@@ -21,6 +21,10 @@ struct GroupGoalResult {
 // Returns true if `host` meets a generated job's constraints and datacenters.
 bool Meets(const jobs::Job& job, const jobs::Group& group,
            const jobs::Host& host);
+// The same for a new allocation. A node with a full disk withdraws its drivers,
+// but keeps its tasks.
+bool MeetsForPlacement(const jobs::Job& job, const jobs::Group& group,
+                       const jobs::Host& host);
 
 // Returns whether the group has reached its goal, and why not. Requires that
 // every allocation is healthy or finished.

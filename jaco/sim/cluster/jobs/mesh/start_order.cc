@@ -91,7 +91,7 @@ bool IsSatisfiedOnEveryNode(const jobs::JobTables& tables,
     const bool has_failed = newest.version_index() == version.index() &&
                             newest.status() == jobs::CLIENT_STATUS_FAILED;
     if (!satisfied && (ShouldRun(newest) || has_failed) &&
-        jobs::IsSchedulable(host) && Meets(job, group, host) &&
+        jobs::IsSchedulable(host) && MeetsForPlacement(job, group, host) &&
         OffersVolumes(tables, {job, group, 0, host}))
       return false;
   }
