@@ -1,11 +1,30 @@
 #include "jaco/sim/cluster/kv/store/bulk_checks.h"
 
 #include <algorithm>
+#include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 
 namespace jaco::sim {
+namespace {
+
+std::string FirstDifferentRow(const etcdserverpb::RangeResponse& page,
+                              const etcdserverpb::RangeResponse& model) {
+  constexpr size_t kRowBytesMax = 200;
+  const auto row = [](const etcdserverpb::RangeResponse& rows, int index) {
+    return index < rows.kvs_size() ? rows.kvs(index).ShortDebugString() : "";
+  };
+  for (int i = 0; i < std::max(page.kvs_size(), model.kvs_size()); ++i) {
+    if (row(page, i) == row(model, i)) continue;
+    return absl::StrCat("; row ", i, " is {",
+                        row(page, i).substr(0, kRowBytesMax), "} instead of {",
+                        row(model, i).substr(0, kRowBytesMax), "}");
+  }
+  return "";
+}
+
+}  // namespace
 
 void CheckBulkPage(const BulkModel& model,
                    const etcdserverpb::RangeRequest& request,
@@ -30,7 +49,7 @@ void CheckBulkPage(const BulkModel& model,
                    revision, " differs from the model: it has ",
                    response.kvs_size(), " of ", response.count(),
                    " keys, and the model has ", expected.kvs_size(), " of ",
-                   expected.count()));
+                   expected.count(), FirstDifferentRow(response, expected)));
 }
 
 void CheckBulkEvents(const BulkModel& model,

@@ -32,6 +32,9 @@ TEST_F(BulkChecksTest, ReportsAShortPage) {
   page.mutable_kvs()->RemoveLast();
   CheckBulkPage(model_, request_, page, 3, findings_);
   EXPECT_EQ(findings_.first().value().invariant, "bulk_page");
+  EXPECT_NE(
+      findings_.first().value().detail.find("row 9 is {} instead of {key"),
+      std::string::npos);
 }
 
 TEST_F(BulkChecksTest, ReportsAStalePage) {
