@@ -185,11 +185,12 @@ class Mixed:
         data_writer = DataWriter(list(self.members), name, self.data)
         data_writer.start()
         stack.callback(data_writer.stop)
+      wait('a write before the step', lambda: len(writer.written) > 0)
+      before = len(writer.written)
       during()
+      wait('another write', lambda: len(writer.written) > before)
       if self.data:
         wait('a write of each kind', lambda: len(data_writer.kinds) == 4)
-    if not writer.written:
-      raise Failure('nothing was written meanwhile')
     self.written.update(writer.written)
 
   def check(self) -> None:
