@@ -83,6 +83,8 @@ $NETWORKS
     type filter hook prerouting priority -90; policy accept
     iif lo accept
     iifname $OWN goto isolate
+    # A short cut for the outside clients of ports, whom `isolate` would admit.
+    iifname != $MESH ct status dnat ct state established ct direction original ip daddr $SUBNET goto admit
     ip daddr $SUBNET goto isolate
     iifname != $MESH ip daddr $POOL goto isolate
   }
