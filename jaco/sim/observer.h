@@ -41,6 +41,9 @@ struct Standing {
   // The cluster members, for example "1 2 3". Empty unless an observer's
   // WantsLines() returns true.
   std::string members;
+  // False if the server does not report `durable`, or any of the indexes.
+  bool has_durable = true;
+  bool has_log = true;
 };
 
 class Observer {

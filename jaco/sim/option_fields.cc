@@ -2,7 +2,9 @@
 
 #include <type_traits>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "jaco/sim/env/event.h"
 
 namespace jaco::sim {
@@ -267,6 +269,9 @@ constexpr OptionField kOptionFields[] = {
         [](Options& o) -> auto& { return o.disk.appends; }),
     Field(
         "volumes", 0, 1, 0, [](Options& o) -> auto& { return o.volumes; }),
+    Field(
+        "power_loss", 0, 1, 1,
+        [](Options& o) -> auto& { return o.power_loss; }),
 };
 
 }  // namespace
@@ -291,6 +296,23 @@ absl::Status CheckOptions(const SwarmOptions& options) {
   if (options.servers + options.spares > kNodesMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("servers plus spares must not exceed ", kNodesMax));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckOnlyTheseOptions(const SwarmOptions& options,
+                                   absl::Span<const absl::string_view> names,
+                                   absl::string_view flag) {
+  const SwarmOptions defaults;
+  for (const OptionField& field : kOptionFields) {
+    const int64_t value = field.get(options);
+    if (value == field.get(defaults) || value == field.calm ||
+        absl::c_linear_search(names, field.name)) {
+      continue;
+    }
+    return absl::InvalidArgumentError(absl::StrCat(
+        "option ", field.name, " has no effect with ", flag,
+        "; the built-in options that do are: ", absl::StrJoin(names, " ")));
   }
   return absl::OkStatus();
 }

@@ -33,6 +33,12 @@ const OptionField* FindOptionField(absl::string_view name);
 // two options conflict.
 absl::Status CheckOptions(const SwarmOptions& options);
 
+// Returns kInvalidArgument if an option other than `names` has neither its
+// default nor its calm value. `flag` is the one that has selected the subject.
+absl::Status CheckOnlyTheseOptions(const SwarmOptions& options,
+                                   absl::Span<const absl::string_view> names,
+                                   absl::string_view flag);
+
 // Returns the names of all fault kinds, separated by spaces.
 std::string FaultKindNames();
 

@@ -4,6 +4,7 @@
 #define JACO_SIM_RUN_RESULT_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -42,6 +43,9 @@ struct RunResult {
   uint64_t locks = 0;      // Locks acquired by clients.
   uint64_t tasks = 0;      // Processes started by agents.
   uint64_t variable_changes = 0;
+  // The conditions that must hold in some run of a hunt, and whether each held
+  // in this one. Names have no control characters.
+  std::map<std::string, bool> goals = {};
 };
 
 }  // namespace jaco::sim

@@ -190,6 +190,10 @@ std::string ScenarioText(const Scenario& scenario) {
   head.set_seed(scenario.seed);
   head.set_violates(scenario.violates);
   head.set_exec(scenario.exec);
+  head.set_system(scenario.system);
+  for (const std::string& check : scenario.options.ignored_checks) {
+    head.add_ignore(check);
+  }
   // The text format sorts the keys of a map.
   head.mutable_custom()->insert(scenario.options.custom.begin(),
                                 scenario.options.custom.end());
@@ -243,6 +247,9 @@ absl::StatusOr<Scenario> ParseScenario(absl::string_view text) {
     scenario.options.custom[option.first] = option.second;
   }
   scenario.exec = read.exec();
+  scenario.system = read.system();
+  scenario.options.ignored_checks = {read.ignore().begin(),
+                                     read.ignore().end()};
   const int nodes = scenario.options.servers + scenario.options.spares;
   for (const file::Fault& item : read.fault()) {
     auto fault = FromFile(item, nodes);

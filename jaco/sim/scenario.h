@@ -26,6 +26,7 @@ struct Scenario {
   std::vector<Operation> operations;  // Sorted by time.
   std::string violates;               // The check known to fail, or empty.
   bool exec = false;                  // The servers come from `--exec`.
+  bool system = false;                // They come from `--system`.
 };
 
 // Limits on the size of a scenario file and on its total number of faults and

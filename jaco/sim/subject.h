@@ -4,8 +4,10 @@
 #ifndef JACO_SIM_SUBJECT_H_
 #define JACO_SIM_SUBJECT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
@@ -29,6 +31,21 @@ class Subject {
 
   // Returns the options that this subject adds to those of the simulator.
   virtual absl::Span<const CustomOption> custom_options() const { return {}; }
+
+  // Returns the names of the simulator's options and faults that have an
+  // effect. An empty list stands for all of them.
+  virtual std::vector<std::string> supported_options() const { return {}; }
+
+  // Returns the names of the nodes, if they have any. Nodes beyond the servers
+  // run clients.
+  virtual std::vector<std::string> node_names() const { return {}; }
+  int CountNodes(const SwarmOptions& options) const {
+    return std::max(options.servers + options.spares,
+                    static_cast<int>(node_names().size()));
+  }
+  // Returns true if a run takes seconds. The shrinker then tries fewer
+  // variants.
+  virtual bool HasSlowRuns() const { return false; }
 
   // Returns the options generated from `seed`.
   virtual SwarmOptions DrawOptions(uint64_t seed) const = 0;
@@ -55,6 +72,12 @@ class Subject {
   static constexpr uint64_t kNoEvent = ~uint64_t{0};
   virtual RunResult Run(const Scenario& scenario, Observer* observer,
                         uint64_t last_event = kNoEvent) const = 0;
+  // Like `Run`, for the many variants of a search. It may omit the checks that
+  // the subject is deterministic.
+  virtual RunResult RunVariant(const Scenario& scenario,
+                               uint64_t last_event) const {
+    return Run(scenario, /*observer=*/nullptr, last_event);
+  }
 };
 
 }  // namespace jaco::sim

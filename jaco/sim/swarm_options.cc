@@ -494,6 +494,9 @@ std::string Describe(const SwarmOptions& options) {
   for (const auto& [name, value] : options.custom) {
     absl::StrAppend(&text, " ", name, "=", value);
   }
+  for (const std::string& check : options.ignored_checks) {
+    absl::StrAppend(&text, " ignore=", check);
+  }
   for (int i = 0; i < kFaultKinds; ++i) {
     const FaultOptions& faults = options.faults[static_cast<size_t>(i)];
     if (faults.interval == Duration()) continue;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -100,6 +101,9 @@ struct SwarmOptions {
   // One sync in so many does nothing and says that it did; 0: none. A planted
   // bug, never drawn.
   uint64_t lying_disk_one_in = 0;
+
+  // If false, the faults "crash" and "crash-in-job" only kill the process.
+  bool power_loss = true;
 
   Duration election_timeout = Milliseconds(300);
   Duration heartbeat_interval = Milliseconds(30);
@@ -229,6 +233,8 @@ struct SwarmOptions {
   std::array<FaultOptions, kFaultKinds> faults = {};
   // The options that a subject other than jaco's cluster has declared.
   std::map<std::string, int64_t> custom = {};
+  // Checks whose violations do not end a run. Not for jaco's own clusters.
+  std::set<std::string> ignored_checks = {};
 
   FaultOptions& FaultsOf(FaultKind kind) {
     return faults[static_cast<size_t>(kind)];

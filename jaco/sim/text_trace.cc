@@ -11,10 +11,15 @@
 namespace jaco::sim {
 
 std::string Describe(const Standing& standing) {
+  if (!standing.has_log) {
+    return absl::StrCat(
+        standing.role,
+        standing.term == 0 ? "" : absl::StrCat(" term=", standing.term));
+  }
   return absl::StrCat(
       standing.role, " term=", standing.term, " last=", standing.last,
-      " durable=", standing.durable, " commit=", standing.commit,
-      " applied=", standing.applied,
+      standing.has_durable ? absl::StrCat(" durable=", standing.durable) : "",
+      " commit=", standing.commit, " applied=", standing.applied,
       standing.members.empty() ? "" : " members=", standing.members);
 }
 

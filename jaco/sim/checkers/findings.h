@@ -4,6 +4,7 @@
 #define JACO_SIM_CHECKERS_FINDINGS_H_
 
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,15 +35,20 @@ class Findings {
  public:
   void Report(absl::string_view invariant, std::string detail,
               std::vector<Evidence> evidence = {}) {
-    if (first_.has_value()) return;
+    if (first_.has_value() || ignored_.contains(std::string(invariant))) return;
     first_ = Violation{std::string(invariant), std::move(detail),
                        std::move(evidence)};
+  }
+
+  void Ignore(std::set<std::string> invariants) {
+    ignored_ = std::move(invariants);
   }
 
   const std::optional<Violation>& first() const { return first_; }
 
  private:
   std::optional<Violation> first_;
+  std::set<std::string> ignored_;
 };
 
 }  // namespace jaco::sim

@@ -80,6 +80,8 @@ absl::string_view EventKindName(EventKind kind) {
       return "allocation";
     case EventKind::kDeployment:
       return "deployment";
+    case EventKind::kSyscall:
+      return "syscall";
   }
   JACO_CHECK_MSG(false, "event kind ", static_cast<int>(kind));
 }

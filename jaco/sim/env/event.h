@@ -59,9 +59,10 @@ enum class EventKind : uint8_t {
   kHost,        // The status of a node that runs tasks changes.
   kAllocation,  // The status of an allocation changes.
   kDeployment,  // The status of a deployment changes.
+  kSyscall,     // Not an event: an unmodified program makes a system call.
 };
 
-inline constexpr int kEventKinds = static_cast<int>(EventKind::kDeployment) + 1;
+inline constexpr int kEventKinds = static_cast<int>(EventKind::kSyscall) + 1;
 
 // As "disk-done".
 absl::string_view EventKindName(EventKind kind);

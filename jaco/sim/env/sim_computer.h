@@ -34,6 +34,11 @@ enum class StopKind : uint8_t {
 inline StopKind DrawStop(Prng& prng) {
   return prng.Chance(2, 3) ? StopKind::kPowerLoss : StopKind::kKill;
 }
+// The same, unless the options rule out power losses.
+inline StopKind DrawStop(Prng& prng, const SwarmOptions& options) {
+  const StopKind kind = DrawStop(prng);
+  return options.power_loss ? kind : StopKind::kKill;
+}
 
 // Writes a server's log messages to the trace.
 class TraceLogger final : public Logger {

@@ -412,6 +412,7 @@ void SimFileSystem::FailAt(uint64_t operation, Fault fault) {
 SimFileSystem::Start SimFileSystem::Begin(const char* operation,
                                           absl::string_view path,
                                           uint64_t size) {
+  if (quiet_) return {absl::OkStatus(), Effect::kFull};
   const absl::string_view name = operation;
   if (name == "ReadAt" || name == "Size") PostponeNoSpace();
   ++operations_;
@@ -421,6 +422,7 @@ SimFileSystem::Start SimFileSystem::Begin(const char* operation,
 }
 
 void SimFileSystem::PostponeNoSpace() {
+  if (quiet_) return;
   if (fault_ == Fault::kNoSpace && fail_at_ == operations_ + 1) ++fail_at_;
 }
 
@@ -471,8 +473,7 @@ std::shared_ptr<FileNode> SimFileSystem::FindFile(
 
 uint64_t SimFileSystem::SizeMax(const FileNode& node) const {
   if (!node.linked) return kFileBytesMax;
-  const uint64_t room =
-      capacity_bytes_ - std::min(capacity_bytes_, used_bytes_);
+  const uint64_t room = quiet_ ? kFileBytesMax : free_bytes();
   return node.file.size() + std::min(room, kFileBytesMax - node.file.size());
 }
 

@@ -13,6 +13,7 @@
 #ifndef JACO_SIM_ENV_SIM_FILE_SYSTEM_H_
 #define JACO_SIM_ENV_SIM_FILE_SYSTEM_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <memory>
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -84,6 +86,25 @@ class SimFileSystem final : public env::FileSystem {
   // True from a kCrash fault until Crash or Restart.
   bool crashed() const { return crashed_; }
   void SetObserver(Observer observer) { observer_ = std::move(observer); }
+
+  // These serve a caller that keeps the files elsewhere and mirrors them here.
+  // `Attempt` counts as an operation that has no effect, and returns its fault.
+  absl::Status Attempt(const char* operation, absl::string_view path,
+                       uint64_t size) {
+    return Begin(operation, path, size).status;
+  }
+  // The operations of `work` are not counted or observed, and meet no fault.
+  void Quietly(absl::FunctionRef<void()> work);
+  // Makes every name durable, as a commit of a file system's journal does.
+  void SyncAllNames() { SyncTree(*root_); }
+  // Returns a number that stays with a file or directory, or nullptr if there
+  // is no such path.
+  uint32_t* ModeOf(absl::string_view path);
+  // Returns the size of a file without the zeros that it was extended by.
+  uint64_t WrittenBytes(absl::string_view path) const;
+  uint64_t free_bytes() const {
+    return capacity_bytes_ - std::min(capacity_bytes_, used_bytes_);
+  }
 
   // The sizes of all files together may not grow beyond this.
   void SetCapacity(uint64_t bytes) { capacity_bytes_ = bytes; }
@@ -177,6 +198,7 @@ class SimFileSystem final : public env::FileSystem {
   uint64_t fail_at_ = 0;  // 0: nothing fails
   Fault fault_ = Fault::kIoError;
   bool crashed_ = false;
+  bool quiet_ = false;
   uint64_t incarnation_ = 1;
   uint64_t name_sequence_ = 0;
   uint64_t capacity_bytes_ = std::numeric_limits<uint64_t>::max();

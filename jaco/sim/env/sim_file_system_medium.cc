@@ -1,5 +1,7 @@
 // What is seen of files and happens to them other than by operations.
 
+#include <utility>
+
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
@@ -13,6 +15,24 @@ std::string SimFileSystem::Contents(absl::string_view path) const {
   std::string contents(node->file.size(), '\0');
   node->file.Read(0, contents.size(), contents.data());
   return contents;
+}
+
+void SimFileSystem::Quietly(absl::FunctionRef<void()> work) {
+  const bool was_quiet = std::exchange(quiet_, true);
+  work();
+  quiet_ = was_quiet;
+}
+
+uint32_t* SimFileSystem::ModeOf(absl::string_view path) {
+  if (const auto file = FindFile(path)) return &file->mode;
+  DirectoryNode* const directory = FindDirectory(path);
+  return directory == nullptr ? nullptr : &directory->mode;
+}
+
+uint64_t SimFileSystem::WrittenBytes(absl::string_view path) const {
+  const auto node = FindFile(path);
+  JACO_CHECK_MSG(node != nullptr, path);
+  return node->file.written();
 }
 
 uint64_t SimFileSystem::CountFiles() const {

@@ -93,6 +93,7 @@ class Cloner {
   void Fill(const DirectoryNode& from, DirectoryNode& to) {
     to.names = Copy(from.names);
     to.unsynced = from.unsynced;
+    to.mode = from.mode;
     for (NameChange& change : to.unsynced) {
       if (change.before.has_value())
         change.before = std::visit(*this, *change.before);
@@ -133,6 +134,10 @@ void ForEachFile(
       visit(child_path, *std::get<std::shared_ptr<FileNode>>(node));
     }
   }
+}
+
+void SyncTree(DirectoryNode& directory) {
+  KeepUpTo(std::numeric_limits<uint64_t>::max(), directory);
 }
 
 void CrashNames(DirectoryNode& root, Prng& prng) {

@@ -23,6 +23,7 @@ struct FileNode {
   SimFile file;
   bool linked = true;      // has a name; one without takes no room
   uint64_t locked_by = 0;  // the incarnation that holds its lock; 0: none
+  uint32_t mode = 0;       // See SimFileSystem::ModeOf.
 };
 
 struct DirectoryNode;
@@ -42,6 +43,7 @@ struct DirectoryNode {
   Names names;
   // Undoing these changes gives the durable names.
   std::vector<NameChange> unsynced;
+  uint32_t mode = 0;
 
   // Removes the name if `node` is nullopt.
   void Set(uint64_t sequence, absl::string_view name, std::optional<Node> node);
@@ -54,6 +56,9 @@ void ForEachFile(
     DirectoryNode& directory,
     absl::FunctionRef<void(const std::string& path, FileNode& file)> visit,
     const std::string& path = "");
+
+// Makes all names below `directory` durable.
+void SyncTree(DirectoryNode& directory);
 
 // A power loss: names changed since their directory was synced are kept up to a
 // drawn one, in the order of their sequence, as a journaling file system does.

@@ -40,6 +40,8 @@ enum class Stream : uint64_t {
   kLifecycle,  // upgrades, restores and idle time
   kServices,   // which parts of the server a world exercises
   kVolumes,    // what nodes with volumes, and their operator, do
+  kThreads,    // node, incarnation: which thread of a program runs next
+  kDatagrams,  // node: which UDP datagrams are duplicated
 };
 
 constexpr uint64_t StreamSeed(uint64_t seed, Stream stream, uint64_t a = 0,

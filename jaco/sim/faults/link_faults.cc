@@ -143,6 +143,16 @@ std::string LinkFaults::CutLinks(const Fault& fault,
   return text;
 }
 
+void LinkFaults::ShowDetails(const Fault& fault, const FaultTarget& target,
+                             bool lasts, Trace& trace) {
+  if (!trace.watched()) return;
+  const EventLabel label{EventKind::kLog, kWorld};
+  const std::string links = CutLinks(fault, target);
+  if (!links.empty()) trace.Show(label, "cuts " + links);
+  if (!lasts) return;
+  trace.Show(label, absl::StrCat("lasts ", fault.length.microseconds(), " us"));
+}
+
 void LinkFaults::ForCutLinks(
     const Fault& fault, const FaultTarget& target,
     absl::FunctionRef<void(NodeNumber, NodeNumber)> apply) {

@@ -41,6 +41,10 @@ class LinkFaults {
   void Undo(const Fault& fault, const FaultTarget& target);
   // The one-way links that the fault cuts, as "1>2 2>1"; empty: none.
   std::string CutLinks(const Fault& fault, const FaultTarget& target);
+  // Tells observers which links a fault cuts, and how long it lasts if an undo
+  // follows.
+  void ShowDetails(const Fault& fault, const FaultTarget& target, bool lasts,
+                   Trace& trace);
 
  private:
   using Link = std::pair<NodeNumber, NodeNumber>;  // from, to

@@ -38,11 +38,13 @@ bool ProcessFaults::Includes(FaultKind kind) {
   }
 }
 
-ProcessFaults::ProcessFaults(ProcessWorld& world, std::vector<Fault> schedule)
+ProcessFaults::ProcessFaults(ProcessWorld& world, std::vector<Fault> schedule,
+                             NodeNumber nodes)
     : world_(world),
       schedule_(std::move(schedule)),
       owner_(world.queue().NewOwner()),
-      links_(world.fabric(), world.queue(), world.servers(), owner_) {
+      nodes_(nodes),
+      links_(world.fabric(), world.queue(), nodes, owner_) {
   for (const Fault& fault : schedule_) {
     world_.queue().Schedule(fault.at, owner_,
                             {EventKind::kFault, kWorld, fault.node,
@@ -52,10 +54,12 @@ ProcessFaults::ProcessFaults(ProcessWorld& world, std::vector<Fault> schedule)
 }
 
 void ProcessFaults::Strike(const Fault& fault) {
-  const FaultTarget target = TargetOf(fault, world_.Leader(), world_.servers());
+  const FaultTarget target = TargetOf(fault, world_.Leader(), nodes_);
   world_.trace().Note({EventKind::kStrike, target.node, target.peer,
                        static_cast<uint32_t>(fault.kind)},
                       FaultKindName(fault.kind));
+  links_.ShowDetails(fault, target, LastsUntilUndone(fault.kind),
+                     world_.trace());
   if (LinkFaults::Includes(fault.kind)) {
     links_.Strike(fault, target);
   } else if (fault.kind == FaultKind::kReconfigure) {
@@ -77,9 +81,10 @@ void ProcessFaults::StrikeServer(const Fault& fault, NodeNumber number) {
   Prng prng(fault.draw);
   switch (fault.kind) {
     case FaultKind::kCrash:
-      return world_.Crash(number, DrawStop(prng), fault.length);
+      return world_.Crash(number, DrawStop(prng, world_.options()),
+                          fault.length);
     case FaultKind::kCrashInJob: {
-      const StopKind kind = DrawStop(prng);
+      const StopKind kind = DrawStop(prng, world_.options());
       return world_.CrashInJob(number, prng.Between(1, kOperationsMax), kind,
                                fault.length);
     }

@@ -3,6 +3,7 @@
 #ifndef JACO_SIM_PROCESS_PROCESS_FAULTS_H_
 #define JACO_SIM_PROCESS_PROCESS_FAULTS_H_
 
+#include <utility>
 #include <vector>
 
 #include "jaco/sim/env/event_queue.h"
@@ -15,7 +16,11 @@ namespace jaco::sim {
 class ProcessFaults {
  public:
   // `world` must outlive this object.
-  ProcessFaults(ProcessWorld& world, std::vector<Fault> schedule);
+  ProcessFaults(ProcessWorld& world, std::vector<Fault> schedule)
+      : ProcessFaults(world, std::move(schedule), world.servers()) {}
+  // Network faults affect only the links between nodes 1 to `nodes`.
+  ProcessFaults(ProcessWorld& world, std::vector<Fault> schedule,
+                NodeNumber nodes);
   ~ProcessFaults() { Stop(); }
   ProcessFaults(const ProcessFaults&) = delete;
   ProcessFaults& operator=(const ProcessFaults&) = delete;
@@ -37,6 +42,7 @@ class ProcessFaults {
   ProcessWorld& world_;
   const std::vector<Fault> schedule_;
   const EventOwner owner_;
+  const NodeNumber nodes_;
   LinkFaults links_;
 };
 

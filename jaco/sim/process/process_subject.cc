@@ -182,6 +182,15 @@ absl::Status ProcessSubject::Check(const Scenario& scenario) const {
   return CheckOperations(scenario.operations, plan_.trades(scenario.options));
 }
 
+std::vector<std::string> ProcessSubject::SupportedFaults() const {
+  std::vector<std::string> names;
+  for (int i = 0; i < kFaultKinds; ++i) {
+    const auto kind = static_cast<FaultKind>(i);
+    if (PlanSupports(plan_, kind)) names.emplace_back(FaultKindName(kind));
+  }
+  return names;
+}
+
 RunResult ProcessSubject::Run(const Scenario& scenario, Observer* observer,
                               uint64_t last_event) const {
   return ProcessRun(plan_, scenario, observer, last_event).Result();

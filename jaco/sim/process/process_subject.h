@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "jaco/sim/process/trial.h"
@@ -33,6 +34,9 @@ class ProcessSubject final : public Subject {
   absl::Status Check(const Scenario& scenario) const override;
   RunResult Run(const Scenario& scenario, Observer* observer,
                 uint64_t last_event = kNoEvent) const override;
+
+  // Returns the names of the faults that `Check` accepts.
+  std::vector<std::string> SupportedFaults() const;
 
  private:
   const Plan plan_;

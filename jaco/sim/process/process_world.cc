@@ -8,6 +8,7 @@
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/process/file_corruption.h"
 #include "jaco/sim/process/lost_writes.h"
+#include "jaco/sim/process/sockets/stream_network.h"
 #include "jaco/sim/text_trace.h"
 
 namespace jaco::sim {
@@ -23,16 +24,17 @@ constexpr Duration kCorruptedRestartDelay = Seconds(1);
 // Its code keeps running until the end of the event.
 class ProcessNetwork final : public env::Network {
  public:
-  ProcessNetwork(Fabric& fabric, const SimComputer& computer)
-      : network_(fabric, computer.number()), computer_(computer) {}
+  ProcessNetwork(std::unique_ptr<env::Network> network,
+                 const SimComputer& computer)
+      : network_(std::move(network)), computer_(computer) {}
 
   void Send(const env::PeerAddress& to, env::FramePtr frame) override {
-    if (!computer_.cut_off().has_value()) network_.Send(to, std::move(frame));
+    if (!computer_.cut_off().has_value()) network_->Send(to, std::move(frame));
   }
-  void Bind(env::FrameReceiver* receiver) override { network_.Bind(receiver); }
+  void Bind(env::FrameReceiver* receiver) override { network_->Bind(receiver); }
 
  private:
-  SimNetwork network_;
+  const std::unique_ptr<env::Network> network_;
   const SimComputer& computer_;
 };
 
@@ -68,9 +70,11 @@ ProcessWorld::ProcessWorld(uint64_t seed, const SwarmOptions& options,
       options_(WithCustomDefaults(options, plan)),
       trace_(trace),
       fabric_(queue_, trace, seed, options.link),
+      ip_(queue_, trace, fabric_, seed, options.link),
       trial_(plan.begin(*this)) {
   trace.SetFrameText(plan.frame_text);
-  const int count = options.servers + options.spares;
+  findings_.Ignore(options.ignored_checks);
+  const int count = options.servers + options.spares + plan.client_nodes;
   JACO_CHECK(options.servers >= 1 && count <= kNodesMax);
   const SimComputer::Site site{queue_, trace_, options_, seed};
   for (int i = 1; i <= count; ++i) {
@@ -98,7 +102,15 @@ void ProcessWorld::Start(Node& node) {
   node.standing = {};
   node.computer.Start();
   SimComputer::Hardware& hardware = node.computer.hardware();
-  node.network = std::make_unique<ProcessNetwork>(fabric_, node.computer);
+  ip_.PowerOn(number);
+  std::unique_ptr<env::Network> network;
+  if (options_.peer_streams) {
+    network = std::make_unique<StreamNetwork>(ip_, hardware.loop, number);
+  } else {
+    network = std::make_unique<SimNetwork>(fabric_, number);
+  }
+  node.network =
+      std::make_unique<ProcessNetwork>(std::move(network), node.computer);
   env::FileSystem* files = &node.computer.files();
   if (options_.lying_disk_one_in > 0) files = &hardware.liar;
   node.context = std::make_unique<ProcessContext>(ProcessContext{
@@ -138,12 +150,14 @@ void ProcessWorld::Stop(Node& node, StopKind kind) {
   ++crashes_;
   node.computer.CutOff(kind);
   fabric_.Silence(number);
+  if (kind == StopKind::kPowerLoss) ip_.PowerOff(number);
   node.process.reset();
   node.context.reset();
   node.network.reset();
   StopAndShowLosses(node.computer, kind, trace_);
   Prng prng = MakeStream(seed_, Stream::kReset, number, node.computer.starts());
-  fabric_.ResetConnections(number, prng.Chance(1, 2));
+  // The peers of a socket learn of its end from the network.
+  if (!ip_.used()) fabric_.ResetConnections(number, prng.Chance(1, 2));
   if (down_observer_ != nullptr) down_observer_(number);
 }
 
@@ -223,7 +237,8 @@ void ProcessWorld::Corrupt(NodeNumber number, FaultKind kind, uint64_t draw,
         return other->corrupted || other->computer.number() == number;
       });
   if (options_.MembersChange() || 2 * affected >= options_.servers) return;
-  Crash(number, StopKind::kPowerLoss, down_for);
+  Crash(number, options_.power_loss ? StopKind::kPowerLoss : StopKind::kKill,
+        down_for);
   Prng prng(draw);
   const auto what = CorruptRandomFile(computer(number).files(), kind, prng);
   if (!what.has_value()) return;

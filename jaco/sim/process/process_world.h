@@ -18,6 +18,7 @@
 #include "jaco/sim/env/sim_computer.h"
 #include "jaco/sim/env/sim_network.h"
 #include "jaco/sim/process/process.h"
+#include "jaco/sim/process/sockets/ip_network.h"
 #include "jaco/sim/process/trial.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
@@ -91,6 +92,7 @@ class ProcessWorld {
   EventQueue& queue() { return queue_; }
   Trace& trace() { return trace_; }
   Fabric& fabric() { return fabric_; }
+  IpNetwork& ip() { return ip_; }
   SimComputer& computer(NodeNumber number) {
     return nodes_[number - 1]->computer;
   }
@@ -128,6 +130,7 @@ class ProcessWorld {
   Trace& trace_;
   EventQueue queue_;
   Fabric fabric_;
+  IpNetwork ip_;
   Findings findings_;
   std::unique_ptr<Trial> trial_;
   std::vector<std::unique_ptr<Node>> nodes_;

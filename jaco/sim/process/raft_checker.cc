@@ -1,6 +1,7 @@
 #include "jaco/sim/process/raft_checker.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
@@ -17,6 +18,7 @@ bool StaysLeader(const RaftNodeState& before, const RaftNodeState& state) {
 void RaftChecker::Check(uint64_t node, const RaftNodeState& state,
                         EntryAt entry_at) {
   JACO_CHECK(state.snapshot_index <= state.last_index);
+  NoteTerm(node, state.term);
   Node& seen = nodes_[node];
   CheckVote(node, state);
   if (state.leader && !StaysLeader(seen.state, state)) {
@@ -51,23 +53,34 @@ void RaftChecker::CheckCounters(uint64_t node, const RaftNodeState& before,
                    state.applied, ", ", state.commit, ", ", state.last_index));
 }
 
+// Forgetting a term is allowed until the node has acted in it. If a violation
+// follows, it is the likely cause.
+void RaftChecker::NoteTerm(uint64_t node, uint64_t term) {
+  const uint64_t before = std::exchange(last_terms_[node], term);
+  if (term >= before || nodes_.contains(node)) return;
+  forgotten_term_ = absl::StrCat("; node ", node, " restarted in term ", term,
+                                 " after it had reached term ", before);
+}
+
 void RaftChecker::CheckVote(uint64_t node, const RaftNodeState& state) {
   if (state.vote == 0) return;
   const uint64_t first =
       votes_.try_emplace({node, state.term}, state.vote).first->second;
   if (first == state.vote) return;
-  findings_.Report("durable_vote",
-                   absl::StrCat("node ", node, " votes for nodes ", first,
-                                " and ", state.vote, " in term ", state.term));
+  findings_.Report(
+      "durable_vote",
+      absl::StrCat("node ", node, " votes for nodes ", first, " and ",
+                   state.vote, " in term ", state.term, forgotten_term_));
 }
 
 void RaftChecker::CheckElection(uint64_t node, const RaftNodeState& state,
                                 EntryAt entry_at) {
   const uint64_t first = leaders_.try_emplace(state.term, node).first->second;
   if (first != node) {
-    findings_.Report("election_safety",
-                     absl::StrCat("nodes ", first, " and ", node,
-                                  " lead in term ", state.term));
+    findings_.Report(
+        "election_safety",
+        absl::StrCat("nodes ", first, " and ", node, " lead in term ",
+                     state.term, forgotten_term_));
   }
   for (const auto& [index, committed] : committed_) {
     // Delayed votes can elect a leader after a later term has committed more.

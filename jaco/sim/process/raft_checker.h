@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -76,6 +77,7 @@ class RaftChecker {
 
   void CheckCounters(uint64_t node, const RaftNodeState& before,
                      const RaftNodeState& state);
+  void NoteTerm(uint64_t node, uint64_t term);
   void CheckVote(uint64_t node, const RaftNodeState& state);
   void CheckElection(uint64_t node, const RaftNodeState& state,
                      EntryAt entry_at);
@@ -90,6 +92,9 @@ class RaftChecker {
 
   Findings& findings_;
   std::map<uint64_t, Node> nodes_;
+  std::map<uint64_t, uint64_t> last_terms_;  // By node, across restarts.
+  // The last restart that lowered a term, as an addition to a message.
+  std::string forgotten_term_;
   std::map<uint64_t, uint64_t> leaders_;  // By term.
   // By node and term.
   std::map<std::pair<uint64_t, uint64_t>, uint64_t> votes_;

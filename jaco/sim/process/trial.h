@@ -107,6 +107,8 @@ struct Plan {
   bool corruption = false;
   // Makes clients also switch servers between operations, not only to retry.
   bool roaming_clients = false;
+  // The number of further nodes, after the servers, that Trial::Start starts.
+  int client_nodes = 0;
 };
 
 }  // namespace jaco::sim

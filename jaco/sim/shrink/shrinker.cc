@@ -92,6 +92,22 @@ ShrinkResult Shrink(Search& search) {
   return Prove(search);
 }
 
+ShrinkResult ShrinkWithFewRuns(Search& search) {
+  const auto clear_faults = [&search] {
+    search.Clear(kFaultKindParts);
+    search.Clear(kFaultParts);
+    CutTail(search);
+  };
+  CutTail(search);
+  clear_faults();
+  // Shorter runs make the remaining trials cheaper.
+  CloseGaps(search, 1);
+  search.Clear(kSettingParts);
+  clear_faults();
+  search.Clear(kFractionParts);
+  return Prove(search);
+}
+
 void ShrinkKinds(Search& search) {
   CutTail(search);
   bool any = true;

@@ -22,6 +22,9 @@ using Shrunk = ShrinkResult;  // The name in release 0.2.0.
 // Removes all faults, operations, options, nodes, clients and time that the
 // failure does not need. Search::Begin must have succeeded.
 ShrinkResult Shrink(Search& search);
+// Like `Shrink`, but tries only the scenario's own seed, and takes tens of runs
+// instead of thousands.
+ShrinkResult ShrinkWithFewRuns(Search& search);
 
 // Removes whole kinds of faults and operations, and resets options, leaving
 // only those that the failure needs.

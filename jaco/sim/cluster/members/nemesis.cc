@@ -100,9 +100,9 @@ void Nemesis::Strike(const Fault& fault) {
   world_.trace().Note({EventKind::kStrike, target.node, target.peer,
                        static_cast<uint32_t>(fault.kind)},
                       FaultKindName(fault.kind));
+  links_.ShowDetails(fault, target, NeedsUndoing(fault.kind), world_.trace());
   if (LinkFaults::Includes(fault.kind)) {
     links_.Strike(fault, target);
-    TellOfCuts(fault, target);
   } else if (IsOfMembers(fault.kind)) {
     StrikeMembers(fault, target);
   } else if (world_.node(target.node).up()) {
@@ -115,28 +115,20 @@ void Nemesis::Strike(const Fault& fault) {
                           [this, fault, target] { Undo(fault, target); });
 }
 
-// Halves are drawn, and not in what was struck.
-void Nemesis::TellOfCuts(const Fault& fault, const FaultTarget& target) {
-  if (!world_.trace().watched()) return;
-  const std::string links = links_.CutLinks(fault, target);
-  if (links.empty()) return;
-  world_.trace().Show({EventKind::kLog, kWorld}, "cuts " + links);
-}
-
 void Nemesis::StrikeNode(const Fault& fault, NodeNumber node) {
   Prng prng(fault.draw);
   switch (fault.kind) {
     case FaultKind::kCrash:
-      world_.Crash(node, DrawStop(prng), fault.length);
+      world_.Crash(node, DrawStop(prng, world_.options()), fault.length);
       break;
     case FaultKind::kCrashInJob: {
-      const StopKind kind = DrawStop(prng);
+      const StopKind kind = DrawStop(prng, world_.options());
       world_.CrashInJob(node, prng.Between(1, kDiskOperationsMax), kind,
                         fault.length);
       break;
     }
     case FaultKind::kCrashAgain: {
-      const StopKind kind = DrawStop(prng);
+      const StopKind kind = DrawStop(prng, world_.options());
       const uint64_t operations = prng.Between(1, kStartOperationsMax);
       world_.CrashAgain(node, kind, operations,
                         static_cast<int>(prng.Between(1, 3)), fault.length);

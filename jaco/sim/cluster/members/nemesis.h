@@ -34,7 +34,6 @@ class Nemesis {
 
  private:
   void Strike(const Fault& fault);
-  void TellOfCuts(const Fault& fault, const FaultTarget& target);
   void StrikeNode(const Fault& fault, NodeNumber node);
   void SwitchOff(const Fault& fault, NodeNumber node);
   void Damage(const Fault& fault, NodeNumber node, DamageKind kind);
