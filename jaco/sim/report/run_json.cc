@@ -1,5 +1,6 @@
 #include "jaco/sim/report/run_json.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -91,6 +92,8 @@ class LineColumns {
   std::vector<std::string> tracks_;
   std::map<std::string, size_t> track_indexes_;
   TextTable texts_;
+  bool has_durable_ = true;  // True for all states so far.
+  bool has_log_ = false;     // True for some state.
   std::set<uint64_t> sent_;  // Frames whose text is already stored.
 };
 
@@ -121,6 +124,8 @@ size_t LineColumns::AddText(absl::string_view text) {
 
 void LineColumns::AddStanding(const RecordedLine& line) {
   const Standing& now = *line.standing;
+  has_durable_ = has_durable_ && now.has_durable && now.has_log;
+  has_log_ = has_log_ || now.has_log;
   standings_.Add(AddText(now.role));
   for (const uint64_t value :
        {now.term, now.last, now.durable, now.commit, now.applied}) {
@@ -142,6 +147,8 @@ void LineColumns::AppendTo(std::string& json) const {
   AppendTexts(json, "tracks", tracks_);
   numbers_.AppendTo(json, "numbers");
   standings_.AppendTo(json, "standings");
+  AppendNumber(json, "hasDurable", has_durable_ ? 1 : 0);
+  AppendNumber(json, "hasLog", has_log_ ? 1 : 0);
   AppendTexts(json, "patterns", texts_.patterns());
 }
 
@@ -151,7 +158,9 @@ void AppendHeading(std::string& json, const RunHeading& heading,
   AppendText(json, "version", heading.version);
   AppendText(json, "command", heading.command);
   AppendNumber(json, "nodes",
-               scenario.options.servers + scenario.options.spares);
+               std::max(scenario.options.servers + scenario.options.spares,
+                        static_cast<int>(heading.node_names.size())));
+  AppendTexts(json, "nodeNames", heading.node_names);
   AppendText(json, "options", Describe(scenario.options));
 }
 

@@ -4,6 +4,7 @@
 #define JACO_SIM_REPORT_RUN_JSON_H_
 
 #include <string>
+#include <vector>
 
 #include "jaco/sim/report/recorder.h"
 #include "jaco/sim/run_result.h"
@@ -15,6 +16,7 @@ struct RunHeading {
   std::string name;     // For example "seed 7", or a file name.
   std::string version;  // Version of the program.
   std::string command;  // The command that reproduces the run.
+  std::vector<std::string> node_names = {};  // See Subject::node_names.
 };
 
 // Returns one JSON object, described in page/data.js. Trace lines are stored as

@@ -248,7 +248,8 @@ function firstSpan(run, story) {
   const times = causeTimes(violation);
   if (times.length === 1 && times[0] < run.end) times.push(run.end);
   if (times.length > 0) return spanAround(times);
-  const before = story[Math.max(story.length - 5, 0)]?.at ?? first;
+  const shown = violation.invariant === 'election_safety' ? story.length : 5;
+  const before = story[Math.max(story.length - shown, 0)]?.at ?? first;
   const length = Math.max(run.end - before, 50_000);
   return [run.end - length * 1.08, length * 1.14];
 }

@@ -23,6 +23,7 @@
  * of each number.
  * @typedef {{
  *   name: string, version: string, command: string, nodes: number,
+ *   nodeNames: string[], hasDurable: number, hasLog: number,
  *   options: string, events: number, endMicros: number,
  *   violation?: Violation, tracks: string[], track: number[],
  *   kinds: string[], faults: string[],
@@ -35,7 +36,8 @@
  */
 
 /**
- * The protocol state of a server.
+ * The protocol state of a server. If servers do not report what is on their
+ * disks, `durable` equals `last`.
  * @typedef {{
  *   role: string, term: number, last: number, durable: number,
  *   commit: number, applied: number, members: string,
@@ -52,11 +54,33 @@
  * }} Line
  */
 
-/** @param {Standing} now @returns {string} */
-function describeStanding(now) {
-  return `${now.role} term=${now.term} last=${now.last} ` +
-      `durable=${now.durable} commit=${now.commit} applied=${now.applied}` +
+/**
+ * Returns the fields of a state that the servers report.
+ * @param {RunData} data
+ * @returns {('term' | 'last' | 'durable' | 'commit' | 'applied')[]}
+ */
+function standingFields(data) {
+  if (data.hasLog === 0) return ['term'];
+  return data.hasDurable === 0 ?
+      ['term', 'last', 'commit', 'applied'] :
+      ['term', 'last', 'durable', 'commit', 'applied'];
+}
+
+/** @param {RunData} data @param {Standing} now @returns {string} */
+function describeStanding(data, now) {
+  const fields = standingFields(data)
+                     .filter((name) => data.hasLog === 1 || now[name] !== 0)
+                     .map((name) => ` ${name}=${now[name]}`);
+  return now.role + fields.join('') +
       (now.members === '' ? '' : ` members=${now.members}`);
+}
+
+/**
+ * Returns "Node 2", or the name of the node if it has one.
+ * @param {RunData} data @param {number} node @returns {string}
+ */
+function nodeName(data, node) {
+  return data.nodeNames[node - 1] ?? `Node ${node}`;
 }
 
 /** Rebuilds texts in order by inserting their numbers into their patterns. */
@@ -109,7 +133,8 @@ function readLines(data) {
     if (kind === 'state') {
       standing = readStanding(texts, data.standings, standings);
       standings += 7;
-      text = describeStanding(standing);
+      if (data.hasDurable === 0) standing.durable = standing.last;
+      text = describeStanding(data, standing);
     }
     if (frame !== 0) {
       if (text === '') {

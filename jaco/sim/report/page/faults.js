@@ -97,6 +97,7 @@ class FaultReader {
       peer: line.peer,
       from: line.at,
       until: line.at,
+      due: line.at,
       line: line.index,
       cuts: [],
       label: '',
@@ -109,9 +110,13 @@ class FaultReader {
   undo(line) {
     const name = this.data.faults[line.amount];
     const swizzle = name === 'swizzle';
-    const place = this.open.findIndex(
-        (fault) =>
-            fault.name === name && (swizzle || fault.node === line.peer));
+    /** @param {FaultSpan} fault */
+    const matches = (fault) =>
+        fault.name === name && (swizzle || fault.node === line.peer);
+    // Times are rounded to microseconds.
+    let place = this.open.findIndex(
+        (fault) => matches(fault) && Math.abs(fault.due - line.at) <= 1);
+    if (place < 0) place = this.open.findIndex(matches);
     if (place < 0) return;
     this.open[place].until = line.at;
     // A "swizzle" fault blocks several links and releases them one at a time,
@@ -148,6 +153,10 @@ function readFaults(data, lines, end) {
     if (line.kind === 'log' && line.node === 0 && last !== undefined &&
         line.text.startsWith('cuts')) {
       last.cuts = readCuts(line.text);
+    }
+    const length = /^lasts (\d+) us$/.exec(line.text)?.[1];
+    if (line.node === 0 && last !== undefined && length !== undefined) {
+      last.due = last.from + Number(length);
     }
   }
   for (const fault of reader.open) {

@@ -22,7 +22,8 @@ const ROLE_COLOURS = {
 function periodTexts({role, term, why}) {
   if (role === 'down') return [`down: ${why}`, 'down'];
   if (role === 'waiting') return ['not a member yet', 'waits'];
-  if (role === 'running') return [role];
+  if (role === 'running' || role === 'finished') return [role];
+  if (term === 0 && role === 'leader') return [role];
   if (role === 'in repair') return ['log in repair', 'repair'];
   return [`${role} \u00b7 term ${term}`, `term ${term}`, `${term}`];
 }
@@ -146,7 +147,7 @@ function drawLog(brush, run, layout, node, range) {
     drawLogStep(brush, lane, range, now, drawn, x + width - drawn);
     drawn = x + width;
   }
-  if (lane.disk - lane.log < 20) return;
+  if (lane.disk - lane.log < 20 || run.data.hasLog === 0) return;
   labelLog(brush, layout, lane, own, first, xOf(layout, run.end));
 }
 
@@ -210,10 +211,11 @@ function drawLaneName(brush, run, layout, view, node) {
       accused   ? 'bad' :
           muted ? 'heartbeat' :
                   'ink',
-      `Node ${node}`, 20, (lane.role + lane.members) / 2);
+      nodeName(run.data, node), 20, (lane.role + lane.members) / 2);
   if (lane.disk - lane.log < 20) return;
   brush.font(10.5);
-  brush.text('dim', 'log', 20, (lane.log + lane.disk) / 2);
+  const caption = run.data.nodeNames.length > 0 ? `node ${node}` : 'log';
+  brush.text('dim', caption, 20, (lane.log + lane.disk) / 2);
   brush.text('dim', 'disk', 20, (lane.disk + lane.end) / 2 + 1);
 }
 

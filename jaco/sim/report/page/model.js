@@ -21,7 +21,7 @@
 /**
  * @typedef {{
  *   name: string, node: number, peer: number, from: number, until: number,
- *   line: number, cuts: [number, number][], label: string,
+ *   due: number, line: number, cuts: [number, number][], label: string,
  * }} FaultSpan
  */
 

@@ -167,17 +167,17 @@ function stateAt(run, line, node) {
 function nodeRow(run, line, node) {
   const {role, standing} = stateAt(run, line, node);
   const row = make('tr', '', line.node === node ? 'touched' : '');
+  const label = [node, run.data.nodeNames[node - 1] ?? []].flat().join(' ');
   const name =
-      make('td', `${node} ${role === 'waiting' ? 'waits' : role}`, 'role');
+      make('td', `${label} ${role === 'waiting' ? 'waits' : role}`, 'role');
   name.style.setProperty(
       '--colour', `var(--${(ROLE_COLOURS[role] ?? ['soft'])[0]})`);
   row.append(name);
   if (standing === null) return row;
-  const {term, last, durable, commit, applied} = standing;
-  for (const value of [term, last, durable, commit, applied]) {
-    row.append(make('td', `${value}`));
+  for (const field of standingFields(run.data)) {
+    row.append(make('td', `${standing[field]}`));
   }
-  if (durable < last) row.children[3].className = 'behind';
+  if (standing.durable < standing.last) row.children[3].className = 'behind';
   return row;
 }
 
@@ -211,7 +211,7 @@ function memberRows(run, line) {
 /** @param {Run} run @param {Line} line */
 function showNodes(run, line) {
   const head = make('tr', '');
-  for (const name of ['node', 'term', 'last', 'durable', 'commit', 'applied']) {
+  for (const name of ['node', ...standingFields(run.data)]) {
     head.append(make('th', name));
   }
   const rows = [head];

@@ -80,7 +80,8 @@ function electionMoments(run) {
         line: line.index,
         bad: false,
         nodes: [],
-        text: `Node ${line.node} leads term ${line.standing?.term}`,
+        text: `Node ${line.node} leads` +
+            (line.standing?.term ? ` term ${line.standing.term}` : ''),
       }));
 }
 
@@ -145,6 +146,30 @@ function lossMoments(run) {
 }
 
 /**
+ * Returns the moments when a server restarted in a lower term than it had
+ * reached.
+ * @param {Run} run @returns {Moment[]}
+ */
+function termMoments(run) {
+  return run.standings.flatMap((own) => {
+    const known = own.filter(({standing}) => standing?.role !== 'running');
+    return known.flatMap((line, i) => {
+      const before = known[i - 1]?.standing?.term ?? 0;
+      const term = line.standing?.term ?? before;
+      if (term >= before || line.standing?.role === 'no member') return [];
+      return [{
+        at: line.at,
+        line: line.index,
+        nodes: [line.node],
+        bad: run.data.violation !== undefined,
+        text: `Node ${line.node} is back in term ${term}, ` +
+            `after it had reached term ${before}`,
+      }];
+    });
+  });
+}
+
+/**
  * Returns the responses to clients as moments, if the run has only a few.
  * @param {Run} run @returns {Moment[]}
  */
@@ -173,6 +198,7 @@ function readMoments(run) {
     ...electionMoments(run),
     ...faultMoments(run),
     ...lossMoments(run),
+    ...termMoments(run),
     ...clientMoments(run),
   ].sort((a, b) => a.at - b.at || a.line - b.line);
 }
@@ -185,8 +211,8 @@ function accusedNodes(run) {
     const node = run.lines[run.lines.length - 1]?.node ?? 0;
     return node === 0 ? [] : [node];
   }
-  return [...detail.matchAll(/\bnode (\d+)/g)]
-      .map((found) => +found[1])
+  return [...detail.matchAll(/\bnodes? (\d+)(?: and (\d+))?/g)]
+      .flatMap((found) => [+found[1], +found[2]])
       .filter((node) => node >= 1 && node <= run.data.nodes);
 }
 
@@ -242,7 +268,12 @@ function serverStory(run, moments) {
     return !servers.includes(moment) && (concerns || own.includes(moment));
   });
   const room = STORY_MAX - servers.length;
-  return [...servers, ...others.slice(-room)];
+  // Both elections of a term with two leaders belong to the story, however
+  // early the first one was.
+  const term = /lead in term (\d+)/.exec(run.data.violation?.detail ?? '')?.[1];
+  const elections =
+      moments.filter(({text}) => text.endsWith(` leads term ${term}`));
+  return [...new Set([...elections, ...servers, ...others.slice(-room)])];
 }
 
 /**
