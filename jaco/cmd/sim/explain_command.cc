@@ -92,8 +92,7 @@ class ExplainCommand final : public Command {
 int ExplainCommand::Run() {
   const auto scenario = scenario_.Load();
   if (!scenario.ok()) return UsageError(scenario.status().message());
-  auto filter =
-      filter_.Filter(scenario->options.servers + scenario->options.spares);
+  auto filter = filter_.Filter(program_.subject.CountNodes(scenario->options));
   if (!filter.ok()) return UsageError(filter.status().message());
   if (filter->kinds.empty()) filter->kinds = TellingKinds();
   LastLines last(static_cast<size_t>(lines_), *filter);

@@ -160,8 +160,10 @@ int HuntCommand::Run() {
   result.interrupted = cmd::Interruption() != 0;
   progress_.Clear();
   PrintEnd(result);
-  return result.failures.empty() ? kOk
-                                 : ExitCodeOf(result.failures.front().outcome);
+  if (!result.failures.empty()) {
+    return ExitCodeOf(result.failures.front().outcome);
+  }
+  return result.MissedGoals().empty() ? kOk : kLiveness;
 }
 
 bool HuntCommand::OnProgress(const HuntResult& so_far) {
@@ -262,6 +264,8 @@ void HuntCommand::PrintEnd(const HuntResult& result) {
   if (situations_)
     std::fputs(SituationsText(result.situations).c_str(), stdout);
   if (result.failures.size() > 1) PrintCauses(GroupByCause(result.failures));
+  // A failure ends a hunt too early to judge its goals.
+  if (result.failures.empty()) PrintGoals(result);
   PrintRates(result, stdout);
   const std::string shrink =
       result.failures.empty()

@@ -104,7 +104,8 @@ int ReportCommand::Write(const Scenario& scenario, const RunResult& result,
                          const RunRecord& record) const {
   const RunHeading heading{.name = scenario_.Name(),
                            .version = std::string(kVersion),
-                           .command = scenario_.Reproduction()};
+                           .command = scenario_.Reproduction(),
+                           .node_names = program_.subject.node_names()};
   const absl::Status saved =
       SaveText(ReportPage(RunJson(heading, scenario, result, record)), out_);
   if (!saved.ok()) return UsageError(saved.message());

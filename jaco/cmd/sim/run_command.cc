@@ -84,7 +84,7 @@ int RunCommand::Run() {
   const auto scenario = scenario_.Load();
   if (!scenario.ok()) return UsageError(scenario.status().message());
   const auto filter =
-      filter_.Filter(scenario->options.servers + scenario->options.spares);
+      filter_.Filter(program_.subject.CountNodes(scenario->options));
   if (!filter.ok()) return UsageError(filter.status().message());
   if (filter_.given() && !trace_) {
     return UsageError(

@@ -2,10 +2,12 @@
 
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "jaco/sim/option_fields.h"
@@ -43,17 +45,20 @@ absl::Status ApplyFaults(const std::string& text, const std::string& value,
 }
 
 absl::Status UnknownOption(const std::string& text, const std::string& name,
-                           absl::Span<const CustomOption> custom) {
-  std::string names;
-  for (const CustomOption& known : custom) {
-    absl::StrAppend(&names, " ", known.name);
-  }
-  for (const OptionField& known : OptionFields()) {
-    absl::StrAppend(&names, " ", known.name);
+                           absl::Span<const CustomOption> custom,
+                           absl::Span<const std::string> supported) {
+  std::vector<std::string> names;
+  for (const CustomOption& known : custom) names.push_back(known.name);
+  names.insert(names.end(), supported.begin(), supported.end());
+  if (supported.empty()) {
+    for (const OptionField& known : OptionFields()) {
+      names.emplace_back(known.name);
+    }
+    names.push_back(FaultKindNames());
   }
   return absl::InvalidArgumentError(
       absl::StrCat("--set ", text, ": unknown option ", name,
-                   "; valid options:", names, " ", FaultKindNames()));
+                   "; valid options: ", absl::StrJoin(names, " ")));
 }
 
 absl::StatusOr<int64_t> ParseOptionValue(const std::string& text,
@@ -73,7 +78,8 @@ absl::StatusOr<int64_t> ParseOptionValue(const std::string& text,
 }  // namespace
 
 absl::Status ApplySetting(const std::string& text, SwarmOptions& options,
-                          absl::Span<const CustomOption> custom) {
+                          absl::Span<const CustomOption> custom,
+                          absl::Span<const std::string> supported) {
   const TextPair parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
   if (const auto kind = FaultKindOf(parts.first); kind.has_value()) {
     return ApplyFaults(text, parts.second, options.FaultsOf(*kind));
@@ -85,7 +91,8 @@ absl::Status ApplySetting(const std::string& text, SwarmOptions& options,
     return value.status();
   }
   const OptionField* field = FindOptionField(parts.first);
-  if (field == nullptr) return UnknownOption(text, parts.first, custom);
+  if (field == nullptr)
+    return UnknownOption(text, parts.first, custom, supported);
   if (field->name == "walk") {
     return absl::InvalidArgumentError(absl::StrCat(
         "--set ", text, ": use --walk, which also sets related options"));

@@ -88,7 +88,9 @@ int ShrinkCommand::Run() {
   const absl::Status begun = search_.Begin(search, *scenario);
   if (!begun.ok()) return UsageError(begun.message());
   if (place == Place::kFree) Save(search, {}).IgnoreError();
-  const ShrinkResult shrunk = Shrink(search);
+  const ShrinkResult shrunk = program_.subject.HasSlowRuns()
+                                  ? ShrinkWithFewRuns(search)
+                                  : Shrink(search);
   progress.Clear();
   saved_ = simpler || shrunk.minimal || place != Place::kFile;
   const absl::Status saved = saved_ ? Save(search, shrunk) : absl::OkStatus();

@@ -131,7 +131,10 @@ int TestCommand::Search(HuntOptions options) const {
              [](const HuntResult&) { return cmd::Interruption() == 0; });
     PrintRates(result, stdout);
     if (cmd::Interruption() != 0) return Stop(result);
-    if (result.failures.empty()) break;
+    if (result.failures.empty()) {
+      if (finds_.empty() && !PrintGoals(result)) return kLiveness;
+      break;
+    }
     const SeedReport& failure = result.failures.front();
     if (finds_.empty() || IsWanted(failure)) Print(failure);
     if (finds_.empty()) return ExitCodeOf(failure.outcome);

@@ -108,7 +108,14 @@ void WorldArguments::AddTo(cmd::CommandParser& parser) {
            "Inject a bug: make one in this many syncs succeed without syncing")
       .Between(uint64_t{1}, uint64_t{1'000'000})
       .LastValueWins();
-  if (!program_.subject.IsCluster()) return;
+  if (!program_.subject.IsCluster()) {
+    parser
+        .Add("--ignore", &ignore_,
+             "Ignore violations of this check, so that a known weakness does "
+             "not hide others. May be repeated")
+        .OneWord();
+    return;
+  }
   parser
       .Add("--rocksdb", &rocksdb_,
            "Keep state in RocksDB (true) or in memory (false)")
@@ -132,7 +139,8 @@ absl::Status WorldArguments::Check(uint64_t seed) const {
   any.servers = servers_.value_or(1);
   absl::Status status;
   for (const std::string& text : set_) {
-    status.Update(ApplySetting(text, any, program_.subject.custom_options()));
+    status.Update(ApplySetting(text, any, program_.subject.custom_options(),
+                               program_.subject.supported_options()));
   }
   if (!status.ok()) return status;
   if (any.servers + any.spares > kNodesMax) return CheckOptions(any);
@@ -167,6 +175,7 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   options.rocksdb = rocksdb_.value_or(options.rocksdb);
   options.keys = keys_.value_or(options.keys);
   options.clients = clients_.value_or(options.clients);
+  options.ignored_checks.insert(ignore_.begin(), ignore_.end());
   options.lying_disk_one_in = lying_disk_.value_or(0);
   if (seconds_.has_value()) options.fault_time = Seconds(*seconds_);
   for (const std::string& text : set_) {
@@ -209,6 +218,9 @@ std::string WorldArguments::Text() const {
   add("--lying-disk", lying_disk_);
   for (const std::string& set : set_) {
     absl::StrAppend(&text, " --set ", ShellWord(set));
+  }
+  for (const std::string& check : ignore_) {
+    absl::StrAppend(&text, " --ignore ", ShellWord(check));
   }
   if (walk_) text += " --walk";
   if (with_jobs_) text += " --with-jobs";
@@ -260,6 +272,12 @@ absl::StatusOr<Scenario> ScenarioArguments::Load() const {
   if (status.ok() && scenario->exec && program_.subject.IsCluster()) {
     return absl::InvalidArgumentError(absl::StrCat(
         file_, ": it is for an external server; name the server with --exec"));
+  }
+  if (status.ok() && scenario->system &&
+      program_.subject.node_names().empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        file_,
+        ": it is for a system of programs; name its file with --system"));
   }
   if (status.ok()) {
     status =

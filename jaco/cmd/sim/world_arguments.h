@@ -47,6 +47,7 @@ class WorldArguments {
   std::optional<int> clients_;
   std::optional<uint64_t> lying_disk_;
   std::vector<std::string> set_;  // Each is "name=value".
+  std::vector<std::string> ignore_;
   bool walk_ = false;
 };
 

@@ -22,6 +22,42 @@ OPERATIONS = 'kv-write kv-cas kv-read log-send log-send log-poll'.split()
 SCENARIO = 'seed: 1 exec: true options { servers: 1 }\n' + ''.join(
     f'operation {{ at_us: {1000 * i} what: "{what}" }}\n'
     for i, what in enumerate(OPERATIONS))
+STUCK_REPLICA = """
+from jaco_node import Node, send, serve
+class Stuck(Node):
+  def __init__(self, init):
+    super().__init__(init)
+    entries = [[1, 1]] * (self.id == 'n1')
+    send('sim', 'raft_state', role='follower', term=1, commit=len(entries),
+         log_from=1, entries=entries)
+  def on_read(self, src, body):
+    send(src, 'error', in_reply_to=body['msg_id'], code=20)
+  def on_write(self, src, body):
+    send(src, 'write_ok', in_reply_to=body['msg_id'])
+  on_cas = on_read
+serve(Stuck, workloads=['kv'])
+"""
+NUMBERED_MESSAGES = """
+from jaco_node import Node, send, serve
+class Numbered(Node):
+  sent, last = 0, None
+  def __init__(self, init):
+    super().__init__(init)
+    self.on_timer('sim', {})
+  def on_timer(self, src, body):
+    self.sent += 1
+    send('n2' if self.id == 'n1' else 'n1', 'part', n=self.sent)
+    send('sim', 'set_timer', name='next', after_us=20000)
+  def on_part(self, src, body):
+    assert self.last in (None, body['n'] - 1), 'a gap'
+    self.last = body['n']
+  def on_disconnected(self, src, body):
+    self.last = None
+  def on_read(self, src, body):
+    send(src, body['type'] + '_ok', in_reply_to=body['msg_id'])
+  on_write = on_read
+serve(Numbered, workloads=['register'], features=['reset', 'streams'])
+"""
 
 
 def scripted(code):
@@ -114,7 +150,7 @@ class ExecCommandTest(unittest.TestCase):
 
   def test_shell_syntax(self):
     server = scripted('assert os.environ["A"] == "1"')
-    for prefix in 'A=1 ', 'cd "/" && env A=1 ', 'export A=1; ':
+    for prefix in 'A=1 ', 'cd "/" && env A=1 ', 'export A=1; ', 'exec env A=1 ':
       self.sim(0, 'run --scenario one --exec', prefix + server)
 
   def test_request_can_be_forwarded_with_its_envelope(self):
@@ -134,6 +170,11 @@ class ExecCommandTest(unittest.TestCase):
   def test_option_without_effect(self):
     self.assertIn('snapshot_entries has no effect', self.sim(
         1, 'run --seed 1 --set snapshot_entries=777 --exec', REGISTER))
+
+  def test_unknown_option_lists_only_those_with_an_effect(self):
+    output = self.sim(1, 'run --seed 1 --set x=1 --exec', REGISTER)
+    self.assertRegex(output, 'skip_fsync.* loss_ppm .* partition ')
+    self.assertNotRegex(output, 'snapshot_entries|ambush')
 
   def test_server_that_cannot_start(self):
     for server, text in (('./missing', 'not found'), ('', 'must name'),
@@ -156,6 +197,33 @@ class ExecCommandTest(unittest.TestCase):
     self.fails('send("sim", "init_ok", at=time.time())', 'not deterministic')
     self.fails('send("sim", "raft_state", role="leader", term=9 - len(body))',
                'monotonicity')
+
+  def test_a_disk_error_does_not_excuse_a_memory_error(self):
+    pathlib.Path('one').write_text(
+        SCENARIO + 'fault { kind: "no-room" node: 1 length_us: 1500 }')
+    fill = 'import jaco_node\njaco_node.send("disk", "append", path="a", data="AA==")\n' \
+        'sys.stdout.flush()\n"code" in sys.stdin.readline() and '
+    self.fails(fill + 'sys.exit(1)', 'passed', 0)
+    self.fails(fill + 'os.kill(os.getpid(), 11)', 'server_failed.*signal 11')
+
+  def test_a_replica_must_catch_up(self):
+    pathlib.Path('one').write_text(
+        'seed: 1 exec: true ignore: "linearizability" options { servers: 2 }')
+    pathlib.Path('stuck.py').write_text(STUCK_REPLICA)
+    output = self.sim(4, 'run --scenario one --exec', f'{sys.executable} -S stuck.py')
+    self.assertRegex(output, r'(?s)node 1: follower term=1 last=1 commit=1 .*settle')
+
+  def test_streams_have_no_silent_gaps(self):
+    pathlib.Path('gaps.py').write_text(NUMBERED_MESSAGES)
+    hunt = ('hunt --seeds 1..10 --servers 2 --clients 1 --seconds 3 --ignore '
+            'linearizability --set partition=1s/200ms --set reset=500ms/1ms')
+    server = f'--exec={sys.executable} -S gaps.py'
+    self.sim(0, hunt, server)
+    self.assertIn('a gap', self.sim(3, hunt + ' --set peer_streams=0', server))
+
+  def test_kills_without_power_losses(self):
+    self.sim(0, 'hunt --seeds 3..12 --seconds 4 --set skip_fsync=1 '
+             '--set power_loss=0 --set disk-error=off --exec', REGISTER)
 
   def test_killed_simulator_leaves_no_process(self):
     # The node and its child hold the FIFO open for as long as they live.

@@ -99,6 +99,11 @@ void ExecNode::OnFrame(env::PeerId /*from*/, absl::string_view frame) {
   RunTurn(frame);
 }
 
+void ExecNode::OnPeerDown(env::PeerId peer) {
+  if (!context_.options.peer_streams) return;
+  Deliver("sim", {{"type", "disconnected"}, {"node", absl::StrCat("n", peer)}});
+}
+
 std::string ExecNode::Envelope(absl::string_view src,
                                const boost::json::object& body) const {
   return absl::StrCat(R"({"src":")", src, R"(","dest":")", id_, R"(","body":)",

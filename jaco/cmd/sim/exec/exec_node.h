@@ -53,7 +53,7 @@ class ExecNode final : public Process, private env::FrameReceiver {
 
  private:
   void OnFrame(env::PeerId from, absl::string_view frame) override;
-  void OnPeerDown(env::PeerId /*peer*/) override {}
+  void OnPeerDown(env::PeerId peer) override;
 
   // Sends `init` unless that has been done.
   void EnsureStarted();

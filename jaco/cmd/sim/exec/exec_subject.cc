@@ -8,7 +8,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "jaco/cmd/sim/exec/exec_clients.h"
 #include "jaco/cmd/sim/exec/exec_node.h"
@@ -24,6 +23,8 @@ constexpr uint64_t kRepeatEveryRuns = 16;
 constexpr absl::string_view kExecOptions[] = {"servers",
                                               "spares",
                                               "copy_on_write",
+                                              "power_loss",
+                                              "peer_streams",
                                               "lying_disk_one_in",
                                               "election_timeout_us",
                                               "heartbeat_interval_us",
@@ -75,13 +76,40 @@ class ExecTrial final : public Trial {
   std::optional<Operation> NextFinalOperation() override {
     return run_.clients.NextFinalOperation();
   }
+  bool IsSettled() override;
   void CheckFinal() override { run_.clients.CheckFinal(); }
 
  private:
   ExecRun run_;
+  // The highest indexes when the final operations had ended.
+  std::optional<Standing> goal_;
 };
 
-void AdjustForExec(SwarmOptions& options) {
+// Every member that reports its Raft state must catch up. With membership
+// changes, the simulator does not know the members.
+bool ExecTrial::IsSettled() {
+  ProcessWorld& world = run_.world;
+  if (world.options().MembersChange()) return true;
+  std::vector<Standing> members;
+  for (NodeNumber node = 1; node <= world.options().servers; ++node) {
+    if (world.corrupted(node)) continue;
+    if (world.process(node) == nullptr) return false;
+    members.push_back(world.standing(node));
+  }
+  if (!goal_.has_value()) {
+    goal_.emplace();
+    for (const Standing& member : members) {
+      goal_->commit = std::max(goal_->commit, member.commit);
+      goal_->applied = std::max(goal_->applied, member.applied);
+    }
+  }
+  return absl::c_all_of(members, [this](const Standing& member) {
+    return !member.has_log ||
+           (member.commit >= goal_->commit && member.applied >= goal_->applied);
+  });
+}
+
+void AdjustForExec(const NodeDescription& server, SwarmOptions& options) {
   // Start from the defaults, so that jaco's own options do not clutter output.
   SwarmOptions plain;
   plain.servers = options.servers;
@@ -93,6 +121,7 @@ void AdjustForExec(SwarmOptions& options) {
   plain.disk = options.disk;
   plain.faults = options.faults;
   plain.custom = options.custom;
+  plain.peer_streams = server.features.contains("streams");
   // This fault recognizes only jaco's messages.
   plain.FaultsOf(FaultKind::kKeepBack) = {};
   if (!IsSlow(options)) {
@@ -111,23 +140,25 @@ void AdjustForExec(SwarmOptions& options) {
 
 Plan ExecPlan(NodePool& pool, Transcript& transcript) {
   const NodeDescription& server = pool.description();
-  return {.name = "an external server",
-          .trades =
-              [&server](const SwarmOptions& options) {
-                return std::vector<ClientKind>{
-                    {"clients", options.clients, options.client_pause,
-                     ExecClients::OperationsOf(server)}};
-              },
-          .begin =
-              [&pool, &transcript](ProcessWorld& world) {
-                return std::make_unique<ExecTrial>(world, pool, transcript);
-              },
-          .adjust = AdjustForExec,
-          .frame_text = DescribeNodeLine,
-          .options = server.options,
-          .membership = server.features.contains("membership"),
-          .corruption = server.features.contains("corruption"),
-          .roaming_clients = true};
+  return {
+      .name = "an external server",
+      .trades =
+          [&server](const SwarmOptions& options) {
+            return std::vector<ClientKind>{{"clients", options.clients,
+                                            options.client_pause,
+                                            ExecClients::OperationsOf(server)}};
+          },
+      .begin =
+          [&pool, &transcript](ProcessWorld& world) {
+            return std::make_unique<ExecTrial>(world, pool, transcript);
+          },
+      .adjust =
+          [&server](SwarmOptions& options) { AdjustForExec(server, options); },
+      .frame_text = DescribeNodeLine,
+      .options = server.options,
+      .membership = server.features.contains("membership"),
+      .corruption = server.features.contains("corruption"),
+      .roaming_clients = true};
 }
 
 // Returns true if a node hung, flooded or broke the protocol. Repeating such a
@@ -154,6 +185,15 @@ absl::StatusOr<std::unique_ptr<ExecSubject>> ExecSubject::Create(
 ExecSubject::ExecSubject(NodePool pool)
     : pool_(std::move(pool)), processes_(ExecPlan(pool_, transcript_)) {}
 
+std::vector<std::string> ExecSubject::supported_options() const {
+  std::vector<std::string> names(std::begin(kExecOptions),
+                                 std::end(kExecOptions));
+  for (const std::string& fault : processes_.SupportedFaults()) {
+    names.push_back(fault);
+  }
+  return names;
+}
+
 Scenario ExecSubject::Draw(uint64_t seed, const SwarmOptions& options) const {
   Scenario scenario = processes_.Draw(seed, options);
   scenario.exec = true;
@@ -161,19 +201,10 @@ Scenario ExecSubject::Draw(uint64_t seed, const SwarmOptions& options) const {
 }
 
 absl::Status ExecSubject::Check(const Scenario& scenario) const {
-  const SwarmOptions defaults;
-  for (const OptionField& field : OptionFields()) {
-    const int64_t value = field.get(scenario.options);
-    if (value == field.get(defaults) || value == field.calm ||
-        absl::c_linear_search(kExecOptions, field.name)) {
-      continue;
-    }
-    return absl::InvalidArgumentError(absl::StrCat(
-        "option ", field.name,
-        " has no effect with --exec; the built-in options that do are: ",
-        absl::StrJoin(kExecOptions, " ")));
-  }
-  return processes_.Check(scenario);
+  absl::Status status =
+      CheckOnlyTheseOptions(scenario.options, kExecOptions, "--exec");
+  status.Update(processes_.Check(scenario));
+  return status;
 }
 
 RunResult ExecSubject::Run(const Scenario& scenario, Observer* observer,

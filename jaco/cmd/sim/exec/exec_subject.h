@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -29,6 +30,7 @@ class ExecSubject final : public Subject {
   absl::Span<const CustomOption> custom_options() const override {
     return processes_.custom_options();
   }
+  std::vector<std::string> supported_options() const override;
   SwarmOptions DrawOptions(uint64_t seed) const override {
     return processes_.DrawOptions(seed);
   }

@@ -153,7 +153,8 @@ NodeDescription ParseHelloOk(const LineField& body) {
   body["workloads"].Require(!node.workloads.empty(),
                             "an array with register, kv or log");
   for (const LineField& name : body["features"].Elements()) {
-    node.features.emplace(name.OneOf({"reset", "membership", "corruption"}));
+    node.features.emplace(
+        name.OneOf({"reset", "membership", "corruption", "streams"}));
   }
   for (const LineField& option : body["options"].Members()) {
     node.options.push_back(ParseOptionDeclaration(option));

@@ -22,6 +22,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/base/check.h"
 #include "jaco/cmd/sim/exec/node_line.h"
+#include "jaco/cmd/sim/runner/program_exit.h"
 #include "jaco/cmd/sim/runner/words.h"
 
 namespace jaco::sim {
@@ -62,9 +63,8 @@ int SpawnShell(std::string script, const std::vector<int>& streams, pid_t group,
 // Returns true if `exec` can run `command`, so that the simulator sees the
 // signal that kills the program. It cannot run assignments, lists or pipelines.
 bool IsPlainCommand(absl::string_view command) {
-  if (absl::StrContains(command.substr(0, command.find(' ')), '=')) {
-    return false;
-  }
+  const absl::string_view first = command.substr(0, command.find(' '));
+  if (first == "exec" || absl::StrContains(first, '=')) return false;
   char quote = 0;
   for (size_t i = 0; i < command.size(); ++i) {
     const char c = command[i];
@@ -104,21 +104,6 @@ ssize_t ReadAvailable(int fd, std::string& text) {
   const ssize_t size = read(fd, buffer, sizeof(buffer));
   if (size > 0) text.append(buffer, static_cast<size_t>(size));
   return size;
-}
-
-// Returns the line that most likely says why a program died. Go, Rust and Java
-// print it before the stack trace. Most other languages print it last.
-absl::string_view FatalLineOf(absl::string_view log) {
-  absl::string_view last;
-  for (const absl::string_view line :
-       absl::StrSplit(log, '\n', absl::SkipWhitespace())) {
-    for (const char* start :
-         {"panic: ", "fatal error: ", "thread '", "Exception in thread "}) {
-      if (absl::StartsWith(line, start)) return line;
-    }
-    last = line;
-  }
-  return last;
 }
 
 }  // namespace
@@ -245,13 +230,12 @@ absl::Status NodeProgram::CheckRunning() {
   DrainStderr();
   if (!exited) return absl::OkStatus();
   pid_ = 0;
-  const std::string reason = Excerpt(FatalLineOf(log_));
-  return absl::AbortedError(
-      absl::StrCat(WIFSIGNALED(status)
-                       ? absl::StrCat("crashed with signal ", WTERMSIG(status),
-                                      ", ", strsignal(WTERMSIG(status)))
-                       : absl::StrCat("exited with code ", WEXITSTATUS(status)),
-                   reason.empty() ? "" : ": ", reason));
+  const absl::string_view reason = FatalLineOf(log_);
+  return absl::Status(IsProgramError(status, reason)
+                          ? absl::StatusCode::kInternal
+                          : absl::StatusCode::kAborted,
+                      absl::StrCat(ExitText(status), reason.empty() ? "" : ": ",
+                                   Excerpt(reason)));
 }
 
 absl::Status NodeProgram::ExplainClosedOutput() {

@@ -66,7 +66,8 @@ class NodeProgram {
   // Waits until some bytes can be written or read, and transfers them.
   absl::Status Transfer();
   void DrainStderr();
-  // Returns kAborted if the program has exited.
+  // Returns kAborted if the program has exited, or kInternal if it has crashed
+  // in a way that no fault excuses.
   absl::Status CheckRunning();
   absl::Status ExplainClosedOutput();
   absl::Status ExplainTimeout();

@@ -28,7 +28,8 @@ absl::Status ReportedRaft::Update(uint64_t node, const RaftStateLine& line,
                .term = state.term,
                .last = state.last_index,
                .commit = state.commit,
-               .applied = state.applied};
+               .applied = state.applied,
+               .has_durable = false};
   return absl::OkStatus();
 }
 

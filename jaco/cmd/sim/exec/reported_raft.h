@@ -25,7 +25,7 @@ class ReportedRaft {
  private:
   uint64_t snapshot_index_ = 0;
   std::map<uint64_t, RaftLogEntry> log_;
-  Standing standing_{.role = "running"};
+  Standing standing_{.role = "running", .has_log = false};
 };
 
 }  // namespace jaco::sim

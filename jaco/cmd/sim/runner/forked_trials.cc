@@ -51,10 +51,12 @@ std::vector<Verdict> ForkedTrials::Run(size_t count, Maker make,
   if (count == 0 || stop_()) return {};
   const auto run = [&](uint64_t number) {
     const std::optional<TrialSpec> trial = make(number);
-    if (!trial.has_value()) return SeedReport{.seed = number};
-    return MakeReport(
-        number,
-        subject_.Run(trial->scenario, /*observer=*/nullptr, trial->last_event));
+    // Not every subject can do without some of its nodes.
+    if (!trial.has_value() || !subject_.Check(trial->scenario).ok()) {
+      return SeedReport{.seed = number};
+    }
+    return MakeReport(number,
+                      subject_.RunVariant(trial->scenario, trial->last_event));
   };
   InOrder verdicts(count, wanted);
   const auto take = [&verdicts](const SeedReport& report) {
@@ -63,14 +65,16 @@ std::vector<Verdict> ForkedTrials::Run(size_t count, Maker make,
                           .events = report.events,
                           .simulated = Nanoseconds(report.simulated_ns)});
   };
-  RunNumbered({.first = 0,
-               .last = count - 1,
-               .jobs = jobs_,
-               // A single run is used to confirm the original failure, so it
-               // gets the full time limit.
-               .seconds_max = count == 1 ? kSeedSecondsMax : kTrialSecondsMax,
-               .run = run},
-              take, [this] { return !stop_(); });
+  RunNumbered(
+      {.first = 0,
+       .last = count - 1,
+       .jobs = jobs_,
+       // A single run is used to confirm the original failure, so it
+       // gets the full time limit.
+       .seconds_max = count == 1 || subject_.HasSlowRuns() ? kSeedSecondsMax
+                                                           : kTrialSecondsMax,
+       .run = run},
+      take, [this] { return !stop_(); });
   return std::move(verdicts).Known();
 }
 

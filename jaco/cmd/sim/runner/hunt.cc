@@ -32,9 +32,20 @@ class FirstMissing {
 
 }  // namespace
 
+std::vector<std::string> HuntResult::MissedGoals() const {
+  std::vector<std::string> missed;
+  for (const auto& [name, runs] : goals) {
+    if (runs == 0) missed.push_back(name);
+  }
+  return missed;
+}
+
 void Add(const SeedReport& report, HuntResult* result) {
   ++result->seeds;
   CountRun(report.situations, result->situations);
+  for (const auto& [name, reached] : report.goals) {
+    result->goals[name] += reached ? 1 : 0;
+  }
   result->events += report.events;
   result->operations += report.operations;
   result->crashes += report.crashes;

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,9 @@ struct HuntResult {
   bool interrupted = false;  // Whether the hunt stopped before its last seed.
   std::vector<SeedReport> failures;  // `Hunt` sorts these by seed.
   SituationCounts situations;        // The number of runs that reached each.
+  std::map<std::string, uint64_t> goals;  // The same for RunResult::goals.
+
+  std::vector<std::string> MissedGoals() const;
 };
 
 // Adds one run to the totals.

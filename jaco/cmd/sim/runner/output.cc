@@ -20,10 +20,17 @@ std::string FailureJson(const SeedReport& report, const Reproduction& again) {
                       ",\"reproduce\":", JsonString(again(report.seed)), "}");
 }
 
-long long PerSecond(uint64_t count, int64_t ns) {
-  const auto wall = static_cast<__int128>(ns > 0 ? ns : 1);
-  return static_cast<long long>(static_cast<__int128>(count) * 1'000'000'000 /
-                                wall);
+// Formats `count` for each `unit` of `ns`, with two decimals if it is small.
+std::string RatioText(uint64_t count, int64_t ns, int64_t unit) {
+  const auto hundredths = static_cast<uint64_t>(static_cast<__int128>(count) *
+                                                unit * 100 / (ns > 0 ? ns : 1));
+  if (hundredths >= 1000) return absl::StrCat(hundredths / 100);
+  return absl::StrCat(hundredths / 100, ".",
+                      absl::Dec(hundredths % 100, absl::kZeroPad2));
+}
+
+std::string PerSecond(uint64_t count, int64_t ns) {
+  return RatioText(count, ns, 1'000'000'000);
 }
 
 }  // namespace
@@ -50,6 +57,11 @@ std::string ResultJson(const HuntResult& result, const Reproduction& again) {
                     ",\"failures\":", cause.failures.size(),
                     ",\"first\":", cause.failures.front().seed, "}");
   }
+  std::string goals;
+  for (const auto& [name, runs] : result.goals) {
+    absl::StrAppend(&goals, goals.empty() ? "" : ",", JsonString(name), ":",
+                    runs);
+  }
   return absl::StrCat(
       "{\"seeds\":", result.seeds, ",\"events\":", result.events,
       ",\"simulated_seconds\":", SecondsText(result.simulated_ns),
@@ -62,7 +74,8 @@ std::string ResultJson(const HuntResult& result, const Reproduction& again) {
       result.situations.empty()
           ? ""
           : ",\"situations\":" + SituationsJson(result.situations),
-      ",\"hash\":\"", absl::Hex(result.hash, absl::kZeroPad16), "\"}");
+      goals.empty() ? "" : ",\"sometimes\":{" + goals + "}", ",\"hash\":\"",
+      absl::Hex(result.hash, absl::kZeroPad16), "\"}");
 }
 
 void PrintFailure(const SeedReport& report, const std::string& again,
@@ -113,18 +126,32 @@ std::string RatesText(const HuntResult& result) {
                       result.failures.size(), " failed");
 }
 
+bool PrintGoals(const HuntResult& result) {
+  for (const auto& [name, runs] : result.goals) {
+    if (runs == 0) continue;
+    std::printf("sometimes: %llu of %llu runs reached \"%s\"\n",
+                static_cast<unsigned long long>(runs),
+                static_cast<unsigned long long>(result.seeds), name.c_str());
+  }
+  const std::vector<std::string> missed = result.MissedGoals();
+  for (const std::string& name : missed) {
+    std::printf("FAILED: sometimes: no run reached \"%s\"\n", name.c_str());
+  }
+  return missed.empty();
+}
+
 void PrintRates(const HuntResult& result, std::FILE* out) {
   std::fprintf(
       out,
-      "%llu seeds in %s s: %lld seeds/s, %lld events/s, "
-      "simulated:wall %lld:1, %llu operations, %llu crashes, %llu snapshots, "
+      "%llu seeds in %s s: %s seeds/s, %s events/s, "
+      "simulated:wall %s:1, %llu operations, %llu crashes, %llu snapshots, "
       "%llu repairs, %s%zu failed\n",
       static_cast<unsigned long long>(result.seeds),
       SecondsText(result.wall_ns).c_str(),
-      PerSecond(result.seeds, result.wall_ns),
-      PerSecond(result.events, result.wall_ns),
-      static_cast<long long>(result.simulated_ns /
-                             (result.wall_ns > 0 ? result.wall_ns : 1)),
+      PerSecond(result.seeds, result.wall_ns).c_str(),
+      PerSecond(result.events, result.wall_ns).c_str(),
+      RatioText(static_cast<uint64_t>(result.simulated_ns), result.wall_ns, 1)
+          .c_str(),
       static_cast<unsigned long long>(result.operations),
       static_cast<unsigned long long>(result.crashes),
       static_cast<unsigned long long>(result.installs),

@@ -41,6 +41,9 @@ void PrintCauses(const std::vector<Cause>& causes);
 // Returns progress bar text such as "26 seeds/s, 1234 seeds, 2 failed".
 std::string RatesText(const HuntResult& result);
 void PrintRates(const HuntResult& result, std::FILE* out);
+// Prints how many runs reached each goal. Returns false if one was never
+// reached.
+bool PrintGoals(const HuntResult& result);
 
 }  // namespace jaco::sim
 

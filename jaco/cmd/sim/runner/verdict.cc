@@ -133,6 +133,7 @@ SeedReport MakeReport(uint64_t seed, const RunResult& result) {
   report.repairs = result.repairs;
   report.steps = result.steps;
   report.walks = result.walked ? 1 : 0;
+  report.goals = result.goals;
   if (!result.violation.has_value()) return report;
   report.outcome = result.liveness ? Outcome::kLiveness : Outcome::kSafety;
   report.invariant = result.violation->invariant;
@@ -151,7 +152,7 @@ std::string CauseOf(const SeedReport& report) {
   }
   if (report.outcome == Outcome::kSafety &&
       report.invariant != "core_invariants" &&
-      report.invariant != "server_failed") {
+      report.invariant != "server_failed" && report.invariant != "assertion") {
     return report.invariant;
   }
   // Cut off status payloads, which follow the message in arbitrary order.
@@ -166,28 +167,37 @@ std::string CauseOf(const SeedReport& report) {
 }
 
 std::string Encode(const SeedReport& report) {
+  std::string goals;
+  for (const auto& [name, reached] : report.goals) {
+    absl::StrAppend(&goals, reached ? "+" : "-", name, "\v");
+  }
   return absl::StrCat(report.seed, "\t", static_cast<int>(report.outcome), "\t",
                       report.events, "\t", report.simulated_ns, "\t",
                       report.hash, "\t", report.operations, "\t",
                       report.crashes, "\t", report.installs, "\t",
                       report.repairs, "\t", report.steps, "\t", report.walks,
-                      "\t", absl::StrJoin(report.situations, " "), "\t",
-                      report.invariant, "\t", report.detail, "\n");
+                      "\t", absl::StrJoin(report.situations, " "), "\t", goals,
+                      "\t", report.invariant, "\t", report.detail, "\n");
 }
 
 SeedReport DecodeReport(absl::string_view line) {
   const std::vector<std::string> fields =
-      absl::StrSplit(line, absl::MaxSplits('\t', 13));
-  JACO_CHECK(fields.size() == 14);
+      absl::StrSplit(line, absl::MaxSplits('\t', 14));
+  JACO_CHECK(fields.size() == 15);
   SituationCounts situations;
   for (const absl::string_view hits :
        absl::StrSplit(fields[11], ' ', absl::SkipEmpty())) {
     situations.push_back(std::stoull(std::string(hits)));
   }
+  std::map<std::string, bool> goals;
+  for (const absl::string_view goal :
+       absl::StrSplit(fields[12], '\v', absl::SkipEmpty())) {
+    goals.emplace(goal.substr(1), goal.front() == '+');
+  }
   return {.seed = std::stoull(fields[0]),
           .outcome = static_cast<Outcome>(std::stoi(fields[1])),
-          .invariant = fields[12],
-          .detail = fields[13],
+          .invariant = fields[13],
+          .detail = fields[14],
           .events = std::stoull(fields[2]),
           .simulated_ns = std::stoll(fields[3]),
           .hash = std::stoull(fields[4]),
@@ -197,7 +207,8 @@ SeedReport DecodeReport(absl::string_view line) {
           .repairs = std::stoull(fields[8]),
           .steps = std::stoull(fields[9]),
           .walks = std::stoull(fields[10]),
-          .situations = std::move(situations)};
+          .situations = std::move(situations),
+          .goals = std::move(goals)};
 }
 
 }  // namespace jaco::sim

@@ -4,6 +4,7 @@
 #define JACO_CMD_SIM_RUNNER_VERDICT_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -33,7 +34,8 @@ struct SeedReport {
   uint64_t walks = 0;     // Walks that finished within the fault phase.
   // The event during which a crash happened. `Encode` omits this field.
   EventLabel label;
-  SituationCounts situations = {};  // Set only in hunts.
+  SituationCounts situations = {};         // Set only in hunts.
+  std::map<std::string, bool> goals = {};  // See RunResult::goals.
 };
 SeedReport MakeReport(uint64_t seed, const RunResult& result);
 
