@@ -30,6 +30,7 @@ def jaco_sim_test(
         first_seed = 1,
         options = {},
         finds = None,
+        system = None,
         copts = [],
         size = "medium",
         **kwargs):
@@ -52,6 +53,8 @@ def jaco_sim_test(
       finds: for a mistake that is made on purpose: the rule that some seed has
         to break, or "safety", "liveness" or "crash". The test fails when none
         does.
+      system: a system file in this package, whose unmodified programs are
+        simulated instead of srcs. List the files that it mounts in `data`.
       copts: added to the flags for srcs.
       size: as in cc_test.
       **kwargs: handed on to the test, as shard_count, tags and timeout.
@@ -59,18 +62,27 @@ def jaco_sim_test(
     if finds and kwargs.get("shard_count", 1) > 1:
         fail("%s: with `finds` there can be one shard only" % name)
     program = (name[:-len("_test")] if name.endswith("_test") else name) + "_sim"
-    if not srcs and not deps:
-        deps = [Label("//jaco/cmd/sim:cluster_subject")]
-    cc_binary(
-        name = program,
-        testonly = True,
-        srcs = srcs,
-        copts = JACO_COPTS + copts,
-        deps = deps + [Label("//jaco/cmd/sim:subject_main")],
-        tags = kwargs.get("tags"),
-        target_compatible_with = kwargs.get("target_compatible_with"),
-    )
     called = "bazel run //%s:%s --" % (native.package_name(), program)
+    flags = []
+    if system:
+        if srcs or deps:
+            fail("%s: a test with `system` has no srcs or deps" % name)
+        native.alias(name = program, actual = Label("//jaco/cmd/sim/system:system_sim"))
+        flags = ["--system=$(rootpath %s)" % system]
+        called += " --system $(rootpath %s)" % system
+        kwargs["data"] = depset(kwargs.get("data", []) + [system]).to_list()
+    else:
+        if not srcs and not deps:
+            deps = [Label("//jaco/cmd/sim:cluster_subject")]
+        cc_binary(
+            name = program,
+            testonly = True,
+            srcs = srcs,
+            copts = JACO_COPTS + copts,
+            deps = deps + [Label("//jaco/cmd/sim:subject_main")],
+            tags = kwargs.get("tags"),
+            target_compatible_with = kwargs.get("target_compatible_with"),
+        )
     native.sh_test(
         name = name,
         size = size,
@@ -80,7 +92,7 @@ def jaco_sim_test(
             "--first=%d" % first_seed,
             "--seeds=%d" % seeds,
             "'--called=%s'" % called,
-        ] + (["'--finds=%s'" % finds] if finds else []) +
+        ] + flags + (["'--finds=%s'" % finds] if finds else []) +
                [_setting(option, value) for option, value in options.items()],
         **kwargs
     )

@@ -5,13 +5,13 @@
 
 #include <cstdio>
 #include <memory>
-#include <utility>
 #include <vector>
 
-#include "jaco/cmd/sim/exec/exec_main.h"
+#include "jaco/cmd/sim/exec/exec_flags.h"
 #include "jaco/cmd/sim/history_command.h"
 #include "jaco/cmd/sim/main.h"
 #include "jaco/cmd/sim/replay_command.h"
+#include "jaco/cmd/sim/system/system_flags.h"
 #include "jaco/server/crypto/crypto_library.h"
 #include "jaco/sim/cluster/run/simulation.h"
 
@@ -35,9 +35,15 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "Error: %s\n", crypto.ToString().c_str());
     return jaco::sim::UsageExitCode(argc, argv);
   }
-  std::vector<std::unique_ptr<jaco::sim::Command>> more;
-  more.push_back(jaco::sim::MakeHistoryCommand());
-  more.push_back(jaco::sim::MakeReplayCommand());
-  return jaco::sim::MainWithExec(argc, argv, jaco::sim::ClusterSubject(),
-                                 std::move(more));
+  namespace sim = jaco::sim;
+  const sim::ClusterSubject clusters;
+  const auto more = [](const sim::Subject& subject) {
+    std::vector<std::unique_ptr<sim::Command>> commands;
+    if (!subject.IsCluster()) return commands;
+    commands.push_back(sim::MakeHistoryCommand());
+    commands.push_back(sim::MakeReplayCommand());
+    return commands;
+  };
+  return sim::MainWithSubjectFlags(
+      argc, argv, {sim::ExecFlags(), sim::SystemFlags()}, &clusters, more);
 }

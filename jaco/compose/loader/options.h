@@ -44,6 +44,7 @@ struct ProjectOptions {
   std::vector<std::string> profiles;
   std::string directory;
   std::string name;
+  bool needs_images = true;  // If false, a service may have no image.
 };
 
 }  // namespace jaco::compose

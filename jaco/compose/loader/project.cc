@@ -178,14 +178,14 @@ void CompleteBuild(const Document& document, Value& build) {
   }
 }
 
-void CompleteServices(const Scope& scope, Value& services) {
+void CompleteServices(const Scope& scope, bool needs_images, Value& services) {
   // After an error, an image may be missing only as a consequence.
   const bool complete = scope.document.reading().ok();
   for (Value& service : services.items) {
     InlineEnvFiles(scope, service);
     if (Value* build = Find(service, "build")) {
       CompleteBuild(scope.document, *build);
-    } else if (complete && TextAt(service, "image").empty() &&
+    } else if (needs_images && complete && TextAt(service, "image").empty() &&
                Find(service, "provider") == nullptr) {
       scope.document.Refuse(service.line, "service ", Quoted(service.name),
                             " has no image");
@@ -199,14 +199,16 @@ void RequireUtf8(const Document& document, const Value& value) {
   for (const Value& item : value.items) RequireUtf8(document, item);
 }
 
-Project Completed(const Scope& scope, Names profiles, Value project) {
+Project Completed(const Scope& scope, const ProjectOptions& options,
+                  Value project) {
+  Names profiles = options.profiles;
   const Document& document = scope.document;
   if (profiles.empty())
     profiles = SplitSetting(scope.variables, "COMPOSE_PROFILES", ",");
   Value& services = MapAt(project, "services");
   const std::set<std::string> inactive =
       ApplyProfiles(document, profiles, services);
-  CompleteServices(scope, services);
+  CompleteServices(scope, options.needs_images, services);
   ResolveDependencies(document, inactive, project);
   Value unused = ResolveResources(document, project);
   RequireUtf8(document, unused);
@@ -259,7 +261,7 @@ Project LoadProject(const Document& document, const ProjectOptions& options,
   project.line = document.reading().StartOf(paths[0]);
   SetDefault(project, "name", name);
   if (document.reading().aborted()) return {};
-  Project completed = Completed(scope, options.profiles, std::move(project));
+  Project completed = Completed(scope, options, std::move(project));
   completed.is_named = is_named;
   return completed;
 }

@@ -1,0 +1,65 @@
+// Collects the operations and assertions that the programs of a run print.
+
+#ifndef JACO_JACO_CMD_SIM_SYSTEM_HISTORY_CLIENT_HISTORY_H_
+#define JACO_JACO_CMD_SIM_SYSTEM_HISTORY_CLIENT_HISTORY_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "jaco/cmd/sim/system/history/history_checker.h"
+#include "jaco/sim/trace.h"
+
+namespace jaco::sim {
+
+class ClientHistory {
+ public:
+  // `trace` and `findings` must outlive the history.
+  ClientHistory(absl::string_view checker, std::vector<std::string> node_names,
+                Trace& trace, Findings& findings);
+
+  // Takes a line that a program of `node` has printed. Returns kInvalidArgument
+  // if it does not fit the history or the checker.
+  absl::Status Add(NodeNumber node, ClientLine line, Instant now);
+  void CheckFinal();
+
+  // Returns true if a checker has seen a success, or an assertion was
+  // evaluated.
+  bool has_checked() const { return has_checked_; }
+  uint64_t invoked() const { return operations_.size(); }
+  uint64_t succeeded() const { return succeeded_; }
+  const std::map<std::string, bool>& goals() const { return goals_; }
+
+  // Returns the history as Jepsen stores it and Elle reads it: one EDN map for
+  // each line.
+  std::string ToEdn() const;
+
+ private:
+  absl::Status Invoke(std::string track, ClientLine line, Instant now);
+  absl::Status Complete(const std::string& track, ClientLine line, Instant now);
+  void Assert(NodeNumber node, const ClientLine& line);
+  // Returns the node that the operation names, or kWorld.
+  NodeNumber ServerOf(const ClientOperation& operation) const;
+
+  const std::vector<std::string> node_names_;
+  Trace& trace_;
+  Findings& findings_;
+  std::deque<ClientOperation> operations_;
+  const std::unique_ptr<HistoryChecker> checker_;
+  std::map<std::string, ClientOperation*> pending_;  // By track.
+  // The operation of each invocation and completion, in order.
+  std::vector<const ClientOperation*> lines_;
+  std::map<std::string, bool> goals_;
+  uint64_t succeeded_ = 0;
+  bool has_checked_ = false;
+};
+
+}  // namespace jaco::sim
+
+#endif  // JACO_JACO_CMD_SIM_SYSTEM_HISTORY_CLIENT_HISTORY_H_

@@ -1,0 +1,207 @@
+#include "jaco/cmd/sim/system/system_run.h"
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/cmd/sim/system/system_node.h"
+#include "jaco/sim/process/process_faults.h"
+#include "jaco/sim/process/process_world.h"
+#include "jaco/sim/text_trace.h"
+
+namespace jaco::sim {
+namespace {
+
+class SystemTrial final : public Trial {
+ public:
+  SystemTrial(const SystemDescription& system, ProcessWorld& world,
+              const SystemRunOptions& options)
+      : state_{system,
+               world,
+               options.calls,
+               options.core_directory,
+               ClientHistory(system.checker, system.NodeNames(), world.trace(),
+                             world.findings()),
+               RaftChecker(world.findings())} {}
+
+  SystemState& state() { return state_; }
+
+  std::unique_ptr<Process> Start(const ProcessContext& context) override {
+    return std::make_unique<SystemNode>(static_cast<NodeNumber>(context.self),
+                                        state_);
+  }
+  // The clients are programs too, so the simulator makes no calls.
+  void Handle(const Call& /*call*/, Process& /*server*/,
+              Done /*done*/) override {}
+
+ private:
+  SystemState state_;
+};
+
+Plan SystemPlan(const SystemDescription& system,
+                const SystemRunOptions& options) {
+  return {.begin =
+              [&](ProcessWorld& world) {
+                return std::make_unique<SystemTrial>(system, world, options);
+              },
+          .client_nodes =
+              static_cast<int>(system.services.size()) - system.servers()};
+}
+
+class SystemRun {
+ public:
+  SystemRun(const SystemDescription& system, const Scenario& scenario,
+            const SystemRunOptions& options)
+      : scenario_(scenario),
+        options_(options),
+        trace_(options.observer),
+        world_(scenario.seed, scenario.options, SystemPlan(system, options),
+               trace_),
+        state_(static_cast<SystemTrial&>(world_.trial()).state()) {}
+
+  SystemRunResult Finish();
+
+ private:
+  // These return false at a violation, or at the last event that was asked for.
+  bool RunUntil(Instant deadline, absl::FunctionRef<bool()> done);
+  bool AwaitClients(const std::set<NodeNumber>& done, Duration limit,
+                    absl::string_view goal);
+  bool InjectFaults();
+  bool Recover();
+
+  void ForRunningNodes(absl::FunctionRef<void(SystemNode&)> visit);
+  std::string DescribeNodes();
+
+  const Scenario& scenario_;
+  const SystemRunOptions& options_;
+  Trace trace_;
+  ProcessWorld world_;
+  SystemState& state_;
+  bool liveness_ = false;
+};
+
+bool SystemRun::RunUntil(Instant deadline, absl::FunctionRef<bool()> done) {
+  // Without this event, time would stop if no program had a timer.
+  const EventId end = world_.queue().Schedule(deadline, kWorldOwner,
+                                              {EventKind::kPhase}, [] {});
+  while (!world_.findings().first().has_value() &&
+         trace_.events() < options_.last_event) {
+    if (done() || world_.now() >= deadline) {
+      world_.queue().Cancel(end);
+      return true;
+    }
+    world_.Step();
+  }
+  return false;
+}
+
+bool SystemRun::AwaitClients(const std::set<NodeNumber>& done, Duration limit,
+                             absl::string_view goal) {
+  const auto servers = static_cast<NodeNumber>(state_.system.servers());
+  const auto all_done = [&] {
+    return done.size() + servers == world_.servers();
+  };
+  if (!RunUntil(world_.now() + limit, all_done)) return false;
+  if (all_done()) return true;
+  NodeNumber late = servers + 1;
+  while (done.contains(late)) ++late;
+  // A wrong response says more than a missing one.
+  state_.history.CheckFinal();
+  liveness_ = !world_.findings().first().has_value();
+  world_.findings().Report(
+      "liveness",
+      absl::StrCat(
+          "not in time: ", goal, "; the run waited ", limit.milliseconds(),
+          " ms for node ", late, " (", state_.system.services[late - 1].name,
+          ")", static_cast<SystemNode*>(world_.process(late))->LastWords()));
+  return false;
+}
+
+bool SystemRun::InjectFaults() {
+  trace_.Note({EventKind::kPhase}, "faults");
+  ForRunningNodes([](SystemNode& node) { node.SyncDisk(); });
+  std::vector<Fault> schedule = scenario_.faults;
+  for (Fault& fault : schedule)
+    fault.at = world_.now() + (fault.at - Instant());
+  const bool hits_clients =
+      scenario_.options.custom.contains(kClientFaultsOption);
+  const ProcessFaults faults(
+      world_, std::move(schedule),
+      hits_clients ? world_.servers()
+                   : static_cast<NodeNumber>(state_.system.servers()));
+  return RunUntil(world_.now() + scenario_.options.fault_time,
+                  [] { return false; });
+}
+
+bool SystemRun::Recover() {
+  trace_.Note({EventKind::kPhase}, "liveness");
+  world_.CalmNetwork();
+  world_.HealAll();
+  if (world_.findings().first().has_value()) return false;
+  ForRunningNodes([](SystemNode& node) { node.AnnounceHealing(); });
+  return AwaitClients(state_.finished_clients, scenario_.options.liveness_time,
+                      "the clients finish after the faults");
+}
+
+SystemRunResult SystemRun::Finish() {
+  Findings& findings = world_.findings();
+  const bool ended =
+      AwaitClients(state_.ready_clients, state_.system.start_time,
+                   "the clients are ready") &&
+      InjectFaults() && Recover();
+  if (ended) state_.history.CheckFinal();
+  if (ended && !state_.history.has_checked() && !options_.wants_history) {
+    findings.Report("nothing_checked",
+                    "no program has printed an assertion, and no operation has "
+                    "succeeded for a "
+                    "checker; see the key \"checker\" in x-sim");
+  }
+  const bool passed = ended && !findings.first().has_value();
+  if (!passed) ForRunningNodes([](SystemNode& node) { node.WriteCoreFiles(); });
+  // The observer must not see the final shutdown as crashes.
+  trace_.SetObserver(nullptr);
+  return {.result = {.violation = findings.first(),
+                     .liveness = liveness_,
+                     .events = trace_.events(),
+                     .simulated = world_.now() - Instant(),
+                     .hash = trace_.hash(),
+                     .nodes = passed ? "" : DescribeNodes(),
+                     .calls = state_.history.invoked(),
+                     .operations = state_.history.succeeded(),
+                     .crashes = world_.crashes(),
+                     .goals = state_.history.goals()},
+          .history = options_.wants_history ? state_.history.ToEdn() : "",
+          .notes = state_.notes};
+}
+
+void SystemRun::ForRunningNodes(absl::FunctionRef<void(SystemNode&)> visit) {
+  for (NodeNumber node = 1; node <= world_.servers(); ++node) {
+    if (Process* process = world_.process(node))
+      visit(*static_cast<SystemNode*>(process));
+  }
+}
+
+std::string SystemRun::DescribeNodes() {
+  std::string text;
+  for (NodeNumber node = 1; node <= world_.servers(); ++node) {
+    const Process* const process = world_.process(node);
+    absl::StrAppend(
+        &text, "node ", node, " (", state_.system.services[node - 1].name,
+        "): ", process == nullptr ? "down" : Describe(process->standing()),
+        "\n");
+  }
+  return text;
+}
+
+}  // namespace
+
+SystemRunResult RunSystem(const SystemDescription& system,
+                          const Scenario& scenario,
+                          const SystemRunOptions& options) {
+  return SystemRun(system, scenario, options).Finish();
+}
+
+}  // namespace jaco::sim
