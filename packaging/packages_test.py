@@ -170,6 +170,13 @@ class PackagesTest(unittest.TestCase):
                                     '--exec', examples / 'python/register.py',
                                     '--seed', '1', '--seconds', '1'))
 
+  def test_the_tutorial_finds_a_lost_write_in_redis(self) -> None:
+    system = self.root / 'usr/share/doc/jaco-sim/examples/systems/redis.yaml'
+    hunt = subprocess.run([self.root / 'usr/bin/jaco-sim', 'hunt', '--system',
+                           system, '--seeds', '1..100'],
+                          capture_output=True, text=True, check=False)
+    self.assertIn('set_missing', hunt.stdout, hunt.stderr)
+
 
 if __name__ == '__main__':
   os.environ.setdefault('HOME', '/tmp')
