@@ -23,12 +23,12 @@ def emit(**line: Any) -> None:
 
 def always(name: str, condition: bool, details: Any = None) -> None:
   """Fails the run unless `condition` holds."""
-  emit(type='always', name=name, condition=condition, details=details)
+  emit(type='always', name=name, condition=bool(condition), details=details)
 
 
 def sometimes(name: str, condition: bool) -> None:
   """Fails a hunt unless `condition` holds in one of its runs."""
-  emit(type='sometimes', name=name, condition=condition)
+  emit(type='sometimes', name=name, condition=bool(condition))
 
 
 def healed() -> bool:

@@ -10,6 +10,22 @@
 #include "absl/strings/str_split.h"
 
 namespace jaco::sim {
+namespace {
+
+// A shell reports a child's signal as 128 plus its number.
+int SignalOfExit(int status) {
+  return WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
+}
+
+bool StartsStackTrace(absl::string_view line) {
+  for (const char* start :
+       {"panic: ", "fatal error: ", "thread '", "Exception in thread "}) {
+    if (absl::StartsWith(line, start)) return true;
+  }
+  return absl::StrContains(line, "ERROR: AddressSanitizer");
+}
+
+}  // namespace
 
 std::string ExitText(int status) {
   if (!WIFSIGNALED(status)) {
@@ -25,22 +41,19 @@ absl::string_view FatalLineOf(absl::string_view output) {
   absl::string_view last;
   for (const absl::string_view line :
        absl::StrSplit(output, '\n', absl::SkipWhitespace())) {
-    for (const char* start :
-         {"panic: ", "fatal error: ", "thread '", "Exception in thread "}) {
-      if (absl::StartsWith(line, start)) return line;
-    }
-    if (absl::StrContains(line, "ERROR: AddressSanitizer")) return line;
+    if (StartsStackTrace(line)) return line;
     last = line;
   }
   return last;
 }
 
+bool IsPanic(int status, absl::string_view fatal_line) {
+  return SignalOfExit(status) == SIGABRT || StartsStackTrace(fatal_line);
+}
+
 bool IsProgramError(int status, absl::string_view fatal_line) {
-  // A shell reports a child's signal as 128 plus its number.
-  const int signal =
-      WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
   for (const int error : {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGSYS}) {
-    if (signal == error) return true;
+    if (SignalOfExit(status) == error) return true;
   }
   // These runtimes catch the error, and exit with an ordinary code.
   for (const char* sign : {"panic: runtime error: ", "ERROR: AddressSanitizer",

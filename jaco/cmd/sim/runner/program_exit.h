@@ -15,6 +15,10 @@ std::string ExitText(int status);
 // Returns the line of `output` that most likely says why a program died.
 absl::string_view FatalLineOf(absl::string_view output);
 
+// Returns true if the program has given up at a failed assertion, a panic or an
+// uncaught exception.
+bool IsPanic(int status, absl::string_view fatal_line);
+
 // Returns true if the program did not choose to stop, but made an invalid
 // memory access or a similar error. No injected fault excuses that.
 bool IsProgramError(int status, absl::string_view fatal_line);

@@ -143,6 +143,13 @@ class SystemCommandTest(unittest.TestCase):
     self.fails('server_failed.*cannot run missing')
     self.describe(shell('sleep 1; exit 1'), keys={'restart': 'always'})
     self.fails('passed', 0)
+    for script in 'kill -ABRT $$', 'echo panic: oh; exit 2':
+      self.describe(shell(script), keys={'restart': 'always'})
+      self.fails('server_failed')
+    self.describe(shell('sh -c "kill -ABRT \\$\\$"; sleep 999'))
+    self.fails('server_failed.*signal 6')
+    self.describe(shell(PASS.replace('true', 'NaN') + '; sleep 999'))
+    self.fails(r'client_protocol.*\(server\)')
     pathlib.Path('full').write_text(
         CALM + 'fault { kind: "no-room" node: 1 length_us: 1500000 }')
     write = 'sleep 1; echo >>file && sleep 999 || '
@@ -156,9 +163,11 @@ class SystemCommandTest(unittest.TestCase):
         ('true', 'nothing_checked', 3),
         (PASS + '; echo oh no; exit 2', 'client_failed.*code 2.*oh no', 3),
         (PASS.replace('true', 'false'), 'assertion.*"runs" does not hold', 3),
+        ("echo '" '{"type":"invoke","f":"x"}\n{"type":"ok"}' "'",
+         'client_protocol.*flush stdout', 3),
         ('echo {', 'client_protocol.*JSON', 3),
-        ('sleep 9999', 'liveness.*clients are ready', 4),
-        (PASS + '; sleep 9999', 'liveness.*clients finish', 4)):
+        ('sleep 9999', 'liveness.*did not become ready', 4),
+        (PASS + '; sleep 9999', 'liveness.*did not finish', 4)):
       self.describe(IDLE, shell(script))
       self.fails(pattern, code)
     self.describe(IDLE, shell(PASS.replace('true', 'false')))

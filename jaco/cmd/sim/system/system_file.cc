@@ -147,7 +147,8 @@ SystemService ReadSystemService(const Document& document, const Value& value) {
   service.may_exit = !restart.empty() && restart != "no" && restart != "false";
   keys["networks"];  // The loader adds the default network.
   keys.WarnOfUseless({"container_name", "depends_on", "expose", "healthcheck",
-                      "labels", "ports"});
+                      "init", "labels", "logging", "mem_limit", "ports",
+                      "stop_grace_period", "tmpfs", "ulimits"});
   keys.RefuseRest(kRefusedServiceKeys);
   return service;
 }

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/cmd/sim/runner/program_exit.h"
 #include "jaco/cmd/sim/runner/words.h"
@@ -39,6 +41,12 @@ std::string BootIdOf(uint64_t seed) {
   return absl::StrFormat("%08x-%04x-4%03x-8%03x-%012x", seed >> 32,
                          seed >> 16 & 0xffff, seed & 0xfff, low >> 52,
                          low & 0xffff'ffff'ffff);
+}
+
+bool LooksLikeAssertion(absl::string_view line) {
+  static const auto& pattern =
+      *new RE2(R"re("type"\s*:\s*"(always|sometimes)")re", RE2::Latin1);
+  return RE2::PartialMatch({line.data(), line.size()}, pattern);
 }
 
 }  // namespace
@@ -86,6 +94,7 @@ void SystemNode::OnCall(const CallRecord& call) {
 
 void SystemNode::OnOutput(int stream, absl::string_view bytes) {
   std::string& partial = partial_lines_[stream == STDOUT_FILENO ? 0 : 1];
+  invoked_in_this_write_.clear();
   for (size_t end = 0; (end = bytes.find('\n')) != bytes.npos;
        bytes.remove_prefix(end + 1)) {
     partial.append(bytes.data(), end);
@@ -102,7 +111,7 @@ void SystemNode::OnLine(int stream, absl::string_view line) {
   if (stream == STDOUT_FILENO && absl::StartsWith(json, "{")) {
     const absl::Status taken = OnReport(json);
     if (taken.ok()) return;
-    if (service_.is_client) {
+    if (service_.is_client || LooksLikeAssertion(json)) {
       return OnFailure(
           "client_protocol",
           absl::StrCat("printed an invalid line: ", taken.message(), ": ",
@@ -127,6 +136,14 @@ absl::Status SystemNode::OnReport(absl::string_view line) {
   // A server's other lines are its log.
   if (!service_.is_client && !report->IsAssertion())
     return absl::CancelledError();
+  if (report->type == ClientLine::Type::kInvoke) {
+    invoked_in_this_write_.insert(report->process);
+  } else if (report->type == ClientLine::Type::kOk &&
+             invoked_in_this_write_.contains(report->process)) {
+    return absl::InvalidArgumentError(
+        "it was written together with its invocation; flush stdout after each "
+        "line");
+  }
   // A client may declare its goals before it is ready.
   if (service_.is_client && report->type != ClientLine::Type::kSometimes) {
     state_.ready_clients.insert(number_);
@@ -155,7 +172,10 @@ void SystemNode::OnExit(const GuestProcess& process, bool is_first,
                         int status) {
   if (!is_first) {
     // The exit code of a child may mean anything.
-    if (WIFSIGNALED(status) && IsProgramError(status, "")) {
+    const bool has_failed =
+        IsProgramError(status, "") ||
+        (IsPanic(status, "") && !guest_->disk().has_failed());
+    if (WIFSIGNALED(status) && has_failed) {
       ReportExit(service_.is_client ? "client_failed" : "server_failed",
                  process.name, status);
     }
@@ -174,8 +194,10 @@ void SystemNode::OnExit(const GuestProcess& process, bool is_first,
     if (status != 0) ReportExit("client_failed", process.name, status);
     return;
   }
-  const bool is_excused = service_.may_exit || guest_->disk().has_failed();
-  if (!is_excused || IsProgramError(status, FatalLineOf(recent_output_))) {
+  const absl::string_view reason = FatalLineOf(recent_output_);
+  const bool is_excused = guest_->disk().has_failed() ||
+                          (service_.may_exit && !IsPanic(status, reason));
+  if (!is_excused || IsProgramError(status, reason)) {
     ReportExit("server_failed", process.name, status);
   }
   RestartLater();
@@ -193,10 +215,25 @@ void SystemNode::RestartLater() {
 
 void SystemNode::ReportExit(absl::string_view invariant,
                             absl::string_view program, int status) {
+  ShowLastLines();
   state_.world.findings().Report(
       invariant,
       absl::StrCat(program, " ", ExitText(status), "; it ran on node ", number_,
                    " (", service_.name, ")", LastWords()));
+}
+
+void SystemNode::ShowLastLines() {
+  constexpr size_t kLinesMax = 20;
+  if (!state_.last_lines.empty()) return;
+  const std::vector<absl::string_view> lines =
+      absl::StrSplit(recent_output_, '\n', absl::SkipWhitespace());
+  if (lines.empty()) return;
+  state_.last_lines = absl::StrCat("The last output of ", service_.name, ":\n");
+  for (size_t i = lines.size() - std::min(lines.size(), kLinesMax);
+       i < lines.size(); ++i) {
+    absl::StrAppend(&state_.last_lines, "  ",
+                    hcl::Escaped(lines[i], kQuotedLineBytesMax), "\n");
+  }
 }
 
 std::string SystemNode::LastWords() const {
@@ -212,9 +249,14 @@ void SystemNode::OnFailure(absl::string_view invariant, std::string detail) {
       absl::StrCat("node ", number_, " (", service_.name, "): ", detail));
 }
 
-void SystemNode::OnFatalSignal(const GuestThread& thread, int signal) {
-  if (IsProgramError(signal, "") || signal == SIGABRT)
+void SystemNode::OnExiting(const GuestThread& thread, bool is_first,
+                           int status) {
+  const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+  const bool crashes =
+      signal != 0 && (IsProgramError(status, "") || IsPanic(status, ""));
+  if (thread.process.vdso != 0 && (crashes || (is_first && status != 0))) {
     WriteCoreFile(thread, signal);
+  }
 }
 
 void SystemNode::WriteCoreFiles() {

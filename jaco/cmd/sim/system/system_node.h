@@ -4,6 +4,7 @@
 #define JACO_JACO_CMD_SIM_SYSTEM_SYSTEM_NODE_H_
 
 #include <array>
+#include <cstdint>
 #include <memory>
 #include <set>
 #include <string>
@@ -31,6 +32,7 @@ struct SystemState {
   RaftChecker raft;
   std::set<NodeNumber> ready_clients = {};
   std::set<NodeNumber> finished_clients = {};
+  std::string last_lines = {};          // Of the node that has failed.
   std::vector<std::string> notes = {};  // For the user, about core files.
 };
 
@@ -47,11 +49,13 @@ class SystemNode final : public Process, private GuestObserver {
   void WriteCoreFiles();
   // Returns the line of output that most likely explains a failure.
   std::string LastWords() const;
+  // Sets SystemState::last_lines.
+  void ShowLastLines();
 
  private:
   void OnCall(const CallRecord& call) override;
   void OnOutput(int stream, absl::string_view bytes) override;
-  void OnFatalSignal(const GuestThread& thread, int signal) override;
+  void OnExiting(const GuestThread& thread, bool is_first, int status) override;
   void OnExit(const GuestProcess& process, bool is_first, int status) override;
   void OnFailure(absl::string_view invariant, std::string detail) override;
 
@@ -69,6 +73,7 @@ class SystemNode final : public Process, private GuestObserver {
   Standing standing_{.role = "running", .has_log = false};
   std::array<std::string, 2> partial_lines_;  // Of stdout and stderr.
   std::string recent_output_;
+  std::set<int64_t> invoked_in_this_write_;  // By ClientLine::process.
   std::unique_ptr<Guest> guest_;  // Null if the node could not start.
 };
 

@@ -7,6 +7,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/base/go_duration.h"
 #include "jaco/cmd/sim/system/system_node.h"
 #include "jaco/sim/process/process_faults.h"
 #include "jaco/sim/process/process_world.h"
@@ -68,7 +69,7 @@ class SystemRun {
   // These return false at a violation, or at the last event that was asked for.
   bool RunUntil(Instant deadline, absl::FunctionRef<bool()> done);
   bool AwaitClients(const std::set<NodeNumber>& done, Duration limit,
-                    absl::string_view goal);
+                    absl::string_view complaint);
   bool InjectFaults();
   bool Recover();
 
@@ -99,7 +100,7 @@ bool SystemRun::RunUntil(Instant deadline, absl::FunctionRef<bool()> done) {
 }
 
 bool SystemRun::AwaitClients(const std::set<NodeNumber>& done, Duration limit,
-                             absl::string_view goal) {
+                             absl::string_view complaint) {
   const auto servers = static_cast<NodeNumber>(state_.system.servers());
   const auto all_done = [&] {
     return done.size() + servers == world_.servers();
@@ -111,12 +112,15 @@ bool SystemRun::AwaitClients(const std::set<NodeNumber>& done, Duration limit,
   // A wrong response says more than a missing one.
   state_.history.CheckFinal();
   liveness_ = !world_.findings().first().has_value();
+  auto& client = *static_cast<SystemNode*>(world_.process(late));
+  if (liveness_) client.ShowLastLines();
   world_.findings().Report(
       "liveness",
-      absl::StrCat(
-          "not in time: ", goal, "; the run waited ", limit.milliseconds(),
-          " ms for node ", late, " (", state_.system.services[late - 1].name,
-          ")", static_cast<SystemNode*>(world_.process(late))->LastWords()));
+      absl::StrCat("a client ", complaint, "; the run waited ",
+                   GoDuration(absl::Nanoseconds(limit.nanoseconds())),
+                   " for node ", late, " (",
+                   state_.system.services[late - 1].name, ")",
+                   client.LastWords()));
   return false;
 }
 
@@ -138,27 +142,23 @@ bool SystemRun::InjectFaults() {
 
 bool SystemRun::Recover() {
   trace_.Note({EventKind::kPhase}, "liveness");
+  state_.history.OnHealed();
   world_.CalmNetwork();
   world_.HealAll();
   if (world_.findings().first().has_value()) return false;
   ForRunningNodes([](SystemNode& node) { node.AnnounceHealing(); });
   return AwaitClients(state_.finished_clients, scenario_.options.liveness_time,
-                      "the clients finish after the faults");
+                      "did not finish within recovery_time");
 }
 
 SystemRunResult SystemRun::Finish() {
   Findings& findings = world_.findings();
   const bool ended =
       AwaitClients(state_.ready_clients, state_.system.start_time,
-                   "the clients are ready") &&
+                   "did not become ready within start_time") &&
       InjectFaults() && Recover();
   if (ended) state_.history.CheckFinal();
-  if (ended && !state_.history.has_checked() && !options_.wants_history) {
-    findings.Report("nothing_checked",
-                    "no program has printed an assertion, and no operation has "
-                    "succeeded for a "
-                    "checker; see the key \"checker\" in x-sim");
-  }
+  if (ended && !options_.wants_history) state_.history.RequireEvidence();
   const bool passed = ended && !findings.first().has_value();
   if (!passed) ForRunningNodes([](SystemNode& node) { node.WriteCoreFiles(); });
   // The observer must not see the final shutdown as crashes.
@@ -193,7 +193,7 @@ std::string SystemRun::DescribeNodes() {
         "): ", process == nullptr ? "down" : Describe(process->standing()),
         "\n");
   }
-  return text;
+  return text + state_.last_lines;
 }
 
 }  // namespace

@@ -143,12 +143,12 @@ absl::Status ClientHistory::Complete(const std::string& track, ClientLine line,
   }
   if (operation.Succeeded()) ++succeeded_;
   if (checker_ == nullptr) return absl::OkStatus();
-  has_checked_ = has_checked_ || operation.Succeeded();
+
   return checker_->OnComplete(operation);
 }
 
 void ClientHistory::Assert(NodeNumber node, const ClientLine& line) {
-  has_checked_ = true;
+  has_asserted_ = true;
   if (line.type == ClientLine::Type::kSometimes) {
     goals_[line.name] |= line.condition;
   } else if (!line.condition) {
@@ -171,6 +171,23 @@ NodeNumber ClientHistory::ServerOf(const ClientOperation& operation) const {
 
 void ClientHistory::CheckFinal() {
   if (checker_ != nullptr) checker_->CheckFinal();
+}
+
+void ClientHistory::RequireEvidence() {
+  const auto is_final = [this](const ClientOperation& operation) {
+    return operation.invoked >= healed_at_ && operation.Succeeded() &&
+           (operation.request.f == "read" || operation.request.f == "acquire");
+  };
+  if (checker_ == nullptr && !has_asserted_) {
+    findings_.Report(
+        "nothing_checked",
+        "no program has printed an assertion, and x-sim names no checker");
+  } else if (checker_ != nullptr &&
+             std::ranges::none_of(operations_, is_final)) {
+    findings_.Report("nothing_checked",
+                     "no read or acquire has succeeded after the faults, so a "
+                     "loss could not show");
+  }
 }
 
 std::string ClientHistory::ToEdn() const {

@@ -27,11 +27,13 @@ class ClientHistory {
   // Takes a line that a program of `node` has printed. Returns kInvalidArgument
   // if it does not fit the history or the checker.
   absl::Status Add(NodeNumber node, ClientLine line, Instant now);
+  // Marks the end of the faults.
+  void OnHealed() { healed_at_ = lines_.size(); }
   void CheckFinal();
+  // Reports "nothing_checked" unless a read or an acquire has succeeded after
+  // the faults. A history without a checker needs an assertion instead.
+  void RequireEvidence();
 
-  // Returns true if a checker has seen a success, or an assertion was
-  // evaluated.
-  bool has_checked() const { return has_checked_; }
   uint64_t invoked() const { return operations_.size(); }
   uint64_t succeeded() const { return succeeded_; }
   const std::map<std::string, bool>& goals() const { return goals_; }
@@ -57,7 +59,8 @@ class ClientHistory {
   std::vector<const ClientOperation*> lines_;
   std::map<std::string, bool> goals_;
   uint64_t succeeded_ = 0;
-  bool has_checked_ = false;
+  uint64_t healed_at_ = 0;  // A position in `lines_`.
+  bool has_asserted_ = false;
 };
 
 }  // namespace jaco::sim

@@ -76,6 +76,9 @@ TEST(ClientHistoryTest, Set) {
   EXPECT_EQ(read_after("0 fail", "[1]"), "set_unexpected");
   EXPECT_EQ(read_after("0 info", "[1]"), "");
   EXPECT_EQ(read_after("0 info", "[]"), "");
+  EXPECT_EQ(VerdictOn("set", {R"(0 invoke add {"a":1,"b":2})", "0 ok",
+                              "0 invoke read", R"(0 ok [{"b":2,"a":1}])"}),
+            "");
   // An addition that is acknowledged during a read need not be in it.
   EXPECT_EQ(
       VerdictOn("set", {"1 invoke read", "0 invoke add 1", "0 ok", "1 ok []"}),
@@ -99,6 +102,9 @@ TEST(ClientHistoryTest, Counter) {
   EXPECT_EQ(read(4), "");
   EXPECT_EQ(read(7), "");
   EXPECT_EQ(read(8), "counter_bounds");
+  EXPECT_EQ(VerdictOn("counter",
+                      {"0 invoke add 1", "1 invoke read", "1 ok 1", "0 fail"}),
+            "counter_bounds");
 }
 
 TEST(ClientHistoryTest, Lock) {
@@ -111,6 +117,9 @@ TEST(ClientHistoryTest, Lock) {
   EXPECT_EQ(VerdictOn("lock", {"0 invoke acquire", "0 ok 2", "0 invoke release",
                                "1 invoke acquire", "1 ok 2"}),
             "lock_token");
+  EXPECT_EQ(VerdictOn("lock", {"0 invoke acquire", "1 invoke acquire", "0 ok 5",
+                               "0 invoke release", "1 ok 5"}),
+            "lock_token");
   const auto after_lease = [](int milliseconds) {
     return VerdictOn(
         "lock",
@@ -119,6 +128,16 @@ TEST(ClientHistoryTest, Lock) {
   };
   EXPECT_EQ(after_lease(3), "");
   EXPECT_EQ(after_lease(4), "lock_exclusion");
+}
+
+TEST(ClientHistoryTest, OnlyAReadAfterTheFaultsIsEvidence) {
+  TestHistory test("set", {"0 invoke read", "0 ok []"});
+  test.history.RequireEvidence();
+  EXPECT_FALSE(test.findings.first().has_value());
+  test.history.OnHealed();
+  test.history.RequireEvidence();
+  EXPECT_EQ(test.findings.first().value_or(Violation()).invariant,
+            "nothing_checked");
 }
 
 TEST(ClientHistoryTest, InvalidLinesAreExplained) {

@@ -21,6 +21,7 @@ class CounterHistoryChecker final : public HistoryChecker {
   explicit CounterHistoryChecker(Findings& findings) : findings_(findings) {}
 
   absl::Status OnInvoke(const ClientOperation& operation) override {
+    events_.emplace_back(&operation, false);
     Counter& counter = counters_[operation.Partition()];
     if (operation.request.f == "read") {
       reads_[&operation] = counter;
@@ -37,6 +38,7 @@ class CounterHistoryChecker final : public HistoryChecker {
   }
 
   absl::Status OnComplete(const ClientOperation& operation) override {
+    events_.emplace_back(&operation, true);
     Counter& counter = counters_[operation.Partition()];
     if (operation.request.f == "read") {
       const Counter before = reads_.extract(&operation).mapped();
@@ -50,6 +52,18 @@ class CounterHistoryChecker final : public HistoryChecker {
       counter.last_add = &operation;
     }
     return absl::OkStatus();
+  }
+
+  // A read may have included an addition that has failed since.
+  void CheckFinal() override {
+    CounterHistoryChecker again(findings_);
+    for (const auto& [operation, completes] : events_) {
+      if (operation->Failed()) continue;
+      if (!(completes ? again.OnComplete(*operation)
+                      : again.OnInvoke(*operation))
+               .ok())
+        return;
+    }
   }
 
  private:
@@ -87,6 +101,8 @@ class CounterHistoryChecker final : public HistoryChecker {
   }
 
   Findings& findings_;
+  // Each invocation (false) and completion (true).
+  std::vector<std::pair<const ClientOperation*, bool>> events_;
   std::map<std::string, Counter> counters_;
   // The counter when each pending read began. Only for lookups.
   std::map<const ClientOperation*, Counter> reads_;

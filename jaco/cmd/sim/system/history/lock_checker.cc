@@ -36,9 +36,18 @@ class LockHistoryChecker final : public HistoryChecker {
     if (!operation.Succeeded()) return absl::OkStatus();
     Lock& lock = locks_[operation.Partition()];
     CheckExclusion(lock, operation);
+    // Clients that waited at the same time are ordered by when they held the
+    // lock.
+    const ClientOperation* const before = lock.last_holder_with_token;
     if (operation.response.value.is_null()) return absl::OkStatus();
     if (!operation.response.value.is_int64()) {
       return absl::InvalidArgumentError("a fencing token is an integer");
+    }
+    if (lock.holder == &operation) {
+      lock.last_holder_with_token = &operation;
+      if (before != nullptr &&
+          (earlier == nullptr || TokenOf(*before) > TokenOf(*earlier)))
+        earlier = before;
     }
     if (earlier != nullptr && TokenOf(operation) <= TokenOf(*earlier)) {
       findings_.Report("lock_token",
@@ -54,10 +63,11 @@ class LockHistoryChecker final : public HistoryChecker {
   }
 
  private:
-  // Both are successful acquisitions, or null.
+  // All are successful acquisitions, or null.
   struct Lock {
     const ClientOperation* holder = nullptr;
     const ClientOperation* highest_token = nullptr;
+    const ClientOperation* last_holder_with_token = nullptr;
   };
 
   static int64_t TokenOf(const ClientOperation& acquire) {

@@ -1,16 +1,34 @@
 // A read of a set has every element that was acknowledged or read before it
 // began, and no element that nobody has added.
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "jaco/cmd/sim/system/history/history_checker.h"
 
 namespace jaco::sim {
 namespace {
+
+// Returns a text that does not depend on the order of an object's keys.
+std::string CanonicalJson(const boost::json::value& value) {
+  std::vector<std::string> parts;
+  if (const auto* array = value.if_array()) {
+    for (const auto& item : *array) parts.push_back(CanonicalJson(item));
+    return absl::StrCat("[", absl::StrJoin(parts, ","), "]");
+  }
+  if (!value.is_object()) return boost::json::serialize(value);
+  for (const auto& member : value.get_object()) {
+    parts.push_back(absl::StrCat(boost::json::serialize(member.key()), ":",
+                                 CanonicalJson(member.value())));
+  }
+  std::ranges::sort(parts);
+  return absl::StrCat("{", absl::StrJoin(parts, ","), "}");
+}
 
 class SetHistoryChecker final : public HistoryChecker {
  public:
@@ -45,7 +63,7 @@ class SetHistoryChecker final : public HistoryChecker {
   };
 
   Element& ElementOf(const ClientOperation& add) {
-    return sets_[add.Partition()][boost::json::serialize(add.request.value)];
+    return sets_[add.Partition()][CanonicalJson(add.request.value)];
   }
 
   void OnAdded(const ClientOperation& add) {
@@ -65,8 +83,7 @@ class SetHistoryChecker final : public HistoryChecker {
     std::map<std::string, Element>& elements = sets_[read.Partition()];
     std::set<std::string> returned;
     for (const boost::json::value& value : read.response.value.get_array()) {
-      Element& element =
-          elements[*returned.insert(boost::json::serialize(value)).first];
+      Element& element = elements[*returned.insert(CanonicalJson(value)).first];
       if (element.proof == nullptr) element.proof = &read;
       if (element.possible_adds > 0) continue;
       findings_.Report("set_unexpected",

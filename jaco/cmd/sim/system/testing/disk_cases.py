@@ -3,6 +3,7 @@
 A file is made in a different way for each of the names in DURABLE.
 """
 
+import ctypes
 import mmap
 import os
 import sys
@@ -11,7 +12,8 @@ import time
 from jaco_client import always, sometimes
 
 DATA = b'x' * 5000
-DURABLE = ('synced', 'dsync', 'mapped', 'linked', 'directory/renamed', 'symlink')
+DURABLE = ('synced', 'dsync', 'mapped', 'protected', 'linked',
+           'directory/renamed', 'symlink')
 
 
 def create(name: str, flags: int = 0) -> int:
@@ -28,6 +30,18 @@ def create_mapped(name: str) -> mmap.mmap:
   return memory
 
 
+def write_after_mprotect(name: str) -> None:
+  fd = os.open(name, os.O_RDWR | os.O_CREAT, 0o640)
+  os.ftruncate(fd, len(DATA))
+  libc = ctypes.CDLL(None)
+  libc.mmap.restype = ctypes.c_void_p
+  memory = ctypes.c_void_p(
+      libc.mmap(None, len(DATA), mmap.PROT_READ, mmap.MAP_SHARED, fd, 0))
+  libc.mprotect(memory, len(DATA), mmap.PROT_READ | mmap.PROT_WRITE)
+  ctypes.memmove(memory, DATA, len(DATA))
+  os.fsync(fd)
+
+
 def write_files() -> None:
   unlinked = os.open('first', os.O_RDWR | os.O_CREAT, 0o640)
   os.link('first', 'linked')
@@ -41,6 +55,7 @@ def write_files() -> None:
   os.symlink('synced', 'symlink')
   create('dsync', os.O_DSYNC)
   create_mapped('mapped').flush()
+  write_after_mprotect('protected')
   os.fsync(create('synced'))
   create('unsynced')
   create_mapped('unflushed')

@@ -160,6 +160,7 @@ def there_is_no_way_out() -> None:
     assert error_of(open, path, 'a') == errno.EROFS, path
   assert error_of(socket.socket(socket.AF_UNIX).connect, '/host/socket') != 0
   assert error_of(os.write, os.open('/host/fifo', os.O_RDWR), b'x') == errno.EROFS
+  assert error_of(os.read, os.open('/host/fifo', os.O_RDWR), 1) == errno.EACCES
 
 
 @case
@@ -182,12 +183,46 @@ def locks_and_mappings_are_shared_between_processes() -> None:
 
 
 @case
+def unix_sockets_may_block() -> None:
+  with socket.socket(socket.AF_UNIX) as listener:
+    listener.bind('/tmp/socket')
+    listener.listen(0)
+
+    def connect_and_send() -> None:
+      with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect('/tmp/socket')
+        for _ in range(2):
+          connection.send(b'ab')
+          time.sleep(2)
+
+    for _ in range(3):
+      in_child(connect_and_send)
+    for _ in range(3):
+      time.sleep(1)
+      assert listener.accept()[0].recv(4, socket.MSG_WAITALL) == b'abab'
+
+
+@case
+def a_robust_mutex_survives_its_owner() -> None:
+  memory = mmap.mmap(-1, 128)
+  mutex = ctypes.byref(ctypes.c_char.from_buffer(memory))
+  attributes = ctypes.create_string_buffer(64)
+  LIBC.pthread_mutexattr_setpshared(attributes, 1)
+  LIBC.pthread_mutexattr_setrobust(attributes, 1)
+  LIBC.pthread_mutex_init(mutex, attributes)
+  in_child(lambda: (LIBC.pthread_mutex_lock(mutex), time.sleep(2)))
+  time.sleep(1)
+  assert LIBC.pthread_mutex_lock(mutex) == errno.EOWNERDEAD
+
+
+@case
 def nothing_varies_between_runs() -> None:
   with open('/dev/urandom', 'rb') as device, open('/tmp/new', 'w') as file:
     print(device.read(8), os.urandom(8), hash('a'), id(device), os.times(),
           os.getpid(), os.stat('/tmp'), os.fstat(file.fileno()), os.fstat(1),
           os.fstat(socket.socket().detach()), os.statvfs('/data'),
-          os.cpu_count(), os.listdir('/proc'), socket.gethostname())
+          os.cpu_count(), os.listdir('/proc'), socket.gethostname(),
+          open('/proc/self/maps').read(), error_of(open, '/proc//self/stat'))
     assert abs(os.stat('/tmp/new').st_mtime - time.time()) < 1
 
 

@@ -148,6 +148,13 @@ void DiskMirror::Rename(const std::string& from, const std::string& to) {
   if (!files_.HasFile(to)) Remove(to);
   has_unsynced_names_ = true;
   files_.Quietly([&] { files_.Rename(from, to).IgnoreError(); });
+  // Half of such a rename would leave a directory with two parents, or in a
+  // cycle.
+  const auto parent = [](const std::string& path) {
+    return path.substr(0, path.rfind('/'));
+  };
+  if (strict_names_ && !files_.HasFile(to) && parent(from) != parent(to))
+    files_.SyncAllNames();
 }
 
 void DiskMirror::CopyMode(const std::string& path) {
@@ -282,6 +289,12 @@ void DiskMirror::SyncTree(const std::string& path) {
 }
 
 void DiskMirror::OnMapped(int fd) {
+  if (mapped_.size() >= mapped_size_to_prune_) {
+    std::erase_if(mapped_, [](const auto& entry) {
+      return StatusOfOpen(entry.second.get()).st_nlink == 0;
+    });
+    mapped_size_to_prune_ = 2 * mapped_.size() + 2;
+  }
   // A duplicate would keep the program's flock alive.
   env::Descriptor& own = mapped_[StatusOfOpen(fd).st_ino];
   if (own.ok()) return;

@@ -60,6 +60,9 @@ class DiskMirror {
   // Notes that a program may change the file through a mapping. Such files are
   // compared with the mirror at each sync and at the end.
   void OnMapped(int fd);
+  // Only mprotect could let a program write through these.
+  void OnMappedReadOnly() { has_read_only_mappings_ = true; }
+  bool has_read_only_mappings() const { return has_read_only_mappings_; }
   // Returns a descriptor of such a file, or -1.
   int MappedFile(ino_t inode) const;
 
@@ -84,6 +87,8 @@ class DiskMirror {
   bool has_unsynced_names_ = true;
   bool has_failed_ = false;
   std::map<ino_t, env::Descriptor> mapped_;
+  size_t mapped_size_to_prune_ = 0;  // Deleted files are then removed.
+  bool has_read_only_mappings_ = false;
 };
 
 }  // namespace jaco::sim

@@ -74,6 +74,18 @@ void Guest::RemoveThread(GuestThread& thread) {
   ReleaseVforkParent(thread);
   std::erase(thread.process.threads, &thread);
   threads_.erase(int{thread.id});
+  WakeSharedFutexes();
+}
+
+// The kernel may have released a robust mutex of a thread that has exited.
+void Guest::WakeSharedFutexes() {
+  for (const auto& [id, thread] : threads_) {
+    if (!thread->wake.futex.has_value() || thread->wake.futex->is_private)
+      continue;
+    thread->progress.result = 0;
+    thread->wake.futex.reset();
+    Wake(*thread);
+  }
 }
 
 void Guest::ReleaseVforkParent(GuestThread& child) {

@@ -47,8 +47,9 @@ class GuestObserver {
   virtual void OnCall(const CallRecord& call) = 0;
   // `stream` is 1 for stdout and 2 for stderr.
   virtual void OnOutput(int stream, absl::string_view bytes) = 0;
-  // A signal has ended `process`, whose memory can still be read.
-  virtual void OnFatalSignal(const GuestThread& /*thread*/, int /*signal*/) {}
+  // The thread's process is exiting, and its memory can still be read.
+  virtual void OnExiting(const GuestThread& thread, bool is_first,
+                         int status) = 0;
   // After the first process has exited, no thread runs any more.
   virtual void OnExit(const GuestProcess& process, bool is_first,
                       int status) = 0;
@@ -123,6 +124,7 @@ class Guest {
 
   GuestThread& AddThread(pid_t tid, GuestProcess* process);
   void ReleaseVforkParent(GuestThread& child);
+  void WakeSharedFutexes();
   void ReapThreads(GuestProcess& process);
 
   void ScheduleTurn();

@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <sys/ptrace.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -220,9 +219,9 @@ void Guest::OnFinalStop(GuestThread& thread) {
             : absl::StrCat("never yields: thread ", thread.id,
                            " runs without a system call after ", last));
   }
-  if (stop.reason == StopReason::kExit && WIFSIGNALED(stop.value) &&
-      WTERMSIG(stop.value) != SIGKILL) {
-    context_.observer.OnFatalSignal(thread, WTERMSIG(stop.value));
+  if (stop.reason == StopReason::kExit) {
+    context_.observer.OnExiting(thread, thread.process.id == first_process_,
+                                stop.value);
   }
   EndProcess(thread.process);
 }

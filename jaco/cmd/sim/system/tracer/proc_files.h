@@ -33,6 +33,7 @@ struct MemoryRegion {
   bool readable() const { return permissions[0] == 'r'; }
   bool writable() const { return permissions[1] == 'w'; }
   bool executable() const { return permissions[2] == 'x'; }
+  bool shared() const { return permissions[3] == 's'; }
 
   uint64_t begin = 0;
   uint64_t end = 0;

@@ -132,7 +132,13 @@ void ResetInheritedState() {
     ExitWithMessage(NamespaceError("install the seccomp filter").message());
   }
   execvp(arguments[0], arguments.data());
-  ExitWithMessage(NamespaceError("run " + spec.command[0]).message());
+  const absl::Status error = NamespaceError("run " + spec.command[0]);
+  const bool lacks_interpreter =
+      errno == ENOENT && access(arguments[0], F_OK) == 0;
+  ExitWithMessage(absl::StrCat(
+      error.message(), lacks_interpreter ? "; its interpreter is missing, or "
+                                           "the script has Windows line endings"
+                                         : ""));
 }
 
 [[noreturn]] void RunGuestInit(const GuestSpec& spec, const std::string& filter,

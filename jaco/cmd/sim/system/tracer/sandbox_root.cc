@@ -194,7 +194,9 @@ absl::Status EnterGuestRoot(const GuestSpec& spec) {
 }
 
 bool IsHiddenProcPath(const std::string& path) {
-  absl::string_view rest = path;
+  if (!absl::StrContains(path, "proc/")) return false;
+  const std::string normal = fs::path(path).lexically_normal();
+  absl::string_view rest = normal;
   if (!absl::ConsumePrefix(&rest, "/proc/self/")) return false;
   const absl::string_view name = rest.substr(0, rest.find('/'));
   constexpr absl::string_view kShown[] = {"cmdline", "comm", "cwd", "environ",

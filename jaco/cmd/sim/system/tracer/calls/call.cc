@@ -148,6 +148,22 @@ CallOutcome SystemCall::BlockOn(OpenFile& file, int events) {
   return Block(timeout.has_value() ? OnSignal::kFail : OnSignal::kRestart);
 }
 
+CallOutcome SystemCall::RetryLater() {
+  progress().deadline = guest_.clock().now() + Milliseconds(5);
+  return Block(OnSignal::kRestart);
+}
+
+CallOutcome SystemCall::RunWithoutBlocking(const OpenFile& file,
+                                           bool may_wait) {
+  const int flags = fcntl(file.fd.get(), F_GETFL);
+  fcntl(file.fd.get(), F_SETFL, flags | O_NONBLOCK);
+  const long result = tracee().RunPending();
+  fcntl(file.fd.get(), F_SETFL, flags);
+  if (result == -EAGAIN && may_wait && (flags & O_NONBLOCK) == 0)
+    return RetryLater();
+  return ReturnData(result, "");
+}
+
 CallOutcome SystemCall::Unsupported(absl::string_view what) {
   guest_.Fail(
       "unsupported_call", thread_,

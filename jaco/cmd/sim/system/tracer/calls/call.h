@@ -122,6 +122,13 @@ class SystemCall {
   // does not block, or after its SO_RCVTIMEO or SO_SNDTIMEO.
   CallOutcome BlockOn(OpenFile& file, int events);
 
+  // Tries the call again after a few milliseconds. For waits that no descriptor
+  // reports, such as for a lock.
+  CallOutcome RetryLater();
+  // Lets the kernel execute the call on `file`, and retries it if it would
+  // block.
+  CallOutcome RunWithoutBlocking(const OpenFile& file, bool may_wait);
+
   // Ends the run. `what` adds to the name of the call, such as "with a flag".
   CallOutcome Unsupported(absl::string_view what = "");
 

@@ -27,17 +27,16 @@ constexpr int kSysMseal = 462;
 // These never block, and their effects depend only on the node's own state.
 constexpr int kUnseenCalls[] = {
     // Memory.
-    SYS_brk, SYS_madvise, SYS_membarrier, SYS_memfd_create, SYS_mprotect,
-    SYS_mremap, SYS_munmap, SYS_shmat, SYS_shmctl, SYS_shmdt, SYS_shmget,
+    SYS_brk, SYS_madvise, SYS_membarrier, SYS_memfd_create, SYS_mremap,
+    SYS_munmap, SYS_shmat, SYS_shmctl, SYS_shmdt, SYS_shmget,
     // Descriptors.
     SYS_close, SYS_close_range, SYS_dup, SYS_dup2, SYS_dup3, SYS_epoll_create,
     SYS_epoll_create1, SYS_epoll_ctl, SYS_eventfd, SYS_eventfd2,
     SYS_inotify_add_watch, SYS_inotify_init, SYS_inotify_init1,
     SYS_inotify_rm_watch, SYS_lseek, SYS_pipe, SYS_pipe2, SYS_socketpair,
     // Reading files and directories.
-    SYS_access, SYS_chdir, SYS_faccessat, SYS_faccessat2, SYS_fchdir,
-    SYS_getcwd, SYS_getdents, SYS_getdents64, SYS_pread64, SYS_preadv,
-    SYS_readlink, SYS_readlinkat, SYS_umask,
+    SYS_chdir, SYS_fchdir, SYS_getcwd, SYS_getdents, SYS_getdents64,
+    SYS_pread64, SYS_preadv, SYS_readlink, SYS_readlinkat, SYS_umask,
     // The process itself.
     SYS_arch_prctl, SYS_capget, SYS_capset, SYS_get_robust_list, SYS_getegid,
     SYS_geteuid, SYS_getgid, SYS_getgroups, SYS_getpgid, SYS_getpgrp,
@@ -101,6 +100,8 @@ void AddCallRule(scmp_filter_ctx filter, uint32_t action, int number,
 void AllowHarmlessForms(scmp_filter_ctx filter) {
   AddCallRule(filter, SCMP_ACT_ALLOW, SYS_mmap,
               {{3, SCMP_CMP_MASKED_EQ, MAP_ANONYMOUS, MAP_ANONYMOUS}});
+  AddCallRule(filter, SCMP_ACT_ALLOW, SYS_mprotect,
+              {{2, SCMP_CMP_MASKED_EQ, PROT_WRITE, 0}});
   for (const scmp_datum_t command :
        {F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL, F_SETFL}) {
     AddCallRule(filter, SCMP_ACT_ALLOW, SYS_fcntl, {{1, SCMP_CMP_EQ, command}});

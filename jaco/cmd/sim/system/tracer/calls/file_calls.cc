@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/cmd/sim/system/tracer/calls/addresses.h"
@@ -28,8 +29,6 @@
 namespace jaco::sim {
 namespace {
 
-// A thread that waits for a file lock tries again at this interval.
-constexpr Duration kLockRetryInterval = Milliseconds(5);
 constexpr uint64_t kShownDiskBytes = uint64_t{100} << 30;
 constexpr uint64_t kDiskBlockBytes = 4096;
 
@@ -92,32 +91,52 @@ CallOutcome SyncAll(SystemCall& call) {
   return Return(0);
 }
 
+// Returns the shared mappings of files on the disk that overlap the range in
+// the call's first two arguments.
+std::vector<MemoryRegion> MappedFilesInRange(SystemCall& call) {
+  std::vector<MemoryRegion> regions = MemoryRegionsOf(call.tracee().tid());
+  std::erase_if(regions, [&call](const MemoryRegion& region) {
+    return region.device != call.guest().sandbox().data_device() ||
+           !region.shared() || region.end <= call.argument(0) ||
+           region.begin >= call.argument(0) + call.argument(1);
+  });
+  return regions;
+}
+
 CallOutcome Msync(SystemCall& call) {
   if (call.progress().result.has_value())
     return Return(*call.progress().result);
   if ((call.argument(2) & MS_SYNC) == 0) return Return(0);
-  for (const MemoryRegion& region : MemoryRegionsOf(call.tracee().tid())) {
-    if (region.end <= call.argument(0)) continue;
-    if (region.begin > call.argument(0)) break;
-    const int fd = region.device == call.guest().sandbox().data_device()
-                       ? call.guest().disk().MappedFile(region.inode)
-                       : -1;
-    if (fd < 0) return Return(0);
-    return SyncAndReturn(call, env::Descriptor(fcntl(fd, F_DUPFD_CLOEXEC, 0)),
-                         0);
+  std::vector<env::Descriptor> files;
+  for (const MemoryRegion& region : MappedFilesInRange(call)) {
+    const int fd = call.guest().disk().MappedFile(region.inode);
+    if (fd >= 0) files.emplace_back(fcntl(fd, F_DUPFD_CLOEXEC, 0));
   }
-  return Return(-ENOMEM);
+  if (files.empty() && !call.progress().has_waited) return Return(0);
+  return SyncAndReturn(call, std::move(files), 0);
 }
+
+CallOutcome MakeMemoryWritable(SystemCall& call) {
+  if (!call.guest().disk().has_read_only_mappings()) return kPassToKernel;
+  for (const MemoryRegion& region : MappedFilesInRange(call)) {
+    const env::Descriptor file = env::OpenRegularAt(
+        call.guest().sandbox().root(), "." + region.path, O_RDONLY);
+    if (file.ok()) call.guest().disk().OnMapped(file.get());
+  }
+  return kPassToKernel;
+}
+
+// A loop that waits for a file must let time pass, so these calls stop.
+CallOutcome CheckAccess(SystemCall& /*call*/) { return kPassToKernel; }
 
 CallOutcome MapFile(SystemCall& call) {
   const OpenFile file = call.Open(call.int_argument(4));
   const uint64_t protection = call.argument(2);
   const bool is_shared = (call.argument(3) & MAP_SHARED) != 0;
-  // mprotect can make a mapping writable later, but only one without any access
-  // is made for that.
-  if (is_shared && IsOnDisk(call, file) &&
-      ((protection & PROT_WRITE) != 0 || protection == PROT_NONE)) {
-    call.guest().disk().OnMapped(file.fd.get());
+  if (is_shared && IsOnDisk(call, file)) {
+    DiskMirror& disk = call.guest().disk();
+    (protection & PROT_WRITE) != 0 ? disk.OnMapped(file.fd.get())
+                                   : disk.OnMappedReadOnly();
   }
   if (is_shared || (protection & PROT_EXEC) == 0) return kPassToKernel;
   const long address = call.tracee().RunPending();
@@ -148,16 +167,11 @@ CallOutcome Fallocate(SystemCall& call) {
   return Return(-call.guest().disk().Resize(file.fd.get(), end));
 }
 
-CallOutcome RetryLockLater(SystemCall& call) {
-  call.progress().deadline = call.guest().clock().now() + kLockRetryInterval;
-  return call.Block(SystemCall::OnSignal::kRestart);
-}
-
 CallOutcome Flock(SystemCall& call) {
   if ((call.argument(1) & LOCK_NB) != 0) return kPassToKernel;
   const long result = call.tracee().Run(
       SYS_flock, {call.argument(0), call.argument(1) | LOCK_NB});
-  return result == -EWOULDBLOCK ? RetryLockLater(call) : Return(result);
+  return result == -EWOULDBLOCK ? call.RetryLater() : Return(result);
 }
 
 CallOutcome Fcntl(SystemCall& call) {
@@ -170,7 +184,7 @@ CallOutcome Fcntl(SystemCall& call) {
   const uint64_t without_wait = command == F_SETLKW ? F_SETLK : F_OFD_SETLK;
   const long result =
       call.tracee().Run(SYS_fcntl, {call.argument(0), without_wait});
-  return result == -EAGAIN ? RetryLockLater(call) : Return(result);
+  return result == -EAGAIN ? call.RetryLater() : Return(result);
 }
 
 CallOutcome Ioctl(SystemCall& call) {
@@ -195,14 +209,26 @@ CallOutcome Ioctl(SystemCall& call) {
 
 absl::Span<const CallHandler> FileCalls() {
   static constexpr CallHandler kHandlers[] = {
-      {SYS_fallocate, Fallocate}, {SYS_fcntl, Fcntl},
-      {SYS_fdatasync, Fsync},     {SYS_fsync, Fsync},
-      {SYS_flock, Flock},         {SYS_fstat, Stat},
-      {SYS_lstat, Stat},          {SYS_newfstatat, Stat},
-      {SYS_stat, Stat},           {SYS_fstatfs, Statfs},
-      {SYS_statfs, Statfs},       {SYS_ftruncate, Ftruncate},
-      {SYS_ioctl, Ioctl},         {SYS_mmap, MapFile},
-      {SYS_msync, Msync},         {SYS_sync, SyncAll},
+      {SYS_access, CheckAccess},
+      {SYS_faccessat, CheckAccess},
+      {SYS_faccessat2, CheckAccess},
+      {SYS_fallocate, Fallocate},
+      {SYS_fcntl, Fcntl},
+      {SYS_fdatasync, Fsync},
+      {SYS_fsync, Fsync},
+      {SYS_flock, Flock},
+      {SYS_fstat, Stat},
+      {SYS_lstat, Stat},
+      {SYS_newfstatat, Stat},
+      {SYS_stat, Stat},
+      {SYS_fstatfs, Statfs},
+      {SYS_statfs, Statfs},
+      {SYS_ftruncate, Ftruncate},
+      {SYS_ioctl, Ioctl},
+      {SYS_mmap, MapFile},
+      {SYS_mprotect, MakeMemoryWritable},
+      {SYS_msync, Msync},
+      {SYS_sync, SyncAll},
       {SYS_syncfs, SyncAll},
   };
   return kHandlers;

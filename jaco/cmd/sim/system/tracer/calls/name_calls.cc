@@ -11,10 +11,12 @@
 #include <array>
 #include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
+#include "absl/strings/str_format.h"
 #include "jaco/cmd/sim/system/tracer/calls/addresses.h"
 #include "jaco/cmd/sim/system/tracer/calls/call.h"
 #include "jaco/cmd/sim/system/tracer/calls/call_table.h"
@@ -184,6 +186,29 @@ int AttemptToCreate(SystemCall& call, int directory, const std::string& path) {
   return call.guest().disk().Attempt("Create", *resolved);
 }
 
+// Opens a copy of the process's map without the devices, which vary between
+// runs.
+CallOutcome OpenMemoryMap(SystemCall& call, int flags) {
+  constexpr char kCopy[] = "/dev/.maps";
+  std::string text;
+  for (const MemoryRegion& region : MemoryRegionsOf(call.tracee().tid())) {
+    absl::StrAppendFormat(&text, "%08x-%08x %s %08x 00:00 %d %s\n",
+                          region.begin, region.end, region.permissions,
+                          region.offset, region.inode == 0 ? 0 : 1,
+                          region.path);
+  }
+  const int root = call.guest().sandbox().root();
+  env::WriteAll(env::OpenRegularAt(root, kCopy + 1, O_WRONLY | O_CREAT).get(),
+                text);
+  const auto [address, bytes] =
+      call.guest().clock().ScratchOf(call.process().vdso);
+  std::memcpy(bytes, kCopy, sizeof(kCopy));
+  const long fd = call.tracee().Run(
+      SYS_open, {address, static_cast<uint64_t>(flags & O_CLOEXEC)});
+  unlinkat(root, kCopy + 1, 0);
+  return Return(fd);
+}
+
 CallOutcome OpenName(SystemCall& call) {
   const int first = call.number() == SYS_openat ? 1 : 0;
   const int directory = first == 1 ? call.int_argument(0) : AT_FDCWD;
@@ -192,6 +217,7 @@ CallOutcome OpenName(SystemCall& call) {
       is_creat ? O_CREAT | O_WRONLY | O_TRUNC : call.int_argument(first + 1);
   const std::string path = call.tracee().ReadString(call.argument(first));
   if (IsHiddenProcPath(path)) return Return(-ENOENT);
+  if (path == "/proc/self/maps") return OpenMemoryMap(call, flags);
   if ((flags & (O_CREAT | O_TRUNC | O_DIRECT)) == 0) return kPassToKernel;
   if (const int error =
           (flags & O_CREAT) != 0 ? AttemptToCreate(call, directory, path) : 0) {

@@ -79,7 +79,7 @@ CallOutcome ConnectSocket(SystemCall& call) {
   if (socket == nullptr) {
     return IsForeignSocket(call, call.argument(1), call.argument(2))
                ? Return(-ENOENT)
-               : kPassToKernel;
+               : call.RunWithoutBlocking(file, /*may_wait=*/true);
   }
   const auto address = GetIpAddress(call, call.argument(1), call.argument(2));
   // getaddrinfo disconnects a UDP socket with AF_UNSPEC before it connects

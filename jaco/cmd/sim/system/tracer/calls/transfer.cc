@@ -75,14 +75,23 @@ void Transfer::Scatter(size_t from, absl::string_view bytes) const {
 }
 
 CallOutcome SyncAndReturn(SystemCall& call, env::Descriptor file, long result) {
+  std::vector<env::Descriptor> files;
+  files.push_back(std::move(file));
+  return SyncAndReturn(call, std::move(files), result);
+}
+
+CallOutcome SyncAndReturn(SystemCall& call, std::vector<env::Descriptor> files,
+                          long result) {
   if (call.progress().has_waited)
     return call.Block(SystemCall::OnSignal::kIgnore);
   Guest& guest = call.guest();
   const auto error = std::make_shared<int>(0);
   guest.context().computer.hardware().disk.Submit(
       env::Lane::kLog,
-      [&guest, error, file = std::move(file)](env::FileSystem& /*files*/) {
-        *error = guest.disk().Sync(file.get());
+      [&guest, error, files = std::move(files)](env::FileSystem& /*disk*/) {
+        for (const env::Descriptor& file : files) {
+          if (*error == 0) *error = guest.disk().Sync(file.get());
+        }
         return absl::OkStatus();
       },
       [&guest, error, result, id = call.thread().id](const absl::Status&) {

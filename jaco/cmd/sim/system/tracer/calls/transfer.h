@@ -54,6 +54,8 @@ class Transfer {
 // The call then returns `result`, or the error. A handler must return
 // CallProgress::result if that is set.
 CallOutcome SyncAndReturn(SystemCall& call, env::Descriptor file, long result);
+CallOutcome SyncAndReturn(SystemCall& call, std::vector<env::Descriptor> files,
+                          long result);
 
 }  // namespace jaco::sim
 

@@ -89,6 +89,37 @@ CallOutcome ReturnToProgram(SystemCall& call, absl::string_view bytes) {
   return ReturnData(static_cast<long>(bytes.size()), bytes);
 }
 
+// A read-only mount does not protect the host's FIFOs.
+bool IsForeignFifo(SystemCall& call, const OpenFile& file) {
+  const Sandbox& sandbox = call.guest().sandbox();
+  const dev_t device = file.status.st_dev;
+  return S_ISFIFO(file.status.st_mode) && device != sandbox.pipe_device() &&
+         !sandbox.OwnsDevice(device);
+}
+
+// Serves MSG_WAITALL on a Unix socket, for which the kernel would block.
+CallOutcome ReadAllFromKernel(SystemCall& call, OpenFile& file,
+                              const Transfer& transfer) {
+  int type = 0;
+  socklen_t size = sizeof(type);
+  getsockopt(file.fd.get(), SOL_SOCKET, SO_TYPE, &type, &size);
+  if (type != SOCK_STREAM || transfer.has_control_data ||
+      (transfer.flags & MSG_PEEK) != 0) {
+    return call.RunWithoutBlocking(file, /*may_wait=*/true);
+  }
+  size_t& done = call.progress().bytes_done;
+  std::string data(std::min(transfer.size() - done, kWritePieceBytes), '\0');
+  const ssize_t received =
+      recv(file.fd.get(), data.data(), data.size(), MSG_DONTWAIT);
+  if (received < 0 && done == 0) return Return(-errno);
+  data.resize(static_cast<size_t>(std::max<ssize_t>(received, 0)));
+  transfer.Scatter(done, data);
+  done += data.size();
+  if (data.empty() || done == transfer.size())
+    return ReturnData(static_cast<long>(done), data);
+  return WaitToTransfer(call, file, transfer.flags, POLLIN);
+}
+
 CallOutcome ReadDescriptor(SystemCall& call) {
   OpenFile file = call.Open(call.int_argument(0));
   if (!file.ok()) return kPassToKernel;
@@ -103,7 +134,13 @@ CallOutcome ReadDescriptor(SystemCall& call) {
     return ReturnToProgram(
         call, RandomBytes(call.guest().entropy(), Transfer(call).size()));
   }
+  if (IsForeignFifo(call, file)) return Return(-EACCES);
   if (S_ISREG(file.status.st_mode) || HasEvents(file, POLLIN)) {
+    if (S_ISSOCK(file.status.st_mode)) {
+      const Transfer transfer(call);
+      if ((transfer.flags & MSG_WAITALL) != 0)
+        return ReadAllFromKernel(call, file, transfer);
+    }
     return {.kind = CallOutcome::Kind::kPass, .moved_data = true};
   }
   // Only the kernel knows that a FIFO without a writer is at its end.
@@ -162,11 +199,8 @@ long WriteOnce(SystemCall& call, const OpenFile& file, absl::string_view data,
       guest.context().observer.OnOutput(stream, data);
       return static_cast<long>(data.size());
     }
-  } else if (S_ISFIFO(file.status.st_mode) &&
-             !guest.sandbox().OwnsDevice(device)) {
-    // A read-only mount does not protect the host's FIFOs.
-    return -EROFS;
   }
+  if (IsForeignFifo(call, file)) return -EROFS;
   return WriteToKernel(file, data);
 }
 
@@ -190,8 +224,7 @@ CallOutcome SendInKernel(SystemCall& call, OpenFile& file,
                          const Transfer& transfer) {
   if (IsForeignSocket(call, transfer.name, transfer.name_size))
     return Return(-ENOENT);
-  if (HasEvents(file, POLLOUT)) return kPassToKernel;
-  return WaitToTransfer(call, file, transfer.flags, POLLOUT);
+  return call.RunWithoutBlocking(file, (transfer.flags & MSG_DONTWAIT) == 0);
 }
 
 CallOutcome WriteDescriptor(SystemCall& call) {
