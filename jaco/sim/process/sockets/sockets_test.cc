@@ -151,6 +151,37 @@ TEST_F(SocketsTest, KeepAliveFindsAPeerThatHasVanished) {
   EXPECT_EQ(client_->TakeError(), ETIMEDOUT);
 }
 
+TEST_F(SocketsTest, ASenderWithAFullWindowLearnsOfAPowerLoss) {
+  Connect();
+  client_->Send(std::string(client_->send_space(), 'x'));
+  Run(Seconds(10));
+  ip_.PowerOff(2);
+  ip_.PowerOn(2);
+  Run(Seconds(30));
+  EXPECT_EQ(client_->TakeError(), ECONNRESET);
+}
+
+TEST_F(SocketsTest, TheUserTimeoutAppliesToAFullWindow) {
+  Connect();
+  client_->SetTimeouts({.unacknowledged = Seconds(5)});
+  client_->Send(std::string(client_->send_space(), 'x'));
+  Run(Seconds(4));
+  EXPECT_FALSE(client_->has_error());
+  Run(Seconds(2));
+  EXPECT_EQ(client_->TakeError(), ETIMEDOUT);
+}
+
+TEST_F(SocketsTest, ASynIsRepeatedIfItsResponseIsLostForGood) {
+  fabric_.Cut(2, 1);
+  EXPECT_EQ(client_->Connect(kServer), 0);
+  Run(Milliseconds(100));
+  ip_.PowerOff(2);
+  ip_.PowerOn(2);
+  fabric_.Mend(2, 1);
+  Run(Seconds(2));
+  EXPECT_EQ(client_->TakeError(), ECONNREFUSED);
+}
+
 TEST_F(SocketsTest, ClosingWithUnreadBytesResets) {
   Connect();
   client_->Send("unread");

@@ -44,6 +44,7 @@ int TcpSocket::Connect(const SocketAddress& to) {
   remote_ = {to.ip == 0 ? kLoopbackIp : to.ip, to.port};
   state_ = State::kConnecting;
   Queue({Kind::kSyn});
+  ScheduleProbe();
   return 0;
 }
 
@@ -71,6 +72,8 @@ void TcpSocket::Send(absl::string_view bytes) {
     bytes.remove_prefix(size);
   }
   Transmit();
+  if (outstanding_ >= kWindowBytes && !waiting_since_.has_value())
+    ScheduleProbe();
 }
 
 void TcpSocket::ShutDown() {
@@ -87,7 +90,9 @@ void TcpSocket::Consume(size_t bytes) {
   if (peer == nullptr) return;
   const bool was_full = peer->outstanding_ >= kWindowBytes;
   peer->outstanding_ -= bytes;
-  if (was_full) peer->Notify();
+  if (!was_full || bytes == 0) return;
+  peer->ScheduleProbe();
+  peer->Notify();
 }
 
 void TcpSocket::Close(bool abort) {
@@ -159,19 +164,46 @@ void TcpSocket::OnLost() {
 Duration TcpSocket::TimeToGiveUp() const {
   if (timeouts_.unacknowledged > Duration()) return timeouts_.unacknowledged;
   if (state_ == State::kConnecting) return kConnectTimeMax;
-  if (timeouts_.keep_alive && unsent_.back().kind == Kind::kProbe) {
+  if (timeouts_.keep_alive && !waiting_since_.has_value() && !unsent_.empty() &&
+      unsent_.back().kind == Kind::kProbe) {
     return timeouts_.keep_alive_interval * timeouts_.keep_alive_probes;
   }
   return kRetransmitTimeMax;
 }
 
+// A socket that waits for its peer must find out if the peer has vanished.
 void TcpSocket::ScheduleProbe() {
   network_.queue_.Cancel(probe_);
-  if (!timeouts_.keep_alive || state_ != State::kConnected || removed_) return;
-  probe_ = network_.After(timeouts_.keep_alive_idle, node_, [self = Self()] {
-    if (self->unsent_.empty()) self->Queue({Kind::kProbe});
+  if (removed_) return;
+  const Instant now = network_.queue_.now();
+  const bool is_connecting = state_ == State::kConnecting;
+  if (!is_connecting && state_ != State::kConnected) return;
+  Duration delay = timeouts_.keep_alive_idle;
+  if (is_connecting || outstanding_ >= kWindowBytes) {
+    if (!waiting_since_.has_value()) waiting_since_ = now;
+    const Duration waited = now - *waiting_since_;
+    delay = std::clamp(waited,
+                       is_connecting ? kFirstSynRetryDelay : kFirstRetryDelay,
+                       kRetryDelayMax);
+    if (is_connecting || timeouts_.unacknowledged > Duration()) {
+      if (waited >= TimeToGiveUp()) return Break(ETIMEDOUT);
+      delay = std::min(delay, TimeToGiveUp() - waited);
+    }
+  } else {
+    waiting_since_.reset();
+    if (!timeouts_.keep_alive) return;
+  }
+  probe_ = network_.After(delay, node_, [self = Self()] {
+    self->Probe();
     self->ScheduleProbe();
   });
+}
+
+void TcpSocket::Probe() {
+  if (!unsent_.empty()) return;
+  if (state_ == State::kConnected) return Queue({Kind::kProbe});
+  const std::shared_ptr<TcpSocket> peer = peer_.lock();
+  if (peer == nullptr || peer->removed_) Queue({Kind::kSyn});
 }
 
 void TcpSocket::OnArrival(const Segment& segment) {
@@ -180,6 +212,7 @@ void TcpSocket::OnArrival(const Segment& segment) {
                        peer->state_ != State::kClosed &&
                        peer->state_ != State::kBroken;
   if (is_open) return peer->Receive(segment);
+  if (segment.kind == Kind::kSyn && state_ != State::kConnecting) return;
   if (segment.kind == Kind::kReset || segment.kind == Kind::kFin) return;
   // A closed socket may still be sending, and acknowledges probes.
   if (segment.kind == Kind::kProbe && peer != nullptr && !peer->removed_)

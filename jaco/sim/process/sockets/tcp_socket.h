@@ -91,6 +91,7 @@ class TcpSocket final : public IpSocket {
   void OnLost();
   Duration TimeToGiveUp() const;
   void ScheduleProbe();
+  void Probe();
   // These two run on the sender's object when a segment reaches its peer's
   // node.
   void OnArrival(const Segment& segment);
@@ -115,6 +116,8 @@ class TcpSocket final : public IpSocket {
   Duration retry_delay_;
   EventId retry_ = 0;
   EventId probe_ = 0;
+  // Set during the handshake, and while the window is full.
+  std::optional<Instant> waiting_since_;
 
   std::string received_;
   size_t consumed_ = 0;
