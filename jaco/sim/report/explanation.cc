@@ -13,6 +13,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -191,11 +192,16 @@ std::vector<Evidence> LastServerEvents(const RunRecord& record, Instant end) {
     };
     if (line.label.kind == EventKind::kStrike) {
       add("fault: " + line.text);
+    } else if (line.label.kind == EventKind::kLog && node == kWorld &&
+               absl::StartsWith(line.text, "cuts ") && !events.empty()) {
+      absl::StrAppend(&events.back().text, ", which ",
+                      AbbreviateStep(line.text));
     } else if (line.label.kind == EventKind::kCrash) {
       add("goes down");
     } else if (line.standing.has_value() && line.standing->role == "leader" &&
                leaders.emplace(node, line.standing->term).second) {
-      add(absl::StrCat("leads term ", line.standing->term));
+      const uint64_t term = line.standing->term;
+      add(term == 0 ? "leads" : absl::StrCat("leads term ", term));
     }
     if (events.size() > kServerEventsMax) events.erase(events.begin());
   }

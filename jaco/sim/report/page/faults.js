@@ -69,6 +69,11 @@ function faultLabel(fault, nodes) {
   const name = FAULT_WORDS.get(fault.name) ?? fault.name.replace(/-/g, ' ');
   if (fault.cuts.length > 0) {
     const groups = groupsOf(nodes, fault.cuts);
+    if (groups.length < 2 && fault.name === 'bridge') {
+      const others = fault.cuts.filter(([from]) => from === fault.node);
+      return `${name}: n${fault.node} cut from ${
+          others.map(([, to]) => to).join(' ')}`;
+    }
     if (groups.length < 2) return name;
     return `${name}: ${groups.map((group) => group.join(' ')).join(' | ')}`;
   }

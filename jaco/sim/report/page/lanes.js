@@ -22,9 +22,8 @@ const ROLE_COLOURS = {
 function periodTexts({role, term, why}) {
   if (role === 'down') return [`down: ${why}`, 'down'];
   if (role === 'waiting') return ['not a member yet', 'waits'];
-  if (role === 'running' || role === 'finished') return [role];
-  if (term === 0 && role === 'leader') return [role];
   if (role === 'in repair') return ['log in repair', 'repair'];
+  if (term === 0) return [role];
   return [`${role} \u00b7 term ${term}`, `term ${term}`, `${term}`];
 }
 

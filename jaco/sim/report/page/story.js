@@ -46,6 +46,10 @@ function serverText(line) {
       return `${node} is paused`;
     case 'resume':
       return `${node} resumes`;
+    case 'log':
+      return line.node !== 0 && /^fault: .*synced/.test(line.text) ?
+          `${node}: ${line.text.slice('fault: '.length)}` :
+          '';
     case 'phase':
       return line.text === 'liveness' ? 'The faults are over' : '';
     default:
@@ -300,5 +304,11 @@ function storyOf(run, moments) {
     bad: true,
     text: `Violated: ${violation.invariant}`,
   };
-  return [...story, end];
+  /** @param {Moment} moment */
+  const withName = (moment) => ({
+    ...moment,
+    text: moment.text.replace(
+        /^Node (\d)/, (_, node) => nodeName(run.data, Number(node))),
+  });
+  return [...story.map(withName), end];
 }
