@@ -94,6 +94,9 @@ bool Raft::HoldsLease(Instant now) const {
   const auto* leader = std::get_if<Leader>(&state_);
   if (leader == nullptr || !options_.lease_reads) return false;
   if (leader->transfer.has_value()) return false;
+  // Before it commits an entry, the leader does not know what is committed, and
+  // a follower may still be the only voter of an older configuration.
+  if (commit_ < leader->first_of_term) return false;
   // Of a configuration without us there may be only one voter left, and who is
   // alone does not wait after a restart.
   if (!configuration().IsVoter(id())) return false;

@@ -119,9 +119,7 @@ void Raft::Handle(Instant now, NodeId from, const ReadIndexRequest& request) {
 // Nobody else leads at `now`, which is not before the read was asked for, so
 // nothing can be committed that is not known here.
 bool Raft::AnswerByLease(Instant now, const Read& read) {
-  if (!HoldsLease(now) || commit_ < std::get<Leader>(state_).first_of_term) {
-    return false;
-  }
+  if (!HoldsLease(now)) return false;
   AnswerRead(read, commit_);
   return true;
 }
