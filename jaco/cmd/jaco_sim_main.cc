@@ -11,9 +11,12 @@
 #include "jaco/cmd/sim/history_command.h"
 #include "jaco/cmd/sim/main.h"
 #include "jaco/cmd/sim/replay_command.h"
-#include "jaco/cmd/sim/system/system_flags.h"
 #include "jaco/server/crypto/crypto_library.h"
 #include "jaco/sim/cluster/run/simulation.h"
+
+#ifdef __x86_64__
+#include "jaco/cmd/sim/system/system_flags.h"
+#endif
 
 // Replaces glibc's function, which reads a file in /sys on every call. RocksDB
 // calls it for every memtable, through std::thread::hardware_concurrency, and a
@@ -44,6 +47,9 @@ int main(int argc, char** argv) {
     commands.push_back(sim::MakeReplayCommand());
     return commands;
   };
-  return sim::MainWithSubjectFlags(
-      argc, argv, {sim::ExecFlags(), sim::SystemFlags()}, &clusters, more);
+  std::vector<sim::SubjectFlags> flags = {sim::ExecFlags()};
+#ifdef __x86_64__
+  flags.push_back(sim::SystemFlags());
+#endif
+  return sim::MainWithSubjectFlags(argc, argv, flags, &clusters, more);
 }
