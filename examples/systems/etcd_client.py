@@ -76,7 +76,8 @@ def work(process: int, etcd: Etcd, written: dict[str, int]) -> None:
   while not healed():
     time.sleep(random.uniform(0, 0.4))
     key, value, choice = random.choice(KEYS), value + 1, random.random()
-    report = functools.partial(perform, process=process, key=key, node=etcd.server)
+    report = functools.partial(perform, process=process, key=key,
+                               node=etcd.server)
     if choice < 0.5:
       report(lambda: etcd.read(key), f='read')
     elif choice < 0.8:
@@ -84,7 +85,8 @@ def work(process: int, etcd: Etcd, written: dict[str, int]) -> None:
         written[key] = value
     else:
       old = written.get(key, 0)
-      if report(lambda: etcd.swap(key, old, value), f='cas', value=[old, value]):
+      if report(lambda: etcd.swap(key, old, value), f='cas',
+                value=[old, value]):
         written[key] = value
         sometimes('a swap succeeds', True)
   # Every server must serve again, and must have kept the writes.

@@ -22,8 +22,9 @@ def request(server: str, subject: str, text: str = '') -> Any:
   except OSError as error:
     raise Refused(f'cannot connect: {error}') from error
   with connection, connection.makefile('rb') as stream:
-    connection.sendall(('CONNECT {"verbose":false}\r\nSUB inbox 1\r\n'
-                        f'PUB {subject} inbox {len(text)}\r\n{text}\r\n').encode())
+    connection.sendall((
+        'CONNECT {"verbose":false}\r\nSUB inbox 1\r\n'
+        f'PUB {subject} inbox {len(text)}\r\n{text}\r\n').encode())
     for line in stream:
       if line.startswith(b'MSG'):
         size = int(line.split()[-1])

@@ -22,13 +22,15 @@ def result_of(pending: Any) -> Any:
 
 
 def main(servers: str) -> None:
-  client = KazooClient(servers, connection_retry={'max_tries': -1, 'max_delay': 1})
+  client = KazooClient(
+      servers, connection_retry={'max_tries': -1, 'max_delay': 1})
   client.start(timeout=100)
   retry(lambda: result_of(client.ensure_path_async('/numbers')))
   number = 0
   while not healed():
     number += 1
-    perform(lambda: result_of(client.create_async(f'/numbers/{number}')) and None,
+    path = f'/numbers/{number}'
+    perform(lambda: result_of(client.create_async(path)) and None,
             0, 'add', value=number)
     time.sleep(0.2)
 

@@ -113,7 +113,8 @@ def start_firewalls(first: SystemdHost, second: SystemdHost) -> None:
   """Opens only the ports of the servers and of routes."""
   for path in ('/etc/ufw', '/etc/default/ufw'):
     first.copy(path, path)
-  first.run('ufw default reject; ufw allow 80,7000,7001/tcp; ufw --force enable')
+  first.run('ufw default reject; ufw allow 80,7000,7001/tcp\n'
+            'ufw --force enable')
   for path in ('/etc/firewalld', '/etc/protocols', '/etc/services'):
     second.copy(path, path)
   second.run('systemctl start firewalld\n'

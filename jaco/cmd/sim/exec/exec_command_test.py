@@ -201,8 +201,9 @@ class ExecCommandTest(unittest.TestCase):
   def test_a_disk_error_does_not_excuse_a_memory_error(self):
     pathlib.Path('one').write_text(
         SCENARIO + 'fault { kind: "no-room" node: 1 length_us: 1500 }')
-    fill = 'import jaco_node\njaco_node.send("disk", "append", path="a", data="AA==")\n' \
-        'sys.stdout.flush()\n"code" in sys.stdin.readline() and '
+    fill = ('import jaco_node\n'
+            'jaco_node.send("disk", "append", path="a", data="AA==")\n'
+            'sys.stdout.flush()\n"code" in sys.stdin.readline() and ')
     self.fails(fill + 'sys.exit(1)', 'passed', 0)
     self.fails(fill + 'os.kill(os.getpid(), 11)', 'server_failed.*signal 11')
 
@@ -210,8 +211,10 @@ class ExecCommandTest(unittest.TestCase):
     pathlib.Path('one').write_text(
         'seed: 1 exec: true ignore: "linearizability" options { servers: 2 }')
     pathlib.Path('stuck.py').write_text(STUCK_REPLICA)
-    output = self.sim(4, 'run --scenario one --exec', f'{sys.executable} -S stuck.py')
-    self.assertRegex(output, r'(?s)node 1: follower term=1 last=1 commit=1 .*settle')
+    output = self.sim(4, 'run --scenario one --exec',
+                      f'{sys.executable} -S stuck.py')
+    self.assertRegex(
+        output, r'(?s)node 1: follower term=1 last=1 commit=1 .*settle')
 
   def test_streams_have_no_silent_gaps(self):
     pathlib.Path('gaps.py').write_text(NUMBERED_MESSAGES)

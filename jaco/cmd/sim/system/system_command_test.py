@@ -74,21 +74,27 @@ class SystemCommandTest(unittest.TestCase):
         {'services': services, 'x-sim': {'clients': ['client'], **section}}))
 
   def sim(self, code, words, system='system.yaml'):
-    run = subprocess.run([SIM, *shlex.split(words), '--system', system], text=True,
-                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    run = subprocess.run(
+        [SIM, *shlex.split(words), '--system', system], text=True,
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     self.assertEqual(run.returncode, code, run.stdout[-3000:])
     return run.stdout
 
   def fails(self, pattern, code=3, flags='--scenario calm'):
     self.assertRegex(self.sim(code, 'run ' + flags), '(?s)' + pattern)
 
+  def log(self, seed):
+    return self.sim(0, f'run --seed {seed} --trace --kind log')
+
   def build_probe(self):
-    subprocess.run(['gcc', '-static', '-mrdrnd', '-o', 'host/probe', '-xc', '-'],
-                   input=PROBE, text=True, check=True)
+    subprocess.run(
+        ['gcc', '-static', '-mrdrnd', '-o', 'host/probe', '-xc', '-'],
+        input=PROBE, text=True, check=True)
 
   def test_a_node_behaves_like_linux(self):
     os.mkfifo('host/fifo')
-    self.enterContext(socket.create_server('host/socket', family=socket.AF_UNIX))
+    self.enterContext(
+        socket.create_server('host/socket', family=socket.AF_UNIX))
     cases = PYTHON + ['/linux_cases.py']
     self.describe(cases + ['server'], cases + ['client'], faults=[],
                   start_time='48h', recovery_time='48h')
@@ -111,8 +117,7 @@ class SystemCommandTest(unittest.TestCase):
   def test_the_seed_decides_the_order_of_processes(self):
     self.describe(shell('for i in 1 2 3 4; do echo "is $i" & done; sleep 999'),
                   faults=[])
-    orders = [re.findall(r'is \d', self.sim(0, f'run --seed {seed} --trace --kind log'))
-              for seed in (1, 1, 2, 3, 4)]
+    orders = [re.findall(r'is \d', self.log(seed)) for seed in (1, 1, 2, 3, 4)]
     self.assertEqual(orders[0], orders[1])
     self.assertGreater(len(set(map(tuple, orders))), 1)
 
@@ -120,8 +125,7 @@ class SystemCommandTest(unittest.TestCase):
     self.build_probe()
     self.describe(['/host/probe', 'pause'], faults=[])
     first, again, other = (
-        re.findall(r'random \d+ \d+', self.sim(0, f'run --seed {seed} --trace --kind log'))
-        for seed in (1, 1, 2))
+        re.findall(r'random \d+ \d+', self.log(seed)) for seed in (1, 1, 2))
     self.assertEqual(first, again)
     self.assertNotEqual(first, other)
 
@@ -156,7 +160,8 @@ class SystemCommandTest(unittest.TestCase):
     self.describe(shell(write + 'exit 1'))
     self.fails('passed', 0, '--scenario full')
     self.describe(shell(write + '/host/probe crash'))
-    self.fails('server_failed.*probe crashed with signal 11', flags='--scenario full')
+    self.fails('server_failed.*probe crashed with signal 11',
+               flags='--scenario full')
 
   def test_verdicts_on_clients(self):
     for script, pattern, code in (
@@ -187,7 +192,8 @@ class SystemCommandTest(unittest.TestCase):
       self.describe(['/host/probe', argument])
       output = self.sim(0, f'explain --scenario calm --core cores {flags}')
       command, = re.findall(r'^gdb .*/probe .*', output, re.MULTILINE)
-      stack = subprocess.check_output(command + ' -batch -ex bt', shell=True, text=True)
+      stack = subprocess.check_output(
+          command + ' -batch -ex bt', shell=True, text=True)
       self.assertRegex(stack, f'(?s){frame} .* main ')
 
   def test_redis_loses_writes_in_a_partition(self):

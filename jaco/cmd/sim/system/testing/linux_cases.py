@@ -154,13 +154,15 @@ def udp_keeps_the_bounds_of_datagrams() -> None:
 
 @case
 def there_is_no_way_out() -> None:
-  assert error_of(socket.create_connection, ('server', 8), 1) == errno.ECONNREFUSED
-  assert error_of(socket.create_connection, ('192.0.2.1', 80)) == errno.ENETUNREACH
+  connect = socket.create_connection
+  assert error_of(connect, ('server', 8), 1) == errno.ECONNREFUSED
+  assert error_of(connect, ('192.0.2.1', 80)) == errno.ENETUNREACH
   for path in '/host/new', '/usr/new', '/jaco_client.py':
     assert error_of(open, path, 'a') == errno.EROFS, path
   assert error_of(socket.socket(socket.AF_UNIX).connect, '/host/socket') != 0
-  assert error_of(os.write, os.open('/host/fifo', os.O_RDWR), b'x') == errno.EROFS
-  assert error_of(os.read, os.open('/host/fifo', os.O_RDWR), 1) == errno.EACCES
+  fifo = os.open('/host/fifo', os.O_RDWR)
+  assert error_of(os.write, fifo, b'x') == errno.EROFS
+  assert error_of(os.read, fifo, 1) == errno.EACCES
 
 
 @case
