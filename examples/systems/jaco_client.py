@@ -69,8 +69,10 @@ def retry(action: Callable[[], Any]) -> Any:
 
 def run_threads(tasks: Sequence[Callable[[], None]]) -> None:
   """Runs the tasks concurrently. An exception in one ends the client."""
+  report = threading.excepthook
+
   def end(failure: threading.ExceptHookArgs) -> None:
-    threading.__excepthook__(failure)
+    report(failure)
     os._exit(1)
 
   threading.excepthook = end

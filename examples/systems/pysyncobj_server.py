@@ -12,7 +12,8 @@ import socket
 import sys
 from typing import Any
 
-from pysyncobj import SyncObj, SyncObjConf, SyncObjException, replicated
+from pysyncobj import (  # type: ignore
+    SyncObj, SyncObjConf, SyncObjException, replicated)
 
 ROLES = ('follower', 'candidate', 'leader')
 # The library's private fields for the term and the vote.

@@ -7,9 +7,9 @@ import sys
 import time
 from typing import Any
 
-from kazoo.client import KazooClient
-from kazoo.exceptions import KazooException
-from kazoo.handlers.threading import KazooTimeoutError
+from kazoo.client import KazooClient  # type: ignore
+from kazoo.exceptions import KazooException  # type: ignore
+from kazoo.handlers.threading import KazooTimeoutError  # type: ignore
 
 from jaco_client import healed, perform, retry
 

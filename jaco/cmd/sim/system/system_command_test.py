@@ -181,7 +181,8 @@ class SystemCommandTest(unittest.TestCase):
   def test_a_hunt_fails_if_no_run_reaches_a_goal(self):
     goal = PASS.replace('always', 'sometimes')
     self.describe(IDLE, shell(goal), faults=[])
-    self.assertIn('2 of 2 runs reached "runs"', self.sim(0, 'hunt --seeds 1..2'))
+    self.assertIn('2 of 2 runs reached "runs"',
+                  self.sim(0, 'hunt --seeds 1..2'))
     self.describe(IDLE, shell(goal.replace('true', 'false')), faults=[])
     self.assertIn('no run reached "runs"', self.sim(4, 'hunt --seeds 1..2'))
 

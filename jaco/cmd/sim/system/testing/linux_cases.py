@@ -85,8 +85,10 @@ def signals_interrupt_waits() -> None:
 
   signal.signal(signal.SIGALRM, interrupt)
   reader, _ = os.pipe()
-  for wait in (signal.pause, lambda: time.sleep(9), lambda: os.read(reader, 1),
-               select.epoll().poll, threading.Event().wait):
+  waits: list[Callable[[], Any]] = [
+      signal.pause, lambda: time.sleep(9), lambda: os.read(reader, 1),
+      select.epoll().poll, threading.Event().wait]
+  for wait in waits:
     start = time.monotonic()
     signal.setitimer(signal.ITIMER_REAL, 0.5)
     assert error_of(wait) == errno.EINTR
@@ -102,7 +104,12 @@ def signalfd_and_timerfd_work_with_epoll() -> None:
   epoll = select.epoll()
   for fd in signals, timer:
     epoll.register(fd, select.EPOLLIN)
-  pid = in_child(lambda: (time.sleep(1), os.kill(os.getppid(), signal.SIGUSR1)))
+
+  def signal_later() -> None:
+    time.sleep(1)
+    os.kill(os.getppid(), signal.SIGUSR1)
+
+  pid = in_child(signal_later)
   assert epoll.poll() == [(signals, select.EPOLLIN)]
   assert struct.unpack_from('IiiI', os.read(signals, 128))[::3] == (10, pid)
   assert epoll.poll() == [(timer, select.EPOLLIN)]
@@ -212,7 +219,12 @@ def a_robust_mutex_survives_its_owner() -> None:
   LIBC.pthread_mutexattr_setpshared(attributes, 1)
   LIBC.pthread_mutexattr_setrobust(attributes, 1)
   LIBC.pthread_mutex_init(mutex, attributes)
-  in_child(lambda: (LIBC.pthread_mutex_lock(mutex), time.sleep(2)))
+
+  def exit_with_the_lock() -> None:
+    LIBC.pthread_mutex_lock(mutex)
+    time.sleep(2)
+
+  in_child(exit_with_the_lock)
   time.sleep(1)
   assert LIBC.pthread_mutex_lock(mutex) == errno.EOWNERDEAD
 
