@@ -91,7 +91,8 @@ bool ExecTrial::IsSettled() {
   ProcessWorld& world = run_.world;
   if (world.options().MembersChange()) return true;
   std::vector<Standing> members;
-  for (NodeNumber node = 1; node <= world.options().servers; ++node) {
+  const auto servers = static_cast<NodeNumber>(world.options().servers);
+  for (NodeNumber node = 1; node <= servers; ++node) {
     if (world.corrupted(node)) continue;
     if (world.process(node) == nullptr) return false;
     members.push_back(world.standing(node));

@@ -26,6 +26,7 @@ StreamNetwork::StreamNetwork(IpNetwork& ip, env::EventLoop& loop,
   Watch(*listener_);
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): shared pointers own all sockets.
 StreamNetwork::~StreamNetwork() {
   listener_->Close();
   for (Connections* connections : {&outgoing_, &incoming_}) {

@@ -254,7 +254,7 @@ int DiskMirror::Resize(int fd, uint64_t size) {
 
 int DiskMirror::Sync(int fd) {
   const struct stat status = StatusOfOpen(fd);
-  if (mapped_.contains(status.st_ino)) CopyContents(MappedFile(status.st_ino));
+  if (const int own = MappedFile(status.st_ino); own >= 0) CopyContents(own);
   for (const std::string& path : PathsOf(fd, status)) {
     std::unique_ptr<env::File> file;
     if (!S_ISDIR(status.st_mode)) {
