@@ -9,12 +9,25 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "jaco/base/error.h"
 #include "jaco/kv/service/keys_reply.h"
 #include "jaco/kv/service/pending_read.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/storage/damage.h"
 
 namespace jaco::server {
+namespace {
+
+// Returns true if this follower needs the leader's keys to reach the index
+// `least`. A leader without keys should then ask another member at once.
+bool WaitsForLeader(const Node& node, const LocalStore& store, uint64_t least) {
+  const raft::Raft* raft = node.raft();
+  if (raft == nullptr || raft->role() == raft::Role::kLeader) return false;
+  return store.NeedsSnapshot() ||
+         std::max(store.durable(), raft->last().index).value() < least;
+}
+
+}  // namespace
 
 SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
                                  CorruptionHandler* on_corruption)
@@ -35,6 +48,10 @@ SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
 // meanwhile and is still in the CPU's cache when it is sent. Its size is
 // therefore estimated. Rows need no pacing, because the scan limits their rate.
 void SnapshotExports::ServeFetch(FetchCall call, ProposeDone done) {
+  if (call.copy() == 0 && WaitsForLeader(*node_, *store_, call.least())) {
+    return done(MakeError(ErrorCode::kPeerUnreachable,
+                          "it is waiting for the keys too"));
+  }
   const size_t bytes = sender_.MeanFileChunkBytes(call.copy());
   if (bytes == 0 || node_->raft() == nullptr)
     return SendChunk(std::move(call), std::move(done));
