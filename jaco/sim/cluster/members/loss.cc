@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/checking/invariants.h"
 #include "jaco/raft/quorum.h"
@@ -40,6 +41,15 @@ std::vector<raft::NodeId> StayingMembers(const server::Server& server) {
   return members;
 }
 
+// A leader that waits to leave keeps its vote until it has handed over, so the
+// policy may be about to make it the only voter.
+bool MayBecomeOnlyVoter(World& world, NodeNumber number) {
+  const server::Server& server = *world.node(number).server();
+  return world.options().voter_policy && server.raft() != nullptr &&
+         server.raft()->role() == raft::Role::kLeader &&
+         server::VotersFor(StayingMembers(server).size()) <= 1;
+}
+
 // Damage may have left the keys that logs have forgotten with a single server.
 bool KeysRemain(World& world, const std::set<NodeNumber>& lost) {
   raft::LogIndex forgotten;
@@ -51,6 +61,8 @@ bool KeysRemain(World& world, const std::set<NodeNumber>& lost) {
     const raft::LogIndex start = server.raft()->log().start().index;
     if (since.value() != 0 && since <= start)
       forgotten = std::max(forgotten, start);
+    // A flipped bit may not have been noticed yet.
+    if (world.options().integrity && world.MayRotKeys(i)) continue;
     kept = std::max(kept, server.keys().durable());
   }
   return kept >= forgotten;
@@ -138,7 +150,9 @@ Loss Lose(World& world, Prng& prng) {
   };
   for (uint64_t wanted = prng.Below(3); wanted > 0; --wanted) {
     std::set<NodeNumber> more = loss.servers;
-    more.insert(draw());
+    const NodeNumber next = draw();
+    if (MayBecomeOnlyVoter(world, next)) continue;
+    more.insert(next);
     if (CanSpare(world, more) && KeysRemain(world, more))
       loss.servers = std::move(more);
   }
