@@ -8,6 +8,7 @@
 #include "jaco/cli/command_parser.h"
 #include "jaco/cmd/sim/main.h"
 #include "jaco/cmd/sim/runner/words.h"
+#include "jaco/cmd/sim/trace_arguments.h"
 
 namespace jaco::sim {
 namespace {
@@ -75,6 +76,19 @@ absl::StatusOr<std::unique_ptr<Subject>> MakeChosenSubject(TakenFlags& taken) {
 }
 
 }  // namespace
+
+absl::Status ReadTimeoutFlag(const SubjectFlags::Values& values,
+                             const std::string& name, Duration& timeout) {
+  const auto value = values.find(name);
+  if (value == values.end()) return absl::OkStatus();
+  const auto time = ParseSeconds(value->second);
+  if (!time.ok() || *time < Milliseconds(1) || *time > Seconds(86'400)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(name, " must be a duration from 1ms to 24h"));
+  }
+  timeout = *time;
+  return absl::OkStatus();
+}
 
 int MainWithSubjectFlags(int argc, char** argv,
                          absl::Span<const SubjectFlags> choices,

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "jaco/cmd/sim/command.h"
@@ -30,6 +31,10 @@ struct SubjectFlags {
   std::vector<Flag> flags;  // The first selects the subject.
   std::function<absl::StatusOr<std::unique_ptr<Subject>>(Values values)> make;
 };
+
+// Sets `timeout` to the value of the flag `name`, if it is given.
+absl::Status ReadTimeoutFlag(const SubjectFlags::Values& values,
+                             const std::string& name, Duration& timeout);
 
 // Returns a program's additional commands for a subject.
 using MoreCommands =

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/cmd/sim/exec/exec_subject.h"
 #include "jaco/cmd/sim/runner/words.h"
-#include "jaco/cmd/sim/trace_arguments.h"
 
 namespace jaco::sim {
 namespace {
@@ -21,14 +20,9 @@ absl::StatusOr<std::unique_ptr<ExecSubject>> MakeExecSubject(
     return absl::InvalidArgumentError(
         "--exec must name a program, as in --exec ./server");
   }
-  if (values.contains("--exec-timeout")) {
-    const auto time = ParseSeconds(values["--exec-timeout"]);
-    if (!time.ok() || *time < Milliseconds(1) || *time > Seconds(86'400)) {
-      return absl::InvalidArgumentError(
-          "--exec-timeout must be a duration from 1ms to 24h");
-    }
-    command.timeout = *time;
-  }
+  const absl::Status timeout =
+      ReadTimeoutFlag(values, "--exec-timeout", command.timeout);
+  if (!timeout.ok()) return timeout;
   auto subject = ExecSubject::Create(command);
   if (subject.ok()) return subject;
   return absl::InvalidArgumentError(absl::StrCat(

@@ -15,7 +15,6 @@
 #include "jaco/base/error.h"
 #include "jaco/cmd/sim/runner/text_file.h"
 #include "jaco/cmd/sim/system/system_subject.h"
-#include "jaco/cmd/sim/trace_arguments.h"
 
 namespace jaco::sim {
 namespace {
@@ -56,14 +55,9 @@ compose::Workstation ThisWorkstation() {
 absl::StatusOr<SystemSettings> ReadSystemSettings(
     SubjectFlags::Values& values) {
   SystemSettings settings;
-  if (values.contains("--hang-timeout")) {
-    const auto time = ParseSeconds(values["--hang-timeout"]);
-    if (!time.ok() || *time < Milliseconds(1) || *time > Seconds(86'400)) {
-      return absl::InvalidArgumentError(
-          "--hang-timeout must be a duration from 1ms to 24h");
-    }
-    settings.hang_limit = *time;
-  }
+  const absl::Status timeout =
+      ReadTimeoutFlag(values, "--hang-timeout", settings.hang_limit);
+  if (!timeout.ok()) return timeout;
   if (values.contains("--repeat-every") &&
       (!absl::SimpleAtoi(values["--repeat-every"], &settings.repeat_every) ||
        settings.repeat_every == 0)) {

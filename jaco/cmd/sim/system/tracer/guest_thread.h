@@ -44,7 +44,7 @@ struct CallProgress {
   bool has_waited = false;
   std::optional<Instant> deadline;  // On the node's clock.
   size_t bytes_done = 0;
-  // Set by whoever completes the call: a futex wake, or the disk.
+  // Set when a futex wake or the disk completes the call.
   std::optional<long> result;
 };
 

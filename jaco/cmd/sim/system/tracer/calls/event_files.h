@@ -35,8 +35,8 @@ class TimerFile final : public EventFile {
   GuestTimer timer_;
 };
 
-// The kernel's signalfd cannot be used, because it shows the signals of whoever
-// polls it.
+// The kernel's signalfd cannot be used, because it shows the signals of the
+// process that polls it.
 class SignalFile final : public EventFile {
  public:
   // The file is readable if `process` has one of `signals`.

@@ -22,10 +22,14 @@
 namespace jaco::sim {
 namespace {
 
+bool IsCpuClock(clockid_t id) {
+  return id < 0 || id == CLOCK_PROCESS_CPUTIME_ID ||
+         id == CLOCK_THREAD_CPUTIME_ID;
+}
+
 Duration ReadGuestClock(SystemCall& call, clockid_t id) {
-  const bool is_cpu =
-      id < 0 || id == CLOCK_PROCESS_CPUTIME_ID || id == CLOCK_THREAD_CPUTIME_ID;
-  return is_cpu ? call.process().cpu_time : call.guest().clock().Read(id);
+  return IsCpuClock(id) ? call.process().cpu_time
+                        : call.guest().clock().Read(id);
 }
 
 timeval TimevalOf(const timespec& time) {
@@ -225,10 +229,7 @@ CallOutcome TimerCreate(SystemCall& call) {
   const clockid_t clock = call.int_argument(0);
   sigevent event = call.argument(1) == 0 ? kAlarmEvent
                                          : call.Get<sigevent>(call.argument(1));
-  if (clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID ||
-      clock == CLOCK_THREAD_CPUTIME_ID) {
-    event.sigev_notify = SIGEV_NONE;
-  }
+  if (IsCpuClock(clock)) event.sigev_notify = SIGEV_NONE;
   timers[id] = MakeSignalTimer(call, clock, event);
   call.Put(call.argument(2), id);
   return Return(0);
