@@ -163,6 +163,12 @@ class SystemCommandTest(unittest.TestCase):
     self.fails('server_failed.*probe crashed with signal 11',
                flags='--scenario full')
 
+  def test_an_export_does_not_excuse_a_missing_read(self):
+    self.describe(IDLE, shell('true'), checker='set')
+    self.fails('nothing_checked', flags='--scenario calm --history edn')
+    self.describe(IDLE, shell('true'))
+    self.sim(0, 'run --scenario calm --history edn')
+
   def test_verdicts_on_clients(self):
     for script, pattern, code in (
         ('true', 'nothing_checked', 3),

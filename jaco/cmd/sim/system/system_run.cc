@@ -158,7 +158,10 @@ SystemRunResult SystemRun::Finish() {
                    "did not become ready within start_time") &&
       InjectFaults() && Recover();
   if (ended) state_.history.CheckFinal();
-  if (ended && !options_.wants_history) state_.history.RequireEvidence();
+  // Without a checker, an exported history is for another tool to judge.
+  const bool is_judged_elsewhere =
+      options_.wants_history && state_.system.checker == "none";
+  if (ended && !is_judged_elsewhere) state_.history.RequireEvidence();
   const bool passed = ended && !findings.first().has_value();
   if (!passed) ForRunningNodes([](SystemNode& node) { node.WriteCoreFiles(); });
   // The observer must not see the final shutdown as crashes.
