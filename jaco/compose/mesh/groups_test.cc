@@ -164,6 +164,8 @@ TEST_F(ComposeMeshTest, OnlyStatelessServersStartFirst) {
       {"restart: always", {"!canaries", "!may_complete"}},
       {"ports: ['81:80'], deploy: {mode: global}",
        {"JOB_TYPE_SYSTEM", "!canaries"}},
+      {"deploy: {mode: global, update_config: {failure_action: rollback}}",
+       {"JOB_TYPE_SYSTEM", "auto_revert: true"}},
   });
 }
 

@@ -192,7 +192,8 @@ void FillUpdateTimes(const Document& document, Keys& keys, bool global,
   const int64_t delay = document.Nanoseconds(keys["delay"], 0);
   const bool has_steps = global || group.count() > update.max_parallel();
   update.set_min_healthy_time_ns(std::max(monitor, has_steps ? delay : 0));
-  if (global && !group.every_node()) return;
+  // A system job has deployments, and so deadlines, only to roll back.
+  if (global && !group.every_node() && !update.auto_revert()) return;
   update.set_healthy_deadline_ns(kStartAllowance + check_time +
                                  update.min_healthy_time_ns());
   update.set_progress_deadline_ns(update.healthy_deadline_ns() + 60 * kSecond);
