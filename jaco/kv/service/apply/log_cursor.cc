@@ -32,9 +32,11 @@ void LogCursor::Scan() {
     const raft::Entry& entry = *raft.log().At(scanned_);
     if (!IsKvCommand(entry)) continue;
     last_command_ = scanned_;
+    scanned_bytes_ += entry.data.size();
+    // A store that came from another member may be ahead of the log.
+    if (scanned_ <= applied_) continue;
     backlog_.emplace_back(scanned_, entry.data.size());
     backlog_bytes_ += entry.data.size();
-    scanned_bytes_ += entry.data.size();
   }
   JACO_CHECK(last_command_ <= scanned_);
 }
