@@ -325,7 +325,7 @@ class Agent::Impl final : AgentServices {
   // Generates a new node identity. A clone of this node's disk has started
   // elsewhere and taken over its identity and allocations.
   void BecomeAnotherHost() {
-    Log(LogLevel::kWarning,
+    Log(LogLevel::kError,
         "another agent has started with a clone of this agent's directory; "
         "rejoining as a new node");
     if (outside_.displaced) outside_.displaced();

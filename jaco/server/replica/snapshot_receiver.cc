@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "jaco/storage/damage.h"
 
 namespace jaco::server {
@@ -99,6 +100,11 @@ void SnapshotReceiver::Finish() {
 void SnapshotReceiver::OnFinished(const absl::Status& status,
                                   std::optional<storage::Snapshot> snapshot) {
   if (stopped_) return;
+  if (storage::IsDamage(status)) {
+    env_.logger->Write(
+        LogLevel::kError, "snapshot",
+        absl::StrCat("restarting the snapshot transfer: ", status.message()));
+  }
   if (storage::IsDamage(status) || absl::IsFailedPrecondition(status)) {
     // The leader may have something better, or sends it again.
     busy_ = false;

@@ -449,8 +449,11 @@ void Snapshots::OnLoaded(const raft::SnapshotToSend& wanted, raft::Term term,
   if (!status.ok() || last.index < raft_->log().start().index) {
     // A damaged or missing one is made up for by a new one.
     if (!status.ok()) {
-      env_.logger->Write(LogLevel::kError, kSnapshotSubsystem,
-                         status.message());
+      // A young cluster has not needed a snapshot before.
+      const bool is_first =
+          absl::IsNotFound(status) && newest_ == raft::LogIndex();
+      env_.logger->Write(is_first ? LogLevel::kInfo : LogLevel::kError,
+                         kSnapshotSubsystem, status.message());
     }
     transfers_.erase(it);
     Postpone(wanted.to);

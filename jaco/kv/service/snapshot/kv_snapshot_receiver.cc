@@ -107,7 +107,8 @@ void KvSnapshotReceiver::OnRun(const absl::Status& status) {
                        "the interrupted snapshot transfer starts over");
   } else if (is_unusable) {
     env_.logger->Write(
-        LogLevel::kWarning, "keys",
+        storage::IsDamage(status) ? LogLevel::kError : LogLevel::kWarning,
+        "keys",
         absl::StrCat("restarting the snapshot transfer: ", status.message()));
   }
   if (absl::IsResourceExhausted(status) || is_unusable) {
