@@ -8,7 +8,7 @@
 namespace jaco::sim {
 namespace {
 
-// The latency from a client to a server. Client links have no faults.
+// The latency from a client to a server.
 constexpr Duration kCallDelay = Microseconds(100);
 // The mean pause between attempts.
 constexpr Duration kRetryPause = Milliseconds(40);
@@ -20,11 +20,12 @@ constexpr size_t kUnfinishedShownMax = 3;
 ProcessClients::ProcessClients(ProcessWorld& world,
                                const std::vector<ClientKind>& trades,
                                const std::vector<Operation>& operations,
-                               bool roaming)
+                               bool roaming, bool link_faults)
     : world_(world),
       owner_(world.queue().NewOwner()),
       client_kinds_(trades),
-      roaming_(roaming) {
+      roaming_(roaming),
+      link_faults_(link_faults) {
   JACO_CHECK_MSG(!trades.empty() && !trades[0].shares.empty(),
                  "Plan::trades defines no client operations");
   world.SetDownObserver([this](NodeNumber server) { OnDown(server); });
@@ -103,9 +104,27 @@ void ProcessClients::Attempt(size_t index) {
       [this, index] { Abandon(index); });
 }
 
+bool ProcessClients::IsLost(Client& client, bool is_response) {
+  if (!link_faults_ || finishing_ || client.number % 2 == 0) return false;
+  const auto home =
+      static_cast<NodeNumber>(1 + client.number / 2 % world_.options().servers);
+  if (home == client.server) return false;
+  const bool is_open = is_response
+                           ? world_.fabric().IsOpen(client.server, home)
+                           : world_.fabric().IsOpen(home, client.server);
+  if (is_open && !client.prng.Chance(world_.options().link.loss, 1'000'000))
+    return false;
+  world_.trace().Show(
+      {EventKind::kLog, client.server},
+      absl::StrCat(is_response ? "a response to" : "a request of", " client ",
+                   client.number + 1, " is lost"));
+  return true;
+}
+
 void ProcessClients::Arrive(size_t index, uint64_t attempt) {
   Client& client = clients_[index];
-  if (client.attempt != attempt) return;
+  if (client.attempt != attempt || IsLost(client, /*is_response=*/false))
+    return;
   Process* const server = world_.process(client.server);
   if (server == nullptr) return Retry(index);
   client.delivered = true;
@@ -127,6 +146,8 @@ void ProcessClients::Arrive(size_t index, uint64_t attempt) {
             over ? "over" : "again");
         return OnAnswer(index, attempt, over);
       });
+  if (client.attempt == attempt && IsLost(client, /*is_response=*/true))
+    Abandon(index);
 }
 
 bool ProcessClients::OnAnswer(size_t index, uint64_t attempt, bool over) {

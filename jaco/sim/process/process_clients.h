@@ -21,8 +21,8 @@ class ProcessClients {
  public:
   // The clients perform `operations`. `world` must outlive this object.
   ProcessClients(ProcessWorld& world, const std::vector<ClientKind>& trades,
-                 const std::vector<Operation>& operations,
-                 bool roaming = false);
+                 const std::vector<Operation>& operations, bool roaming = false,
+                 bool link_faults = false);
   ~ProcessClients();
   ProcessClients(const ProcessClients&) = delete;
   ProcessClients& operator=(const ProcessClients&) = delete;
@@ -58,6 +58,8 @@ class ProcessClients {
   void Rest(size_t index);
   void Begin(size_t index, const std::string& what, uint64_t draw);
   void Attempt(size_t index);
+  // Returns true if a message between the client and its server is lost.
+  bool IsLost(Client& client, bool is_response);
   void Arrive(size_t index, uint64_t attempt);
   // Returns true if the client was still waiting for this attempt.
   bool OnAnswer(size_t index, uint64_t attempt, bool over);
@@ -69,6 +71,7 @@ class ProcessClients {
   const EventOwner owner_;
   const std::vector<ClientKind> client_kinds_;
   const bool roaming_;                   // See Plan::roaming_clients.
+  const bool link_faults_;               // See Plan::client_link_faults.
   std::vector<OperationQueue> agendas_;  // One for each kind of client.
   std::vector<Client> clients_;
   uint64_t operations_ = 0;

@@ -24,7 +24,7 @@ class ProcessRun {
         trace_(observer),
         world_(scenario.seed, scenario.options, plan, trace_),
         clients_(world_, plan.trades(scenario.options), scenario.operations,
-                 plan.roaming_clients),
+                 plan.roaming_clients, plan.client_link_faults),
         faults_(world_, scenario.faults) {}
   // Stops the servers first, because they may respond to clients as they stop.
   ~ProcessRun() { world_.StopAll(); }

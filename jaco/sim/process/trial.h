@@ -109,6 +109,8 @@ struct Plan {
   bool roaming_clients = false;
   // The number of further nodes, after the servers, that Trial::Start starts.
   int client_nodes = 0;
+  // Makes every second client share the network faults of a server.
+  bool client_link_faults = false;
 };
 
 }  // namespace jaco::sim

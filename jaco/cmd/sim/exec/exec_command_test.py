@@ -224,6 +224,12 @@ class ExecCommandTest(unittest.TestCase):
     self.sim(0, hunt, server)
     self.assertIn('a gap', self.sim(3, hunt + ' --set peer_streams=0', server))
 
+  def test_clients_see_network_faults(self):
+    trace = self.sim(0, 'run --seed 1 --seconds 4 --clients 4 --trace '
+                     '--kind log --set loss_ppm=200000 --exec', REGISTER)
+    self.assertRegex(trace, 'a request of client [24] is lost')
+    self.assertRegex(trace, 'a response to client [24] is lost')
+
   def test_kills_without_power_losses(self):
     self.sim(0, 'hunt --seeds 3..12 --seconds 4 --set skip_fsync=1 '
              '--set power_loss=0 --set disk-error=off --exec', REGISTER)

@@ -159,7 +159,8 @@ Plan ExecPlan(NodePool& pool, Transcript& transcript) {
       .options = server.options,
       .membership = server.features.contains("membership"),
       .corruption = server.features.contains("corruption"),
-      .roaming_clients = true};
+      .roaming_clients = true,
+      .client_link_faults = true};
 }
 
 // Returns true if a node hung, flooded or broke the protocol. Repeating such a
