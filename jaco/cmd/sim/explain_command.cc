@@ -56,7 +56,8 @@ std::set<EventKind> TellingKinds() {
           EventKind::kCall,    EventKind::kReply,      EventKind::kPhase,
           EventKind::kLog,     EventKind::kUndo,       EventKind::kInvoke,
           EventKind::kReturn,  EventKind::kWatch,      EventKind::kLease,
-          EventKind::kHost,    EventKind::kAllocation, EventKind::kDeployment};
+          EventKind::kHost,    EventKind::kAllocation, EventKind::kDeployment,
+          EventKind::kVolume};
 }
 
 class ExplainCommand final : public Command {

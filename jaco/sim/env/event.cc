@@ -82,6 +82,8 @@ absl::string_view EventKindName(EventKind kind) {
       return "deployment";
     case EventKind::kSyscall:
       return "syscall";
+    case EventKind::kVolume:
+      return "volume";
   }
   JACO_CHECK_MSG(false, "event kind ", static_cast<int>(kind));
 }

@@ -60,9 +60,10 @@ enum class EventKind : uint8_t {
   kAllocation,  // The status of an allocation changes.
   kDeployment,  // The status of a deployment changes.
   kSyscall,     // Not an event: an unmodified program makes a system call.
+  kVolume,      // For observers only: the state of a volume's copy changes.
 };
 
-inline constexpr int kEventKinds = static_cast<int>(EventKind::kSyscall) + 1;
+inline constexpr int kEventKinds = static_cast<int>(EventKind::kVolume) + 1;
 
 // As "disk-done".
 absl::string_view EventKindName(EventKind kind);

@@ -20,6 +20,12 @@ void EventQueue::CancelAll(EventOwner owner) {
   while (owners_[owner] != kNil) Cancel(slots_[owners_[owner]].id);
 }
 
+size_t EventQueue::PendingOf(EventOwner owner) const {
+  size_t count = 0;
+  for (uint32_t at = owners_[owner]; at != kNil; at = slots_[at].next) ++count;
+  return count;
+}
+
 EventId EventQueue::Schedule(Instant when, EventOwner owner, EventLabel label,
                              env::Task&& task) {
   const uint32_t index = TakeSlot();

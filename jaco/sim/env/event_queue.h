@@ -73,6 +73,7 @@ class EventQueue {
 
   // Events that are neither run nor cancelled.
   size_t pending() const { return pending_; }
+  size_t PendingOf(EventOwner owner) const;
 
  private:
   static constexpr uint32_t kNil = ~uint32_t{0};

@@ -29,8 +29,10 @@ ClockError ClockErrorOf(const SwarmOptions& options, Duration skipped,
 
 }  // namespace
 
-void TraceLogger::Write(LogLevel /*level*/, absl::string_view subsystem,
+void TraceLogger::Write(LogLevel level, absl::string_view subsystem,
                         absl::string_view message) {
+  if (level == LogLevel::kError && on_error_ != nullptr)
+    on_error_(absl::StrCat(subsystem, ": ", message));
   if (!trace_.watched()) return;
   trace_.Show({EventKind::kLog, node_}, absl::StrCat(subsystem, ": ", message));
 }

@@ -5,8 +5,11 @@
 #define JACO_SIM_ENV_SIM_COMPUTER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "jaco/base/logger.h"
@@ -45,13 +48,22 @@ class TraceLogger final : public Logger {
  public:
   TraceLogger(Trace& trace, NodeNumber node) : trace_(trace), node_(node) {}
 
-  bool Enabled(LogLevel /*level*/) const override { return trace_.watched(); }
+  // `observer` gets every error, whether or not the trace is watched.
+  using ErrorObserver = std::function<void(const std::string& line)>;
+  void SetErrorObserver(ErrorObserver observer) {
+    on_error_ = std::move(observer);
+  }
+
+  bool Enabled(LogLevel level) const override {
+    return trace_.watched() || level == LogLevel::kError;
+  }
   void Write(LogLevel level, absl::string_view subsystem,
              absl::string_view message) override;
 
  private:
   Trace& trace_;
   const NodeNumber node_;
+  ErrorObserver on_error_;
 };
 
 class SimComputer {

@@ -65,7 +65,14 @@ class SimFileSystem::Handle final : public env::File {
         node_(std::move(node)),
         path_(path),
         writable_(writable),
-        incarnation_(fs->incarnation_) {}
+        incarnation_(fs->incarnation_),
+        handles_(fs->handles_),
+        position_(handles_->insert(handles_->end(), this)) {}
+  ~Handle() override { handles_->erase(position_); }
+  Handle(const Handle&) = delete;
+  Handle& operator=(const Handle&) = delete;
+
+  OpenFile Describe() const { return {path_, !node_->linked}; }
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size,
                                 char* out) override {
@@ -157,7 +164,15 @@ class SimFileSystem::Handle final : public env::File {
   std::string path_;
   bool writable_;
   uint64_t incarnation_;
+  const std::shared_ptr<std::list<const Handle*>> handles_;
+  const std::list<const Handle*>::iterator position_;
 };
+
+std::vector<SimFileSystem::OpenFile> SimFileSystem::OpenFiles() const {
+  std::vector<OpenFile> files;
+  for (const Handle* handle : *handles_) files.push_back(handle->Describe());
+  return files;
+}
 
 class SimFileSystem::HeldLock final : public env::FileLock {
  public:
@@ -431,10 +446,12 @@ SimFileSystem::Start SimFileSystem::BeginFaulty(const char* operation,
   if (crashed_) return {Refused(operation, path, "crashed"), Effect::kNone};
   switch (fault_) {
     case Fault::kIoError:
+      NoteCorruption();
       return {absl::DataLossError(
                   absl::StrCat(operation, " ", path, ": I/O error")),
               Effect::kPartial};
     case Fault::kNoSpace:
+      injected_.no_space = true;
       return {NoRoom(operation, path), Effect::kPartial};
     case Fault::kCrash:
       break;

@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <limits>
+#include <list>
 #include <memory>
 #include <string>
 #include <utility>
@@ -107,13 +108,33 @@ class SimFileSystem final : public env::FileSystem {
   }
 
   // The sizes of all files together may not grow beyond this.
-  void SetCapacity(uint64_t bytes) { capacity_bytes_ = bytes; }
+  void SetCapacity(uint64_t bytes) {
+    capacity_bytes_ = bytes;
+    injected_.no_space |= bytes != std::numeric_limits<uint64_t>::max();
+  }
   uint64_t used_bytes() const { return used_bytes_; }
   // As btrfs and ZFS do it: every write takes new room until it is synced, also
   // one over what is there, and Preallocate keeps none. Before there are files.
   void CopyOnWrite() { copies_on_write_ = true; }
   // Whether a sync has failed for want of room since the last Crash or Restart.
   bool sync_had_no_space() const { return sync_had_no_space_; }
+
+  // The kinds of fault, other than crashes, that this disk has ever had.
+  struct Injected {
+    bool corruption = false;  // Includes I/O errors and unreadable sectors.
+    bool no_space = false;
+  };
+  const Injected& injected() const { return injected_; }
+  // Records corruption that the caller has made with ordinary operations.
+  void NoteCorruption() { injected_.corruption = true; }
+
+  struct OpenFile {
+    std::string path;  // The one by which it was opened.
+    bool is_deleted = false;
+  };
+  // Returns one element for each handle, in the order in which they were
+  // opened.
+  std::vector<OpenFile> OpenFiles() const;
 
   // For tests and damage on the medium; not operations. `path` is a file, and
   // `offset` within it.
@@ -206,6 +227,10 @@ class SimFileSystem final : public env::FileSystem {
   bool copies_on_write_ = false;
   bool sync_had_no_space_ = false;
   uint64_t unreadable_hits_ = 0;
+  Injected injected_;
+  // Shared with the handles, which may outlive this object.
+  std::shared_ptr<std::list<const Handle*>> handles_ =
+      std::make_shared<std::list<const Handle*>>();
 };
 
 }  // namespace jaco::sim

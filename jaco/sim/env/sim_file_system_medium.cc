@@ -56,6 +56,7 @@ void SimFileSystem::OverwriteByte(absl::string_view path, uint64_t offset,
                                   uint8_t value) {
   const auto node = FindFile(path);
   JACO_CHECK_MSG(node != nullptr, path);
+  NoteCorruption();
   char old = 0;
   node->file.Read(offset, 1, &old);
   node->file.XorByte(offset, static_cast<uint8_t>(old) ^ value);
@@ -64,6 +65,7 @@ void SimFileSystem::OverwriteByte(absl::string_view path, uint64_t offset,
 void SimFileSystem::FlipBit(absl::string_view path, uint64_t offset, int bit) {
   const auto node = FindFile(path);
   JACO_CHECK_MSG(node != nullptr, path);
+  NoteCorruption();
   node->file.XorByte(offset, static_cast<uint8_t>(1 << bit));
 }
 
@@ -71,6 +73,7 @@ void SimFileSystem::MakeUnreadable(absl::string_view path, uint64_t offset,
                                    uint64_t size) {
   const auto node = FindFile(path);
   JACO_CHECK_MSG(node != nullptr, path);
+  NoteCorruption();
   node->file.LoseSectors(offset, size);
 }
 

@@ -1,6 +1,7 @@
 #include "jaco/sim/cluster/jobs/agent_host.h"
 
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -10,6 +11,7 @@
 #include "jaco/base/check.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/sim/cluster/jobs/agent/agent_monitor.h"
+#include "jaco/sim/cluster/world/checkers/error_causes.h"
 #include "jaco/sim/env/sim_clock.h"
 #include "jaco/sim/env/sim_computer.h"
 #include "jaco/sim/env/sim_disk.h"
@@ -61,6 +63,8 @@ struct AgentHost::Incarnation {
                    .networks = &host.networks_,
                    .storage = &host.storage_,
                    .ingress = &host.ingress_})) {
+    logger.SetErrorObserver(
+        [&host](const std::string& line) { host.CheckError(line); });
     host.ingress_.OnAgentStart(clock, loop);
     host.networks_.OnAgentStart(clock, loop, Prng(prng.Next()));
     host.storage_.OnAgentStart(loop, Prng(prng.Next()));
@@ -188,6 +192,33 @@ std::string AgentHost::LeakedNetwork(const jobs::JobTables& tables) const {
                         id.allocation, ", which has finished");
   }
   return "";
+}
+
+std::string AgentHost::Leak() const {
+  // The agent keeps its identity, its servers and the view of the mesh.
+  constexpr uint64_t kOwnFiles = 4;
+  constexpr size_t kIdleTimersMax = 4;
+  const size_t kept = options_.ended_kept;
+  const std::tuple<const char*, uint64_t, uint64_t> counts[] = {
+      {"allocation directories", storage_.allocations(), kept},
+      {"supervised allocations", supervisors_.allocations(), kept},
+      {"files", files_.CountFiles(), kOwnFiles + kept},
+      {"open files", files_.OpenFiles().size(), 0},
+      {"networks", networks_.networks().size(), 0},
+      {"routes", ingress_.spec().routes.size(), 0},
+      {"published ports", ingress_.spec().ports.size(), 0},
+      {"timers", world_.queue().PendingOf(incarnation_->loop.owner()),
+       kIdleTimersMax}};
+  for (const auto& [what, count, max] : counts) {
+    if (count > max)
+      return absl::StrCat(options_.facts.name(), " keeps ", count, " ", what);
+  }
+  return "";
+}
+
+void AgentHost::CheckError(const std::string& line) {
+  CheckErrorHasCause(options_.facts.name(), line, {.own = files_.injected()},
+                     world_.findings());
 }
 
 void AgentHost::SkipTime(Duration time) {

@@ -69,6 +69,9 @@ class AgentHost {
   void SetFacts(jobs::HostFacts facts);
   // Describes a network of a finished allocation, or returns an empty string.
   std::string LeakedNetwork(const jobs::JobTables& tables) const;
+  // Describes what a running agent without any job has not returned, or returns
+  // an empty string.
+  std::string Leak() const;
 
   AgentRoute& route() { return route_; }
   SimFileSystem& files() { return files_; }
@@ -85,6 +88,7 @@ class AgentHost {
   struct Incarnation;
 
   void MakeDirectory();
+  void CheckError(const std::string& line);
   agent::AgentDeps WithDevices(const agent::AgentDeps& deps) {
     return devices_ == nullptr ? deps : devices_->Attach(deps);
   }

@@ -15,6 +15,7 @@ using TrackedJobObjects = std::vector<const TrackedJobObject*>;
 constexpr size_t kRelatedAllocationsMax = 5;
 constexpr size_t kRelatedDeploymentsMax = 2;
 constexpr size_t kRelatedNodesMax = 3;
+constexpr size_t kRelatedCopiesMax = 4;
 
 std::pair<absl::string_view, absl::string_view> JobAndGroupOf(
     const TrackedJobObject& object) {
@@ -78,6 +79,14 @@ std::vector<Evidence> SelectJobEvidence(
   AppendLastChanged(nodes, kRelatedNodesMax, evidence);
   TrackedJobObjects deployments = related(EventKind::kDeployment);
   AppendLastChanged(deployments, kRelatedDeploymentsMax, evidence);
+  // The loss of another copy is often the cause, however long ago it was.
+  TrackedJobObjects copies;
+  for (const auto& [id, object] : objects) {
+    if (object.kind == EventKind::kVolume && words.contains(object.name) &&
+        !absl::StrContains(detail, id))
+      copies.push_back(&object);
+  }
+  AppendLastChanged(copies, kRelatedCopiesMax, evidence);
   std::ranges::stable_sort(evidence, {}, &Evidence::from);
   return evidence;
 }

@@ -1,4 +1,5 @@
-// Selects the nodes, deployments and allocations that explain a violation.
+// Selects the nodes, deployments, allocations and volumes that explain a
+// violation.
 
 #ifndef JACO_SIM_CLUSTER_JOBS_JOB_EVIDENCE_H_
 #define JACO_SIM_CLUSTER_JOBS_JOB_EVIDENCE_H_

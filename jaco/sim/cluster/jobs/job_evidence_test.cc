@@ -43,6 +43,10 @@ TEST(JobEvidenceTest, ShowsTheGroupWithItsDeploymentAndNode) {
             causes + "web.g1[1] new; web.g1[1] removed; ");
   EXPECT_THAT(select("web is stuck"), ::testing::StartsWith(causes));
   EXPECT_EQ(select("two leaders"), "");
+  add("V1", EventKind::kVolume, "data", "removed");
+  add("V2", EventKind::kVolume, "data", "current");
+  EXPECT_EQ(select("copy V2 of volume data starts empty"),
+            "data removed; data new; data current; ");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
@@ -17,8 +18,10 @@
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/cluster/jobs/agent/template_model.h"
+#include "jaco/sim/cluster/jobs/compose_files.h"
 #include "jaco/sim/cluster/jobs/containers/container_jobs.h"
 #include "jaco/sim/cluster/jobs/files/draw_from.h"
+#include "jaco/sim/cluster/jobs/group_goal.h"
 #include "jaco/sim/cluster/jobs/job_tracks.h"
 #include "jaco/sim/cluster/jobs/mesh/mesh_jobs.h"
 #include "jaco/sim/cluster/jobs/models/job_models.h"
@@ -160,6 +163,8 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
     return command;
   if (what == "job-run") {
     command = RunCommandFor(id, prng);
+  } else if (what == "job-compose") {
+    command = ComposeCommand(prng);
   } else if (what == "job-volume") {
     command = DrawVolumeCommand(tables_, prng);
   } else if (what == "job-stop" || what == "job-stop-now") {
@@ -237,6 +242,18 @@ jobs::Command JobOperator::RunCommandFor(const std::string& id, Prng& prng) {
   return command;
 }
 
+jobs::Command JobOperator::ComposeCommand(Prng& prng) {
+  if (prng.Chance(1, 10))
+    return StopOf(kComposeStackId, /*purge=*/prng.Chance(1, 2));
+  if (!stack_shape_.has_value() || prng.Chance(1, 5))
+    stack_shape_ = prng.Next();
+  jobs::Command command;
+  *command.mutable_job_register()->mutable_job() =
+      JobOfComposeFile(DrawComposeStack(*stack_shape_, prng),
+                       /*keeps_data=*/false, world_.findings());
+  return command;
+}
+
 void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
   deletions_.insert({command.volume_delete().id(), command.claim_delete(),
                      command.host_purge().host_id()});
@@ -258,6 +275,10 @@ void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
           tracks_.Return(handle, server,
                          outcome.ok() ? "ok" : outcome.status().message());
           if (outcome.ok()) return;
+          // A stack whose services are all global is a system job.
+          if (command.job_register().job().id() == kComposeStackId &&
+              absl::StrContains(outcome.status().message(), "purge it first"))
+            return Change(StopOf(kComposeStackId, /*purge=*/true), prng, 1);
           if (CodeOf(outcome.status()) == ErrorCode::kValidationFailed) {
             // These commands may legitimately be rejected because of their
             // timing.
@@ -425,6 +446,18 @@ void JobOperator::RescheduleSystemJobs() {
     jobs::Command command;
     command.mutable_job_evaluate()->set_job_id(delayed->job_id());
     command.mutable_job_evaluate()->set_force_reschedule(true);
+    Change(std::move(command), Prng(0), /*tries=*/0);
+  }
+}
+
+void JobOperator::StopMisplaced() {
+  for (const auto& [id, one] : tables_.allocations()) {
+    if (!jobs::IsLive(one) ||
+        Meets(tables_.VersionOf(one).job(), tables_.GroupOf(one),
+              *tables_.FindHost(one.host_id())))
+      continue;
+    jobs::Command command;
+    command.mutable_allocation_stop()->set_id(id);
     Change(std::move(command), Prng(0), /*tries=*/0);
   }
 }

@@ -69,6 +69,9 @@ class JobOperator {
   // Skips the reschedule delays of system jobs, which a job file cannot
   // shorten.
   void RescheduleSystemJobs();
+  // Stops the allocations whose nodes no longer suit them. The scheduler leaves
+  // them where they are.
+  void StopMisplaced();
   // Returns the IDs of the rows that operators have asked to remove.
   const std::set<std::string>& deletions() const { return deletions_; }
 
@@ -76,6 +79,7 @@ class JobOperator {
   using Call = absl::AnyInvocable<void(jobs::Jobs&)>;
 
   jobs::Command RunCommandFor(const std::string& id, Prng& prng);
+  jobs::Command ComposeCommand(Prng& prng);
   void Change(jobs::Command command, Prng prng, int tries);
   void WriteConfig(NodeNumber server);
   void DisarmAlarms(NodeNumber server);
@@ -95,6 +99,7 @@ class JobOperator {
   JobTracks& tracks_;
   const EventOwner owner_;
   uint64_t configs_ = 0;  // Count of values written, which makes each unique.
+  std::optional<uint64_t> stack_shape_;
   std::optional<std::string> config_;
   std::map<std::string, std::string> keys_;
   std::set<std::string> deletions_;

@@ -45,6 +45,18 @@ struct HostUsage {
   bool clash = false;
 };
 
+// An allowance above the capacity can only shrink.
+void UpdateAllowance(const jobs::Resources& capacity, const HostUsage& wanted,
+                     const HostUsage& running, jobs::Resources& allowed) {
+  const auto next = [](uint64_t has, uint64_t before, uint64_t used) {
+    return std::max(has, std::min(before, used));
+  };
+  allowed.set_cpu_mhz(next(capacity.cpu_mhz(), allowed.cpu_mhz(),
+                           std::max(wanted.cpu_mhz, running.cpu_mhz)));
+  allowed.set_memory_mb(next(capacity.memory_mb(), allowed.memory_mb(),
+                             std::max(wanted.memory_mb, running.memory_mb)));
+}
+
 template <typename Row>
 bool ChangesRowOf(absl::Span<const JobRowChange> changes) {
   return std::ranges::any_of(changes, &JobRowChange::Is<Row>);
@@ -166,7 +178,8 @@ void JobRules::OnPlaced(const jobs::JobTables& tables,
   }
   if (wanted->every_node() != tables.GroupOf(placed).every_node())
     Fail("job_placement", placed, "falls back across a change of every_node");
-  if (wanted->every_node()) per_node_.insert(placed.id());
+  if (jobs::IsOnEveryHost(version->job(), *wanted))
+    per_node_.insert(placed.id());
   if (jobs::IsServiceCanary(placed)) canaries_.insert(placed.id());
   CheckVictims(tables, placed);
   if (placed.cause() == jobs::CAUSE_REBALANCE) OnRebalanced(tables, placed);
@@ -306,9 +319,11 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
     }
     const Totals& totals = by_host[&host];
     const jobs::Resources& capacity = host.facts().capacity();
+    jobs::Resources& allowed = allowances_[id];
+    UpdateAllowance(capacity, totals.wanted, totals.running, allowed);
     for (const HostUsage* burden : {&totals.wanted, &totals.running}) {
-      if (burden->cpu_mhz <= capacity.cpu_mhz() &&
-          burden->memory_mb <= capacity.memory_mb() && !burden->clash) {
+      if (burden->cpu_mhz <= allowed.cpu_mhz() &&
+          burden->memory_mb <= allowed.memory_mb() && !burden->clash) {
         continue;
       }
       findings_.Report(

@@ -39,7 +39,8 @@ class JobRules {
   // Returns true if the servers have ever marked the allocation as lost.
   bool WasLost(const std::string& id) const { return lost_.contains(id); }
   bool WasCanary(const std::string& id) const { return canaries_.contains(id); }
-  // Returns true if the allocation was placed for a group with `every_node`.
+  // Returns true if the allocation was placed for a group that runs on every
+  // node.
   bool IsPerNode(const std::string& id) const { return per_node_.contains(id); }
 
  private:
@@ -79,6 +80,9 @@ class JobRules {
   std::set<std::string> lost_, canaries_, per_node_;
   std::set<std::string>
       sparing_;  // Hosts whose drain ignored system jobs before the entry.
+  // What each host may use. This is its capacity, or after that has shrunk,
+  // what its allocations still use.
+  std::map<std::string, jobs::Resources> allowances_;
   std::set<Turn> succeeded_;
   std::map<Turn, uint32_t> reschedules_;
   // The index since which each allocation has been continuously healthy.

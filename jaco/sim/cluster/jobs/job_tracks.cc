@@ -9,6 +9,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/model/volume_copies.h"
 
 namespace jaco::sim {
 namespace {
@@ -59,6 +60,16 @@ std::string DeploymentStatusText(const jobs::Deployment& deployment) {
   return text;
 }
 
+std::string VolumeStatusText(const jobs::JobTables& tables,
+                             const jobs::Volume& row) {
+  std::string text = jobs::StateName(row.state());
+  if (row.missing()) text = "missing";
+  if (row.deleting()) text = "erasing";
+  const jobs::Host* host = tables.FindHost(row.host_id());
+  return absl::StrCat(text, " on ",
+                      host == nullptr ? "a purged node" : host->facts().name());
+}
+
 }  // namespace
 
 void JobTracks::OnChanges(absl::Span<const JobRowChange> changes) {
@@ -82,6 +93,13 @@ void JobTracks::OnRow(const std::string& id) {
                    absl::StrCat(deployment->job_id(), " v",
                                 deployment->version_number())),
               DeploymentStatusText(*deployment));
+  } else if (const jobs::Volume* row = tables_.FindVolume(id)) {
+    const std::string& directory = directories_[id] = jobs::DirectoryOf(*row);
+    Object& object = Find(directory, EventKind::kVolume, row->name());
+    object.host_id = row->host_id();
+    SetStatus(object, VolumeStatusText(tables_, *row));
+  } else if (const auto directory = directories_.extract(id)) {
+    SetStatus(objects_.at(directory.mapped()), "removed");
   } else if (const jobs::Evaluation* evaluation = tables_.FindEvaluation(id)) {
     world_.trace().Show(
         {EventKind::kLog},

@@ -1,5 +1,5 @@
-// Shows nodes, allocations, deployments and operator requests in the trace, and
-// finds the evidence for violations.
+// Shows nodes, allocations, deployments, volumes and operator requests in the
+// trace, and finds the evidence for violations.
 
 #ifndef JACO_SIM_CLUSTER_JOBS_JOB_TRACKS_H_
 #define JACO_SIM_CLUSTER_JOBS_JOB_TRACKS_H_
@@ -29,8 +29,8 @@ class JobTracks {
 
   // Records the changes of a log entry, which the tables already include.
   void OnChanges(absl::Span<const JobRowChange> changes);
-  // Records an event of a node or an allocation that leaves its status as it
-  // is.
+  // Records an event that leaves the status of its object as it is. The ID of a
+  // volume's copy is that of its directory.
   void Note(const std::string& id, absl::string_view text);
 
   // Shows the start of an operator's request. Returns a handle for Return.
@@ -52,6 +52,7 @@ class JobTracks {
   World& world_;
   const jobs::JobTables& tables_;
   std::map<std::string, Object> objects_;
+  std::map<std::string, std::string> directories_;  // By the ID of the row.
   std::vector<bool> busy_operators_;
 };
 

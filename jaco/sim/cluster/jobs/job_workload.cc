@@ -22,6 +22,8 @@
 #include "jaco/sim/cluster/jobs/agent_route.h"
 #include "jaco/sim/cluster/jobs/containers/container_jobs.h"
 #include "jaco/sim/cluster/jobs/containers/volume_rules.h"
+#include "jaco/sim/cluster/jobs/expiry.h"
+#include "jaco/sim/cluster/jobs/fact_changes.h"
 #include "jaco/sim/cluster/jobs/files/draw_from.h"
 #include "jaco/sim/cluster/jobs/http/file_operator.h"
 #include "jaco/sim/cluster/jobs/ingress/sim_authority.h"
@@ -39,7 +41,9 @@
 #include "jaco/sim/cluster/jobs/outage_drill.h"
 #include "jaco/sim/cluster/jobs/process_rules.h"
 #include "jaco/sim/cluster/jobs/random_jobs.h"
+#include "jaco/sim/cluster/jobs/secrets/credential_rules.h"
 #include "jaco/sim/cluster/jobs/secrets/secret_workload.h"
+#include "jaco/sim/cluster/jobs/secrets/sim_vault.h"
 #include "jaco/sim/cluster/jobs/service_rules.h"
 #include "jaco/sim/cluster/jobs/sim_processes.h"
 #include "jaco/sim/cluster/jobs/uploads/upload_workload.h"
@@ -79,8 +83,7 @@ void AddRareEndings(const agent::ProcessSpec& spec, ProgramBehavior& conduct,
 }
 
 // Returns random options for an agent. The first hosts may also run servers.
-agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
-  Prng prng = MakeStream(world.seed(), Stream::kJobs, kHostsStream, number);
+agent::AgentOptions DrawAgent(const World& world, uint32_t number, Prng prng) {
   agent::AgentOptions options;
   options.directory = "/agent";
   options.facts = DrawHost(number, prng);
@@ -128,7 +131,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     }
     if (HasMesh(world.options())) mesh_.emplace(world, hosts_);
     for (int i = 1; i <= world.options().hosts; ++i) {
-      const agent::AgentOptions agent = DrawAgent(world, i);
+      const agent::AgentOptions agent = DrawAgent(
+          world, i, MakeStream(world.seed(), Stream::kJobs, kHostsStream, i));
       AgentMonitor* monitor =
           models_.has_value()
               ? &monitors_.emplace_back(world.findings(), *models_, agent.facts)
@@ -137,6 +141,10 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
           world, static_cast<ProcessObserver&>(*this),
           static_cast<PollObserver&>(*this), i, agent, monitor));
       hosts_.back()->ingress().set_authority(&authority_);
+      if (HasContainers(world.options())) {
+        hosts_.back()->set_devices(
+            &vault_links_.emplace_back(vault_, Prng(programs_.Next())));
+      }
       hosts_.back()->Start();
     }
     if (models_.has_value() && programs_.Chance(1, 4))
@@ -172,7 +180,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     world_.queue().CancelAll(owner_);
     healed_ = true;
     uploads_.Finish();
+    vault_.Heal();
     authority_.Heal();
+    if (OutlivesCredentials()) authority_.IssueNearlyExpired();
     if (file_operator_.has_value()) file_operator_->Finish();
     for (const auto& host : hosts_) host->Heal();
   }
@@ -204,6 +214,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       operator_.RepairKeys();
       operator_.RescheduleSystemJobs();
     }
+    if (has_changed_facts_) operator_.StopMisplaced();
     if (std::string why = WhyStillLaunching(); !why.empty()) return why;
     if (services_.NeedsConfig()) operator_.ReadConfig();
     std::set<std::string> with_agent;
@@ -212,6 +223,10 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       if (row == nullptr || !jobs::IsReady(*row)) {
         return absl::StrCat("host ", host->host_id(), " is not ready");
       }
+      // Older feature levels drop some facts.
+      if (has_changed_facts_ && world_.options().upgrade_from == 0 &&
+          !HasFacts(*row, host->facts()))
+        return absl::StrCat("the servers have old facts of ", row->id());
       with_agent.insert(row->id());
     }
     for (const auto& [id, host] : tables().hosts()) {
@@ -255,6 +270,31 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     return tables().jobs().empty() ? WhyNotConverged() : "jobs are not purged";
   }
 
+  std::string WhyNotReleased() {
+    for (const auto& host : hosts_) {
+      std::string leak = host->Leak();
+      if (leak.empty()) continue;
+      // An agent keeps sticky disks for a while.
+      host->SkipTime(Seconds(3 * 3600));
+      return leak;
+    }
+    return vault_.ValidToken();
+  }
+
+  // Waiting for expiries takes a minute, so only half of the seeds do it.
+  bool OutlivesCredentials() const {
+    const SwarmOptions& options = world_.options();
+    return HasContainers(options) && ClocksAreRight(options) &&
+           !IsSlow(options) && Mix64(world_.seed()) % 2 == 0;
+  }
+
+  Credentials InUse() const {
+    Credentials in_use;
+    credentials_.AddInUse(in_use);
+    for (const auto& host : hosts_) host->ingress().AddInUse(in_use);
+    return in_use;
+  }
+
   std::string WhyNotCollected() {
     for (const auto& host : hosts_) host->Stop(AgentHost::Outage::kAgent);
     operator_.PurgeJobs();
@@ -279,6 +319,11 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
 
   void Do(const Operation& operation, bool is_fault) {
     if (file_operator_.has_value() && file_operator_->Skips(operation)) return;
+    if (operation.what == "vault-fault") {
+      Prng prng(operation.draw);
+      world_.trace().Note({EventKind::kCall}, operation.what);
+      return vault_.Disturb(prng);
+    }
     if (is_fault) return Strike(operation);
     if (operation.what == "job-secret") return secrets_.Do(operation.draw);
     if (operation.what == "job-upload") return uploads_.Do(operation.draw);
@@ -364,6 +409,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
         other->networks().set_health(
             TunnelHealthOf(tables(), other->host_id(), host.host_id()));
       }
+    } else if (what == "host-change") {
+      ChangeFact(host, static_cast<uint32_t>(number + 1), prng);
     } else if (what == "host-cut") {
       host.route().Cut(length, /*one_way=*/prng.Chance(1, 3));
     } else if (what == "host-disk-full") {
@@ -372,6 +419,28 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     } else {
       host.supervisors().KillOne(prng, /*with_supervisor=*/prng.Chance(1, 3));
     }
+  }
+
+  // Half of the changes come with a restart of the agent.
+  void ChangeFact(AgentHost& host, uint32_t number, Prng& prng) {
+    jobs::HostFacts facts = host.facts();
+    const jobs::HostFacts other =
+        Reconfigured(DrawAgent(world_, number, Prng(prng.Next())).facts, prng);
+    const std::string name = ChangeOneFact(other, facts, prng);
+    tracks_.Note(host.host_id(), "another " + name);
+    has_changed_facts_ = true;
+    // Tasks with ports restart to get their new addresses.
+    for (const auto& [id, one] : tables().allocations()) {
+      if ((name == "address" || name == "networks") && !one.ports().empty() &&
+          (one.host_id() == host.host_id() || host.host_id().empty()))
+        processes_.AllowStops(id);
+    }
+    if (prng.Chance(1, 2)) {
+      processes_.OnAgentGone(host.host_id());
+      if (mesh_.has_value()) mesh_->OnAgentGone(host.host_id());
+      host.Interrupt(AgentHost::Outage::kAgent, Milliseconds(50));
+    }
+    host.SetFacts(std::move(facts));
   }
 
   // Restarts the allocation's agent soon if a crash waits for this moment.
@@ -415,6 +484,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     if (conduct.starts) {
       processes_.OnStart(id, spec);
       secrets_.rules().OnStart(id, spec);
+      for (const agent::TaskFile& file : spec.files)
+        credentials_.OnWrite(id, file);
       services_.OnStart(id, spec, world_.now());
       MaybeCrashAgent(AgentMoment::kStart, id.allocation);
     } else {
@@ -470,6 +541,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
                const agent::TaskFile& file) override {
     services_.OnWrite(id, file);
     secrets_.rules().OnWrite(id, file);
+    credentials_.OnWrite(id, file);
     MaybeCrashAgent(AgentMoment::kWrite, id.allocation);
   }
 
@@ -487,6 +559,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     processes_.OnEnd(id, end);
     services_.OnEnd(id);
     secrets_.rules().OnEnd(id);
+    credentials_.OnEnd(id);
     if (end.kind == agent::ProcessEnd::Kind::kExited)
       MaybeCrashAgent(AgentMoment::kExit, id.allocation);
   }
@@ -514,6 +587,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   std::deque<AgentMonitor> monitors_;
   std::optional<OutageDrill> drill_;
   SimAuthority authority_{world_.findings()};
+  SimVault vault_{world_, ClocksAreRight(world_.options())};
+  std::deque<SimVaultLink> vault_links_;
+  CredentialRules credentials_{vault_, world_.findings()};
   std::vector<std::unique_ptr<AgentHost>> hosts_;
   std::optional<MeshRules> mesh_;
   // The delay of each crash after its moment.
@@ -526,6 +602,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   std::string canarys_host_;
   bool healed_ = false;
   bool disks_fail_ = false;
+  bool has_changed_facts_ = false;
 };
 
 JobWorkload::JobWorkload(World& world, const std::vector<Operation>& operations)
@@ -545,9 +622,12 @@ bool JobWorkload::Converge(Runner& runner, bool all_servers) {
                      [&] { return (*impl_.*why_not)(); });
   };
   if (!reach(&Impl::WhyNotConverged)) return false;
-  return !all_servers ||
-         (reach(&Impl::WhyNotDrained) && reach(&Impl::WhyNotStopped) &&
-          reach(&Impl::WhyNotCollected));
+  if (!all_servers) return true;
+  if (impl_->OutlivesCredentials() &&
+      !OutliveCredentials(runner, world_, [this] { return impl_->InUse(); }))
+    return false;
+  return reach(&Impl::WhyNotDrained) && reach(&Impl::WhyNotStopped) &&
+         reach(&Impl::WhyNotReleased) && reach(&Impl::WhyNotCollected);
 }
 
 void JobWorkload::CheckFinal(uint64_t last_event) {

@@ -29,8 +29,9 @@ class JobWorkload final : public ClusterWorkload {
   void Finish() override;
 
   // Waits until all jobs reach their desired state. With all servers, then
-  // drains the host of a waiting canary, purges all jobs, stops the agents, and
-  // waits until all rows are garbage-collected.
+  // outlives the credentials, drains the host of a waiting canary and purges
+  // all jobs. Finally waits until the agents have returned their resources,
+  // stops them, and waits until all rows are garbage-collected.
   bool Converge(Runner& runner, bool all_servers) override;
   // Restores snapshots under running stacks, in a world with the mesh.
   void CheckFinal(uint64_t last_event) override;

@@ -78,9 +78,7 @@ void ProcessRules::OnStart(const agent::ProcessId& id,
     }
     // A system job uses the same name on every host, and a canary runs
     // alongside the allocation with the same name.
-    if ((per_node || absl::StartsWith(process.name, "sys")) &&
-        other.host_id != process.host_id)
-      continue;
+    if (per_node && other.host_id != process.host_id) continue;
     if (rules_.WasCanary(id.allocation) ||
         (rules_.WasCanary(other_task.first) &&
          (allocation == nullptr ||

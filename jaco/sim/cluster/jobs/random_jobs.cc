@@ -7,6 +7,7 @@
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/sim/cluster/jobs/compose_files.h"
 
 namespace jaco::sim {
 namespace {
@@ -272,14 +273,17 @@ ProgramBehavior DrawProgramBehavior(const agent::ProcessSpec& spec, bool healed,
   ProgramBehavior conduct;
   conduct.obeys_after =
       prng.Chance(1, 4) ? Seconds(100) : prng.Tail(Milliseconds(50));
-  if (spec.command == "work") {
+  const bool is_work =
+      spec.command == "work" ||
+      (spec.isolation.has_value() && spec.isolation->image == kWorkImage);
+  if (is_work) {
     conduct.exits_after = prng.Between(Duration(), Seconds(4));
   }
   const std::string& program = spec.args.front();
   if (healed || (program != "crashes" && program != "missing")) return conduct;
   conduct.starts = program != "missing";
   conduct.exits_after = prng.Between(Duration(), Seconds(1));
-  conduct.exit_code = spec.command == "work" || prng.Chance(2, 3) ? 1 : 0;
+  conduct.exit_code = is_work || prng.Chance(2, 3) ? 1 : 0;
   return conduct;
 }
 

@@ -49,7 +49,8 @@ void ServiceRules::OnAllocation(const jobs::Allocation& allocation,
   for (const jobs::Task& task : group.tasks()) {
     for (const jobs::Template& one : task.templates()) {
       if (!IsFollowedTemplate(one.destination()) &&
-          !absl::StrContains(one.text(), "nomadVar"))
+          !absl::StrContains(one.text(), "nomadVar") &&
+          !absl::StrContains(one.text(), "with secret"))
         processes_.AllowStops(allocation.id());
     }
   }

@@ -1,6 +1,7 @@
 #include "jaco/sim/cluster/jobs/sim_processes.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -34,6 +35,12 @@ bool Supervisors::IsRunning(const std::string& allocation,
       return true;
   }
   return false;
+}
+
+size_t Supervisors::allocations() const {
+  std::set<absl::string_view> ids;
+  for (const auto& [id, process] : processes_) ids.insert(id.allocation);
+  return ids.size();
 }
 
 void Supervisors::Start(const agent::ProcessId& id,

@@ -83,6 +83,8 @@ class Supervisors {
   void set_hooks(Hooks hooks) { hooks_ = std::move(hooks); }
   // Returns true if the task has a process. An empty `task` means any task.
   bool IsRunning(const std::string& allocation, const std::string& task) const;
+  // Returns the number of allocations that have files here.
+  size_t allocations() const;
 
   // Kills all processes, as a power failure does.
   void LosePower();

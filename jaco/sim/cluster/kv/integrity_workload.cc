@@ -133,6 +133,7 @@ bool IntegrityWorkload::DivergeOneMember() {
     return true;
   }
   diverged_ = number;
+  world_.node(number).disk().NoteCorruption();
   false_alarms_.OnCorrupted(number, kKeysDigest);
   world_.trace().Show({EventKind::kLog, number}, "its keys diverge");
   return true;

@@ -74,19 +74,53 @@ ClientKind BackupClientKind(const SwarmOptions& options) {
   return {"backups",
           options.restore ? 1 : 0,
           std::max(options.fault_time / 4, Milliseconds(100)),
-          {{"backup-save"}}};
+          {{"backup-save", 2}, {"backup-schedule", 1}}};
 }
 
 BackupClient::BackupClient(World& world,
                            const std::vector<Operation>& operations)
     : world_(world), client_(world, "backups") {
   for (const Operation& operation : operations) {
-    if (operation.what != "backup-save") continue;
+    if (!operation.what.starts_with("backup-")) continue;
     const auto server =
         static_cast<NodeNumber>(1 + operation.draw % world.servers());
     world.queue().Schedule(operation.at, kWorldOwner, {EventKind::kClient},
-                           [this, server] { Begin(server); });
+                           [this, server, operation] {
+                             operation.what == "backup-save"
+                                 ? Begin(server)
+                                 : Schedule(server, Prng(operation.draw));
+                           });
   }
+}
+
+// The first operation starts the schedule, and later ones make its disk fail.
+void BackupClient::Schedule(NodeNumber server, Prng prng) {
+  if (is_finished_) return;
+  if (schedule_.has_value()) return schedule_->FailDisk(prng);
+  schedule_.emplace(world_, server, prng);
+}
+
+void BackupClient::AfterEvent() {
+  if (schedule_.has_value()) schedule_->AfterEvent();
+}
+
+void BackupClient::Finish() {
+  is_finished_ = true;
+  if (schedule_.has_value()) schedule_->Heal();
+}
+
+bool BackupClient::AwaitSchedule(Runner& runner) {
+  if (!schedule_.has_value()) return true;
+  if (!PollUntil(runner, world_, world_.options().liveness_time * 2,
+                 Milliseconds(250), "scheduled backups resume",
+                 [this] { return schedule_->WhyNotCurrent(); }))
+    return false;
+  schedule_->Stop();
+  const std::string& archive = schedule_->archive();
+  if (!backup_.has_value() && !archive.empty())
+    backup_ = {archive,
+               raft::LogIndex(server::DecodeBackup(archive)->meta.index)};
+  return true;
 }
 
 void BackupClient::Begin(NodeNumber server) {

@@ -12,7 +12,9 @@
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/raft/types.h"
+#include "jaco/sim/cluster/lifecycle/scheduled_backups.h"
 #include "jaco/sim/cluster/world/http/api_client.h"
+#include "jaco/sim/cluster/world/runner.h"
 #include "jaco/sim/cluster/world/world.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/swarm_options.h"
@@ -50,12 +52,16 @@ class BackupClient {
   BackupClient(World& world, const std::vector<Operation>& operations);
 
   // Starts no further backups.
-  void Finish() { is_finished_ = true; }
+  void Finish();
+  void AfterEvent();
+  // Waits for a scheduled backup, if there is a schedule, and then stops that.
+  bool AwaitSchedule(Runner& runner);
   // Returns the last complete backup, if any.
   std::optional<WorldBackup> TakeResult();
 
  private:
   void Begin(NodeNumber server);
+  void Schedule(NodeNumber server, Prng prng);
   void Download(NodeNumber server, int64_t revision_before);
   void ReadKeys(NodeNumber server, int64_t revision);
 
@@ -63,6 +69,7 @@ class BackupClient {
   ApiClient client_;
   bool is_finished_ = false;
   std::optional<WorldBackup> backup_;
+  std::optional<SimBackupSchedule> schedule_;
 };
 
 }  // namespace jaco::sim

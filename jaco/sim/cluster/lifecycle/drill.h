@@ -29,6 +29,12 @@ class Drill final : public ClusterWorkload {
 
   // Called when the world's faults end.
   void Finish() override;
+  void AfterEvent() override {
+    if (backups_.has_value()) backups_->AfterEvent();
+  }
+  bool Complete(Runner& runner) override {
+    return !backups_.has_value() || backups_->AwaitSchedule(runner);
+  }
   // Runs the drill, at most until `last_event`. The world must not run
   // afterwards. Violations go to its findings.
   std::optional<Instant> RunEpilogue(uint64_t last_event) override {

@@ -14,6 +14,7 @@
 #include "jaco/sim/cluster/members/bearer.h"
 #include "jaco/sim/cluster/members/fault_free_checks.h"
 #include "jaco/sim/cluster/members/growth.h"
+#include "jaco/sim/cluster/members/leaks.h"
 #include "jaco/sim/cluster/members/loss.h"
 #include "jaco/sim/cluster/members/nemesis.h"
 #include "jaco/sim/cluster/members/settled.h"
@@ -76,7 +77,6 @@ class Simulation final : public Runner {
   }
   bool RunWithoutSome();
   bool GetWell();
-  bool NothingLeaks();
   bool SpaceAlarmsClear();
   bool AllHaveKeys();
   bool RunFaultFreeChecks();
@@ -256,7 +256,8 @@ bool Simulation::GetWell() {
              world_.options().keys ? deadline + kKeysFlushed * 2 : deadline,
              "the servers' storage use is back within its limits",
              [this] { return Small() && Settled(); }) &&
-         NothingLeaks() && (!world_.options().wishes || RunFaultFreeChecks());
+         AwaitNoLeaks(*this, world_) &&
+         (!world_.options().wishes || RunFaultFreeChecks());
 }
 
 // All disks have space again, and no run reaches the quota.
@@ -270,23 +271,6 @@ bool Simulation::SpaceAlarmsClear() {
                           return row.second.type() == etcdserverpb::NOSPACE;
                         });
                   });
-}
-
-// Counters say what is there: when nobody asks for anything, that is nothing.
-bool Simulation::NothingLeaks() {
-  const auto all_done = [this] {
-    const NodeNumber leader = world_.Leader();
-    if (leader == kWorld) return false;
-    // One that left takes no part any more, and keeps its counts as they were.
-    const auto members =
-        world_.node(leader).server()->raft()->configuration().Members();
-    return std::all_of(members.begin(), members.end(), [&](raft::NodeId id) {
-      const server::Server& server = *world_.node(world_.NumberOf(id)).server();
-      return server.open_requests() == 0 && server.raft()->waiting() == 0;
-    });
-  };
-  return RunUntil(world_.now() + world_.options().liveness_time,
-                  "no server has leaked pending requests", all_done);
 }
 
 // A member that still waits for a copy of the keys hands the lead on at once.

@@ -89,7 +89,8 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
            {"task-signal", 3 * with_files},
            {"job-volume", 16 * with_volumes},
            {"job-secret", 14 * with_volumes},
-           {"job-upload", 8 * with_mesh}}};
+           {"job-upload", 8 * with_mesh},
+           {"job-compose", 14 * with_mesh}}};
   mishaps = {"mishaps",
              with_jobs,
              Milliseconds(1500),
@@ -100,7 +101,9 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
               {"host-disk-full", 1},
               {"task-kill", 5},
               {"host-isolation", 3 * with_mesh},
-              {"host-tunnel", 3 * with_mesh}}};
+              {"host-tunnel", 3 * with_mesh},
+              {"host-change", 10 * (1 - with_files)},
+              {"vault-fault", 4 * with_volumes}}};
   variables = {"variables",
                options.variables ? 1 : 0,
                Milliseconds(50),

@@ -200,6 +200,7 @@ struct SimNode::Incarnation {
   server::Server& server = app.server();
   std::optional<EtcdPort> etcd;  // where there are keys
   std::optional<HttpPort> http;  // created for the first client
+  std::vector<std::shared_ptr<void>> parts;
 };
 
 SimNode::SimNode(const NodeContext& context, NodeNumber number)
@@ -253,10 +254,16 @@ HttpPort* SimNode::http() const {
   return &*port;
 }
 
+void SimNode::Attach(std::shared_ptr<void> part) {
+  incarnation_->parts.push_back(std::move(part));
+}
+
 void SimNode::Start() {
   failed_ = false;
   last_seen_.reset();
   computer_.Start(context_.skipped);
+  computer_.hardware().logger.SetErrorObserver(
+      [this](const std::string& line) { context_.on_error(number_, line); });
   incarnation_ =
       std::make_unique<Incarnation>(context_, computer_, feature_level_);
   incarnation_->host.SetAddress(server::HostOf(address_));
@@ -361,6 +368,7 @@ bool SimNode::Damage(DamageKind kind, bool may_rot_keys, Prng prng) {
   if (what.empty()) what = DamageFiles(files_, kDataDirectory, kind, prng);
   context_.trace.Show({EventKind::kLog, number_},
                       absl::StrCat("damaged: ", what));
+  if (!what.empty()) files_.NoteCorruption();
   return !what.empty();
 }
 

@@ -56,6 +56,8 @@ struct NodeContext {
   // What the calendar shows beyond the world's time: for as long, nothing
   // happened anywhere.
   const Duration& skipped;
+  // Is called for each error that a server logs.
+  const std::function<void(NodeNumber, const std::string& line)> on_error;
 };
 
 // A node's name and address; its id is its number, unless it joins by a token.
@@ -153,6 +155,11 @@ class SimNode {
   // It is up, and is about to join, and to put away what it was before.
   void BeginJoin() { founded_ = false; }
   void EndJoin();
+
+  // These require that the node is up.
+  SimComputer::Hardware& hardware() { return computer_.hardware(); }
+  // Keeps `part` until the server stops, and destroys it before the server.
+  void Attach(std::shared_ptr<void> part);
 
   // That its disk holds.
   uint64_t files() const { return files_.CountFiles(); }

@@ -58,7 +58,10 @@ World::World(uint64_t seed, const SwarmOptions& options, Trace& trace)
                [this](NodeNumber node) { return IncarnationOf(node); },
                [this](const std::string& address) { return NodeAt(address); },
                tls_,
-               skipped_},
+               skipped_,
+               [this](NodeNumber node, const std::string& line) {
+                 CheckError(node, line);
+               }},
       checkers_(options.voter_policy, options.member_quorum) {
   trace.SetFrameText(DescribeFrame);
   fabric_.SetSendObserver(

@@ -173,6 +173,7 @@ class World : SimJoinPeer::Place {
   bool Recognize(SimNode& node, raft::NodeId id);
   std::string DescribeMembers(raft::Configuration members) const;
   void CheckJoins(SimNode& node);
+  void CheckError(NodeNumber number, const std::string& line);
   // world_promises.cc.
   void OnSend(NodeNumber from, NodeNumber to, absl::string_view frame);
   void OnSendSnapshot(NodeNumber from, absl::string_view frame);

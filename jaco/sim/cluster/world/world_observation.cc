@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/describe.h"
+#include "jaco/sim/cluster/world/checkers/error_causes.h"
 #include "jaco/sim/cluster/world/checkers/ready_disk.h"
 #include "jaco/sim/cluster/world/checkers/sole_voter_successor.h"
 #include "jaco/sim/cluster/world/world.h"
@@ -165,6 +166,20 @@ void World::CheckJoins(SimNode& node) {
   if (seen == raft.configuration_index()) return;
   seen = raft.configuration_index();
   joins_.CheckMembers(raft.configuration(), findings_);
+}
+
+void World::CheckError(NodeNumber number, const std::string& line) {
+  // Such runs are meant to show the failures that the lost data causes later.
+  if (options_.lying_disk_one_in > 0) return;
+  // A server whose power has failed makes no further progress.
+  if (node(number).cut_off().has_value()) return;
+  ErrorCauses causes{.own = node(number).disk().injected(),
+                     .clock = skips_ > 0};
+  for (const auto& other : nodes_) {
+    causes.any.corruption |= other->disk().injected().corruption;
+    causes.any.no_space |= other->disk().injected().no_space;
+  }
+  CheckErrorHasCause(absl::StrCat("node ", number), line, causes, findings_);
 }
 
 // Records the node's ID. Returns true if the node has rejoined under a new ID.

@@ -1,5 +1,5 @@
 // Builds the tracks of a run: one for each client, watch, lease, node that runs
-// tasks, allocation and deployment.
+// tasks, allocation, deployment and copy of a volume.
 
 /**
  * An operation from call to response, or a status until the next change. `tone`
@@ -20,6 +20,7 @@ const TRACK_GROUPS = new Map([
   ['watch', 'Watches'],
   ['lease', 'Leases and locks'],
   ['node', 'Nodes that run tasks'],
+  ['volume', 'Volumes'],
   ['deployment', 'Deployments'],
   ['allocation', 'Allocations'],
 ]);
@@ -29,7 +30,8 @@ const STATUS_TONES = [
   [
     'waiting', /^(pending|held|paused|draining|ineligible|stopping|requested)\b/
   ],
-  ['failed', /^(down|failed|lost|unhealthy|broken)\b/],
+  ['waiting', /^(incoming|standby|retired|found|deleted|erasing)\b/],
+  ['failed', /^(down|failed|lost|unhealthy|broken|missing)\b/],
   ['ended', /^(removed|complete|successful|cancell?ed|ended|closed)\b/],
   ['ended', /^(expired|revoked|released|compacted)\b/],
 ];

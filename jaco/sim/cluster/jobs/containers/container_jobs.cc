@@ -7,6 +7,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/sim/cluster/jobs/files/draw_from.h"
+#include "jaco/sim/cluster/jobs/secrets/credential_rules.h"
 #include "jaco/sim/cluster/jobs/secrets/secret_rules.h"
 
 namespace jaco::sim {
@@ -111,7 +112,8 @@ void DrawGroupFeatures(jobs::Group& group, Prng& prng) {
     if (prng.Chance(1, 5)) DrawHookTask(hook, group, prng);
   }
   for (jobs::Task& one : *group.mutable_tasks()) {
-    if (prng.Chance(1, 3)) AddSecrets(one, prng);
+    if (prng.Chance(1, 3)) AddSecrets(one);
+    if (prng.Chance(1, 3)) AddCredentials(one, prng);
   }
   jobs::Task& task = *group.mutable_tasks(0);
   if (prng.Chance(1, 6)) task.set_cores(1);
@@ -167,8 +169,8 @@ void ResolveFeatureConflicts(jobs::Job& job) {
 void AddContainerFacts(uint32_t number, jobs::HostFacts& facts, Prng& prng) {
   const auto has = [&] { return number == 1 || prng.Chance(5, 6); };
   if (has()) jobs::SetValue("driver.docker", "1", facts.mutable_attributes());
-  for (const auto name :
-       {jobs::kHasBridge, jobs::kAllowsHostPaths, jobs::kAllowsPrivileged}) {
+  for (const auto name : {jobs::kHasBridge, jobs::kAllowsHostPaths,
+                          jobs::kAllowsPrivileged, jobs::kHasVault}) {
     jobs::SetValue(name, has() ? "true" : "false", facts.mutable_attributes());
   }
   facts.set_cores(static_cast<uint32_t>(prng.Between(2, 6)));

@@ -104,6 +104,10 @@ bool SupportsGroup(const jobs::Job& job, const jobs::Group& group,
   for (const jobs::Port& port : group.ports()) {
     if (!port.host_network().empty() && facts.networks().empty()) return false;
   }
+  if (lacks(jobs::kHasVault) &&
+      absl::c_any_of(group.tasks(),
+                     [](const jobs::Task& task) { return task.has_vault(); }))
+    return false;
   if (group.tasks(0).driver() != "docker") return true;
   if (!group.tasks(0).devices().empty() &&
       (lacks(jobs::kAllowsPrivileged) ||

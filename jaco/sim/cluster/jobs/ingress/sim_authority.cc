@@ -9,6 +9,11 @@ void SimAuthority::Heal() {
   lifetime = Seconds(int64_t{90} * 24 * 3600);
 }
 
+void SimAuthority::IssueNearlyExpired() {
+  lifetime = Seconds(60);
+  age_ = Seconds(150);
+}
+
 void SimAuthority::OnOrderStart(const std::string& domain, Instant now) {
   ++orders_;
   const auto [last, is_first] = ends_.try_emplace(domain);
@@ -30,17 +35,18 @@ absl::StatusOr<agent::IssuedCertificate> SimAuthority::Issue(
     const std::string& domain, int64_t now_unix_ms) {
   if (fails_one_in != 0 && orders_ % fails_one_in == 0)
     return absl::UnavailableError("the challenge failed");
-  const agent::TlsKeyPair pair = {absl::StrCat(domain, " ", keys_.size()),
-                                  absl::StrCat("private key ", keys_.size())};
-  keys_[pair.chain] = pair.key;
-  return agent::IssuedCertificate{pair, now_unix_ms,
-                                  now_unix_ms + lifetime.milliseconds()};
+  const agent::TlsKeyPair pair = {absl::StrCat(domain, " ", issued_.size()),
+                                  absl::StrCat("private key ", issued_.size())};
+  const int64_t end_unix_ms = now_unix_ms + lifetime.milliseconds();
+  issued_[pair.chain] = {pair.key, absl::FromUnixMillis(end_unix_ms)};
+  return agent::IssuedCertificate{pair, now_unix_ms - age_.milliseconds(),
+                                  end_unix_ms};
 }
 
 void SimAuthority::OnServed(const agent::IngressSecrets& secrets) {
   for (const auto& [domain, pair] : secrets.certificates) {
-    const auto key = keys_.find(pair.chain);
-    if (key == keys_.end() || key->second != pair.key ||
+    const auto issued = issued_.find(pair.chain);
+    if (issued == issued_.end() || issued->second.key != pair.key ||
         !pair.chain.starts_with(domain + " ")) {
       Fail(domain, "a node serves a pair that was not issued for it");
     }

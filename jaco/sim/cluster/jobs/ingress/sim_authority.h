@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "jaco/agent/env/task_ingress.h"
 #include "jaco/base/time.h"
 #include "jaco/sim/checkers/findings.h"
@@ -26,6 +27,9 @@ class SimAuthority {
 
   // Makes all later orders succeed, with certificates that outlast the run.
   void Heal();
+  // Makes later certificates due at once. They last a minute, which is enough
+  // for the pauses between orders.
+  void IssueNearlyExpired();
 
   void OnOrderStart(const std::string& domain, Instant now);
   // Is also called if the node dies.
@@ -34,6 +38,10 @@ class SimAuthority {
                                                  int64_t now_unix_ms);
   void OnServed(const agent::IngressSecrets& secrets);
 
+  // Returns when the certificate with this chain expires.
+  absl::Time ExpiryOf(const std::string& chain) const {
+    return issued_.at(chain).expiry;
+  }
   int orders() const { return orders_; }
 
   int fails_one_in = 3;  // 0 means never.
@@ -45,8 +53,13 @@ class SimAuthority {
   Findings& findings_;
   // When each domain's last order ended, or nullopt while one is in progress.
   std::map<std::string, std::optional<Instant>> ends_;
-  std::map<std::string, std::string> keys_;  // By chain.
+  struct Issued {
+    std::string key;
+    absl::Time expiry;
+  };
+  std::map<std::string, Issued> issued_;  // By chain.
   int orders_ = 0;
+  Duration age_;  // Of a new certificate.
 };
 
 }  // namespace jaco::sim

@@ -20,6 +20,15 @@ std::string SimIngress::MissingCertificate() const {
   return "";
 }
 
+void SimIngress::AddInUse(Credentials& credentials) const {
+  for (const agent::ProxyRoute& route : spec_.routes) {
+    const auto served = secrets_.certificates.find(route.domain);
+    if (served == secrets_.certificates.end()) continue;
+    credentials.push_back({"the certificate of " + route.domain,
+                           authority_->ExpiryOf(served->second.chain)});
+  }
+}
+
 void SimIngress::SetSpec(agent::IngressSpec spec) {
   spec_ = std::move(spec);
   if (spec_.routes.empty() && spec_.ports.empty()) secrets_ = {};

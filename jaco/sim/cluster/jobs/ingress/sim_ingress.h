@@ -11,6 +11,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/env/clock.h"
 #include "jaco/env/event_loop.h"
+#include "jaco/sim/cluster/jobs/expiry.h"
 #include "jaco/sim/cluster/jobs/ingress/sim_authority.h"
 #include "jaco/sim/cluster/world/world.h"
 
@@ -35,6 +36,7 @@ class SimIngress final : public agent::TaskIngress {
   bool is_ordering() const { return !ordered_.empty(); }
   // Describes an ACME route without a certificate, or returns an empty string.
   std::string MissingCertificate() const;
+  void AddInUse(Credentials& credentials) const;
 
   void SetSpec(agent::IngressSpec spec) override;
   void SetSecrets(agent::IngressSecrets secrets) override;

@@ -42,7 +42,8 @@ void MeshRules::OnEntry(const jobs::JobTables& tables) {
 
 void MeshRules::OnAnswered(const std::string& host_id, Instant sent) {
   for (const auto& host : hosts_) {
-    if (host->host_id() != host_id) continue;
+    // A node that has left the mesh gets no view, even before its row says so.
+    if (host->host_id() != host_id || !host->facts().has_mesh()) continue;
     views_.OnAnswered(host_id, AppliedViewOf(*host), sent, world_.now());
   }
 }

@@ -6,10 +6,12 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/mesh.h"
 #include "jaco/sim/cluster/jobs/agent/allocation_rules.h"
+#include "jaco/sim/cluster/jobs/compose_files.h"
 #include "jaco/sim/cluster/jobs/mesh/mesh_jobs.h"
 #include "jaco/sim/cluster/jobs/models/job_entry.h"
 
@@ -60,7 +62,14 @@ void PredictMember(const jobs::Allocation& one, const jobs::Group& group,
       AddViewLine(lines, address, " is healthy");
     for (const std::string& alias : network.aliases()) {
       if (!HasAliases(one) && !IsFixedAlias(alias)) continue;
-      AddViewLine(lines, alias, " in ", name, " is ", address);
+      // As in Docker Compose, the last part of a container's name counts.
+      const bool is_container =
+          alias == absl::StrCat(kComposeStackId, "-", group.name(), "-1");
+      AddViewLine(lines,
+                  is_container ? absl::StrCat(absl::StripSuffix(alias, "1"),
+                                              one.slot() + 1)
+                               : alias,
+                  " in ", name, " is ", address);
     }
   }
 }
@@ -88,17 +97,25 @@ void PredictBackends(const jobs::JobTables& tables,
   }
   if (current.stop() || published.empty()) return;
   for (const auto& [name, target] : published) lines.insert(name);
+  std::map<std::string, ViewLines> healthy;
+  std::map<std::string, ViewLines> running;
   for (const jobs::Allocation* one : tables.AllocationsOf(current.job().id())) {
     const jobs::Group& group = tables.GroupOf(*one);
-    if (!HasAliases(*one) || !IsLiveAndPassing(*one, group) ||
+    if (!HasAliases(*one) || one->status() != jobs::CLIENT_STATUS_RUNNING ||
         one->version_index() < current.job_create_index()) {
       continue;
     }
+    auto& backends = IsLiveAndPassing(*one, group) ? healthy : running;
     for (const auto& [name, target] : FrontendsOf(group)) {
       if (!published.contains(name)) continue;
-      AddViewLine(lines, name, " leads to ", one->mesh_address(), ":", target);
+      AddViewLine(backends[name], name, " leads to ", one->mesh_address(), ":",
+                  target);
     }
   }
+  // As in Docker, a stack's ports work before their replicas are healthy. The
+  // generated Compose files have no routes.
+  if (current.job().id() == kComposeStackId) healthy.merge(running);
+  for (auto& [name, backends] : healthy) lines.merge(backends);
 }
 
 void DescribeMeshMember(const agent::MeshMember& member, ViewLines& lines) {
@@ -143,7 +160,7 @@ bool IsLiveAndPassing(const jobs::Allocation& one, const jobs::Group& group) {
 
 ViewLines PredictView(const jobs::JobTables& tables, const jobs::Host& host) {
   ViewLines lines;
-  if (!host.has_mesh()) return lines;
+  if (!host.has_mesh() || !host.facts().has_mesh()) return lines;
   PredictMembers(tables, host, lines);
   if (host.facts().mesh().ingress()) {
     for (const auto& [id, job] : tables.jobs()) {

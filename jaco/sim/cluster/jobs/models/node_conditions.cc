@@ -152,7 +152,13 @@ bool ConditionHolds(const jobs::Constraint& condition, const jobs::Host& host) {
   const bool numbered =
       absl::SimpleAtoi(host.facts().name().substr(1), &number);
   JACO_CHECK(numbered);
-  if (condition.right() == "h[12]$") return number <= 2;
+  // The name and the rack of a node can change.
+  if (condition.right() == "h[12]$")
+    return host.facts().name()[0] == 'h' && number <= 2;
+  if (condition.left() == "${meta.rack}") {
+    return (NodeProperty(condition.left(), host) == condition.right()) ==
+           (condition.operand() == "=");
+  }
   for (const ConditionRow& row : kConditionRows) {
     if (condition.right() == row.right && condition.left() == row.left &&
         condition.operand() == row.operand) {

@@ -4,7 +4,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -15,7 +14,6 @@ namespace jaco::sim {
 namespace {
 
 constexpr char kVariablesFile[] = "secrets/var";
-constexpr char kIdentityFile[] = "secrets/nomad_token";
 constexpr char kVariablesTemplate[] =
     "{{ define `line` }}{{ .value }} {{ .Metadata.ModifyIndex }}\n{{ end }}"
     "{{ range nomadVarList }}{{ with nomadVar .Path }}{{ template `line` . }}"
@@ -24,15 +22,11 @@ constexpr char kVariablesTemplate[] =
 
 }  // namespace
 
-void AddSecrets(jobs::Task& task, Prng& prng) {
+void AddSecrets(jobs::Task& task) {
   jobs::Template& one = *task.add_templates();
   one.set_destination(kVariablesFile);
   one.set_text(kVariablesTemplate);
   one.set_change_mode(jobs::CHANGE_MODE_NOOP);
-  if (!prng.Chance(1, 3)) return;
-  jobs::Identity& identity = *task.add_identities();
-  identity.set_file(true);
-  identity.set_change_mode(jobs::CHANGE_MODE_NOOP);
 }
 
 std::vector<std::string> OwnSecrets(const jobs::Job& job,
@@ -67,7 +61,6 @@ void SecretRules::OnStart(const agent::ProcessId& id,
 
 void SecretRules::OnWrite(const agent::ProcessId& id,
                           const agent::TaskFile& file) {
-  if (file.path == kIdentityFile) return CheckIdentity(id, file.bytes);
   const auto reader = running_.find(id);
   if (file.path != kVariablesFile || reader == running_.end()) return;
   reader->second.text = file.bytes;
@@ -86,18 +79,6 @@ void SecretRules::CheckLines(const agent::ProcessId& id, Reader& reader) {
         std::exchange(reader.indexes[words[0]], index) > index)
       return Fail(id, absl::StrCat("an older variable than before: ", line));
   }
-}
-
-void SecretRules::CheckIdentity(const agent::ProcessId& id,
-                                const std::string& jwt) {
-  const std::vector<absl::string_view> parts = absl::StrSplit(jwt, '.');
-  JACO_RARE("tasks: a task gets a workload identity");
-  std::string claims;
-  if (parts.size() != 3 || !absl::WebSafeBase64Unescape(parts[1], &claims) ||
-      !absl::StrContains(claims, id.allocation) ||
-      !absl::StrContains(claims,
-                         absl::StrCat(R"("nomad_task":")", id.task, "\"")))
-    Fail(id, "the wrong identity: " + claims);
 }
 
 std::string SecretRules::Mismatch(

@@ -1,4 +1,4 @@
-// Checks the variables and identities that simulated tasks receive.
+// Checks the variables that simulated tasks receive.
 
 #ifndef JACO_SIM_CLUSTER_JOBS_SECRETS_SECRET_RULES_H_
 #define JACO_SIM_CLUSTER_JOBS_SECRETS_SECRET_RULES_H_
@@ -10,7 +10,6 @@
 
 #include "absl/functional/function_ref.h"
 #include "jaco/agent/env/processes.h"
-#include "jaco/base/prng.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 
@@ -18,8 +17,8 @@ namespace jaco::sim {
 
 // Adds a template that prints one line, "VALUE INDEX", for each variable that
 // the task can list. If a variable has the item `peek`, the template also tries
-// to print the variable with that path. May also add an identity.
-void AddSecrets(jobs::Task& task, Prng& prng);
+// to print the variable with that path.
+void AddSecrets(jobs::Task& task);
 
 // A variable's value is "NAMESPACE:PATH SERIAL". Returns the first words of the
 // values that a task may see, in order.
@@ -50,7 +49,6 @@ class SecretRules {
   };
 
   void CheckLines(const agent::ProcessId& id, Reader& reader);
-  void CheckIdentity(const agent::ProcessId& id, const std::string& jwt);
   void Fail(const agent::ProcessId& id, const std::string& what);
 
   const jobs::JobTables& tables_;

@@ -41,8 +41,6 @@ TEST(SecretRulesTest, ReportsForeignOldAndMissingSecrets) {
   EXPECT_THAT(SecretFindingAfter({"secrets/var", "default:nomad/jobs/a 2 4"}),
               HasSubstr("older"));
   EXPECT_THAT(SecretFindingAfter({"secrets/var", ""}), HasSubstr("instead of"));
-  EXPECT_THAT(SecretFindingAfter({"secrets/nomad_token", "a.e30.c"}),
-              HasSubstr("wrong identity"));
 }
 
 }  // namespace

@@ -82,6 +82,8 @@ void VolumeNode::Note(absl::string_view what, absl::string_view id) {
   site_.world.trace().NoteAs(
       {EventKind::kCall}, what,
       absl::StrCat(host_.facts().name(), " ", what, " ", id));
+  site_.tracks.Note(std::string(id),
+                    absl::StrCat(host_.facts().name(), " ", what, " the copy"));
 }
 
 void VolumeNode::Interrupt(AgentHost::Outage outage, Duration down_for) {
@@ -154,7 +156,8 @@ void VolumeNode::Write(jobs::Volume label,
       [this, label = std::move(label), done = std::move(done)]() mutable {
         if (IsFull() && site_.ledger.At(label.directory()).label.name().empty())
           return done(absl::ResourceExhaustedError("no space left on device"));
-        Note("labels as " + jobs::StateName(label.state()), label.directory());
+        Note(absl::StrCat("writes \"", jobs::StateName(label.state()), "\" on"),
+             label.directory());
         site_.Ledger().Label(label);
         done(absl::OkStatus());
       });

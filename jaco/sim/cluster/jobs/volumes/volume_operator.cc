@@ -10,6 +10,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/service/jobs.h"
+#include "jaco/sim/cluster/jobs/compose_files.h"
 #include "jaco/sim/cluster/jobs/state_rollback.h"
 
 namespace jaco::sim {
@@ -97,6 +98,12 @@ VolumeOperator::VolumeOperator(VolumeSite& site, Prng prng)
     services_.push_back(DrawVolumeService("wiki", {"pages"}, prng_));
   if (prng_.Chance(1, 4))
     services_.push_back(DrawVolumeService("cache", {}, prng_));
+  for (VolumeService& service : services_) {
+    if (!prng_.Chance(1, 3)) continue;
+    service.job = JobOfComposeFile(
+        ComposeFileWithVolumes(service.job.id(), service.volumes),
+        /*keeps_data=*/true, site.world.findings());
+  }
   if (prng_.Chance(1, 8)) services_.push_back(DrawLoneServer(prng_));
 }
 

@@ -1,0 +1,85 @@
+#include "jaco/sim/cluster/members/leaks.h"
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/app/server_app.h"
+#include "jaco/base/metrics.h"
+#include "jaco/sim/cluster/world/profile.h"
+
+namespace jaco::sim {
+namespace {
+
+// These count work in progress.
+constexpr absl::string_view kWorkGauges[] = {
+    "etcd_server_proposals_pending", "jaco_event_streams", "jaco_keys_backlog",
+    "jaco_raft_open_requests", "jaco_variable_waiters"};
+// An idle server has up to a dozen periodic timers.
+constexpr size_t kIdleTimersMax = 16;
+// RocksDB and a reader of values may each keep a file open.
+constexpr int kHandlesPerFileMax = 2;
+
+// A server keeps the files of a snapshot transfer in case that it resumes.
+constexpr Duration kIdleExportKept = Seconds(130);
+
+void AddHeldResources(World& world, SimNode& node,
+                      std::set<std::string>& held) {
+  const auto add = [&](const auto&... words) {
+    held.insert(absl::StrCat("node ", node.number(), " ", words...));
+  };
+  if (node.server()->raft()->waiting() > 0) add("has pending requests");
+  // The other clients of keys watch until the run ends.
+  const bool watches_end =
+      !world.options().keys || key_api::IsEnabled(world.options());
+  Metrics metrics;
+  node.app()->Collect(&metrics);
+  for (const Metric& metric : metrics) {
+    const bool is_work =
+        absl::c_linear_search(kWorkGauges, metric.name) ||
+        (watches_end && metric.name.starts_with("etcd_debugging_mvcc_watch"));
+    if (is_work && metric.value != 0) add("has a ", metric.name, " above 0");
+  }
+  if (world.queue().PendingOf(node.hardware().loop.owner()) > kIdleTimersMax)
+    add("has more than ", kIdleTimersMax, " timers");
+  std::map<std::string, int> handles;
+  for (const auto& [path, is_deleted] : node.disk().OpenFiles()) {
+    if (is_deleted) add("keeps the deleted ", path, " open");
+    if (++handles[path] > kHandlesPerFileMax)
+      add("has opened ", path, " several times");
+  }
+}
+
+// A server that has left keeps its counts as they were.
+std::set<std::string> HeldResources(World& world, NodeNumber leader) {
+  std::set<std::string> held;
+  for (const raft::NodeId id :
+       world.node(leader).server()->raft()->configuration().Members())
+    AddHeldResources(world, world.node(world.NumberOf(id)), held);
+  return held;
+}
+
+}  // namespace
+
+bool AwaitNoLeaks(Runner& runner, World& world) {
+  std::optional<std::set<std::string>> leaks;
+  return PollUntil(
+      runner, world, world.options().liveness_time + kIdleExportKept,
+      Milliseconds(50), "servers return their resources", [&]() -> std::string {
+        if (world.Leader() == kWorld) return "there is no leader";
+        const std::set<std::string> held = HeldResources(world, world.Leader());
+        // Background work may take more in the meantime.
+        if (!leaks.has_value()) leaks = held;
+        std::erase_if(*leaks, [&](const std::string& one) {
+          return !held.contains(one);
+        });
+        return leaks->empty() ? "" : *leaks->begin();
+      });
+}
+
+}  // namespace jaco::sim

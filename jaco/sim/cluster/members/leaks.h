@@ -1,0 +1,18 @@
+// Finds the resources that a server still holds when no client needs them.
+
+#ifndef JACO_JACO_SIM_CLUSTER_MEMBERS_LEAKS_H_
+#define JACO_JACO_SIM_CLUSTER_MEMBERS_LEAKS_H_
+
+#include "jaco/sim/cluster/world/runner.h"
+#include "jaco/sim/cluster/world/world.h"
+
+namespace jaco::sim {
+
+// Waits until the members of the cluster have returned each request, timer,
+// open file and other resource that they hold now without a need. Returns false
+// if the run must end.
+bool AwaitNoLeaks(Runner& runner, World& world);
+
+}  // namespace jaco::sim
+
+#endif  // JACO_JACO_SIM_CLUSTER_MEMBERS_LEAKS_H_
