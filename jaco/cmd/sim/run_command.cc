@@ -150,6 +150,13 @@ int RunCommand::RunForPeople(const Scenario& scenario,
 void RunCommand::Compare(const SeedReport& report,
                          const Scenario& scenario) const {
   const std::string cause = CauseOf(report);
+  if (cause.empty() && scenario.system && !scenario.violates.empty()) {
+    std::fprintf(
+        stderr,
+        "Note: %s did not violate %s. Any change to a program can move a "
+        "failure, so hunt again to confirm a fix.\n",
+        scenario_.Name().c_str(), scenario.violates.c_str());
+  }
   if (cause.empty() || IsNamed(cause, scenario.violates)) return;
   std::fprintf(stderr, "Warning: %s names another violation: %s\n",
                scenario_.Name().c_str(), scenario.violates.c_str());

@@ -27,16 +27,25 @@ CALM = 'seed: 1 system: true options { servers: 1 fault_time_us: 3000000 }\n'
 # Prints what it reads from the processor, and then does what its argument says.
 PROBE = r"""
 #include <immintrin.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 void crash_here(void) { *(volatile int*)0 = 1; }
+volatile int flag;
+void* set_flag(void* unused) { usleep(5000); flag = 1; return 0; }
 int main(int argc, char** argv) {
+  pthread_t thread;
   unsigned long long number = 0;
   while (!_rdrand64_step(&number)) {}
   printf("random %llu %llu\n", number, __rdtsc());
   fflush(stdout);
   if (argv[1][0] == 's') for (;;) {}
+  if (argv[1][0] == 'w') {
+    pthread_create(&thread, 0, set_flag, 0);
+    for (int turn = 0; !flag;) turn ^= 1;
+    dprintf(1, "the flag is set\n");
+  }
   if (argv[1][0] == 'c') crash_here();
   if (argv[1][0] == 'u') syscall(SYS_swapoff, "");
   pause();
@@ -112,7 +121,8 @@ class SystemCommandTest(unittest.TestCase):
         result = json.loads(
             self.sim(0, 'run --scenario crash -o json').splitlines()[-1])
         lost |= {name for name, runs in result['sometimes'].items() if runs}
-      self.assertEqual(lost, {'unsynced is lost', 'unflushed is lost'})
+      self.assertEqual(lost, {'unsynced is lost', 'unflushed is lost',
+                              'second name is lost'})
 
   def test_the_seed_decides_the_order_of_processes(self):
     self.describe(shell('for i in 1 2 3 4; do echo "is $i" & done; sleep 999'),
@@ -128,6 +138,19 @@ class SystemCommandTest(unittest.TestCase):
         re.findall(r'random \d+ \d+', self.log(seed)) for seed in (1, 1, 2))
     self.assertEqual(first, again)
     self.assertNotEqual(first, other)
+
+  def test_a_thread_may_spin_until_another_sets_a_flag(self):
+    self.build_probe()
+    self.describe(['/host/probe', 'wait'], faults=[])
+    self.assertIn('the flag is set', self.log(1))
+
+  def test_a_false_assertion_is_never_overlooked(self):
+    false = PASS.replace('true', 'false')
+    for script, pattern in ((false + ' >&2', 'client_protocol'),
+                            ('printf loading; ' + false, 'client_protocol'),
+                            (false.replace('echo', 'printf'), 'assertion')):
+      self.describe(shell(script + '; sleep 999'))
+      self.fails(f'safety: {pattern} ')
 
   def test_what_cannot_be_simulated_fails(self):
     self.build_probe()
@@ -158,6 +181,8 @@ class SystemCommandTest(unittest.TestCase):
         CALM + 'fault { kind: "no-room" node: 1 length_us: 1500000 }')
     write = 'sleep 1; echo >>file && sleep 999 || '
     self.describe(shell(write + 'exit 1'))
+    self.fails('passed', 0, '--scenario full')
+    self.describe(shell('sleep 1; [ $(stat -fc %a .) = 0 ] && exit 1; sleep 99'))
     self.fails('passed', 0, '--scenario full')
     self.describe(shell(write + '/host/probe crash'))
     self.fails('server_failed.*probe crashed with signal 11',

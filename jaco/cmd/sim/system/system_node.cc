@@ -49,6 +49,16 @@ bool LooksLikeAssertion(absl::string_view line) {
   return RE2::PartialMatch({line.data(), line.size()}, pattern);
 }
 
+bool HasBrokenAssertion(absl::string_view line) {
+  static const auto& always =
+      *new RE2(R"re("type"\s*:\s*"always")re", RE2::Latin1);
+  static const auto& broken =
+      *new RE2(R"re("condition"\s*:\s*false)re", RE2::Latin1);
+  return absl::StrContains(line, "always") &&
+         RE2::PartialMatch({line.data(), line.size()}, always) &&
+         RE2::PartialMatch({line.data(), line.size()}, broken);
+}
+
 }  // namespace
 
 SystemNode::SystemNode(NodeNumber number, SystemState& state)
@@ -101,7 +111,11 @@ void SystemNode::OnOutput(int stream, absl::string_view bytes) {
     OnLine(stream, absl::StripSuffix(std::exchange(partial, ""), "\r"));
   }
   partial.append(bytes.data(), bytes.size());
-  if (partial.size() > kOutputLineBytesMax)
+  // A server might never end the line of a false assertion.
+  const bool has_failed = absl::EndsWith(bytes, "}") &&
+                          HasBrokenAssertion(partial) &&
+                          ParseClientLine(partial).ok();
+  if (has_failed || partial.size() > kOutputLineBytesMax)
     OnLine(stream, std::exchange(partial, ""));
 }
 
@@ -117,6 +131,12 @@ void SystemNode::OnLine(int stream, absl::string_view line) {
           absl::StrCat("printed an invalid line: ", taken.message(), ": ",
                        hcl::Escaped(line, kQuotedLineBytesMax)));
     }
+  }
+  if (HasBrokenAssertion(line)) {
+    return OnFailure("client_protocol",
+                     absl::StrCat("printed a false assertion, but not as a "
+                                  "line of its own on stdout: ",
+                                  hcl::Escaped(line, kQuotedLineBytesMax)));
   }
   if (recent_output_.size() > 2 * kRecentOutputBytes) {
     recent_output_.erase(0, kRecentOutputBytes);

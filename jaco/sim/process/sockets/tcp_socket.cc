@@ -95,6 +95,11 @@ void TcpSocket::Consume(size_t bytes) {
   peer->Notify();
 }
 
+void TcpSocket::StopListening() {
+  for (const auto& socket : std::exchange(backlog_, {})) socket->Close(true);
+  state_ = State::kIdle;
+}
+
 void TcpSocket::Close(bool abort) {
   const std::shared_ptr<TcpSocket> self = Self();
   SetObserver(nullptr);

@@ -49,6 +49,8 @@ class TcpSocket final : public IpSocket {
   // These return 0 or an error. `Connect` only starts the handshake.
   int Listen();
   int Connect(const SocketAddress& to);
+  // Resets the connections in the backlog, and refuses new ones.
+  void StopListening();
   size_t backlog() const { return backlog_.size(); }
   // Requires a backlog.
   std::shared_ptr<TcpSocket> Accept();

@@ -1,6 +1,7 @@
 #include "jaco/cmd/sim/system/history/client_history.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -174,9 +175,19 @@ void ClientHistory::CheckFinal() {
 }
 
 void ClientHistory::RequireEvidence() {
-  const auto is_final = [this](const ClientOperation& operation) {
+  std::set<std::string> changed;
+  for (const ClientOperation& operation : operations_) {
+    if (operation.Succeeded() && operation.request.f != "read" &&
+        operation.response.value != false)
+      changed.insert(operation.Partition());
+  }
+  // The faults of a single run may prevent every change.
+  if (checker_ != nullptr) goals_["a write succeeds"] = !changed.empty();
+  const auto is_final = [&](const ClientOperation& operation) {
     return operation.invoked >= healed_at_ && operation.Succeeded() &&
-           (operation.request.f == "read" || operation.request.f == "acquire");
+           (operation.request.f == "read" ||
+            operation.request.f == "acquire") &&
+           (changed.empty() || changed.contains(operation.Partition()));
   };
   if (checker_ == nullptr && !has_asserted_) {
     findings_.Report(
@@ -185,7 +196,8 @@ void ClientHistory::RequireEvidence() {
   } else if (checker_ != nullptr &&
              std::ranges::none_of(operations_, is_final)) {
     findings_.Report("nothing_checked",
-                     "no read or acquire has succeeded after the faults, so a "
+                     "no read or acquire of a written key has succeeded after "
+                     "the faults, so a "
                      "loss could not show");
   }
 }

@@ -30,8 +30,9 @@ class ClientHistory {
   // Marks the end of the faults.
   void OnHealed() { healed_at_ = lines_.size(); }
   void CheckFinal();
-  // Reports "nothing_checked" unless a read or an acquire has succeeded after
-  // the faults. A history without a checker needs an assertion instead.
+  // Reports "nothing_checked" unless a read or an acquire of a written key has
+  // succeeded after the faults, and adds the goal that a write succeeds. A
+  // history without a checker needs an assertion instead.
   void RequireEvidence();
 
   uint64_t invoked() const { return operations_.size(); }

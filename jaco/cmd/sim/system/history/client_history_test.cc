@@ -140,6 +140,28 @@ TEST(ClientHistoryTest, OnlyAReadAfterTheFaultsIsEvidence) {
             "nothing_checked");
 }
 
+TEST(ClientHistoryTest, EvidenceNeedsAWriteAndAReadOfItsKey) {
+  TestHistory deaf("set",
+                   {"0 invoke add 1", "0 info", "0 invoke read", "0 ok []"});
+  deaf.history.RequireEvidence();
+  EXPECT_FALSE(deaf.history.goals().at("a write succeeds"));
+  TestHistory other("set", {R"(0 invoke add 1,"key":"a")", "0 ok",
+                            "0 invoke read", "0 ok []"});
+  other.history.RequireEvidence();
+  EXPECT_TRUE(other.history.goals().at("a write succeeds"));
+  EXPECT_EQ(other.findings.first().value_or(Violation()).invariant,
+            "nothing_checked");
+}
+
+TEST(ClientHistoryTest, AComparisonMustNotMissItsValue) {
+  for (const char* old : {"1", "2"}) {
+    EXPECT_EQ(VerdictOn("register", {"0 invoke write 1", "0 ok",
+                                     absl::StrCat("0 invoke cas [", old, ",3]"),
+                                     "0 ok false"}),
+              old[0] == '1' ? "linearizability" : "");
+  }
+}
+
 TEST(ClientHistoryTest, InvalidLinesAreExplained) {
   EXPECT_THAT(VerdictOn("set", {"0 ok"}), HasSubstr("has not invoked"));
   EXPECT_THAT(VerdictOn("set", {"0 invoke read", "0 invoke read"}),

@@ -49,6 +49,8 @@ class RegisterHistoryChecker final : public HistoryChecker {
       output.result = RegisterModel::Result::kNotFound;
     } else if (reads) {
       return absl::InvalidArgumentError("a read returns an integer or null");
+    } else if (operation.request.f == "cas" && value == false) {
+      output.result = RegisterModel::Result::kMismatch;
     }
     history_.Return(id, *operation.completed_at, output);
     return absl::OkStatus();

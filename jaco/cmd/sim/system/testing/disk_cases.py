@@ -56,6 +56,8 @@ def write_files() -> None:
   create('dsync', os.O_DSYNC)
   create_mapped('mapped').flush()
   write_after_mprotect('protected')
+  create('first name')
+  os.link('first name', 'second name')
   os.fsync(create('synced'))
   create('unsynced')
   create_mapped('unflushed')
@@ -75,7 +77,7 @@ def main(loses_power: bool) -> None:
     return write_files()
   for name in DURABLE:
     always(name + ' survives', is_whole(name))
-  for name in 'unsynced', 'unflushed':
+  for name in 'unsynced', 'unflushed', 'second name':
     always('a kill loses nothing', loses_power or is_whole(name))
     sometimes(name + ' is lost', not loses_power or not is_whole(name))
 

@@ -152,6 +152,22 @@ def tcp_carries_more_than_its_window() -> None:
 
 
 @case
+def a_listener_that_is_shut_down_refuses() -> None:
+  listener = socket.create_server(('', 8))
+  listener.shutdown(socket.SHUT_RDWR)
+  assert error_of(socket.create_connection,
+                  ('127.0.0.1', 8)) == errno.ECONNREFUSED
+  assert error_of(listener.accept) == errno.EINVAL
+
+
+@case
+def a_process_can_read_its_size() -> None:
+  with open('/proc/self/stat') as file:
+    fields = file.read().split()
+  assert len(fields) == 52 and int(fields[0]) == os.getpid()
+
+
+@case
 def udp_keeps_the_bounds_of_datagrams() -> None:
   with socket.socket(type=socket.SOCK_DGRAM) as connection:
     connection.sendto(b'datagram', ECHO)

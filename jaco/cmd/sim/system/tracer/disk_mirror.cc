@@ -47,6 +47,18 @@ void CopyChangedPages(int fd, env::File& file) {
   }
 }
 
+// Linux writes whole pages, so a write also saves those bytes of its first and
+// last page that a failed sync has dropped.
+void RewriteEdgePages(uint64_t offset, uint64_t size, env::File& file) {
+  for (const uint64_t byte :
+       {offset, offset + std::max<uint64_t>(size, 1) - 1}) {
+    const uint64_t start = byte - byte % kMirrorPageBytes;
+    char page[kMirrorPageBytes];
+    const size_t read = file.ReadAt(start, sizeof(page), page).value_or(0);
+    if (read > 0) file.WriteAt(start, {page, read}).IgnoreError();
+  }
+}
+
 }  // namespace
 
 DiskMirror::DiskMirror(SimFileSystem& files, int root, bool strict_names)
@@ -125,13 +137,29 @@ void DiskMirror::Add(const std::string& path) {
           readlinkat(root_, BelowRoot(path), target, sizeof(target));
       file->WriteAt(0, {target, static_cast<size_t>(size)}).IgnoreError();
     } else if (status.st_size > 0) {
-      // A hard link becomes a copy.
-      CopyChangedPages(
+      return CopyLink(
           env::OpenRegularAt(root_, BelowRoot(path), O_RDONLY).get(), *file);
     }
     file->Sync().IgnoreError();
   });
   *files_.ModeOf(path) = status.st_mode;
+}
+
+// A hard link becomes a copy. What was appended since the last sync is unsynced
+// in the copy too.
+void DiskMirror::CopyLink(int fd, env::File& file) {
+  CopyChangedPages(fd, file);
+  const auto synced = synced_sizes_.find(StatusOfOpen(fd).st_ino);
+  if (synced != synced_sizes_.end() && synced->second.has_value())
+    file.Truncate(*synced->second).IgnoreError();
+  file.Sync().IgnoreError();
+  CopyChangedPages(fd, file);
+}
+
+void DiskMirror::NoteWrite(const struct stat& before, uint64_t offset) {
+  std::optional<uint64_t>& size =
+      synced_sizes_.try_emplace(before.st_ino, before.st_size).first->second;
+  if (size > offset) size.reset();
 }
 
 void DiskMirror::Remove(const std::string& path) {
@@ -230,8 +258,11 @@ long DiskMirror::Write(int fd, uint64_t offset, absl::string_view data) {
       pwrite(fd, data.data(), data.size(), static_cast<off_t>(offset));
   if (written < 0) return -errno;
   data = data.substr(0, static_cast<size_t>(written));
+  NoteWrite(status, offset);
   ChangeFiles(paths, [&](env::File& file) {
     file.WriteAt(offset, data).IgnoreError();
+    if (files_.injected().corruption || files_.injected().no_space)
+      RewriteEdgePages(offset, data.size(), file);
   });
   return written;
 }
@@ -248,6 +279,7 @@ int DiskMirror::Resize(int fd, uint64_t size) {
     }
   }
   if (ftruncate(fd, static_cast<off_t>(size)) != 0) return errno;
+  NoteWrite(status, size);
   CopySize(fd);
   return 0;
 }
@@ -265,6 +297,7 @@ int DiskMirror::Sync(int fd) {
         ErrorOf(file != nullptr ? file->Sync() : files_.SyncDirectory(path));
     if (error != 0) return error;
   }
+  synced_sizes_.erase(status.st_ino);
   if (!strict_names_ && std::exchange(has_unsynced_names_, false)) {
     files_.SyncAllNames();
   }
@@ -272,6 +305,7 @@ int DiskMirror::Sync(int fd) {
 }
 
 void DiskMirror::SyncEverything() {
+  synced_sizes_.clear();
   CopyMappedFiles();
   files_.Quietly([this] { SyncTree(kGuestDataDirectory); });
   files_.SyncAllNames();

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,8 @@ class DiskMirror {
   // Returns true if an operation has failed because of a fault.
   bool has_failed() const { return has_failed_; }
   uint64_t free_bytes() const { return files_.free_bytes(); }
+  // Notes that the program has seen a disk that a fault has filled.
+  void OnSeenFull() { has_failed_ = true; }
 
   // Counts an operation before the kernel executes it. Returns 0 or the error
   // that a fault causes.
@@ -74,6 +77,8 @@ class DiskMirror {
   // Calls `change` for each of `paths`, without faults.
   template <typename Change>
   void ChangeFiles(const std::vector<std::string>& paths, Change change);
+  void CopyLink(int fd, env::File& file);
+  void NoteWrite(const struct stat& before, uint64_t offset);
   void CopyContents(int fd);
   void CopyMappedFiles();
   void RestoreDirectory(const std::string& directory);
@@ -86,6 +91,9 @@ class DiskMirror {
   const bool strict_names_;
   bool has_unsynced_names_ = true;
   bool has_failed_ = false;
+  // For each file with unsynced writes, the size up to which it is as it was
+  // synced, or nullopt if it was overwritten.
+  std::map<ino_t, std::optional<uint64_t>> synced_sizes_;
   std::map<ino_t, env::Descriptor> mapped_;
   size_t mapped_size_to_prune_ = 0;  // Deleted files are then removed.
   bool has_read_only_mappings_ = false;

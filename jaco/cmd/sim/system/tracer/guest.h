@@ -135,6 +135,8 @@ class Guest {
   // have been destroyed.
   bool HandleCall(GuestThread& thread);
   bool RunToNextCall(GuestThread& thread);
+  // Runs the thread until it stops, or until it is found to spin.
+  TraceeStop RunUntilStop(GuestThread& thread, int signal);
   void OnFinalStop(GuestThread& thread);
   void Record(const GuestThread& thread, const CallOutcome& outcome);
   void Block(GuestThread& thread, std::optional<Instant> until);
@@ -155,6 +157,7 @@ class Guest {
   int first_process_ = 0;
   bool has_ended_ = false;
   bool has_turn_ = false;  // A turn is scheduled or running.
+  int spins_found_ = 0;
   uint64_t calls_left_ = 0;
   uint64_t futex_waits_ = 0;
   std::vector<pollfd> polled_;  // Reused.

@@ -29,6 +29,13 @@ constexpr uint64_t kCallsPerTurnMax = 40;
 constexpr int kIdlenessWithoutSleep = 200;
 constexpr Duration kIdleSleepStep = Microseconds(4);
 constexpr Duration kIdleSleepMax = Milliseconds(2);
+// A thread that makes this many calls without waiting counts as idle too.
+constexpr int kCallsWithoutWaitMax = 200'000;
+// A spinning thread lets the others run, for at most a second at a time.
+// Finding that it spins takes real time, so a node may spin only now and then.
+constexpr Duration kSpinSleep = Milliseconds(1);
+constexpr int kSpinTurnsMax = 1000;
+constexpr int kSpinsMax = 20;
 // A thread that gets this many signals without a call is in a loop.
 constexpr int kSignalsBetweenCallsMax = 1'000'000;
 
@@ -135,7 +142,7 @@ bool Guest::HandleCall(GuestThread& thread) {
   }
   if (outcome.kind == Kind::kBlocked) {
     thread.tracee.Rewind();
-    thread.idleness = 0;
+    thread.idleness = thread.calls_since_wait = 0;
     thread.progress.has_waited = true;
     Block(thread, thread.progress.deadline);
     return false;
@@ -147,7 +154,9 @@ bool Guest::HandleCall(GuestThread& thread) {
   Record(thread, outcome);
   thread.progress = {};
   if (thread.phase == Phase::kAtCall) thread.phase = Phase::kReady;
-  thread.idleness = outcome.moved_data ? 0 : thread.idleness + 1;
+  const bool is_useful =
+      ++thread.calls_since_wait < kCallsWithoutWaitMax && outcome.moved_data;
+  thread.idleness = is_useful ? 0 : thread.idleness + 1;
   if (thread.phase != Phase::kReady) {
     Block(thread, std::nullopt);
   } else if (thread.idleness > kIdlenessWithoutSleep) {
@@ -179,7 +188,11 @@ bool Guest::RunToNextCall(GuestThread& thread) {
   thread.may_have_signal = false;
   int signal = 0;
   for (int signals = 0; signals < kSignalsBetweenCallsMax; ++signals) {
-    const TraceeStop stop = tracee.Resume(signal);
+    const TraceeStop stop = RunUntilStop(thread, signal);
+    if (thread.spin.has_value()) {
+      Block(thread, clock_.now() + kSpinSleep);
+      return false;
+    }
     if (stop.IsFinal()) {
       OnFinalStop(thread);
       return false;
@@ -187,6 +200,8 @@ bool Guest::RunToNextCall(GuestThread& thread) {
     tracee.LoadRegisters();
     if (stop.reason == StopReason::kCall) {
       thread.phase = Phase::kAtCall;
+      thread.last_call = tracee.number();
+      thread.spin_turns = 0;
       return true;
     }
     signal = stop.value;
@@ -205,11 +220,36 @@ bool Guest::RunToNextCall(GuestThread& thread) {
   return false;
 }
 
+TraceeStop Guest::RunUntilStop(GuestThread& thread, int signal) {
+  using Watch = Watchdog::Watch;
+  Tracee& tracee = thread.tracee;
+  if (thread.spin.has_value()) {
+    Watchdog::Begin(0, 0, Watch::kForStuck);  // Forgets the last wait.
+    if (KeepsSpinning(tracee, *thread.spin) &&
+        ++thread.spin_turns < kSpinTurnsMax)
+      return tracee.stop();
+    thread.spin.reset();
+    if (tracee.stop().reason != StopReason::kInterrupted) return tracee.stop();
+  }
+  const bool may_spin =
+      thread.spin_turns < kSpinTurnsMax && spins_found_ < kSpinsMax;
+  tracee.Resume(signal, may_spin ? Watch::kForBusy : Watch::kForStuck);
+  while (tracee.stop().reason == StopReason::kInterrupted) {
+    if (may_spin) thread.spin = FindSpinLoop(tracee);
+    if (thread.spin.has_value()) {
+      ++spins_found_;
+      break;
+    }
+    if (tracee.stop().reason == StopReason::kInterrupted)
+      tracee.Resume(0, may_spin ? Watch::kContinued : Watch::kForStuck);
+  }
+  return tracee.stop();
+}
+
 void Guest::OnFinalStop(GuestThread& thread) {
   Tracee& tracee = thread.tracee;
   const TraceeStop stop = tracee.stop();
   if (stop.reason == StopReason::kStuck) {
-    const std::string last = SystemCallName(tracee.number());
     tracee.LoadRegisters();
     return Fail(
         "program_hung", thread,
@@ -217,7 +257,8 @@ void Guest::OnFinalStop(GuestThread& thread) {
             ? absl::StrCat("blocks in ", SystemCallName(tracee.number()),
                            ", where the simulator cannot wake it")
             : absl::StrCat("never yields: thread ", thread.id,
-                           " runs without a system call after ", last));
+                           " runs without a system call after ",
+                           SystemCallName(thread.last_call)));
   }
   if (stop.reason == StopReason::kExit) {
     context_.observer.OnExiting(thread, thread.process.id == first_process_,

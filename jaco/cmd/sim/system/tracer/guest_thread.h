@@ -15,6 +15,7 @@
 
 #include "jaco/base/time.h"
 #include "jaco/cmd/sim/system/tracer/guest_timer.h"
+#include "jaco/cmd/sim/system/tracer/spin_loop.h"
 #include "jaco/cmd/sim/system/tracer/tracee.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/sim/env/event_queue.h"
@@ -85,6 +86,11 @@ struct GuestThread {
   bool may_have_signal = false;
   // Grows with each call that neither waits nor moves data.
   int idleness = 0;
+  int calls_since_wait = 0;
+  long last_call = -1;
+  // Set while the thread waits in a loop without calls.
+  std::optional<SpinLoop> spin;
+  int spin_turns = 0;            // Since its last call.
   uint64_t cleared_at_exit = 0;  // See set_tid_address(2).
   int vfork_parent = 0;
 };

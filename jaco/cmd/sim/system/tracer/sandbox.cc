@@ -36,11 +36,6 @@ constexpr sockaddr_un kListenerAddress{.sun_family = AF_UNIX,
                                        .sun_path = "\0jaco-sim"};
 constexpr int kCannotRunExitCode = 127;
 
-absl::Status NamespaceError(absl::string_view action) {
-  return absl::UnavailableError(
-      absl::StrCat("cannot ", action, ": ", env::ErrnoText(errno)));
-}
-
 [[noreturn]] void ExitWithMessage(absl::string_view message) {
   env::WriteAll(STDERR_FILENO, absl::StrCat(message, "\n"));
   _exit(kCannotRunExitCode);
@@ -54,7 +49,7 @@ absl::Status MapGuestUser(uid_t user, gid_t group) {
   for (const auto& [path, contents] : files) {
     const env::Descriptor file(open(path, O_WRONLY | O_CLOEXEC));
     if (!file.ok() || !env::WriteAll(file.get(), contents)) {
-      return NamespaceError(absl::StrCat("write ", path));
+      return SandboxError(absl::StrCat("write ", path));
     }
   }
   return absl::OkStatus();
@@ -75,7 +70,7 @@ absl::Status ConfigureGuestNetwork(const GuestSpec& spec) {
   if (ioctl(control.get(), SIOCSIFFLAGS, &up) != 0 ||
       ioctl(control.get(), SIOCSIFADDR, &alias) != 0 ||
       sethostname(spec.host_name.data(), spec.host_name.size()) != 0) {
-    return NamespaceError("set the node's address and name");
+    return SandboxError("set the node's address and name");
   }
   return absl::OkStatus();
 }
@@ -86,7 +81,7 @@ absl::Status OpenTracerListener() {
       bind(listener, reinterpret_cast<const sockaddr*>(&kListenerAddress),
            sizeof(kListenerAddress)) != 0 ||
       listen(listener, 1) != 0) {
-    return NamespaceError("listen on a Unix socket");
+    return SandboxError("listen on a Unix socket");
   }
   return absl::OkStatus();
 }
@@ -116,7 +111,7 @@ void ResetInheritedState() {
   ResetInheritedState();
   if (chdir(spec.working_directory.c_str()) != 0) {
     ExitWithMessage(
-        NamespaceError("change to " + spec.working_directory).message());
+        SandboxError("change to " + spec.working_directory).message());
   }
   const std::vector<char*> arguments = env::PointersTo(spec.command);
   std::vector<char*> variables = env::PointersTo(spec.environment);
@@ -129,10 +124,10 @@ void ResetInheritedState() {
       prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
       syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
               SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program) != 0) {
-    ExitWithMessage(NamespaceError("install the seccomp filter").message());
+    ExitWithMessage(SandboxError("install the seccomp filter").message());
   }
   execvp(arguments[0], arguments.data());
-  const absl::Status error = NamespaceError("run " + spec.command[0]);
+  const absl::Status error = SandboxError("run " + spec.command[0]);
   const bool lacks_interpreter =
       errno == ENOENT && access(arguments[0], F_OK) == 0;
   ExitWithMessage(absl::StrCat(
@@ -151,7 +146,7 @@ void ResetInheritedState() {
   if (status.ok()) status = ConfigureGuestNetwork(spec);
   if (status.ok()) status = EnterGuestRoot(spec);
   if (status.ok() && ptrace(PTRACE_TRACEME, 0, nullptr, nullptr) != 0) {
-    status = NamespaceError("use ptrace");
+    status = SandboxError("use ptrace");
   }
   if (!status.ok()) ExitWithMessage(status.message());
   close(STDIN_FILENO);
@@ -180,7 +175,7 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Create(
   env::Descriptor writers[2];
   for (int i = 0; i < 2; ++i) {
     int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) return NamespaceError("create a pipe");
+    if (pipe2(ends, O_CLOEXEC) != 0) return SandboxError("create a pipe");
     const struct stat pipe = StatusAt(ends[0], "");
     sandbox->outputs_[i] = {env::Descriptor(ends[0]), pipe.st_ino};
     sandbox->pipe_device_ = pipe.st_dev;
@@ -194,7 +189,7 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Create(
               CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWNET |
                   CLONE_NEWUTS | CLONE_NEWIPC | SIGCHLD,
               nullptr, nullptr, nullptr, nullptr));
-  if (pid < 0) return NamespaceError("create a user namespace");
+  if (pid < 0) return SandboxError("create a user namespace");
   if (pid == 0) {
     dup2(writers[0].get(), STDOUT_FILENO);
     dup2(writers[1].get(), STDERR_FILENO);
@@ -213,9 +208,9 @@ absl::Status Sandbox::Attach(pid_t pid) {
   ptrace(PTRACE_SETOPTIONS, pid, nullptr, TraceeOptions());
   root_ = env::Descriptor(open(absl::StrCat("/proc/", pid, "/root").c_str(),
                                O_PATH | O_DIRECTORY | O_CLOEXEC));
-  if (!root_.ok()) return NamespaceError("open the node's root in /proc");
+  if (!root_.ok()) return SandboxError("open the node's root in /proc");
   listener_ = BorrowDescriptor(OpenPidFd(pid).get(), kListenerFd);
-  if (!listener_.ok()) return NamespaceError("use pidfd_getfd");
+  if (!listener_.ok()) return SandboxError("use pidfd_getfd");
   root_device_ = StatusAt(root(), "").st_dev;
   data_device_ = StatusAt(root(), kGuestDataDirectory + 1).st_dev;
   proc_device_ = StatusAt(root(), kGuestRealProc + 1).st_dev;

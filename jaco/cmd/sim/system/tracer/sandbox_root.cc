@@ -27,11 +27,6 @@ namespace fs = std::filesystem;
 // The host's /etc, to which the node's /etc has links.
 constexpr char kHostEtc[] = "/.host/etc";
 
-absl::Status SandboxError(absl::string_view action, absl::string_view path) {
-  return absl::UnavailableError(
-      absl::StrCat("cannot ", action, " ", path, ": ", env::ErrnoText(errno)));
-}
-
 // While the root is being built, it is the working directory.
 std::string InNewRoot(absl::string_view path) {
   return absl::StrCat(".", path);
@@ -191,6 +186,12 @@ absl::Status EnterGuestRoot(const GuestSpec& spec) {
     return SandboxError("change the root to", "/tmp");
   }
   return absl::OkStatus();
+}
+
+absl::Status SandboxError(absl::string_view action, absl::string_view path) {
+  return absl::UnavailableError(absl::StrCat("cannot ", action,
+                                             path.empty() ? "" : " ", path,
+                                             ": ", env::ErrnoText(errno)));
 }
 
 bool IsHiddenProcPath(const std::string& path) {

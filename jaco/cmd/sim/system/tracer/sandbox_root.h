@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 
 namespace jaco::sim {
 
@@ -40,6 +41,10 @@ struct GuestSpec {
 // Replaces the root of the calling process, which must have its own mount and
 // PID namespaces.
 absl::Status EnterGuestRoot(const GuestSpec& spec);
+
+// Describes errno after a failed attempt at `action`.
+absl::Status SandboxError(absl::string_view action,
+                          absl::string_view path = "");
 
 // Returns true for a path in /proc whose contents could differ between runs.
 bool IsHiddenProcPath(const std::string& path);

@@ -97,7 +97,11 @@ long TcpFile::ShutDown(int how) {
       socket_->state() != TcpState::kListening) {
     return -ENOTCONN;
   }
-  if (how != SHUT_RD) socket_->ShutDown();
+  if (socket_->state() == TcpState::kConnected) {
+    if (how != SHUT_RD) socket_->ShutDown();
+  } else if (how != SHUT_WR) {
+    socket_->StopListening();
+  }
   if (how != SHUT_WR) is_input_shut_down_ = true;
   Update();
   return 0;

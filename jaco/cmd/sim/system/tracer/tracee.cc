@@ -41,13 +41,38 @@ long TraceeOptions() {
          PTRACE_O_TRACEEXIT | PTRACE_O_EXITKILL;
 }
 
-const TraceeStop& Tracee::Wait() {
+const TraceeStop& Tracee::Wait(Watchdog::Watch watch) {
+  using Reason = TraceeStop::Reason;
   int status = 0;
-  Watchdog::Begin(pid_, tid_);
+  Watchdog::Begin(pid_, tid_, watch);
   WaitForTracee(tid_, status);
-  const bool stuck = Watchdog::End();
-  Decode(status);
-  if (stuck && !stop_.IsFinal()) stop_.reason = TraceeStop::Reason::kStuck;
+  const Watchdog::Alarm alarm = Watchdog::End();
+  if (Decode(status).IsFinal()) return stop_;
+  if (alarm == Watchdog::Alarm::kStuck) return stop_ = {Reason::kStuck};
+  has_stray_stop_ |= alarm == Watchdog::Alarm::kBusy;
+  if (has_stray_stop_ && stop_.reason == Reason::kSignal &&
+      stop_.value == SIGSTOP) {
+    has_stray_stop_ = false;
+    stop_ = {Reason::kInterrupted};
+  } else if (alarm == Watchdog::Alarm::kBusy && stop_.reason == Reason::kCall) {
+    // The call must not see the signal.
+    LoadRegisters();
+    Run(SYS_getpid, {});
+    Rewind();
+  }
+  return stop_;
+}
+
+const TraceeStop& Tracee::Step() {
+  ptrace(PTRACE_SINGLESTEP, tid_, nullptr, nullptr);
+  if (Wait(Watchdog::Watch::kStep).reason != TraceeStop::Reason::kSignal ||
+      stop_.value != SIGTRAP)
+    return stop_;
+  // A breakpoint or another thread may also send SIGTRAP.
+  siginfo_t info{};
+  ptrace(PTRACE_GETSIGINFO, tid_, nullptr, &info);
+  if (info.si_code == TRAP_TRACE || info.si_code == TRAP_BRKPT)
+    stop_ = {TraceeStop::Reason::kInterrupted};
   return stop_;
 }
 
@@ -67,9 +92,9 @@ const TraceeStop& Tracee::Decode(int status) {
   return stop_ = {reason, static_cast<int>(message)};
 }
 
-const TraceeStop& Tracee::Resume(int signal) {
+const TraceeStop& Tracee::Resume(int signal, Watchdog::Watch watch) {
   ptrace(PTRACE_CONT, tid_, nullptr, static_cast<long>(signal));
-  return Wait();
+  return Wait(watch);
 }
 
 const TraceeStop& Tracee::ResumeCall() {
@@ -160,7 +185,8 @@ void Tracee::Rewind() {
   const uint64_t all = ~uint64_t{0};
   ptrace(PTRACE_GETSIGMASK, tid_, sizeof(mask), &mask);
   ptrace(PTRACE_SETSIGMASK, tid_, sizeof(all), &all);
-  while (Resume().reason == TraceeStop::Reason::kSignal) {
+  while (Resume().reason == TraceeStop::Reason::kSignal ||
+         stop_.reason == TraceeStop::Reason::kInterrupted) {
   }
   ptrace(PTRACE_SETSIGMASK, tid_, sizeof(mask), &mask);
 }

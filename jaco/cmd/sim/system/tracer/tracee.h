@@ -11,6 +11,8 @@
 #include <initializer_list>
 #include <string>
 
+#include "jaco/cmd/sim/system/tracer/watchdog.h"
+
 namespace jaco::sim {
 
 struct TraceeStop {
@@ -21,9 +23,10 @@ struct TraceeStop {
     kClone,    // It has created a thread or process, whose ID is `value`.
     kVfork,    // The same, and it waits for the child's exec or exit.
     kExec,
-    kExit,   // It is exiting with the wait status `value`.
-    kGone,   // It has exited with the wait status `value`.
-    kStuck,  // The `Watchdog` has stopped it.
+    kExit,         // It is exiting with the wait status `value`.
+    kGone,         // It has exited with the wait status `value`.
+    kStuck,        // The `Watchdog` has stopped it for good.
+    kInterrupted,  // It has been stopped between two instructions.
   };
 
   bool IsFinal() const {
@@ -47,8 +50,11 @@ class Tracee {
   const TraceeStop& stop() const { return stop_; }
 
   // These wait for the next stop. `Resume` delivers `signal` unless it is 0.
-  const TraceeStop& Wait();
-  const TraceeStop& Resume(int signal = 0);
+  const TraceeStop& Wait(Watchdog::Watch watch = Watchdog::Watch::kForStuck);
+  const TraceeStop& Resume(int signal = 0,
+                           Watchdog::Watch watch = Watchdog::Watch::kForStuck);
+  // Runs one instruction.
+  const TraceeStop& Step();
   // Also stops when the current system call returns.
   const TraceeStop& ResumeCall();
   // Like ResumeCall, for execve, which ends the other threads of the process
@@ -97,6 +103,8 @@ class Tracee {
   TraceeStop stop_;
   user_regs_struct registers_{};
   long replaced_code_ = 0;  // See BeginInjection.
+  // True if the watchdog's SIGSTOP came too late, and is still pending.
+  bool has_stray_stop_ = false;
 };
 
 }  // namespace jaco::sim

@@ -20,7 +20,8 @@ struct WatchedWait {
   std::atomic<pid_t> pid = 0;
   std::atomic<pid_t> tid = 0;  // 0 while there is no wait.
   std::atomic<int> ticks = 0;
-  std::atomic<bool> fired = false;
+  std::atomic<Watchdog::Alarm> alarm = Watchdog::Alarm::kNone;
+  std::atomic<bool> stops_busy = false;
   Duration limit;
   // Only the handler uses these.
   Duration first_cpu;
@@ -38,7 +39,7 @@ Duration CpuTimeOf(pid_t pid) {
 
 void OnWatchdogTick(int /*signal*/) {
   WatchedWait& wait = watched_wait;
-  if (wait.tid == 0) return;
+  if (wait.tid == 0 || wait.alarm != Watchdog::Alarm::kNone) return;
   const int saved_errno = errno;
   const Duration cpu = CpuTimeOf(wait.pid);
   const bool is_first = wait.ticks++ == 0;
@@ -49,9 +50,11 @@ void OnWatchdogTick(int /*signal*/) {
   wait.last_cpu = cpu;
   if (cpu - wait.first_cpu > wait.limit ||
       wait.blocked > wait.limit * kBlockedFactor) {
-    wait.fired = true;
-    tgkill(wait.pid, wait.tid, SIGSTOP);
+    wait.alarm = Watchdog::Alarm::kStuck;
+  } else if (wait.stops_busy && !is_first && wait.blocked == Duration()) {
+    wait.alarm = Watchdog::Alarm::kBusy;
   }
+  if (wait.alarm != Watchdog::Alarm::kNone) tgkill(wait.pid, wait.tid, SIGSTOP);
   errno = saved_errno;
 }
 
@@ -77,16 +80,19 @@ Watchdog::~Watchdog() {
   sigaction(SIGRTMIN, &replaced_, nullptr);
 }
 
-void Watchdog::Begin(pid_t pid, pid_t tid) {
-  watched_wait.ticks = 0;
-  watched_wait.fired = false;
+void Watchdog::Begin(pid_t pid, pid_t tid, Watch watch) {
+  if (watch == Watch::kForStuck || watch == Watch::kForBusy)
+    watched_wait.ticks = 0;
+  watched_wait.alarm = Alarm::kNone;
+  watched_wait.stops_busy =
+      watch == Watch::kForBusy || watch == Watch::kContinued;
   watched_wait.pid = pid;
   watched_wait.tid = tid;
 }
 
-bool Watchdog::End() {
+Watchdog::Alarm Watchdog::End() {
   watched_wait.tid = 0;
-  return watched_wait.fired;
+  return watched_wait.alarm;
 }
 
 }  // namespace jaco::sim

@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include <csignal>
+#include <cstdint>
 #include <ctime>
 
 #include "jaco/base/time.h"
@@ -22,10 +23,18 @@ class Watchdog {
   Watchdog(const Watchdog&) = delete;
   Watchdog& operator=(const Watchdog&) = delete;
 
-  // Call these around a wait for a thread. `End` returns true if the watchdog
-  // has sent it SIGSTOP.
-  static void Begin(pid_t pid, pid_t tid);
-  static bool End();
+  // Why the watchdog has sent SIGSTOP to a thread, if it has.
+  enum class Alarm : uint8_t { kNone, kBusy, kStuck };
+  enum class Watch : uint8_t {
+    kForStuck,
+    kForBusy,    // Also stops a thread that has been computing for a moment.
+    kContinued,  // The same, and the time of the last wait counts as well.
+    kStep,  // Like kForStuck, and the time of the last wait counts as well.
+  };
+
+  // Call these around a wait for a thread.
+  static void Begin(pid_t pid, pid_t tid, Watch watch);
+  static Alarm End();
 
  private:
   timer_t timer_{};

@@ -66,9 +66,10 @@ CallOutcome Statfs(SystemCall& call) {
   status.f_bsize = status.f_frsize = kDiskBlockBytes;
   status.f_blocks = status.f_files = status.f_ffree =
       kShownDiskBytes / kDiskBlockBytes;
+  DiskMirror& disk = call.guest().disk();
+  if (disk.free_bytes() < kShownDiskBytes / 2) disk.OnSeenFull();
   status.f_bfree = status.f_bavail =
-      std::min(call.guest().disk().free_bytes(), kShownDiskBytes / 2) /
-      kDiskBlockBytes;
+      std::min(disk.free_bytes(), kShownDiskBytes / 2) / kDiskBlockBytes;
   status.f_namelen = NAME_MAX;
   call.Put(call.argument(1), status);
   return Return(0);

@@ -186,10 +186,8 @@ int AttemptToCreate(SystemCall& call, int directory, const std::string& path) {
   return call.guest().disk().Attempt("Create", *resolved);
 }
 
-// Opens a copy of the process's map without the devices, which vary between
-// runs.
-CallOutcome OpenMemoryMap(SystemCall& call, int flags) {
-  constexpr char kCopy[] = "/dev/.maps";
+// Returns the process's map without the devices, which vary between runs.
+std::string MemoryMapText(SystemCall& call) {
   std::string text;
   for (const MemoryRegion& region : MemoryRegionsOf(call.tracee().tid())) {
     absl::StrAppendFormat(&text, "%08x-%08x %s %08x 00:00 %d %s\n",
@@ -197,6 +195,22 @@ CallOutcome OpenMemoryMap(SystemCall& call, int flags) {
                           region.offset, region.inode == 0 ? 0 : 1,
                           region.path);
   }
+  return text;
+}
+
+// Returns /proc/self/stat of a process that has used no time, and has 64 MiB.
+std::string ProcessStatText(SystemCall& call) {
+  constexpr int kFieldsAfterSize = 28;
+  std::string text =
+      absl::StrCat(call.process().id, " (", call.process().name,
+                   ") R 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 ",
+                   call.process().threads.size(), " 0 0 67108864 16384");
+  for (int i = 0; i < kFieldsAfterSize; ++i) text += " 0";
+  return text + "\n";
+}
+
+CallOutcome OpenText(SystemCall& call, const std::string& text, int flags) {
+  constexpr char kCopy[] = "/dev/.text";
   const int root = call.guest().sandbox().root();
   env::WriteAll(env::OpenRegularAt(root, kCopy + 1, O_WRONLY | O_CREAT).get(),
                 text);
@@ -216,8 +230,11 @@ CallOutcome OpenName(SystemCall& call) {
   const int flags =
       is_creat ? O_CREAT | O_WRONLY | O_TRUNC : call.int_argument(first + 1);
   const std::string path = call.tracee().ReadString(call.argument(first));
+  if (path == "/proc/self/stat")
+    return OpenText(call, ProcessStatText(call), flags);
   if (IsHiddenProcPath(path)) return Return(-ENOENT);
-  if (path == "/proc/self/maps") return OpenMemoryMap(call, flags);
+  if (path == "/proc/self/maps")
+    return OpenText(call, MemoryMapText(call), flags);
   if ((flags & (O_CREAT | O_TRUNC | O_DIRECT)) == 0) return kPassToKernel;
   if (const int error =
           (flags & O_CREAT) != 0 ? AttemptToCreate(call, directory, path) : 0) {
