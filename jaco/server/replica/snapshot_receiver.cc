@@ -53,6 +53,7 @@ void SnapshotReceiver::Begin(raft::NodeId from,
         incoming_->waiting.clear();
         incoming_->written = *offset;
         incoming_->end = *offset;
+        incoming_->is_resumed = *offset > 0;
         GoOn();
       });
 }
@@ -101,8 +102,9 @@ void SnapshotReceiver::OnFinished(const absl::Status& status,
                                   std::optional<storage::Snapshot> snapshot) {
   if (stopped_) return;
   if (storage::IsDamage(status)) {
+    // A power loss may have torn the part that an earlier transfer wrote.
     env_.logger->Write(
-        LogLevel::kError, "snapshot",
+        incoming_->is_resumed ? LogLevel::kInfo : LogLevel::kError, "snapshot",
         absl::StrCat("restarting the snapshot transfer: ", status.message()));
   }
   if (storage::IsDamage(status) || absl::IsFailedPrecondition(status)) {

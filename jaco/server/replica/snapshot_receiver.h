@@ -52,6 +52,7 @@ class SnapshotReceiver {
     uint64_t written = 0;
     std::string waiting;  // follows what is written, or is being written
     uint64_t end = 0;     // of that
+    bool is_resumed = false;
   };
 
   void Begin(raft::NodeId from, const raft::SnapshotChunk& chunk);

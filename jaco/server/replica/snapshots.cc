@@ -432,8 +432,13 @@ void Snapshots::Load(const raft::SnapshotToSend& wanted) {
       [store = store_, known = newest_, last, file](env::FileSystem& fs) {
         return ReadNewest(fs, store, known, last.get(), file.get());
       },
-      [this, wanted, term = raft_->term(), last,
+      [this, wanted, term = raft_->term(),
+       has_one = newest_ != raft::LogIndex(), last,
        file](const absl::Status& status) {
+        // A young cluster has not needed a snapshot before.
+        if (!status.ok() && !stopped_ && (has_one || !absl::IsNotFound(status)))
+          env_.logger->Write(LogLevel::kError, kSnapshotSubsystem,
+                             status.message());
         OnLoaded(wanted, term, *last, file, status);
       });
 }
@@ -448,13 +453,6 @@ void Snapshots::OnLoaded(const raft::SnapshotToSend& wanted, raft::Term term,
   if (it->second.session != wanted.session) return;  // there is another by now
   if (!status.ok() || last.index < raft_->log().start().index) {
     // A damaged or missing one is made up for by a new one.
-    if (!status.ok()) {
-      // A young cluster has not needed a snapshot before.
-      const bool is_first =
-          absl::IsNotFound(status) && newest_ == raft::LogIndex();
-      env_.logger->Write(is_first ? LogLevel::kInfo : LogLevel::kError,
-                         kSnapshotSubsystem, status.message());
-    }
     transfers_.erase(it);
     Postpone(wanted.to);
     const raft::LogIndex applied = raft_->applied();

@@ -446,7 +446,6 @@ SimFileSystem::Start SimFileSystem::BeginFaulty(const char* operation,
   if (crashed_) return {Refused(operation, path, "crashed"), Effect::kNone};
   switch (fault_) {
     case Fault::kIoError:
-      NoteCorruption();
       return {absl::DataLossError(
                   absl::StrCat(operation, " ", path, ": I/O error")),
               Effect::kPartial};

@@ -146,8 +146,11 @@ void ProcessClients::Arrive(size_t index, uint64_t attempt) {
             over ? "over" : "again");
         return OnAnswer(index, attempt, over);
       });
-  if (client.attempt == attempt && IsLost(client, /*is_response=*/true))
-    Abandon(index);
+  if (client.attempt == attempt && IsLost(client, /*is_response=*/true)) {
+    // The client waits until its timeout, but no response can reach it.
+    client.delivered = false;
+    world_.trial().OnAbandoned(call);
+  }
 }
 
 bool ProcessClients::OnAnswer(size_t index, uint64_t attempt, bool over) {

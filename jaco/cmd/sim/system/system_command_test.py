@@ -46,6 +46,11 @@ int main(int argc, char** argv) {
     for (int turn = 0; !flag;) turn ^= 1;
     dprintf(1, "the flag is set\n");
   }
+  if (argv[1][0] == 'a') {
+    static int left = 200000000;
+    while (__sync_sub_and_fetch(&left, 1)) {}
+    dprintf(1, "the count is done\n");
+  }
   if (argv[1][0] == 'c') crash_here();
   if (argv[1][0] == 'u') syscall(SYS_swapoff, "");
   pause();
@@ -143,6 +148,11 @@ class SystemCommandTest(unittest.TestCase):
     self.build_probe()
     self.describe(['/host/probe', 'wait'], faults=[])
     self.assertIn('the flag is set', self.log(1))
+
+  def test_a_long_computation_is_no_spin(self):
+    self.build_probe()
+    self.describe(['/host/probe', 'atomic'], faults=[])
+    self.assertRegex(self.log(1), r' 0\.00\d+ .*the count is done')
 
   def test_a_false_assertion_is_never_overlooked(self):
     false = PASS.replace('true', 'false')

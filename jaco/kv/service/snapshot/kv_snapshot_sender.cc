@@ -123,10 +123,13 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
 
 void KvSnapshotSender::Arm() {
   if (timer_ != 0 || kept_.empty()) return;
-  timer_ = env_.loop->After(kKeptFor, [this] {
-    timer_ = 0;
-    ForgetUnused();
-  });
+  const auto oldest = std::ranges::min_element(
+      kept_, {}, [](const auto& one) { return one.second.used; });
+  timer_ = env_.loop->After(oldest->second.used + kKeptFor - env_.clock->Now(),
+                            [this] {
+                              timer_ = 0;
+                              ForgetUnused();
+                            });
 }
 
 void KvSnapshotSender::ForgetUnused() {

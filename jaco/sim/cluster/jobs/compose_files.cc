@@ -47,11 +47,11 @@ void DrawComposeServer(size_t number, Prng& shape, Prng& prng,
           : DrawWord({"always", "unless-stopped", "on-failure:2"}, shape));
   if (shape.Chance(1, 2))
     AddComposeKey(text, "ports", absl::StrCat("['910", number, ":80']"));
-  const std::string update = absl::StrCat(
-      "update_config: {failure_action: ",
-      DrawWord({"pause", "rollback"}, shape),
-      DrawWord({"", "", ", order: start-first", ", order: stop-first"}, shape),
-      "}}");
+  std::string update = "update_config: {failure_action: " +
+                       DrawWord({"pause", "rollback"}, shape);
+  update +=
+      DrawWord({"", "", ", order: start-first", ", order: stop-first"}, shape) +
+      "}}";
   AddComposeKey(
       text, "deploy",
       absl::StrCat(

@@ -450,9 +450,10 @@ void JobOperator::RescheduleSystemJobs() {
   }
 }
 
-void JobOperator::StopMisplaced() {
+void JobOperator::StopMisplaced(const std::set<std::string>& host_ids) {
+  if (host_ids.empty()) return;
   for (const auto& [id, one] : tables_.allocations()) {
-    if (!jobs::IsLive(one) ||
+    if (!jobs::IsLive(one) || !host_ids.contains(one.host_id()) ||
         Meets(tables_.VersionOf(one).job(), tables_.GroupOf(one),
               *tables_.FindHost(one.host_id())))
       continue;

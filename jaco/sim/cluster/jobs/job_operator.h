@@ -69,9 +69,9 @@ class JobOperator {
   // Skips the reschedule delays of system jobs, which a job file cannot
   // shorten.
   void RescheduleSystemJobs();
-  // Stops the allocations whose nodes no longer suit them. The scheduler leaves
+  // Stops the allocations that these nodes no longer suit. The scheduler leaves
   // them where they are.
-  void StopMisplaced();
+  void StopMisplaced(const std::set<std::string>& host_ids);
   // Returns the IDs of the rows that operators have asked to remove.
   const std::set<std::string>& deletions() const { return deletions_; }
 

@@ -214,7 +214,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       operator_.RepairKeys();
       operator_.RescheduleSystemJobs();
     }
-    if (has_changed_facts_) operator_.StopMisplaced();
+    operator_.StopMisplaced(ChangedHostIds());
     if (std::string why = WhyStillLaunching(); !why.empty()) return why;
     if (services_.NeedsConfig()) operator_.ReadConfig();
     std::set<std::string> with_agent;
@@ -224,7 +224,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
         return absl::StrCat("host ", host->host_id(), " is not ready");
       }
       // Older feature levels drop some facts.
-      if (has_changed_facts_ && world_.options().upgrade_from == 0 &&
+      if (changed_.contains(host.get()) && world_.options().upgrade_from == 0 &&
           !HasFacts(*row, host->facts()))
         return absl::StrCat("the servers have old facts of ", row->id());
       with_agent.insert(row->id());
@@ -281,11 +281,10 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     return vault_.ValidToken();
   }
 
-  // Waiting for expiries takes a minute, so only half of the seeds do it.
   bool OutlivesCredentials() const {
     const SwarmOptions& options = world_.options();
     return HasContainers(options) && ClocksAreRight(options) &&
-           !IsSlow(options) && Mix64(world_.seed()) % 2 == 0;
+           !IsSlow(options);
   }
 
   Credentials InUse() const {
@@ -315,6 +314,12 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
  private:
   const jobs::JobTables& tables() const {
     return state_.Get<jobs::JobState>().tables();
+  }
+
+  std::set<std::string> ChangedHostIds() const {
+    std::set<std::string> ids;
+    for (const AgentHost* host : changed_) ids.insert(host->host_id());
+    return ids;
   }
 
   void Do(const Operation& operation, bool is_fault) {
@@ -428,7 +433,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
         Reconfigured(DrawAgent(world_, number, Prng(prng.Next())).facts, prng);
     const std::string name = ChangeOneFact(other, facts, prng);
     tracks_.Note(host.host_id(), "another " + name);
-    has_changed_facts_ = true;
+    changed_.insert(&host);
     // Tasks with ports restart to get their new addresses.
     for (const auto& [id, one] : tables().allocations()) {
       if ((name == "address" || name == "networks") && !one.ports().empty() &&
@@ -602,7 +607,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   std::string canarys_host_;
   bool healed_ = false;
   bool disks_fail_ = false;
-  bool has_changed_facts_ = false;
+  std::set<const AgentHost*> changed_;  // Their facts have changed.
 };
 
 JobWorkload::JobWorkload(World& world, const std::vector<Operation>& operations)

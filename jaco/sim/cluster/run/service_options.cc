@@ -34,6 +34,11 @@ void DrawJobWorld(uint64_t seed, Prng& prng, SwarmOptions& options) {
   options.mesh = seed % kWorldKinds == 22;
   options.job_files = !options.containers && !prng.Chance(1, 8);
   options.http_api = options.job_files && prng.Chance(2, 5);
+  // Only right clocks show whether credentials are renewed in time.
+  if (options.containers && prng.Chance(1, 3)) {
+    options.drift_ppm_max = std::min<int64_t>(options.drift_ppm_max, 100);
+    options.FaultsOf(FaultKind::kWallJump) = {};
+  }
 }
 
 void DrawLifecycle(Prng& prng, SwarmOptions& options) {

@@ -76,6 +76,7 @@ class Simulation final : public Runner {
     return Failed() && world_.findings().first()->invariant == "liveness";
   }
   bool RunWithoutSome();
+  void TransferToLostServer();
   bool GetWell();
   bool SpaceAlarmsClear();
   bool AllHaveKeys();
@@ -205,10 +206,23 @@ bool Simulation::RunWithoutSome() {
   if (!RunUntil(deadline, "all servers start", started)) return false;
   lost_ = Lose(world_, loss_);
   if (lost_.servers.empty()) return true;
+  if (world_.options().wishes) TransferToLostServer();
   if (!GetWell()) return false;
   lost_ = {};
   world_.HealAll();
   return true;
+}
+
+// A request that cannot succeed must not keep the cluster from working.
+void Simulation::TransferToLostServer() {
+  const NodeNumber leader = world_.Leader();
+  if (leader == kWorld) return;
+  world_.queue().Schedule(
+      world_.now(), kWorldOwner, {EventKind::kTask, leader},
+      [this, leader, target = world_.IdOf(*lost_.servers.begin())] {
+        server::Server* server = world_.node(leader).server();
+        if (server != nullptr) server->TransferLeadership(target).IgnoreError();
+      });
 }
 
 bool Simulation::GetWell() {

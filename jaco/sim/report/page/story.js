@@ -193,6 +193,19 @@ function clientMoments(run) {
 }
 
 /**
+ * Returns the moments when a copy of a volume was deleted or lost.
+ * @param {Run} run @returns {Moment[]}
+ */
+function volumeMoments(run) {
+  const isLoss = /^(deleted|erasing|missing) on /;
+  return run.lines
+      .filter(({kind, text}) => kind === 'volume' && isLoss.test(text))
+      .map(
+          ({at, index, track, text}) =>
+              ({at, line: index, track, text, nodes: [], bad: false}));
+}
+
+/**
  * Returns all key moments of the run, sorted by time.
  * @param {Run} run @returns {Moment[]}
  */
@@ -203,6 +216,7 @@ function readMoments(run) {
     ...faultMoments(run),
     ...lossMoments(run),
     ...termMoments(run),
+    ...volumeMoments(run),
     ...clientMoments(run),
   ].sort((a, b) => a.at - b.at || a.line - b.line);
 }

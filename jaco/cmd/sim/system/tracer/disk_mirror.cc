@@ -261,7 +261,7 @@ long DiskMirror::Write(int fd, uint64_t offset, absl::string_view data) {
   NoteWrite(status, offset);
   ChangeFiles(paths, [&](env::File& file) {
     file.WriteAt(offset, data).IgnoreError();
-    if (files_.injected().corruption || files_.injected().no_space)
+    if (files_.injected().corruption)
       RewriteEdgePages(offset, data.size(), file);
   });
   return written;
@@ -295,7 +295,9 @@ int DiskMirror::Sync(int fd) {
     }
     const int error =
         ErrorOf(file != nullptr ? file->Sync() : files_.SyncDirectory(path));
-    if (error != 0) return error;
+    if (error == 0) continue;
+    files_.NoteCorruption();
+    return error;
   }
   synced_sizes_.erase(status.st_ino);
   if (!strict_names_ && std::exchange(has_unsynced_names_, false)) {

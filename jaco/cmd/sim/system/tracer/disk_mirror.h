@@ -34,10 +34,11 @@ class DiskMirror {
 
   static bool Holds(absl::string_view path);
   // Returns true if an operation has failed because of a fault.
-  bool has_failed() const { return has_failed_; }
+  // A disk that a program has seen to be full counts while it stays so.
+  bool has_failed() const { return has_failed_ || (is_seen_ && IsFilled()); }
   uint64_t free_bytes() const { return files_.free_bytes(); }
-  // Notes that the program has seen a disk that a fault has filled.
-  void OnSeenFull() { has_failed_ = true; }
+  // Notes that a program has asked for the free space.
+  void OnSpaceSeen() { is_seen_ = IsFilled(); }
 
   // Counts an operation before the kernel executes it. Returns 0 or the error
   // that a fault causes.
@@ -77,6 +78,7 @@ class DiskMirror {
   // Calls `change` for each of `paths`, without faults.
   template <typename Change>
   void ChangeFiles(const std::vector<std::string>& paths, Change change);
+  bool IsFilled() const { return free_bytes() < uint64_t{1} << 40; }
   void CopyLink(int fd, env::File& file);
   void NoteWrite(const struct stat& before, uint64_t offset);
   void CopyContents(int fd);
@@ -91,6 +93,7 @@ class DiskMirror {
   const bool strict_names_;
   bool has_unsynced_names_ = true;
   bool has_failed_ = false;
+  bool is_seen_ = false;
   // For each file with unsynced writes, the size up to which it is as it was
   // synced, or nullopt if it was overwritten.
   std::map<ino_t, std::optional<uint64_t>> synced_sizes_;

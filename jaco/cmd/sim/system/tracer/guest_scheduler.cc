@@ -2,6 +2,8 @@
 
 #include <poll.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -29,8 +31,8 @@ constexpr uint64_t kCallsPerTurnMax = 40;
 constexpr int kIdlenessWithoutSleep = 200;
 constexpr Duration kIdleSleepStep = Microseconds(4);
 constexpr Duration kIdleSleepMax = Milliseconds(2);
-// A thread that makes this many calls without waiting counts as idle too.
-constexpr int kCallsWithoutWaitMax = 200'000;
+// A thread that prints this often without waiting counts as idle too.
+constexpr int kPrintsWithoutWaitMax = 200'000;
 // A spinning thread lets the others run, for at most a second at a time.
 // Finding that it spins takes real time, so a node may spin only now and then.
 constexpr Duration kSpinSleep = Milliseconds(1);
@@ -142,7 +144,7 @@ bool Guest::HandleCall(GuestThread& thread) {
   }
   if (outcome.kind == Kind::kBlocked) {
     thread.tracee.Rewind();
-    thread.idleness = thread.calls_since_wait = 0;
+    thread.idleness = thread.prints_since_wait = 0;
     thread.progress.has_waited = true;
     Block(thread, thread.progress.deadline);
     return false;
@@ -154,8 +156,12 @@ bool Guest::HandleCall(GuestThread& thread) {
   Record(thread, outcome);
   thread.progress = {};
   if (thread.phase == Phase::kAtCall) thread.phase = Phase::kReady;
+  const bool prints = thread.tracee.number() == SYS_write &&
+                      (thread.tracee.argument(0) == STDOUT_FILENO ||
+                       thread.tracee.argument(0) == STDERR_FILENO);
   const bool is_useful =
-      ++thread.calls_since_wait < kCallsWithoutWaitMax && outcome.moved_data;
+      outcome.moved_data &&
+      (!prints || ++thread.prints_since_wait < kPrintsWithoutWaitMax);
   thread.idleness = is_useful ? 0 : thread.idleness + 1;
   if (thread.phase != Phase::kReady) {
     Block(thread, std::nullopt);

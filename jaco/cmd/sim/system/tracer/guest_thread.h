@@ -86,7 +86,7 @@ struct GuestThread {
   bool may_have_signal = false;
   // Grows with each call that neither waits nor moves data.
   int idleness = 0;
-  int calls_since_wait = 0;
+  int prints_since_wait = 0;
   long last_call = -1;
   // Set while the thread waits in a loop without calls.
   std::optional<SpinLoop> spin;

@@ -14,7 +14,7 @@
 namespace jaco::sim {
 
 struct SpinLoop {
-  uint64_t state = 0;  // A hash of the registers and the top of the stack.
+  uint64_t state = 0;  // A hash of all registers and the top of the stack.
   int instructions = 0;
 };
 

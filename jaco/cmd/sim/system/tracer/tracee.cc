@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "jaco/base/check.h"
+#include "jaco/cmd/sim/system/tracer/proc_files.h"
 #include "jaco/cmd/sim/system/tracer/watchdog.h"
 
 namespace jaco::sim {
@@ -64,9 +65,18 @@ const TraceeStop& Tracee::Wait(Watchdog::Watch watch) {
 }
 
 const TraceeStop& Tracee::Step() {
+  // The kernel would reset the handler of a blocked SIGTRAP.
+  uint64_t mask = 0;
+  ptrace(PTRACE_GETSIGMASK, tid_, sizeof(mask), &mask);
+  const uint64_t open = mask & ~SignalBit(SIGTRAP);
+  if (open != mask) ptrace(PTRACE_SETSIGMASK, tid_, sizeof(open), &open);
   ptrace(PTRACE_SINGLESTEP, tid_, nullptr, nullptr);
-  if (Wait(Watchdog::Watch::kStep).reason != TraceeStop::Reason::kSignal ||
-      stop_.value != SIGTRAP)
+  Wait(Watchdog::Watch::kStep);
+  uint64_t after = 0;
+  ptrace(PTRACE_GETSIGMASK, tid_, sizeof(after), &after);
+  if (open != mask && after == open)
+    ptrace(PTRACE_SETSIGMASK, tid_, sizeof(mask), &mask);
+  if (stop_.reason != TraceeStop::Reason::kSignal || stop_.value != SIGTRAP)
     return stop_;
   // A breakpoint or another thread may also send SIGTRAP.
   siginfo_t info{};

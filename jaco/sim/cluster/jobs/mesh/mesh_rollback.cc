@@ -3,6 +3,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -224,7 +225,8 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
         return why;
     }
     if (std::string why = UnmetGoal(tables()); !why.empty()) return why;
-    std::set<std::string> strays = running_;
+    std::set<std::string> strays;
+    for (const auto& [allocation, task] : running_) strays.insert(allocation);
     for (const auto& [id, one] : tables().allocations()) {
       if (!jobs::IsFinished(one) && strays.erase(id) == 0)
         return id + " has no process";
@@ -233,11 +235,10 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
                           : *strays.begin() + " runs but should not";
   }
 
-  // The groups of a stack have one task.
   ProgramBehavior OnStart(const agent::ProcessId& id,
                           const agent::ProcessSpec& spec) override {
     tracks_.Note(id.allocation, "task starts");
-    if (!running_.insert(id.allocation).second) {
+    if (!running_.emplace(id.allocation, id.task).second) {
       world_.findings().Report("task_twice",
                                id.allocation + " has two processes");
     }
@@ -251,7 +252,7 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
   }
   void OnEnd(const agent::ProcessId& id, const agent::ProcessEnd&) override {
     tracks_.Note(id.allocation, "task exits");
-    running_.erase(id.allocation);
+    running_.erase({id.allocation, id.task});
   }
   void OnAnswered(const std::string& host_id, Instant sent) override {
     rules_.OnAnswered(host_id, sent);
@@ -262,7 +263,8 @@ class MeshRollback final : public ProcessObserver, public PollObserver {
   Prng prng_ = MakeStream(world_.seed(), Stream::kJobs, kStreamOffset);
   fsm::ClusterState state_ = fsm::NewClusterState(kStateLimits);
   JobTracks tracks_{world_, tables()};
-  std::set<std::string> running_;  // Allocation IDs.
+  // Allocation IDs and task names.
+  std::set<std::pair<std::string, std::string>> running_;
   std::vector<std::unique_ptr<AgentHost>> hosts_;
   MeshRules rules_{world_, hosts_};
   StateRollback rollback_{world_};

@@ -35,6 +35,12 @@ bool ReplicaRules::MustWait(const jobs::Allocation& one) const {
 void ReplicaRules::BeforeEntry() {
   waiting_.clear();
   draining_.clear();
+  kept_copies_.clear();
+  for (const auto& [id, row] : tables_.volumes()) {
+    if (!row.deleting() && !jobs::IsCurrent(row) &&
+        row.state() != jobs::VOLUME_STATE_DELETED)
+      kept_copies_.push_back(id);
+  }
   for (const auto& [id, one] : tables_.allocations()) {
     if (jobs::IsLive(one) && MustWait(one)) waiting_.push_back(id);
   }
@@ -57,7 +63,26 @@ void ReplicaRules::CheckAdoptions(const jobs::Plan& plan) {
   }
 }
 
+// Time alone never erases a copy that may be the last usable one.
+void ReplicaRules::CheckExpiry(const std::string& id) {
+  const jobs::Volume* copy = tables_.FindVolume(id);
+  if (copy == nullptr || !copy->deleting() ||
+      !absl::c_linear_search(kept_copies_, id))
+    return;
+  for (const auto& [host_id, row] :
+       tables_.VolumesNamed(copy->name_space(), copy->name())) {
+    const jobs::Host* host = tables_.FindHost(host_id);
+    if (!row->missing() && host != nullptr && jobs::IsReady(*host)) return;
+  }
+  findings_.Report(
+      "volume_erased",
+      absl::StrCat("copy ", jobs::DirectoryOf(*copy), " of volume ",
+                   copy->name(),
+                   " expires while no ready node has the current one"));
+}
+
 void ReplicaRules::AfterEntry(const jobs::Command& command) {
+  CheckExpiry(command.volume().expire());
   for (const jobs::Plan& plan : command.plans().plans()) CheckAdoptions(plan);
   if (command.job_stop().purge()) hostnames_.erase(command.job_stop().job_id());
   for (const auto& [id, one] : tables_.allocations()) {

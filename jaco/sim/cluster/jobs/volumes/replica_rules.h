@@ -30,6 +30,7 @@ class ReplicaRules {
 
  private:
   void CheckAdoptions(const jobs::Plan& plan);
+  void CheckExpiry(const std::string& id);
   bool MustWait(const jobs::Allocation& one) const;
   void Fail(const std::string& allocation, absl::string_view what);
 
@@ -38,6 +39,7 @@ class ReplicaRules {
   // The IDs of allocations and nodes before the present entry.
   std::vector<std::string> waiting_;
   std::vector<std::string> draining_;
+  std::vector<std::string> kept_copies_;  // Not current, deleted or erased.
   std::map<std::string, std::string> hostnames_;  // Keyed by job.
 };
 

@@ -21,6 +21,8 @@ bool HasInjectedCause(absl::string_view line, const ErrorCauses& causes) {
     return absl::StrContains(line, words);
   };
   if (absl::c_any_of(kErrorsWithoutRepair, says)) return true;
+  // Only an injected fault has this text.
+  if (says(": I/O error")) return true;
   if (says("NOSPACE alarm")) return causes.any.no_space;
   if (says(" space")) return causes.own.no_space;
   if (says("certificate")) return causes.clock;

@@ -67,7 +67,7 @@ CallOutcome Statfs(SystemCall& call) {
   status.f_blocks = status.f_files = status.f_ffree =
       kShownDiskBytes / kDiskBlockBytes;
   DiskMirror& disk = call.guest().disk();
-  if (disk.free_bytes() < kShownDiskBytes / 2) disk.OnSeenFull();
+  disk.OnSpaceSeen();
   status.f_bfree = status.f_bavail =
       std::min(disk.free_bytes(), kShownDiskBytes / 2) / kDiskBlockBytes;
   status.f_namelen = NAME_MAX;
