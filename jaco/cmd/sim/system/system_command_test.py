@@ -192,7 +192,7 @@ class SystemCommandTest(unittest.TestCase):
     write = 'sleep 1; echo >>file && sleep 999 || '
     self.describe(shell(write + 'exit 1'))
     self.fails('passed', 0, '--scenario full')
-    self.describe(shell('sleep 1; [ $(stat -fc %a .) = 0 ] && exit 1; sleep 99'))
+    self.describe(shell('sleep 1; [ $(stat -fc %a .) = 0 ] && exit 1; sleep 9'))
     self.fails('passed', 0, '--scenario full')
     self.describe(shell(write + '/host/probe crash'))
     self.fails('server_failed.*probe crashed with signal 11',

@@ -173,8 +173,12 @@ void World::CheckError(NodeNumber number, const std::string& line) {
   if (options_.lying_disk_one_in > 0) return;
   // A server whose power has failed makes no further progress.
   if (node(number).cut_off().has_value()) return;
-  ErrorCauses causes{.own = node(number).disk().injected(),
-                     .clock = skips_ > 0};
+  ErrorCauses causes{
+      .own = node(number).disk().injected(),
+      .clock =
+          skips_ > 0 ||
+          options_.faults[static_cast<size_t>(FaultKind::kWallJump)].interval >
+              Duration()};
   for (const auto& other : nodes_) {
     causes.any.corruption |= other->disk().injected().corruption;
     causes.any.no_space |= other->disk().injected().no_space;

@@ -277,7 +277,8 @@ bool CalmChecks::WatchesSurviveSnapshot() {
   if (!Do(Share(PutOf("za", "before")), node)) return false;
   SetIsolated(node, true);
   if (!write(10)) return false;
-  watchers_.front().StallOn(node, prng_);
+  // A short run may have had no watcher.
+  (watchers_.empty() ? OpenWatcher() : watchers_.front()).StallOn(node, prng_);
   // The leader keeps its log until the key store is flushed, which Defragment
   // does.
   for (int round = 0; round < 2 && last_.ok(); ++round) {
