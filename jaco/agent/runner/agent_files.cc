@@ -67,9 +67,9 @@ absl::Status ReadRecord(env::FileSystem& fs, const std::string& directory,
   if (!absl::IsDataLoss(status)) return status;
   const std::string id(absl::StripSuffix(name, kRecordSuffix));
   if (!IsUuid(id)) return absl::OkStatus();
-  const bool is_empty =
-      fs.FileSize(absl::StrCat(directory, "/", name)).value_or(1) == 0;
-  (is_empty ? content->discarded : content->damaged).push_back(id);
+  const auto size = fs.FileSize(absl::StrCat(directory, "/", name));
+  if (!size.ok()) return size.status();
+  (*size == 0 ? content->discarded : content->damaged).push_back(id);
   return absl::OkStatus();
 }
 

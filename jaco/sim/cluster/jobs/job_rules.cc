@@ -45,16 +45,14 @@ struct HostUsage {
   bool clash = false;
 };
 
-// An allowance above the capacity can only shrink.
-void UpdateAllowance(const jobs::Resources& capacity, const HostUsage& wanted,
-                     const HostUsage& running, jobs::Resources& allowed) {
-  const auto next = [](uint64_t has, uint64_t before, uint64_t used) {
-    return std::max(has, std::min(before, used));
-  };
-  allowed.set_cpu_mhz(next(capacity.cpu_mhz(), allowed.cpu_mhz(),
-                           std::max(wanted.cpu_mhz, running.cpu_mhz)));
-  allowed.set_memory_mb(next(capacity.memory_mb(), allowed.memory_mb(),
-                             std::max(wanted.memory_mb, running.memory_mb)));
+// An allowance above the capacity can only shrink. `placed` is the use of all
+// unfinished allocations, each of which fitted when it was placed.
+void UpdateAllowance(const jobs::Resources& capacity, const HostUsage& placed,
+                     jobs::Resources& allowed) {
+  allowed.set_cpu_mhz(std::max(capacity.cpu_mhz(),
+                               std::min(allowed.cpu_mhz(), placed.cpu_mhz)));
+  allowed.set_memory_mb(std::max(
+      capacity.memory_mb(), std::min(allowed.memory_mb(), placed.memory_mb)));
 }
 
 template <typename Row>
@@ -288,7 +286,7 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
   struct Totals {
     HostUsage wanted;
     HostUsage running;
-    int64_t taken_mb = 0;
+    HostUsage placed;
   };
   absl::flat_hash_map<const jobs::Host*, Totals> by_host;
   by_host.reserve(tables.hosts().size());
@@ -309,7 +307,7 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
     Totals& totals = by_host[host];
     if (jobs::IsLive(allocation)) totals.wanted.Add(allocation);
     if (!allocation.held()) totals.running.Add(allocation);
-    totals.taken_mb += static_cast<int64_t>(allocation.resources().memory_mb());
+    totals.placed.Add(allocation);
   }
   for (const auto& [id, host] : tables.hosts()) {
     if (host.drain().ignore_system_jobs()) {
@@ -320,7 +318,7 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
     const Totals& totals = by_host[&host];
     const jobs::Resources& capacity = host.facts().capacity();
     jobs::Resources& allowed = allowances_[id];
-    UpdateAllowance(capacity, totals.wanted, totals.running, allowed);
+    UpdateAllowance(capacity, totals.placed, allowed);
     for (const HostUsage* burden : {&totals.wanted, &totals.running}) {
       if (burden->cpu_mhz <= allowed.cpu_mhz() &&
           burden->memory_mb <= allowed.memory_mb() && !burden->clash) {
@@ -335,7 +333,8 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
               burden->memory_mb, " of ", capacity.memory_mb(),
               " MB are used by ", absl::StrJoin(burden->allocations, ", ")));
     }
-    if (totals.taken_mb != tables.IndexOfHost(id).used.memory_mb) {
+    if (std::cmp_not_equal(totals.placed.memory_mb,
+                           tables.IndexOfHost(id).used.memory_mb)) {
       findings_.Report(
           "job_counts",
           absl::StrCat("the recorded resource use of ", host.facts().name(),

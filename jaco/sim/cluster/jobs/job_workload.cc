@@ -271,6 +271,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   }
 
   std::string WhyNotReleased() {
+    // A request from before the purge may still register a job.
+    if (!tables().jobs().empty()) return WhyNotStopped();
     for (const auto& host : hosts_) {
       std::string leak = host->Leak();
       if (leak.empty()) continue;

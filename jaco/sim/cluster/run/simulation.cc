@@ -167,7 +167,10 @@ bool Simulation::RunLiveness() {
   for (const auto& workload : workloads_) workload->Finish();
   return RunPhase(&ClusterWorkload::Complete) &&
          (!world_.options().lose_some || RunWithoutSome()) && GetWell() &&
-         RunPhase(&ClusterWorkload::InjectLateFaults);
+         RunPhase(&ClusterWorkload::InjectLateFaults) &&
+         RunUntil(world_.now() + world_.options().liveness_time,
+                  "a leader is elected",
+                  [this] { return world_.Leader() != kWorld; });
 }
 
 void Simulation::CheckFinal() {

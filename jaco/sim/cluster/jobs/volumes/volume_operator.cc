@@ -253,10 +253,21 @@ void VolumeOperator::Stop(const VolumeService& service) {
   Submit(command);
 }
 
+// After a failed deployment, replacements have the earlier version.
+bool VolumeOperator::RunsVersionWithoutImage(
+    const jobs::JobVersion& current) const {
+  return absl::c_any_of(tables_.AllocationsOf(current.job().id()),
+                        [this](const jobs::Allocation* one) {
+                          return jobs::IsLive(*one) &&
+                                 !HasImage(tables_.VersionOf(*one).job());
+                        });
+}
+
 void VolumeOperator::StartServices() {
   for (const VolumeService& service : services_) {
     const jobs::JobVersion* version = tables_.FindCurrent(service.job.id());
-    if (version == nullptr || version->stop() || !HasImage(version->job()))
+    if (version == nullptr || version->stop() || !HasImage(version->job()) ||
+        RunsVersionWithoutImage(*version))
       Apply(service);
   }
 }

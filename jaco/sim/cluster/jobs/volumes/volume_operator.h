@@ -56,6 +56,7 @@ class VolumeOperator {
   void Apply(const VolumeService& service);
   // Returns true if a node or the registry has the image of the job.
   bool HasImage(const jobs::Job& job) const;
+  bool RunsVersionWithoutImage(const jobs::JobVersion& current) const;
   void Stop(const VolumeService& service);
   void Move(const Rows& rows, const std::string& host_id);
   void Restore(const std::vector<std::string>& names, bool accepts_loss);
