@@ -36,7 +36,7 @@ class SimBackupSchedule {
   // Returns an empty string once a backup has succeeded since `Heal`, and the
   // directory has nothing but the retained backups.
   std::string WhyNotCurrent();
-  // Stops the schedule for good.
+  // Stops the schedule permanently.
   void Stop();
 
   // Returns the last archive that was reported as written, if any.

@@ -197,8 +197,7 @@ void ClientHistory::RequireEvidence() {
              std::ranges::none_of(operations_, is_final)) {
     findings_.Report("nothing_checked",
                      "no read or acquire of a written key has succeeded after "
-                     "the faults, so a "
-                     "loss could not show");
+                     "the faults, so a loss could not show");
   }
 }
 

@@ -25,7 +25,7 @@ struct TraceeStop {
     kExec,
     kExit,         // It is exiting with the wait status `value`.
     kGone,         // It has exited with the wait status `value`.
-    kStuck,        // The `Watchdog` has stopped it for good.
+    kStuck,        // The `Watchdog` has stopped it permanently.
     kInterrupted,  // It has been stopped between two instructions.
   };
 
