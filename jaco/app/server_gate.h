@@ -33,6 +33,14 @@ class ServerGate final : public RequestGate {
   absl::StatusOr<Caller> Reauthenticate(const Caller& caller) const override {
     return tokens_->Reauthorize(caller);
   }
+  absl::string_view region() const override {
+    return node_->options().region.name;
+  }
+  absl::string_view remote_authority() const override {
+    const RegionOptions& region = node_->options().region;
+    if (region.authority == region.name) return "";
+    return region.authority;
+  }
 
  private:
   const Node* const node_;

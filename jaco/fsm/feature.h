@@ -63,6 +63,11 @@ enum class Feature : uint32_t {
   kDataSafety = 10,
   // The log says how much time the leases have left that nobody renews.
   kLeaseClock = 10,
+  // Servers announce their zone, and whether they may vote.
+  kZones = 10,
+  // The log has commands about other regions, and about what is copied from
+  // them.
+  kRegions = 10,
 };
 
 }  // namespace jaco::fsm

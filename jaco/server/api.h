@@ -50,6 +50,9 @@ struct Caller {
   // Null for everybody else.
   std::shared_ptr<const Permissions> rights = nullptr;
   std::string token_hash = {};  // empty: it has shown no operator token
+  // The public key that a server of another region has proved to have. Such a
+  // caller is also `anonymous`.
+  std::string region_key = {};
 
   static Caller Local() { return {.privileged = true}; }
 };

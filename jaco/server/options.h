@@ -23,6 +23,7 @@ namespace jaco::server {
 class BootstrapPeer;
 class JoinPeer;
 class Keyring;
+class RegionPeer;
 
 struct AutopilotOptions {
   bool enabled = true;
@@ -94,9 +95,22 @@ struct JobOptions {
   int plan_changes = 0;
 };
 
+struct RegionOptions {
+  // If empty, the cluster is not a region and serves every `?region=` itself.
+  std::string name;
+  // The region from which policies and the like are copied. If this is empty or
+  // equal to `name`, the region is its own authority.
+  std::string authority;
+  // Must outlive the server. If null, no other region can be reached.
+  RegionPeer* peer = nullptr;
+};
+
 struct NodeOptions {
   std::string node_name;
-  std::string data_dir;  // must exist and be locked by the caller
+  RegionOptions region;
+  std::string zone;        // The failure domain of this server, or empty.
+  bool non_voter = false;  // This server replicates the log but does not vote.
+  std::string data_dir;    // must exist and be locked by the caller
   // The address that other servers dial. If the host is 0.0.0.0 or ::, this
   // host's own address is used.
   std::string peer_address;

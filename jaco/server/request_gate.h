@@ -30,6 +30,12 @@ class RequestGate : public Service {
   // server's state. Responses that are sent long after their request check this
   // first. Fails with token_invalid or token_revoked.
   virtual absl::StatusOr<Caller> Reauthenticate(const Caller& caller) const = 0;
+
+  // Returns the name of this region, or an empty string if the cluster is none.
+  virtual absl::string_view region() const { return ""; }
+  // Returns the authoritative region if that is another one, or else an empty
+  // string.
+  virtual absl::string_view remote_authority() const { return ""; }
 };
 
 }  // namespace jaco::server

@@ -47,6 +47,11 @@ struct Config {
   }
 
   std::string node_name;  // empty: the name of the host
+  // settings_regions.cc describes the next four fields.
+  std::string region;
+  std::string authoritative_region;
+  std::string redundancy_zone;
+  bool non_voting_server = false;
   std::string data_dir = "/var/lib/jaco";
   std::string unix_socket = std::string(kDefaultSocket);
   std::string listen_addr = "0.0.0.0:7000";   // of the API

@@ -148,6 +148,10 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
   if (!seal_key.ok()) return seal_key.status();
   server::ServerOptions options;
   options.node_name = config.node_name;
+  options.region = {.name = config.region,
+                    .authority = config.authoritative_region};
+  options.zone = config.redundancy_zone;
+  options.non_voter = config.non_voting_server;
   options.data_dir = config.data_dir;
   options.peer_address = PeerAddress(config, peer_port);
   const std::vector<std::string> hosts = HostsOfCertificate(config, host);

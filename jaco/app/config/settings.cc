@@ -14,6 +14,7 @@
 #include "jaco/app/config/settings_jobs.h"
 #include "jaco/app/config/settings_mesh.h"
 #include "jaco/app/config/settings_ops.h"
+#include "jaco/app/config/settings_regions.h"
 #include "jaco/app/config/settings_tasks.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
@@ -432,6 +433,7 @@ absl::Span<const Setting> Settings() {
   static const auto* const kAll = [] {
     auto* const all =
         new std::vector<Setting>(std::begin(kSettings), std::end(kSettings));
+    all->insert(all->end(), RegionSettings().begin(), RegionSettings().end());
     all->insert(all->end(), EtcdSettings().begin(), EtcdSettings().end());
     all->insert(all->end(), EtcdPeerSettings().begin(),
                 EtcdPeerSettings().end());

@@ -39,6 +39,9 @@ struct HttpResponse {
   std::unique_ptr<BodyStream> stream = nullptr;
   // Further headers, as name and value.
   std::vector<std::pair<std::string, std::string>> headers = {};
+  // If set, the request belongs to the region of this name, and is sent there.
+  // The other fields are the response of a server that cannot forward.
+  std::string forward_to = {};
 };
 
 // Runs at most once, on the loop, perhaps before the call that took it returns.

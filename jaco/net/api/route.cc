@@ -138,6 +138,8 @@ absl::string_view AccessName(Access access) {
       return "join token";
     case Access::kBootstrapKey:
       return "bootstrap key";
+    case Access::kRegion:
+      return "region";
     case Access::kAgent:
       return "agent";
     case Access::kAnyToken:
@@ -190,6 +192,9 @@ absl::Status CheckAccess(Access access, const server::Caller& caller) {
       return allow(!caller.join_token_hash.empty(), "a join token is required");
     case Access::kBootstrapKey:
       return allow(caller.bootstrap_peer, "the bootstrap key is required");
+    case Access::kRegion:
+      return allow(!caller.region_key.empty(),
+                   "only the servers of other regions may call this path");
     case Access::kAgent:
       return caller.agent == server::Caller::Agent::kNo ? CheckOperator(caller)
                                                         : absl::OkStatus();

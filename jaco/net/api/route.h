@@ -36,6 +36,7 @@ enum class Access {
   kThisHost,            // the unix socket only
   kJoinToken,           // a server that presents a join token
   kBootstrapKey,        // a server that presents the bootstrap key
+  kRegion,              // a server of another region
   kAgent,               // agents, and callers that kOperator allows
   // The remaining values allow the kOperator callers and some tokens with roles
   // or policies. kAnyToken allows all such tokens, kByPermissions leaves the
@@ -214,6 +215,11 @@ struct RouteTraits {
   bool skips_recording = false;
   // The route responds with a WebSocket. See BodyStream.
   bool websocket = false;
+  // The route describes this server, and ignores `?region=`.
+  bool ignores_region = false;
+  // The route changes what is copied to all regions, so the authoritative
+  // region serves it, whichever region the request names.
+  bool authoritative = false;
 };
 
 struct Route {

@@ -303,6 +303,13 @@ struct SettingRowBuilder {
     Add("allow_read_only_secrets", kBool, access.allow_read_only_secrets, "0");
   }
 
+  void AddRegionRows() {
+    Add("region", kName, server.region.name);
+    Add("authoritative_region", kName, server.region.authority);
+    Add("redundancy_zone", kName, server.zone);
+    Add("non_voting_server", kBool, server.non_voter, "0");
+  }
+
   const cmd::Config& config;
   const app::Settings& settings;
   const server::ServerOptions& server;
@@ -322,6 +329,7 @@ std::vector<SettingRow> SettingRows(const cmd::Config& config,
   builder.AddMeshRows();
   builder.AddAccessRows();
   builder.AddOpsRows();
+  builder.AddRegionRows();
   return std::move(builder.rows);
 }
 
