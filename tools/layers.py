@@ -22,7 +22,7 @@ LAYERS = [
     ['sim'],
     ['app'],
     ['ops'],
-    ['agent', 'compose'],
+    ['agent', 'compose', 'regions'],
     ['jobs'],
     ['kv'],
     ['auth', 'cluster', 'variables'],
@@ -37,7 +37,9 @@ LAYERS = [
 # The layers of the subfolders of one feature, also from the top down.
 # Subfolders that are not listed are at the bottom.
 SUBFOLDERS = [['cli'], ['http', 'etcd', 'transport'], ['service']]
-FEATURES = ['ops', 'compose', 'jobs', 'kv', 'auth', 'cluster', 'variables']
+FEATURES = [
+    'ops', 'compose', 'regions', 'jobs', 'kv', 'auth', 'cluster', 'variables',
+]
 
 # The folders below jaco/sim/cluster, from the top down. The rest of jaco/sim is
 # the framework, which may include neither these nor a layer above `server`.
@@ -99,6 +101,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
         'boost/system/*', 'openssl/sha.h', 'wslay/*',
     ]),
     ('jaco/kv/rocksdb/**', ['rocksdb/**'] + _PROTOBUF),
+    ('jaco/regions/**', ['sodium.h'] + _PROTOBUF + _JSON),
     ('jaco/variables/**', ['sodium.h'] + _PROTOBUF + _JSON),
     ('jaco/jobs/certificates/**', ['openssl/*'] + _PROTOBUF),
     ('jaco/jobs/dns/**', ['arpa/*']),

@@ -22,6 +22,7 @@
 #include "jaco/ops/redis/bootstrap_routes.h"
 #include "jaco/ops/redis/node_list_routes.h"
 #include "jaco/ops/ui/page_routes.h"
+#include "jaco/regions/federation_routes.h"
 #include "jaco/variables/variable_routes.h"
 
 namespace jaco::net {
@@ -53,6 +54,7 @@ const RouteTable& ServerRoutes() {
       compose::ComposeRoutes(),
       jobs::http::ExecRoutes(),
       BrowserCaRoutes(),
+      regions::FederationRoutes(),
   });
   return table;
 }

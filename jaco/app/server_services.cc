@@ -43,6 +43,9 @@
 #include "jaco/ops/monitor/daemon_status.h"
 #include "jaco/ops/overview/overview_service.h"
 #include "jaco/ops/redis/bootstrap_actions.h"
+#include "jaco/regions/federation_service.h"
+#include "jaco/regions/region_calls.h"
+#include "jaco/regions/region_monitor.h"
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/server/node/node.h"
@@ -132,10 +135,13 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
       std::bind_front(&BootstrapActions::UnderWay, &actions)});
   auto& monitor =
       services->Add<IntegrityMonitor>(node, keys, &alarms, integrity);
+  auto& region_calls = services->Add<regions::RegionCalls>(node);
+  services->Add<regions::FederationService>(node, &region_calls);
+  services->Add<regions::RegionMonitor>(node, &region_calls, &operators);
   services->Add<OverviewService>(OverviewSources{
       node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor,
       &services->Get<jobs::Jobs>(), &services->Get<DaemonStatus>()});
-  services->Add<ServerGate>(node, &tokens, &bootstrap, &actions);
+  services->Add<ServerGate>(node, &tokens, &bootstrap, &actions, &region_calls);
   services->Add<jobs::ExecService>(node, &services->Get<jobs::Jobs>(),
                                    &services->Get<AccessAudit>());
 }

@@ -10,6 +10,7 @@
 #include "jaco/jobs/certificates/ingress_state.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/regions/federation_state.h"
 #include "jaco/variables/variable_state.h"
 
 namespace jaco::fsm {
@@ -32,7 +33,7 @@ ResourceList StateResources() {
       NamedState<RoleState>(),      NamedState<AlarmState>(),
       NamedState<jobs::JobState>(), NamedState<AclState>(),
       NamedState<VariableState>(),  NamedState<jobs::IngressState>(),
-      NamedState<SessionState>(),
+      NamedState<SessionState>(),   NamedState<regions::FederationState>(),
   };
 }
 

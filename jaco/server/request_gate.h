@@ -33,6 +33,8 @@ class RequestGate : public Service {
 
   // Returns the name of this region, or an empty string if the cluster is none.
   virtual absl::string_view region() const { return ""; }
+  // Returns true if another region has, or once had, this name.
+  virtual bool KnowsRegion(absl::string_view /*name*/) const { return false; }
   // Returns the authoritative region if that is another one, or else an empty
   // string.
   virtual absl::string_view remote_authority() const { return ""; }

@@ -25,7 +25,7 @@ struct RecordedApp::World {
     const auto world = std::make_shared<World>(real, input_log_args...);
     world->disk.emplace(&world->input_log, real.disk, files, world);
     world->peers.emplace(&world->input_log, options.join_peer,
-                         options.bootstrap.peer, world);
+                         options.bootstrap.peer, options.region.peer, world);
     return world;
   }
 
@@ -56,7 +56,8 @@ RecordedApp::RecordedApp(std::unique_ptr<Sink> sink,
           World::Make(real, files, settings.server, sink_.get(), real.clock)) {
   Listen();
   input_log().Enter(Input::kCreate, settings,
-                    settings.server.bootstrap.peer != nullptr);
+                    settings.server.bootstrap.peer != nullptr,
+                    settings.server.region.peer != nullptr);
 }
 
 RecordedApp::RecordedApp(Source* source, Observer* observer,
@@ -117,6 +118,7 @@ void RecordedApp::OnCreate(Unpacker& arguments) {
   server::LimitApplyBatch(&options.raft);
   options.join_peer = &*world.peers;
   if (arguments.Take<bool>()) options.bootstrap.peer = &*world.peers;
+  if (arguments.Take<bool>()) options.region.peer = &*world.peers;
   if (input_log().replays())
     options.keys.db.threads = storage::RocksDbThreads::kCaller;
   app_ = std::make_unique<app::ServerApp>(

@@ -185,4 +185,12 @@ void RecordedPeers::LookUp(const std::string& address,
   input_log_->CallOut([&] { bootstrap_->LookUp(address, recorded); });
 }
 
+void RecordedPeers::Call(const server::RegionAddress& to,
+                         const std::string& name, std::string payload,
+                         Duration timeout, server::Reply<std::string> reply) {
+  auto recorded = Through(input_log_, std::move(reply));
+  input_log_->CallOut(
+      [&] { regions_->Call(to, name, std::move(payload), timeout, recorded); });
+}
+
 }  // namespace jaco::record

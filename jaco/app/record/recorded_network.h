@@ -15,6 +15,7 @@
 #include "jaco/env/network.h"
 #include "jaco/server/join_messages.h"
 #include "jaco/server/join_peer.h"
+#include "jaco/server/region_peer.h"
 
 namespace jaco::record {
 
@@ -72,17 +73,21 @@ class RecordedNetwork final : public env::Network, private env::FrameReceiver {
   absl::Status start_;
 };
 
-// Wraps the join and bootstrap requests of a server that is not a member yet.
+// Wraps the requests to servers outside the cluster: those of a server that is
+// not a member yet, and calls to other regions.
 class RecordedPeers final : public server::JoinPeer,
-                            public server::BootstrapPeer {
+                            public server::BootstrapPeer,
+                            public server::RegionPeer {
  public:
   // Each PasswordConversation that this object creates keeps `owner` alive.
   // `owner` must own everything that the conversations use.
   RecordedPeers(InputLog* input_log, server::JoinPeer* join,
-                server::BootstrapPeer* bootstrap, std::weak_ptr<void> owner)
+                server::BootstrapPeer* bootstrap, server::RegionPeer* regions,
+                std::weak_ptr<void> owner)
       : input_log_(input_log),
         join_(join),
         bootstrap_(bootstrap),
+        regions_(regions),
         owner_(std::move(owner)) {}
 
   void Admit(const std::string& peer, const std::string& authority_fingerprint,
@@ -95,11 +100,15 @@ class RecordedPeers final : public server::JoinPeer,
              server::Reply<server::HelloResponse> reply) override;
   void LookUp(const std::string& address,
               server::Reply<std::vector<std::string>> reply) override;
+  void Call(const server::RegionAddress& to, const std::string& name,
+            std::string payload, Duration timeout,
+            server::Reply<std::string> reply) override;
 
  private:
   InputLog* const input_log_;
   server::JoinPeer* const join_;
   server::BootstrapPeer* const bootstrap_;
+  server::RegionPeer* const regions_;
   const std::weak_ptr<void> owner_;
 };
 

@@ -21,6 +21,7 @@
 #include "jaco/app/config/raft_settings.h"
 #include "jaco/app/config/server_options.h"
 #include "jaco/app/port_memory.h"
+#include "jaco/app/region_host.h"
 #include "jaco/app/server.h"
 #include "jaco/app/server_routes.h"
 #include "jaco/app/shutdown.h"
@@ -57,12 +58,15 @@
 #include "jaco/env/posix/ring_disk.h"
 #include "jaco/env/posix/spdlog_logger.h"
 #include "jaco/net/api/host_names.h"
+#include "jaco/net/asio_reactor.h"
 #include "jaco/net/http/http_server.h"
 #include "jaco/net/peer/peer_transport.h"
 #include "jaco/net/peer/shared_port.h"
 #include "jaco/net/pki/openssl_pki.h"
 #include "jaco/net/tls/tls_identity.h"
 #include "jaco/ops/redis/bootstrap_api.h"
+#include "jaco/regions/link/region_links.h"
+#include "jaco/regions/transport/tls_dialer.h"
 #include "jaco/server/crypto/secrets.h"
 #include "jaco/server/node/advertise_address.h"
 #include "jaco/server/replica/log_writer.h"
@@ -119,6 +123,10 @@ class Daemon {
         logger_(config_.log_level),
         signals_(loop_.io_context()),
         hangup_(loop_.io_context()) {}
+
+  ~Daemon() { links_.Close(); }
+  Daemon(const Daemon&) = delete;
+  Daemon& operator=(const Daemon&) = delete;
 
   absl::Status Run() {
     for (const std::string& warning : config_.warnings) {
@@ -282,6 +290,7 @@ class Daemon {
     options->use_rocksdb = mode_ != DaemonMode::kDev;
     options->keys.db.threads = storage::RocksDbThreads::kSystem;
     options->join_peer = &join_peer_;
+    options->region.peer = &links_;
     options->bootstrap = Bootstrap();
     auto app = OpenApp(
         config_, mode_, AppSettingsOf(config_, *options), Environment(), files_,
@@ -290,6 +299,9 @@ class Daemon {
     if (!app.ok()) return app.status();
     app_ = *std::move(app);
     server_ = &app_->inside().server();
+    region_host_.Attach(app_.get(), [this](net::ForwardedCall call) {
+      return remote_http_->ServeForwarded(std::move(call));
+    });
     browser_tls_.emplace(&config_, Environment(), &*app_);
     Log(absl::StrCat("jacod ", kVersion, ", node ", config_.node_name,
                      ", data in ", config_.data_dir));
@@ -341,6 +353,7 @@ class Daemon {
   absl::Status OpenApi() {
     net::HttpServerOptions limits = ApiLimits(!config_.etcd.listeners.empty());
     limits.request_memory = app::RequestMemoryOf(app_.get());
+    limits.regions = &links_;
     for (auto* http : {&local_http_, &remote_http_}) {
       http->emplace(
           loop_.io_context(), &log_,
@@ -559,6 +572,8 @@ class Daemon {
       ++answering_;
       etcd_->Finish(finished);
     }
+    ++answering_;
+    links_.Finish(finished);
     for (auto* http : {&local_http_, &remote_http_}) (*http)->Finish(finished);
   }
 
@@ -601,6 +616,10 @@ class Daemon {
   std::optional<PeerAuthenticator> peer_auth_;
   std::optional<net::HttpsBootstrapPeer> bootstrap_peer_;
   std::optional<net::PeerTransport> network_;
+  net::AsioReactor reactor_{loop_.io_context()};
+  regions::TlsDialer dialer_{loop_.io_context()};
+  app::RegionHost region_host_;
+  regions::RegionLinks links_{&reactor_, &dialer_, &region_host_};
   std::unique_ptr<app::App> app_;
   server::Server* server_ = nullptr;  // of that, for looks
   std::optional<BrowserTls> browser_tls_;

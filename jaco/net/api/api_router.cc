@@ -8,6 +8,7 @@
 #include "jaco/base/error.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/query.h"
+#include "jaco/net/api/region_routing.h"
 #include "jaco/net/api/route_streams.h"
 #include "jaco/server/request_gate.h"
 
@@ -93,6 +94,9 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& bearer,
   Answer answer(
       ReauthorizeStreams(gate_, caller, match.route, std::move(reply)),
       match.family, asker);
+  const std::string region =
+      RegionOfRequest(gate_, match.route, request.target);
+  if (!region.empty()) return ForwardTo(region, std::move(answer));
   if (!match.before_cluster) {
     const absl::Status gate = CheckInitialized();
     if (!gate.ok()) return answer.Fail(gate);
@@ -113,6 +117,12 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& bearer,
 bool ApiRouter::IsOpen(absl::string_view method,
                        absl::string_view target) const {
   return routes_.IsForAnybody(method, target, !gate_.IsOpenForBootstrap());
+}
+
+std::string ApiRouter::DestinationOf(absl::string_view method,
+                                     absl::string_view target) const {
+  if (gate_.region().empty()) return "";
+  return RegionOfRequest(gate_, routes_.Match(method, target).route, target);
 }
 
 absl::Status ApiRouter::CheckInitialized() const {

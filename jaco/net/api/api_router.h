@@ -1,6 +1,8 @@
 #ifndef JACO_NET_API_API_ROUTER_H_
 #define JACO_NET_API_API_ROUTER_H_
 
+#include <string>
+
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/net/api/http_types.h"
@@ -38,6 +40,11 @@ class ApiRouter {
 
   // Whether a request needs no token now.
   bool IsOpen(absl::string_view method, absl::string_view target) const;
+
+  // Returns the region that must serve a request, or an empty string for this
+  // one. Handle does not serve such a request, and sets `forward_to`.
+  std::string DestinationOf(absl::string_view method,
+                            absl::string_view target) const;
 
  private:
   absl::Status CheckInitialized() const;

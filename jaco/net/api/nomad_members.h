@@ -7,8 +7,10 @@
 
 namespace jaco::net {
 
-// A cluster has one region with one datacenter.
+// The region of a cluster that has no `region` setting.
 inline constexpr absl::string_view kRegion = "global";
+// Nomad's whole error text for a region that is unknown or cannot be reached.
+inline constexpr absl::string_view kNoPathToRegion = "No path to region";
 inline constexpr absl::string_view kDatacenter = "dc1";
 
 // Returns the status that Nomad's gossip protocol would report for a server

@@ -2,8 +2,10 @@
 
 #include <string>
 
+#include "absl/strings/match.h"
 #include "jaco/base/error.h"
 #include "jaco/net/api/http_error.h"
+#include "jaco/net/api/nomad_members.h"
 
 namespace jaco::net {
 namespace {
@@ -18,6 +20,8 @@ HttpResponse NomadError(const absl::Status& status, const ClientTraits& asker) {
   if (asker.wants_json) return ErrorResponse(status);
   const ErrorCode code = CodeOf(status);
   if (IsLeaderless(code)) return PlainText(500, "No cluster leader");
+  if (absl::StartsWith(status.message(), kNoPathToRegion))
+    return PlainText(500, kNoPathToRegion);
   switch (code) {
     case ErrorCode::kValidationFailed:
     case ErrorCode::kParseFailed:

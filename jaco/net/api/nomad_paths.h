@@ -9,8 +9,7 @@
 
 namespace jaco::net {
 
-// Clients that ask for JSON get jaco's errors instead. A cluster answers to
-// any `?region=`.
+// Clients that ask for JSON get jaco's errors instead.
 extern const PathFamily kNomadPaths;
 
 // Returns a response in the format of Go's http.Error.

@@ -219,6 +219,10 @@ void HttpServer::Adopt(TcpSocket socket, Security security) {
   impl_->Adopt(std::move(socket), std::move(security));
 }
 
+RequestHandle HttpServer::ServeForwarded(ForwardedCall call) {
+  return impl_->service().ServeForwarded(std::move(call));
+}
+
 void HttpServer::OpenTo(IsOpen is_open) {
   impl_->service().OpenTo(std::move(is_open));
 }

@@ -88,6 +88,10 @@ class HttpServer {
   // Serves HTTPS on a connection that was accepted elsewhere.
   void Adopt(TcpSocket socket, Security security);
 
+  // Serves a request that another region has forwarded. The handle must be
+  // released before the server is destroyed.
+  RequestHandle ServeForwarded(ForwardedCall call);
+
   // Requests over TCP that need no token are anonymous, whatever they say of
   // themselves. Before listening.
   void OpenTo(IsOpen is_open);

@@ -97,6 +97,16 @@ void HttpStream::Handshake(absl::AnyInvocable<void(const absl::Status&)> done) {
       });
 }
 
+void HttpStream::HandshakeAsClient(
+    absl::AnyInvocable<void(const absl::Status&)> done) {
+  ssl_->async_handshake(
+      boost::asio::ssl::stream_base::client,
+      [done = std::move(done)](boost::system::error_code error) mutable {
+        ERR_clear_error();
+        done(error ? absl::AbortedError(error.message()) : absl::OkStatus());
+      });
+}
+
 bool HttpStream::GoesOnWithoutTls(boost::system::error_code error) {
   if (error.category() != boost::asio::error::get_ssl_category()) return false;
   // OpenSSL recognizes only some HTTP methods; the others appear as a wrong

@@ -78,6 +78,8 @@ class HttpStream final : public env::ClientStream {
   bool HasHungUp() override;
   void ShutDown(bool close_notify, env::Task done) override;
   void Handshake(absl::AnyInvocable<void(const absl::Status&)> done) override;
+  // Performs the client's side of the handshake. Requires TLS.
+  void HandshakeAsClient(absl::AnyInvocable<void(const absl::Status&)> done);
 
  private:
   // After a handshake that failed: whether the client has not begun one. What

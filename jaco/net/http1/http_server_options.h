@@ -13,12 +13,15 @@
 
 namespace jaco::net {
 
+class RegionGateway;
 class RouteTable;
 
 struct HttpServerOptions {
   // Tells the limits, permissions and error format of each path. Must outlive
   // the server. If null, all paths have the defaults.
   const RouteTable* routes = nullptr;
+  // Must outlive the server. If null, no request is forwarded.
+  RegionGateway* regions = nullptr;
   // The version in the Server field of responses. Must outlive the server.
   absl::string_view version = kVersion;
   // The clock of the rate limits on failed authentication and on log messages.

@@ -23,6 +23,7 @@
 #include "jaco/env/byte_stream.h"
 #include "jaco/env/reactor.h"
 #include "jaco/net/api/http_types.h"
+#include "jaco/net/http1/forwarded_call.h"
 #include "jaco/net/http1/http_server_options.h"
 #include "jaco/net/http1/http_session.h"
 #include "jaco/net/http1/http_sessions.h"
@@ -63,6 +64,10 @@ class HttpService final : public HttpSessionOwner,
 
   // Serves a new connection, or refuses it if all connections are in use.
   void Serve(std::unique_ptr<env::ClientStream> stream, HttpListener from);
+  // See StartForwardedCall. The handle must be released before Close.
+  RequestHandle ServeForwarded(ForwardedCall call) {
+    return StartForwardedCall(std::move(call), reactor_, this);
+  }
   void Finish(absl::AnyInvocable<void()> done);
   // Closes all connections. No callback runs afterwards.
   void Close();

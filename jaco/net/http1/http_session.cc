@@ -18,14 +18,13 @@
 #include "jaco/net/http1/cross_site.h"
 #include "jaco/net/http1/http_connection.h"
 #include "jaco/net/http1/http_messages.h"
+#include "jaco/net/http1/region_requests.h"
 #include "jaco/net/http1/websocket/websocket_session.h"
 #include "jaco/net/http1/websocket/websocket_upgrade.h"
 
 namespace jaco::net {
 namespace {
 
-// When to ask again who was told that there is another archive.
-constexpr int64_t kArchiveRetrySeconds = 5;
 // How old a request may be that a client has sent before it heard of the end.
 constexpr Duration kRequestOnItsWay = Milliseconds(100);
 
@@ -82,9 +81,10 @@ class Session final : public HttpSession,
     on_end_ = nullptr;
     reply_timer_->Cancel();
     body_.reset();
+    forwarded_.reset();
     streaming_ = false;
     if (websocket_ != nullptr) websocket_->Stop();
-    stream_->Close();
+    if (!is_link_) stream_->Close();
     archive_place_.reset();
   }
 
@@ -209,6 +209,11 @@ class Session final : public HttpSession,
     const RouteMatch match = routes_.Match("", http_.target());
     archive_ = match.archive;
     has_value_ = match.has_value;
+    region_ = DestinationOf(options_, http_);
+    if (!region_.empty()) {
+      const bool small = HasBodyUpTo(http_, options_.stranger_body_bytes_max);
+      return small && !archive_ ? OnWelcome() : CheckCallerInRegion();
+    }
     http_.IsBodyBuffered() && !archive_ ? OnWelcome() : CheckCaller();
   }
 
@@ -235,10 +240,7 @@ class Session final : public HttpSession,
     archive_place_ = owner_->TakeArchivePlace();
     if (archive_place_ != nullptr) return true;
     JACO_RARE("http: a second archive is refused");
-    Deny(MakeError(ErrorCode::kRateLimited,
-                   "another backup, snapshot or restore is in progress on this "
-                   "server; retry when it has finished"),
-         kArchiveRetrySeconds);
+    Deny(ArchiveInProgress(), kArchiveRetrySeconds);
     return false;
   }
 
@@ -281,6 +283,8 @@ class Session final : public HttpSession,
   }
 
   void OnRequest() {
+    if (options_.regions != nullptr && IsRegionLinkUpgrade(http_))
+      return BecomeLink();
     if (!IsWebSocketUpgrade(http_) || !SendsTokenAsMessage(http_))
       return Dispatch();
     const Route* const route = routes_.Match("GET", http_.target()).route;
@@ -297,6 +301,7 @@ class Session final : public HttpSession,
   }
 
   void Dispatch() {
+    if (!region_.empty()) return Forward(region_);
     Identify([](Session& self, absl::StatusOr<server::Caller> caller,
                 int64_t wait_seconds) {
       caller.ok() ? self.Handle(*caller)
@@ -326,8 +331,7 @@ class Session final : public HttpSession,
       return Welcome(next);
     }
     owner_->Identify(
-        *listener_.authenticate, listener_.address,
-        message_token_.empty() ? TokenOf(http_) : message_token_, IsLocalRead(),
+        *listener_.authenticate, listener_.address, Token(), IsLocalRead(),
         [weak = weak_from_this(), request, next, held](
             absl::StatusOr<server::Caller> caller, int64_t wait_seconds) {
           const auto self = weak.lock();
@@ -341,25 +345,27 @@ class Session final : public HttpSession,
         });
   }
 
+  absl::string_view Token() const {
+    return message_token_.empty() ? TokenOf(http_) : message_token_;
+  }
+
   bool IsLocalRead() const {
     return routes_.IsLocalRead(http_.method(), http_.target());
   }
 
   // Judging a token takes a leader, too.
   bool Holds(const absl::Status& status, Duration held) const {
-    constexpr Duration kHoldMax = Seconds(5);
-    if (status.ok() || CodeOf(status) != ErrorCode::kNoLeader) return false;
-    return held < kHoldMax && !finishing_ &&
-           routes_.WaitsForLeader(http_.method(), http_.target());
+    return !status.ok() && !finishing_ &&
+           WaitsForElection(routes_, RequestOf(http_), status, held);
   }
 
   void IdentifyLater(Identified next, Duration held) {
     JACO_RARE("http: authentication waits for a leader");
-    static constexpr Duration kPause = Milliseconds(50);
-    reply_timer_->Set(
-        kPause, [self = shared_from_this(), request = requests_, next, held] {
-          if (self->Awaits(request)) self->Identify(next, held + kPause);
-        });
+    reply_timer_->Set(kElectionWaitPause, [self = shared_from_this(),
+                                           request = requests_, next, held] {
+      if (self->Awaits(request))
+        self->Identify(next, held + kElectionWaitPause);
+    });
   }
 
   // Anybody may read. Those who have failed too often to prove something have
@@ -443,9 +449,63 @@ class Session final : public HttpSession,
             if (anonymous && response.status == 401 && self->Awaits(request)) {
               self->owner_->OnBadProof(self->listener_.address);
             }
-            self->OnReply(request, std::move(response));
+            self->OnLocalReply(request, std::move(response));
           }
         });
+  }
+
+  void OnLocalReply(uint64_t request, HttpResponse response) {
+    if (response.forward_to.empty() || options_.regions == nullptr)
+      return OnReply(request, std::move(response));
+    if (Awaits(request)) Forward(response.forward_to);
+  }
+
+  // ---- Other regions.
+
+  void BecomeLink() {
+    is_link_ = true;
+    stream_->ClearTimeout();
+    options_.regions->Accept(stream_);
+    End();
+  }
+
+  // Like CheckCaller, for a request whose token only its region can check.
+  void CheckCallerInRegion() { SendTo(region_, /*check_only=*/true); }
+
+  void Forward(const std::string& region) {
+    SendTo(region, /*check_only=*/false);
+    if (awaiting_reply_ && routes_.MayWait(http_.method(), http_.target()))
+      AllowWait(requests_, kRouteWaitMax);
+  }
+
+  void SendTo(const std::string& region, bool check_only) {
+    const uint64_t request = ++requests_;
+    AwaitReply();
+    const bool is_trusted = listener_.authenticate == nullptr;
+    if (is_trusted && Token().empty()) return Deny(SocketNeedsToken(region), 0);
+    ForwardedRequest forwarded = ForwardedRequestOf(http_, Token());
+    forwarded.address = listener_.address;
+    forwarded.check_only = check_only;
+    forwarded_ = options_.regions->Forward(
+        region, std::move(forwarded),
+        [weak = weak_from_this()] {
+          if (const auto self = weak.lock()) self->SetKnown(true);
+        },
+        [weak = weak_from_this(), request,
+         check_only](absl::StatusOr<HttpResponse> response) {
+          const auto self = weak.lock();
+          if (self == nullptr || !self->Awaits(request)) return;
+          if (!response.ok()) return self->Deny(response.status(), 0);
+          if (check_only && response->status == kContinue)
+            return self->OnPermittedInRegion();
+          self->OnReply(request, *std::move(response));
+        });
+  }
+
+  void OnPermittedInRegion() {
+    if (archive_ && !TakeArchivePlace()) return;
+    StopWaiting();
+    OnWelcome();
   }
 
   // A reply after the 504, or after the end, finds another number or no owner.
@@ -461,6 +521,7 @@ class Session final : public HttpSession,
 
   void StopWaiting() {
     awaiting_reply_ = false;
+    forwarded_.reset();
     reply_timer_->Cancel();
   }
 
@@ -629,6 +690,8 @@ class Session final : public HttpSession,
   std::unique_ptr<BodyStream> body_;             // null after its end
   std::shared_ptr<WebSocketSession> websocket_;  // null before an upgrade
   std::string message_token_;                    // see SendsTokenAsMessage
+  std::string region_;  // that the request is for; empty: this one
+  RequestHandle forwarded_;
   std::unique_ptr<DiscardBuffer> discarded_;
   std::shared_ptr<void> archive_place_;  // while an archive takes room here
   RequestMemory::Share request_share_;
@@ -638,6 +701,7 @@ class Session final : public HttpSession,
   bool waits_for_memory_ = false;
   bool awaiting_reply_ = false;
   bool finishing_ = false;
+  bool is_link_ = false;    // the stream belongs to the RegionGateway
   bool archive_ = false;    // see RouteMatch
   bool has_value_ = false;  // see RouteMatch
   bool streaming_ = false;  // until the end of a stream is written
@@ -645,6 +709,19 @@ class Session final : public HttpSession,
 };
 
 }  // namespace
+
+bool WaitsForElection(const RouteTable& routes, const HttpRequest& request,
+                      const absl::Status& status, Duration held) {
+  constexpr Duration kHoldMax = Seconds(5);
+  return CodeOf(status) == ErrorCode::kNoLeader && held < kHoldMax &&
+         routes.WaitsForLeader(request.method, request.target);
+}
+
+absl::Status ArchiveInProgress() {
+  return MakeError(ErrorCode::kRateLimited,
+                   "another backup, snapshot or restore is in progress on this "
+                   "server; retry when it has finished");
+}
 
 std::shared_ptr<HttpSession> MakeHttpSession(
     std::unique_ptr<env::ClientStream> stream, env::Reactor* reactor,

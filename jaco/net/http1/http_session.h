@@ -61,6 +61,7 @@ class HttpSessionOwner {
                             absl::string_view reason) = 0;
   // The session's idle() or known() may have changed.
   virtual void OnChanged(const HttpSession* session) = 0;
+  // `session` is null for a request that another region has forwarded.
   virtual void Handle(HttpSession* session, const HttpRequest& request,
                       const server::Caller& caller, HttpReply reply) = 0;
 };
@@ -85,6 +86,18 @@ class HttpSession {
   // At once; the owner is not used any more.
   virtual void Close() = 0;
 };
+
+// Checking a token needs a leader. Returns true if a request whose check has
+// failed with `status` should be tried again after kElectionWaitPause. `held`
+// is how long the request has waited so far.
+bool WaitsForElection(const RouteTable& routes, const HttpRequest& request,
+                      const absl::Status& status, Duration held);
+inline constexpr Duration kElectionWaitPause = Milliseconds(50);
+
+// Returns the error for a request that cannot take the archive place, which
+// should be sent again after kArchiveRetrySeconds.
+absl::Status ArchiveInProgress();
+inline constexpr int64_t kArchiveRetrySeconds = 5;
 
 // Where a connection came in.
 struct HttpListener {

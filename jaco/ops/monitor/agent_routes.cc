@@ -204,14 +204,16 @@ void Monitor(RouteCall call) {
 }
 
 constexpr RouteTraits kAlways = {.before_cluster = true};
+constexpr RouteTraits kAlwaysHere = {.before_cluster = true,
+                                     .ignores_region = true};
 
 constexpr Route kRoutes[] = {
     {"GET", "/v1/agent/health", Access::kAnybody, ReadFrom::kThisServer, Health,
-     kAlways},
+     kAlwaysHere},
     {"GET", "/v1/agent/members", Access::kReadHosts, ReadFrom::kThisServer,
      Members, kAlways},
     {"GET", "/v1/agent/self", Access::kReadServer, ReadFrom::kThisServer, Self,
-     kAlways},
+     kAlwaysHere},
     {"GET",
      "/v1/agent/monitor",
      Access::kReadServer,
