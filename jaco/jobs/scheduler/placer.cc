@@ -94,18 +94,6 @@ Placer::Candidate Placer::CandidateOf(const HostIndex& host) {
   return {0, rank};
 }
 
-bool Placer::Leave(const Allocation& allocation) {
-  if (preferences_.empty() || !left_.insert(allocation.serial()).second)
-    return false;
-  preferences_.Count(*round_.tables().FindHost(allocation.host_id()), -1);
-  return true;
-}
-
-void Placer::Return(const Allocation& allocation) {
-  left_.erase(allocation.serial());
-  preferences_.Count(*round_.tables().FindHost(allocation.host_id()), 1);
-}
-
 bool Placer::MayStay(const GroupIndex::Entry& entry) {
   const HostIndex& host = *entry.host;
   if (!MayKeep(job_, group_, *host.host)) return false;
@@ -297,9 +285,15 @@ std::optional<Placer::Pick> Placer::FirstCandidate(const HostIndex* avoided) {
     if (first == among.end() || !preferences_.Forbids(profile).empty())
       continue;
     const int64_t score = preferences_.Score(profile);
+    const Crowding crowding = CrowdingOf(profile.zone, first->first);
     if (!best.has_value() || score > best->score ||
-        (score == best->score && *first < *best->candidate)) {
-      best = {.among = &among, .candidate = first, .score = score};
+        (score == best->score &&
+         std::tie(crowding, *first) <
+             std::tie(best->crowding, *best->candidate))) {
+      best = {.among = &among,
+              .candidate = first,
+              .score = score,
+              .crowding = crowding};
     }
   }
   if (candidates_.size() > 1) round_.CountEffort(candidates_.size());
@@ -311,9 +305,9 @@ std::optional<Placer::Pick> Placer::FindBest(const HostIndex* avoided) {
   }
   for (;;) {
     std::optional<Pick> pick = FirstCandidate(avoided);
-    // Stop at a node without allocations of this group, because no later node
-    // can be better.
-    if ((!pick.has_value() || pick->candidate->first > 0) && LookAtNextHost())
+    // Stop at a node without allocations of this group in its zone, because no
+    // later node can be better.
+    if ((!pick.has_value() || pick->crowding != Crowding()) && LookAtNextHost())
       continue;
     if (!pick.has_value()) return std::nullopt;
     const HostIndex& host = *pick->candidate->second.index;
@@ -474,7 +468,7 @@ void Placer::Take(Choice& choice) {
   if (!job_is_distinct_ && use_.hosts.has_value()) ++(*use_.hosts)[choice.host];
   ++use_.placed[choice.host];
   use_.values.placed.push_back(choice.host);
-  preferences_.Count(*choice.host->host, 1);
+  Count(*choice.host->host, 1);
 }
 
 Placer::Choice Placer::Take(Pick pick) {

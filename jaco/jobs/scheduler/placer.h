@@ -42,9 +42,10 @@ struct JobUse {
 };
 
 // Ranks nodes first by affinity and spread score, then by the fewest
-// allocations of the group, then by the lowest load. With binpack, the highest
-// load replaces the last two criteria. Without affinities, spreads or binpack,
-// the placer visits nodes in order of load and stops as early as it can.
+// allocations of the group (see `Crowding`), then by the lowest load. With
+// binpack, only allocations in zones count, and the highest load is best.
+// Without affinities, spreads or binpack, the placer visits nodes in order of
+// load and stops as early as it can.
 class Placer {
  public:
   struct Choice {
@@ -101,10 +102,16 @@ class Placer {
   // and the node's rank.
   using Candidate = std::pair<int, HostRank>;
   using Candidates = std::set<Candidate>;
+  // Whether a node's zone has an allocation of the group, and then their number
+  // on the node and in the zone. The lowest value is best, so each zone gets
+  // one allocation first, but a small zone does not pile them up on few nodes.
+  // A node without a zone is a zone of its own.
+  using Crowding = std::tuple<bool, int, int>;
   struct Pick {
     Candidates* among = nullptr;
     Candidates::iterator candidate = {};
     int64_t score = 0;
+    Crowding crowding = {};
     Choice choice = {};
   };
   // The cost of a preemption: the highest priority among the victims, the
@@ -119,10 +126,6 @@ class Placer {
   // used.
   Occupancy* Distinct();
   Candidate CandidateOf(const HostIndex& host);
-  // `Leave` removes an allocation from the preference counts, and `Return` adds
-  // it back. `Leave` returns false if it changed nothing.
-  bool Leave(const Allocation& allocation);
-  void Return(const Allocation& allocation);
 
   // Forgets the nodes seen so far, because volumes now allow other ones.
   void RestartSearch();
@@ -153,6 +156,16 @@ class Placer {
                                    const std::vector<uint32_t>& taken);
   void Take(Choice& choice);
   Choice Take(Pick pick);
+
+  // Defined in placer_counts.cc.
+  // `Leave` removes an allocation from the counts of preferences and zones, and
+  // `Return` adds it back. `Leave` returns false if it changed nothing.
+  bool Leave(const Allocation& allocation);
+  void Return(const Allocation& allocation);
+  void Count(const Host& host, int change);
+  // Returns the number of the group's live allocations in each zone.
+  ValueCounts& OfZones() const;
+  Crowding CrowdingOf(absl::string_view zone, int on_node) const;
 
   // Defined in placer_inherited.cc.
   std::optional<Choice> TryInherited(const Hints& hints);
@@ -193,6 +206,7 @@ class Placer {
   // The serial numbers of the allocations passed to `Leave`.
   std::set<uint64_t> left_;
   std::optional<Occupancy> of_group_, distinct_;
+  mutable std::optional<ValueCounts> of_zones_;  // Computed on first use.
   std::optional<Round::Walk> walk_;
   std::map<Preferences::Profile, Candidates> candidates_;
   // Full nodes that have not been considered for preemption yet.

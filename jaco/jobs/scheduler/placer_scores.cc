@@ -1,7 +1,7 @@
 // Records why the placer chose a node. Nothing here affects the choice.
 
 #include <algorithm>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "jaco/jobs/scheduler/placer.h"
@@ -15,14 +15,14 @@ constexpr size_t kRunnersUpMax = 2;
 }  // namespace
 
 std::vector<const HostIndex*> Placer::RunnersUp(const HostIndex& chosen) const {
-  std::vector<std::pair<int64_t, Candidate>> ranked;
+  std::vector<std::tuple<int64_t, Crowding, Candidate>> ranked;
   for (const auto& [profile, among] : candidates_) {
     if (!preferences_.Forbids(profile).empty()) continue;
     const int64_t score = preferences_.Score(profile);
     size_t seen = 0;
     for (const Candidate& one : among) {
       if (one.second.index == &chosen) continue;
-      ranked.emplace_back(-score, one);
+      ranked.emplace_back(-score, CrowdingOf(profile.zone, one.first), one);
       if (++seen == kRunnersUpMax) break;
     }
   }
@@ -31,7 +31,7 @@ std::vector<const HostIndex*> Placer::RunnersUp(const HostIndex& chosen) const {
   std::partial_sort(ranked.begin(), end, ranked.end());
   std::vector<const HostIndex*> hosts;
   for (auto it = ranked.begin(); it != end; ++it)
-    hosts.push_back(it->second.second.index);
+    hosts.push_back(std::get<Candidate>(*it).second.index);
   return hosts;
 }
 

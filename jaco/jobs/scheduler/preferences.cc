@@ -8,6 +8,7 @@
 #include "jaco/jobs/model/devices.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/zone.h"
 
 namespace jaco::jobs {
 namespace {
@@ -78,6 +79,7 @@ void Preferences::AddRule(Rule rule, const JobTables& tables, bool of_all) {
 
 Preferences::Profile Preferences::ProfileOf(const Host& host) const {
   Profile profile;
+  profile.zone = ZoneOf(&host);
   int64_t weights = 0;
   for (const Affinity* affinity : affinities_) {
     weights += std::abs(affinity->weight());

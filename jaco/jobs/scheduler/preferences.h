@@ -39,10 +39,12 @@ class Preferences {
     int64_t affinity = 0;
     // One value for each rule.
     std::vector<std::optional<absl::string_view>> values;
+    // The zone does not affect the score, but breaks ties between nodes.
+    absl::string_view zone;
 
     bool operator<(const Profile& other) const {
-      return std::tie(affinity, values) <
-             std::tie(other.affinity, other.values);
+      return std::tie(affinity, values, zone) <
+             std::tie(other.affinity, other.values, other.zone);
     }
   };
 

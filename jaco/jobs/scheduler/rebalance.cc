@@ -5,6 +5,7 @@
 
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/zone.h"
 #include "jaco/jobs/scheduler/placer.h"
 
 namespace jaco::jobs {
@@ -29,14 +30,15 @@ std::vector<std::pair<GroupIndex::Entry, Placer::Choice>> Placer::Rebalance(
   while (!preferences_.empty() && LookAtNextHost()) {
   }
   // The live allocations, worst placed first: by lowest node score, then most
-  // allocations of the group on the node, then highest load. The last element
-  // is the index in `live`.
-  std::set<std::tuple<int64_t, int, int64_t, size_t>> worst_first;
+  // allocations of the group on the node and in its zone, then highest load.
+  // The last element is the index in `live`.
+  std::set<std::tuple<int64_t, int, int, int64_t, size_t>> worst_first;
   for (size_t i = 0; i < live.size(); ++i) {
     const HostIndex& host = *live[i].host;
+    const auto [shares_zone, on_node, in_zone] =
+        CrowdingOf(ZoneOf(host.host), CountOn(OfGroup(), host));
     worst_first.emplace(preferences_.Score(preferences_.ProfileOf(*host.host)),
-                        -CountOn(OfGroup(), host), -round_.RankOf(host).load,
-                        i);
+                        -on_node, -in_zone, -round_.RankOf(host).load, i);
   }
   std::vector<std::pair<GroupIndex::Entry, Choice>> moves;
   // The create_index of each node that yielded no move.
@@ -71,8 +73,11 @@ std::optional<Placer::Choice> Placer::TryMove(const GroupIndex::Entry& entry) {
   bool better = pick.has_value() && pick->score > score;
   if (pick.has_value() && pick->score == score && !packs_) {
     const HostIndex& target = *pick->choice.host;
-    const int surplus = CountOn(OfGroup(), source) - CountOn(OfGroup(), target);
-    better = surplus > 1 || (surplus == 1 && Relieves(source, target));
+    const Crowding here =
+        CrowdingOf(ZoneOf(source.host), CountOn(OfGroup(), source) - 1);
+    const Crowding there =
+        CrowdingOf(ZoneOf(target.host), CountOn(OfGroup(), target));
+    better = there < here || (there == here && Relieves(source, target));
   }
   if (!better) {
     if (left) Return(*entry.allocation);

@@ -1,6 +1,7 @@
 #include "jaco/jobs/scheduler/volume_moves.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/zone.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/replicas.h"
@@ -225,10 +227,12 @@ bool HasPreBackupAction(const JobTables& tables, const Volume& volume) {
 
 absl::StatusOr<std::string> ChooseCopyHost(
     const JobTables& tables, const std::vector<const Volume*>& volumes,
-    const std::string& host_id) {
+    const std::string& host_id, const std::string& apart_from) {
   constexpr int kReasonsMax = 3;
   const std::vector<VolumeUse> uses = UsesOfVolumes(tables, volumes);
-  std::string text, last_resort;
+  const absl::string_view avoided_zone = ZoneOf(tables.FindHost(apart_from));
+  std::string text;
+  std::map<int, std::string> by_drawback;  // The least loaded node for each.
   int reasons = 0;
   for (const HostRank& rank : tables.index().by_load) {
     const Host& host = *rank.index->host;
@@ -243,10 +247,12 @@ absl::StatusOr<std::string> ChooseCopyHost(
     }
     if (why.empty()) {
       // The standby would swap places, which keeps a drained node in use.
-      if (!HostHasRepository(tables, host) &&
-          host.id() != volumes.front()->standby().host_id())
-        return host.id();
-      if (last_resort.empty()) last_resort = host.id();
+      const bool is_shared = HostHasRepository(tables, host) ||
+                             host.id() == volumes.front()->standby().host_id();
+      const bool is_near =
+          !avoided_zone.empty() && ZoneOf(&host) == avoided_zone;
+      if (!is_shared && !is_near) return host.id();
+      by_drawback.try_emplace(2 * int{is_near} + int{is_shared}, host.id());
       continue;
     }
     // The volume's own node is no candidate unless the operator names it.
@@ -256,7 +262,7 @@ absl::StatusOr<std::string> ChooseCopyHost(
     if (++reasons <= kReasonsMax)
       absl::StrAppend(&text, "; ", host.facts().name(), " ", why);
   }
-  if (!last_resort.empty()) return last_resort;
+  if (!by_drawback.empty()) return by_drawback.begin()->second;
   if (text.empty() && !host_id.empty())
     text = absl::StrCat("; ", HostNameOf(tables, host_id),
                         " is down or ineligible");
@@ -280,7 +286,8 @@ absl::StatusOr<VolumeStart> PlanMove(const JobTables& tables,
                      JobLabel(use.job->id()), ".", use.group->name(), " uses ",
                      data));
   }
-  const auto host = ChooseCopyHost(tables, volumes, host_id);
+  const auto host =
+      ChooseCopyHost(tables, volumes, host_id, volume.standby().host_id());
   if (!host.ok()) return host.status();
   VolumeStart start;
   start.set_kind(COPY_KIND_MOVE);

@@ -24,10 +24,11 @@ bool HasPreBackupAction(const JobTables& tables, const Volume& volume);
 // run the groups that use them. The volumes must share a namespace, and need
 // not be rows. If `host_id` is set, only that node is considered. Fails with
 // conflict and the reasons. Nodes that store a repository come last, so that
-// the data and its backups do not share a disk.
+// the data and its backups do not share a disk. Nodes in the zone of the node
+// `apart_from` come after those.
 absl::StatusOr<std::string> ChooseCopyHost(
     const JobTables& tables, const std::vector<const Volume*>& volumes,
-    const std::string& host_id);
+    const std::string& host_id, const std::string& apart_from = "");
 
 // Returns the node for imported data: that of the volume or of its groups'
 // other data, or else one that can run those groups. `job`, if not null, is a

@@ -12,6 +12,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/model/zone.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 
 namespace jaco::server {
@@ -228,6 +229,19 @@ class VolumeAssessor {
     Add(std::move(problem));
   }
 
+  void NoteStandbyInSameZone(const jobs::Volume& volume) {
+    const absl::string_view zone =
+        jobs::ZoneOf(tables_.FindHost(volume.host_id()));
+    if (zone.empty() ||
+        zone != jobs::ZoneOf(tables_.FindHost(volume.standby().host_id())))
+      return;
+    Problem problem =
+        About(volume, "volume_standby", "standby --node NODE",
+              absl::StrCat("shares zone ", zone, " with its standby copy"));
+    problem.severity = Level::kNote;
+    Add(std::move(problem));
+  }
+
   void AssessCurrent(const jobs::Volume& volume) {
     WarnIfCopiedInParts(volume);
     // A job reports the volumes that it uses.
@@ -256,6 +270,7 @@ class VolumeAssessor {
           RefreshesOf(volume, jobs::NewestStandbyOf(tables_, volume));
       Judge(refreshes, About(volume, "volume_standby", "status"));
       count(refreshes.success_ms, refreshes.interval_ns);
+      NoteStandbyInSameZone(volume);
     }
     if (newest_ms != 0 &&
         result_.copied.size() < jobs::HealthSummary::kOfOneKindMax)

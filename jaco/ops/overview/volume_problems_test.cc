@@ -85,6 +85,21 @@ class VolumeSafetyTest : public ::testing::Test, public jobs::testing::JobRig {
   std::string id_;
 };
 
+TEST_F(VolumeSafetyTest, NotesAStandbyInTheSameZone) {
+  const auto move_to = [this](int number, const char* zone) {
+    jobs::Host host = *tables.FindHost(HostId(number));
+    jobs::SetValue("jaco.zone", zone,
+                   host.mutable_facts()->mutable_attributes());
+    tables.Put(host);
+  };
+  PutStandby();
+  move_to(1, "a");
+  move_to(2, "b");
+  EXPECT_EQ(Codes(), "");
+  move_to(2, "a");
+  EXPECT_EQ(Codes(), "note volume_standby;");
+}
+
 TEST_F(VolumeSafetyTest, NotesVolumesInsideTheDataDirectory) {
   const auto mark = [this](const std::string& host_id) {
     jobs::Host host = *tables.FindHost(host_id);

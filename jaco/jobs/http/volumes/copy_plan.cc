@@ -289,9 +289,10 @@ absl::Status CopyPlanner::Standby() {
   }
   StandbyPolicy& policy = *change.mutable_standby() = (*volume)->standby();
   auto host = ChooseCopyHost(tables_, volumes,
-                             host_id_.empty() ? policy.host_id() : host_id_);
+                             host_id_.empty() ? policy.host_id() : host_id_,
+                             (*volume)->host_id());
   if (!host.ok() && host_id_.empty())
-    host = ChooseCopyHost(tables_, volumes, "");
+    host = ChooseCopyHost(tables_, volumes, "", (*volume)->host_id());
   if (!host.ok()) return host.status();
   host_id_ = *host;
   policy.set_host_id(host_id_);
