@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "jaco/auth/role/role_service.h"
@@ -63,11 +64,17 @@ bool EtcdMemberService::IsConfigurationCommitted() const {
 
 bool EtcdMemberService::HasAllVoters() const {
   const raft::Configuration& configuration = node_->raft()->configuration();
-  const auto members = static_cast<size_t>(std::ranges::count_if(
-      configuration.Members(),
-      [this](raft::NodeId id) { return IsFullMember(id.value()); }));
+  std::vector<PolicyMember> members;
+  for (const raft::NodeId id : configuration.Members()) {
+    if (!IsFullMember(id.value())) continue;
+    PolicyMember& member = members.emplace_back(PolicyMember{.id = id});
+    if (const fsm::Node* const node = FindNode(id.value())) {
+      member.zone = node->zone();
+      member.non_voter = node->non_voter();
+    }
+  }
   return IsConfigurationCommitted() &&
-         configuration.voters.size() >= VotersFor(members);
+         configuration.voters.size() >= VotersWhenHealthy(std::move(members));
 }
 
 void EtcdMemberService::Await(Instant deadline,
@@ -198,7 +205,8 @@ void EtcdMemberService::MoveLeader(uint64_t target, Done done) {
           done(EtcdErrorOf(moved.status()));
         });
   }
-  if (FindNode(target) == nullptr || !IsFullMember(target)) {
+  const fsm::Node* const row = FindNode(target);
+  if (row == nullptr || row->non_voter() || !IsFullMember(target)) {
     return done(etcd::MakeError(etcd::Error::kBadLeaderTransferee));
   }
   // The target gets a vote only after it has acknowledged this audit entry,

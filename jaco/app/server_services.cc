@@ -22,6 +22,7 @@
 #include "jaco/cluster/membership/autopilot.h"
 #include "jaco/cluster/membership/join_service.h"
 #include "jaco/cluster/membership/leave_service.h"
+#include "jaco/cluster/membership/own_zone.h"
 #include "jaco/cluster/membership/peer_monitor.h"
 #include "jaco/cluster/membership/removal_guard.h"
 #include "jaco/cluster/operator_service.h"
@@ -108,7 +109,8 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
 
   auto& certificates = services->Add<Certificates>(node);
   auto& cluster = services->Add<ClusterService>(node, &certificates);
-  auto& joins = services->Add<JoinService>(node, &certificates);
+  auto& zone = services->Add<OwnZone>(node);
+  auto& joins = services->Add<JoinService>(node, &certificates, &zone);
   auto& leaves = services->Add<LeaveService>(node);
   auto& autopilot = services->Add<Autopilot>(
       node, KeyStoreProbe, RemovalGuard(node, [keys] {
@@ -116,7 +118,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
       }));
   auto& bootstrap =
       services->Add<BootstrapService>(node, &cluster, &joins, &certificates);
-  services->Add<Announcer>(node, &certificates);
+  services->Add<Announcer>(node, &certificates, &zone);
   services->Add<PeerRediscovery>(node);
   auto& peers = services->Add<PeerMonitor>(node, &autopilot);
   auto& operators = services->Add<OperatorService>(node, &leaves, &autopilot,
@@ -129,7 +131,8 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& users = services->Add<UserService>(
       node, std::bind_front(&JoinService::IssueToken, &joins));
   auto& actions = services->Add<BootstrapActions>(
-      node, BootstrapDoors{&cluster, &joins, &backups, &bootstrap, &users});
+      node,
+      BootstrapDoors{&cluster, &joins, &backups, &bootstrap, &users, &zone});
   auto& endpoint = services->Add<ClusterEndpoint>(ClusterEndpoint::Dependencies{
       node, &cluster, &bootstrap, &joins, &certificates, &peers,
       std::bind_front(&BootstrapActions::UnderWay, &actions)});
@@ -140,7 +143,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   services->Add<regions::RegionMonitor>(node, &region_calls, &operators);
   services->Add<OverviewService>(OverviewSources{
       node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor,
-      &services->Get<jobs::Jobs>(), &services->Get<DaemonStatus>()});
+      &services->Get<jobs::Jobs>(), &services->Get<DaemonStatus>(), &zone});
   services->Add<ServerGate>(node, &tokens, &bootstrap, &actions, &region_calls);
   services->Add<jobs::ExecService>(node, &services->Get<jobs::Jobs>(),
                                    &services->Get<AccessAudit>());

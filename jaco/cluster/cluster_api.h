@@ -17,6 +17,9 @@ namespace jaco::server {
 
 struct InitRequest {
   std::string cluster_name;  // if empty, the cluster id is used
+  // Only the bootstrap API sets these. See fsm::Node and fsm::Cluster.
+  std::string zone = {};
+  bool rack_aware = false;
 };
 struct InitResponse {
   std::string cluster_id;
@@ -38,6 +41,8 @@ struct NodeStatus {
   // there is no leader. nullopt if the node responds or its state is not known
   // yet.
   std::optional<absl::Duration> down_for = std::nullopt;
+  std::string zone = {};   // empty if the node has none
+  bool non_voter = false;  // the node is an explicit nonvoter
 };
 struct StatusResponse {
   bool initialized = false;
@@ -75,6 +80,7 @@ struct StatusResponse {
   std::string leaderless = {};
   // One message for each node that has a running clone.
   std::vector<std::string> conflicts = {};
+  bool rack_aware = false;  // See fsm::Cluster.
 };
 
 // Must be used on the event loop thread.

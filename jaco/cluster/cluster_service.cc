@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "jaco/base/error.h"
 #include "jaco/base/hash.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/server/crypto/token.h"
@@ -23,6 +24,12 @@ absl::Status Validate(const InitRequest& request, const Node& node) {
     status = fsm::ValidateName("node name", node.options().node_name);
   }
   if (status.ok()) status = fsm::ValidateAddress(node.address());
+  if (status.ok() && node.options().non_voter) {
+    return MakeError(ErrorCode::kConfigMismatch,
+                     "this server has non_voting_server set, but the first "
+                     "server of a cluster must vote; create the cluster on "
+                     "another server and join it");
+  }
   return status;
 }
 
@@ -81,6 +88,8 @@ void ClusterService::Found(InitRequest request, std::optional<fsm::User> user,
   founding.time_unix_ms = absl::ToUnixMillis(node_->env().clock->WallNow());
   founding.members = std::move(others);
   founding.members.insert(founding.members.begin(), Ourselves(self));
+  founding.members[0].zone = std::move(request.zone);
+  founding.rack_aware = request.rack_aware;
   std::optional<Secrets> secrets;
   if (node_->env().pki != nullptr) {
     auto created = certificates_->Create(response.cluster_id, self);
@@ -158,6 +167,7 @@ StatusResponse ClusterService::Status() const {
   if (const auto& cluster = known.cluster()) {
     response.cluster_id = cluster->id();
     response.cluster_name = cluster->name();
+    response.rack_aware = cluster->rack_aware();
     response.created_at = absl::FromUnixMillis(cluster->created_at_unix_ms());
   }
   for (const auto& [id, node] : known.nodes()) {
@@ -168,7 +178,9 @@ StatusResponse ClusterService::Status() const {
                               .version = node.version(),
                               .feature_level = node.feature_level(),
                               .id = id,
-                              .create_index = node.create_index()});
+                              .create_index = node.create_index(),
+                              .zone = node.zone(),
+                              .non_voter = node.non_voter()});
   }
   std::sort(response.nodes.begin(), response.nodes.end(),
             [](const NodeStatus& a, const NodeStatus& b) {

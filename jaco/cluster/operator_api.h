@@ -72,6 +72,8 @@ struct ServerHealth {
   uint64_t last_index = 0;
   absl::Time stable_since;
   std::string conflict = {};  // empty, or which two servers run as this one
+  std::string zone = {};
+  bool non_voter = false;  // an explicit nonvoter
 };
 struct AutopilotHealth {
   bool healthy = false;            // every server is
@@ -88,6 +90,8 @@ struct AgentNode {
   std::string status;  // "READY", ..., "LEAVING"
   std::string version;
   bool down = false;  // as in NodeStatus::down_for
+  std::string zone = {};
+  bool non_voter = false;  // an explicit nonvoter
 };
 struct AgentInfo {
   bool member = false;  // else only the names below are known

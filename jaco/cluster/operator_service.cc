@@ -159,7 +159,9 @@ AgentNode OperatorService::NodeInfo(uint64_t id, const fsm::Node& node) const {
           .address = node.address(),
           .status = ShownStatus(node),
           .version = node.version(),
-          .down = peer_monitor_->DownFor(raft::NodeId(id)).has_value()};
+          .down = peer_monitor_->DownFor(raft::NodeId(id)).has_value(),
+          .zone = node.zone(),
+          .non_voter = node.non_voter()};
 }
 
 AgentInfo OperatorService::Agent() {
@@ -402,6 +404,8 @@ AutopilotHealth OperatorService::HealthOf(const std::string& bytes) const {
       to.name = node->second.name();
       to.address = node->second.address();
       to.version = node->second.version();
+      to.zone = node->second.zone();
+      to.non_voter = node->second.non_voter();
     }
     health.healthy = health.healthy && to.healthy;
     voters += to.voter ? 1 : 0;

@@ -352,6 +352,7 @@ absl::StatusOr<std::string> ClusterState::InitCluster(raft::LogIndex index) {
   cluster.set_created_at_unix_ms(command_.time_unix_ms());
   cluster.set_create_index(index.value());
   *cluster.mutable_authorities() = init.authorities();
+  cluster.set_rack_aware(init.rack_aware());
   tables_.PutCluster(std::move(cluster));
   RaiseFeatureLevel();
   Audit(index, AUDIT_TYPE_NODE_JOIN, "cluster_id", init.cluster_id());

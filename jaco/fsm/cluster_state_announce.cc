@@ -43,6 +43,10 @@ absl::StatusOr<std::string> ClusterState::AnnounceNode(raft::LogIndex index) {
   if (status.ok()) status = ValidateVersion(announce.version());
   const bool keeps_urls = Has(Feature::kEtcdUrls);
   if (status.ok() && keeps_urls) status = ValidateUrls(announce);
+  const bool keeps_zone = Has(Feature::kZones);
+  if (status.ok() && keeps_zone && !announce.zone().empty()) {
+    status = ValidateName("zone", announce.zone());
+  }
   if (status.ok()) {
     status = CheckLevel(known->name(), announce.feature_level());
   }
@@ -58,6 +62,10 @@ absl::StatusOr<std::string> ClusterState::AnnounceNode(raft::LogIndex index) {
     if (!node.peer_urls_assigned()) {
       *node.mutable_peer_urls() = announce.peer_urls();
     }
+  }
+  if (keeps_zone) {
+    node.set_zone(announce.zone());
+    node.set_non_voter(announce.non_voter());
   }
   // Also when it says the same again: that is news to a new leader.
   node.set_announce_index(index.value());

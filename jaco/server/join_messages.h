@@ -32,6 +32,9 @@ struct AdmitRequest {
   std::string certificate_request;  // PEM
   std::string version;              // the joining server's build version
   uint32_t feature_level = 0;
+  // See fsm::Node. Members of releases without zones refuse these fields.
+  std::string zone = {};
+  bool non_voter = false;
 };
 struct AdmitResponse {
   std::string cluster_id;

@@ -60,6 +60,9 @@ struct BootstrapOptions {
   BootstrapPeer* peer = nullptr;
   // Whether clients on other hosts may start an action of BootstrapApi.
   bool remote = false;
+  // The rack ID that BootstrapApi has stored. It is this server's zone unless
+  // NodeOptions::zone is set.
+  std::string rack_id;
   // Set if there is no secret bootstrap key. Other servers then take part only
   // if they are in `retry_join` or were added through etcd's API.
   bool listed_only = false;

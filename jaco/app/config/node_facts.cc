@@ -19,6 +19,7 @@
 #include "jaco/base/version.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/zone.h"
 #include "jaco/net/api/host_names.h"
 #include "jaco/server/node/advertise_address.h"
 
@@ -253,6 +254,7 @@ Machine Remeasured(const Machine& known, Machine measured) {
   measured.mesh_key = known.mesh_key;
   measured.devices = known.devices;
   measured.device_errors = known.device_errors;
+  measured.rack_id = known.rack_id;
   return measured;
 }
 
@@ -278,6 +280,11 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
   AddAttributes(machine, &facts);
   AddFeatures(agent, machine, &facts);
   AddMesh(agent, machine, &facts);
+  SetAttribute(jobs::kZoneAttribute,
+               absl::AsciiStrToLower(config.redundancy_zone.empty()
+                                         ? machine.rack_id
+                                         : config.redundancy_zone),
+               &facts);
   const std::string volume_dir = VolumeDirectoryOf(config);
   SetAttribute("unique.storage.volume_dir", volume_dir, &facts);
   if (volume_dir.starts_with(

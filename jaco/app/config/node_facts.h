@@ -38,6 +38,9 @@ struct Machine {
   // MeasureMachine does not look for devices either.
   jobs::DeviceGroups devices;
   std::vector<std::string> device_errors;
+  // The zone that a server on this host got through the bootstrap API.
+  // MeasureMachine does not set it.
+  std::string rack_id = {};
 };
 
 // Returns the node attributes and capacity that the agent reports to the

@@ -330,6 +330,7 @@ std::string AgentSettingsText(const Config& config) {
       {"agent_dir", agent.directory},
       {"datacenter", agent.datacenter},
       {"node_class", agent.node_class},
+      {"redundancy_zone", config.redundancy_zone},
       {"agent_raw_exec", agent.raw_exec ? "true" : "false"},
       {"agent_exec", agent.exec ? "true" : "false"},
       {"agent_cpu_hard_limit", agent.cpu_hard_limit ? "true" : "false"},

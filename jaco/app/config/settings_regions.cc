@@ -36,8 +36,8 @@ constexpr Setting kRegionSettings[] = {
              "and node pools are copied. Needs `region`"},
     {.key = "redundancy_zone",
      .parse = SetPlaceName<&Config::redundancy_zone>,
-     .help = "The rack or other failure domain of this host. Voters are spread "
-             "over zones"},
+     .help = "The rack or other failure domain of this host. Voters, replicas "
+             "and standby copies are spread over zones"},
     {.key = "non_voting_server",
      .parse = SetNonVotingServer,
      .fallback = "`false`",

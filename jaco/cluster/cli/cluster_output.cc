@@ -39,6 +39,15 @@ std::string DownFor(absl::Duration time) {
   return absl::StrCat("down for ", seconds / (24 * 3600), " days");
 }
 
+// Returns the node's zone and whether it may not vote, each after `separator`.
+std::string ZoneAndRole(const server::NodeStatus& node,
+                        absl::string_view separator) {
+  std::string text;
+  if (!node.zone.empty()) absl::StrAppend(&text, separator, "zone ", node.zone);
+  if (node.non_voter) absl::StrAppend(&text, separator, "non-voting server");
+  return text;
+}
+
 std::string AsOf(const server::StatusResponse& response) {
   if (response.as_of_index == 0) return "";
   return absl::StrCat(", as of index ", response.as_of_index,
@@ -144,7 +153,7 @@ std::string FormatStatus(const server::StatusResponse& response) {
                   ":\n");
   for (const server::NodeStatus& node : response.nodes) {
     absl::StrAppend(&out, "  - ", node.hostname, " @ ", node.address, " [",
-                    node.status, ", ", node.suffrage,
+                    node.status, ", ", node.suffrage, ZoneAndRole(node, ", "),
                     node.down_for ? ", " + DownFor(*node.down_for) : "", "]\n");
   }
   return out;
@@ -166,7 +175,8 @@ std::string FormatNodes(const server::StatusResponse& response) {
                     node.status, "\t",
                     node.version.empty() ? "-" : node.version, "\t",
                     node.feature_level, "\t",
-                    node.down_for ? DownFor(*node.down_for) : "up", "\n");
+                    node.down_for ? DownFor(*node.down_for) : "up",
+                    ZoneAndRole(node, "\t"), "\n");
   }
   return out;
 }

@@ -115,7 +115,7 @@ HelloRequest BootstrapService::Request(HelloRequest::Ask ask) const {
   request.set_member(described.member());
   request.set_ask(ask);
   // As in etcd, a server that has data or only joins ignores its token.
-  if (options().expect > 0 && !described.member() &&
+  if (expect() > 0 && !described.member() &&
       described.restored_from().empty()) {
     request.set_initial_cluster_token(options().initial_cluster_token);
   }
@@ -203,18 +203,18 @@ size_t BootstrapService::needed() const {
   const bool has_waited =
       majority_since_.has_value() &&
       node_->env().clock->Now() - *majority_since_ >= kWaitForAll;
-  const size_t expected = options().expect;
+  const size_t expected = expect();
   return std::max(has_waited ? expected / 2 + 1 : expected,
                   contacts_.known() / 2 + 1);
 }
 
 std::string BootstrapService::Waiting(size_t here) const {
   const std::string failure = contacts_.LastFailure();
-  std::string what = options().expect == 0
+  std::string what = expect() == 0
                          ? "waiting for a cluster to join"
                          : absl::StrCat("waiting for servers, ", here, " of ",
                                         needed(), " are here");
-  if (here >= options().expect && options().expect > 0) {
+  if (here >= expect() && expect() > 0) {
     absl::StrAppend(&what, ": ", contacts_.known(),
                     " are known, and a majority of them must agree");
   }
@@ -247,12 +247,12 @@ void BootstrapService::DecideWhoFounds(std::optional<Instant> complete_since) {
     return Rest();
   }
   if (options().listed_only && !contacts_.HasRefusal() &&
-      (fresh.size() + 1) * 2 > options().expect) {
+      (fresh.size() + 1) * 2 > expect()) {
     majority_since_ = majority_since_.value_or(node_->env().clock->Now());
   } else {
     majority_since_.reset();
   }
-  if (options().expect == 0 || fresh.size() + 1 < needed()) {
+  if (expect() == 0 || fresh.size() + 1 < needed()) {
     Report(Waiting(fresh.size() + 1));
     return Rest();
   }

@@ -36,7 +36,7 @@ bool BootstrapService::Active() const {
 }
 
 void BootstrapService::Start() {
-  if (options().expect == 0 && options().peer == nullptr) return;
+  if (expect() == 0 && options().peer == nullptr) return;
   unknown_ = MakeError(ErrorCode::kNoLeader, "this server is starting");
   prng_ = Prng(NewNodeId(*node_->env().entropy));
   auto loaded =
@@ -88,8 +88,8 @@ void BootstrapService::OnLoaded(
 }
 
 BootstrapContacts::Self BootstrapService::Ourselves(uint64_t id) const {
-  return {id, node_->options().node_name, node_->api_address(),
-          options().expect, node_->address()};
+  return {id, node_->options().node_name, node_->api_address(), expect(),
+          node_->address()};
 }
 
 void BootstrapService::Store(Done done) {
@@ -195,7 +195,7 @@ HelloResponse BootstrapService::Describe() const {
                                          : record_.server_id());
   response.set_node_name(node_->name());
   response.set_address(node_->api_address());
-  response.set_expect(options().expect);
+  response.set_expect(expect());
   response.set_restored_from(cluster_->RestoredFrom());
   if (raft != nullptr) {
     response.set_peer_address(node_->address());
@@ -287,11 +287,11 @@ void BootstrapService::GiveJoinToken(const Caller& caller,
 
 // Who knows of a cluster lets nobody found another one.
 absl::Status BootstrapService::CheckMayVote(const HelloRequest& request) const {
-  if (request.expect() != options().expect) {
+  if (request.expect() != expect()) {
     return MakeError(
         ErrorCode::kConfigMismatch,
         absl::StrCat(node_->options().node_name, " has bootstrap_expect ",
-                     options().expect, ", ", request.node_name(), " has ",
+                     expect(), ", ", request.node_name(), " has ",
                      request.expect()));
   }
   if (joining_ || !record_.join_token().empty() || contacts_.KnowsAMember()) {

@@ -78,6 +78,11 @@ class BootstrapService final : public FormationApi {
   };
 
   const BootstrapOptions& options() const { return node_->options().bootstrap; }
+  // Returns bootstrap_expect. An explicit nonvoter only joins, and does not
+  // count toward the number that the other servers expect.
+  uint32_t expect() const {
+    return node_->options().non_voter ? 0 : options().expect;
+  }
   // Whether this server looks for a cluster.
   bool Active() const;
   BootstrapContacts::Self Ourselves(uint64_t id) const;

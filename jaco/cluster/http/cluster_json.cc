@@ -25,7 +25,7 @@ namespace json = boost::json;
 json::value NodeValue(const server::NodeStatus& node) {
   json::value down_for;  // null
   if (node.down_for) down_for = absl::ToInt64Seconds(*node.down_for);
-  return json::object{
+  json::object value{
       {"hostname", Text(node.hostname)},
       {"address", Text(node.address)},
       {"status", Text(absl::AsciiStrToLower(node.status))},
@@ -35,6 +35,9 @@ json::value NodeValue(const server::NodeStatus& node) {
       {"version", Text(node.version)},
       {"feature_level", node.feature_level},
       {"down_for_seconds", std::move(down_for)}};
+  if (!node.zone.empty()) value["zone"] = Text(node.zone);
+  if (node.non_voter) value["non_voting_server"] = true;
+  return value;
 }
 
 server::NodeStatus ReadNode(ResponseReader& reader) {
@@ -48,6 +51,9 @@ server::NodeStatus ReadNode(ResponseReader& reader) {
   node.feature_level = static_cast<uint32_t>(reader.Number("feature_level"));
   const auto down_for = reader.MaybeNumber("down_for_seconds");
   if (down_for) node.down_for = absl::Seconds(*down_for);
+  node.zone = reader.MaybeString("zone");
+  node.non_voter =
+      reader.Has("non_voting_server") && reader.Bool("non_voting_server");
   return node;
 }
 
@@ -101,9 +107,9 @@ absl::StatusOr<server::AdmitRequest> DecodeAdmitRequest(
     absl::string_view body) {
   const auto object = ParseObject(body);
   if (!object.ok()) return object.status();
-  absl::Status status =
-      CheckKeys(*object, {"node_id", "node_name", "address",
-                          "certificate_request", "version", "feature_level"});
+  absl::Status status = CheckKeys(
+      *object, {"node_id", "node_name", "address", "certificate_request",
+                "version", "feature_level", "zone", "non_voter"});
   server::AdmitRequest request;
   // The id is a string, because some JSON parsers cannot read 64-bit integers.
   std::string id;
@@ -115,6 +121,8 @@ absl::StatusOr<server::AdmitRequest> DecodeAdmitRequest(
   uint64_t level = 0;
   status.Update(ReadString(*object, "version", &request.version));
   status.Update(ReadNumber(*object, "feature_level", &level));
+  status.Update(ReadString(*object, "zone", &request.zone));
+  status.Update(ReadBool(*object, "non_voter", &request.non_voter));
   request.feature_level =
       static_cast<uint32_t>(std::min<uint64_t>(level, UINT32_MAX));
   if (!status.ok()) return status;
@@ -155,13 +163,16 @@ std::string EncodeJoinRequest(const server::JoinRequest& request) {
 }
 
 std::string EncodeAdmitRequest(const server::AdmitRequest& request) {
-  return json::serialize(
-      json::object{{"node_id", absl::StrCat(request.node_id)},
-                   {"node_name", Text(request.node_name)},
-                   {"address", Text(request.address)},
-                   {"certificate_request", Text(request.certificate_request)},
-                   {"version", Text(request.version)},
-                   {"feature_level", request.feature_level}});
+  json::object object{
+      {"node_id", absl::StrCat(request.node_id)},
+      {"node_name", Text(request.node_name)},
+      {"address", Text(request.address)},
+      {"certificate_request", Text(request.certificate_request)},
+      {"version", Text(request.version)},
+      {"feature_level", request.feature_level}};
+  if (!request.zone.empty()) object["zone"] = Text(request.zone);
+  if (request.non_voter) object["non_voter"] = true;
+  return json::serialize(object);
 }
 
 std::string EncodeInitRequest(const server::InitRequest& request) {

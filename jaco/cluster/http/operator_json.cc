@@ -14,6 +14,7 @@
 #include "jaco/base/go_duration.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
+#include "jaco/cluster/http/zone_json.h"
 #include "jaco/net/api/json_fields.h"
 #include "jaco/net/api/nomad_members.h"
 
@@ -248,11 +249,11 @@ std::string EncodeAutopilotHealth(const server::AutopilotHealth& health) {
     servers.push_back(HealthValue(server));
   }
   return json::serialize(
-      json::object{{"FailureTolerance", health.failure_tolerance},
-                   {"Healthy", health.healthy},
-                   {"Leader", Id(health.leader)},
-                   {"Servers", std::move(servers)},
-                   {"Voters", std::move(voters)}});
+      WithZoneHealth(health, {{"FailureTolerance", health.failure_tolerance},
+                              {"Healthy", health.healthy},
+                              {"Leader", Id(health.leader)},
+                              {"Servers", std::move(servers)},
+                              {"Voters", std::move(voters)}}));
 }
 
 absl::StatusOr<server::AutopilotHealth> DecodeAutopilotHealth(
@@ -298,7 +299,7 @@ std::string EncodeStatusPeers(const server::AgentInfo& info) {
 std::string EncodeAgentMembers(const server::AgentInfo& info) {
   json::array members;
   for (const server::AgentNode& node : info.nodes) {
-    members.push_back(MemberValue(node));
+    members.push_back(WithZoneTags(node, MemberValue(node)));
   }
   return json::serialize(json::object{{"Members", std::move(members)},
                                       {"ServerDC", Text(kDatacenter)},
@@ -328,7 +329,7 @@ std::string EncodeAgentSelf(const server::AgentInfo& info,
            // Hints would add links to the output of Nomad's CLI.
            {"UI", json::object{{"Enabled", true}, {"ShowCLIHints", false}}},
            {"Version", json::object{{"Version", Text(kVersion)}}}}},
-      {"member", MemberValue(info.self)},
+      {"member", WithZoneTags(info.self, MemberValue(info.self))},
       {"stats", std::move(stats)}});
 }
 

@@ -103,6 +103,10 @@ fsm::NodeAnnounce Announcer::Present() const {
                                           urls.clients.end());
     present.mutable_peer_urls()->Assign(urls.peers.begin(), urls.peers.end());
   }
+  if (node_->state().Has(fsm::Feature::kZones)) {
+    present.set_zone(zone_->name());
+    present.set_non_voter(options.non_voter);
+  }
   return present;
 }
 
@@ -111,7 +115,8 @@ bool Announcer::IsKnown(const fsm::NodeAnnounce& present) const {
   return node.address() == present.address() &&
          node.version() == present.version() &&
          node.feature_level() == present.feature_level() &&
-         !IsLevelOverdue(node_->state()) &&
+         !IsLevelOverdue(node_->state()) && node.zone() == present.zone() &&
+         node.non_voter() == present.non_voter() &&
          node.authority_fingerprint() == present.authority_fingerprint() &&
          AreEqual(node.client_urls(), present.client_urls()) &&
          (node.peer_urls_assigned() ||

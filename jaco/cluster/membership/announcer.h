@@ -7,6 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/membership/own_zone.h"
 #include "jaco/server/node/node.h"
 #include "jaco/server/service.h"
 
@@ -22,9 +23,9 @@ class Announcer final : public Service {
   // Said in vain, it is said again at growing intervals, up to this.
   static constexpr Duration kRepeatMax = Seconds(60);
 
-  // Both outlive this.
-  Announcer(Node* node, Certificates* certificates)
-      : node_(node), certificates_(certificates) {}
+  // All arguments outlive this.
+  Announcer(Node* node, Certificates* certificates, const OwnZone* zone)
+      : node_(node), certificates_(certificates), zone_(zone) {}
 
   // Once the server runs.
   void Start() override;
@@ -43,6 +44,7 @@ class Announcer final : public Service {
 
   Node* const node_;
   Certificates* const certificates_;
+  const OwnZone* const zone_;
   bool announcing_ = false;
   raft::Term said_in_;
   Instant next_;

@@ -262,7 +262,11 @@ bool Autopilot::CleanUp() {
 void Autopilot::Steer() {
   const raft::Raft& raft = *node_->raft();
   const auto chosen = ChooseVoters(PolicyMembers(), raft.id());
-  if (chosen != raft.configuration().voters) Change(chosen, {});
+  if (chosen == raft.configuration().voters) {
+    if (RowOf(raft.id()).non_voter()) GiveUpVote();
+  } else if (!MustDelay(chosen)) {
+    Change(chosen, {});
+  }
 }
 
 std::vector<PolicyMember> Autopilot::PolicyMembers() const {
@@ -272,7 +276,9 @@ std::vector<PolicyMember> Autopilot::PolicyMembers() const {
     members.push_back({.id = member.id,
                        .name = member.name,
                        .voter = member.voter,
-                       .health = member.health});
+                       .health = member.health,
+                       .zone = RowOf(member.id).zone(),
+                       .non_voter = RowOf(member.id).non_voter()});
     // Who is to leave is not promoted meanwhile.
     if (IsLeaving(member.id) && members.back().health == Health::kEligible) {
       members.back().health = Health::kLive;

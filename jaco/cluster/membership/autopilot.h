@@ -95,6 +95,11 @@ class Autopilot final : public Service {
   bool IsLearner(const MemberHealth& member) const;
   bool PromoteVotingLearner();
   bool SwapInRequestedVoter();
+  // Defined in autopilot_zones.cc.
+  const fsm::Node& RowOf(raft::NodeId id) const;
+  bool UsesZonesOrNonvoters() const;
+  bool MustDelay(const std::vector<raft::NodeId>& chosen) const;
+  void GiveUpVote();
   std::vector<raft::NodeId> VotersWithout(raft::NodeId id) const;
   bool HasMoved(const fsm::Node& node) const;
   bool IsTaken(const fsm::Node& node) const;
@@ -139,6 +144,11 @@ class Autopilot final : public Service {
     raft::LogIndex last;
   };
   std::optional<VoterRequest> voter_request_;
+  // Until this time, a requested voter keeps its vote despite the zones.
+  Instant requested_until_;
+  // The next attempt of a leader that is an explicit nonvoter to step down.
+  Instant next_step_down_;
+  size_t step_downs_ = 0;
   bool changing_ = false;
   // This member has shown that it has the keys as of that entry.
   std::pair<raft::NodeId, raft::LogIndex> has_keys_;

@@ -46,7 +46,8 @@ bool Autopilot::TransferLeadership(bool untried_only) {
   const std::vector<MemberHealth>& members = Judge();
   const auto is_fit = [&](raft::NodeId id) {
     const auto member = std::ranges::find(members, id, &MemberHealth::id);
-    return member != members.end() && member->healthy && !IsLeaving(id);
+    return member != members.end() && member->healthy && !IsLeaving(id) &&
+           !RowOf(id).non_voter();
   };
   constexpr TransferReason kReason = TransferReason::kLeaving;
   Replica& replica = *node_->replica();
@@ -115,7 +116,8 @@ bool Autopilot::SwapInRequestedVoter() {
   const VoterRequest request = *voter_request_;
   const auto target = std::ranges::find(health_, request.id, &MemberHealth::id);
   if (target == health_.end() || target->voter || IsLearner(*target) ||
-      IsLeaving(request.id) || node_->env().clock->Now() >= request.deadline) {
+      IsLeaving(request.id) || RowOf(request.id).non_voter() ||
+      node_->env().clock->Now() >= request.deadline) {
     voter_request_.reset();
     return false;
   }
@@ -131,6 +133,7 @@ bool Autopilot::SwapInRequestedVoter() {
   std::vector<raft::NodeId> voters = raft.configuration().voters;
   std::ranges::replace(voters, donor == nullptr ? raft.id() : donor->id,
                        request.id);
+  requested_until_ = request.deadline;
   Change(voters, {});
   return true;
 }
@@ -213,6 +216,7 @@ bool Autopilot::Resign(bool give_up) {
   for (const MemberHealth& member : health_) {
     if (member.health != Health::kEligible || IsLeaving(member.id)) continue;
     if (member.match < told || IsLearner(member)) continue;
+    if (RowOf(member.id).non_voter()) continue;
     if (heir == nullptr || member.name < heir->name) heir = &member;
   }
   if (heir == nullptr) return false;

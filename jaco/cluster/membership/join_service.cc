@@ -12,6 +12,8 @@
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
 #include "jaco/cluster/membership/etcd_urls.h"
+#include "jaco/cluster/membership/zone_admission.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/net/api/source.h"
 #include "jaco/server/crypto/token.h"
@@ -163,9 +165,9 @@ void JoinService::Admit(const Caller& caller, AdmitRequest request,
         MakeError(ErrorCode::kPermissionDenied, "a join token is required"),
         std::move(reply));
   }
-  if (absl::Status fits = CheckPlace(caller, request); !fits.ok()) {
-    return node_->Refuse(std::move(fits), std::move(reply));
-  }
+  absl::Status fits = CheckPlace(caller, request);
+  fits.Update(CheckZoneAdmission(node_->state(), request));
+  if (!fits.ok()) return node_->Refuse(std::move(fits), std::move(reply));
   auto authority = certificates_->SigningAuthority();
   if (!authority.ok()) {
     return node_->Refuse(authority.status(), std::move(reply));
@@ -191,6 +193,10 @@ void JoinService::Admit(const Caller& caller, AdmitRequest request,
   join.mutable_node()->set_address(std::move(request.address));
   join.mutable_node()->set_version(std::move(request.version));
   join.mutable_node()->set_feature_level(request.feature_level);
+  if (node_->state().Has(fsm::Feature::kZones)) {
+    join.mutable_node()->set_zone(std::move(request.zone));
+    join.mutable_node()->set_non_voter(request.non_voter);
+  }
   join.mutable_node()->set_authority_fingerprint(
       env.pki->Fingerprint(authority->certificate).value_or(""));
   join.mutable_node()->set_certificate_fingerprint(
@@ -288,13 +294,30 @@ void JoinService::Ask(const std::string& peer, JoinToken token,
   auto joining = std::make_shared<Joining>(
       Joining{id, std::move(name), peer, std::move(token), std::move(made->key),
               "", std::move(reply)});
-  options.join_peer->Admit(
-      peer, joining->token.fingerprint, joining->token.secret,
-      {id.value(), joining->name,
-       respells_address_ ? RespelledAddress(node_->address())
-                         : node_->address(),
-       std::move(made->request), options.version, options.feature_level},
-      [this, joining](absl::StatusOr<AdmitResponse> admitted) {
+  SendRequest(joining,
+              {id.value(), joining->name,
+               respells_address_ ? RespelledAddress(node_->address())
+                                 : node_->address(),
+               std::move(made->request), options.version, options.feature_level,
+               zone_->name(), options.non_voter});
+}
+
+// A cluster of an older release admits this server without its zone, which is
+// announced after the upgrade. Such a cluster would let a nonvoter vote.
+void JoinService::SendRequest(const std::shared_ptr<Joining>& joining,
+                              const AdmitRequest& request) {
+  node_->options().join_peer->Admit(
+      joining->peer, joining->token.fingerprint, joining->token.secret, request,
+      [this, joining,
+       again = request](absl::StatusOr<AdmitResponse> admitted) mutable {
+        if (IsRefusalOfZoneFields(admitted.status())) {
+          if (again.non_voter) {
+            return joining->reply(NonvotersUnsupportedError());
+          }
+          if (!std::exchange(again.zone, "").empty()) {
+            return SendRequest(joining, again);
+          }
+        }
         OnAdmitted(joining, std::move(admitted));
       });
 }

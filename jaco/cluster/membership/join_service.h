@@ -17,6 +17,7 @@
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/cluster/membership/join_api.h"
+#include "jaco/cluster/membership/own_zone.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/server/api.h"
 #include "jaco/server/join_messages.h"
@@ -50,8 +51,8 @@ class JoinService final : public JoinApi {
  public:
   static constexpr absl::Duration kTokenLife = absl::Hours(24);
 
-  JoinService(Node* node, Certificates* certificates)
-      : node_(node), certificates_(certificates) {}
+  JoinService(Node* node, Certificates* certificates, const OwnZone* zone)
+      : node_(node), certificates_(certificates), zone_(zone) {}
 
   ~JoinService() override { node_->env().loop->Cancel(timer_); }
 
@@ -90,6 +91,8 @@ class JoinService final : public JoinApi {
   bool IsSelf(raft::NodeId id) const;
   // Has this server admitted with `token`, as the node that it makes it.
   void Ask(const std::string& peer, JoinToken token, Reply<JoinResponse> reply);
+  void SendRequest(const std::shared_ptr<Joining>& joining,
+                   const AdmitRequest& request);
   void OnAdmitted(std::shared_ptr<Joining> joining,
                   absl::StatusOr<AdmitResponse> admitted);
   absl::StatusOr<Secrets> Accept(const Joining& joining,
@@ -107,6 +110,7 @@ class JoinService final : public JoinApi {
 
   Node* const node_;
   Certificates* const certificates_;
+  const OwnZone* const zone_;
   bool joining_ = false;             // somebody else asked for it
   bool asking_ = false;              // by ourselves, once more
   absl::AnyInvocable<void()> next_;  // what came meanwhile

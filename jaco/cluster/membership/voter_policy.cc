@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "jaco/cluster/membership/zone_spread.h"
+
 namespace jaco::server {
 namespace {
 
@@ -18,13 +20,14 @@ bool IsLive(const PolicyMember& member) {
   return member.health <= Health::kLagging;
 }
 
+bool HasZone(const PolicyMember& member) { return !member.zone.empty(); }
+
 // One choice: `voters_` and `candidates_` are by name.
 class Choice {
  public:
   Choice(Members members, raft::NodeId leader) : leader_(leader) {
     std::sort(members.begin(), members.end(), Before);
     for (PolicyMember& member : members) {
-      if (member.leaving && member.id != leader_) continue;
       ++members_;
       if (member.voter) {
         voters_.push_back(std::move(member));
@@ -127,9 +130,24 @@ std::vector<raft::NodeId> ChooseVoters(Members members, raft::NodeId leader) {
   if (!std::binary_search(present.begin(), present.end(), leader)) {
     return present;
   }
+  std::erase_if(members, [leader](const PolicyMember& member) {
+    return (member.leaving || member.non_voter) && member.id != leader;
+  });
+  if (std::ranges::any_of(members, HasZone)) {
+    return SpreadVoters(std::move(members), leader, present.size())
+        .value_or(present);
+  }
   Choice choice(std::move(members), leader);
   choice.Make();
   return choice.HasLiveQuorum() ? choice.Ids() : present;
+}
+
+size_t VotersWhenHealthy(Members members) {
+  std::erase_if(members, [](const auto& member) { return member.non_voter; });
+  if (members.empty()) return 0;
+  for (PolicyMember& member : members) member.health = Health::kEligible;
+  members.front().voter = true;
+  return ChooseVoters(members, members.front().id).size();
 }
 
 }  // namespace jaco::server

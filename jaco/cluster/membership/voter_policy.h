@@ -9,6 +9,9 @@
 // demoted: dead ones first, then those that do not answer, then those that lack
 // entries, then the lexicographically last. Nothing else ever moves, so whoever
 // leads, and however often it asks, the answer to an answer is the same.
+//
+// Explicit nonvoters do not count as members. If a member has a zone,
+// zone_spread.h chooses the voters, and the table is only an upper limit.
 
 #ifndef JACO_CLUSTER_MEMBERSHIP_VOTER_POLICY_H_
 #define JACO_CLUSTER_MEMBERSHIP_VOTER_POLICY_H_
@@ -41,6 +44,9 @@ struct PolicyMember {
   // Is about to be removed: it does not count as a member, and does not vote.
   bool leaving = false;
   Health health = Health::kEligible;
+  std::string zone = {};
+  // An explicit nonvoter. The policy treats it like a member that is leaving.
+  bool non_voter = false;
 };
 
 // The voters that there should be, by id. `leader` is a voter, answers, and
@@ -49,6 +55,9 @@ struct PolicyMember {
 // the new set, or when `members` has no `leader`.
 std::vector<raft::NodeId> ChooseVoters(std::vector<PolicyMember> members,
                                        raft::NodeId leader);
+
+// Returns how many of the members vote once all of them are healthy.
+size_t VotersWhenHealthy(std::vector<PolicyMember> members);
 
 }  // namespace jaco::server
 

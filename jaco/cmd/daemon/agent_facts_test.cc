@@ -162,5 +162,14 @@ TEST(AgentFactsTest, TasksGetFewVariables) {
   EXPECT_THAT(TaskVariables(all, false), testing::Contains("HOME=x"));
 }
 
+TEST(AgentZoneTest, TheSettingOverridesTheRackId) {
+  Machine machine = Small();
+  EXPECT_EQ(jobs::FindValue(FactsWith("").attributes(), "jaco.zone"), nullptr);
+  machine.rack_id = "r1";
+  EXPECT_EQ(Attribute(FactsWith("", machine), "jaco.zone"), "r1");
+  EXPECT_EQ(Attribute(FactsWith("redundancy_zone: R2", machine), "jaco.zone"),
+            "r2");
+}
+
 }  // namespace
 }  // namespace jaco::cmd

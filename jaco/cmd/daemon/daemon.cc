@@ -30,6 +30,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/version.h"
+#include "jaco/cluster/membership/own_zone.h"
 #include "jaco/cluster/transport/https_bootstrap_peer.h"
 #include "jaco/cluster/transport/https_join_peer.h"
 #include "jaco/cmd/config/local_host.h"
@@ -292,6 +293,11 @@ class Daemon {
     options->join_peer = &join_peer_;
     options->region.peer = &links_;
     options->bootstrap = Bootstrap();
+    if (options->zone.empty()) {
+      const auto rack_id = server::LoadRackId(files_, config_.data_dir);
+      if (!rack_id.ok()) return rack_id.status();
+      options->bootstrap.rack_id = *rack_id;
+    }
     auto app = OpenApp(
         config_, mode_, AppSettingsOf(config_, *options), Environment(), files_,
         {.log = &log_,

@@ -10,8 +10,10 @@
 #include "jaco/agent/host/host_view.h"
 #include "jaco/agent/network/posix_task_networks.h"
 #include "jaco/agent/supervisor/isolation_trial.h"
+#include "jaco/cluster/membership/own_zone.h"
 #include "jaco/cmd/daemon/agent_facts.h"
 #include "jaco/cmd/daemon/node_devices.h"
+#include "jaco/env/posix/posix_file_system.h"
 
 namespace jaco::cmd {
 namespace {
@@ -47,6 +49,13 @@ void RetryMissingFeatures(const FactsMonitor::Parts& parts,
   }
 }
 
+// The server reports a file that cannot be read.
+void ReadRackId(env::FileSystem& files, const Config& config,
+                Machine* machine) {
+  const auto rack_id = server::LoadRackId(files, config.data_dir);
+  if (rack_id.ok()) machine->rack_id = *rack_id;
+}
+
 void LogDeviceErrors(const Machine& machine, Logger* logger) {
   for (const std::string& error : machine.device_errors) {
     logger->Write(LogLevel::kWarning, "agent", "devices: " + error);
@@ -67,6 +76,8 @@ FactsMonitor::FactsMonitor(
   machine_.bridge_address = agent::BridgeAddress(NetworkOf(*parts_.config));
   machine_.mesh_key = TestMesh(*parts_.config);
   FindNodeDevices(&machine_);
+  env::PosixFileSystem files;
+  ReadRackId(files, *parts_.config, &machine_);
   LogDeviceErrors(machine_, parts_.logger);
   facts_ = FactsOf(*parts_.config, machine_);
   LogLimitations();
@@ -112,11 +123,12 @@ void FactsMonitor::Refresh() {
   parts_.disk->Submit(
       env::Lane::kCompute,
       [machine, retries, needs_key = std::exchange(needs_mesh_key_, false),
-       parts = parts_, tasks = tasks_](env::FileSystem&) {
+       parts = parts_, tasks = tasks_](env::FileSystem& files) {
         *machine =
             Remeasured(*machine, MeasureMachine(*parts.host, tasks.root));
         machine->bridge_address =
             agent::BridgeAddress(NetworkOf(*parts.config));
+        ReadRackId(files, *parts.config, machine.get());
         if (needs_key) machine->mesh_key = TestMesh(*parts.config);
         if (retries) RetryMissingFeatures(parts, tasks, machine.get());
         if (retries) FindNodeDevices(machine.get());

@@ -54,6 +54,7 @@ struct MemberView {
   // How many log entries the member is behind; nullopt without a leader.
   std::optional<uint64_t> lag;
   std::optional<ServerStats> vitals;  // nullopt if the member did not respond
+  bool learner = false;               // See fsm::Node.
 };
 
 struct ElectionView {
@@ -91,6 +92,9 @@ struct ClusterView {
   size_t omitted_problems = 0;  // See jobs::HealthSummary.
   // The identities of the tokens that expire within a week.
   std::vector<std::string> tokens_ending;
+  // Whether writes also need a majority of all members, by this server's
+  // setting.
+  bool member_quorum = false;
 };
 
 // Returns the problems in `view`, most severe first.

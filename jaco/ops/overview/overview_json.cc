@@ -41,15 +41,18 @@ const char* MemberHealthName(const server::MemberView& member) {
 }
 
 json::object MemberValue(const server::MemberView& member) {
-  return {{"name", member.node.hostname},
-          {"address", member.node.address},
-          {"status", member.node.status},
-          {"version", member.node.version},
-          {"leader", member.leader},
-          {"voter", member.voter},
-          {"health", MemberHealthName(member)},
-          {"lag", OrNull(member.lag)},
-          {"vitals", VitalsValue(member.vitals)}};
+  json::object value = {{"name", member.node.hostname},
+                        {"address", member.node.address},
+                        {"status", member.node.status},
+                        {"version", member.node.version},
+                        {"leader", member.leader},
+                        {"voter", member.voter},
+                        {"health", MemberHealthName(member)},
+                        {"lag", OrNull(member.lag)},
+                        {"vitals", VitalsValue(member.vitals)}};
+  if (!member.node.zone.empty()) value["zone"] = Text(member.node.zone);
+  if (member.node.non_voter) value["non_voting_server"] = true;
+  return value;
 }
 
 json::array ReplicasValue(const std::vector<jobs::ReplicaHealth>& replicas) {

@@ -202,11 +202,15 @@ void OverviewService::FillMembers(ClusterView& view) const {
       last_index = std::max(last_index, server.last_index);
     }
   }
+  view.member_quorum = parts_.node->options().raft.member_quorum;
+  const auto& rows = parts_.node->state().nodes();
   for (NodeStatus& node : std::exchange(view.status.nodes, {})) {
     const raft::NodeId id(node.id);
     MemberView& member = view.members.emplace_back();
     member.leader = raft != nullptr && raft->leader() == id;
     member.voter = raft != nullptr && raft->configuration().IsVoter(id);
+    const auto row = rows.find(node.id);
+    member.learner = row != rows.end() && row->second.learner();
     if (const auto health = healths.find(node.id); health != healths.end()) {
       member.health = *health->second;
       member.lag = last_index - health->second->last_index;

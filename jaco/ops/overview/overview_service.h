@@ -10,6 +10,7 @@
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/membership/autopilot.h"
+#include "jaco/cluster/membership/own_zone.h"
 #include "jaco/cluster/operator_api.h"
 #include "jaco/jobs/health/health_sweep.h"
 #include "jaco/jobs/service/jobs.h"
@@ -33,6 +34,7 @@ struct OverviewSources {
   const IntegrityMonitor* integrity;
   const jobs::Jobs* job_service;
   const DaemonStatus* daemon;
+  const OwnZone* zone;
 };
 
 class OverviewService final : public Overview {

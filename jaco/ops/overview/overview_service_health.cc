@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/fsm/feature.h"
 #include "jaco/jobs/certificates/ingress_state.h"
 #include "jaco/jobs/health/network_health.h"
 #include "jaco/jobs/model/facts.h"
@@ -21,6 +22,7 @@
 #include "jaco/ops/overview/overview_service.h"
 #include "jaco/ops/overview/resource_problems.h"
 #include "jaco/ops/overview/volume_problems.h"
+#include "jaco/ops/overview/zone_problems.h"
 
 namespace jaco::server {
 namespace {
@@ -148,6 +150,11 @@ std::vector<Problem> OverviewService::LocalProblems() const {
   AddIfAny(BackupProblem(name, parts_.daemon->backup(), now), problems);
   AddIfAny(BrowserCertificateProblem(name, browser.expiry, browser.error, now),
            problems);
+  if (node.HasCaughtUp() && !node.state().Has(fsm::Feature::kZones)) {
+    AddIfAny(
+        PendingZoneProblem(name, parts_.zone->name(), node.options().non_voter),
+        problems);
+  }
   if (parts_.keys->cannot_flush()) {
     problems.push_back(
         {Problem::Severity::kBroken, "keys_disk_full",

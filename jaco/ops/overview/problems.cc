@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/ops/overview/overview.h"
+#include "jaco/ops/overview/zone_problems.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::server {
@@ -309,6 +310,7 @@ std::vector<Problem> ProblemsOf(const ClusterView& view) {
   AddLifecycle(view.status, problems);
   if (view.status.lifecycle == Lifecycle::kMember) {
     AddMembers(view, problems);
+    AddZoneProblems(view, problems);
     AddStores(view, problems);
     AddTokens(view.tokens_ending, problems);
     problems.insert(problems.end(), view.workload_problems.begin(),

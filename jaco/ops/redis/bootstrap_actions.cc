@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/zone_admission.h"
 #include "jaco/ops/redis/bootstrap_check.h"
 
 namespace jaco::server {
@@ -141,6 +142,12 @@ absl::Status BootstrapActions::CheckHost(
                                   "cluster_addr, this server advertises ",
                                   host, " to its peers"));
   }
+  if (!request.rack_id.empty())
+    return doors_.zone->CheckRackId(request.rack_id);
+  if (request.action == BootstrapAction::kCreate && request.rack_aware &&
+      doors_.zone->name().empty()) {
+    return ZoneRequiredError({});
+  }
   return absl::OkStatus();
 }
 
@@ -166,6 +173,15 @@ absl::Status BootstrapActions::Begin(const Caller& caller,
 
 void BootstrapActions::Run(BootstrapRequest request) {
   if (absl::Status fits = CheckHost(request); !fits.ok()) return Finish(fits);
+  if (request.rack_id.empty()) return Dispatch(std::move(request));
+  const std::string rack_id = request.rack_id;
+  doors_.zone->SetRackId(rack_id, [this, request = std::move(request)](
+                                      const absl::Status& stored) mutable {
+    stored.ok() ? Dispatch(std::move(request)) : Finish(stored);
+  });
+}
+
+void BootstrapActions::Dispatch(BootstrapRequest request) {
   switch (request.action) {
     case BootstrapAction::kCreate:
       Enter(BootstrapState::kCreating);
@@ -182,16 +198,19 @@ void BootstrapActions::Run(BootstrapRequest request) {
 void BootstrapActions::Finish(const absl::Status& status) {
   status_.ended = node_->env().clock->WallNow();
   if (status.ok()) return Enter(BootstrapState::kCompleted);
-  status_.state = BootstrapState::kError;
-  status_.error_code = BootstrapErrorCode(status);
-  status_.error_message = std::string(status.message());
+  BootstrapStatus failure = BootstrapFailure(status);
+  failure.started = status_.started;
+  failure.ended = status_.ended;
+  status_ = std::move(failure);
   node_->env().logger->Write(
       LogLevel::kError, kSubsystem,
       absl::StrCat(status_.error_code, ": ", status.message()));
 }
 
 void BootstrapActions::Create(BootstrapRequest request) {
-  const InitRequest init{.cluster_name = request.cluster_name};
+  const InitRequest init{.cluster_name = request.cluster_name,
+                         .zone = doors_.zone->name(),
+                         .rack_aware = request.rack_aware};
   absl::Status may = doors_.expect->CheckMayInit();
   if (may.ok()) may = doors_.cluster->CheckInit(init);
   if (!may.ok()) return Finish(may);

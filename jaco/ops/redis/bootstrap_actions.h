@@ -15,6 +15,7 @@
 #include "jaco/cluster/cluster_service.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
 #include "jaco/cluster/membership/join_service.h"
+#include "jaco/cluster/membership/own_zone.h"
 #include "jaco/ops/backup/backup_service.h"
 #include "jaco/ops/redis/bootstrap_api.h"
 #include "jaco/server/node/node.h"
@@ -28,6 +29,7 @@ struct BootstrapDoors {
   BackupService* backups;
   BootstrapService* expect;
   UserService* users;
+  OwnZone* zone;
 };
 
 // Idle after every start: what was cut off is begun anew, and a member has
@@ -69,6 +71,7 @@ class BootstrapActions final : public BootstrapApi {
   absl::Status CheckHost(const BootstrapRequest& request) const;
   void Enter(BootstrapState state);
   void Run(BootstrapRequest request);
+  void Dispatch(BootstrapRequest request);
   void Finish(const absl::Status& status);
 
   void Create(BootstrapRequest request);

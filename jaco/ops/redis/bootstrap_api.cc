@@ -2,6 +2,7 @@
 
 #include "absl/strings/cord.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/zone_admission.h"
 
 namespace jaco::server {
 namespace {
@@ -52,6 +53,7 @@ absl::string_view BootstrapStateName(BootstrapState state) {
 
 std::string BootstrapErrorCode(const absl::Status& status) {
   if (const auto code = status.GetPayload(kPayload)) return std::string(*code);
+  if (ZonesOfRefusal(status).has_value()) return "rack_id_required";
   switch (CodeOf(status)) {
     case ErrorCode::kValidationFailed:
     case ErrorCode::kParseFailed:
@@ -81,6 +83,14 @@ std::string BootstrapErrorCode(const absl::Status& status) {
     default:
       return "internal_error";
   }
+}
+
+BootstrapStatus BootstrapFailure(const absl::Status& error) {
+  return {.state = BootstrapState::kError,
+          .error_code = BootstrapErrorCode(error),
+          .error_message = std::string(error.message()),
+          .current_rack_ids =
+              ZonesOfRefusal(error).value_or(std::vector<std::string>())};
 }
 
 absl::Status BootstrapError(ErrorCode code, absl::string_view error_code,

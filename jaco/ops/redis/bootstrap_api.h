@@ -53,6 +53,8 @@ struct BootstrapRequest {
   std::string recovery_secret;       // the backup's key or passphrase
   uint32_t retries_max = 0;          // of a join for which nobody was reached
   Duration retry_time = Seconds(1);  // between two of them
+  std::string rack_id = {};          // becomes this server's zone
+  bool rack_aware = false;           // for kCreate: every server needs a zone
 };
 
 struct BootstrapStatus {
@@ -62,6 +64,7 @@ struct BootstrapStatus {
   // With kError.
   std::string error_code;  // of Redis' list: "connect_error"
   std::string error_message;
+  std::vector<std::string> current_rack_ids = {};  // with rack_id_required
 };
 
 struct BootstrapReport {
@@ -74,6 +77,8 @@ struct BootstrapReport {
 
 // Redis' name for an error of the closed set.
 std::string BootstrapErrorCode(const absl::Status& status);
+// Returns the status of an action that has failed with `error`.
+BootstrapStatus BootstrapFailure(const absl::Status& error);
 // An error that has this name there.
 absl::Status BootstrapError(ErrorCode code, absl::string_view error_code,
                             absl::string_view message);

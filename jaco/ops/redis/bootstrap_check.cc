@@ -10,6 +10,7 @@
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cluster/membership/join_service.h"
+#include "jaco/cluster/membership/own_zone.h"
 #include "jaco/fsm/validate.h"
 
 namespace jaco::server {
@@ -84,6 +85,10 @@ absl::Status CheckBootstrapRequest(const BootstrapRequest& request) {
     return Bad("cluster.name",
                absl::StrCat("not an RFC 1123 host name of at most ",
                             kBootstrapNameBytesMax, " bytes"));
+  }
+  if (const absl::Status zone = ValidateZone(request.rack_id);
+      !request.rack_id.empty() && !zone.ok()) {
+    return Bad("node.identity.rack_id", zone.message());
   }
   switch (request.action) {
     case BootstrapAction::kCreate:

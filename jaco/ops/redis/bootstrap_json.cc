@@ -61,6 +61,11 @@ class Section {
     Wrong(key, absl::StrCat("a number from ", min, " to ", max));
     return otherwise;
   }
+  bool Bool(absl::string_view key) {
+    Bools({key});
+    const json::value* value = Find(key);
+    return value != nullptr && value->is_bool() && value->get_bool();
+  }
   void Bools(std::initializer_list<absl::string_view> keys) {
     for (const absl::string_view key : keys) {
       const json::value* value = Find(key);
@@ -108,7 +113,8 @@ void ReadIdentity(Section identity, server::BootstrapRequest* request) {
       identity.Wrong("external_addr", "an array of IP addresses");
     }
   }
-  identity.StringsOf({"rack_id", "second_rack_id"});
+  request->rack_id = identity.String("rack_id");
+  identity.StringsOf({"second_rack_id"});
   identity.Bools({"override_rack_id", "accept_servers", "use_internal_ipv6"});
 }
 
@@ -122,8 +128,7 @@ void CheckTheRest(Section& root) {
     root.Number(port, kPortMin, kPortMax, kPortMin);
   }
   root.StringsOf({"license", "required_version"});
-  root.Object("policy").Bools(
-      {"rack_aware", "default_fork_evict_ram", "shards_overbooking"});
+  root.Object("policy").Bools({"default_fork_evict_ram", "shards_overbooking"});
   Section node = root.Object("node");
   node.Bools({"bigstore_enabled"});
   node.StringsOf({"bigstore_driver"});
@@ -146,8 +151,14 @@ json::object StatusObject(const server::BootstrapStatus& status) {
   put("end_time", status.ended);
   if (status.state == server::BootstrapState::kError) {
     object["error_code"] = Text(status.error_code);
-    object["error_details"] =
-        json::object{{"message", Text(status.error_message)}};
+    json::object details{{"message", Text(status.error_message)}};
+    if (status.error_code == "rack_id_required") {
+      json::array& racks = details["current_rack_ids"].emplace_array();
+      for (const std::string& rack : status.current_rack_ids) {
+        racks.emplace_back(Text(rack));
+      }
+    }
+    object["error_details"] = std::move(details);
   }
   return object;
 }
@@ -198,6 +209,7 @@ absl::StatusOr<server::BootstrapRequest> DecodeBootstrapRequest(
   constexpr uint64_t kRetrySecondsMax = 3600;
   request.retry_time = Seconds(
       static_cast<int64_t>(root.Number("retry_time", 0, kRetrySecondsMax, 1)));
+  request.rack_aware = root.Object("policy").Bool("rack_aware");
   CheckTheRest(root);
   if (!status.ok()) return status;
   return request;
@@ -285,10 +297,7 @@ absl::StatusOr<server::BootstrapStatus> DecodeBootstrapReport(
 }
 
 std::string EncodeBootstrapFailure(const absl::Status& status) {
-  return json::serialize(
-      StatusObject({.state = server::BootstrapState::kError,
-                    .error_code = server::BootstrapErrorCode(status),
-                    .error_message = std::string(status.message())}));
+  return json::serialize(StatusObject(server::BootstrapFailure(status)));
 }
 
 std::string EncodeBootstrapError(const absl::Status& status) {
@@ -308,7 +317,7 @@ std::string EncodeCluster(const server::StatusResponse& status) {
   return json::serialize(
       json::object{{"name", Text(status.cluster_name)},
                    {"created_time", TimeText(status.created_at)},
-                   {"rack_aware", false},
+                   {"rack_aware", status.rack_aware},
                    {"email_alerts", false},
                    {"cluster_id", Text(status.cluster_id)},
                    {"leader", Text(status.leader)},
@@ -361,6 +370,8 @@ std::string EncodeNodes(const server::StatusResponse& status) {
         {"down_for_seconds",
          node.down_for ? json::value(absl::ToInt64Seconds(*node.down_for))
                        : json::value()}});
+    if (node.zone.empty()) continue;
+    nodes.back().as_object()["rack_id"] = Text(node.zone);
   }
   return json::serialize(nodes);
 }

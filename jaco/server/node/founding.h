@@ -23,6 +23,7 @@ struct InitialMember {
   std::string version = {};
   uint32_t feature_level = 0;
   std::string authority_fingerprint = {};
+  std::string zone = {};  // Requires Feature::kZones.
 };
 // The initial state of a cluster. Identical on every initial member, except for
 // `secrets`.
@@ -38,6 +39,7 @@ struct Founding {
   // This member's own secrets, which are written before the cluster is
   // bootstrapped.
   SecretFiles secrets;
+  bool rack_aware = false;  // See fsm::Cluster.
 };
 
 // The name that earlier releases used.

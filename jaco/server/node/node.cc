@@ -59,6 +59,7 @@ FoundingWrite FoundingWriteOf(const Founding& founding) {
   init.set_cluster_id(founding.cluster_id);
   init.set_cluster_name(founding.cluster_name);
   init.set_token_hash(founding.token_hash);
+  init.set_rack_aware(founding.rack_aware);
   if (founding.user) *init.mutable_user() = *founding.user;
   for (const fsm::Authority& authority : founding.authorities) {
     *init.add_authorities() = authority;
@@ -74,6 +75,7 @@ FoundingWrite FoundingWriteOf(const Founding& founding) {
     node.set_version(member.version);
     node.set_feature_level(member.feature_level);
     node.set_authority_fingerprint(member.authority_fingerprint);
+    node.set_zone(member.zone);
   }
   std::sort(configuration.voters.begin(), configuration.voters.end());
   std::sort(configuration.addresses.begin(), configuration.addresses.end());
@@ -146,6 +148,8 @@ absl::Status Node::Resume(Opened& opened) {
   TakeName(dir.identity);
   Replica::Parts parts{.snapshots = SnapshotsIn(options_.data_dir)};
   parts.options = options_.raft;
+  // Until it is demoted, it must not take leadership from the other voters.
+  if (options_.non_voter) parts.options.priority = 0;
   parts.options.command_bytes_max = kLogCommandBytesMax;
   parts.options.id = dir.identity.node_id;
   parts.restored = {.hard_state = dir.recovered.hard_state,
