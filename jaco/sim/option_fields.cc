@@ -181,6 +181,8 @@ constexpr OptionField kOptionFields[] = {
     Field(
         "lose_keys", 0, 1, 0, [](Options& o) -> auto& { return o.lose_keys; }),
     Field(
+        "zones", 0, kNodesMax, 0, [](Options& o) -> auto& { return o.zones; }),
+    Field(
         "transfer_log_bytes", 1, 1 << 30, 256 << 20,
         [](Options& o) -> auto& { return o.transfer_log_bytes; }),
     Field(

@@ -159,6 +159,10 @@ struct SwarmOptions {
   // kBitRot deletes a server's whole key store, also while members change. Has
   // no effect without `voter_policy`.
   bool lose_keys = false;
+  // If not 0, the servers are in this many zones, some are explicit nonvoters,
+  // and whole zones fail. No disks are corrupted then. Has no effect without
+  // `voter_policy`, or with `walk`.
+  int zones = 0;
 
   // kReconfigure has one server after the other join the first by a token until
   // there are nine, and then removes any, until there is one. Never drawn:

@@ -283,6 +283,9 @@ constexpr Sentence kSentences[] = {
     {"variable_sealed",
      "Variables are encrypted in the log, and every server can decrypt them."},
     {"voter_count", "The number of voters is odd and at most seven."},
+    {"voter_spread",
+     "The voters survive the loss of any one zone if the members allow it, and "
+     "explicit nonvoters do not vote."},
     {"watch", "A watch reports each change of a key once and in order."},
 };
 

@@ -14,6 +14,7 @@
 #include "jaco/raft/types.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/sim/cluster/members/loss.h"
+#include "jaco/sim/cluster/world/zone_layout.h"
 
 namespace jaco::sim {
 namespace {
@@ -250,6 +251,8 @@ void Nemesis::Wipe(const Fault& fault, NodeNumber node) {
 
 // Where members change, no configuration that may be in force may need it.
 bool Nemesis::MayDamage(NodeNumber node) {
+  // A change of zones can make any server one of few voters at any time.
+  if (HasZones(world_.options())) return false;
   // It may be the only one that knows where the others are.
   if (world_.options().HostsMove() && !world_.AllFound()) return false;
   if (!world_.options().MembersChange()) return CanSpareKeys(world_, node);

@@ -4,6 +4,8 @@
 #include <set>
 
 #include "jaco/cluster/membership/voter_policy.h"
+#include "jaco/sim/cluster/members/voter_spread.h"
+#include "jaco/sim/cluster/world/zone_layout.h"
 
 namespace jaco::sim {
 namespace {
@@ -25,6 +27,12 @@ bool TableIsOfMembers(World& world, NodeNumber leader) {
                     [](const auto& node, raft::NodeId member) {
                       return raft::NodeId(node.first) == member;
                     });
+}
+
+bool HasRightVoters(World& world, const raft::Configuration& configuration) {
+  if (HasZones(world.options())) return SpreadDefectOf(world).empty();
+  return configuration.voters.size() ==
+         server::VotersFor(configuration.Members().size());
 }
 
 bool MemberSettled(World& world, NodeNumber number, NodeNumber leader) {
@@ -63,8 +71,7 @@ bool IsSettled(World& world, const std::set<NodeNumber>& lost) {
   const raft::Configuration& configuration = raft.configuration();
   if (configuration.IsJoint()) return false;
   if (world.options().voter_policy && lost.empty() &&
-      configuration.voters.size() !=
-          server::VotersFor(configuration.Members().size())) {
+      !HasRightVoters(world, configuration)) {
     return false;
   }
   if (world.options().voter_policy && lost.empty() &&

@@ -57,12 +57,30 @@ void DrawLifecycle(Prng& prng, SwarmOptions& options) {
     options.upgrade_from = static_cast<int>(prng.Between(7, 9));
 }
 
+// Up to nine servers, which come and go, in one to four zones.
+void DrawZones(uint64_t seed, SwarmOptions& options) {
+  Prng prng = MakeStream(seed, Stream::kServices);
+  options.zones = prng.Chance(1, 2) ? 3 : static_cast<int>(prng.Between(1, 4));
+  options.voter_policy = true;
+  options.servers = 3 + 2 * static_cast<int>(prng.Below(3));
+  options.spares = static_cast<int>(
+      prng.Between(1, static_cast<uint64_t>(kNodesMax - options.servers)));
+  options.remove_dead_after = Seconds(prng.Chance(1, 4) ? 4 : 100'000);
+  options.lose_keys = false;
+  options.FaultsOf(FaultKind::kReaddress) = {};
+  options.FaultsOf(FaultKind::kReconfigure) = {Seconds(1), Milliseconds(50)};
+  if (prng.Chance(1, 6)) options.upgrade_from = 9;
+}
+
 }  // namespace
 
 SwarmOptions DrawServiceOptions(uint64_t seed) {
   SwarmOptions options = DrawSwarmOptions(seed);
   const uint64_t kind = seed % kWorldKinds;
   options.disk.appends = seed / kWorldKinds % 2 == 1;
+  // The first seeds, which examples and tests name, have no zones.
+  if (kind == 3 && seed > kWorldKinds && !IsSlow(options) && options.hosts == 0)
+    DrawZones(seed, options);
   if ((kind >= 1 && kind <= 7) || IsSlow(options)) return options;
 
   if (kind == 14) return DrawVolumeWorld(seed);

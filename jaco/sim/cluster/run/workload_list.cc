@@ -15,9 +15,11 @@
 #include "jaco/sim/cluster/lifecycle/backup_client.h"
 #include "jaco/sim/cluster/lifecycle/drill.h"
 #include "jaco/sim/cluster/lifecycle/rolling_upgrade.h"
+#include "jaco/sim/cluster/members/zone_workload.h"
 #include "jaco/sim/cluster/wire/etcd/etcd_wire_workload.h"
 #include "jaco/sim/cluster/wire/http/http_wire_workload.h"
 #include "jaco/sim/cluster/world/cluster_client_kinds.h"
+#include "jaco/sim/cluster/world/zone_layout.h"
 
 namespace jaco::sim {
 
@@ -62,6 +64,7 @@ WorkloadList::WorkloadList(World& world,
   if (options.upgrade_from > 0) {
     Add(std::make_unique<RollingUpgrade>(world, operations));
   }
+  if (HasZones(options)) Add(std::make_unique<ZoneWorkload>(world, operations));
   if (options.restore || options.idle_days > 0) {
     Add(std::make_unique<Drill>(world, operations));
   }
@@ -103,7 +106,8 @@ std::vector<ClientKind> AllClusterClientKinds(const SwarmOptions& options) {
           UpgradeClientKind(options),
           BackupClientKind(options),
           DrillClientKind(options),
-          VolumeClientKind(options)};
+          VolumeClientKind(options),
+          ZoneClientKind(options)};
 }
 
 std::vector<Operation> DrawClusterOperations(uint64_t seed,
@@ -125,6 +129,7 @@ std::string MissingClusterOption(const SwarmOptions& options,
       {{kinds.bulk_writes, kinds.bulk_reads}, "bulk_keys, with keys"},
       {{kinds.jobs, kinds.mishaps}, "hosts"},
       {{VolumeClientKind(options)}, "volumes: true"},
+      {{ZoneClientKind(options)}, "zones, with voter_policy"},
       {{kinds.variables}, "variables: true"},
       {{HttpWireClientKind(options)}, "client_streams: true"},
       {{EtcdWireClientKind(options)}, "client_streams: true, with keys"},

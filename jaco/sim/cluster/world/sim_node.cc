@@ -25,6 +25,7 @@
 #include "jaco/sim/cluster/world/profile.h"
 #include "jaco/sim/cluster/world/sim_version.h"
 #include "jaco/sim/cluster/world/small_tables.h"
+#include "jaco/sim/cluster/world/zone_layout.h"
 #include "jaco/sim/env/sim_host.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/replica/random_limits.h"
@@ -65,9 +66,10 @@ server::EtcdOptions EtcdOptionsOf(const SwarmOptions& options) {
   return etcd;
 }
 
-// `incarnation` draws what may differ from start to start.
+// Some options differ from start to start.
 server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
-                                uint32_t feature_level, Prng incarnation) {
+                                uint32_t feature_level, uint64_t start) {
+  Prng incarnation = MakeStream(context.seed, Stream::kOptions, number, start);
   const SwarmOptions& options = context.options;
   const server::InitialMember member = MemberOf(number);
   server::ServerOptions result;
@@ -107,6 +109,10 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
                   .retry = options.election_timeout,
                   .retry_max = options.election_timeout * 8};
   SetAutopilot(options, result.autopilot);
+  const ZoneSettings place =
+      ZoneSettingsOf(context.seed, options, number, start);
+  result.zone = place.zone;
+  result.non_voter = place.non_voter;
   result.jobs = JobOptionsOf(options);
   result.integrity = IntegrityOptionsOf(options);
   result.state = kStateLimits;
@@ -150,10 +156,8 @@ struct SimNode::Incarnation {
       : hardware(computer.hardware()),
         network(NetworkOf(context, computer)),
         pki(&hardware.entropy),
-        app({.server =
-                 OptionsOf(context, computer.number(), feature_level,
-                           MakeStream(context.seed, Stream::kOptions,
-                                      computer.number(), computer.starts())),
+        app({.server = OptionsOf(context, computer.number(), feature_level,
+                                 computer.starts()),
              .etcd = EtcdOptionsOf(context.options)},
             {.clock = &hardware.clock,
              .loop = &hardware.loop,
