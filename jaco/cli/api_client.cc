@@ -11,6 +11,8 @@
 #include "jaco/base/secret_text.h"
 #include "jaco/cli/io/input_file.h"
 #include "jaco/net/api/host_names.h"
+#include "jaco/net/api/nomad_members.h"
+#include "jaco/net/api/region_routing.h"
 
 namespace jaco::cmd {
 namespace {
@@ -71,6 +73,16 @@ absl::StatusOr<std::string> FindToken(const ApiClientOptions& options) {
       " must contain only a token, which is one line of printable ASCII"));
 }
 
+// The socket needs no token, except for what it forwards. Unless that is
+// certain, standard input is left to the command and a bad token is ignored.
+absl::StatusOr<std::string> FindSocketToken(ApiClientOptions options,
+                                            bool names_region) {
+  options.token_needed = false;
+  if (names_region) return FindToken(options);
+  if (options.token_file == "-") return "";
+  return FindToken(options).value_or("");
+}
+
 absl::StatusOr<std::string> FindAuthorities(const ApiClientOptions& options) {
   std::string path = options.ca_cert;
   if (path.empty()) path = options.ca_cert_variable.value_or("");
@@ -97,7 +109,14 @@ absl::StatusOr<ApiClient> ApiClient::Create(const ApiClientOptions& options) {
   if (servers.empty() && !local) {
     servers = options.server_variable.value_or("");
   }
-  if (servers.empty()) return client;
+  client.region_ = options.region.empty() ? options.region_variable.value_or("")
+                                          : options.region;
+  if (servers.empty()) {
+    auto token = FindSocketToken(options, !client.region_.empty());
+    if (!token.ok()) return token.status();
+    client.socket_token_ = *std::move(token);
+    return client;
+  }
   for (const absl::string_view server :
        absl::StrSplit(servers, absl::ByAnyChar(", "), absl::SkipEmpty())) {
     const absl::Status parsed =
@@ -131,11 +150,42 @@ absl::StatusOr<net::HttpAnswer> ApiClient::Call(absl::string_view method,
                                                 absl::string_view body,
                                                 absl::Duration timeout,
                                                 const net::TakePiece& take) {
+  const absl::Status status = CheckServerHasRegion(timeout);
+  if (!status.ok()) return status;
+  return Send(method, InRegion(target), body, timeout, take);
+}
+
+std::string ApiClient::InRegion(absl::string_view target) const {
+  return region_.empty() ? std::string(target)
+                         : net::WithRegion(target, region_);
+}
+
+// A cluster without a region lists only "global". If it refuses the token here,
+// it also refuses the request itself.
+absl::Status ApiClient::CheckServerHasRegion(absl::Duration timeout) {
+  if (server_has_region_ || region_.empty() || region_ == net::kRegion)
+    return absl::OkStatus();
+  const auto regions = Send("GET", "/v1/regions", "", timeout, nullptr);
+  if (!regions.ok()) return regions.status();
+  if (regions->body == absl::StrCat("[\"", net::kRegion, "\"]")) {
+    return net::NoPathToRegion(region_,
+                               "the server knows only the region \"global\"");
+  }
+  server_has_region_ = regions->status == 200;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<net::HttpAnswer> ApiClient::Send(absl::string_view method,
+                                                absl::string_view target,
+                                                absl::string_view body,
+                                                absl::Duration timeout,
+                                                const net::TakePiece& take) {
   if (kept_ != nullptr && take == nullptr) {
     return kept_->Call(method, target, body, timeout);
   }
   if (remotes_.empty()) {
-    return net::CallUnixSocket(name_, method, target, body, timeout, take);
+    return net::CallUnixSocket(name_, method, target, body, timeout, take,
+                               socket_token_);
   }
   Choose();
   auto answer =
@@ -161,7 +211,7 @@ void ApiClient::Choose() {
 absl::StatusOr<net::UpgradedConnection> ApiClient::Upgrade(
     absl::string_view target, absl::Duration timeout) const {
   return net::RequestUpgrade(remotes_.empty() ? nullptr : &remotes_[remote_],
-                             name_, target, timeout);
+                             name_, InRegion(target), timeout, socket_token_);
 }
 
 void ApiClient::TryNext() {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -31,6 +32,8 @@ struct ApiClientOptions {
   std::optional<std::string> ca_cert_variable;  // $JACO_CA_CERT
   std::string default_ca_cert;                  // of a member on this host
   bool token_needed = true;                     // with --server
+  std::string region;                           // --region
+  std::optional<std::string> region_variable;   // $JACO_REGION; after the flag
 };
 
 class ApiClient {
@@ -57,6 +60,12 @@ class ApiClient {
   // From here on, calls go to the next of several servers that answers.
   void TryNext();
 
+  // From here on, calls go to `region`, or to the server's own if it is empty.
+  void SetRegion(std::string region) { region_ = std::move(region); }
+  const std::string& region() const { return region_; }
+  // Returns true if the calls are served by the jacod on this host.
+  bool is_local() const { return remotes_.empty() && region_.empty(); }
+
   // For messages.
   const std::string& name() const { return name_; }
   // host:port of the API that --server names; empty: it is the local socket.
@@ -66,12 +75,24 @@ class ApiClient {
   ApiClient() = default;
   // Makes sure that `remote_` answers, if another one might instead.
   void Choose();
+  absl::StatusOr<net::HttpAnswer> Send(absl::string_view method,
+                                       absl::string_view target,
+                                       absl::string_view body,
+                                       absl::Duration timeout,
+                                       const net::TakePiece& take);
+  // Fails if the server would serve a request for `region_` itself, because its
+  // cluster has no region.
+  absl::Status CheckServerHasRegion(absl::Duration timeout);
+  std::string InRegion(absl::string_view target) const;
 
   std::string name_;
   std::vector<net::HttpRemote> remotes_;  // empty: the socket `name_`
   size_t remote_ = 0;                     // the one in use
   bool chosen_ = false;
   std::unique_ptr<net::HttpConversation> kept_;
+  std::string socket_token_;  // for requests that go on to other regions
+  std::string region_;
+  bool server_has_region_ = false;
 };
 
 }  // namespace jaco::cmd

@@ -52,6 +52,7 @@ class CliSession {
 
   // See ApiClient.
   void KeepConnection() { client_.KeepConnection(); }
+  void SetRegion(std::string region) { client_.SetRegion(std::move(region)); }
 
   Outcome Call(const Request& request);
   // The same, again and again for a while if an election is under way: the

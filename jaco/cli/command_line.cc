@@ -31,6 +31,8 @@ void AddConnection(CommandParser parser, bool this_host,
       "File with the operator token (or $JACO_TOKEN); - is standard input");
   add("--ca-cert", &api->ca_cert,
       "The cluster's CA certificate ($JACO_CA_CERT)");
+  add("--region", &api->region,
+      "Region to which the server forwards the requests ($JACO_REGION)");
 }
 
 // Returns the group of a command, such as "operator raft" for "operator raft

@@ -20,6 +20,8 @@ struct Row {
 
 constexpr absl::string_view kAnotherJoinToken =
     "run `jaco node issue-join-token` on a member to get a new token";
+constexpr absl::string_view kAnotherRegionToken =
+    "run `jaco region token` in the other region to get a new token";
 constexpr absl::string_view kAnotherCopy =
     "create or download it again, or use another copy";
 constexpr absl::string_view kAnotherToken =
@@ -49,6 +51,9 @@ constexpr Row kRows[] = {
      "was written",
      "`jaco` retries first, as for `no_leader`. See "
      "[Recover](../operate/recover.md#recover-from-a-lost-quorum)"},
+    {ErrorCode::kJoinTokenInvalid, "region token", kAnotherRegionToken},
+    {ErrorCode::kJoinTokenExpired, "region token", kAnotherRegionToken},
+    {ErrorCode::kJoinTokenConsumed, "region token", kAnotherRegionToken},
     {ErrorCode::kJoinTokenInvalid, "another node",
      "run `jaco node issue-join-token --node-name NAME` on a member to get a "
      "token for this server",
@@ -68,6 +73,10 @@ constexpr Row kRows[] = {
      "give this server another node_name, or remove the existing node with "
      "`jaco node remove`",
      "The cluster already has a server with that name or ID"},
+    {ErrorCode::kPeerUnreachable, "No path to region",
+     "`jaco region list` shows the regions and their addresses",
+     "`No path to region ...`: that [region](../operate/regions.md) has not "
+     "joined, or none of its servers responds. Nothing was sent"},
     {ErrorCode::kPeerUnreachable, "",
      "check that the address is a member's API address (its listen_addr) and "
      "that no firewall blocks it",

@@ -171,6 +171,7 @@ ApiClientOptions ConnectionOf(const CliWorld& world) {
   ApiClientOptions api;
   api.socket = world.socket.value_or(std::string(kDefaultSocket));
   api.server_variable = world.environment("JACO_SERVER");
+  api.region_variable = world.environment("JACO_REGION");
   api.token_variable = world.token;
   api.standard_input = world.in;
   api.ca_cert_variable = world.ca_cert;
@@ -195,7 +196,10 @@ int Finish(int code, int failure, const std::string& if_lost,
 
 int RunChosen(CommandLine& line, ApiClientOptions api, const CliWorld& world) {
   const CommandTraits& command = *line.chosen();
-  if (command.this_host) api.server_variable.reset();
+  if (command.this_host) {
+    api.server_variable.reset();
+    api.region_variable.reset();
+  }
   api.token_needed = command.token_needed;
   auto client = ApiClient::Create(api);
   if (!client.ok()) {

@@ -23,6 +23,7 @@
 #include "jaco/ops/cli/monitor_commands.h"
 #include "jaco/ops/cli/snapshot_commands.h"
 #include "jaco/ops/cli/ui_commands.h"
+#include "jaco/regions/cli/region_commands.h"
 #include "jaco/variables/cli/variable_commands.h"
 
 namespace jaco::cmd {
@@ -32,6 +33,7 @@ void AddResources(CommandLine& line) {
   AddClusterCommands(line);
   AddServerCommands(line);
   AddNodeCommands(line);
+  regions::cli::AddRegionCommands(line);
   jobs::cli::AddJobCommands(line);
   compose::cli::AddComposeCommands(line);
   compose::cli::AddComposeExecCommand(line);

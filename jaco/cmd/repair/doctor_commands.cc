@@ -134,7 +134,7 @@ CliSession::Outcome AskServer(CliSession& session,
 
 Findings Examine(CliSession& session, const std::optional<std::string>& file) {
   Findings findings;
-  const bool is_here = session.client().remote_address().empty();
+  const bool is_here = session.client().is_local();
   auto config = is_here ? DiagnoseSettings(file, session.world(), &findings)
                         : std::nullopt;
   // If the given settings cannot be read, do not fall back to the default

@@ -22,11 +22,13 @@ int ListPeers(CliSession& session, bool stale) {
 }
 
 int RunOffline(CliSession& session, OfflineRaftOptions options) {
-  if (!session.client().remote_address().empty()) {
-    return session.Fail(
-        MakeError(ErrorCode::kValidationFailed,
-                  "this command reads the files of the local server, but "
-                  "--server names another one: use --data-dir"));
+  if (!session.client().is_local()) {
+    const bool is_region = session.client().remote_address().empty();
+    return session.Fail(MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat("this command reads the files of the local server, but ",
+                     is_region ? "--region" : "--server",
+                     " names another one: use --data-dir")));
   }
   if (options.data_dir.empty()) options.data_dir = session.world().data_dir;
   options.output = session.output();

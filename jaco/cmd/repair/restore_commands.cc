@@ -133,6 +133,11 @@ class Upload {
 
 int Restore(CliSession& session, const RestoreCommandOptions& command) {
   const RestoreOptions& options = command.restore;
+  if (!session.client().region().empty()) {
+    return session.Fail(MakeError(
+        ErrorCode::kValidationFailed,
+        "run `restore` on the server itself; --region is not supported"));
+  }
   if (!session.client().remote_address().empty()) {
     return session.Fail(MakeError(
         ErrorCode::kValidationFailed,

@@ -604,14 +604,16 @@ class TlsChannel final : public Channel {
 
 absl::StatusOr<HttpAnswer> CallUnixSocket(
     absl::string_view path, absl::string_view method, absl::string_view target,
-    absl::string_view body, absl::Duration timeout, const TakePiece& take) {
+    absl::string_view body, absl::Duration timeout, const TakePiece& take,
+    absl::string_view token) {
   const absl::Time deadline = absl::Now() + timeout;
   const auto fd = Connect(path, deadline);
   if (!fd.ok()) return fd.status();
   Connection connection(*fd, path, deadline);
   if (take != nullptr) connection.SetTimeout(timeout);
   return Exchange(connection, path,
-                  Request(method, target, "localhost", "", body),
+                  Request(method, target, "localhost",
+                          AuthorizationOf({.token = std::string(token)}), body),
                   kAnswerBytesMax, take);
 }
 
@@ -723,8 +725,11 @@ absl::StatusOr<HttpAnswer> HttpConversation::Send(const std::string& request,
 absl::StatusOr<UpgradedConnection> RequestUpgrade(const HttpRemote* remote,
                                                   const std::string& path,
                                                   absl::string_view target,
-                                                  absl::Duration timeout) {
+                                                  absl::Duration timeout,
+                                                  absl::string_view token) {
   const absl::Time deadline = absl::Now() + timeout;
+  const std::string authorization = AuthorizationOf(
+      remote ? *remote : HttpRemote{.token = std::string(token)});
   const std::string name =
       remote ? JoinHostPort(remote->host, remote->port) : path;
   auto opened = remote ? Open(*remote, name, deadline)
@@ -739,7 +744,7 @@ absl::StatusOr<UpgradedConnection> RequestUpgrade(const HttpRemote* remote,
       channel, name,
       absl::StrCat(
           "GET ", target, " HTTP/1.1\r\nHost: ", remote ? name : "localhost",
-          remote ? "\r\nAuthorization: " + AuthorizationOf(*remote) : "",
+          authorization.empty() ? "" : "\r\nAuthorization: ", authorization,
           "\r\nAccept: application/json\r\nConnection: Upgrade"
           "\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13"
           "\r\nSec-WebSocket-Key: ",

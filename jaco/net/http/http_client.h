@@ -34,13 +34,12 @@ using TakePiece = std::function<bool(absl::string_view piece)>;
 // `timeout` from now at the latest. Any HTTP status is an answer; an error
 // means that there was none: kUnavailable (no socket, nobody listens, closed
 // midway), kPermissionDenied, kDeadlineExceeded, kInternal (not an HTTP
-// answer). Its message is for people.
-absl::StatusOr<HttpAnswer> CallUnixSocket(absl::string_view path,
-                                          absl::string_view method,
-                                          absl::string_view target,
-                                          absl::string_view body,
-                                          absl::Duration timeout,
-                                          const TakePiece& take = nullptr);
+// answer). Its message is for people. `token` matters only if the request goes
+// on to another region.
+absl::StatusOr<HttpAnswer> CallUnixSocket(
+    absl::string_view path, absl::string_view method, absl::string_view target,
+    absl::string_view body, absl::Duration timeout,
+    const TakePiece& take = nullptr, absl::string_view token = "");
 
 // A jacod behind TCP. Where `host` is the name of several addresses they are
 // tried in turn, until one of them answers and is to be trusted.

@@ -23,12 +23,13 @@ struct UpgradedConnection {
 };
 
 // Sends a GET that asks for a WebSocket to `remote`, or to the unix socket
-// `path` if `remote` is null. Reads nothing beyond the response. Has the errors
-// of CallRemote, and is implemented in http_client.cc.
+// `path`, with `token`, if `remote` is null. Reads nothing beyond the response.
+// Has the errors of CallRemote, and is implemented in http_client.cc.
 absl::StatusOr<UpgradedConnection> RequestUpgrade(const HttpRemote* remote,
                                                   const std::string& path,
                                                   absl::string_view target,
-                                                  absl::Duration timeout);
+                                                  absl::Duration timeout,
+                                                  absl::string_view token = "");
 
 }  // namespace jaco::net
 

@@ -21,6 +21,7 @@
 #include "jaco/net/api/nomad_members.h"
 #include "jaco/net/api/nomad_paths.h"
 #include "jaco/ops/monitor/log_stream.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -46,7 +47,11 @@ void Self(RouteCall call) {
       {.body = EncodeAgentSelf(info, host == nullptr ? "" : host->id())});
 }
 
-void Regions(RouteCall call) { call.answer.Send({.body = EncodeRegions()}); }
+void Regions(RouteCall call) {
+  const absl::string_view own = call.Get<server::RequestGate>().region();
+  call.answer.Send({.body = own.empty() ? EncodeRegions()
+                                        : absl::StrCat("[\"", own, "\"]")});
+}
 
 // Returns the health message. With ?type=client it describes this server's own
 // agent.
