@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/regions/federation_service.h"
 #include "jaco/server/crypto/sha256.h"
@@ -150,7 +151,8 @@ void RegionMonitor::OnFailure(const Region& region,
                      " is unreachable: ", status.message()));
   }
   contact.responded = false;
-  contact.error = std::string(status.message());
+  contact.error =
+      std::string(absl::StripSuffix(status.message(), server::kMayTakeEffect));
   contact.digest.clear();
 }
 

@@ -6,10 +6,15 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/server/api.h"
 
 namespace jaco::server {
+
+// Ends the message of a request whose connection was lost.
+inline constexpr absl::string_view kMayTakeEffect =
+    "; the request may still take effect";
 
 struct RegionAddress {
   std::string name;

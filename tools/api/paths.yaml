@@ -37,6 +37,11 @@ cluster:
     GET /v1/status/leader: [Returns the leader's address., {out: text}]
     GET /v1/status/peers: [Lists the members' addresses., {out: [text]}]
     GET /v1/regions: [Lists the regions. There is only one., {out: [text]}]
+    GET /v1/federation: ['Returns this region and the others, with their status as this server sees it.', {out: {region: text, membership: text, regions: [{name: text, key: text, status: text, error: text, addresses: [text]}]}}]
+    POST /v1/federation/token: [Issues a token with which one region may join. The example fails because its cluster has no `region`., {in: {ttl_seconds: 'int?'}, out: {token: text}, status: 409}]
+    POST /v1/federation/join: [Joins the federation that issued a token. The example fails because its token is invalid., {in: {token: text, address: 'text?'}, body: '{"token": "jaco-region-x"}', out: {joined: text}, status: 403}]
+    DELETE /v1/federation/region/{name}: [Removes another region. The example fails because that region has not joined., {at: /v1/federation/region/west, status: 404}]
+    POST /v1/federation/leave: [Takes this region out of its federation., {}]
     GET /v1/agent/health: [Reports whether the server knows a leader. The status is 500 if it does not., {query: type, out: {server: {ok: bool, message: text}}}]
     GET /v1/agent/members: [Lists the servers., {out: {Members: [{Name: text, Status: text}]}}]
     GET /v1/agent/self: [Returns the configuration and statistics of this server., {out: {config: any, member: any, stats: any}}]
@@ -259,6 +264,7 @@ other:
   title: Internal and unsupported endpoints
   operations:
     POST /v1/node/admit: [Admits a new server to the cluster., {status: 403}]
+    POST /v1/federation/call/{name}: [Runs a call from a server of another region., {at: /v1/federation/call/exchange, status: 403}]
     POST /v1/server/hello: [Lets servers that share a `bootstrap_key` discover each other., {status: 403}]
     POST /v1/server/challenge: [Starts password authentication for a new server., {status: 400}]
     POST /v1/server/prove: [Completes password authentication for a new server., {status: 401}]

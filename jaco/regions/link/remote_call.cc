@@ -99,8 +99,7 @@ void RemoteCall::OnLinkLost(const absl::Status& why) {
   Fail(MakeError(
       ErrorCode::kTimeout,
       absl::StrCat("lost the connection to region ", region_, ": ",
-                   why.message(),
-                   reply_ ? "; the request may still take effect" : "")));
+                   why.message(), reply_ ? server::kMayTakeEffect : "")));
 }
 
 void RemoteCall::OnFrame(LinkFrame& frame) {
