@@ -292,8 +292,11 @@ std::string EncodeSubmission(const JobVersion& version) {
                    {"JobModifyIndex", version.index()}});
 }
 
-std::string EncodeParsedJob(const Job& job) {
+std::string EncodeParsedJob(const Job& job, bool shows_namespace,
+                            bool shows_region) {
   json::object object = JobToJson(job);
+  if (!shows_namespace) object["Namespace"] = nullptr;
+  if (!shows_region) object["Region"] = nullptr;
   AddServersMembers(object);
   return json::serialize(object);
 }

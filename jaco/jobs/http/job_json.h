@@ -31,7 +31,8 @@ std::string EncodeJobVersions(const JobTables& tables, const JobRecord& job,
 std::string EncodeSubmission(const JobVersion& version);
 
 // Encodes a job that is not registered.
-std::string EncodeParsedJob(const Job& job);
+std::string EncodeParsedJob(const Job& job, bool shows_namespace,
+                            bool shows_region);
 std::string EncodeValidation(const std::vector<std::string>& problems,
                              const std::vector<std::string>& warnings);
 std::string EncodePlan(const Jobs& jobs, const Job& job,

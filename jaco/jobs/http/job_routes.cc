@@ -101,6 +101,12 @@ std::optional<JobRequest> ValidJobOf(net::RouteCall& call) {
 void RegisterJob(net::RouteCall call) {
   std::optional<JobRequest> request = ValidJobOf(call);
   if (!request) return;
+  if (request->registration.stop()) {
+    const std::string& key = request->registration.job().id();
+    const absl::Status may =
+        CheckJobAccess(net::Access::kStopJobs, call.caller, key);
+    if (!may.ok()) return call.answer.Fail(may);
+  }
   Command command;
   *command.mutable_job_register() = std::move(request->registration);
   ChangeJob(std::move(call), std::move(command), std::move(request->warnings));
@@ -144,6 +150,9 @@ void PlanJob(net::RouteCall call) {
   if (jobs == nullptr) return;
   std::optional<JobRequest> request = ValidJobOf(call);
   if (!request) return;
+  if (request->registration.stop()) {
+    return call.answer.Fail(net::NotSupportedYet("planning a stopped job"));
+  }
   Job job = request->registration.job();
   if (const absl::Status may = jobs->CheckMaySubmit(call.caller, job);
       !may.ok()) {
@@ -176,9 +185,10 @@ void PlanJob(net::RouteCall call) {
 }
 
 absl::StatusOr<std::string> ParseJob(absl::string_view body) {
-  const auto job = DecodeParseRequest(body);
-  if (!job.ok()) return job.status();
-  return EncodeParsedJob(*job);
+  const auto parsed = DecodeParseRequest(body);
+  if (!parsed.ok()) return parsed.status();
+  return EncodeParsedJob(parsed->job, parsed->shows_namespace,
+                         parsed->shows_region);
 }
 
 void ValidateJob(net::RouteCall call) {

@@ -54,6 +54,38 @@ TEST_F(JobRoutesTest, RejectsBadJobsWithNomadErrors) {
   EXPECT_TRUE(jobs_.commands.empty());
 }
 
+TEST_F(JobRoutesTest, ParsingLeavesTheNamespaceOpenIfAsked) {
+  const auto parse = [this](const char* lines, const char* canonical) {
+    net::Got got = Put("/v1/jobs/parse",
+                       absl::StrCat(R"({"JobHCL":"job \"x\" {)", lines,
+                                    R"(}","Canonicalize":)", canonical, "}"));
+    return absl::StrCat(got.At("/Namespace"), " ", got.At("/Region"));
+  };
+  EXPECT_EQ(parse("", "false"), "null null");
+  EXPECT_EQ(parse("", "true"), R"("default" "global")");
+  EXPECT_EQ(parse("", "null"), R"("default" "global")");
+  EXPECT_EQ(parse(R"(namespace = \"default\")", "false"), R"("default" null)");
+  EXPECT_EQ(parse(R"(region = \"east\")", "false"), R"(null "east")");
+}
+
+TEST_F(JobRoutesTest, APoolKeepsItsNodeIdentityTtl) {
+  const auto put = [this](const char* ttl) {
+    return Put("/v1/node/pools",
+               absl::StrCat(R"({"Name":"p","NodeIdentityTTL":)", ttl, "}"))
+        .status;
+  };
+  for (const char* ttl : {R"("1m")", "60000000000", R"("24h0m0s")"}) {
+    ASSERT_EQ(put(ttl), 200) << ttl;
+  }
+  EXPECT_EQ(put(R"("soon")"), 400);
+  EXPECT_EQ(jobs_.commands.at(2).pool_put().node_identity_ttl_ns(), 0);
+  EXPECT_EQ(jobs_.commands.at(1).pool_put().node_identity_ttl_ns(),
+            60'000'000'000);
+  jobs_.rows.Put(jobs_.commands.at(0).pool_put());
+  EXPECT_EQ(Ask({"GET", "/v1/node/pool/p", ""}).At("/NodeIdentityTTL"),
+            "60000000000");
+}
+
 TEST_F(JobRoutesTest, ADenialOfAJobReportsWhy) {
   jobs_.failure = MakeError(ErrorCode::kPermissionDenied, "it names a user");
   EXPECT_EQ(Put("/v1/jobs", Body()).Said(),

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "jaco/base/go_duration.h"
+#include "jaco/base/time.h"
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/net/api/nomad_calls.h"
@@ -29,8 +31,15 @@ json::array GrantedJson(
   return json::array(texts.begin(), texts.end());
 }
 
-void AddGrants(const NodePool& /*row*/, json::object& /*object*/) {}
-void AddGrants(const Namespace& row, json::object& object) {
+constexpr Duration kNodeIdentityTtlDefault = Seconds(int64_t{24} * 3600);
+
+// AddOwnMembers and ReadOwnMembers handle what only one kind of row has.
+void AddOwnMembers(const NodePool& row, json::object& object) {
+  object["NodeIdentityTTL"] = row.node_identity_ttl_ns() == 0
+                                  ? kNodeIdentityTtlDefault.nanoseconds()
+                                  : row.node_identity_ttl_ns();
+}
+void AddOwnMembers(const Namespace& row, json::object& object) {
   if (!row.has_grants()) return;
   const Grants& grants = row.grants();
   object["Grants"] =
@@ -42,10 +51,26 @@ void AddGrants(const Namespace& row, json::object& object) {
                    {"HostNetwork", grants.host_network()}};
 }
 
-void ReadGrants(const job_body::Members& /*members*/, NodePool& /*row*/) {}
-void ReadGrants(const job_body::Members& members, Namespace& row) {
+absl::Status ReadOwnMembers(const job_body::Members& members, NodePool& row) {
+  const json::value* const given = members.Find("NodeIdentityTTL");
+  if (given == nullptr || *given == "") return absl::OkStatus();
+  const absl::StatusOr<absl::Duration> ttl =
+      given->is_string()
+          ? ParseGoDuration(members.String("NodeIdentityTTL"))
+          : absl::Nanoseconds(members.Integer("NodeIdentityTTL"));
+  if (!ttl.ok() || *ttl < absl::ZeroDuration()) {
+    return job_body::Invalid(
+        "NodeIdentityTTL must be a duration such as \"24h\"");
+  }
+  const int64_t ttl_ns = absl::ToInt64Nanoseconds(*ttl);
+  if (ttl_ns != kNodeIdentityTtlDefault.nanoseconds()) {
+    row.set_node_identity_ttl_ns(ttl_ns);
+  }
+  return absl::OkStatus();
+}
+absl::Status ReadOwnMembers(const job_body::Members& members, Namespace& row) {
   const job_body::Members given = members.Object("Grants");
-  if (!given.exists()) return;
+  if (!given.exists()) return absl::OkStatus();
   Grants& grants = *row.mutable_grants();
   grants.set_restricted(given.Find("Restricted") == nullptr ||
                         given.Bool("Restricted"));
@@ -54,6 +79,7 @@ void ReadGrants(const job_body::Members& members, Namespace& row) {
   given.ReadStrings("NodePools", grants.mutable_node_pools());
   grants.set_upload_bytes(given.Number("UploadBytes").value_or(0));
   grants.set_host_network(given.Bool("HostNetwork"));
+  return absl::OkStatus();
 }
 
 template <typename Row>
@@ -64,7 +90,7 @@ std::string EncodeNamedRow(const Row& row) {
                       {"CreateIndex", row.create_index()},
                       {"ModifyIndex", row.modify_index()}};
   if (!row.meta().empty()) object["Meta"] = PairsValue(row.meta());
-  AddGrants(row, object);
+  AddOwnMembers(row, object);
   return json::serialize(object);
 }
 
@@ -103,7 +129,8 @@ absl::StatusOr<Command> DecodeNamedRow(const std::string& name,
         }
         row.set_description(members.String("Description"));
         members.ReadPairs("Meta", row.mutable_meta());
-        ReadGrants(members, row);
+        const absl::Status own = ReadOwnMembers(members, row);
+        if (!own.ok()) return own;
         return command;
       });
 }

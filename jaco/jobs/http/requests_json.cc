@@ -39,11 +39,26 @@ void ReadSubmission(const Members& members, JobRequest* request) {
   *request->registration.mutable_submission() = std::move(submission);
 }
 
+// "Stop" belongs to the registration, and is not a key of job files.
+absl::StatusOr<ReadJob> JobWithoutStop(boost::json::object job) {
+  for (auto& member : job) {
+    if (absl::EqualsIgnoreCase(net::View(member.key()), "Stop")) {
+      member.value() = false;
+    }
+  }
+  return JobFromJson(boost::json::value(std::move(job)));
+}
+
 absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
   const Members job = members.Object("Job");
   if (!job.exists()) return Invalid("Job must be specified");
   JobRequest request;
-  auto read = JobFromJson(*members.Find("Job"));
+  const boost::json::value& given = *members.Find("Job");
+  const boost::json::value* const stop = job.Find("Stop");
+  request.registration.set_stop(stop != nullptr && stop->is_bool() &&
+                                stop->get_bool());
+  auto read = request.registration.stop() ? JobWithoutStop(given.get_object())
+                                          : JobFromJson(given);
   if (read.ok()) {
     *request.registration.mutable_job() = std::move(read->job);
     request.warnings = std::move(read->warnings);
@@ -72,7 +87,7 @@ absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
   return request;
 }
 
-absl::StatusOr<Job> ReadParseRequest(const Members& members) {
+absl::StatusOr<ParsedJob> ReadParseRequest(const Members& members) {
   const std::string source = members.String("JobHCL");
   if (source.empty()) return Invalid("Job spec is empty");
   JobVariables variables;
@@ -80,7 +95,14 @@ absl::StatusOr<Job> ReadParseRequest(const Members& members) {
     variables.files.push_back({"variables.hcl", std::move(text)});
   }
   auto read = ReadJobFile("input.hcl", source, variables);
-  if (read.ok()) return std::move(read->job);
+  if (read.ok()) {
+    const bool canonical =
+        members.Find("Canonicalize") == nullptr || members.Bool("Canonicalize");
+    const bool has_region = !read->job.region().empty();
+    return ParsedJob{.job = std::move(read->job),
+                     .shows_namespace = canonical || read->names_namespace,
+                     .shows_region = canonical || has_region};
+  }
   return MakeError(
       CodeOf(read.status()),
       absl::StrCat("Failed to parse job: ", read.status().message()));
@@ -143,8 +165,8 @@ absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body) {
   return Decode<JobRequest>(body, ReadJobRequest);
 }
 
-absl::StatusOr<Job> DecodeParseRequest(absl::string_view body) {
-  return Decode<Job>(body, ReadParseRequest);
+absl::StatusOr<ParsedJob> DecodeParseRequest(absl::string_view body) {
+  return Decode<ParsedJob>(body, ReadParseRequest);
 }
 
 absl::StatusOr<JobEvaluate> DecodeEvaluateRequest(absl::string_view body) {

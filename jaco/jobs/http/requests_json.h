@@ -32,8 +32,15 @@ struct JobRequest {
 };
 absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body);
 
+struct ParsedJob {
+  Job job;
+  // These are false if the file names none and the request has "Canonicalize":
+  // false, with which a client asks whether it may choose them itself.
+  bool shows_namespace = true;
+  bool shows_region = true;
+};
 // Parses the job file in the body of /v1/jobs/parse.
-absl::StatusOr<Job> DecodeParseRequest(absl::string_view body);
+absl::StatusOr<ParsedJob> DecodeParseRequest(absl::string_view body);
 
 // The caller must set the job, node or allocation ID in these results.
 absl::StatusOr<JobEvaluate> DecodeEvaluateRequest(absl::string_view body);

@@ -89,6 +89,10 @@ fsm::Feature FeatureOf(const Command& command) {
   const auto is_on = [&](const ClusterSwitch& one) {
     return (config.*one.get)() == kSwitchOn;
   };
+  if (command.job_register().stop() ||
+      command.pool_put().node_identity_ttl_ns() != 0) {
+    return fsm::Feature::kRegions;
+  }
   if (command.has_volume() || command.volume_delete().purge() ||
       command.host_drain().moves_volumes() ||
       command.namespace_put().has_grants() ||

@@ -225,6 +225,11 @@ void JobService::Change(const server::Caller& caller, Command command,
       [this, caller,
        request = std::move(command)](server::Reply<Outcome> done) {
         Command change = request;
+        // Older servers accept this setting and drop it.
+        if (change.has_pool_put() &&
+            !node_->state().Has(fsm::Feature::kRegions)) {
+          change.mutable_pool_put()->clear_node_identity_ttl_ns();
+        }
         absl::Status status = CheckKnows(FeatureOf(change));
         status.Update(CheckChange(node_->state(), change));
         status.Update(

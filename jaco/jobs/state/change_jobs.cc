@@ -300,7 +300,8 @@ absl::Status Change::Register(const JobRegister& request) {
   const JobVersion* current = tables_.FindCurrent(id);
   JobVersion version;
   *version.mutable_job() = WantedJob(request, current);
-  if (current == nullptr || current->stop() ||
+  version.set_stop(request.stop());
+  if (current == nullptr || current->stop() != request.stop() ||
       current->job().SerializeAsString() != version.job().SerializeAsString()) {
     if (request.has_submission())
       *version.mutable_submission() = request.submission();

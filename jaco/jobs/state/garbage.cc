@@ -35,6 +35,16 @@ bool HasDoneWorkOfFallback(const JobTables& tables, const JobVersion& current,
          HasDoneWorkOf(allocation, *stable);
 }
 
+// Returns true if the job was registered as stopped, as an import does, and has
+// not been started since.
+bool AwaitsFirstStart(const JobTables& tables, const JobRecord& job) {
+  return !job.versions().empty() &&
+         absl::c_all_of(job.versions(), [&tables](uint64_t index) {
+           const JobVersion* version = tables.FindVersion(index);
+           return version != nullptr && version->stop();
+         });
+}
+
 }  // namespace
 
 bool IsGarbage(const JobTables& tables, const Allocation& allocation) {
@@ -64,7 +74,7 @@ bool IsGarbage(const JobTables& tables, const Evaluation& evaluation) {
 }
 
 bool IsGarbage(const JobTables& tables, const JobRecord& job) {
-  if (!job.tags().empty()) return false;
+  if (!job.tags().empty() || AwaitsFirstStart(tables, job)) return false;
   const JobVersion* current = tables.FindCurrent(job.id());
   // The replicas of a stopped job keep their files until the job is purged.
   if (current != nullptr && HasDurableGroup(current->job())) return false;

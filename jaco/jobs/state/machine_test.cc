@@ -8,6 +8,7 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/state/garbage.h"
 #include "jaco/jobs/testing/job_rig.h"
 
 namespace jaco::jobs {
@@ -57,6 +58,24 @@ TEST_F(MachineTest, OnlyAChangeMakesAVersionAndSixAreKept) {
   for (uint32_t count = 2; count < 10; ++count) Register(JobOf("a", count));
   EXPECT_EQ(tables.FindCurrent("a")->number(), 8);
   EXPECT_EQ(tables.versions().size(), 6);
+}
+
+TEST_F(MachineTest, AJobRegisteredAsStoppedWaitsForItsFirstStart) {
+  AddHosts(1);
+  Command stopped = Parsed<Command>("job_register { stop: true }");
+  *stopped.mutable_job_register()->mutable_job() = JobOf("a", 1);
+  EXPECT_FALSE(Do(stopped).unchanged());
+  EXPECT_TRUE(Do(stopped).unchanged());
+  Settle();
+  EXPECT_TRUE(tables.allocations().empty());
+  EXPECT_EQ(tables.StatusOf("a"), JobStatus::kDead);
+  EXPECT_FALSE(IsGarbage(tables, *tables.FindJob("a")));
+
+  Register(JobOf("a", 1));
+  EXPECT_FALSE(tables.FindCurrent("a")->stop());
+  Do(stopped);
+  Settle();
+  EXPECT_TRUE(IsGarbage(tables, *tables.FindJob("a")));
 }
 
 TEST_F(MachineTest, RefusesWithTheReason) {

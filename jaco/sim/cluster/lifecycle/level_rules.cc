@@ -77,7 +77,9 @@ bool HasLevel10JobFields(const jobs::Command& command) {
       if (!task.container().image_digest().empty()) return true;
     }
   }
-  return command.has_volume() || command.volume_delete().purge() ||
+  return command.job_register().stop() ||
+         command.pool_put().node_identity_ttl_ns() != 0 ||
+         command.has_volume() || command.volume_delete().purge() ||
          command.host_drain().moves_volumes();
 }
 

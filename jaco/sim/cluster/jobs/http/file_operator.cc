@@ -189,6 +189,10 @@ jobs::Command FileOperator::DrawRegistration(const std::string& id,
   request.set_enforce_index(prng.Chance(1, 5));
   request.set_version_index(
       DrawExpectedValue(current == nullptr ? 0 : current->index(), prng));
+  // An import registers jobs as stopped. This draws from a copy, so that the
+  // other choices do not depend on it.
+  Prng imports(Mix64(Prng(prng).Next()));
+  request.set_stop(mix_ % 4 == 0 && imports.Chance(1, 3));
   return command;
 }
 

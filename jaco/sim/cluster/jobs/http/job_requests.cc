@@ -32,6 +32,7 @@ ApiRequest RegisterRequest(const jobs::JobRegister& request,
                            {"EnforceIndex", request.enforce_index()},
                            {"JobModifyIndex", request.version_index()},
                            {"PreserveCounts", request.preserve_counts()}};
+  if (request.stop()) body["Job"].as_object()["Stop"] = true;
   if (request.has_submission()) {
     body["Submission"] = {
         {"Source", request.submission().source()},

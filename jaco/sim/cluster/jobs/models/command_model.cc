@@ -181,7 +181,7 @@ jobs::JobVersion RequestedVersion(const JobEntry& entry,
     if (const jobs::Group* old = jobs::FindGroup(current->job(), group.name()))
       group.set_count(old->count());
   }
-  version.set_stop(command.has_job_stop());
+  version.set_stop(command.has_job_stop() || command.job_register().stop());
   version.set_stable(false);
   version.set_index(entry.index);
   version.set_submit_unix_ms(entry.unix_ms);
@@ -230,7 +230,7 @@ std::string CheckNewVersion(const JobEntry& entry, const std::string& id) {
           FieldDifferences(unchanged ? *before : requested, *after);
       !error.empty())
     return error;
-  if (!requested.stop() && entry.outcome.unchanged() != unchanged)
+  if (!entry.command.has_job_stop() && entry.outcome.unchanged() != unchanged)
     return "the outcome is wrong about whether the job changed";
   return CheckEvaluated(entry, id, !jobs::IsParent(after->job()));
 }

@@ -59,7 +59,7 @@ std::string PredictDescription(const JobEntry& entry,
     case jobs::DEPLOYMENT_STATUS_FAILED:
       return DescribeFailedDeployment(entry, deployment);
     case jobs::DEPLOYMENT_STATUS_CANCELLED:
-      return entry.command.has_job_stop()
+      return entry.command.has_job_stop() || entry.command.job_register().stop()
                  ? "Cancelled because job is stopped"
                  : "Cancelled due to newer version of job";
     default:

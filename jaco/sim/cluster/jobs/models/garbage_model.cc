@@ -120,6 +120,11 @@ UnneededRows UnneededJobs(const jobs::JobTables& tables, Duration retention) {
         !job.tags().empty() ||
         (!current.stop() && !jobs::IsBatch(current.job().type())))
       continue;
+    // A job that was registered as stopped is kept until it has been started.
+    bool was_started = false;
+    for (const uint64_t index : job.versions())
+      was_started = was_started || !tables.FindVersion(index)->stop();
+    if (!was_started) continue;
     int64_t changed_ms = current.submit_unix_ms();
     for (const jobs::Allocation* one : tables.AllocationsOf(id))
       changed_ms = std::max(changed_ms, one->modify_unix_ms());
