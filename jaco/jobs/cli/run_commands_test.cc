@@ -352,6 +352,22 @@ TEST_F(JobRunTest, StopWaitsForTheTasksBeforeItPurges) {
   EXPECT_THAT(Sent(kAllocs), SizeIs(3));
 }
 
+TEST_F(JobRunTest, StartRegistersOnlyAStoppedJobAgain) {
+  constexpr char kStart[] = "PUT /v1/job/web";
+  On(kStart, {"{'EvalID':'e1'}"});
+  EXPECT_EQ(Run({"job", "start", "web"}), 0) << err_.str();
+  EXPECT_THAT(Sent(kStart), SizeIs(0));
+  On("GET /v1/job/web",
+     {"{'ID':'web','Stop':true,'Version':2,'JobModifyIndex':7}"});
+  On("GET /v1/job/web/submission?version=2", {"{'Source':'text'}"});
+  EXPECT_EQ(Run({"job", "start", "web", "--detach"}), 0) << err_.str();
+  EXPECT_THAT(Sent(kStart),
+              testing::ElementsAre(
+                  R"({"EnforceIndex":true,"JobModifyIndex":7,)"
+                  R"("Submission":{"Source":"text"},)"
+                  R"("Job":{"ID":"web","Version":2,"JobModifyIndex":7}})"));
+}
+
 TEST_F(JobRunTest, OnlyReadsTakeTheBeginningOfAnId) {
   On("GET /v1/job/we", {"!not_found job not found"});
   On("GET /v1/jobs?prefix=we", {List({kWeb})});

@@ -117,6 +117,33 @@ int Revert(JobClient& client, const VersionOptions& options) {
       cmd::Line("Reverting job \"", options.job, "\" to version ", wanted));
 }
 
+// Registers the stopped version again. Its index guards against a concurrent
+// change.
+int StartStopped(JobClient& client, const VersionOptions& options) {
+  const auto job = client.FindJob(options.job, /*by_prefix=*/false);
+  if (!job) return 1;
+  if (!(*job)["Stop"].IsTrue()) {
+    return client.Say(cmd::Line("Job \"", options.job, "\" is not stopped"));
+  }
+  std::vector<std::string> members;
+  for (const auto& [name, value] : job->Members()) {
+    if (name == "Stop") continue;
+    members.push_back(
+        absl::StrCat(cmd::JsonString(name), ":", value.Serialize()));
+  }
+  const auto source = client.GetIfAny(
+      PathOf("job", options.job,
+             absl::StrCat("/submission?version=", (*job)["Version"].Number())));
+  if (!source) return 1;
+  return ChangeJob(
+      client, options, "",
+      absl::StrCat(R"({"EnforceIndex":true,"JobModifyIndex":)",
+                   (*job)["JobModifyIndex"].Number(), R"(,"Submission":)",
+                   source->Serialize(), R"(,"Job":{)",
+                   absl::StrJoin(members, ","), "}}"),
+      cmd::Line("Starting job \"", options.job, "\""));
+}
+
 // Returns the group called `name`, or the job's only group if no name is given.
 std::optional<cmd::Json> FindGroup(JobClient& client, const cmd::Json& job,
                                    const std::optional<std::string>& name) {
@@ -188,6 +215,10 @@ int Scale(JobClient& client, const VersionOptions& options) {
 
 void AddVersionCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<VersionOptions>();
+  AddNamespaced(line, "job start", "Start a stopped or imported job",
+                "job start web", WithOptions(options, StartStopped))
+      .Required("job", &options->job, kJobHelp)
+      .Flag("--detach", &options->detach, kDetachHelp);
   AddNamespaced(line, "job history", "List the versions of a job, newest first",
                 "job history web --diff", WithOptions(options, ShowHistory))
       .Required("job", &options->job, "Job ID or ID prefix")
