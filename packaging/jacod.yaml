@@ -127,6 +127,21 @@
 # Whether a write needs a majority of all members, including non-voters.
 #member_quorum: false
 
+# The name of this cluster among federated regions. Set it alike on all servers.
+# Without it, the cluster serves requests for any region itself.
+#region: east   # example
+
+# The region from which policies, roles, global tokens, namespaces and node
+# pools are copied. Needs `region`.
+#authoritative_region: east   # example
+
+# The rack or other failure domain of this host. Voters, replicas and standby
+# copies are spread over zones.
+#redundancy_zone: rack-1   # example
+
+# Whether this server only replicates the log, and never votes.
+#non_voting_server: false
+
 # List of addresses on which to serve etcd clients. Each is `https://HOST:PORT`,
 # `http://HOST:PORT` on loopback, or a Unix socket: `unix:///PATH`, or
 # `unixs:///PATH` with TLS.
@@ -312,6 +327,15 @@
 # Disk space in `agent_dir` that this node offers to tasks, in MiB.
 #agent_disk_mb: 20000   # example
 
+# Part of the node's CPU capacity that is kept from tasks, in MHz.
+#agent_reserved_cpu_mhz: 500   # example
+
+# Part of the node's memory that is kept from tasks, in MiB.
+#agent_reserved_memory_mb: 512   # example
+
+# Part of the node's disk space that is kept from tasks, in MiB.
+#agent_reserved_disk_mb: 1024   # example
+
 # List of up to 64 server API addresses for a node without a server, each as
 # `HOST[:PORT]`.
 #agent_servers: [10.0.0.5, 10.0.0.6]   # example
@@ -387,6 +411,10 @@
 
 # Maximum time to download and unpack one artifact, `1s` to `24h`.
 #agent_artifact_timeout: 30m
+
+# Network interface whose address the node uses for the ports of tasks and for
+# the mesh. It takes precedence over `advertise`.
+#agent_network_interface: eth1   # example
 
 # List of up to 64 networks that a port can select with `host_network`, each as
 # `NAME=INTERFACE` or `NAME=CIDR`.

@@ -115,7 +115,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/ops/redis/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
     ('jaco/net/filter/**', ['re2/re2.h'] + _JSON),
     ('jaco/net/api/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
-    ('jaco/app/config/**', ['yaml-cpp/*'] + _PROTOBUF),
+    ('jaco/app/config/**', ['re2/re2.h', 'yaml-cpp/*'] + _PROTOBUF),
     ('jaco/app/record/**', ['boost/pfr/*', 'sodium.h'] + _PROTOBUF),
     ('jaco/sim/**', ['rocksdb/**'] + _PROTOBUF + _JSON),
     ('jaco/**', _PROTOBUF + _JSON),

@@ -7,6 +7,7 @@
 #include <iostream>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
@@ -94,6 +95,31 @@ int Check(Config config, bool agent) {
   return 0;
 }
 
+int Explain(ConfigFlags flags) {
+  std::string explanation;
+  flags.explanation = &explanation;
+  const auto config = LoadConfig(flags, Environment, LocalHost());
+  std::cout << explanation << std::flush;
+  if (!config.ok()) return Fail(config.status());
+  std::cout << "The configuration is valid. This host was not checked.\n";
+  return 0;
+}
+
+// Returns true for a command line such as `agent -config /etc/nomad.d`.
+bool IsNomadCommand(int argc, char** argv) {
+  const absl::string_view first = argc > 1 ? argv[1] : "";
+  return first == "agent" || absl::StartsWith(first, "-config");
+}
+
+// jacod.service waits for a server, and lacks the privileges of an agent.
+absl::Status CheckNotServerUnit(const Config& config) {
+  if (!config.agent_only || !Environment("NOTIFY_SOCKET"))
+    return absl::OkStatus();
+  return MakeError(ErrorCode::kValidationFailed,
+                   "the configuration enables no server: disable this systemd "
+                   "unit, and run the client with jaco-agent.service");
+}
+
 // Most shells allow 1,024 open files, for programs that cannot cope with more.
 // Each client takes one.
 void AllowAllFiles() {
@@ -107,10 +133,15 @@ int Run(int argc, char** argv) {
   ConfigFlags flags;
   bool check = false;
   bool agent = false;
+  bool explain = false;
+  std::vector<std::string> paths;
   CommandParser program("The jaco cluster daemon.", "jacod");
   program.SetVersion(std::string(kVersion));
-  program.Add("--config", &flags.config,
-              "Configuration file ($JACO_CONFIG, /etc/jaco/jacod.yaml)");
+  program
+      .Add("--config", &paths,
+           "Configuration file, or Nomad's agent files or their directory; may "
+           "be repeated ($JACO_CONFIG, /etc/jaco/jacod.yaml)")
+      .OneWord();
   for (const Setting& setting : Settings()) {
     if (setting.flag.empty()) continue;
     program.AddFunction(
@@ -129,9 +160,19 @@ int Run(int argc, char** argv) {
   program.AddFlag(
       "--check", &check,
       "Validate the configuration and the key files that it names, then exit");
+  program.AddFlag("--explain", &explain,
+                  "Validate only the configuration, print how each key of "
+                  "Nomad's agent files is treated, then exit");
   program.SetFooter(
-      "Examples:\n  jacod --config jacod.yaml\n  jacod --check\n  jacod "
+      "Examples:\n  jacod --config jacod.yaml\n  jacod --config /etc/nomad.d "
+      "--explain\n  jacod --check\n  jacod "
       "--dev\n  jacod --agent");
+  if (IsNomadCommand(argc, argv)) {
+    std::cerr << FormatUsageError(
+        "instead of `nomad agent -config PATH`, run `jacod --config PATH`, and "
+        "move Nomad's other flags into the files");
+    return 1;
+  }
   if (const absl::Status valid = CheckValues({argv + 1, argv + argc});
       !valid.ok()) {
     std::cerr << FormatUsageError(valid.message());
@@ -150,11 +191,18 @@ int Run(int argc, char** argv) {
     std::cerr << FormatUsageError("--dev has its own agent: leave out --agent");
     return 1;
   }
+  if (!paths.empty()) {
+    flags.config = paths.front();
+    flags.more_configs.assign(paths.begin() + 1, paths.end());
+  }
+  if (explain) return Explain(flags);
   auto config = LoadConfig(flags, Environment, LocalHost());
   absl::Status status = config.status();
   if (status.ok() && flags.dev) status = CheckDev(*config);
   if (status.ok()) status = server::PrepareCryptoLibrary();
+  if (status.ok() && !agent) status = CheckNotServerUnit(*config);
   if (!status.ok()) return Fail(status);
+  agent = agent || config->agent_only;
   if (check) return Check(*std::move(config), agent);
   AllowAllFiles();
   status = agent

@@ -38,6 +38,10 @@ struct AgentConfig {
   int64_t cpu_mhz = 0;
   int64_t memory_mb = 0;
   int64_t disk_mb = 0;
+  // The part of the capacity that the node does not offer to tasks.
+  int64_t reserved_cpu_mhz = 0;
+  int64_t reserved_memory_mb = 0;
+  int64_t reserved_disk_mb = 0;
   // Servers as host:port. If empty, the agent uses the server on this host.
   std::vector<std::string> servers;
   std::string token;       // A secret. Empty if not set.
@@ -59,6 +63,7 @@ struct AgentConfig {
   int64_t artifact_mb = 102'400;
   Duration artifact_timeout = Seconds(1800);
   std::map<std::string, std::string> host_networks;  // A CIDR or an interface.
+  std::string network_interface;
   std::string bridge_subnet;
   std::string cni_path = "/usr/lib/cni:/opt/cni/bin:/usr/libexec/cni";
   std::vector<std::string> dns_servers;

@@ -15,6 +15,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/app/config/config_conflicts.h"
+#include "jaco/app/config/config_files.h"
+#include "jaco/app/config/nomad/nomad_config.h"
 #include "jaco/app/config/raft_settings.h"
 #include "jaco/app/config/setting_values.h"
 #include "jaco/app/config/settings.h"
@@ -24,8 +26,6 @@
 
 namespace jaco::cmd {
 namespace {
-
-constexpr size_t kFileBytesMax = 64 << 10;
 
 // Word processors and web pages make them of plain ones, and YAML takes them
 // for a part of the value.
@@ -272,6 +272,23 @@ absl::Status CheckSecrets(const std::string& path, bool key_inside,
   return absl::OkStatus();
 }
 
+absl::Status AddNomadFiles(const std::vector<ConfigFile>& files,
+                           const ConfigFlags& flags,
+                           EnvironmentReader environment,
+                           const ConfigHost& host, Config* config) {
+  if (files.empty()) return absl::OkStatus();
+  if (flags.dev) return InvalidValue("--dev does not read Nomad's agent files");
+  const absl::Status status =
+      ApplyNomadFiles(files,
+                      {.host = flags.explanation == nullptr ? &host : nullptr,
+                       .has_key = environment("JACO_BOOTSTRAP_KEY") ||
+                                  environment("JACO_BOOTSTRAP_KEY_FILE"),
+                       .has_token = environment("JACO_AGENT_TOKEN").has_value(),
+                       .explanation = flags.explanation},
+                      config);
+  return status.ok() ? CheckRaft(config->raft) : status;
+}
+
 }  // namespace
 
 absl::Status CheckBootstrapKey(absl::string_view key) {
@@ -314,30 +331,31 @@ absl::StatusOr<Config> LoadConfig(const ConfigFlags& flags,
                                   const ConfigHost& host) {
   std::optional<std::string> named = flags.config;
   if (!named) named = environment("JACO_CONFIG");
-  const std::string path = named.value_or(std::string(kDefaultConfigPath));
-  const bool unread = flags.dev && !named;
-  const absl::StatusOr<std::optional<std::string>> text =
-      unread ? std::nullopt : host.ReadFile(path, kFileBytesMax + 1);
-  if (!text.ok()) return text.status();
-  if (text->has_value() && (*text)->size() > kFileBytesMax) {
-    return MakeError(
-        ErrorCode::kTooLarge,
-        absl::StrCat(path, " is larger than ", kFileBytesMax, " bytes"));
-  }
-  if (!text->has_value() && path != kDefaultConfigPath) {
-    return MakeError(ErrorCode::kNotFound,
-                     absl::StrCat("there is no configuration file ", path));
-  }
-  auto config = ParseConfig(text->value_or(""), path);
+  std::vector<std::string> paths = flags.more_configs;
+  if (named || !flags.dev)
+    paths.insert(paths.begin(),
+                 named.value_or(std::string(kDefaultConfigPath)));
+  const auto files = ReadConfigFiles(paths, host);
+  if (!files.ok()) return files.status();
+  const ConfigFile yaml = files->yaml.value_or(
+      ConfigFile{named.value_or(std::string(kDefaultConfigPath)), ""});
+  const std::string& path = yaml.path;
+  auto config = ParseConfig(yaml.bytes, path);
   if (!config.ok()) return config.status();
   const bool key_inside = !config->bootstrap_key.empty();
   const bool token_inside = !config->agent.token.empty();
+  if (absl::Status applied =
+          AddNomadFiles(files->nomad, flags, environment, host, &*config);
+      !applied.ok()) {
+    return applied;
+  }
   for (const Setting& setting : Settings()) {
     const absl::Status status =
         Override(setting, flags, environment, host, &*config);
     if (!status.ok()) return status;
   }
-  if (text->has_value() && path != "/dev/null" && SaysNothing(**text)) {
+  if (files->yaml && files->nomad.empty() && path != "/dev/null" &&
+      SaysNothing(yaml.bytes)) {
     config->warnings.push_back(
         absl::StrCat(path, " is empty: using the defaults, with data in ",
                      config->data_dir));
@@ -345,6 +363,7 @@ absl::StatusOr<Config> LoadConfig(const ConfigFlags& flags,
   if (absl::Status fits = CheckSettingConflicts(&*config); !fits.ok()) {
     return InvalidValue(absl::StrCat(path, ": ", fits.message()));
   }
+  if (flags.explanation != nullptr) return config;
   if (absl::Status kept =
           CheckSecrets(path, key_inside, token_inside, host, &*config);
       !kept.ok()) {

@@ -43,7 +43,7 @@ struct DnsConfig {
 struct Config {
   // Returns true if Raft has no port of its own.
   bool shares_peer_port() const {
-    return etcd.peers.membership && cluster_addr == listen_addr;
+    return (etcd.peers.membership || from_nomad) && cluster_addr == listen_addr;
   }
 
   std::string node_name;  // empty: the name of the host
@@ -92,6 +92,8 @@ struct Config {
   Duration heartbeat_grace = Seconds(10);
   std::string record_dir;  // empty: nothing is recorded
   int64_t record_bytes = int64_t{1} << 30;
+  bool from_nomad = false;            // Whether Nomad's agent files were read.
+  bool agent_only = false;            // Whether those files enable no server.
   std::vector<std::string> warnings;  // of LoadConfig, for the log
   std::set<std::string> given;        // keys with a value of their own
 };
@@ -102,8 +104,12 @@ absl::Status CheckBootstrapKey(absl::string_view key);
 
 // The flags of a command line.
 struct ConfigFlags {
-  std::optional<std::string> config;  // --config
-  bool dev = false;                   // --dev
+  std::optional<std::string> config;      // --config
+  bool dev = false;                       // --dev
+  std::vector<std::string> more_configs;  // If --config is repeated.
+  // For --explain. If set, it receives the treatment of each key of Nomad's
+  // files, and LoadConfig examines nothing but the configuration.
+  std::string* explanation = nullptr;
   // Of the settings that have a flag: the value by the setting's key.
   std::map<std::string, std::string> settings;
 };
@@ -124,9 +130,10 @@ absl::StatusOr<Config> ParseConfig(absl::string_view text,
 absl::Status CheckDev(const Config& config);
 
 // The settings in force: flags over environment ($JACO_CONFIG, and the
-// variables of the settings) over the file over defaults. Only the file at the
-// default path may be missing. Also not_found, and permission_denied for a file
-// with a secret that everybody on the host may read.
+// variables of the settings) over the YAML file over Nomad's agent files over
+// defaults. Only the file at the default path may be missing. Also not_found,
+// and permission_denied for a file with a secret that everybody on the host may
+// read.
 absl::StatusOr<Config> LoadConfig(const ConfigFlags& flags,
                                   EnvironmentReader environment,
                                   const ConfigHost& host);

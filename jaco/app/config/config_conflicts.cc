@@ -227,6 +227,16 @@ absl::Status CheckAgent(const AgentConfig& agent) {
       "issue --agent`");
 }
 
+// ---- Regions.
+
+absl::Status CheckRegion(const Config& config) {
+  if (config.authoritative_region.empty() || !config.region.empty())
+    return absl::OkStatus();
+  return InvalidValue(
+      "authoritative_region needs region, the name of this cluster's own "
+      "region");
+}
+
 // ---- Scheduled backups and the web UI.
 
 absl::Status CheckOps(const Config& config) {
@@ -248,6 +258,7 @@ absl::Status CheckSettingConflicts(Config* config) {
   if (status.ok()) status = CheckBootstrap(*config);
   if (status.ok()) status = CheckEtcdPeers(config->etcd.peers);
   if (status.ok()) status = CheckAgent(config->agent);
+  if (status.ok()) status = CheckRegion(*config);
   if (status.ok()) status = CheckOps(*config);
   return status.ok() ? CheckEtcd(config) : status;
 }

@@ -7,11 +7,20 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
 namespace jaco::cmd {
+
+// One address of a network interface that is up.
+struct HostInterface {
+  std::string name;
+  std::string address;
+  int prefix_bits = 0;
+  bool has_default_route = false;
+};
 
 class ConfigHost {
  public:
@@ -34,6 +43,16 @@ class ConfigHost {
   virtual uint64_t DiskBytes(const std::string& path) const = 0;
   // Returns the size of the machine's memory, or nullopt if it is unknown.
   virtual std::optional<int64_t> MemoryBytes() const = 0;
+
+  // Only Nomad's agent files need the next two functions.
+
+  // Returns the names in a directory, except for subdirectories, or nullopt if
+  // `path` is not a directory. Fails with permission_denied.
+  virtual absl::StatusOr<std::optional<std::vector<std::string>>> ListDirectory(
+      const std::string& /*path*/) const {
+    return std::nullopt;
+  }
+  virtual std::vector<HostInterface> Interfaces() const { return {}; }
 };
 
 }  // namespace jaco::cmd

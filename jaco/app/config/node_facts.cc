@@ -198,6 +198,27 @@ std::string AddressIn(const std::string& where, const Machine& machine) {
   return ipv6;
 }
 
+// Returns loopback while the interface has never had an address, so that the
+// ports of tasks are not opened on another network.
+std::string AddressOfInterface(const std::string& name, const Machine& machine,
+                               const std::string& previous) {
+  std::vector<env::HostAddress> own = machine.facts.addresses;
+  std::erase_if(own, [&name](const auto& at) { return at.interface != name; });
+  const std::string address =
+      StableAddress(previous, AddressIn(name, machine), own);
+  return address.empty() ? "127.0.0.1" : address;
+}
+
+void SubtractReserved(const AgentConfig& agent, jobs::Resources* capacity) {
+  const auto rest = [](int64_t total, int64_t reserved) {
+    return std::max<int64_t>(total - reserved, 1);
+  };
+  capacity->set_cpu_mhz(rest(capacity->cpu_mhz(), agent.reserved_cpu_mhz));
+  capacity->set_memory_mb(
+      rest(capacity->memory_mb(), agent.reserved_memory_mb));
+  capacity->set_disk_mb(rest(capacity->disk_mb(), agent.reserved_disk_mb));
+}
+
 void AddHostNetworks(const AgentConfig& agent, const Machine& machine,
                      const jobs::HostFacts& previous, jobs::HostFacts* facts) {
   for (const auto& [name, where] : agent.host_networks) {
@@ -268,7 +289,10 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
   if (agent.node_pool != jobs::kDefaultPool) {
     facts.set_node_pool(agent.node_pool);
   }
-  facts.set_address(AddressOfHost(config, machine, previous.address()));
+  facts.set_address(agent.network_interface.empty()
+                        ? AddressOfHost(config, machine, previous.address())
+                        : AddressOfInterface(agent.network_interface, machine,
+                                             previous.address()));
   facts.set_cores(std::max(machine.facts.cores, 1u));
   jobs::Resources& capacity = *facts.mutable_capacity();
   capacity.set_cpu_mhz(
@@ -277,6 +301,7 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
       GivenOr(agent.memory_mb, machine.facts.memory_bytes >> 20));
   capacity.set_disk_mb(
       GivenOr(agent.disk_mb, machine.facts.storage_bytes >> 20));
+  SubtractReserved(agent, &capacity);
   AddAttributes(machine, &facts);
   AddFeatures(agent, machine, &facts);
   AddMesh(agent, machine, &facts);

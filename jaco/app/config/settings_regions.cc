@@ -26,16 +26,19 @@ absl::Status SetNonVotingServer(const std::string& value, Config* config) {
 constexpr Setting kRegionSettings[] = {
     {.key = "region",
      .parse = SetPlaceName<&Config::region>,
+     .example = "east",
      .help = "The name of this cluster among federated regions. Set it alike "
              "on all servers. Without it, the cluster serves requests for any "
              "region itself"},
     {.key = "authoritative_region",
      .parse = SetPlaceName<&Config::authoritative_region>,
      .fallback = "this region",
+     .example = "east",
      .help = "The region from which policies, roles, global tokens, namespaces "
              "and node pools are copied. Needs `region`"},
     {.key = "redundancy_zone",
      .parse = SetPlaceName<&Config::redundancy_zone>,
+     .example = "rack-1",
      .help = "The rack or other failure domain of this host. Voters, replicas "
              "and standby copies are spread over zones"},
     {.key = "non_voting_server",

@@ -70,14 +70,24 @@ absl::Status AddHostVolume(const std::string& value, Config* config) {
                       &config->agent.host_volumes);
 }
 
+bool IsInterfaceName(const std::string& text) {
+  return IsWordWith("-_.:", text) && text.size() <= kInterfaceBytesMax &&
+         IpBytes(text).empty();
+}
+
+absl::Status SetNetworkInterface(const std::string& value, Config* config) {
+  if (!IsInterfaceName(value))
+    return NotA(value, "the name of a network interface, such as eth0");
+  config->agent.network_interface = value;
+  return absl::OkStatus();
+}
+
 absl::Status AddHostNetwork(const std::string& value, Config* config) {
   const std::pair<std::string, std::string> parts =
       absl::StrSplit(value, absl::MaxSplits('=', 1));
   const auto& [name, where] = parts;
-  const bool is_interface = IsWordWith("-_.:", where) &&
-                            where.size() <= kInterfaceBytesMax &&
-                            IpBytes(where).empty();
-  if (!IsWordWith("-_.", name) || (!is_interface && !ParseSubnet(where))) {
+  if (!IsWordWith("-_.", name) ||
+      (!IsInterfaceName(where) && !ParseSubnet(where))) {
     return NotA(value, "NAME=CIDR or NAME=INTERFACE, such as lan=10.0.0.0/24");
   }
   return AddNamedItem(name, where, &config->agent.host_networks);
@@ -223,6 +233,11 @@ constexpr Setting kTaskSettings[] = {
      .parse = SetAgentTimeout<&AgentConfig::artifact_timeout>,
      .fallback = "`30m`",
      .help = "Maximum time to download and unpack one artifact, `1s` to `24h`"},
+    {.key = "agent_network_interface",
+     .parse = SetNetworkInterface,
+     .example = "eth1",
+     .help = "Network interface whose address the node uses for the ports of "
+             "tasks and for the mesh. It takes precedence over `advertise`"},
     {.key = "agent_host_networks",
      .parse = AddHostNetwork,
      .list = true,

@@ -408,8 +408,11 @@ TEST_F(LoadConfigTest, ANamedFileMustBeThere) {
   EXPECT_EQ(CodeOf(config.status()), ErrorCode::kNotFound);
   EXPECT_EQ(config.status().message(),
             "there is no configuration file /no/such/file.yaml");
-  flags_.config = "/tmp";
-  EXPECT_EQ(Load("").status().message(), "cannot read /tmp: Is a directory");
+  flags_.config = path_ + ".d";
+  std::filesystem::create_directories(*flags_.config + "/skipped.hcl");
+  EXPECT_THAT(std::string(Load("").status().message()),
+              HasSubstr("has no .hcl or .json file"));
+  std::filesystem::remove_all(*flags_.config);
 }
 
 TEST_F(LoadConfigTest, AFileIsNotABook) {

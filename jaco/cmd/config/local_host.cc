@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <system_error>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -66,6 +67,21 @@ std::optional<int64_t> LocalHost::MemoryBytes() const {
   struct sysinfo info = {};
   if (sysinfo(&info) != 0) return std::nullopt;
   return static_cast<int64_t>(info.totalram) * info.mem_unit;
+}
+
+absl::StatusOr<std::optional<std::vector<std::string>>>
+LocalHost::ListDirectory(const std::string& path) const {
+  std::error_code error;
+  if (!std::filesystem::is_directory(path, error)) return std::nullopt;
+  std::vector<std::string> names;
+  for (std::filesystem::directory_iterator it(path, error), end;
+       !error && it != end; it.increment(error)) {
+    std::error_code ignored;
+    if (!it->is_directory(ignored)) names.push_back(it->path().filename());
+  }
+  if (!error) return names;
+  return MakeError(ErrorCode::kPermissionDenied,
+                   absl::StrCat("cannot read ", path, ": ", error.message()));
 }
 
 absl::StatusOr<net::TlsCredentials> ProvisionalCredentials(const Config& config,

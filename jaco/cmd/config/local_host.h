@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -29,6 +30,9 @@ class LocalHost final : public ConfigHost {
       const std::string& path) const override;
   uint64_t DiskBytes(const std::string& path) const override;
   std::optional<int64_t> MemoryBytes() const override;
+  absl::StatusOr<std::optional<std::vector<std::string>>> ListDirectory(
+      const std::string& path) const override;
+  std::vector<HostInterface> Interfaces() const override;
 };
 
 // Returns the certificate that a server presents until it has a cluster. The

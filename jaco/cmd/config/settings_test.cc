@@ -26,6 +26,11 @@ TEST(SettingsTest, TheManualHasEtcdsFlags) {
   CompareTable("docs/manual/reference/etcd-flags.md", EtcdGatesManualTable());
 }
 
+TEST(SettingsTest, TheManualHasNomadsKeys) {
+  CompareTable("docs/manual/reference/nomad-agent-keys.md",
+               NomadKeysManualTable());
+}
+
 TEST(SettingsTest, EveryKeyVariableAndFlagIsThereOnce) {
   std::set<absl::string_view> names;
   for (const Setting& setting : Settings()) {

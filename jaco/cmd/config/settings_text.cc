@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "jaco/app/config/nomad/nomad_key_table.h"
 
 namespace jaco::cmd {
 namespace {
@@ -106,6 +107,23 @@ std::string ManualTable() {
                     SourcesOf(setting), " | ", setting.help, " |\n");
   }
   return text;
+}
+
+std::string NomadKeysManualTable() {
+  std::string table =
+      "| Block | Keys | Treatment | Details |\n|---|---|---|---|\n";
+  for (const NomadKey& row : NomadKeyTable()) {
+    std::vector<std::string> details;
+    if (!row.setting.empty())
+      details.push_back(absl::StrCat("Sets `", row.setting, "`."));
+    if (!row.note.empty()) details.push_back(absl::StrCat(row.note, "."));
+    const char* const quote = row.block.empty() ? "" : "`";
+    absl::StrAppend(&table, "| ", quote, row.block, quote, " | `",
+                    absl::StrJoin(absl::StrSplit(row.names, ' '), "`, `"),
+                    "` | ", TreatmentName(row.treatment), " | ",
+                    absl::StrJoin(details, " "), " |\n");
+  }
+  return table;
 }
 
 }  // namespace jaco::cmd

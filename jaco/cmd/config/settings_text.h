@@ -21,6 +21,10 @@ std::string ExampleFile();
 // header.
 std::string ManualTable();
 
+// Returns the table for docs/manual/reference/nomad-agent-keys.md, including
+// its header.
+std::string NomadKeysManualTable();
+
 }  // namespace jaco::cmd
 
 #endif  // JACO_CMD_CONFIG_SETTINGS_TEXT_H_

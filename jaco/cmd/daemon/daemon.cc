@@ -247,7 +247,8 @@ class Daemon {
     network_.emplace(
         loop_.io_context(), &log_, Prng(env::DrawSeed(entropy_)),
         [this] { return Hello(); }, net::PeerTransportOptions{.tls = &tls_});
-    if (config_.etcd.peers.membership && mode_ != DaemonMode::kDev) {
+    if ((config_.etcd.peers.membership || config_.shares_peer_port()) &&
+        mode_ != DaemonMode::kDev) {
       shared_port_.emplace(loop_.io_context(), &log_,
                            std::bind_front(&Daemon::OnSharedPort, this));
       const auto port = shared_port_->Listen(config_.listen_addr);

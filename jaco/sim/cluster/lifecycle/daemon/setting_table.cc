@@ -209,6 +209,11 @@ struct SettingRowBuilder {
     Add("agent_cpu_mhz", kCapacity, agent.cpu_mhz, "0");
     Add("agent_memory_mb", kCapacity, agent.memory_mb, "0");
     Add("agent_disk_mb", kCapacity, agent.disk_mb, "0");
+    Add("agent_reserved_cpu_mhz", kCapacity, agent.reserved_cpu_mhz, "0");
+    Add("agent_reserved_memory_mb", kCapacity, agent.reserved_memory_mb, "0");
+    Add("agent_reserved_disk_mb", kCapacity, agent.reserved_disk_mb, "0");
+    Add("agent_network_interface", "missing0|!10.0.0.1|!a b",
+        agent.network_interface);
     Add("agent_token", kText, agent.token);
     Add("agent_token_file", kKeyFile, agent.token_file);
     Add("agent_servers", kServer, agent.servers);

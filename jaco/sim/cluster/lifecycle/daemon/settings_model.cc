@@ -116,6 +116,7 @@ class SettingsModel {
 
   void PredictDependencies() {
     constexpr std::pair<const char*, const char*> kNeeds[] = {
+        {"authoritative_region", "region"},
         {"backup_dir", "backup_passphrase_file"},
         {"backup_passphrase_file", "backup_dir"},
         {"ui_cert_file", "ui_key_file"},
@@ -332,6 +333,8 @@ class SettingsModel {
 
   // The first numeric address counts, and loopback only if there is no other.
   std::string NodeAddress(std::string detected) const {
+    // The machine does not have the interface of the samples.
+    if (Has("agent_network_interface")) return "127.0.0.1";
     for (const char* key : {"advertise", "advertise_api", "advertise_peers",
                             "listen_addr", "cluster_addr"}) {
       const Address address(Value(key));
@@ -341,6 +344,12 @@ class SettingsModel {
       detected = address.host;
     }
     return detected;
+  }
+
+  int64_t Offered(const std::string& resource, int64_t measured) const {
+    const int64_t given = Number(("agent_" + resource).c_str());
+    const int64_t reserved = Number(("agent_reserved_" + resource).c_str());
+    return std::max<int64_t>((given > 0 ? given : measured) - reserved, 1);
   }
 
   void CompareNode(const cmd::Config& config) {
@@ -361,10 +370,12 @@ class SettingsModel {
     compare("node_name", facts.name());
     compare("datacenter", facts.datacenter());
     compare("node_class", facts.node_class());
-    compare("agent_cpu_mhz", facts.capacity().cpu_mhz(),
-            is_arm ? "7996" : "10000");
-    compare("agent_memory_mb", facts.capacity().memory_mb(), "8192");
-    compare("agent_disk_mb", facts.capacity().disk_mb(), "102400");
+    Compare("the node's CPU", facts.capacity().cpu_mhz(),
+            Offered("cpu_mhz", is_arm ? 7996 : 10000));
+    Compare("the node's memory", facts.capacity().memory_mb(),
+            Offered("memory_mb", 8192));
+    Compare("the node's disk", facts.capacity().disk_mb(),
+            Offered("disk_mb", 102400));
     std::set<std::string> meta;
     for (const auto& pair : facts.meta())
       meta.insert(absl::StrCat(pair.key(), "=", pair.value()));
