@@ -21,6 +21,7 @@
 #include "jaco/ops/cli/bootstrap_commands.h"
 #include "jaco/ops/cli/copy_commands.h"
 #include "jaco/ops/cli/monitor_commands.h"
+#include "jaco/ops/cli/nomad/import_command.h"
 #include "jaco/ops/cli/snapshot_commands.h"
 #include "jaco/ops/cli/ui_commands.h"
 #include "jaco/regions/cli/region_commands.h"
@@ -35,6 +36,7 @@ void AddResources(CommandLine& line) {
   AddNodeCommands(line);
   regions::cli::AddRegionCommands(line);
   jobs::cli::AddJobCommands(line);
+  nomad::AddImportCommand(line);
   compose::cli::AddComposeCommands(line);
   compose::cli::AddComposeExecCommand(line);
   AddTokenCommands(line);

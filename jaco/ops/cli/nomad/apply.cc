@@ -1,0 +1,91 @@
+// Makes the writes of a plan.
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/types/span.h"
+#include "jaco/ops/cli/nomad/plan.h"
+#include "jaco/ops/cli/nomad/planner.h"
+
+namespace jaco::cmd::nomad {
+namespace {
+
+// The number of pauses in which the objects of one kind must become readable.
+constexpr int kPausesMax = 50;
+constexpr char kChangedMeanwhile[] =
+    "it has changed in jaco since the plan was made; repeat the import";
+
+// Returns why the object must not be written, or an empty string.
+absl::StatusOr<std::string> FindConflict(const CallCluster& cluster,
+                                         const Item& item) {
+  if (item.read_target.empty()) return "";
+  const auto now = cluster("GET", item.read_target, "");
+  if (!now.ok()) return now.status();
+  if (!now->ok() && !now->not_found()) {
+    return "cannot read it in jaco: " + now->error;
+  }
+  std::optional<int64_t> index;
+  if (now->ok()) index = now->body["ModifyIndex"].Number();
+  return index == item.index ? "" : kChangedMeanwhile;
+}
+
+absl::Status WriteItem(const CallCluster& cluster, Item& item) {
+  const auto conflict = FindConflict(cluster, item);
+  if (!conflict.ok()) return conflict.status();
+  if (!conflict->empty()) {
+    Leave(item, Action::kFailed, *conflict);
+    return absl::OkStatus();
+  }
+  const auto reply = cluster("PUT", item.target, item.body);
+  if (!reply.ok()) return reply.status();
+  item.done = reply->ok();
+  if (item.done) return absl::OkStatus();
+  const bool has_changed =
+      item.kind == Kind::kVariable
+          ? reply->status == 409
+          : absl::StartsWith(reply->error, "Enforcing job modify index");
+  Leave(item, Action::kFailed, has_changed ? kChangedMeanwhile : reply->error);
+  return absl::OkStatus();
+}
+
+// In a federation, the authoritative region stores these objects, and its copy
+// arrives a moment later. If it does not, the objects that need it fail.
+absl::Status AwaitReadable(const CallCluster& cluster, const ApplyHooks& hooks,
+                           absl::Span<const Item> items) {
+  int pauses = 0;
+  for (const Item& item : items) {
+    if (!item.done || item.index || item.read_target.empty()) continue;
+    for (; pauses < kPausesMax; ++pauses) {
+      const auto reply = cluster("GET", item.read_target, "");
+      if (!reply.ok()) return reply.status();
+      if (!reply->not_found()) break;
+      hooks.pause();
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status ApplyPlan(const CallCluster& cluster, const ApplyHooks& hooks,
+                       Plan& plan) {
+  size_t first_of_kind = 0;
+  absl::Status status;
+  for (size_t i = 0; i < plan.items.size() && status.ok(); ++i) {
+    Item& item = plan.items[i];
+    if (item.kind != plan.items[first_of_kind].kind) {
+      status = AwaitReadable(cluster, hooks,
+                             absl::MakeConstSpan(plan.items)
+                                 .subspan(first_of_kind, i - first_of_kind));
+      first_of_kind = i;
+    }
+    if (!item.writes()) continue;
+    if (status.ok()) status = hooks.before_write();
+    if (status.ok()) status = WriteItem(cluster, item);
+  }
+  return status;
+}
+
+}  // namespace jaco::cmd::nomad
