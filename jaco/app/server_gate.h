@@ -11,6 +11,7 @@
 #include "jaco/auth/token/tokens.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
 #include "jaco/ops/redis/bootstrap_api.h"
+#include "jaco/regions/authority/sync_status.h"
 #include "jaco/regions/region_calls.h"
 #include "jaco/server/node/node.h"
 #include "jaco/server/request_gate.h"
@@ -46,9 +47,7 @@ class ServerGate final : public RequestGate {
     });
   }
   absl::string_view remote_authority() const override {
-    const std::string& authority = node_->options().region.authority;
-    if (authority == region()) return "";
-    return authority;
+    return regions::RemoteAuthority(*node_);
   }
 
  private:

@@ -22,6 +22,7 @@
 #include "jaco/ops/redis/bootstrap_routes.h"
 #include "jaco/ops/redis/node_list_routes.h"
 #include "jaco/ops/ui/page_routes.h"
+#include "jaco/regions/authority/authority_routes.h"
 #include "jaco/regions/federation_routes.h"
 #include "jaco/variables/variable_routes.h"
 
@@ -55,6 +56,7 @@ const RouteTable& ServerRoutes() {
       jobs::http::ExecRoutes(),
       BrowserCaRoutes(),
       regions::FederationRoutes(),
+      regions::AuthorityRoutes(),
   });
   return table;
 }

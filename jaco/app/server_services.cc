@@ -44,6 +44,7 @@
 #include "jaco/ops/monitor/daemon_status.h"
 #include "jaco/ops/overview/overview_service.h"
 #include "jaco/ops/redis/bootstrap_actions.h"
+#include "jaco/regions/authority/authority_service.h"
 #include "jaco/regions/federation_service.h"
 #include "jaco/regions/region_calls.h"
 #include "jaco/regions/region_monitor.h"
@@ -141,6 +142,8 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& region_calls = services->Add<regions::RegionCalls>(node);
   services->Add<regions::FederationService>(node, &region_calls);
   services->Add<regions::RegionMonitor>(node, &region_calls, &operators);
+  services->Add<regions::AuthorityService>(
+      node, &region_calls, &services->Get<regions::RegionMonitor>());
   services->Add<OverviewService>(OverviewSources{
       node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor,
       &services->Get<jobs::Jobs>(), &services->Get<DaemonStatus>(), &zone});

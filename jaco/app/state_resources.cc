@@ -10,6 +10,7 @@
 #include "jaco/jobs/certificates/ingress_state.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/regions/authority/authority_state.h"
 #include "jaco/regions/federation_state.h"
 #include "jaco/variables/variable_state.h"
 
@@ -29,11 +30,17 @@ NamedResource NamedState() {
 
 ResourceList StateResources() {
   return {
-      NamedState<TokenState>(),     NamedState<UserState>(),
-      NamedState<RoleState>(),      NamedState<AlarmState>(),
-      NamedState<jobs::JobState>(), NamedState<AclState>(),
-      NamedState<VariableState>(),  NamedState<jobs::IngressState>(),
-      NamedState<SessionState>(),   NamedState<regions::FederationState>(),
+      NamedState<TokenState>(),
+      NamedState<UserState>(),
+      NamedState<RoleState>(),
+      NamedState<AlarmState>(),
+      NamedState<jobs::JobState>(),
+      NamedState<AclState>(),
+      NamedState<VariableState>(),
+      NamedState<jobs::IngressState>(),
+      NamedState<SessionState>(),
+      NamedState<regions::FederationState>(),
+      NamedState<regions::AuthorityState>(),
   };
 }
 

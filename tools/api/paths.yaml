@@ -42,6 +42,9 @@ cluster:
     POST /v1/federation/join: [Joins the federation that issued a token. The example fails because its token is invalid., {in: {token: text, address: 'text?'}, body: '{"token": "jaco-region-x"}', out: {joined: text}, status: 403}]
     DELETE /v1/federation/region/{name}: [Removes another region. The example fails because that region has not joined., {at: /v1/federation/region/west, status: 404}]
     POST /v1/federation/leave: [Takes this region out of its federation., {}]
+    GET /v1/federation/sync: ['Returns the state of the copy from the authoritative region, and the changes that are held.', {out: RegionSync}]
+    POST /v1/federation/sync/accept: ['Makes the changes that are held. With `plan`, fails if they have changed.', {in: {plan: 'text?'}, out: RegionSync}]
+    POST /v1/federation/sync/keep-tokens: [Makes suspended global tokens valid again., {out: RegionSync}]
     GET /v1/agent/health: [Reports whether the server knows a leader. The status is 500 if it does not., {query: type, out: {server: {ok: bool, message: text}}}]
     GET /v1/agent/members: [Lists the servers., {out: {Members: [{Name: text, Status: text}]}}]
     GET /v1/agent/self: [Returns the configuration and statistics of this server., {out: {config: any, member: any, stats: any}}]
@@ -67,7 +70,7 @@ access:
   title: Tokens, users and policies
   operations:
     POST /v1/token: [Issues a token., {in: TokenRequest, body: '{"identity": "ci", "roles": ["jobs"]}', out: IssuedToken}]
-    GET /v1/tokens: [Lists all tokens., {query: per_page next_token, out: Tokens}]
+    GET /v1/tokens: [Lists all tokens., {query: per_page next_token authoritative, out: Tokens}]
     POST /v1/token/{identity}/rotate: [Rotates the secret of a token., {at: /v1/token/ci/rotate, in: {grace: 'text?', expires_at: 'time?'}, body: '{"grace": "1h"}', out: IssuedToken}]
     DELETE /v1/token/{identity}: [Revokes a token., {at: /v1/token/ci, out: Index}]
     PUT /v1/user/{name}: [Sets a user's password. A token must be privileged., {at: /v1/user/admin, in: {password: text}, body: '{"password": "a long password"}', out: Index}]

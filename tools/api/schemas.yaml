@@ -11,6 +11,7 @@ parameters:
   all: [bool, Include results from earlier jobs with the same ID.]
   allocated: [bool, 'Include the number, CPU and memory of the unfinished allocations of each node.']
   allocID: [text, The ID of the allocation.]
+  authoritative: [bool, List the tokens of the authoritative region.]
   cas: [int, 'Check-and-set: write only if the last change was at this index. With 0, write only if the object does not exist.']
   choose: [text, 'COUNT|KEY: return COUNT instances, always the same ones for the same KEY.']
   dc: [text, Return only results in this datacenter.]
@@ -115,7 +116,7 @@ schemas:
   Names: [text]
   TokenRequest:
     {identity: text, roles: 'Names?', policies: 'Names?', node_pool: 'text?', expires_at: 'time?',
-     allow_privileged: 'bool?', read_only: 'bool?', agent: 'bool?', replaces: 'int?'}
+     allow_privileged: 'bool?', read_only: 'bool?', agent: 'bool?', global: 'bool?', replaces: 'int?'}
   IssuedToken: {identity: text, token: text, issued_at: time, index: int}
   Tokens:
     index: int
@@ -123,7 +124,12 @@ schemas:
     tokens:
       [{identity: text, issued_at: time, revoked_at: 'time?', expires_at: 'time?',
         allow_privileged: bool, read_only: bool, roles: 'Names?', policies: 'Names?', node_pool: 'text?',
-        create_index: int, modify_index: int}]
+        global: 'bool?', suspended: 'bool?', create_index: int, modify_index: int}]
+  RegionDifference: {action: text, kind: text, name: text, note: text}
+  RegionSync:
+    {region: text, authoritative_region: text, state: text, reason: text, since: 'time?',
+     last_contact: 'time?', copied_index: int, plan: text, held: [RegionDifference], held_count: int,
+     skipped: [RegionDifference], skipped_count: int, suspended_tokens: int}
   AclTokenRequest:
     {AccessorID: 'text?', Name: 'text?', Type: text, Policies: 'Names?', Global: 'bool?',
      ExpirationTTL: 'text?', ExpirationTime: 'time?'}

@@ -10,6 +10,7 @@
 #include "jaco/auth/acl/acl_json.h"
 #include "jaco/auth/session/session_routes.h"
 #include "jaco/auth/session/session_service.h"
+#include "jaco/auth/shared_writes.h"
 #include "jaco/base/error.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/nomad_pages.h"
@@ -79,6 +80,11 @@ void SaveToken(RouteCall call) {
         MakeError(ErrorCode::kValidationFailed,
                   "ACL token accessor does not match request path"));
   }
+  const bool is_forwarded =
+      request->accessor.empty()
+          ? request->global && ForwardSharedWrite(call)
+          : ForwardTokenWrite(call, request->accessor, TokenWrite::kChange);
+  if (is_forwarded) return;
   acl->SaveToken(call.caller, *std::move(request),
                  AnswerWithToken(acl, std::move(call.answer)));
 }
@@ -86,6 +92,7 @@ void SaveToken(RouteCall call) {
 void DeleteToken(RouteCall call) {
   Acl* const acl = AclOf(call);
   if (acl == nullptr) return;
+  if (ForwardTokenWrite(call, call.argument, TokenWrite::kRevoke)) return;
   acl->DeleteToken(call.caller, call.argument,
                    AnswerWithIndex(std::move(call.answer)));
 }
@@ -260,7 +267,7 @@ void DeleteAclRole(RouteCall call) {
 }
 
 constexpr Route kRoutes[] = {
-    PutRoute("/v1/acl/bootstrap", Bootstrap, Access::kAnybody),
+    SharedWriteRoute<Bootstrap>("PUT", "/v1/acl/bootstrap", Access::kAnybody),
     ReadRoute("/v1/acl/tokens", ListTokens, Access::kOperator),
     PutRoute("/v1/acl/token", SaveToken, Access::kOperator),
     ReadRoute("/v1/acl/token/self", ShowOwnToken, Access::kAnyToken),
@@ -271,17 +278,15 @@ constexpr Route kRoutes[] = {
     ReadRoute("/v1/acl/policies", ListPolicies<false>, Access::kByPermissions),
     ReadRoute("/v1/acl/policy/self", ListPolicies<true>, Access::kAnyToken),
     ReadRoute("/v1/acl/policy/{name}", ShowPolicy, Access::kByPermissions),
-    PutRoute("/v1/acl/policy/{name}", PutPolicy, Access::kOperator),
-    {"DELETE", "/v1/acl/policy/{name}", Access::kOperator, ReadFrom::kNothing,
-     DeletePolicy},
+    SharedWriteRoute<PutPolicy>("PUT", "/v1/acl/policy/{name}"),
+    SharedWriteRoute<DeletePolicy>("DELETE", "/v1/acl/policy/{name}"),
     ReadRoute("/v1/acl/roles", ListAclRoles, Access::kByPermissions),
-    PutRoute("/v1/acl/role", SaveAclRole, Access::kOperator),
+    SharedWriteRoute<SaveAclRole>("PUT", "/v1/acl/role"),
     ReadRoute("/v1/acl/role/{id}", ShowAclRole<false>, Access::kByPermissions),
     ReadRoute("/v1/acl/role/name/{name}", ShowAclRole<true>,
               Access::kByPermissions),
-    PutRoute("/v1/acl/role/{id}", SaveAclRole, Access::kOperator),
-    {"DELETE", "/v1/acl/role/{id}", Access::kOperator, ReadFrom::kNothing,
-     DeleteAclRole},
+    SharedWriteRoute<SaveAclRole>("PUT", "/v1/acl/role/{id}"),
+    SharedWriteRoute<DeleteAclRole>("DELETE", "/v1/acl/role/{id}"),
 };
 
 }  // namespace

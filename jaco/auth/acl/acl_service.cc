@@ -243,6 +243,11 @@ absl::StatusOr<fsm::Command> AclService::UpdateOf(
         "the permissions of agent tokens and read-only tokens cannot be "
         "changed");
   }
+  if (!node_->options().region.name.empty() &&
+      request.global != token.label().global()) {
+    return Invalid(
+        absl::StrCat("cannot toggle global mode of ", request.accessor));
+  }
   fsm::Command command = NewCommand(!request.roles.empty());
   fsm::TokenUpdate& update = *command.mutable_token_update();
   update.set_identity(token.identity());

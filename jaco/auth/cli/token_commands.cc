@@ -27,6 +27,7 @@ struct Options {
   bool allow_privileged = false;
   bool read_only = false;
   bool agent = false;
+  bool global = false;
   bool allow_missing = false;
   std::string expires;
   std::vector<std::string> roles;
@@ -43,14 +44,15 @@ CliSession::Outcome Ask(CliSession& session,
 
 // Returns the modify index of the identity's token if that token is revoked or
 // expired, and otherwise 0.
-uint64_t IndexOfOld(CliSession& session, const std::string& identity) {
-  const auto outcome = session.CallLeader({"GET", "/v1/tokens"});
+uint64_t IndexOfOld(CliSession& session, const Options& options) {
+  const auto outcome = session.CallLeader(
+      {"GET", options.global ? "/v1/tokens?authoritative" : "/v1/tokens"});
   if (outcome.error) return 0;
   const auto list = net::DecodeListTokensResponse(outcome.body);
   if (!list.ok()) return 0;
   for (const server::TokenInfo& token : list->tokens) {
     const absl::Time end = std::min(token.revoked_at, token.expires_at);
-    if (token.identity == identity && end <= absl::Now()) {
+    if (token.identity == options.identity && end <= absl::Now()) {
       return token.modify_index;
     }
   }
@@ -65,7 +67,8 @@ int Issue(CliSession& session, const Options& options) {
       .agent = options.agent,
       .roles = options.roles,
       .policies = options.policies,
-      .node_pool = options.node_pool};
+      .node_pool = options.node_pool,
+      .global = options.global};
   if (!options.expires.empty()) {
     const auto end = ParseExpiryTime(options.expires, absl::Now());
     if (!end.ok()) return session.Fail(end.status());
@@ -82,7 +85,7 @@ int Issue(CliSession& session, const Options& options) {
   auto outcome = Ask(session, request);
   if (outcome.error &&
       outcome.error->code == ErrorCodeName(ErrorCode::kTokenExists)) {
-    request.replaces = IndexOfOld(session, options.identity);
+    request.replaces = IndexOfOld(session, options);
     if (request.replaces != 0) outcome = Ask(session, request);
   }
   return session.Show(outcome, net::DecodeIssueTokenResponse,
@@ -138,6 +141,9 @@ void AddTokenCommands(CommandLine& line) {
             "Allow the token to rotate the CA, take and restore backups, and "
             "issue privileged tokens")
       .Flag("--read-only", &options->read_only, "Allow only reads")
+      .Flag("--global", &options->global,
+            "Make the token valid in every region that follows the "
+            "authoritative region")
       .Flag("--agent", &options->agent,
             "Allow only agents to join with the token")
       .Option("--node-pool", &options->node_pool,

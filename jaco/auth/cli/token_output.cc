@@ -39,6 +39,11 @@ std::string PermissionsOf(const server::TokenInfo& token) {
   return words.empty() ? "operator" : absl::StrJoin(words, ",");
 }
 
+std::string PermissionsAndReachOf(const server::TokenInfo& token) {
+  return absl::StrCat(PermissionsOf(token), token.global ? ",global" : "",
+                      token.suspended ? ",suspended" : "");
+}
+
 }  // namespace
 
 std::string FormatIssuedToken(const server::IssueTokenResponse& response) {
@@ -56,7 +61,7 @@ std::string FormatTokens(const server::ListTokensResponse& response) {
   bool expire = false, differ = false;
   for (const server::TokenInfo& token : response.tokens) {
     expire = expire || token.expires_at != absl::InfiniteFuture();
-    differ = differ || PermissionsOf(token) != "operator";
+    differ = differ || PermissionsAndReachOf(token) != "operator";
   }
   std::string out;
   const auto line = [&](absl::string_view identity, absl::string_view issued,
@@ -72,7 +77,7 @@ std::string FormatTokens(const server::ListTokensResponse& response) {
   for (const server::TokenInfo& token : response.tokens) {
     line(token.identity, Rfc3339(token.issued_at),
          TimeOrNever(token.revoked_at), TimeOrNever(token.expires_at),
-         PermissionsOf(token));
+         PermissionsAndReachOf(token));
   }
   return out;
 }

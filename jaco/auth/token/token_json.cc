@@ -39,6 +39,8 @@ json::value TokenValue(const server::TokenInfo& token) {
                       {"expires_at", std::move(expires_at)},
                       {"read_only", token.read_only}};
   if (token.agent) object["agent"] = true;
+  if (token.global) object["global"] = true;
+  if (token.suspended) object["suspended"] = true;
   if (!token.node_pool.empty()) object["node_pool"] = Text(token.node_pool);
   WriteNames("roles", token.roles, &object);
   WriteNames("policies", token.policies, &object);
@@ -56,6 +58,8 @@ server::TokenInfo ReadToken(ResponseReader& reader) {
   if (reader.Has("expires_at")) token.expires_at = reader.Time("expires_at");
   if (reader.Has("read_only")) token.read_only = reader.Bool("read_only");
   if (reader.Has("agent")) token.agent = reader.Bool("agent");
+  if (reader.Has("global")) token.global = reader.Bool("global");
+  if (reader.Has("suspended")) token.suspended = reader.Bool("suspended");
   if (reader.Has("node_pool")) token.node_pool = reader.String("node_pool");
   token.roles = reader.MaybeStrings("roles");
   token.policies = reader.MaybeStrings("policies");
@@ -116,15 +120,17 @@ absl::StatusOr<server::IssueTokenRequest> DecodeIssueTokenRequest(
     absl::string_view body) {
   const auto object = ParseObject(body);
   if (!object.ok()) return object.status();
-  absl::Status status = CheckKeys(
-      *object, {"identity", "allow_privileged", "read_only", "expires_at",
-                "replaces", "agent", "roles", "policies", "node_pool"});
+  absl::Status status =
+      CheckKeys(*object, {"identity", "allow_privileged", "read_only",
+                          "expires_at", "replaces", "agent", "roles",
+                          "policies", "node_pool", "global"});
   server::IssueTokenRequest request;
   status.Update(ReadString(*object, "identity", &request.identity));
   status.Update(
       ReadBool(*object, "allow_privileged", &request.allow_privileged));
   status.Update(ReadBool(*object, "read_only", &request.read_only));
   status.Update(ReadBool(*object, "agent", &request.agent));
+  status.Update(ReadBool(*object, "global", &request.global));
   status.Update(ReadString(*object, "node_pool", &request.node_pool));
   status.Update(ReadStrings(*object, "roles", &request.roles));
   status.Update(ReadStrings(*object, "policies", &request.policies));
@@ -143,6 +149,7 @@ std::string EncodeIssueTokenRequest(const server::IssueTokenRequest& request) {
                       {"allow_privileged", request.allow_privileged}};
   if (request.read_only) object["read_only"] = true;
   if (request.agent) object["agent"] = true;
+  if (request.global) object["global"] = true;
   if (!request.node_pool.empty()) object["node_pool"] = Text(request.node_pool);
   WriteNames("roles", request.roles, &object);
   WriteNames("policies", request.policies, &object);

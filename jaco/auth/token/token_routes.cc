@@ -6,8 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/auth/shared_writes.h"
 #include "jaco/auth/token/token_json.h"
 #include "jaco/auth/token/tokens.h"
+#include "jaco/net/api/region_routing.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -29,6 +32,11 @@ std::string CutPage(absl::string_view from, uint64_t per_page,
 void List(RouteCall call) {
   const auto per_page = call.query.Number("per_page");
   if (!per_page.ok()) return call.answer.Fail(per_page.status());
+  if (call.query.Flag("authoritative").value_or(false)) {
+    const absl::string_view authority =
+        call.Get<server::RequestGate>().remote_authority();
+    if (!authority.empty()) return ForwardTo(authority, std::move(call.answer));
+  }
   call.Get<server::Tokens>().List(
       call.caller,
       std::move(call.answer)
@@ -46,6 +54,7 @@ void List(RouteCall call) {
 void Issue(RouteCall call) {
   auto request = DecodeIssueTokenRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
+  if (request->global && ForwardSharedWrite(call)) return;
   call.Get<server::Tokens>().Issue(
       call.caller, *std::move(request),
       std::move(call.answer).Json(EncodeIssueTokenResponse));
@@ -54,6 +63,7 @@ void Issue(RouteCall call) {
 void Rotate(RouteCall call) {
   auto request = DecodeRotateTokenRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
+  if (ForwardTokenWrite(call, call.argument, TokenWrite::kChange)) return;
   request->identity = std::move(call.argument);
   call.Get<server::Tokens>().Rotate(
       call.caller, *std::move(request),
@@ -61,6 +71,7 @@ void Rotate(RouteCall call) {
 }
 
 void Revoke(RouteCall call) {
+  if (ForwardTokenWrite(call, call.argument, TokenWrite::kRevoke)) return;
   call.Get<server::Tokens>().Revoke(
       call.caller, {.identity = std::move(call.argument)},
       std::move(call.answer).Json(EncodeRevokeTokenResponse));

@@ -82,6 +82,22 @@ absl::Status CheckNodePool(const IssueTokenRequest& request) {
                    "only an agent token can have a node pool, and not \"all\"");
 }
 
+absl::Status CheckGlobalIdentity(const IssueTokenRequest& request) {
+  if (!request.global || request.identity != "bootstrap")
+    return absl::OkStatus();
+  return MakeError(ErrorCode::kValidationFailed,
+                   "every region has its own token \"bootstrap\"; give the "
+                   "global token another name");
+}
+
+void MakeGlobal(fsm::Command& command) {
+  fsm::TokenIssue& issue = *command.mutable_token_issue();
+  issue.mutable_label()->set_name(issue.identity());
+  issue.mutable_label()->set_global(true);
+  command.set_needs_level(std::max(
+      command.needs_level(), static_cast<uint32_t>(fsm::Feature::kRights)));
+}
+
 }  // namespace
 
 void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
@@ -89,6 +105,7 @@ void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
   absl::Status status = fsm::ValidateIdentity(request.identity);
   status.Update(NormalizeRoles(&request));
   status.Update(CheckNodePool(request));
+  status.Update(CheckGlobalIdentity(request));
   if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
   const bool has_scope = !request.roles.empty() || !request.policies.empty();
   // It could do what its issuer may not.
@@ -141,6 +158,7 @@ void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
                                   request.policies.end());
     command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kRights));
   }
+  if (request.global) MakeGlobal(command);
   if (std::ranges::any_of(request.roles, NamesAclRole)) {
     return ProposeWithAclRoles(caller, std::move(command), std::move(secret),
                                std::move(reply));
@@ -282,11 +300,15 @@ void TokenService::List(const Caller& /*caller*/,
 ListTokensResponse TokenService::All() const {
   ListTokensResponse response;
   response.index = node_->state().applied().value();
-  const auto& tokens = node_->state().Get<fsm::TokenState>().tokens();
+  const auto& tokens = node_->state().Get<fsm::TokenState>();
   const auto& acl = node_->state().Get<fsm::AclState>();
-  response.tokens.reserve(tokens.size());
-  for (const auto& [identity, token] : tokens) {
-    FillTokenInfo(identity, token, acl, &response.tokens.emplace_back());
+  const bool is_region = !node_->options().region.name.empty();
+  response.tokens.reserve(tokens.tokens().size());
+  for (const auto& [identity, token] : tokens.tokens()) {
+    TokenInfo& info = response.tokens.emplace_back();
+    FillTokenInfo(identity, token, acl, &info);
+    info.global = is_region && token.label().global();
+    info.suspended = tokens.IsSuspended(token);
   }
   return response;
 }
@@ -411,6 +433,13 @@ absl::StatusOr<Caller> TokenService::BearerOfToken(
     return MakeError(
         ErrorCode::kTokenInvalid,
         absl::StrCat("the token of ", known->identity(), " has expired"));
+  }
+  if (state.Get<fsm::TokenState>().IsSuspended(*known)) {
+    return MakeError(
+        ErrorCode::kTokenInvalid,
+        absl::StrCat("the token of ", known->identity(),
+                     " is from a region that this one no longer trusts; use a "
+                     "local token, or run `jaco region sync` on a server"));
   }
   return Caller{
       .identity = known->identity(),

@@ -257,6 +257,11 @@ absl::Status TokenState::CheckHash(absl::string_view hash) const {
         absl::StrCat("the token hash is already used by identity \"",
                      other->identity(), "\""));
   }
+  if (tokens_.rules() != nullptr && tokens_.rules()->WasWithdrawn(hash)) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "a global token with this secret was revoked or rotated; "
+                     "use another secret");
+  }
   return absl::OkStatus();
 }
 
@@ -286,6 +291,7 @@ absl::StatusOr<std::string> TokenState::Revoke(const CommandContext& context,
       tokens_.Revoke(*token, context.index.value(),
                      context.time_unix_ms != 0 ? context.time_unix_ms : 1);
   context.Audit(AUDIT_TYPE_TOKEN_REVOKE, "identity", identity);
+  if (tokens_.rules() != nullptr) tokens_.rules()->OnRevoked(context, *token);
   PurgeRevoked(context.time_unix_ms);
   PurgeExpired(context.time_unix_ms);
   return reply;
@@ -301,6 +307,12 @@ absl::StatusOr<Token> TokenState::Unchanged(const std::string& identity,
   if (token->revoked_at_unix_ms() != 0) {
     return MakeError(ErrorCode::kTokenRevoked,
                      absl::StrCat("the token of ", identity, " was revoked"));
+  }
+  if (tokens_.rules() != nullptr && tokens_.rules()->IsCopy(*token)) {
+    return MakeError(ErrorCode::kConflict,
+                     absl::StrCat("the token of ", identity,
+                                  " is a copy; change it in the authoritative "
+                                  "region"));
   }
   if (token->modify_index() == modify_index) return *token;
   JACO_RARE("token: two changes race");
@@ -330,6 +342,7 @@ absl::StatusOr<std::string> TokenState::Rotate(const CommandContext& context,
   if (token->former_until_unix_ms() > context.time_unix_ms) {
     JACO_RARE("token: is rotated during a grace period");
   }
+  const Token before = *token;
   token->set_former_hash(stays ? token->hash() : "");
   token->set_former_until_unix_ms(stays ? until : 0);
   token->set_hash(rotate.token_hash());
@@ -337,7 +350,10 @@ absl::StatusOr<std::string> TokenState::Rotate(const CommandContext& context,
   token->set_issued_at_unix_ms(context.time_unix_ms);
   token->set_modify_index(context.index.value());
   context.Audit(AUDIT_TYPE_TOKEN_ROTATE, "identity", rotate.identity());
-  return tokens_.Put(*std::move(token));
+  std::string reply = tokens_.Put(*std::move(token));
+  if (tokens_.rules() != nullptr)
+    tokens_.rules()->OnRotated(context, before, rotate.token_hash());
+  return reply;
 }
 
 absl::StatusOr<std::string> TokenState::Update(const CommandContext& context,

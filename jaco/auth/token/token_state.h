@@ -32,6 +32,24 @@ struct RowTraits<Token> {
 // stable for the token's lifetime.
 std::string AccessorOf(const Token& token);
 
+// The additional rules for tokens in a federation of regions. Implemented by
+// another resource of the same state; see jaco/regions/authority.
+class GlobalTokenRules {
+ public:
+  virtual ~GlobalTokenRules() = default;
+
+  // Called after the table has changed. Both may change the table further.
+  virtual void OnRevoked(const CommandContext& context, const Token& token) = 0;
+  virtual void OnRotated(const CommandContext& context, const Token& before,
+                         const std::string& new_hash) = 0;
+  // Returns true if a global token had this hash and was revoked or rotated.
+  virtual bool WasWithdrawn(absl::string_view hash) const = 0;
+  // Returns true if only the authoritative region may change `token`.
+  virtual bool IsCopy(const Token& token) const = 0;
+  // Returns true if `token` came from a region that is no longer trusted.
+  virtual bool IsSuspended(const Token& token) const = 0;
+};
+
 // Tokens by identity, with four indexes.
 class TokenTable final : public Table<Token> {
  public:
@@ -55,6 +73,10 @@ class TokenTable final : public Table<Token> {
 
   void TakeFrom(AnyTable& other) override;
 
+  // Returns null if the state has no such resource.
+  GlobalTokenRules* rules() const { return rules_; }
+  void set_rules(GlobalTokenRules* rules) { rules_ = rules; }
+
  private:
   void OnPut(const Token& token) override;
   void OnRemove(const Token& token) override;
@@ -71,6 +93,7 @@ class TokenTable final : public Table<Token> {
   std::map<std::pair<uint64_t, absl::string_view>, const Token*> revoked_;
   // Unrevoked tokens, ordered by expiry time.
   std::set<std::pair<int64_t, std::string>> ends_;
+  GlobalTokenRules* rules_ = nullptr;
 };
 
 class TokenState final : public Resource {
@@ -99,6 +122,11 @@ class TokenState final : public Resource {
   // before its last rotation. Returns null if there is none.
   const Token* FindByHash(absl::string_view hash) const {
     return tokens_.FindByHash(hash);
+  }
+
+  // See GlobalTokenRules.
+  bool IsSuspended(const Token& token) const {
+    return tokens_.rules() != nullptr && tokens_.rules()->IsSuspended(token);
   }
 
   void AddCommands(Commands* commands) override;

@@ -30,6 +30,7 @@ struct IssueTokenRequest {
   std::vector<std::string> roles = {};
   std::vector<std::string> policies = {};
   std::string node_pool = {};  // the only one that an agent token admits to
+  bool global = false;         // the token is copied to the regions that follow
 };
 struct IssueTokenResponse {
   std::string identity;
@@ -60,6 +61,8 @@ struct TokenInfo {
   std::vector<std::string> roles = {};
   std::vector<std::string> policies = {};
   std::string node_pool = {};
+  bool global = false;     // only set in a region
+  bool suspended = false;  // see fsm::GlobalTokenRules
 };
 struct ListTokensResponse {
   std::vector<TokenInfo> tokens;  // sorted by identity

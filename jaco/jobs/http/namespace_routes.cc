@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "jaco/auth/shared_writes.h"
 #include "jaco/jobs/http/changes_json.h"
 #include "jaco/jobs/http/namespace_json.h"
 #include "jaco/jobs/http/route_calls.h"
@@ -59,12 +60,31 @@ void PutNamed(net::RouteCall call) {
   AnswerPlainChange(std::move(call), *std::move(command));
 }
 
+void DeleteIfUnusedElsewhere(net::RouteCall call, server::SharedWrites& writes,
+                             const Command& command) {
+  Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  server::Reply<Outcome> reply =
+      std::move(call.answer).Then<Outcome>([](const Outcome& outcome) {
+        return net::Changed(outcome.index(), "{}");
+      });
+  writes.CheckUnused(
+      command.namespace_delete(), command.pool_delete(),
+      [jobs, caller = call.caller, command,
+       reply = std::move(reply)](const absl::Status& unused) mutable {
+        if (!unused.ok()) return reply(unused);
+        jobs->Change(caller, std::move(command), std::move(reply));
+      });
+}
+
 template <std::string* (Command::*kField)()>
 void DeleteNamed(net::RouteCall call) {
   const absl::Status status = net::CheckText(call.argument);
   if (!status.ok()) return call.answer.Fail(status);
   Command command;
   *(command.*kField)() = call.argument;
+  if (server::SharedWrites* const writes = net::SharedWritesOf(call))
+    return DeleteIfUnusedElsewhere(std::move(call), *writes, command);
   AnswerPlainChange(std::move(call), std::move(command));
 }
 
@@ -73,22 +93,20 @@ constexpr net::Route kNamespaceRoutes[] = {
                    net::Access::kAnyToken),
     net::ReadRoute("/v1/namespace/{name}", ShowNamed<NamespaceTable>,
                    net::Access::kAnyToken),
-    net::PutRoute("/v1/namespace", PutNamed<DecodeNamespacePut>,
-                  net::Access::kOperator),
-    net::PutRoute("/v1/namespace/{name}", PutNamed<DecodeNamespacePut>,
-                  net::Access::kOperator),
-    {"DELETE", "/v1/namespace/{name}", net::Access::kOperator,
-     net::ReadFrom::kNothing, DeleteNamed<&Command::mutable_namespace_delete>},
+    net::SharedWriteRoute<PutNamed<DecodeNamespacePut>>("PUT", "/v1/namespace"),
+    net::SharedWriteRoute<PutNamed<DecodeNamespacePut>>("PUT",
+                                                        "/v1/namespace/{name}"),
+    net::SharedWriteRoute<DeleteNamed<&Command::mutable_namespace_delete>>(
+        "DELETE", "/v1/namespace/{name}"),
     net::ReadRoute("/v1/node/pools", ListNamed<PoolTable>,
                    net::Access::kAnyToken),
     net::ReadRoute("/v1/node/pool/{name}", ShowNamed<PoolTable>,
                    net::Access::kAnyToken),
-    net::PutRoute("/v1/node/pools", PutNamed<DecodePoolPut>,
-                  net::Access::kOperator),
-    net::PutRoute("/v1/node/pool/{name}", PutNamed<DecodePoolPut>,
-                  net::Access::kOperator),
-    {"DELETE", "/v1/node/pool/{name}", net::Access::kOperator,
-     net::ReadFrom::kNothing, DeleteNamed<&Command::mutable_pool_delete>},
+    net::SharedWriteRoute<PutNamed<DecodePoolPut>>("PUT", "/v1/node/pools"),
+    net::SharedWriteRoute<PutNamed<DecodePoolPut>>("PUT",
+                                                   "/v1/node/pool/{name}"),
+    net::SharedWriteRoute<DeleteNamed<&Command::mutable_pool_delete>>(
+        "DELETE", "/v1/node/pool/{name}"),
 };
 
 }  // namespace

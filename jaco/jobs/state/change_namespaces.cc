@@ -14,6 +14,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/machine.h"
 
 namespace jaco::jobs {
 namespace {
@@ -46,6 +47,47 @@ absl::Status PutNamedRow(absl::string_view kind, Row row,
 
 }  // namespace
 
+absl::Status CheckNamespaceUnused(const JobTables& tables,
+                                  const std::string& name) {
+  for (const auto& [key, job] : tables.jobs()) {
+    if (NamespaceOf(key) == name && tables.StatusOf(key) != JobStatus::kDead) {
+      return Refused("namespace \"", name,
+                     "\" has non-terminal jobs, such as \"", JobIdOf(key),
+                     "\"; stop them first");
+    }
+  }
+  const auto volume = tables.index().volumes.lower_bound({name, ""});
+  std::string kept =
+      volume != tables.index().volumes.end() && volume->first.first == name
+          ? volume->first.second
+          : "";
+  for (const auto& [id, operation] : tables.copies().active) {
+    if (operation->name_space() == name && !operation->items().empty())
+      kept = operation->items(0).name();
+  }
+  if (!kept.empty()) {
+    return Refused("namespace \"", name, "\" has volumes, such as \"", kept,
+                   "\"; delete them first");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckPoolUnused(const JobTables& tables, const std::string& name) {
+  for (const auto& [id, host] : tables.hosts()) {
+    if (PoolOf(host.facts()) != name) continue;
+    return Refused("node pool \"", name, "\" has nodes, such as ",
+                   host.facts().name());
+  }
+  for (const auto& [key, job] : tables.jobs()) {
+    if (PoolOf(tables.FindCurrent(key)->job()) == name &&
+        tables.StatusOf(key) != JobStatus::kDead) {
+      return Refused("node pool \"", name,
+                     "\" has non-terminal jobs; stop them first");
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Change::PutNamespace(const Namespace& row) {
   if (absl::StrContains(row.name(), '_')) {
     return Refused("the name of a namespace cannot contain an underscore");
@@ -73,26 +115,8 @@ absl::Status Change::DeleteNamespace(const std::string& name) {
   if (row == nullptr) {
     return MakeError(ErrorCode::kNotFound, "namespace not found");
   }
-  for (const auto& [key, job] : tables_.jobs()) {
-    if (NamespaceOf(key) == name && tables_.StatusOf(key) != JobStatus::kDead) {
-      return Refused("namespace \"", name,
-                     "\" has non-terminal jobs, such as \"", JobIdOf(key),
-                     "\"; stop them first");
-    }
-  }
-  const auto volume = tables_.index().volumes.lower_bound({name, ""});
-  std::string kept =
-      volume != tables_.index().volumes.end() && volume->first.first == name
-          ? volume->first.second
-          : "";
-  for (const auto& [id, operation] : tables_.copies().active) {
-    if (operation->name_space() == name && !operation->items().empty())
-      kept = operation->items(0).name();
-  }
-  if (!kept.empty()) {
-    return Refused("namespace \"", name, "\" has volumes, such as \"", kept,
-                   "\"; delete them first");
-  }
+  if (absl::Status use = CheckNamespaceUnused(tables_, name); !use.ok())
+    return use;
   tables_.Remove(*row);
   context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "namespace_deleted", name);
   return absl::OkStatus();
@@ -117,18 +141,7 @@ absl::Status Change::DeletePool(const std::string& name) {
                ? Refused("deleting node pool \"", name, "\" is not allowed")
                : MakeError(ErrorCode::kNotFound, "node pool not found");
   }
-  for (const auto& [id, host] : tables_.hosts()) {
-    if (PoolOf(host.facts()) != name) continue;
-    return Refused("node pool \"", name, "\" has nodes, such as ",
-                   host.facts().name());
-  }
-  for (const auto& [key, job] : tables_.jobs()) {
-    if (PoolOf(tables_.FindCurrent(key)->job()) == name &&
-        tables_.StatusOf(key) != JobStatus::kDead) {
-      return Refused("node pool \"", name,
-                     "\" has non-terminal jobs; stop them first");
-    }
-  }
+  if (absl::Status use = CheckPoolUnused(tables_, name); !use.ok()) return use;
   tables_.Remove(*row);
   context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "node_pool_deleted", name);
   return absl::OkStatus();

@@ -4,6 +4,7 @@
 #define JACO_JOBS_STATE_MACHINE_H_
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -24,6 +25,12 @@ absl::Status CheckRegister(const JobTables& tables, const JobRegister& request,
                            uint32_t feature_level);
 absl::Status CheckRegister(const JobTables& tables,
                            const HostRegister& request);
+
+// These return validation_failed, naming a job, volume or node, if the
+// namespace or node pool is in use. They do not know about variables.
+absl::Status CheckNamespaceUnused(const JobTables& tables,
+                                  const std::string& name);
+absl::Status CheckPoolUnused(const JobTables& tables, const std::string& name);
 
 // Returns an error if the job is invalid or needs a higher feature level.
 // Proposers must call this for a job with regular expressions: from

@@ -19,6 +19,7 @@
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/service/launcher.h"
 #include "jaco/ops/overview/access_notes.h"
+#include "jaco/ops/overview/authority_problems.h"
 #include "jaco/ops/overview/overview_service.h"
 #include "jaco/ops/overview/resource_problems.h"
 #include "jaco/ops/overview/volume_problems.h"
@@ -155,6 +156,7 @@ std::vector<Problem> OverviewService::LocalProblems() const {
         PendingZoneProblem(name, parts_.zone->name(), node.options().non_voter),
         problems);
   }
+  AddIfAny(AuthoritySettingProblem(node), problems);
   if (parts_.keys->cannot_flush()) {
     problems.push_back(
         {Problem::Severity::kBroken, "keys_disk_full",
@@ -183,6 +185,8 @@ void OverviewService::AddNodeAndIngressProblems(
   std::ranges::move(jobs::NetworkProblemsOfNodes(tables),
                     std::back_inserter(problems));
   std::ranges::move(AccessNotes(parts_.node->state()),
+                    std::back_inserter(problems));
+  std::ranges::move(AuthorityProblems(*parts_.node),
                     std::back_inserter(problems));
   AddCertificateProblems(*parts_.node, tables, jobs::HttpsDomainsOf(tables),
                          problems);

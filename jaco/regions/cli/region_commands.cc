@@ -12,6 +12,7 @@
 #include "jaco/cli/io/time_argument.h"
 #include "jaco/cli/secret_input.h"
 #include "jaco/net/api/query.h"
+#include "jaco/regions/cli/sync_command.h"
 
 namespace jaco::regions::cli {
 namespace {
@@ -158,6 +159,7 @@ void AddRegionCommands(cmd::CommandLine& line) {
       .Required("name", name.get(), "Name or key of the region");
   line.Add("region leave", "Take this region out of its federation",
            "region leave", LeaveRegions);
+  AddSyncCommand(line);
 }
 
 }  // namespace jaco::regions::cli

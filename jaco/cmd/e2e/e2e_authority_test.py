@@ -1,0 +1,270 @@
+#!/usr/bin/python3
+"""Tests what regions copy from their authoritative region, and what they hold.
+
+    e2e_authority_test.py JACOD JACO [TEST...]
+"""
+
+import os
+import signal
+
+from harness.jobs import job, task
+from harness.main import main
+from harness.regions import RegionsTest
+from harness.wait import expect, wait
+
+READ = 'namespace "*" { policy = "read" }'
+WRITE = 'namespace "*" { policy = "write" }'
+
+
+def sync(region, server=0):
+  return region.servers[server].call('GET', '/v1/federation/sync')[1]
+
+
+def expect_state(region, state):
+  expect(f'the copy in {region.name}', lambda: sync(region).get('state'), state)
+
+
+def held(region):
+  return {f'{one["action"]} {one["kind"]} {one["name"]}'
+          for one in sync(region).get('held', [])}
+
+
+def accepts(region, token):
+  return region.node.ask(token, 'GET', '/v1/acl/token/self').status == 200
+
+
+def put_policy(region, token, name, rules=READ):
+  return region.node.ask(token, 'PUT', f'/v1/acl/policy/{name}',
+                         {'Name': name, 'Rules': rules})
+
+
+def names(region, kind):
+  return {one['Name'] for one in region.node.call('GET', f'/v1/{kind}')[1]}
+
+
+def problems(region):
+  overview = region.node.call('GET', '/v1/cluster/overview')[1]
+  return {one['code'] for one in overview['problems']}
+
+
+def restart(server, **settings):
+  server.stop()
+  server.configure(**settings)
+  server.start()
+
+
+class AuthorityCase(RegionsTest):
+
+  def follower(self, name, **settings):
+    return self.region(name, authoritative_region='east', **settings)
+
+  def begin_regions(self, *others):
+    """Starts east and `others` that follow it, with the global token `root`."""
+    east = self.region('east')
+    self.root = east.node.token('root', '--global', '--allow-privileged')
+    self.federate(east, *others)
+    for region in others:
+      expect_state(region, 'in_sync')
+    return (east, *others)
+
+  def global_token(self, region, name, **fields):
+    answer = region.node.ask(self.root, 'PUT', '/v1/acl/token', {
+        'Name': name, 'Type': 'management', 'Global': True, **fields})
+    self.assertEqual(answer.status, 200, answer.body)
+    return answer.body
+
+  def snapshot(self, region, verb):
+    self.jaco_in(region, 'operator', 'snapshot', verb,
+                 os.path.join(region.node.root, 'state.snap'))
+
+
+class CopyTest(AuthorityCase):
+
+  def test_writes_go_to_the_authority_and_are_copied(self):
+    east, west = self.begin_regions(self.follower('west'))
+    ask, root = west.node.ask, self.root
+    self.assertEqual(put_policy(west, root, 'dev').status, 200)
+    role = ask(root, 'PUT', '/v1/acl/role',
+               {'Name': 'devs', 'Policies': [{'Name': 'dev'}]}).body
+    ask(root, 'PUT', '/v1/namespace', {'Name': 'team'})
+    east.node.ask(root, 'PUT', '/v1/node/pools?region=west', {'Name': 'gpu'})
+    token = self.global_token(west, 'ann', Type='client',
+                              Roles=[{'ID': role['ID']}])
+    secret, path = token['SecretID'], '/v1/acl/token/' + token['AccessorID']
+    for region in east, west:
+      expect('the token', lambda one=region: one.node.ask(
+          secret, 'GET', '/v1/jobs?namespace=team').status, 200)
+      self.assertEqual(region.node.ask(root, 'GET', path).body['Name'], 'ann')
+      self.assertIn('team', names(region, 'namespaces'))
+      self.assertIn('gpu', names(region, 'node/pools'))
+    self.assertIn('cannot toggle', ask(root, 'PUT', path, {
+        **token, 'Global': False}).body)
+    ask(root, 'PUT', path, {**token, 'Name': 'anne'})
+    self.assertEqual(east.node.ask(root, 'GET', path).body['Name'], 'anne')
+
+    # Local tokens stay local, and have no say in the other region.
+    self.assertFalse(accepts(west, east.token) or accepts(east, west.token))
+    self.assertEqual(put_policy(west, west.token, 'mine').status, 403)
+    self.assertIn('global token', self.jaco_in(
+        west, 'namespace', 'apply', 'mine', code=1))
+
+    issue = ('token', 'issue', '--global', '--name', 'ci')
+    first = self.json_in(west, *issue, token=root)['token']
+    expect('the token', lambda: accepts(west, first), True)
+    second = self.json_in(west, 'token', 'rotate', 'ci', token=root)['token']
+    expect('the rotation', lambda: [
+        accepts(region, one) for region in (east, west)
+        for one in (first, second)], [False, True] * 2)
+    self.jaco_in(east, 'token', 'revoke', 'ci')
+    expect('the revocation', lambda: accepts(west, second), False)
+    third = self.json_in(west, *issue, token=root)['token']
+    expect('the new token', lambda: accepts(west, third), True)
+    self.assertRegex(self.jaco_in(west, 'token', 'list'), r'ci .*global')
+
+    ask(root, 'DELETE', '/v1/acl/policy/dev')
+    expect('the deletion', lambda: ask(secret, 'GET', '/v1/jobs').status, 403)
+    self.assertIn('in sync', self.jaco_in(west, 'region', 'sync'))
+    self.assertEqual({one for one in problems(west) if 'region' in one}, set())
+    self.assertIn('policy/dev', self.jaco_in(
+        west, 'audit', '--type', 'region_change'))
+
+  def test_following_asks_before_it_deletes(self):
+    east, south = self.region('east'), self.region('south')
+    for region, rules in (east, READ), (south, WRITE):
+      put_policy(region, region.token, 'dev', rules)
+    self.jaco_in(south, 'namespace', 'apply', 'old')
+    first, own = (
+        region.node.call('PUT', '/v1/acl/bootstrap')[1]['SecretID']
+        for region in (east, south))
+    self.federate(east, south)
+    restart(south.node, authoritative_region='east')
+    expect('the held changes', lambda: held(south), {
+        'change policy dev', 'delete namespace old',
+        'change token acl-bootstrap'})
+    self.assertTrue(accepts(south, own))
+    self.assertIn('region_copy_held', problems(south))
+
+    shown = self.jaco_in(south, 'region', 'sync').split('--plan ')[1].strip()
+    self.jaco_in(east, 'namespace', 'apply', 'old')
+    wait('another plan', lambda: sync(south)['plan'] != shown)
+    self.jaco_in(south, 'region', 'sync', '--accept', '--plan', shown, code=1)
+    self.assertIn('in sync', self.jaco_in(south, 'region', 'sync', '--accept'))
+    self.assertEqual([accepts(south, one) for one in (first, own, south.token)],
+                     [True, False, True])
+    self.assertIn('old', names(south, 'namespaces'))
+
+  def test_a_deletion_asks_the_followers(self):
+    west = self.follower('west', agents=True, node_pool='edge')
+    east, _ = self.begin_regions(west)
+    wait('the pool of the node', lambda: 'edge' in names(east, 'node/pools'))
+
+    def delete(path):
+      return east.node.ask(self.root, 'DELETE', path).body
+    self.assertRegex(delete('/v1/node/pool/edge'), 'region west, .*has nodes')
+    self.jaco_in(east, 'namespace', 'apply', 'team')
+    wait('the namespace', lambda: 'team' in names(west, 'namespaces'))
+    self.jaco_in(west, 'job', 'run', '-', given=job(
+        'web', task('sleep 600'), 'namespace = "team"\nnode_pool = "edge"'))
+    self.assertRegex(delete('/v1/namespace/team'), 'region west, .*"web"')
+    self.jaco_in(east, 'namespace', 'apply', 'idle')
+    west.node.kill()
+    self.assertIn('cannot tell whether region west',
+                  delete('/v1/namespace/idle'))
+    west.node.start()
+    expect('the deletion', lambda: delete('/v1/namespace/idle'), {})
+    expect('the namespaces', lambda: names(west, 'namespaces'),
+           {'default', 'team'})
+
+
+class OutageTest(AuthorityCase):
+
+  def test_a_token_is_revoked_while_the_authority_is_down(self):
+    east, west, south = self.begin_regions(self.follower('west'),
+                                           self.follower('south'))
+    token = self.global_token(east, 'leaked')
+    secret = token['SecretID']
+    wait('the token', lambda: accepts(west, secret) and accepts(south, secret))
+    for region in east, west:
+      self.snapshot(region, 'save')
+    east.node.process.send_signal(signal.SIGSTOP)
+    self.assertEqual(west.node.ask(
+        self.root, 'DELETE', '/v1/acl/token/' + token['AccessorID']).status,
+                     200)
+    self.assertFalse(accepts(west, secret))
+    east.node.kill()
+    self.snapshot(west, 'restore')
+    self.assertFalse(accepts(west, secret))
+    expect_state(west, 'failing')
+    self.assertIn('region_copy_stale', problems(west))
+    self.assertTrue(accepts(west, self.root))
+
+    east.node.start()
+    expect_state(west, 'in_sync')
+    wait('the revocation', lambda: not accepts(south, secret))
+    self.snapshot(east, 'restore')
+    self.assertEqual([accepts(east, one) for one in (self.root, secret)],
+                     [True, False])
+
+  def test_a_restored_or_rebuilt_authority_deletes_nothing(self):
+    east, west = self.begin_regions(self.follower('west'))
+    put_policy(east, self.root, 'removed')
+    self.snapshot(east, 'save')
+    east.node.ask(self.root, 'DELETE', '/v1/acl/policy/removed')
+    put_policy(east, self.root, 'later')
+    expect('the policy', lambda: names(west, 'acl/policies'), {'later'})
+    self.snapshot(east, 'restore')
+    expect('the held changes', lambda: held(west),
+           {'add policy removed', 'delete policy later'})
+    self.assertIn('restored', sync(west)['reason'])
+    fresh = self.global_token(west, 'fresh')['SecretID']
+    wait('a new token', lambda: accepts(west, fresh))
+
+    east.node.kill()
+    self.jaco_in(west, 'region', 'remove', 'east')
+    self.assertFalse(accepts(west, self.root))
+    self.assertIn('tokens_suspended', problems(west))
+    self.join(self.region('east'), west)
+    wait('the new authority', lambda: 'delete token root' in held(west))
+    self.assertEqual(names(west, 'acl/policies'), {'later'})
+    self.jaco_in(west, 'region', 'sync', '--accept')
+    self.assertEqual(names(west, 'acl/policies'), set())
+
+  def test_leaving_suspends_the_copied_tokens(self):
+    east, west = self.begin_regions(self.follower('west'))
+    put_policy(east, self.root, 'dev')
+    wait('the policy', lambda: names(west, 'acl/policies'))
+
+    # The cluster keeps following when a server lacks the setting.
+    restart(west.node, authoritative_region=None)
+    wait('the doctor', lambda: 'authority_setting' in problems(west))
+    expect('a write', lambda: put_policy(west, self.root, 'ops').status, 200)
+    self.assertEqual(names(east, 'acl/policies'), {'dev', 'ops'})
+    expect('the copy', lambda: names(west, 'acl/policies'), {'dev', 'ops'})
+
+    self.jaco_in(west, 'region', 'leave')
+    self.assertFalse(accepts(west, self.root))
+    self.assertIn('1 global token', self.jaco_in(west, 'region', 'sync'))
+    self.assertEqual(put_policy(west, west.token, 'own').status, 200)
+    self.assertEqual(names(west, 'acl/policies'), {'dev', 'ops', 'own'})
+    self.jaco_in(west, 'region', 'sync', '--keep-tokens')
+    self.assertTrue(accepts(west, self.root))
+
+  def test_a_follower_takes_over(self):
+    west = self.follower('west', size=3)
+    east, _, south = self.begin_regions(west, self.follower('south'))
+    east.node.kill()
+    restart(south.node, authoritative_region='west')
+    wait('a refusal', lambda: 'itself follows' in sync(south).get('reason', ''))
+    for server in west.servers:
+      restart(server, authoritative_region='west')
+      wait('a leader', lambda one=server: one.call('GET', '/v1/tokens')[0] == 200)
+    expect_state(south, 'in_sync')
+    self.jaco_in(south, 'region', 'remove', 'east')
+    wait('the removal', lambda: 'east' not in west.statuses())
+    expect('a write', lambda: put_policy(south, self.root, 'dev').status, 200)
+    self.assertEqual(names(west, 'acl/policies'), {'dev'})
+    self.assertEqual(sync(west)['suspended_tokens'], 0)
+
+
+if __name__ == '__main__':
+  main('net')
