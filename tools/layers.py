@@ -45,6 +45,7 @@ FEATURES = [
 # the framework, which may include neither these nor a layer above `server`.
 SIM_CLUSTER = [
     ['run'],
+    ['regions'],
     ['api', 'lifecycle'],
     ['kv', 'jobs'],
     ['members', 'wire'],

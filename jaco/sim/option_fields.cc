@@ -272,6 +272,8 @@ constexpr OptionField kOptionFields[] = {
     Field(
         "volumes", 0, 1, 0, [](Options& o) -> auto& { return o.volumes; }),
     Field(
+        "regions", 0, 3, 0, [](Options& o) -> auto& { return o.regions; }),
+    Field(
         "power_loss", 0, 1, 1,
         [](Options& o) -> auto& { return o.power_loss; }),
 };

@@ -397,7 +397,8 @@ SwarmOptions DrawSwarmOptions(uint64_t seed) {
 }
 
 void MakeJobs(uint64_t seed, SwarmOptions& options) {
-  if (IsSlow(options) || options.volumes) options = DrawWorld(seed);
+  if (IsSlow(options) || options.volumes || options.regions > 0)
+    options = DrawWorld(seed);
   options.keys = false;
   options.integrity = false;
   options.hosts =
@@ -433,12 +434,43 @@ bool HasVolumes(const SwarmOptions& options) {
          !options.MembersChange();
 }
 
+SwarmOptions DrawRegionWorld(uint64_t seed) {
+  Prng prng = MakeStream(seed, Stream::kServices);
+  SwarmOptions options;
+  options.regions = prng.Chance(1, 2) ? 3 : 2;
+  options.servers = options.regions;
+  for (int region = 0; region < options.regions; ++region)
+    options.servers += prng.Chance(1, 3) ? 2 : 0;
+  options.spares = options.servers < kNodesMax ? 1 : 0;
+  options.upgrade_from = prng.Chance(1, 4) ? 9 : 0;
+  options.clients = static_cast<int>(prng.Between(1, 2));
+  options.client_pause = Milliseconds(500);
+  options.link.delay_tail = DrawScaled(prng, Microseconds(20), 6);
+  options.disk.job_tail = DrawScaled(prng, Microseconds(20), 6);
+  for (const FaultKind kind :
+       {FaultKind::kCrash, FaultKind::kCrashInJob, FaultKind::kPause,
+        FaultKind::kPartition, FaultKind::kOneWayCut, FaultKind::kIsolate,
+        FaultKind::kReset, FaultKind::kDiskStall}) {
+    if (prng.Chance(1, 4))
+      options.FaultsOf(kind) = {Seconds(8), Milliseconds(1500)};
+  }
+  return options;
+}
+
+bool HasRegions(const SwarmOptions& options) {
+  return options.regions > 0 && options.hosts == 0 && !options.keys &&
+         !options.variables && !options.http_api && !options.volumes &&
+         !options.restore && options.idle_days == 0 && options.zones == 0 &&
+         !options.MembersChange();
+}
+
 bool IsSlow(const SwarmOptions& options) {
   return options.election_timeout > kTimeoutMax;
 }
 
 void MakeWalk(uint64_t seed, SwarmOptions& options) {
-  if (IsSlow(options) || options.volumes) options = DrawWorld(seed);
+  if (IsSlow(options) || options.volumes || options.regions > 0)
+    options = DrawWorld(seed);
   options.wishes = false;
   options.hosts = 0;
   options.walk = true;

@@ -212,6 +212,8 @@ struct SwarmOptions {
   // Services write to volumes, which move, are copied and are restored. See
   // HasVolumes.
   bool volumes = false;
+  // If not 0, the servers form this many federated regions. See HasRegions.
+  int regions = 0;
   // Clients use the remaining routes of the HTTP API, under ACL policies.
   bool http_api = false;
   // The feature level of the servers before a rolling upgrade. 0 means no
@@ -270,6 +272,13 @@ SwarmOptions DrawVolumeWorld(uint64_t seed);
 // Returns true if `volumes` is set and no other workload is. The others assume
 // that the state of the servers is never rolled back.
 bool HasVolumes(const SwarmOptions& options);
+
+// Returns a world of two or three regions, each with one or three servers.
+SwarmOptions DrawRegionWorld(uint64_t seed);
+
+// Returns true if `regions` is set and no other workload is. The others assume
+// a single cluster.
+bool HasRegions(const SwarmOptions& options);
 
 // The same with a cluster that grows from one member to nine and shrinks again.
 void MakeWalk(uint64_t seed, SwarmOptions& options);

@@ -132,6 +132,9 @@ void WorldArguments::AddTo(cmd::CommandParser& parser) {
   parser.AddFlag(
       "--with-jobs", &with_jobs_,
       "Run jobs on simulated nodes, which otherwise only some seeds do");
+  parser.AddFlag("--regions", &regions_,
+                 "Run two or three federated regions, which otherwise only "
+                 "some seeds do");
 }
 
 absl::Status WorldArguments::Check(uint64_t seed) const {
@@ -167,11 +170,20 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   const bool sets_servers = servers_.has_value() || sets("servers=");
   // In a walk, each initial server would start a cluster of its own.
   if (options.walk && sets_servers) options = DrawSwarmOptions(seed);
+  // A world with regions has no other workload, and only some kinds of fault.
+  if (options.regions > 0 && (sets_servers || keys_ || !set_.empty()))
+    options = DrawSwarmOptions(seed);
+  if (regions_ || (sets("regions=") && !sets("regions=0")))
+    options = DrawRegionWorld(seed);
   if (sets("volumes=1") || sets("volumes=true"))
     options = DrawVolumeWorld(seed);
+  const int regions = regions_ ? options.regions : 0;
   if (walk_) program_.subject.MakeWalk(seed, options);
   if (with_jobs_) MakeJobs(seed, options);
-  options.servers = servers_.value_or(options.servers);
+  // Subject::Check refuses other workloads beside --regions.
+  if (regions_) options.regions = regions;
+  options.servers =
+      servers_.value_or(std::max(options.servers, sets("regions=3") ? 3 : 1));
   options.rocksdb = rocksdb_.value_or(options.rocksdb);
   options.keys = keys_.value_or(options.keys);
   options.clients = clients_.value_or(options.clients);
@@ -223,6 +235,7 @@ std::string WorldArguments::Text() const {
     absl::StrAppend(&text, " --ignore ", ShellWord(check));
   }
   if (walk_) text += " --walk";
+  if (regions_) text += " --regions";
   if (with_jobs_) text += " --with-jobs";
   return text;
 }

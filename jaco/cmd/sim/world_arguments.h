@@ -49,6 +49,7 @@ class WorldArguments {
   std::vector<std::string> set_;  // Each is "name=value".
   std::vector<std::string> ignore_;
   bool walk_ = false;
+  bool regions_ = false;
 };
 
 // The options that select one run, by seed or from a scenario file.

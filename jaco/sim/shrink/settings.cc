@@ -115,6 +115,7 @@ bool IsFair(const Scenario& scenario) {
     return false;
   }
   if (options.snapshot_trailing > options.snapshot_entries) return false;
+  if (options.servers < options.regions) return false;
   if (options.walk && !(options.voter_policy && options.MembersChange())) {
     return false;
   }

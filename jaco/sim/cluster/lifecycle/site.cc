@@ -47,7 +47,8 @@ SwarmOptions DrawSiteHardware(uint64_t seed) {
 
 DrillSite::DrillSite(const Start& start, Trace& trace, Findings& findings)
     : start_(start),
-      options_(DrawSiteHardware(start.seed)),
+      options_(start.hardware != nullptr ? *start.hardware
+                                         : DrawSiteHardware(start.seed)),
       trace_(trace),
       findings_(findings),
       fabric_(queue_, trace, start.seed, options_.link) {

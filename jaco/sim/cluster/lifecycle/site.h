@@ -41,6 +41,8 @@ class DrillSite {
     Instant now = {};
     Duration skipped = {};  // How far wall clocks are ahead of `now`.
     uint64_t last_event = UINT64_MAX;  // The run stops after this event.
+    // Describes the links and disks. If null, the seed chooses them.
+    const SwarmOptions* hardware = nullptr;
   };
 
   // `trace` and `findings` must outlive the site.

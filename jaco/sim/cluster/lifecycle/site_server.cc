@@ -60,6 +60,8 @@ struct SiteServer::Process {
             [this](env::PeerId id) { return network.IsMember(id); }),
         host(owner.host_),
         peer(site, owner.number_),
+        port(owner.setup_.make_port ? owner.setup_.make_port(owner.number_)
+                                    : nullptr),
         app(NewApp(owner, {.clock = &hardware.clock,
                            .loop = &hardware.loop,
                            .network = &network,
@@ -69,11 +71,17 @@ struct SiteServer::Process {
                            .pki = &pki,
                            .host = &host})),
         api(site.queue(), hardware.loop, *app),
-        etcd(app.get()) {}
+        etcd(app.get()) {
+    if (port != nullptr) port->Open(*app);
+  }
+  ~Process() {
+    if (port != nullptr) port->Close();
+  }
 
   std::unique_ptr<app::App> NewApp(SiteServer& owner,
                                    const env::Environment& environment) {
-    const app::Settings settings = owner.MakeSettings(peer);
+    app::Settings settings = owner.MakeSettings(peer);
+    if (port != nullptr) settings.server.region.peer = port->region_peer();
     const app::ProgramContext context{.password_cost = kSitePasswordCost};
     Prng prng = MakeStream(owner.site_.seed(), Stream::kOptions, owner.number_,
                            owner.computer_.starts());
@@ -92,6 +100,7 @@ struct SiteServer::Process {
   SimTls::Side tls;
   SimHost host;
   SitePeer peer;
+  std::unique_ptr<SitePort> port;
   SimRecording recording;
   bool is_replayable = false;
   std::unique_ptr<app::App> app;
@@ -218,6 +227,7 @@ app::App& SiteServer::app() const { return *process_->app; }
 server::Server& SiteServer::server() const { return app().inside().server(); }
 DirectApi& SiteServer::api() const { return process_->api; }
 EtcdPort& SiteServer::etcd() const { return process_->etcd; }
+SitePort& SiteServer::port() const { return *process_->port; }
 std::string SiteServer::name() const { return absl::StrCat("s", int{number_}); }
 
 }  // namespace jaco::sim

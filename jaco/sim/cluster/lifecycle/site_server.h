@@ -4,6 +4,7 @@
 #define JACO_SIM_CLUSTER_LIFECYCLE_SITE_SERVER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "jaco/app/server.h"
 #include "jaco/app/server_app.h"
 #include "jaco/base/version.h"
+#include "jaco/server/region_peer.h"
 #include "jaco/sim/cluster/lifecycle/site_peer.h"
 #include "jaco/sim/cluster/world/etcd/etcd_port.h"
 #include "jaco/sim/cluster/world/http/direct_api.h"
@@ -35,6 +37,17 @@ enum class Formation : uint8_t {
   kEtcd,          // jaco-etcd's initial cluster and `member add`.
 };
 
+// The connections of one incarnation of a server, beyond those with its peers.
+class SitePort {
+ public:
+  virtual ~SitePort() = default;
+
+  virtual server::RegionPeer* region_peer() = 0;
+  // Called before `app` starts. It lives until Close.
+  virtual void Open(app::App& app) = 0;
+  virtual void Close() = 0;
+};
+
 // What an operator has configured. A change takes effect at the next start.
 struct ServerSetup {
   // The servers of a group are meant to be one cluster, and share a bootstrap
@@ -50,6 +63,9 @@ struct ServerSetup {
   std::vector<std::string> retry_join = {};
   server::EtcdRestoreOptions etcd_restore = {};
   server::RetentionOptions retention = {};
+  std::string region = {};
+  std::string authority = {};  // The setting `authoritative_region`.
+  std::function<std::unique_ptr<SitePort>(NodeNumber)> make_port = nullptr;
 };
 
 class SiteServer {
@@ -86,6 +102,7 @@ class SiteServer {
   server::Server& server() const;
   DirectApi& api() const;
   EtcdPort& etcd() const;
+  SitePort& port() const;  // Also requires ServerSetup::make_port.
   // Call this before changing the files of a running server. Such a change is
   // not recorded, so a replay would differ.
   void DiscardRecording();

@@ -17,12 +17,6 @@
 namespace jaco::sim {
 namespace {
 
-// These count work in progress.
-constexpr absl::string_view kWorkGauges[] = {
-    "etcd_server_proposals_pending", "jaco_event_streams", "jaco_keys_backlog",
-    "jaco_raft_open_requests", "jaco_variable_waiters"};
-// An idle server has up to a dozen periodic timers.
-constexpr size_t kIdleTimersMax = 16;
 // RocksDB and a reader of values may each keep a file open.
 constexpr int kHandlesPerFileMax = 2;
 

@@ -78,9 +78,10 @@ SwarmOptions DrawServiceOptions(uint64_t seed) {
   SwarmOptions options = DrawSwarmOptions(seed);
   const uint64_t kind = seed % kWorldKinds;
   options.disk.appends = seed / kWorldKinds % 2 == 1;
-  // The first seeds, which examples and tests name, have no zones.
+  // The first seeds, which examples and tests name, have no zones or regions.
   if (kind == 3 && seed > kWorldKinds && !IsSlow(options) && options.hosts == 0)
     DrawZones(seed, options);
+  if (kind == 5 && seed > kWorldKinds) return DrawRegionWorld(seed);
   if ((kind >= 1 && kind <= 7) || IsSlow(options)) return options;
 
   if (kind == 14) return DrawVolumeWorld(seed);

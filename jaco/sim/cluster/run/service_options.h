@@ -12,7 +12,8 @@ namespace jaco::sim {
 // Every kWorldKinds consecutive seeds have each kind of world. The remainder of
 // the seed selects the kind:
 //
-//   1 to 7    Raft and storage, exactly as DrawSwarmOptions draws them
+//   1 to 7    Raft and storage, exactly as DrawSwarmOptions draws them; but
+//             after the first seeds, 3 has zones and 5 has several regions
 //   8 to 13   the whole etcd API
 //   14        volumes with contents
 //   15        many keys on disk

@@ -25,7 +25,7 @@ TEST(ServiceOptionsTest, AShortHuntUsesEveryWorkload) {
        {"peer_streams", "client_streams", "key_api", "key_auth", "bulk_keys",
         "small_tables", "job_files", "http_api", "upgrade_from", "restore",
         "idle_days", "walk", "containers", "mesh", "write_bursts",
-        "loop_appends", "volumes", "zones"}) {
+        "loop_appends", "volumes", "zones", "regions"}) {
     int64_t sum = 0;
     for (uint64_t seed = 1; seed <= 100; ++seed) {
       sum += FindOptionField(name)->get(DrawServiceOptions(seed));

@@ -19,6 +19,7 @@
 #include "jaco/sim/cluster/members/nemesis.h"
 #include "jaco/sim/cluster/members/settled.h"
 #include "jaco/sim/cluster/members/workload.h"
+#include "jaco/sim/cluster/regions/region_run.h"
 #include "jaco/sim/cluster/run/node_table.h"
 #include "jaco/sim/cluster/run/service_options.h"
 #include "jaco/sim/cluster/run/workload_list.h"
@@ -399,6 +400,10 @@ absl::Status ClusterSubject::Check(const Scenario& scenario) const {
         "volumes cannot be combined with another workload, because it rolls "
         "the servers back");
   }
+  if (options.regions > 0) {
+    absl::Status status = CheckRegionScenario(scenario);
+    if (!status.ok()) return status;
+  }
   return CheckOperations(scenario.operations, AllClusterClientKinds(options));
 }
 
@@ -409,6 +414,8 @@ std::string ClusterSubject::MissingOption(const SwarmOptions& options,
 
 RunResult ClusterSubject::Run(const Scenario& scenario, Observer* observer,
                               uint64_t last_event) const {
+  if (HasRegions(scenario.options))
+    return RunRegions(scenario, observer, last_event);
   return Simulation(scenario, observer, last_event).Run();
 }
 

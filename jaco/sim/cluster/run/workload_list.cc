@@ -16,6 +16,7 @@
 #include "jaco/sim/cluster/lifecycle/drill.h"
 #include "jaco/sim/cluster/lifecycle/rolling_upgrade.h"
 #include "jaco/sim/cluster/members/zone_workload.h"
+#include "jaco/sim/cluster/regions/region_run.h"
 #include "jaco/sim/cluster/wire/etcd/etcd_wire_workload.h"
 #include "jaco/sim/cluster/wire/http/http_wire_workload.h"
 #include "jaco/sim/cluster/world/cluster_client_kinds.h"
@@ -80,6 +81,7 @@ WorkloadList::~WorkloadList() {
 }
 
 std::vector<ClientKind> AllClusterClientKinds(const SwarmOptions& options) {
+  if (HasRegions(options)) return RegionClientKinds(options);
   const ClusterClientKinds kinds(options);
   return {kinds.tokens,
           kinds.bearer,

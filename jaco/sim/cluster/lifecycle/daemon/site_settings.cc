@@ -32,6 +32,8 @@ app::Settings LoadSiteSettings(const ServerSetup& setup,
   set("keys_history_revisions", setup.retention.revisions);
   set("retry_join", "[" + absl::StrJoin(setup.retry_join, ", ") + "]");
   if (setup.expect > 0) set("bootstrap_expect", setup.expect);
+  if (!setup.region.empty()) set("region", setup.region);
+  if (!setup.authority.empty()) set("authoritative_region", setup.authority);
   if (!setup.detects_address) set("listen_addr", host);
   if (setup.formation == Formation::kEtcd) {
     set("etcd_membership", "true");
