@@ -85,6 +85,22 @@ class ForwardingTest(RegionsTest):
         ask(west.token, 'GET', '/v1/var/a?region=west').body['Items'],
         {'value': 'new'})
 
+  def test_guesses_through_another_region_are_throttled(self):
+    east, west = self.region('east'), self.region('west')
+    self.federate(east, west)
+    guesses = (
+        ('/v1/token', {'X-Nomad-Token': '0' * 64}),
+        ('/v1/acl/token/onetime/exchange', {'Accept': 'application/json'}))
+
+    def guess(path, headers):
+      with east.node.https('POST', path + '?region=west', headers,
+                           '{"OneTimeSecretID": "wrong"}') as response:
+        return response.status
+    for path, headers in guesses:
+      self.assertIn(429, (guess(path, headers) for _ in range(100)))
+    self.assertEqual(
+        east.node.ask(west.token, 'GET', '/v1/jobs?region=west').status, 200)
+
   def test_a_cluster_without_the_setting_is_not_addressed_by_name(self):
     self.node, = self.cluster(1)
     self.assertEqual(self.node.call('GET', '/v1/jobs?region=west'), (200, []))

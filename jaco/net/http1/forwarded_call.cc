@@ -21,6 +21,14 @@ class ForwardedCallRunner final
 
   void Start() {
     if (!owner_->IsOpen(Request())) return Identify(Duration());
+    const int64_t wait_seconds =
+        routes_.IsLocalRead(request_.method, request_.target)
+            ? 0
+            : owner_->WaitSeconds(request_.address);
+    if (wait_seconds > 0)
+      return Deny(TooManyFailures(request_.address, wait_seconds),
+                  wait_seconds);
+    is_anonymous_ = true;
     Run({.identity = "anonymous",
          .anonymous = true,
          .address = request_.address});
@@ -87,6 +95,8 @@ class ForwardedCallRunner final
   }
 
   void OnResponse(HttpResponse response) {
+    if (is_anonymous_ && response.status == 401)
+      owner_->OnBadProof(request_.address);
     if (response.status == kSwitchingProtocols && !request_.websocket)
       response = UpgradeRequired();
     call_.reply(std::move(response));
@@ -110,6 +120,7 @@ class ForwardedCallRunner final
   const RouteTable& routes_ = RouteTable::OrEmpty(owner_->options().routes);
   std::unique_ptr<env::Timer> timer_;
   std::shared_ptr<void> archive_place_;
+  bool is_anonymous_ = false;
 };
 
 }  // namespace

@@ -375,12 +375,8 @@ class Session final : public HttpSession,
     const int64_t wait_seconds =
         IsLocalRead() ? 0 : owner_->WaitSeconds(listener_.address);
     if (wait_seconds > 0) {
-      return next(
-          *this,
-          MakeError(ErrorCode::kRateLimited,
-                    absl::StrCat("too many failures from ", listener_.address,
-                                 "; wait ", wait_seconds, " s")),
-          wait_seconds);
+      return next(*this, TooManyFailures(listener_.address, wait_seconds),
+                  wait_seconds);
     }
     next(*this,
          server::Caller{.identity = "anonymous",
@@ -715,6 +711,12 @@ bool WaitsForElection(const RouteTable& routes, const HttpRequest& request,
   constexpr Duration kHoldMax = Seconds(5);
   return CodeOf(status) == ErrorCode::kNoLeader && held < kHoldMax &&
          routes.WaitsForLeader(request.method, request.target);
+}
+
+absl::Status TooManyFailures(absl::string_view address, int64_t wait_seconds) {
+  return MakeError(ErrorCode::kRateLimited,
+                   absl::StrCat("too many failures from ", address, "; wait ",
+                                wait_seconds, " s"));
 }
 
 absl::Status ArchiveInProgress() {

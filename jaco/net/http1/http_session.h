@@ -99,6 +99,9 @@ inline constexpr Duration kElectionWaitPause = Milliseconds(50);
 absl::Status ArchiveInProgress();
 inline constexpr int64_t kArchiveRetrySeconds = 5;
 
+// Returns the error for an address that must wait before its next proof.
+absl::Status TooManyFailures(absl::string_view address, int64_t wait_seconds);
+
 // Where a connection came in.
 struct HttpListener {
   // Null where the socket is the trust boundary.
