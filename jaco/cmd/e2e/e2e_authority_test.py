@@ -191,6 +191,7 @@ class OutageTest(AuthorityCase):
         self.root, 'DELETE', '/v1/acl/token/' + token['AccessorID']).status,
                      200)
     self.assertFalse(accepts(west, secret))
+    wait('the other follower', lambda: not accepts(south, secret))
     east.node.kill()
     self.snapshot(west, 'restore')
     self.assertFalse(accepts(west, secret))
@@ -200,7 +201,7 @@ class OutageTest(AuthorityCase):
 
     east.node.start()
     expect_state(west, 'in_sync')
-    wait('the revocation', lambda: not accepts(south, secret))
+    wait('the revocation', lambda: not accepts(east, secret))
     self.snapshot(east, 'restore')
     self.assertEqual([accepts(east, one) for one in (self.root, secret)],
                      [True, False])

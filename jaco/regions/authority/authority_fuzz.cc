@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <string>
 
+#include "google/protobuf/stubs/logging.h"
 #include "jaco/base/check.h"
 #include "jaco/regions/authority/testing/test_region.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace regions = jaco::regions;
+  const google::protobuf::LogSilencer quiet;
   const std::string bytes(reinterpret_cast<const char*>(data), size);
   regions::CopyRequest request;
   regions::CopyResponse response;

@@ -34,6 +34,12 @@ struct CallGroup {
   absl::Status status = {};
 };
 
+// Returns false for this region, and for one that has named another authority.
+bool MayHaveAuthority(const RegionView& view, absl::string_view authority) {
+  return view.state != RegionView::State::kLocal &&
+         (!view.last_contact || view.status.authority() == authority);
+}
+
 absl::Status StatusOfUsage(const std::string& region,
                            const absl::StatusOr<std::string>& use) {
   if (use.ok() && !use->empty()) {
@@ -178,40 +184,40 @@ void AuthorityService::AwaitCopies(std::string revoked_hash,
   });
 }
 
-bool AuthorityService::MayFollow(const RegionView& view) const {
-  return view.state != RegionView::State::kLocal &&
-         (!view.last_contact || view.status.authority() == calls_.region());
-}
-
-void AuthorityService::AwaitFollowers(Done done) {
+void AuthorityService::CallRegionsOf(absl::string_view authority,
+                                     const std::string& name,
+                                     const std::string& payload, Done done) {
   const auto group = std::make_shared<CallGroup>(CallGroup{std::move(done)});
-  AwaitRequest request;
-  request.set_index(feed_.changed_index());
   for (const RegionView& view : monitor_.Views()) {
-    if (!MayFollow(view) || view.state == RegionView::State::kUnreachable)
+    if (!MayHaveAuthority(view, authority) ||
+        view.state == RegionView::State::kUnreachable)
       continue;
     ++group->pending;
-    calls_.Call(AddressOf(view.region), kAwaitCall, request.SerializeAsString(),
-                kAwaitMax, [group](const absl::StatusOr<std::string>& result) {
+    calls_.Call(AddressOf(view.region), name, payload, kAwaitMax,
+                [group](const absl::StatusOr<std::string>& result) {
                   group->Finish(result.status());
                 });
   }
   group->Finish(absl::OkStatus());
 }
 
-// If this fails, the leader's next poll carries the revocation.
+void AuthorityService::AwaitFollowers(Done done) {
+  AwaitRequest request;
+  request.set_index(feed_.changed_index());
+  CallRegionsOf(calls_.region(), kAwaitCall, request.SerializeAsString(),
+                std::move(done));
+}
+
+// The other followers are told too, because the authority may be down. If a
+// call fails, the revocation travels with the leaders' polls.
 void AuthorityService::OfferRevocation(const std::string& hash, Done done) {
   const Revocation* const row =
       node_->state().Get<AuthorityState>().revocations().Find(hash);
   if (row == nullptr) return done(absl::OkStatus());
   AuthorityChange::Merge offer;
   *offer.add_revocations() = *row;
-  calls_.Call(
-      RemoteAuthority(*node_), kOfferCall, offer.SerializeAsString(), kAwaitMax,
-      [done =
-           std::move(done)](const absl::StatusOr<std::string>& result) mutable {
-        done(result.status());
-      });
+  CallRegionsOf(RemoteAuthority(*node_), kOfferCall, offer.SerializeAsString(),
+                std::move(done));
 }
 
 void AuthorityService::CheckUnused(std::string name_space, std::string pool,
@@ -232,7 +238,8 @@ void AuthorityService::CheckUnused(std::string name_space, std::string pool,
       ++group->pending;
       calls_.Call(AddressOf(view.region), kUsageCall, usage.SerializeAsString(),
                   kUsageTimeout,
-                  [group, name = view.region.name(), needed = MayFollow(view)](
+                  [group, name = view.region.name(),
+                   needed = MayHaveAuthority(view, calls_.region())](
                       const absl::StatusOr<std::string>& use) {
                     group->Finish(use.ok() || needed ? StatusOfUsage(name, use)
                                                      : absl::OkStatus());
@@ -296,12 +303,12 @@ void AuthorityService::RespondToCopy(const std::string& key,
   });
 }
 
-void AuthorityService::ServeOffer(const Region& from, absl::string_view payload,
-                                  Reply reply) {
+void AuthorityService::ServeOffer(const Region& /*from*/,
+                                  absl::string_view payload, Reply reply) {
   AuthorityChange::Merge offer;
-  absl::Status status = ParsePayload(payload, &offer);
-  status.Update(CheckMayServe(from.key()));
-  if (!status.ok()) return reply(status);
+  if (absl::Status status = ParsePayload(payload, &offer); !status.ok())
+    return reply(status);
+  offer.clear_pools();
   TakeOffer(offer, [this, reply = std::move(reply)](
                        const absl::Status& taken) mutable {
     if (!taken.ok()) return reply(taken);

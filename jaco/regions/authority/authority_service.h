@@ -76,8 +76,9 @@ class AuthorityService final : public server::SharedWrites {
   void ServeUsage(const Region& from, absl::string_view payload, Reply reply);
   void AwaitFollowers(Done done);
   void OfferRevocation(const std::string& hash, Done done);
-  // Returns false if the region has said that it follows another, or none.
-  bool MayFollow(const RegionView& view) const;
+  // Calls the other reachable regions that follow `authority` or are it.
+  void CallRegionsOf(absl::string_view authority, const std::string& name,
+                     const std::string& payload, Done done);
 
   server::NodeHandle* const node_;
   RegionCalls& calls_;
