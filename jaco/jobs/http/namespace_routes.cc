@@ -73,7 +73,7 @@ void DeleteIfUnusedElsewhere(net::RouteCall call, server::SharedWrites& writes,
       [jobs, caller = call.caller, command,
        reply = std::move(reply)](const absl::Status& unused) mutable {
         if (!unused.ok()) return reply(unused);
-        jobs->Change(caller, std::move(command), std::move(reply));
+        jobs->Change(caller, command, std::move(reply));
       });
 }
 
