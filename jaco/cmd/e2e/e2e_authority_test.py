@@ -258,7 +258,7 @@ class OutageTest(AuthorityCase):
     wait('a refusal', lambda: 'itself follows' in sync(south).get('reason', ''))
     for server in west.servers:
       restart(server, authoritative_region='west')
-      wait('a leader', lambda one=server: one.call('GET', '/v1/tokens')[0] == 200)
+      server.identities()  # Waits for a leader.
     expect_state(south, 'in_sync')
     self.jaco_in(south, 'region', 'remove', 'east')
     wait('the removal', lambda: 'east' not in west.statuses())
