@@ -46,6 +46,7 @@
 #include "jaco/ops/redis/bootstrap_actions.h"
 #include "jaco/regions/authority/authority_service.h"
 #include "jaco/regions/federation_service.h"
+#include "jaco/regions/multiregion/multiregion_service.h"
 #include "jaco/regions/region_calls.h"
 #include "jaco/regions/region_monitor.h"
 #include "jaco/server/leader_call.pb.h"
@@ -150,6 +151,8 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   services->Add<ServerGate>(node, &tokens, &bootstrap, &actions, &region_calls);
   services->Add<jobs::ExecService>(node, &services->Get<jobs::Jobs>(),
                                    &services->Get<AccessAudit>());
+  services->Add<regions::MultiregionService>(
+      node, &region_calls, &services->Get<jobs::Jobs>(), &tokens, access);
 }
 
 }  // namespace jaco::server

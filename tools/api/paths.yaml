@@ -198,6 +198,7 @@ jobs:
     PUT /v1/deployment/allocation-health/{id}: [Marks allocations of a deployment as healthy or unhealthy., {query: namespace, at: /v1/deployment/allocation-health/$DEPLOYMENT, in: {HealthyAllocationIDs: 'Names?', UnhealthyAllocationIDs: 'Names?'}, body: '{"HealthyAllocationIDs": ["$ALLOCATION"]}', out: DeploymentOutcome}]
     PUT /v1/deployment/pause/{id}: [Pauses or resumes a deployment., {query: namespace, at: /v1/deployment/pause/$DEPLOYMENT, in: {Pause: bool}, body: '{"Pause": true}', out: DeploymentOutcome}]
     PUT /v1/deployment/fail/{id}: [Marks a deployment as failed., {query: namespace, at: /v1/deployment/fail/$DEPLOYMENT, out: DeploymentOutcome}]
+    PUT /v1/deployment/unblock/{id}: [Marks a blocked deployment of a multiregion job as successful. The example fails because its deployment has already finished., {query: namespace, at: /v1/deployment/unblock/$DEPLOYMENT, status: 500, out: DeploymentOutcome}]
     PUT /v1/deployment/promote/{id}: [Promotes the canaries of a deployment. The example fails because its deployment has already finished., {query: namespace, at: /v1/deployment/promote/$DEPLOYMENT, in: {All: 'bool?', Groups: 'Names?'}, body: '{"All": true}', status: 500, out: DeploymentOutcome}]
     PUT /v1/allocation/{id}/stop: [Stops an allocation and schedules a replacement., {query: namespace no_shutdown_delay, at: /v1/allocation/$ALLOCATION/stop, out: JobOutcome}]
     PUT /v1/job/{id}/stable: [Marks a job version as stable or unstable. A rollback returns to a stable version., {query: namespace, at: /v1/job/web/stable, in: {JobVersion: int, Stable: bool}, body: '{"JobVersion": 0, "Stable": true}', out: {Index: int}}]
@@ -256,7 +257,7 @@ jobs:
     GET /v1/node/{id}/drain/plan: [Says which data a drain would leave behind., {query: move_volumes, at: /v1/node/$HOST/drain/plan, out: {DataWarnings: [text], Dependents: [{Kind: text, Text: text, Move: text, Stuck: bool}]}}]
     GET /v1/scaling/policies: [Lists the scaling policies of jobs that are not stopped., {query: namespace list job, out: [any]}]
     GET /v1/scaling/policy/{id}: [Returns a scaling policy. The example's policy does not exist., {query: read, at: /v1/scaling/policy/missing, status: 404}]
-    DELETE /v1/job/{id}: [Stops a job., {query: namespace purge no_shutdown_delay, at: /v1/job/web, out: JobOutcome}]
+    DELETE /v1/job/{id}: [Stops a job., {query: namespace purge global no_shutdown_delay, at: /v1/job/web, out: JobOutcome}]
     PUT /v1/node/{id}/eligibility: [Sets whether a node is eligible for new allocations., {at: /v1/node/$HOST/eligibility, in: {Eligibility: text}, body: '{"Eligibility": "ineligible"}', out: any}]
     PUT /v1/node/{id}/drain: ['Drains a node, which moves its allocations to other nodes.', {at: /v1/node/$HOST/drain, in: {DrainSpec: 'any?', MarkEligible: 'bool?'}, body: '{"DrainSpec": {"Deadline": 60000000000}}', out: any}]
     PUT /v1/node/{id}/purge: [Purges a node from the cluster state., {at: /v1/node/$HOST/purge, out: any}]
@@ -274,7 +275,6 @@ other:
     POST /v1/agent/call: [Lets an agent fetch work or report its status., {status: 400}]
     DELETE /v1/service/{name}: [Not supported yet. An instance is removed together with its allocation., {status: 501, at: /v1/service/web/1}]
   unsupported:
-    - PUT /v1/deployment/unblock/{id}
     - GET /v1/client/gc
     - GET /v1/agent/servers
     - PUT /v1/agent/servers

@@ -50,6 +50,7 @@ parameters:
   per_page: [int, The maximum number of results per page.]
   plain: [bool, Return raw bytes instead of JSON frames.]
   prefix: [text, Return only results that begin with this prefix.]
+  global: [bool, Stop a multiregion job in all its regions.]
   purge: [bool, 'Remove the job from the state, or erase the data of the volume, immediately.']
   move_volumes: [bool, Plan a drain that moves the node's volumes.]
   related: [bool, Include the preceding and following evaluations.]
@@ -152,7 +153,7 @@ schemas:
      ParentID: 'text?', NextLaunch: 'time?', LastSkippedLaunch: 'time?', WaitingGroups: 'any?',
      TaskGroups: [{Name: text, Count: 'int?', Tasks: [{Name: text, Driver: text, Config: {'*': any}}]}]}
   JobRequest: {Job: Job, EnforceIndex: 'bool?', JobModifyIndex: 'int?', PreserveCounts: 'bool?'}
-  JobOutcome: {EvalID: text, Index: int, Unchanged: bool, DispatchedJobID: 'text?'}
+  JobOutcome: {EvalID: text, Index: int, Unchanged: bool, DispatchedJobID: 'text?', RegionEvalIDs: 'any?'}
   JobSummary:
     JobID: text
     Summary: {'*': {Queued: int, Starting: int, Running: int, Complete: int, Failed: int, Lost: int}}

@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
+#include "jaco/jobs/cli/output/command_regions.h"
 #include "jaco/jobs/cli/output/command_rollout.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/client/command_client.h"
@@ -62,6 +63,13 @@ int List(JobClient& client, const DeploymentOptions& options) {
   return client.Say(cmd::Columns(rows));
 }
 
+std::string FormatPeerRegions(JobClient& client, const cmd::Json& deployment) {
+  if (!deployment["IsMultiregion"].IsTrue()) return "";
+  const std::string job_id = deployment["JobID"].Text();
+  return FormatRegions(client, job_id,
+                       RegionsOf(client.GetIfAllowed(PathOf("job", job_id))));
+}
+
 int Show(JobClient& client, const DeploymentOptions& options) {
   if (options.follow && !client.wants_table()) {
     return client.Fail(ErrorCode::kValidationFailed,
@@ -83,6 +91,7 @@ int Show(JobClient& client, const DeploymentOptions& options) {
                     {"Job:", (*one)["JobID"].Text()},
                     {"Created:", cmd::Moment((*one)["CreateTime"])}}),
       Section("Groups", FormatProgress(*one)),
+      Section("Regions", FormatPeerRegions(client, *one)),
       Section("Allocations", FormatAllocations(*all, absl::Now()))));
 }
 
@@ -164,6 +173,11 @@ int Fail(JobClient& client, const DeploymentOptions& options) {
   const auto after = FindAndChange(client, options.id, "fail", "");
   if (!after || client.Say(DescribeDeploymentStatus(*after)) != 0) return 1;
   return options.detach ? 0 : FollowRevert(client, *after);
+}
+
+int Unblock(JobClient& client, const DeploymentOptions& options) {
+  const auto after = FindAndChange(client, options.id, "unblock", "");
+  return after ? client.Say(DescribeDeploymentStatus(*after)) : 1;
 }
 
 // Resolves allocation ID prefixes and returns the full IDs as a JSON array.
@@ -254,6 +268,10 @@ void AddDeploymentCommands(cmd::CommandLine& line) {
       "deployment fail 3f2a9c1e", WithOptions(options, Fail))
       .Required("id", &options->id, kDeploymentIdHelp)
       .Flag("--detach", &options->detach, "Do not follow the revert");
+  AddNamespaced(line, "deployment unblock",
+                "Mark a blocked deployment of a multiregion job as successful",
+                "deployment unblock 3f2a9c1e", WithOptions(options, Unblock))
+      .Required("id", &options->id, kDeploymentIdHelp);
   AddNamespaced(line, "deployment health",
                 "Set the health of allocations manually, for health_check = "
                 "\"manual\"",

@@ -1,7 +1,9 @@
 #include "jaco/jobs/cli/run_commands.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_text.h"
 #include "jaco/cli/command_words.h"
@@ -17,6 +20,7 @@
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_plan.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/cli/output/command_regions.h"
 #include "jaco/jobs/client/command_client.h"
 
 namespace jaco::jobs::cli {
@@ -36,6 +40,7 @@ struct RunOptions {
 struct StopOptions {
   std::string job;
   bool purge = false;
+  bool global = false;
   bool detach = false;
 };
 
@@ -78,6 +83,23 @@ void TellServerWarnings(JobClient& client, const cmd::Json& answer) {
     client.session().Tell(cmd::ShowText(warnings) + "\n");
 }
 
+int RunInRegions(JobClient& client, const LoadedJob& job,
+                 const RunOptions& options) {
+  auto before = options.detach ? std::map<std::string, cmd::Json>()
+                               : AllocationsByRegion(client, job);
+  const auto answer = Register(client, job, options.check_index);
+  if (!answer) return 1;
+  TellServerWarnings(client, *answer);
+  const bool same = (*answer)["Unchanged"].IsTrue() && !client.repeated();
+  client.Say(cmd::Line("Registered job \"", job.id, "\" in ",
+                       absl::StrJoin(job.regions, ", "),
+                       same ? " (unchanged)" : ""));
+  if (options.detach) return 0;
+  return FollowRegions(
+      client, job, *answer, std::move(before),
+      options.wait ? WaitScope::kOutcome : WaitScope::kWholeJob);
+}
+
 int RunJob(JobClient& client, const RunOptions& options) {
   if (options.detach && options.wait) {
     return client.Fail(ErrorCode::kValidationFailed,
@@ -85,6 +107,8 @@ int RunJob(JobClient& client, const RunOptions& options) {
   }
   const auto job = LoadJob(client, options.file);
   if (!job) return 1;
+  if (!job->regions.empty()) return RunInRegions(client, *job, options);
+  UseRegionOfFile(client, *job);
   const auto before = client.GetIfAny(PathOf("job", job->id, "/allocations"));
   if (!before) return 1;
   const auto answer = Register(client, *job, options.check_index);
@@ -132,9 +156,35 @@ std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
           : cmd::Line("Nothing would change."));
 }
 
+// With --output, prints one object that has a plan for each region.
+int PlanInRegions(JobClient& client, const LoadedJob& job) {
+  int code = 0;
+  std::vector<std::string> members;
+  for (const std::string& region : job.regions) {
+    const RegionScope scope(&client, region);
+    if (client.wants_table())
+      client.Say((region == job.regions[0] ? "" : "\n") +
+                 cmd::Line("Region ", region, ":"));
+    const auto plan = AskForPlan(client, job);
+    if (!plan) return kPlanFails;
+    if (ChangesAnything(*plan)) code = kPlanChanges;
+    members.push_back(cmd::JsonString(region) + ":" + plan->Serialize());
+    if (!client.wants_table()) continue;
+    TellServerWarnings(client, *plan);
+    const auto text = DescribePlan(client, job, *plan);
+    if (!text || client.Say(*text) != 0) return kPlanFails;
+  }
+  if (client.wants_table()) return code;
+  const std::string all = absl::StrCat("{", absl::StrJoin(members, ","), "}");
+  return client.session().PrintBody(all) == 0 ? code : kPlanFails;
+}
+
 int PlanJob(JobClient& client, const JobFileOptions& options) {
   const auto job = LoadJob(client, options);
-  const auto plan = job ? AskForPlan(client, *job) : std::nullopt;
+  if (!job) return kPlanFails;
+  if (!job->regions.empty()) return PlanInRegions(client, *job);
+  UseRegionOfFile(client, *job);
+  const auto plan = AskForPlan(client, *job);
   if (!plan) return kPlanFails;
   if (client.wants_table()) {
     TellServerWarnings(client, *plan);
@@ -190,28 +240,54 @@ bool TellOfChildren(JobClient& client, const std::string& id) {
   return true;
 }
 
+// Waits for the job's allocations in `regions`, or else in the client's region.
+bool FollowStopIn(JobClient& client, const std::string& id,
+                  const std::vector<std::string>& regions) {
+  if (regions.empty()) return FollowStop(client, id) == 0;
+  return std::ranges::all_of(regions, [&](const std::string& region) {
+    const RegionScope scope(&client, region);
+    return FollowStop(client, id) == 0;
+  });
+}
+
 // Without --detach, a purge first waits for the job's allocations to finish.
-int EndJob(JobClient& client, const StopOptions& options) {
-  const auto remove = [&](absl::string_view query) {
+int EndJob(JobClient& client, const StopOptions& options,
+           const std::vector<std::string>& regions) {
+  const auto remove = [&](bool purge) {
+    std::string query = purge ? "?purge=true" : "";
+    if (options.global) query += purge ? "&global=true" : "?global=true";
     return client.Read(
         client.Repeat({"DELETE", PathOf("job", options.job, query)}));
   };
+  const std::string name =
+      absl::StrCat("job \"", options.job, "\"", regions.empty() ? "" : " in ",
+                   absl::StrJoin(regions, ", "));
   if (!options.detach || !options.purge) {
-    if (!remove("")) return 1;
-    if (options.detach) {
-      return client.Say(cmd::Line("Stopping job \"", options.job, "\""));
-    }
-    if (FollowStop(client, options.job) != 0) return 1;
-    client.Say(cmd::Line("Stopped job \"", options.job, "\""));
+    const auto answer = remove(/*purge=*/false);
+    if (!answer) return 1;
+    TellServerWarnings(client, *answer);
+    if (options.detach) return client.Say(cmd::Line("Stopping ", name));
+    if (!FollowStopIn(client, options.job, regions)) return 1;
+    client.Say(cmd::Line("Stopped ", name));
   }
   if (!options.purge) return 0;
-  if (!remove("?purge=true")) return 1;
-  return client.Say(cmd::Line("Purged job \"", options.job, "\""));
+  if (!remove(/*purge=*/true)) return 1;
+  return client.Say(cmd::Line("Purged ", name));
 }
 
 int StopJob(JobClient& client, const StopOptions& options) {
   const auto job = client.FindJob(options.job, /*by_prefix=*/false);
-  if (!job || EndJob(client, options) != 0) return 1;
+  if (!job) return 1;
+  std::vector<std::string> regions = RegionsOf(*job);
+  if (EndJob(client, options,
+             options.global ? regions : std::vector<std::string>()) != 0)
+    return 1;
+  std::erase(regions, (*job)["Region"].Text());
+  if (!options.global && !regions.empty()) {
+    client.Say(cmd::Line("This does not affect the job in ",
+                         absl::StrJoin(regions, ", "),
+                         "; --global stops it in all its regions."));
+  }
   return !IsParent(*job) || TellOfChildren(client, options.job) ? 0 : 1;
 }
 
@@ -263,6 +339,8 @@ void AddRunCommands(cmd::CommandLine& line) {
       .Required("job", &stop->job, "Exact job ID")
       .Flag("--purge", &stop->purge,
             "Also remove the job and its versions from the cluster")
+      .Flag("--global", &stop->global,
+            "Stop a multiregion job in all its regions")
       .Flag("--detach", &stop->detach, "Do not wait for the tasks");
 }
 

@@ -17,6 +17,7 @@
 #include "jaco/jobs/cli/output/command_devices.h"
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/cli/output/command_regions.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/cli/output/command_usage.h"
 #include "jaco/jobs/client/command_client.h"
@@ -102,6 +103,9 @@ std::string FormatJobHead(const cmd::Json& job, const cmd::Json& health,
                     {"Datacenters:", cmd::Joined(job["Datacenters"])},
                     {"Submitted:", cmd::Moment(job["SubmitTime"])}};
   if (!health.IsNull()) rows.push_back({"Health:", FormatJobHealth(health)});
+  if (const std::string region = job["Region"].Text();
+      !region.empty() && region != "global")
+    rows.push_back({"Region:", region});
   AddUnlessDefault("Namespace:", job["Namespace"], rows);
   AddUnlessDefault("Node pool:", job["NodePool"], rows);
   std::ranges::move(FamilyOf(job, now), std::back_inserter(rows));
@@ -142,13 +146,15 @@ int ShowParent(JobClient& client, const cmd::Json& job) {
   }
   const absl::Time now = absl::Now();
   const std::string troubles = FormatJobProblems(health, "");
-  return client.Say(troubles + (troubles.empty() ? "" : "\n") +
-                    FormatJobHead(job, health, now) +
-                    (!children->empty()
-                         ? Section("Children", FormatJobs(*children, report))
-                     : job["Stop"].IsTrue()
-                         ? ""
-                         : "\nIt has no children.\n" + NextChildOf(job, now)));
+  return client.Say(
+      troubles + (troubles.empty() ? "" : "\n") +
+      FormatJobHead(job, health, now) +
+      Section("Regions",
+              FormatRegions(client, job["ID"].Text(), RegionsOf(job))) +
+      (!children->empty() ? Section("Children", FormatJobs(*children, report))
+       : job["Stop"].IsTrue()
+           ? ""
+           : "\nIt has no children.\n" + NextChildOf(job, now)));
 }
 
 std::string FormatLatest(const cmd::Json& deployment) {
@@ -186,6 +192,8 @@ int ShowJob(JobClient& client, const std::string& id) {
       troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, health, now),
       Section("Groups", FormatGroups(*job, *summary)),
       FormatLatest(view->deployment),
+      Section("Regions",
+              FormatRegions(client, (*job)["ID"].Text(), RegionsOf(*job))),
       Section("Allocations",
               FormatAllocations(view->allocations, now, report))));
 }

@@ -90,14 +90,19 @@ cmd::CliSession::Outcome JobClient::Call(cmd::CliSession::Request request) {
 }
 
 std::string JobClient::WithNamespaceOption(absl::string_view text) const {
-  if (name_space_.empty() || spans_namespaces()) return std::string(text);
+  std::string options;
+  if (!name_space_.empty() && !spans_namespaces())
+    options = " --namespace " + cmd::ShowBytes(name_space_);
+  if (const std::string& region = session_->client().region(); !region.empty())
+    options += " --region " + cmd::ShowBytes(region);
+  if (options.empty()) return std::string(text);
   std::vector<std::string> parts = absl::StrSplit(text, '`');
   for (std::string& part : parts) {
     for (const char* group : {"job", "alloc", "deployment", "service", "volume",
                               "status", "logs", "rollback", "delete"}) {
       if (!(part + " ").starts_with(absl::StrCat("jaco ", group, " ")))
         continue;
-      absl::StrAppend(&part, " --namespace ", cmd::ShowBytes(name_space_));
+      part += options;
     }
   }
   return absl::StrJoin(parts, "`");

@@ -89,7 +89,7 @@ class JobClient {
 
   // These print a message and return the exit code. Error messages are escaped,
   // so they may contain user input. Commands that a message suggests get the
-  // client's --namespace.
+  // client's --namespace and --region.
   int Fail(const net::ApiError& error);
   int Fail(ErrorCode code, absl::string_view message);
   int Say(absl::string_view text) {

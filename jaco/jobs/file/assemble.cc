@@ -195,8 +195,31 @@ void FillNames(const Assembly& assembly, const Setting& given, Job& job) {
   job.set_node_pool(given.TextUnless("node_pool", "default"));
 }
 
+Multiregion MultiregionOf(const Setting& given) {
+  Multiregion multiregion;
+  const Setting& strategy = given.Block("strategy");
+  multiregion.set_max_parallel(strategy.Count("max_parallel"));
+  if (strategy.Text("on_failure") == "fail_all")
+    multiregion.set_on_failure(Multiregion::ON_FAILURE_FAIL_ALL);
+  if (strategy.Text("on_failure") == "fail_local")
+    multiregion.set_on_failure(Multiregion::ON_FAILURE_FAIL_LOCAL);
+  for (const Setting* block : given.All("region")) {
+    Multiregion::Region& region = *multiregion.add_regions();
+    region.set_name(block->Text("Name", block->text));
+    region.set_count(block->Count("count"));
+    CopyTexts(block->Block("datacenters"), region.mutable_datacenters());
+    region.set_node_pool(block->Text("node_pool"));
+    CopyPairs(block->Block("meta"), region.mutable_meta());
+  }
+  return multiregion;
+}
+
 void FillJob(const Assembly& assembly, const Setting& given, Job& job) {
   FillNames(assembly, given, job);
+  // API clients send an empty object for a block that is not set.
+  if (const Setting* block = given.Find("multiregion");
+      block != nullptr && (assembly.form == Form::kHcl || !block->IsEmpty()))
+    *job.mutable_multiregion() = MultiregionOf(*block);
   job.set_type(TypeOf(given.Text("type")));
   CopyPairs(given.Block("meta"), job.mutable_meta());
   const uint32_t priority = Layers{&given}.Count("priority", 0);
@@ -244,11 +267,12 @@ void CopyTexts(const Setting& list, Repeated<std::string>* texts) {
 }
 
 Job AssembleJob(hcl::Source& source, const Setting& given, Form form,
-                std::vector<std::string>& warnings) {
+                absl::string_view region, std::vector<std::string>& warnings) {
   Job job;
   const Assembly assembly{.source = source,
                           .warnings = warnings,
                           .form = form,
+                          .region = region,
                           .job = job,
                           .restart = given.Block("restart"),
                           .reschedule = given.Block("reschedule"),

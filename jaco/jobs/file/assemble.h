@@ -13,9 +13,10 @@
 namespace jaco::jobs::file {
 
 // Returns the job in canonical form, so that equivalent spellings give the same
-// result. Records an error in `source` if settings contradict each other.
+// result. Records an error in `source` if settings contradict each other. See
+// JobVariables for `region`.
 Job AssembleJob(hcl::Source& source, const Setting& given, Form form,
-                std::vector<std::string>& warnings);
+                absl::string_view region, std::vector<std::string>& warnings);
 
 }  // namespace jaco::jobs::file
 

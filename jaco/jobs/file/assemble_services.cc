@@ -21,8 +21,15 @@ namespace jaco::jobs::file {
 namespace {
 
 // Returns the value of a variable if it is the same on every node.
-std::optional<std::string> FixedValue(absl::string_view name, const Job& job,
+std::optional<std::string> FixedValue(absl::string_view name,
+                                      const Assembly& assembly,
                                       const Group& group, const Task* task) {
+  const Job& job = assembly.job;
+  if (job.has_multiregion() &&
+      (name == "NOMAD_REGION" || absl::StartsWith(name, "NOMAD_META_")))
+    return std::nullopt;
+  if (name == "NOMAD_REGION" && !assembly.region.empty())
+    return std::string(assembly.region);
   if (name == "JOB" || name == "NOMAD_JOB_NAME") return job.name();
   if (name == "NOMAD_JOB_ID") return std::string(JobIdOf(job.id()));
   if (name == "TASKGROUP" || name == "NOMAD_GROUP_NAME") return group.name();
@@ -56,7 +63,7 @@ std::string WithFixedValues(const Assembly& assembly, int line,
     const std::string value =
         FixedValue(
             absl::StripAsciiWhitespace(rest.substr(open + 2, close - open - 2)),
-            assembly.job, group, task)
+            assembly, group, task)
             .value_or(std::string(rest.substr(open, close + 1 - open)));
     assembly.source.Spend(line, value.size());
     absl::StrAppend(&name, rest.substr(0, open), value);

@@ -62,6 +62,7 @@ struct Assembly {
   hcl::Source& source;
   std::vector<std::string>& warnings;
   const Form form;
+  const absl::string_view region;  // See JobVariables.
   const Job& job;  // Its names, type and meta are filled in first.
   // The job-level blocks, which groups inherit.
   const Setting& restart;

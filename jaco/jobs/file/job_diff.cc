@@ -57,6 +57,7 @@ constexpr ItemKind kItemKinds[] = {
     {"IngressPorts", "Ingress Port", nullptr},
     {"Meshes", "Mesh", "Name"},
     {"Networks", "Network", "Mode"},
+    {"Regions", "Region", "Name"},
     {"ReservedPorts", "Static Port", nullptr},
     {"Routes", "Route", nullptr},
     {"Services", "Service", "Name"},
@@ -101,6 +102,11 @@ void OutlineItems(const ItemKind& kind, const json::array& list,
 
 void OutlineList(const std::string& name, const json::array& list,
                  Outline& outline) {
+  // The order of regions is that of their deployments.
+  for (size_t i = 0; name == "Regions" && i < list.size(); ++i) {
+    outline.fields[absl::StrCat("Regions[", i, "]")] =
+        FieldText(list[i].at("Name"));
+  }
   for (const ItemKind& kind : kItemKinds) {
     if (name == kind.list) return OutlineItems(kind, list, outline);
   }
@@ -193,7 +199,9 @@ json::array FieldDiffs(const Outline& before, const Outline& after) {
     diff["Old"] = old_text;
     diff["New"] = new_text;
     diff["Annotations"] = Annotation(
-        name == "Count" ? CountAnnotation(old_text, new_text) : nullptr);
+        name == "Count" && before.name != "Region" && after.name != "Region"
+            ? CountAnnotation(old_text, new_text)
+            : nullptr);
     diffs.push_back(std::move(diff));
   }
   return diffs;

@@ -111,8 +111,8 @@ absl::StatusOr<Value> ReadTree(Source& source, Form form,
                                                : hcl::ReadYaml(source));
 }
 
-absl::StatusOr<ReadJob> JobOfTree(Source& source, const Value& tree,
-                                  Form form) {
+absl::StatusOr<ReadJob> JobOfTree(Source& source, const Value& tree, Form form,
+                                  absl::string_view region) {
   if (!source.ok()) return source.status();
   ReadJob read;
   read.format = form == Form::kHcl    ? "hcl2"
@@ -121,7 +121,7 @@ absl::StatusOr<ReadJob> JobOfTree(Source& source, const Value& tree,
   const file::Setting job = file::CheckJob(source, tree, form, read.warnings);
   read.names_namespace = !job.Text("namespace").empty();
   if (source.ok())
-    read.job = file::AssembleJob(source, job, form, read.warnings);
+    read.job = file::AssembleJob(source, job, form, region, read.warnings);
   if (!source.ok()) return source.status();
   return read;
 }
@@ -143,12 +143,13 @@ absl::StatusOr<ReadJob> ReadJobFile(absl::string_view name,
   const Form form = FormOf(name, *text);
   const absl::StatusOr<Value> tree = ReadTree(source, form, variables);
   if (!tree.ok()) return tree.status();
-  return JobOfTree(source, *tree, form);
+  return JobOfTree(source, *tree, form, variables.region);
 }
 
-absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value) {
+absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value,
+                                    absl::string_view region) {
   Source source("Job", "");
-  return JobOfTree(source, hcl::TreeOfJson(source, value), Form::kJson);
+  return JobOfTree(source, hcl::TreeOfJson(source, value), Form::kJson, region);
 }
 
 }  // namespace jaco::jobs

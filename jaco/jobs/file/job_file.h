@@ -44,6 +44,9 @@ struct JobVariables {
   std::map<std::string, std::string> flags;
   // What file() and its relatives read. If null, they are refused.
   const hcl::LocalFiles* local_files = nullptr;
+  // If set, this replaces ${NOMAD_REGION} in the names of services, instead of
+  // the region that the job names.
+  std::string region = {};
 };
 
 // Parses a job file in any of the three formats and any encoding that
@@ -56,7 +59,9 @@ absl::StatusOr<ReadJob> ReadJobFile(absl::string_view name,
 
 // Parses the object that Nomad clients send as "Job". Fails with parse_failed
 // and the path of the bad member, or with too_large if it is nested too deeply.
-absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value);
+// See JobVariables for `region`.
+absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value,
+                                    absl::string_view region = "");
 
 // Returns the job in the format of Nomad's API, without the members that the
 // servers maintain (Version, Status, Stop and the indexes). JobFromJson

@@ -237,6 +237,33 @@ json::object JsonOfGroup(JobType type, const Group& group) {
   return object;
 }
 
+json::object JsonOfRegion(const Multiregion::Region& region) {
+  return Members()
+      .Add("Name", region.name())
+      .Add("Count", int64_t{region.count()})
+      .Add("Datacenters", JsonOfTexts(region.datacenters()))
+      .Add("NodePool", region.node_pool())
+      .Add("Meta", JsonOfPairs(region.meta()))
+      .Done();
+}
+
+json::value JsonOfMultiregion(const Job& job) {
+  if (!job.has_multiregion()) return nullptr;
+  const Multiregion& block = job.multiregion();
+  const char* on_failure = "";
+  if (block.on_failure() == Multiregion::ON_FAILURE_FAIL_ALL)
+    on_failure = "fail_all";
+  if (block.on_failure() == Multiregion::ON_FAILURE_FAIL_LOCAL)
+    on_failure = "fail_local";
+  return Members()
+      .Add("Strategy", Members()
+                           .Add("MaxParallel", int64_t{block.max_parallel()})
+                           .Add("OnFailure", on_failure)
+                           .Done())
+      .Add("Regions", JsonOfEach(block.regions(), JsonOfRegion))
+      .Done();
+}
+
 }  // namespace
 
 boost::json::object JobToJson(const Job& job) {
@@ -273,7 +300,7 @@ boost::json::object JobToJson(const Job& job) {
       .Add("ConsulNamespace", "")
       .Add("VaultNamespace", "")
       .Add("NomadTokenID", "")
-      .Nulls({"Multiregion"})
+      .Add("Multiregion", JsonOfMultiregion(job))
       .Done();
 }
 

@@ -210,6 +210,22 @@ constexpr Key kGroupKeys[] = {
     NotYet("secret", "Secrets"),
 };
 
+constexpr Key kRegionStrategyKeys[] = {
+    Plain("max_parallel", Key::kCount),
+    Choice("on_failure", "fail_all, fail_local"),
+};
+
+constexpr Key kRegionKeys[] = {
+    Plain("Name", Key::kText),         Plain("count", Key::kCount),
+    Plain("datacenters", Key::kTexts), Plain("node_pool", Key::kText),
+    Plain("meta", Key::kMap),
+};
+
+constexpr Key kMultiregionKeys[] = {
+    Nested("strategy", Key::kBlock, kRegionStrategyKeys),
+    Nested("region", Key::kNamedBlocks, kRegionKeys, "Regions"),
+};
+
 constexpr Key kJobKeys[] = {
     Plain("id", Key::kText, "ID"),
     Plain("name", Key::kText),
@@ -232,12 +248,12 @@ constexpr Key kJobKeys[] = {
     Nested("vault", Key::kBlock, kVaultKeys),
     Plain("namespace", Key::kText),
     Plain("region", Key::kText),
+    Nested("multiregion", Key::kBlock, kMultiregionKeys),
     Plain("node_pool", Key::kText),
     // This only matters when the plans of Nomad's parallel schedulers conflict.
     Harmless("all_at_once", Key::kBool, "false"),
     Harmless("ui", Key::kAny, ""),
     NotYet("consul_token"),
-    NotYet("multiregion"),
     NotYet("secret", "Secrets"),
     NotYet("vault_token"),
     NotYet("ConsulNamespace"),

@@ -324,6 +324,10 @@ class JobAssessor {
 
   // Returns an empty string if the active deployment makes progress.
   std::string WhyStuck(const Deployment& deployment) const {
+    if (deployment.regional().is_stuck()) return deployment.regional().note();
+    if (deployment.status() == DEPLOYMENT_STATUS_PENDING ||
+        deployment.status() == DEPLOYMENT_STATUS_BLOCKED)
+      return "";
     if (has_rejected_replica_) return "a new replica did not become healthy";
     bool awaits_promotion = false;
     for (const GroupDeployment& group : deployment.groups()) {
@@ -349,6 +353,10 @@ class JobAssessor {
     if (deployment.status() == DEPLOYMENT_STATUS_FAILED) {
       Report(Severity::kWarning, "deployment_failed",
              absl::StrCat(which, " has failed: ", deployment.description()));
+    } else if (deployment.has_regional() &&
+               deployment.status() == DEPLOYMENT_STATUS_CANCELLED) {
+      Report(Severity::kWarning, "deployment_failed",
+             absl::StrCat(which, " has ended: ", deployment.description()));
     } else if (IsActive(deployment)) {
       const std::string why = WhyStuck(deployment);
       if (why.empty()) return;

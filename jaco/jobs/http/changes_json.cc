@@ -212,6 +212,13 @@ MaybeCommand DecodeFail(const std::string& id, absl::string_view body) {
   });
 }
 
+MaybeCommand DecodeUnblock(const std::string& id, absl::string_view body) {
+  return DecodeOfDeployment(id, body, [](const Members&, auto& change) {
+    change.set_unblock(true);
+    return absl::OkStatus();
+  });
+}
+
 MaybeCommand DecodePause(const std::string& id, absl::string_view body) {
   return DecodeOfDeployment(id, body, [](const Members& members, auto& change) {
     change.set_pause(members.Bool("Pause"));

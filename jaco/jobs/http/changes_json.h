@@ -28,6 +28,8 @@ absl::StatusOr<Command> DecodeForce(const std::string& id,
                                     absl::string_view body);
 absl::StatusOr<Command> DecodeFail(const std::string& id,
                                    absl::string_view body);
+absl::StatusOr<Command> DecodeUnblock(const std::string& id,
+                                      absl::string_view body);
 absl::StatusOr<Command> DecodePause(const std::string& id,
                                     absl::string_view body);
 absl::StatusOr<Command> DecodePromote(const std::string& id,

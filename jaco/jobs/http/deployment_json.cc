@@ -111,6 +111,8 @@ std::string EncodeDeployment(const JobTables& tables,
   json::object groups;
   for (const GroupDeployment& group : deployment.groups()) {
     groups[group.name()] = GroupValue(tables, deployment, group);
+    if (IsUnstarted(deployment))
+      groups[group.name()].get_object()["RequireProgressBy"] = nullptr;
   }
   const JobVersion* const version =
       tables.FindVersion(deployment.version_index());
@@ -122,7 +124,7 @@ std::string EncodeDeployment(const JobTables& tables,
       {"JobModifyIndex", deployment.version_index()},
       {"JobSpecModifyIndex", deployment.version_index()},
       {"JobCreateIndex", deployment.job_create_index()},
-      {"IsMultiregion", false},
+      {"IsMultiregion", deployment.has_regional()},
       {"TaskGroups", std::move(groups)},
       {"Status", StatusName(deployment.status())},
       {"StatusDescription", deployment.description()},

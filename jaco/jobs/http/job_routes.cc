@@ -9,9 +9,9 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/http/deployment_json.h"
 #include "jaco/jobs/http/image_calls.h"
-#include "jaco/jobs/http/job_advice.h"
 #include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/http/job_json.h"
+#include "jaco/jobs/http/job_region.h"
 #include "jaco/jobs/http/parse_calls.h"
 #include "jaco/jobs/http/requests_json.h"
 #include "jaco/jobs/http/route_calls.h"
@@ -20,9 +20,9 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/validate.h"
-#include "jaco/jobs/service/job_claims.h"
 #include "jaco/jobs/state/version_tags.h"
 #include "jaco/net/api/protobuf_answer.h"
+#include "jaco/net/api/region_routing.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -46,30 +46,44 @@ class CredentialPolicy {
 
 // ---- Changes.
 
+absl::string_view RegionOf(const net::RouteCall& call) {
+  return call.Get<server::RequestGate>().region();
+}
+
 // Decodes the body and checks the caller's access to the job's namespace. As in
-// Nomad, a namespace in the request overrides the job's own.
-absl::StatusOr<JobRequest> AuthorizedJobOf(const net::RouteCall& call) {
-  auto request = DecodeJobRequest(call.body);
+// Nomad, a namespace in the request overrides the job's own. Returns nullopt
+// after responding with an error, or if the job belongs to another region.
+std::optional<JobRequest> AuthorizedJobOf(net::RouteCall& call) {
+  auto request = DecodeJobRequest(call.body, RegionOf(call));
+  if (const std::string region =
+          request.ok() ? RegionOfJobRequest(call, *request) : "";
+      !region.empty()) {
+    net::ForwardTo(region, std::move(call.answer));
+    return std::nullopt;
+  }
   const std::string key = request.ok() ? request->registration.job().id() : "";
   const std::string name_space =
       NamespaceOfRequest(call.query, call.body, NamespaceOf(key));
-  const absl::Status may = net::CheckAccess(
+  absl::Status status = net::CheckAccess(
       call.access, InJob(call.caller, name_space, JobIdOf(key)));
-  if (!may.ok()) return may;
-  if (request.ok()) {
-    request->registration.mutable_job()->set_id(
-        JobKey(name_space, JobIdOf(key)));
+  status.Update(request.status());
+  if (!status.ok()) {
+    call.answer.Fail(status);
+    return std::nullopt;
   }
-  return request;
+  request->registration.mutable_job()->set_id(JobKey(name_space, JobIdOf(key)));
+  return *std::move(request);
 }
 
 // Returns the request if its job is valid and matches the ID in the path.
-// Otherwise responds with an error and returns nullopt.
+// Otherwise responds and returns nullopt.
 std::optional<JobRequest> ValidJobOf(net::RouteCall& call) {
-  auto request = AuthorizedJobOf(call);
-  absl::Status status = request.ok() ? request->unreadable : request.status();
+  std::optional<JobRequest> request = AuthorizedJobOf(call);
+  if (!request) return std::nullopt;
+  const Job& job = request->registration.job();
+  absl::Status status = request->unreadable;
   if (status.ok() && !call.argument.empty() &&
-      call.argument != JobIdOf(request->registration.job().id())) {
+      call.argument != JobIdOf(job.id())) {
     status =
         MakeError(ErrorCode::kValidationFailed, "Job ID does not match name");
   }
@@ -77,25 +91,27 @@ std::optional<JobRequest> ValidJobOf(net::RouteCall& call) {
     call.answer.Fail(status);
     return std::nullopt;
   }
-  const auto problems = ValidationErrorsOf(request->registration.job());
-  if (problems.empty()) {
-    Jobs* const jobs = JobsOf(call);
-    if (jobs == nullptr) return std::nullopt;
-    if (jobs->DropUnsupported(*request->registration.mutable_job())) {
-      request->warnings.emplace_back(
-          "some settings, such as memory_max and the meta of services, have no "
-          "effect until all servers are upgraded and the job is submitted "
-          "again");
-    }
-    Job& job = *request->registration.mutable_job();
-    AdaptToGrants(jobs->tables(), job);
-    ApplyTags(jobs->tables(), job, request->warnings);
-    AddJobWarnings(jobs->tables(), job, request->warnings);
-    return *std::move(request);
+  if (const auto problems = ValidationErrorsOf(job); !problems.empty()) {
+    status =
+        MakeError(ErrorCode::kValidationFailed, DescribeProblems(problems));
+  } else if (const Jobs* const jobs = JobsOf(call)) {
+    status = CheckMultiregionBlock(jobs->tables(), RegionOf(call), job);
+  } else {
+    return std::nullopt;
   }
-  net::FailAsServer(call.answer, MakeError(ErrorCode::kValidationFailed,
-                                           DescribeProblems(problems)));
+  if (status.ok()) return request;
+  net::FailAsServer(call.answer, status);
   return std::nullopt;
+}
+
+// Like ValidJobOf, with the job as this region would store it.
+std::optional<JobRequest> CompleteJobOf(net::RouteCall& call) {
+  std::optional<JobRequest> request = ValidJobOf(call);
+  if (request) {
+    CompleteJob(call.Get<Jobs>(), RegionOf(call),
+                *request->registration.mutable_job(), request->warnings);
+  }
+  return request;
 }
 
 void RegisterJob(net::RouteCall call) {
@@ -107,13 +123,21 @@ void RegisterJob(net::RouteCall call) {
         CheckJobAccess(net::Access::kStopJobs, call.caller, key);
     if (!may.ok()) return call.answer.Fail(may);
   }
+  JobRegister& registration = request->registration;
+  // An import registers each region's copy as stopped, and separately.
+  if (registration.job().has_multiregion() && !registration.stop()) {
+    return RegisterInRegions(std::move(call), std::move(registration),
+                             std::move(request->warnings));
+  }
+  CompleteJob(call.Get<Jobs>(), RegionOf(call), *registration.mutable_job(),
+              request->warnings);
   Command command;
-  *command.mutable_job_register() = std::move(request->registration);
+  *command.mutable_job_register() = std::move(registration);
   ChangeJob(std::move(call), std::move(command), std::move(request->warnings));
 }
 
 void PrepareImages(net::RouteCall call) {
-  const std::optional<JobRequest> request = ValidJobOf(call);
+  const std::optional<JobRequest> request = CompleteJobOf(call);
   if (request) AnswerImageQueries(std::move(call), request->registration.job());
 }
 
@@ -128,7 +152,11 @@ void StopJob(net::RouteCall call) {
   }
   command.mutable_job_stop()->set_no_shutdown_delay(
       net::FlagOf(call, "no_shutdown_delay", &status));
+  const bool everywhere =
+      !RegionOf(call).empty() && net::FlagOf(call, "global", &status);
   if (!status.ok()) return call.answer.Fail(status);
+  if (everywhere && call.Get<Jobs>().SupportsRegions())
+    return StopInRegions(std::move(call), command.job_stop());
   ChangeJob(std::move(call), std::move(command));
 }
 
@@ -148,12 +176,13 @@ void EvaluateJob(net::RouteCall call) {
 void PlanJob(net::RouteCall call) {
   Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  std::optional<JobRequest> request = ValidJobOf(call);
+  std::optional<JobRequest> request = CompleteJobOf(call);
   if (!request) return;
   if (request->registration.stop()) {
     return call.answer.Fail(net::NotSupportedYet("planning a stopped job"));
   }
   Job job = request->registration.job();
+  WarnOfDroppedRegions(jobs->tables(), job, request->warnings);
   if (const absl::Status may = jobs->CheckMaySubmit(call.caller, job);
       !may.ok()) {
     request->warnings.push_back(
@@ -195,14 +224,16 @@ void ValidateJob(net::RouteCall call) {
   Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
   const auto request = AuthorizedJobOf(call);
-  if (!request.ok()) return call.answer.Fail(request.status());
+  if (!request) return;
   std::vector<std::string> problems =
       request->unreadable.ok()
           ? ValidationErrorsOf(request->registration.job())
           : std::vector{std::string(request->unreadable.message())};
   if (problems.empty()) {
-    const absl::Status supported =
-        jobs->CheckSupports(request->registration.job());
+    const Job& job = request->registration.job();
+    absl::Status supported = jobs->CheckSupports(job);
+    supported.Update(
+        CheckMultiregionBlock(jobs->tables(), RegionOf(call), job));
     if (!supported.ok()) problems.emplace_back(supported.message());
   }
   call.answer.Send({.body = EncodeValidation(problems, request->warnings)});

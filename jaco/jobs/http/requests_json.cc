@@ -40,16 +40,18 @@ void ReadSubmission(const Members& members, JobRequest* request) {
 }
 
 // "Stop" belongs to the registration, and is not a key of job files.
-absl::StatusOr<ReadJob> JobWithoutStop(boost::json::object job) {
+absl::StatusOr<ReadJob> JobWithoutStop(boost::json::object job,
+                                       absl::string_view region) {
   for (auto& member : job) {
     if (absl::EqualsIgnoreCase(net::View(member.key()), "Stop")) {
       member.value() = false;
     }
   }
-  return JobFromJson(boost::json::value(std::move(job)));
+  return JobFromJson(boost::json::value(std::move(job)), region);
 }
 
-absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
+absl::StatusOr<JobRequest> ReadJobRequest(const Members& members,
+                                          absl::string_view region) {
   const Members job = members.Object("Job");
   if (!job.exists()) return Invalid("Job must be specified");
   JobRequest request;
@@ -57,8 +59,11 @@ absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
   const boost::json::value* const stop = job.Find("Stop");
   request.registration.set_stop(stop != nullptr && stop->is_bool() &&
                                 stop->get_bool());
-  auto read = request.registration.stop() ? JobWithoutStop(given.get_object())
-                                          : JobFromJson(given);
+  auto read = request.registration.stop()
+                  ? JobWithoutStop(given.get_object(), region)
+                  : JobFromJson(given, region);
+  if (!region.empty()) request.region = members.String("Region");
+  if (read.ok() && request.region.empty()) request.region = read->job.region();
   if (read.ok()) {
     *request.registration.mutable_job() = std::move(read->job);
     request.warnings = std::move(read->warnings);
@@ -161,8 +166,11 @@ std::string NamespaceOfRequest(const net::Query& query, absl::string_view body,
   return is_absent(name) ? std::string(fallback) : name;
 }
 
-absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body) {
-  return Decode<JobRequest>(body, ReadJobRequest);
+absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body,
+                                            absl::string_view region) {
+  return Decode<JobRequest>(body, [region](const Members& members) {
+    return ReadJobRequest(members, region);
+  });
 }
 
 absl::StatusOr<ParsedJob> DecodeParseRequest(absl::string_view body) {

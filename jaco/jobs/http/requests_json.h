@@ -26,11 +26,14 @@ struct JobRequest {
   JobRegister registration;
   std::vector<std::string> warnings;
   bool diff = false;
+  std::string region;  // Of the request, or else of its job. May be empty.
   // The error if the job itself could not be parsed. `registration` then has no
   // job.
   absl::Status unreadable;
 };
-absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body);
+// `region` is that of this server, if it has one.
+absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body,
+                                            absl::string_view region = "");
 
 struct ParsedJob {
   Job job;

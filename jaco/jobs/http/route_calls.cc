@@ -16,20 +16,6 @@
 namespace jaco::jobs::http {
 namespace {
 
-// The caller is already authorized for the route, so a permission error is
-// about the job itself. Include the reason in the response.
-void FailChange(net::Answer& answer, const absl::Status& status, int refusals) {
-  if (answer.asker().wants_json) return answer.Fail(status);
-  if (CodeOf(status) == ErrorCode::kValidationFailed) {
-    return answer.Fail(status, refusals);
-  }
-  if (CodeOf(status) != ErrorCode::kPermissionDenied) {
-    return answer.Fail(status);
-  }
-  answer.Send(net::PlainText(
-      403, absl::StrCat(status.message(), ": Permission denied")));
-}
-
 // Returns the key of the job that the topic's row belongs to, or null.
 const std::string* JobOfTopic(const JobTables& tables, const JobTopic& topic) {
   const auto job_of = [](const auto* row) {
@@ -184,6 +170,20 @@ void AnswerConstant(net::RouteCall call, JobTopic topic,
              [body = std::string(body)](Jobs&) {
                return net::HttpResponse{.body = body};
              });
+}
+
+// The caller is already authorized for the route, so a permission error is
+// about the job itself. Include the reason in the response.
+void FailChange(net::Answer& answer, const absl::Status& status, int refusals) {
+  if (answer.asker().wants_json) return answer.Fail(status);
+  if (CodeOf(status) == ErrorCode::kValidationFailed) {
+    return answer.Fail(status, refusals);
+  }
+  if (CodeOf(status) != ErrorCode::kPermissionDenied) {
+    return answer.Fail(status);
+  }
+  answer.Send(net::PlainText(
+      403, absl::StrCat(status.message(), ": Permission denied")));
 }
 
 void AnswerChange(net::RouteCall call, Command command, EncodeOutcome encode,

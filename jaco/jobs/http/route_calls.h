@@ -107,6 +107,9 @@ void AnswerRead(net::RouteCall call, JobTopic topic, Show show);
 void AnswerConstant(net::RouteCall call, JobTopic topic,
                     absl::string_view body);
 
+// Responds with the error of a change. See AnswerChange for `refusals`.
+void FailChange(net::Answer& answer, const absl::Status& status, int refusals);
+
 using EncodeOutcome = absl::AnyInvocable<std::string(const Outcome&)>;
 // Executes `command` and responds with its index in X-Nomad-Index. `refusals`
 // is the HTTP status for validation errors. Nomad returns 500 for most of them;

@@ -143,7 +143,6 @@ void ConfigureScheduler(net::RouteCall call) {
 
 // ---- Unsupported routes.
 
-constexpr char kUnblock[] = "a deployment over several regions";
 constexpr char kDeregister[] = "deleting an instance of a running service";
 constexpr char kServers[] = "changing or reading the servers of an agent";
 constexpr char kEvaluations[] = "deleting evaluations";
@@ -173,7 +172,6 @@ constexpr net::Route kSystemRoutes[] = {
                    net::Access::kReadCluster),
     net::PutRoute("/v1/operator/scheduler/configuration", ConfigureScheduler,
                   net::Access::kWriteCluster),
-    Later<kUnblock>("PUT", "/v1/deployment/unblock/{id}"),
     Later<kDeregister>("DELETE", "/v1/service/{name...}"),
     Later<kServers>("GET", "/v1/agent/servers"),
     Later<kServers>("PUT", "/v1/agent/servers"),

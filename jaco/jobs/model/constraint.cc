@@ -189,6 +189,16 @@ bool Holds(const Constraint& constraint, const Host& host) {
                       SideOn(constraint.right(), host));
 }
 
+bool HoldsForJob(const Constraint& constraint, const Job& job,
+                 const Host& host) {
+  if (!job.is_in_region()) return Holds(constraint, host);
+  const auto value_of = [&](absl::string_view side) {
+    return side == "${node.region}" ? Side(job.region()) : SideOn(side, host);
+  };
+  return HoldsBetween(constraint.operand(), value_of(constraint.left()),
+                      value_of(constraint.right()));
+}
+
 bool HoldsBetween(absl::string_view operand, Side left, Side right) {
   if (operand == kDistinctHosts) return true;
   if (operand == "is_set" || operand == kDistinctProperty)

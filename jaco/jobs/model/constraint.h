@@ -48,6 +48,11 @@ int LimitOf(const Constraint& constraint);
 // and kDistinctProperty holds if the node has the attribute.
 bool Holds(const Constraint& constraint, const Host& host);
 
+// Like `Holds`, for a constraint of `job`. All nodes are in the job's region,
+// but a job from before its cluster became a region still sees "global".
+bool HoldsForJob(const Constraint& constraint, const Job& job,
+                 const Host& host);
+
 // Like `Holds`, for two values. A missing value is nullopt.
 bool HoldsBetween(absl::string_view operand,
                   std::optional<absl::string_view> left,

@@ -123,6 +123,8 @@ const char* TypeName(JobType type) {
 const char* StatusName(DeploymentStatus status) {
   if (status == DEPLOYMENT_STATUS_RUNNING) return "running";
   if (status == DEPLOYMENT_STATUS_PAUSED) return "paused";
+  if (status == DEPLOYMENT_STATUS_PENDING) return "pending";
+  if (status == DEPLOYMENT_STATUS_BLOCKED) return "blocked";
   if (status == DEPLOYMENT_STATUS_SUCCESSFUL) return "successful";
   return status == DEPLOYMENT_STATUS_FAILED ? "failed" : "cancelled";
 }

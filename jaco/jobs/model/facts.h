@@ -174,7 +174,14 @@ inline bool IsServiceCanary(const Allocation& allocation) {
 const char* StatusName(DeploymentStatus status);
 inline bool IsActive(const Deployment& deployment) {
   return deployment.status() == DEPLOYMENT_STATUS_RUNNING ||
-         deployment.status() == DEPLOYMENT_STATUS_PAUSED;
+         deployment.status() == DEPLOYMENT_STATUS_PAUSED ||
+         deployment.status() == DEPLOYMENT_STATUS_PENDING ||
+         deployment.status() == DEPLOYMENT_STATUS_BLOCKED;
+}
+// Returns true if the deployment of a multiregion job has not had its turn,
+// even if it has failed or was cancelled meanwhile.
+inline bool IsUnstarted(const Deployment& deployment) {
+  return deployment.has_regional() && !deployment.regional().started();
 }
 // Returns null if the deployment does not include that group.
 const GroupDeployment* FindGroup(const Deployment& deployment,

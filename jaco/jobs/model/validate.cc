@@ -11,6 +11,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/multiregion.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validation_context.h"
 #include "jaco/jobs/template/template.h"
@@ -37,7 +38,11 @@ class JobValidator : ValidationContext {
   void CheckJob(const Job& job) {
     Want(job.ByteSizeLong() <= kJobBytesMax, "Job is larger than ",
          kJobBytesMax, " bytes");
+    if (problems.empty() && job.has_multiregion())
+      CheckRegions(job.multiregion());
     if (!problems.empty()) return;
+    // Only the copies need to be valid, because the job may lack their counts.
+    if (job.has_multiregion() && !job.is_in_region()) return CheckCopies(job);
     CheckNames(job);
     Want(job.priority() >= 1 && job.priority() <= kPriorityMax,
          "Job priority must be between [1, 100]");
@@ -62,6 +67,29 @@ class JobValidator : ValidationContext {
     if (problems.empty()) CheckIngress(job, *this);
     Want(count <= kCountMax, "Total count ", count, " is greater than ",
          kCountMax);
+  }
+
+  void CheckRegions(const Multiregion& multiregion) {
+    Want(!multiregion.regions().empty(),
+         "The multiregion block needs at least one region");
+    CheckCount("regions", multiregion.regions_size(), kJobRegionsMax);
+    std::set<absl::string_view> names;
+    for (const Multiregion::Region& region : multiregion.regions()) {
+      Want(!region.name().empty(), "A multiregion region needs a name");
+      CheckName("Multiregion region", region.name());
+      Want(names.insert(region.name()).second, "Multiregion region \"",
+           region.name(), "\" is listed twice");
+    }
+  }
+
+  void CheckCopies(const Job& job) {
+    for (const Multiregion::Region& region : job.multiregion().regions()) {
+      for (const std::string& problem :
+           JobValidator().Of(CopyForRegion(job, region)))
+        problems.push_back(
+            absl::StrCat("Region ", region.name(), ": ", problem));
+      if (!problems.empty()) return;
+    }
   }
 
   void CheckNames(const Job& job) {

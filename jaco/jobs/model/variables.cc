@@ -48,6 +48,7 @@ Variables::Variables(const Place& place, const Job& job, const Group& group,
       host_id_(place.host_id),
       values_(std::move(given)),
       is_compose_(FindValue(job.meta(), kComposeMeta) != nullptr) {
+  if (job.is_in_region()) region_ = job.region();
   AddNames(place, job, group, task);
   AddPorts(place, group, task);
   AddMeta(job.meta());
@@ -176,6 +177,7 @@ std::optional<absl::string_view> Variables::Find(absl::string_view name) const {
       return one.value();
     }
   }
+  if (name == "node.region" && !region_.empty()) return region_;
   return HostValue(name, host_id_, facts_);
 }
 

@@ -78,6 +78,7 @@ class Variables {
   const absl::string_view host_id_;
   Values values_;
   const bool is_compose_;
+  std::string region_;  // Empty unless the job knows its real region.
   Values hidden_;
   size_t replaced_bytes_ = 0;
 };

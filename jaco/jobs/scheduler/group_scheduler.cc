@@ -210,10 +210,20 @@ class GroupScheduler {
            (rollout_.active() != nullptr && Differs(replica));
   }
 
+  // Returns true if an allocation that the current version does not want must
+  // keep running until that version has its turn in this region.
+  bool OutlastsFreeze(const Vacancy& key) const {
+    const Allocation& allocation = *key.previous.allocation;
+    return rollout_.is_frozen() && IsLive(allocation) && !key.is_canary() &&
+           allocation.version_index() >= version_.job_create_index() &&
+           !allocation.node_down() && !IsDrained(*key.previous.host);
+  }
+
   void Reconcile(Vacancy key, bool done) {
     if (MustStandIn(key.previous)) return;
     const Allocation& allocation = *key.previous.allocation;
     const bool wanted = !done && IsWanted(key);
+    if (!wanted && OutlastsFreeze(key)) return;
     if (IsOnEveryHost(type_)) key.host = key.previous.host;
     if (IsLive(allocation)) {
       const uint64_t oldest =
@@ -313,7 +323,7 @@ class GroupScheduler {
     } else {
       system_.CountCurrent(allocation);
       ++counts_.in_place;
-      if (builder_.HasRoom()) {
+      if (!rollout_.is_frozen() && builder_.HasRoom()) {
         builder_.plan.add_updates(allocation.id());
         builder_.round->CountChanges(1);
       }

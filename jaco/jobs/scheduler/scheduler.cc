@@ -20,11 +20,19 @@ void ScheduleJob(const std::string& job_id, const JobVersion* version,
   const JobIndex& index = builder.round->tables().IndexOfJob(job_id);
   const bool wanted =
       version != nullptr && !version->stop() && !IsParent(version->job());
+  const Deployment* deployment =
+      wanted ? builder.round->tables().FindDeployment(*version) : nullptr;
+  // A group that was removed keeps running until this region has its turn.
+  const auto stays = [&](const GroupIndex::Entry& entry) {
+    return deployment != nullptr && IsUnstarted(*deployment) &&
+           entry.allocation->version_index() >= version->job_create_index() &&
+           !entry.host->host->has_drain();
+  };
   for (const auto& [name, group] : index.groups) {
     if (wanted && FindGroup(version->job(), name) != nullptr) continue;
     builder.round->CountEffort(group.slots.size());
     for (const auto& [key, entry] : group.slots) {
-      if (!IsLive(*entry.allocation)) continue;
+      if (!IsLive(*entry.allocation) || stays(entry)) continue;
       builder.Stop(*entry.allocation, STOP_REASON_NOT_NEEDED);
       if (dry_run != nullptr) ++dry_run->groups[name].stop;
     }

@@ -47,6 +47,7 @@ void Assign(const JobTables& tables, const Allocation& allocation,
   part.set_type(job.type());
   part.set_parent_id(job.parent_id());
   part.set_region(job.region());
+  part.set_is_in_region(job.is_in_region());
   part.set_node_pool(job.node_pool());
   part.set_payload(job.payload());
   *part.mutable_meta() = job.meta();

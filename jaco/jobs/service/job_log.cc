@@ -90,7 +90,10 @@ fsm::Feature FeatureOf(const Command& command) {
     return (config.*one.get)() == kSwitchOn;
   };
   if (command.job_register().stop() ||
-      command.pool_put().node_identity_ttl_ns() != 0) {
+      command.pool_put().node_identity_ttl_ns() != 0 ||
+      command.job_register().job().is_in_region() ||
+      command.job_stop().version_index() != 0 ||
+      command.deployment_change().has_unblock() || command.has_region_step()) {
     return fsm::Feature::kRegions;
   }
   if (command.has_volume() || command.volume_delete().purge() ||

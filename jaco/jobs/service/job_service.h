@@ -38,6 +38,9 @@ class JobService final : public Jobs {
   absl::Status CheckSupports(Job job) const override;
   absl::Status CheckMaySubmit(const server::Caller& caller,
                               const Job& job) const override;
+  bool SupportsRegions() const override {
+    return node_->KnownState().Has(fsm::Feature::kRegions);
+  }
   int64_t NextLaunch(const Job& job) const override;
   int64_t NowUnixMs() const override;
   void Send(AgentRequest agent_request,

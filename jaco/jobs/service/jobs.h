@@ -82,6 +82,9 @@ class Jobs : public server::Service {
   // the cluster has.
   virtual absl::Status CheckSupports(Job job) const = 0;
 
+  // Returns true if all servers can store that a job is in a region.
+  virtual bool SupportsRegions() const { return false; }
+
   // Returns why the caller could not register the job, apart from its access to
   // the namespace.
   virtual absl::Status CheckMaySubmit(const server::Caller& /*caller*/,

@@ -104,6 +104,9 @@ absl::Status Change::RunCommand() {
     case Command::kLaunch:
       Start(command_.launch());
       return absl::OkStatus();
+    case Command::kRegionStep:
+      TakeStep(command_.region_step());
+      return absl::OkStatus();
     case Command::kVolumePut:
       return PutVolume(command_.volume_put().volume());
     case Command::kVolumeDelete:

@@ -117,7 +117,18 @@ class Change {
                              const std::string& group);
   void PromoteAwaitedGroups(Deployment& deployment);
   void Advance(Deployment& deployment);
+  void CompleteDeployment(Deployment& deployment);
   void SaveDeployments();
+
+  // Defined in change_regions.cc.
+  // Records in `job` whether a registration belongs to a multiregion rollout.
+  void NoteRollout(JobVersion& version, JobRecord& job) const;
+  void MakePending(const JobVersion& version, Deployment& deployment) const;
+  void TakeStep(const RegionStep& step);
+  absl::Status SteerWaiting(const DeploymentChange& request,
+                            Deployment& deployment);
+  static std::string RegionalDescription(const Deployment& active,
+                                         absl::string_view usual);
 
   // Defined in change_dependencies.cc.
   void BeginWaits(const JobVersion& version, JobRecord& job) const;

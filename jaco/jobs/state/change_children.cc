@@ -118,6 +118,7 @@ absl::Status Change::AddChild(Job child, const std::string& id,
   JobRecord parent = *tables_.FindJob(child.id());
   parent.set_modify_index(index());
   child.set_parent_id(parent.id());
+  child.clear_multiregion();
   child.set_id(id);
   child.set_name(std::string(JobIdOf(id)));
   JobVersion version;

@@ -159,6 +159,7 @@ void Recount(const JobTables& tables, Deployment& deployment) {
 const char* VerbOf(const DeploymentChange& request) {
   if (request.has_pause()) return request.pause() ? "pause" : "resume";
   if (request.has_verdicts()) return "set health of allocations for a";
+  if (request.has_unblock()) return "unblock";
   return request.has_fail() ? "fail" : "promote";
 }
 
@@ -202,7 +203,9 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
   deployment.set_version_index(version.index());
   deployment.set_version_number(version.number());
   deployment.set_job_create_index(version.job_create_index());
-  deployment.set_description(DescriptionOf(deployment));
+  if (command_.job_register().has_rollout()) MakePending(version, deployment);
+  deployment.set_description(
+      RegionalDescription(deployment, DescriptionOf(deployment)));
   deployment.set_create_index(index());
   deployment.set_create_unix_ms(now());
   Save(std::move(deployment));
@@ -317,7 +320,8 @@ absl::Status Change::Steer(const DeploymentChange& request) {
   Deployment* deployment = MutableDeployment(request.id());
   if (deployment == nullptr)
     return Refused("can't ", VerbOf(request), " terminal deployment");
-  absl::Status status;
+  absl::Status status = SteerWaiting(request, *deployment);
+  if (!status.ok() || request.has_unblock()) return status;
   if (request.has_promote()) {
     status = Promote(request.promote(), *deployment);
   } else if (request.has_verdicts()) {
@@ -474,11 +478,16 @@ void Change::Advance(Deployment& deployment) {
     Promote({}, deployment).IgnoreError();
     Wake(deployment.job_id(), kWatcher);
   }
-  deployment.set_description(DescriptionOf(deployment));
-  if (!runs || AnyGroup(deployment, AwaitsPromotion) ||
-      AnyGroup(deployment, NeedsProgress)) {
-    return;
+  if (runs && !AnyGroup(deployment, AwaitsPromotion) &&
+      !AnyGroup(deployment, NeedsProgress)) {
+    if (!deployment.has_regional()) return CompleteDeployment(deployment);
+    deployment.set_status(DEPLOYMENT_STATUS_BLOCKED);
   }
+  deployment.set_description(
+      RegionalDescription(deployment, DescriptionOf(deployment)));
+}
+
+void Change::CompleteDeployment(Deployment& deployment) {
   deployment.set_status(DEPLOYMENT_STATUS_SUCCESSFUL);
   deployment.set_description("Deployment completed successfully");
   JobStable mark;

@@ -266,7 +266,7 @@ absl::Status CheckJob(const Job& job, uint32_t feature_level) {
   if (!problems.empty()) return Refused(DescribeProblems(problems));
   if (feature_level >= kDataSafetyLevel) return absl::OkStatus();
   uint32_t needed = kDataSafetyLevel;
-  std::string why;
+  std::string why = job.has_multiregion() ? "multiregion" : "";
   for (const Group& group : job.groups()) {
     if (why.empty()) why = WhyLevel10IsNeeded(group);
   }
@@ -302,6 +302,8 @@ absl::Status Change::Register(const JobRegister& request) {
   *version.mutable_job() = WantedJob(request, current);
   version.set_stop(request.stop());
   if (current == nullptr || current->stop() != request.stop() ||
+      (request.has_rollout() &&
+       request.rollout().id() != tables_.FindJob(id)->rollout().id()) ||
       current->job().SerializeAsString() != version.job().SerializeAsString()) {
     if (request.has_submission())
       *version.mutable_submission() = request.submission();
@@ -333,6 +335,7 @@ void Change::AddVersion(JobVersion version, bool proven) {
     version.set_number(before->number() + 1);
     if (has_containers()) CarryOverFinishedWork(*before, version);
   }
+  NoteRollout(version, job);
   job.set_modify_index(index());
   job.add_versions(index());
   version.set_stable(false);
@@ -352,6 +355,9 @@ void Change::AddVersion(JobVersion version, bool proven) {
 absl::Status Change::StopJob(const JobStop& request) {
   const JobVersion* current = tables_.FindCurrent(request.job_id());
   if (current == nullptr) return absl::OkStatus();
+  if (request.version_index() != 0 &&
+      request.version_index() != current->index())
+    return MakeError(ErrorCode::kConflict, "the job has changed meanwhile");
   if (!request.purge() && !current->stop()) {
     JobVersion version = *current;
     version.set_stop(true);

@@ -16,10 +16,11 @@ namespace jaco::jobs {
 namespace {
 
 template <typename Owner>
-const Constraint* UnmetOf(const Owner& owner, const Host& host, bool patterns) {
+const Constraint* UnmetOf(const Job& job, const Owner& owner, const Host& host,
+                          bool patterns) {
   for (const Constraint& constraint : owner.constraints()) {
     if (!patterns && constraint.operand() == "regexp") continue;
-    if (!Holds(constraint, host)) return &constraint;
+    if (!HoldsForJob(constraint, job, host)) return &constraint;
   }
   return nullptr;
 }
@@ -37,12 +38,12 @@ std::string UnmetRequirement(const Job& job, const Group& group,
   if (PoolOf(job) != kAllPools && PoolOf(job) != PoolOf(host.facts())) {
     return absl::StrCat("${node.pool} = ", PoolOf(job));
   }
-  if (const Constraint* unmet = UnmetOf(job, host, patterns))
+  if (const Constraint* unmet = UnmetOf(job, job, host, patterns))
     return Describe(*unmet);
-  if (const Constraint* unmet = UnmetOf(group, host, patterns))
+  if (const Constraint* unmet = UnmetOf(job, group, host, patterns))
     return Describe(*unmet);
   for (const Task& task : group.tasks()) {
-    if (const Constraint* unmet = UnmetOf(task, host, patterns))
+    if (const Constraint* unmet = UnmetOf(job, task, host, patterns))
       return Describe(*unmet);
   }
   for (const Task& task : group.tasks()) {

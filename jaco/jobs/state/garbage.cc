@@ -92,6 +92,11 @@ bool IsGarbage(const JobTables& tables, const Host& host) {
 
 // A deployment of an older version has always finished.
 bool IsGarbage(const JobTables& tables, const Deployment& deployment) {
+  // Other regions may still ask how the rollout went here.
+  const JobRecord* job = tables.FindJob(deployment.job_id());
+  if (job != nullptr &&
+      job->rollout().version_index() == deployment.version_index())
+    return false;
   const JobVersion* current = tables.FindCurrent(deployment.job_id());
   return (current == nullptr ||
           current->index() != deployment.version_index()) &&

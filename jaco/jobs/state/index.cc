@@ -156,10 +156,15 @@ void Index::Count(const Deployment& deployment, int sign) {
     if (deployment.status() == DEPLOYMENT_STATUS_RUNNING) {
       running[version] = &deployment;
     }
+    if (deployment.has_regional() && IsActive(deployment))
+      regional[version] = &deployment;
   } else {
     job.deployments.erase(version);
     running.erase(version);
+    regional.erase(version);
   }
+  for (const WaitingGroup& group : deployment.regional().fallbacks())
+    AddToCount(version_uses, group.fallback_index(), sign);
   for (const GroupDeployment& group : deployment.groups()) {
     if (group.fallback_index() == 0) continue;
     AddToCount(version_uses, group.fallback_index(), sign);

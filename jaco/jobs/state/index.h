@@ -206,6 +206,8 @@ struct Index {
   std::map<std::pair<std::string, std::string>, std::string> by_token;
   // The running deployments, keyed by version index.
   std::map<uint64_t, const Deployment*> running;
+  // Likewise, the active deployments of multiregion rollouts.
+  std::map<uint64_t, const Deployment*> regional;
   std::map<std::string, ServiceIndex> services;  // Keyed by service name.
   // For each service, the number of allocations that name it and their highest
   // modify_index. The modify_index can differ between servers after garbage

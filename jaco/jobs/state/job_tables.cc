@@ -284,6 +284,8 @@ void JobTables::Remove(const Deployment& deployment) {
   for (const GroupDeployment& group : gone.groups()) {
     ForgetIfUnused(group.fallback_index());
   }
+  for (const WaitingGroup& group : gone.regional().fallbacks())
+    ForgetIfUnused(group.fallback_index());
 }
 // NOLINTEND(performance-unnecessary-copy-initialization)
 

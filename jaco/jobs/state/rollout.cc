@@ -37,6 +37,13 @@ Rollout::Rollout(const JobTables& tables, const JobVersion& version,
     fall_back_to(wait->fallback_index());
   }
   const Deployment* deployment = tables.FindDeployment(version);
+  if (deployment != nullptr && IsUnstarted(*deployment)) {
+    frozen_ = held_back_ = true;
+    for (const WaitingGroup& one : deployment->regional().fallbacks()) {
+      if (one.name() == group) fall_back_to(one.fallback_index());
+    }
+    return;
+  }
   const GroupDeployment* stage =
       deployment == nullptr ? nullptr : FindGroup(*deployment, group);
   if (stage == nullptr) return;
@@ -47,13 +54,15 @@ Rollout::Rollout(const JobTables& tables, const JobVersion& version,
   promoted_ = stage->promoted();
   held_back_ = AwaitsPromotion(*stage) ||
                deployment->status() == DEPLOYMENT_STATUS_PAUSED ||
-               deployment->status() == DEPLOYMENT_STATUS_FAILED;
+               deployment->status() == DEPLOYMENT_STATUS_FAILED ||
+               (deployment->has_regional() &&
+                deployment->status() == DEPLOYMENT_STATUS_CANCELLED);
   if (is_held_back()) fall_back_to(stage->fallback_index());
 }
 
 const JobVersion* Rollout::VersionFor(uint32_t slot,
                                       const Allocation* newest) const {
-  if (fallback_ == nullptr) return waits_ ? nullptr : &version_;
+  if (fallback_ == nullptr) return waits_ || frozen_ ? nullptr : &version_;
   if (newest == nullptr) return slot < fallback_count_ ? fallback_ : nullptr;
   return newest->version_index() == version_.index() ? &version_ : fallback_;
 }

@@ -26,6 +26,10 @@ class Rollout {
   // the update during that time.
   bool is_held_back() const { return held_back_ || waits_; }
   bool waits() const { return waits_; }
+  // Returns true if the version of a multiregion job has not had its turn in
+  // this region. Live allocations are then not even updated in place or
+  // stopped.
+  bool is_frozen() const { return frozen_; }
   // Returns the number of canaries that should run.
   uint32_t canaries() const { return canaries_; }
   bool is_promoted() const { return promoted_; }
@@ -46,6 +50,7 @@ class Rollout {
   bool held_back_ = false;
   bool promoted_ = false;
   bool waits_ = false;
+  bool frozen_ = false;
 };
 
 // Returns true if an allocation that the deployment marked healthy is no longer

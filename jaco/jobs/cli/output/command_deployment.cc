@@ -45,7 +45,8 @@ std::string OutputOf(const cmd::Json& check) {
 
 bool IsActive(const cmd::Json& deployment) {
   const std::string status = deployment["Status"].Text();
-  return status == "running" || status == "paused";
+  return status == "running" || status == "paused" || status == "pending" ||
+         status == "blocked";
 }
 
 bool AwaitsOperator(const cmd::Json& deployment) {
@@ -104,7 +105,15 @@ std::string DescribeDeploymentStatus(const cmd::Json& deployment,
   }
   if (status == "failed") return cmd::Line(title, " has failed: ", why);
   if (status == "cancelled") return cmd::Line(title, " has ended: ", why);
-  return cmd::Line(title, " is ", status, ".");
+  // What a multiregion deployment waits for follows the usual description.
+  const size_t dash = deployment["IsMultiregion"].IsTrue() ? why.find(" - ")
+                                                           : std::string::npos;
+  const std::string note = dash == why.npos ? "" : ": " + why.substr(dash + 3);
+  if (status == "blocked") {
+    return cmd::Line(title, " is complete, and blocked until all regions are",
+                     note, ".");
+  }
+  return cmd::Line(title, " is ", status, note, ".");
 }
 
 std::string FormatProgress(const cmd::Json& deployment) {

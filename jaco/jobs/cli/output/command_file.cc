@@ -96,6 +96,7 @@ absl::StatusOr<LoadedJob> ReadAndCheck(JobClient& client,
   if (!variables.ok()) return variables.status();
   const JobInputFiles files(session.world().environment("HOME").value_or(""));
   variables->local_files = &files;
+  variables->region = "${NOMAD_REGION}";  // Only the server knows the value.
   const std::string name = options.path == "-" ? "<stdin>" : options.path;
   auto read = ReadJobFile(name, *bytes, *variables);
   if (!read.ok()) return read.status();
@@ -114,8 +115,12 @@ absl::StatusOr<LoadedJob> ReadAndCheck(JobClient& client,
         ErrorCode::kValidationFailed,
         absl::StrCat(name, ":", gap, absl::StrJoin(problems, gap)));
   }
-  return LoadedJob{id, boost::json::serialize(JobToJson(read->job)),
-                   SubmissionOf(*bytes, read->format, *variables)};
+  LoadedJob loaded{id, boost::json::serialize(JobToJson(read->job)),
+                   SubmissionOf(*bytes, read->format, *variables),
+                   read->job.region()};
+  for (const auto& region : read->job.multiregion().regions())
+    loaded.regions.push_back(region.name());
+  return loaded;
 }
 
 }  // namespace

@@ -23,6 +23,8 @@ struct LoadedJob {
   std::string job;  // The job as JSON.
   // The job's source text as JSON, or `null` if it is too large to store.
   std::string submission;
+  std::string region = {};                // Empty if the file names none.
+  std::vector<std::string> regions = {};  // Those of a multiregion job.
 };
 
 // Reads and validates the job, and prints any warnings. Returns nullopt after

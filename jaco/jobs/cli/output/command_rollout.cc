@@ -51,7 +51,8 @@ class Rollout {
       const auto deployment = client_->Get(PathOf("deployment", id_));
       if (!deployment) return std::nullopt;
       deployment_ = *deployment;
-      const bool over = !IsActive(deployment_) || AwaitsOperator(deployment_);
+      const bool over = !IsActive(deployment_) || AwaitsOperator(deployment_) ||
+                        deployment_["Status"].Text() == "blocked";
       if (!over) TellOnce("stand", DescribeDeploymentStatus(deployment_));
       TellProgress();
       if (over) return Conclude() ? deployment : std::nullopt;

@@ -11,9 +11,9 @@
 namespace jaco::jobs::cli {
 
 // Prints the deployment's progress and anything that delays it. Returns 0 if it
-// succeeds or its healthy canaries wait for promotion. Returns 1 if it fails or
-// is cancelled, or on an error. After a failure, also follows any automatic
-// revert.
+// succeeds or waits for other regions to finish, or if its healthy canaries
+// wait for promotion. Returns 1 if it fails or is cancelled, or on an error.
+// After a failure, also follows any automatic revert.
 int FollowDeployment(JobClient& client, const std::string& id);
 
 // Follows the deployment of the automatic revert that `failed` caused. Returns

@@ -92,10 +92,12 @@ std::string Workload::Claims(const Identity& identity, absl::string_view issuer,
     absl::StrAppend(&json, R"(,"exp":)", (issued_ms + 2 * period_ms) / 1000);
   AppendAudiences(identity, json);
   AppendClaim("iss", issuer, json);
-  // The region is fixed, because a job may name any region.
+  const std::string region = job.is_in_region() && !job.keeps_global_subject()
+                                 ? job.region()
+                                 : "global";
   AppendClaim(
       "sub",
-      absl::StrCat("global:", name_space(), ":", job_id(), ":",
+      absl::StrCat(region, ":", name_space(), ":", job_id(), ":",
                    allocation.group(), ":", task.name(), ":",
                    identity.name().empty() ? "default" : identity.name()),
       json);

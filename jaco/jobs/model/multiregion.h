@@ -1,0 +1,21 @@
+// Derives each region's copy of a job with a `multiregion` block.
+
+#ifndef JACO_JOBS_MODEL_MULTIREGION_H_
+#define JACO_JOBS_MODEL_MULTIREGION_H_
+
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/model/job.pb.h"
+
+namespace jaco::jobs {
+
+inline constexpr int kJobRegionsMax = 32;
+
+// Returns the job's block for the region, or null if it has none.
+const Multiregion::Region* FindRegion(const Job& job, absl::string_view name);
+
+// Returns the job with the count, datacenters, node pool and meta of `region`.
+Job CopyForRegion(const Job& job, const Multiregion::Region& region);
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_JOBS_MODEL_MULTIREGION_H_
