@@ -478,7 +478,8 @@ class Session final : public HttpSession,
     const uint64_t request = ++requests_;
     AwaitReply();
     const bool is_trusted = listener_.authenticate == nullptr;
-    if (is_trusted && Token().empty()) return Deny(SocketNeedsToken(region), 0);
+    if (is_trusted && Token().empty() && options_.regions->IsMember(region))
+      return Deny(SocketNeedsToken(region), 0);
     ForwardedRequest forwarded = ForwardedRequestOf(http_, Token());
     forwarded.address = listener_.address;
     forwarded.check_only = check_only;

@@ -59,6 +59,9 @@ class RegionGateway {
   virtual std::string DestinationOf(absl::string_view method,
                                     absl::string_view target) const = 0;
 
+  // Returns false if no member of the federation has this name.
+  virtual bool IsMember(const std::string& region) const = 0;
+
   // Sends `request` to `region`. `authenticated` runs if the region has
   // accepted the token, and may be null. `reply` gets the region's response, or
   // peer_unreachable if the request was not sent, or timeout if the connection

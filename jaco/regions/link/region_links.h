@@ -38,6 +38,9 @@ class RegionLinks final : public net::RegionGateway, public server::RegionPeer {
 
   std::string DestinationOf(absl::string_view method,
                             absl::string_view target) const override;
+  bool IsMember(const std::string& region) const override {
+    return host_->Find(region).ok();
+  }
   net::RequestHandle Forward(const std::string& region,
                              net::ForwardedRequest request,
                              env::Task authenticated,
