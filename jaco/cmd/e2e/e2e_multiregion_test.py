@@ -196,6 +196,8 @@ class FederatedTest(RegionsTest):
                      (2, ['web']))
     self.assertIn('--global', self.cli('job', 'stop', 'web'))
     self.assertFalse(self.read(self.west, '/v1/job/web')['Stop'])
+    self.cli('job', 'start', 'web')
+    self.assertEqual(self.read(self.west, '/v1/job/web')['Version'], 0)
     self.jaco_in(self.east, 'job', 'stop', 'web', '--global', code=1)
     self.assertFalse(self.read(self.west, '/v1/job/web')['Stop'])
     self.jaco_in(self.west, 'token', 'revoke', 'acl-bootstrap')

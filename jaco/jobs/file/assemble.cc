@@ -220,6 +220,11 @@ void FillJob(const Assembly& assembly, const Setting& given, Job& job) {
   if (const Setting* block = given.Find("multiregion");
       block != nullptr && (assembly.form == Form::kHcl || !block->IsEmpty()))
     *job.mutable_multiregion() = MultiregionOf(*block);
+  if (assembly.form == Form::kHcl && job.has_multiregion() &&
+      !job.region().empty()) {
+    assembly.Refuse(given.Block("region"),
+                    "a job with a multiregion block cannot also set region");
+  }
   job.set_type(TypeOf(given.Text("type")));
   CopyPairs(given.Block("meta"), job.mutable_meta());
   const uint32_t priority = Layers{&given}.Count("priority", 0);

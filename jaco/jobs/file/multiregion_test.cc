@@ -84,6 +84,8 @@ TEST(MultiregionTest, MistakesAreNamed) {
   }
   EXPECT_THAT(ErrorOf(InRegions("strategy { on_failure = \"x\" }")),
               HasSubstr("fail_all, fail_local"));
+  EXPECT_THAT(ErrorOf(InJob("region = \"a\"\nmultiregion {}")),
+              HasSubstr("cannot also set region"));
 }
 
 TEST(MultiregionTest, EmptyObjectOfAClientIsNoBlock) {

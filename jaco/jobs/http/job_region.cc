@@ -65,7 +65,7 @@ std::string RegionOfJobRequest(const net::RouteCall& call,
   const auto& gate = call.Get<server::RequestGate>();
   if (gate.region().empty()) return "";
   const Job& job = request.registration.job();
-  if (!job.multiregion().regions().empty()) {
+  if (IsForAllRegions(job) && !job.multiregion().regions().empty()) {
     if (FindRegion(job, gate.region()) != nullptr) return "";
     return job.multiregion().regions(0).name();
   }
@@ -82,6 +82,13 @@ absl::Status CheckMultiregionBlock(const JobTables& tables,
                      "a multiregion job needs servers with the setting "
                      "`region`, and this cluster has none");
   }
+  if (job.has_multiregion() && !IsForAllRegions(job) &&
+      (job.region() != region || FindRegion(job, region) == nullptr)) {
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat("the job is not the copy of a multiregion job for region ",
+                     region, "; submit the original file, without `region`"));
+  }
   const JobRecord* const known = tables.FindJob(job.id());
   if (job.has_multiregion() || known == nullptr ||
       known->rollout().regions_size() < 2 ||
@@ -97,6 +104,11 @@ absl::Status CheckMultiregionBlock(const JobTables& tables,
 
 void CompleteJob(const Jobs& jobs, absl::string_view region, Job& job,
                  std::vector<std::string>& warnings) {
+  if (job.has_multiregion() && !IsForAllRegions(job)) {
+    warnings.push_back(
+        absl::StrCat("this is the copy of a multiregion job for ", region,
+                     ", so no other region is changed"));
+  }
   if (const Multiregion::Region* const own = FindRegion(job, region))
     job = CopyForRegion(job, *own);
   if (jobs.DropUnsupported(job)) {

@@ -20,7 +20,8 @@ std::string RegionOfJobRequest(const net::RouteCall& call,
                                const JobRequest& request);
 
 // Returns validation_failed if a valid job has a `multiregion` block although
-// `region` is empty, or lacks the block with which it runs in other regions.
+// `region` is empty, is another region's copy, or lacks the block with which it
+// runs in other regions.
 absl::Status CheckMultiregionBlock(const JobTables& tables,
                                    absl::string_view region, const Job& job);
 

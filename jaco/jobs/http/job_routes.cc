@@ -19,6 +19,7 @@
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/multiregion.h"
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/state/version_tags.h"
 #include "jaco/net/api/protobuf_answer.h"
@@ -124,8 +125,7 @@ void RegisterJob(net::RouteCall call) {
     if (!may.ok()) return call.answer.Fail(may);
   }
   JobRegister& registration = request->registration;
-  // An import registers each region's copy as stopped, and separately.
-  if (registration.job().has_multiregion() && !registration.stop()) {
+  if (IsForAllRegions(registration.job()) && !registration.stop()) {
     return RegisterInRegions(std::move(call), std::move(registration),
                              std::move(request->warnings));
   }

@@ -13,6 +13,12 @@ inline constexpr int kJobRegionsMax = 32;
 // Returns the job's block for the region, or null if it has none.
 const Multiregion::Region* FindRegion(const Job& job, absl::string_view name);
 
+// Returns true if a submitted job is for all the regions in its block. A job
+// that also names its own region is a copy that a client has read back.
+inline bool IsForAllRegions(const Job& job) {
+  return job.has_multiregion() && job.region().empty();
+}
+
 // Returns the job with the count, datacenters, node pool and meta of `region`.
 Job CopyForRegion(const Job& job, const Multiregion::Region& region);
 

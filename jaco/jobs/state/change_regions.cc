@@ -42,7 +42,8 @@ uint64_t PrevailingVersion(const JobTables& tables, const JobVersion& version,
 // Nomad's CLI finds the deployments of other regions by their version number.
 void Change::NoteRollout(JobVersion& version, JobRecord& job) const {
   if (!command_.has_job_register()) return;
-  if (!command_.job_register().has_rollout()) return job.clear_rollout();
+  if (!version.job().has_multiregion()) job.clear_rollout();
+  if (!command_.job_register().has_rollout()) return;
   RegionRollout& rollout = *job.mutable_rollout() =
       command_.job_register().rollout();
   version.set_number(std::max(version.number(), rollout.version_number()));

@@ -17,6 +17,7 @@
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/multiregion.h"
 #include "jaco/jobs/model/validate.h"
 
 namespace jaco::jobs::cli {
@@ -118,6 +119,7 @@ absl::StatusOr<LoadedJob> ReadAndCheck(JobClient& client,
   LoadedJob loaded{id, boost::json::serialize(JobToJson(read->job)),
                    SubmissionOf(*bytes, read->format, *variables),
                    read->job.region()};
+  if (!IsForAllRegions(read->job)) return loaded;
   for (const auto& region : read->job.multiregion().regions())
     loaded.regions.push_back(region.name());
   return loaded;

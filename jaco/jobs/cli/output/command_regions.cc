@@ -55,7 +55,7 @@ bool AwaitUnblocking(JobClient& client, const LoadedJob& job) {
 
 // A cluster that is not a region lists only "global", and runs any job itself.
 void UseRegionOfFile(JobClient& client, const LoadedJob& job) {
-  if (job.region.empty() || !job.regions.empty()) return;
+  if (job.region.empty()) return;
   const auto outcome = client.session().Call({"GET", "/v1/regions"});
   if (outcome.unreachable || outcome.body == R"(["global"])" ||
       HasCode(outcome, ErrorCode::kNotFound))
