@@ -9,7 +9,6 @@ import json
 import os
 import subprocess
 import sys
-import uuid
 
 from harness import cases
 from harness.cases import JACO
@@ -40,17 +39,19 @@ def spread(version, regions=('west', 'east'), strategy='max_parallel = 1',
 class FederatedTest(RegionsTest):
 
   def setUp(self):
-    self.east = self.region('east', agents=True)
-    self.west = self.region('west', agents=True)
+    self.west = self.region('west', agents=True, authoritative_region='east')
+    self.east = self.region('east', agents=True, allow_jobs_raw_exec=True)
     self.federate(self.east, self.west)
-    # Each region is its own authority, and both have this global token.
-    self.token = str(uuid.uuid4())
-    for region in (self.east, self.west):
-      self.read(region, '/v1/acl/bootstrap', 'PUT',
-                {'BootstrapSecret': self.token})
+    self.token = self.global_token('root', '--allow-privileged')
 
-  def read(self, region: Region, target, method='GET', body=None):
-    status, answer = region.node.call(method, target, body and json.dumps(body))
+  def global_token(self, name, *flags):
+    token = self.east.node.token(name, '--global', *flags)
+    wait('the copy of the token', lambda: self.west.node.ask(
+        token, 'GET', '/v1/acl/token/self').status == 200)
+    return token
+
+  def read(self, region: Region, target):
+    status, answer = region.node.call('GET', target)
     self.assertEqual(status, 200, answer)
     return answer
 
@@ -177,16 +178,14 @@ class FederatedTest(RegionsTest):
         self.east, 'job', 'run', '-', given=spread(1), code=1))
     self.assertIn('global token', self.submit(
         spread(1), '--detach', token=self.east.token, code=1))
-    only_east = self.read(self.east, '/v1/acl/token', 'PUT',
-                          {'Type': 'management', 'Global': True})['SecretID']
-    self.assertIn('region west: the token is not a global token', self.submit(
-        spread(1), '--detach', token=only_east, code=1))
+    self.assertIn('no region: region west: raw_exec', self.submit(
+        spread(1), token=self.global_token('ci', '--role', 'jobs'), code=1))
     self.assertIn('region north: No path to region', self.submit(
         spread(1, ['east', 'west', 'north']), '--detach', code=1))
-    self.read(self.east, '/v1/namespace/team', 'PUT', {'Name': 'team'})
-    self.assertIn('region west: job "web" is in nonexistent namespace',
-                  self.submit(spread(1), '--namespace', 'team', code=1))
-    self.assertEqual(self.read(self.east, '/v1/jobs?namespace=*'), [])
+    self.assertIn('region west: job "web" is in nonexistent node pool',
+                  self.submit(spread(1).replace(
+                      'count = 1', 'count = 1\nnode_pool = "gpu"'), code=1))
+    self.assertEqual(self.jobs(self.east), [])
     self.assertEqual(self.jobs(self.west), [])
 
     # Jobs without deployments start everywhere at once.
@@ -200,7 +199,7 @@ class FederatedTest(RegionsTest):
     self.assertEqual(self.read(self.west, '/v1/job/web')['Version'], 0)
     self.jaco_in(self.east, 'job', 'stop', 'web', '--global', code=1)
     self.assertFalse(self.read(self.west, '/v1/job/web')['Stop'])
-    self.jaco_in(self.west, 'token', 'revoke', 'acl-bootstrap')
+    self.jaco_in(self.west, 'token', 'revoke', 'root')
     self.assertIn('revoked', self.cli('job', 'stop', 'web', '--global', code=1))
 
 
