@@ -66,13 +66,15 @@ void Script(RouteCall call) { SendPageFile(call.answer, "page.js"); }
 // path prefix.
 void Redirect(RouteCall call) {
   std::string target = "ui/";
-  // `nomad ui -authenticate` puts a one-time token in the query.
-  const std::string secret = call.query.First("ott").value_or("");
   const auto is_plain = [](unsigned char c) {
     return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
   };
-  if (!secret.empty() && absl::c_all_of(secret, is_plain)) {
-    absl::StrAppend(&target, "?ott=", secret);
+  // `nomad ui` puts a one-time token and the region in the query.
+  const char* separator = "?";
+  for (const char* name : {"ott", "region"}) {
+    const std::string value = call.query.First(name).value_or("");
+    if (value.empty() || !absl::c_all_of(value, is_plain)) continue;
+    absl::StrAppend(&target, std::exchange(separator, "&"), name, "=", value);
   }
   call.answer.Send({.status = 307, .headers = {{"Location", target}}});
 }

@@ -1,10 +1,11 @@
 // The menu, and the banner that warns when the data cannot be trusted.
 
 import {byId, h, show} from './core/dom.js';
-import {plain} from './core/format.js';
+import {plain, withCode} from './core/format.js';
 import {href} from './core/location.js';
-import {can, identity} from './core/session.js';
+import {can, federation, identity} from './core/session.js';
 import {badge, button, link, notice} from './core/widgets.js';
+import {regionPicker, shownRegion} from './pages/regions.js';
 import {openSearch} from './pages/search.js';
 import {currentPlace} from './router.js';
 
@@ -27,6 +28,7 @@ const MENU = {
     ['clients', 'Nodes', 'node:read'],
     ['topology', 'Topology', 'node:read'],
     ['servers', 'Servers', 'operator:read'],
+    ['regions', 'Regions', 'regions'],
     ['timeline', 'Timeline', 'operator:read'],
     ['log', 'Server log', 'agent:read'],
     ['administration', 'Access', 'operator'],
@@ -39,11 +41,14 @@ const MENU = {
  * @property {any[]} problems Empty if the user may not read them.
  * @property {string} updated The time of the last response.
  * @property {string} failure Why the last request failed, or ''.
+ * @property {boolean} responded Whether the failure came from the server.
  */
 
 /** @param {string[][]} entries */
 function permitted(entries) {
-  return entries.filter(([, , capability]) => !capability || can(capability));
+  return entries.filter(
+      ([, , needs]) => needs === 'regions' ? federation().regions.length > 1 :
+                                             !needs || can(needs));
 }
 
 export function search() {
@@ -51,9 +56,13 @@ export function search() {
                  .map(([path, name]) => ({path, name, kind: 'page'})));
 }
 
+function sectionInMenu() {
+  return currentPlace().section.replace('allocations', 'jobs');
+}
+
 /** @param {import('./core/dom.js').Child} problemCount */
 function menu(problemCount) {
-  const section = currentPlace().section.replace('allocations', 'jobs');
+  const section = sectionInMenu();
   const entry = (/** @type {string[]} */[path, title]) =>
       h('a',
         {'href': href(path), 'aria-current': path === section ? 'page' : null},
@@ -67,7 +76,14 @@ function menu(problemCount) {
 }
 
 /** @param {Connection} connection */
-function banner({cluster, updated, failure}) {
+function banner({cluster, updated, failure, responded}) {
+  const home = federation().region;
+  if (failure && responded && shownRegion() !== home) {
+    return notice(
+        'bad', h('b', {}, plain(`Cannot show region ${shownRegion()}: `)),
+        withCode(`${failure}. `), updated && `The data is from ${updated}. `,
+        link('regions', `Show the regions from ${home}`, {region: ''}));
+  }
   if (!failure) {
     return cluster && !cluster.leader &&
         notice('bad', h('b', {}, 'This server has no leader. '),
@@ -105,6 +121,7 @@ export function showFrame(connection, signOut) {
   };
   show(
       sidebar, h('div', {class: 'brand'}, 'jaco', h('small', {}, name)),
+      regionPicker(sectionInMenu()),
       button('Search', search, {'id': 'jump', 'aria-keyshortcuts': '/'}),
       button('Menu', toggle, {
         'id': 'menu-toggle',
@@ -119,5 +136,6 @@ export function showFrame(connection, signOut) {
   document.body.classList.toggle('offline', failure !== '');
   const {section, id} = currentPlace();
   const state = failure ? 'Offline: ' : broken ? 'Broken: ' : '';
-  document.title = `${state}${id || section || 'overview'} · jaco ${name}`;
+  const where = federation().regions.length > 1 ? shownRegion() : name;
+  document.title = `${state}${id || section || 'overview'} · jaco ${where}`;
 }

@@ -4,8 +4,8 @@ import {ApiError, read, socketToken} from './core/api.js';
 import {toast} from './core/dialog.js';
 import {byId, h, show} from './core/dom.js';
 import {messageOf, withCode} from './core/format.js';
-import {keepRefreshing, onRefresh} from './core/live.js';
-import {currentQuery, navigate, ROOT, setQuery} from './core/location.js';
+import {keepFollowingEvents, keepRefreshing, onRefresh} from './core/live.js';
+import {currentQuery, navigate, REGION, ROOT, setQuery} from './core/location.js';
 import {can, forgetSession, loadUser, redeem, signIn, signOut} from './core/session.js';
 import {field, notice, quiet} from './core/widgets.js';
 import {search, showFrame} from './frame.js';
@@ -58,13 +58,25 @@ function onShortcut(event) {
   search();
 }
 
+/** @return {import('./frame.js').Connection} */
+function newConnection() {
+  return {
+    cluster: null,
+    problems: [],
+    updated: '',
+    failure: '',
+    responded: false
+  };
+}
+
 function enter() {
   session.abort();
   const {signal} = session = new AbortController();
-  const connection = {cluster: null, problems: [], updated: '', failure: ''};
+  const connection = newConnection();
   const draw = () => showFrame(connection, leave);
   let opened = false;
   const open = () => {
+    if (!opened) keepFollowingEvents(signal);
     opened = true;
     openPage();
     byId('sidebar').classList.remove('open');
@@ -95,6 +107,7 @@ function enter() {
       Object.assign(connection, {cluster, problems, updated, failure: ''});
     } catch (error) {
       connection.failure = messageOf(error);
+      connection.responded = error instanceof ApiError && error.status !== 0;
       if (error instanceof ApiError && error.badToken && !signal.aborted) {
         refused(error);
       }
@@ -116,7 +129,7 @@ async function start() {
   return enter();
 }
 
-// Follows links within the web UI without loading the document again.
+// Follows links within the region without loading the document again.
 document.addEventListener('click', (event) => {
   const anchor = /** @type {Element} */ (event.target).closest('a');
   const base = location.origin + ROOT;
@@ -125,6 +138,8 @@ document.addEventListener('click', (event) => {
   if (!anchor?.href.startsWith(base) || modified || event.defaultPrevented) {
     return;
   }
+  const region = new URL(anchor.href).searchParams.get('region') ?? '';
+  if (region !== REGION) return;
   event.preventDefault();
   navigate(anchor.href.slice(base.length));
 });
@@ -133,6 +148,9 @@ window.addEventListener('unhandledrejection', (event) => {
   if (event.reason?.name !== 'AbortError') toast(messageOf(event.reason));
   if (event.reason instanceof ApiError) event.preventDefault();
 });
+// A restored page would have the region in its selector that the user left for.
+window.addEventListener(
+    'pageshow', (event) => event.persisted && location.reload());
 // Another tab has signed in or out.
 window.addEventListener('storage', () => {
   if (session.signal.aborted === Boolean(socketToken())) start();

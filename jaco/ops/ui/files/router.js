@@ -12,6 +12,7 @@ import {jobPage} from './pages/job.js';
 import {jobsPage} from './pages/jobs.js';
 import {nodePage, nodesPage} from './pages/nodes.js';
 import {overviewPage} from './pages/overview.js';
+import {regionsPage} from './pages/regions.js';
 import {serverLogPage, serversPage, timelinePage} from './pages/servers.js';
 import {ingressPage, servicePage, servicesPage} from './pages/services.js';
 import {topologyPage} from './pages/topology.js';
@@ -44,6 +45,7 @@ const PAGES = [
   [/^clients$/, nodesPage],
   [/^clients\//, nodePage],
   [/^servers(\/|$)/, serversPage],
+  [/^regions$/, regionsPage],
   [/^services$/, servicesPage],
   [/^services\//, servicePage],
   [/^evaluations$/, evaluationsPage],

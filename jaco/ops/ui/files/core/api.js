@@ -2,7 +2,7 @@
 // /v1/. The token travels in a header and never in a cookie, so another site
 // cannot make the browser send it.
 
-import {queryText, ROOT} from './location.js';
+import {queryText, ROOT, withRegion} from './location.js';
 
 /** @typedef {import('./location.js').Query} Query */
 
@@ -51,7 +51,8 @@ export function socketToken() {
  * @param {Query} query
  */
 export function apiUrl(path, query = {}) {
-  return new URL(`${location.origin}${ROOT}../v1/${path}${queryText(query)}`);
+  const search = queryText(withRegion(query));
+  return new URL(`${location.origin}${ROOT}../v1/${path}${search}`);
 }
 
 /** @param {number} ms */
@@ -67,12 +68,15 @@ export function sleep(ms) {
 }
 
 /**
- * Sends a request, which times out unless it has a `signal`.
- * @param {string} path
- * @param {{method?: string, query?: Query, body?: any, signal?: AbortSignal,
- *     token?: string}} options
+ * @typedef {{method?: string, query?: Query, body?: any, signal?: AbortSignal,
+ *     token?: string}} Options
  */
-export async function request(path, options = {}) {
+
+/**
+ * @param {string} path
+ * @param {Options} options
+ */
+async function requestOnce(path, options) {
   const {method = 'GET', query, body, signal, token = socketToken()} = options;
   // Cookies and the Authorization header are left to a reverse proxy's login.
   const headers =
@@ -95,13 +99,71 @@ export async function request(path, options = {}) {
     throw new ApiError(0, `the server does not respond${doubt}`);
   }
   if (response.ok) return response;
-  const error = await errorOf(response);
-  // After a 401, a browser forgets the password of a reverse proxy, so no later
-  // request may get through to report the same.
-  if (error.status === 401 && token && token === socketToken()) {
+  throw await errorOf(response);
+}
+
+/** @type {() => string[]} */
+let otherRegions = () => [];
+
+/**
+ * Sets the function that returns the regions, besides the server's own, that
+ * requests may end up in.
+ * @param {() => string[]} regions
+ */
+export function setOtherRegions(regions) {
+  otherRegions = regions;
+}
+
+/**
+ * Makes the session work in `region` for some minutes.
+ * @param {string} region
+ */
+export function shareSession(region) {
+  const path = `federation/session/${encodeURIComponent(region)}`;
+  return request(path, {method: 'POST', query: {region: ''}});
+}
+
+/**
+ * Sends a request, which times out unless it has a `signal`.
+ * @param {string} path
+ * @param {Options} options
+ * @return {Promise<Response>}
+ */
+export async function request(path, options = {}) {
+  const token = options.token ?? socketToken();
+  try {
+    return await requestOnce(path, options);
+  } catch (error) {
+    const refused = error instanceof ApiError && error.status === 401;
+    if (!refused || !token || token !== socketToken()) throw error;
+    if (options.query?.region !== '' && otherRegions().length > 0) {
+      return requestInOtherRegion(path, options);
+    }
+    // After a 401, a browser forgets the password of a reverse proxy, so no
+    // later request may get through to report the same.
     window.dispatchEvent(new ErrorEvent('tokenrefused', {error}));
+    throw error;
   }
-  throw error;
+}
+
+/**
+ * Repeats a request that a region has refused, perhaps because it does not know
+ * the session yet. Only the server's own region can sign the user out.
+ * @param {string} path
+ * @param {Options} options
+ */
+async function requestInOtherRegion(path, options) {
+  let message = '';
+  for (const region of otherRegions()) {
+    await shareSession(region);
+    try {
+      return await requestOnce(path, options);
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.status !== 401) throw error;
+      message = error.message;
+    }
+  }
+  throw new ApiError(403, `another region refuses your token: ${message}`);
 }
 
 /**

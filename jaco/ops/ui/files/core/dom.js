@@ -1,7 +1,7 @@
 // DOM helpers. Strings always become text nodes, so user input is never parsed
 // as markup.
 
-import {href} from './location.js';
+import {ROOT} from './location.js';
 
 /** @typedef {Node|string|number|boolean|null|undefined|any[]} Child */
 /**
@@ -139,7 +139,7 @@ const vendorFiles = new Map();
  * @param {string} name
  */
 export function loadVendor(name) {
-  const url = href(`~assets/vendor/${name}`);
+  const url = `${ROOT}~assets/vendor/${name}`;
   const loaded =
       vendorFiles.get(name) ?? new Promise((resolve, reject) => {
         const onload = () => resolve(undefined);

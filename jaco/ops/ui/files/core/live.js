@@ -156,10 +156,17 @@ async function followEvents(signal) {
  * Triggers refreshes until `signal` aborts.
  * @param {AbortSignal} signal
  */
-export async function keepRefreshing(signal) {
+export function keepRefreshing(signal) {
   const timer = setInterval(refreshWithinBudget, REFRESH_MS);
   signal.addEventListener('abort', () => clearInterval(timer));
   document.addEventListener('visibilitychange', refresh, {signal});
+}
+
+/**
+ * Also refreshes after events, until `signal` aborts.
+ * @param {AbortSignal} signal
+ */
+export async function keepFollowingEvents(signal) {
   for (; !signal.aborted; await sleep(REFRESH_MS)) {
     try {
       if (document.hasFocus()) await followEvents(signal);

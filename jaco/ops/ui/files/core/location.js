@@ -5,6 +5,11 @@
 // A proxy may serve the API under a path prefix.
 export const ROOT = location.pathname.replace(/\/ui\/.*/, '/ui/');
 
+// The region that the pages show, or '' for that of the server. Every link and
+// every request carries it. Another region is shown by loading the document
+// again, so that nothing in memory belongs to the previous one.
+export const REGION = currentQuery().region ?? '';
+
 /**
  * Returns "?name=value..." for the values that are not empty.
  * @param {Query} query
@@ -23,7 +28,17 @@ export function queryText(query) {
  * @param {Query} query
  */
 export function href(path, query = {}) {
-  return ROOT + path + queryText(query);
+  const [page, given] = path.split('?');
+  const all = {...Object.fromEntries(new URLSearchParams(given)), ...query};
+  return ROOT + page + queryText(withRegion(all));
+}
+
+/**
+ * Adds the region to `query`, unless it names one or is '' for the server's.
+ * @param {Query} query
+ */
+export function withRegion(query) {
+  return {...query, region: query.region ?? REGION};
 }
 
 /**

@@ -1,16 +1,58 @@
 // Signing in and out, and what the user may do. Permissions only decide which
 // controls are shown; the server checks every request.
 
-import {read, request, send, timeout, TOKEN_KEY} from './api.js';
+import {read, request, send, setOtherRegions, shareSession, timeout, TOKEN_KEY} from './api.js';
 import {refresh} from './live.js';
+import {REGION} from './location.js';
 
 const SESSION_TIMEOUT_MS = 3000;
 const PERMISSIONS_MAX_AGE_MS = 60e3;
+// How often a cluster without other regions is asked whether it has any.
+const FEDERATION_MAX_AGE_MS = 60e3;
+// Another region keeps its copy of the session for 10 minutes.
+const SHARE_INTERVAL_MS = 180e3;
+// Sessions belong to the region of the server.
+const HOME = {
+  region: ''
+};
 
 /** @type {{Identity: string, Operator: boolean, Capabilities: string[]}?} */
 let user = null;
 /** @type {Map<string, {names: string[], at: number, done: Promise<void>}>} */
 const scopes = new Map();
+
+/** @type {{region: string, regions: any[]}} */
+let known = {region: '', regions: []};
+let knownAt = 0;
+let sharedAt = 0;
+
+/** Returns the server's region, and all regions with their status. */
+export function federation() {
+  return known;
+}
+
+export async function loadFederation() {
+  known = await read('federation', HOME);
+  knownAt = Date.now();
+  return known;
+}
+
+// A region passes some changes on to its authoritative region.
+setOtherRegions(() => {
+  const shown = REGION || known.region;
+  const authority =
+      known.regions.find(({name}) => name === shown)?.authoritative_region;
+  return [...new Set([shown, authority])].filter(
+      (name) => name && name !== known.region);
+});
+
+async function keepSessionInRegion() {
+  if (!REGION || Date.now() - sharedAt < SHARE_INTERVAL_MS) return;
+  await shareSession(REGION).then(() => sharedAt = Date.now());
+}
+
+// Pages do not refresh while they are hidden, but a terminal must stay open.
+setInterval(() => user && keepSessionInRegion().catch(() => {}), 60e3);
 
 export function identity() {
   return user?.Identity ?? '';
@@ -18,6 +60,11 @@ export function identity() {
 
 /** Reads who is signed in. Fails if the token is no longer valid. */
 export async function loadUser() {
+  if (known.regions.length > 1 ||
+      Date.now() - knownAt > FEDERATION_MAX_AGE_MS) {
+    await loadFederation();
+  }
+  await keepSessionInRegion();
   user = await read('acl/permissions', {namespace: '*'});
 }
 
@@ -66,9 +113,12 @@ export function can(capability, namespace = '*', job = '') {
  * @param {string} secret
  */
 export async function redeem(secret) {
-  const response = await request(
-      'acl/token/onetime/exchange',
-      {method: 'POST', body: {OneTimeSecretID: secret}, token: ''});
+  const response = await request('acl/token/onetime/exchange', {
+    method: 'POST',
+    body: {OneTimeSecretID: secret},
+    token: '',
+    query: HOME
+  });
   localStorage.setItem(TOKEN_KEY, (await response.json()).Token.SecretID);
   sessionStorage.removeItem(TOKEN_KEY);
 }
@@ -79,11 +129,14 @@ export async function redeem(secret) {
  * @param {string} token
  */
 export async function signIn(token) {
-  await request('acl/permissions', {token, query: {stale: true}});
+  await request('acl/permissions', {token, query: {stale: true, ...HOME}});
   try {
-    const response = await request(
-        'acl/token/onetime',
-        {method: 'POST', token, signal: timeout(SESSION_TIMEOUT_MS)});
+    const response = await request('acl/token/onetime', {
+      method: 'POST',
+      token,
+      query: HOME,
+      signal: timeout(SESSION_TIMEOUT_MS)
+    });
     await redeem((await response.json()).OneTimeToken.OneTimeSecretID);
   } catch (noSession) {
     sessionStorage.setItem(TOKEN_KEY, token);
@@ -94,12 +147,13 @@ export function forgetSession() {
   sessionStorage.removeItem(TOKEN_KEY);
   localStorage.removeItem(TOKEN_KEY);
   user = null;
+  sharedAt = 0;
   scopes.clear();
 }
 
 /** Ends the session in this browser and, if it responds, in the cluster. */
 export async function signOut() {
-  const ended = send('DELETE', 'acl/session').catch(() => {});
+  const ended = send('DELETE', 'acl/session', undefined, HOME).catch(() => {});
   forgetSession();
   await ended;
 }

@@ -12,7 +12,9 @@ const TONES = Object.entries({
   info: 'updating starting canary current leader',
   warn: 'paused behind pending draining ineligible queued blocked degraded ' +
       'warning restarting',
-  bad: 'down failed failing unhealthy lost offline broken expired unavailable',
+  bad:
+      'down failed failing unhealthy lost offline broken expired unavailable ' +
+      'unreachable',
 });
 
 /**

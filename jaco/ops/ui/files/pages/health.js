@@ -3,7 +3,7 @@
 import {optional, read} from '../core/api.js';
 import {h} from '../core/dom.js';
 import {counted, plain, withCode} from '../core/format.js';
-import {href, jobPath} from '../core/location.js';
+import {jobPath, ROOT} from '../core/location.js';
 import {can} from '../core/session.js';
 import {badge, collapsed, gauge, link, linkButton, toneOf} from '../core/widgets.js';
 
@@ -122,7 +122,7 @@ function problemNotice(problem, onJobPage, named) {
           linkButton(
               `allocations/${first.allocation}/logs`, 'Read logs',
               {task: first.task}),
-      path && !onJobPage && href(path) !== location.pathname &&
+      path && !onJobPage && ROOT + path !== location.pathname &&
           linkButton(path, job ? 'Open job' : 'Open'));
 }
 
