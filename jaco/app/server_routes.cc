@@ -24,6 +24,7 @@
 #include "jaco/ops/ui/page_routes.h"
 #include "jaco/regions/authority/authority_routes.h"
 #include "jaco/regions/federation_routes.h"
+#include "jaco/regions/region_sessions.h"
 #include "jaco/variables/variable_routes.h"
 
 namespace jaco::net {
@@ -57,6 +58,7 @@ const RouteTable& ServerRoutes() {
       BrowserCaRoutes(),
       regions::FederationRoutes(),
       regions::AuthorityRoutes(),
+      regions::RegionSessionRoutes(),
   });
   return table;
 }

@@ -49,6 +49,7 @@
 #include "jaco/regions/multiregion/multiregion_service.h"
 #include "jaco/regions/region_calls.h"
 #include "jaco/regions/region_monitor.h"
+#include "jaco/regions/region_sessions.h"
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/server/node/node.h"
@@ -145,9 +146,12 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   services->Add<regions::RegionMonitor>(node, &region_calls, &operators);
   services->Add<regions::AuthorityService>(
       node, &region_calls, &services->Get<regions::RegionMonitor>());
+  services->Add<regions::RegionSessions>(node, &region_calls,
+                                         &services->Get<SessionService>());
   services->Add<OverviewService>(OverviewSources{
-      node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor,
-      &services->Get<jobs::Jobs>(), &services->Get<DaemonStatus>(), &zone});
+      node, &endpoint, &operators, &services->Get<regions::RegionMonitor>(),
+      keys, &certificates, &autopilot, &monitor, &services->Get<jobs::Jobs>(),
+      &services->Get<DaemonStatus>(), &zone});
   services->Add<ServerGate>(node, &tokens, &bootstrap, &actions, &region_calls);
   services->Add<jobs::ExecService>(node, &services->Get<jobs::Jobs>(),
                                    &services->Get<AccessAudit>());

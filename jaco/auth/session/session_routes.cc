@@ -135,17 +135,27 @@ void ShowPermissions(RouteCall call) {
                         {"Capabilities", CapabilityNames(caller)}})});
 }
 
+// A browser signs in at the server that serves the web UI, whichever region it
+// goes on to show.
 constexpr Route kSessionRoutes[] = {
-    ReadOnlyPutRoute("/v1/acl/token/onetime", CreateOneTimeToken,
-                     Access::kAnyToken),
-    PutRoute("/v1/acl/token/onetime/exchange", ExchangeOneTimeToken,
-             Access::kAnybody),
+    {"PUT",
+     "/v1/acl/token/onetime",
+     Access::kAnyToken,
+     ReadFrom::kNothing,
+     CreateOneTimeToken,
+     {.handler_checks_read_only = true, .ignores_region = true}},
+    {"PUT",
+     "/v1/acl/token/onetime/exchange",
+     Access::kAnybody,
+     ReadFrom::kNothing,
+     ExchangeOneTimeToken,
+     {.ignores_region = true}},
     {"DELETE",
      "/v1/acl/session",
      Access::kAnyToken,
      ReadFrom::kNothing,
      SignOut,
-     {.handler_checks_read_only = true}},
+     {.handler_checks_read_only = true, .ignores_region = true}},
     {"GET", "/v1/acl/permissions", Access::kAnyToken, ReadFrom::kThisServer,
      ShowPermissions},
 };

@@ -92,11 +92,13 @@ void SessionService::Exchange(absl::string_view one_time_secret,
 }
 
 void SessionService::SignOut(const Caller& caller, Reply<uint64_t> reply) {
-  if (Find(caller.token_hash) == nullptr) {
+  const fsm::BrowserSession* const session = Find(caller.token_hash);
+  if (session == nullptr) {
     node_->env().loop->Post(
         [reply = std::move(reply)]() mutable { reply(uint64_t{0}); });
     return;
   }
+  if (on_sign_out_ != nullptr) on_sign_out_(*session);
   fsm::SessionChange change;
   change.set_remove(caller.token_hash);
   node_->Propose(

@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
+#include "absl/functional/any_invocable.h"
 #include "jaco/auth/session/session_state.h"
 #include "jaco/server/node_handle.h"
 #include "jaco/server/service.h"
@@ -35,6 +37,9 @@ class SessionService final : public Service {
   // Ends the caller's session. Replies with the log index, or with 0 if the
   // caller does not use a session.
   void SignOut(const Caller& caller, Reply<uint64_t> reply);
+  // Sets the function that SignOut calls before it ends a session.
+  using SignOutWatcher = absl::AnyInvocable<void(const fsm::BrowserSession&)>;
+  void OnSignOut(SignOutWatcher watcher) { on_sign_out_ = std::move(watcher); }
 
   // Returns the caller's token, with the expiry of its session if that is
   // earlier. Users and the unix socket are shown a management token.
@@ -49,6 +54,7 @@ class SessionService final : public Service {
                std::string secret, Reply<NewSessionSecret> reply);
 
   NodeHandle* const node_;
+  SignOutWatcher on_sign_out_;
 };
 
 // Returns the user or local operator who created `session`. Fails with

@@ -1,5 +1,6 @@
 #include "jaco/auth/session/session_state.h"
 
+#include <algorithm>
 #include <functional>
 #include <set>
 #include <utility>
@@ -18,7 +19,8 @@ absl::Status InvalidOneTimeToken() {
 
 Command SessionState::CommandOf(const SessionChange& change) {
   Command command;
-  command.set_needs_level(static_cast<uint32_t>(Feature::kOperations));
+  command.set_needs_level(static_cast<uint32_t>(
+      change.has_copy() ? Feature::kRegions : Feature::kOperations));
   return CommandWith(std::move(command), kCommand, change);
 }
 
@@ -35,6 +37,7 @@ absl::StatusOr<std::string> SessionState::Apply(const CommandContext& context,
   }
   if (change.has_create()) return Create(context, change.create());
   if (change.has_exchange()) return Exchange(context, change.exchange());
+  if (change.has_copy()) return Copy(context, change.copy());
   if (const BrowserSession* session = Find(change.remove())) {
     context.Audit(AUDIT_TYPE_SESSION_CHANGE, "signed_out", session->identity());
     sessions_.Remove(change.remove());
@@ -65,18 +68,46 @@ void SessionState::PurgeFor(const std::string& identity, int64_t time_unix_ms) {
   if (own.size() >= kRowsPerIdentityMax) sessions_.Remove(own.begin()->second);
 }
 
+absl::Status SessionState::Reserve(const CommandContext& context,
+                                   const std::string& hash,
+                                   const std::string& identity) {
+  if (absl::Status status = CheckNewHash(hash); !status.ok()) return status;
+  // The table stays full only if this removes nothing.
+  PurgeFor(identity, context.time_unix_ms);
+  if (sessions().size() < kRowsMax) return absl::OkStatus();
+  return MakeError(ErrorCode::kConflict,
+                   "there are too many browser sessions; sign in with a token");
+}
+
+absl::StatusOr<std::string> SessionState::Copy(const CommandContext& context,
+                                               const SessionCopy& copy) {
+  // A row without a token would stand for a user or for the unix socket.
+  absl::Status status = ValidateTokenHash(copy.token_hash());
+  status.Update(ValidateName("region", copy.home()));
+  if (!status.ok()) return status;
+  const BrowserSession* const known = Find(copy.hash());
+  if (known == nullptr || known->home() != copy.home() ||
+      known->token_hash() != copy.token_hash()) {
+    status = Reserve(context, copy.hash(), copy.identity());
+    if (!status.ok()) return status;
+    context.Audit(AUDIT_TYPE_SESSION_CHANGE, "signed_in_from", copy.home());
+  }
+  BrowserSession session;
+  session.set_hash(copy.hash());
+  session.set_identity(copy.identity());
+  session.set_token_hash(copy.token_hash());
+  session.set_home(copy.home());
+  session.set_expires_at_unix_ms(
+      context.time_unix_ms + std::clamp<int64_t>(copy.life_ms(), 0, kCopyMs));
+  session.set_create_index(context.index.value());
+  return sessions_.Put(std::move(session));
+}
+
 absl::StatusOr<std::string> SessionState::Create(const CommandContext& context,
                                                  BrowserSession session) {
-  if (absl::Status status = CheckNewHash(session.hash()); !status.ok()) {
-    return status;
-  }
-  // The table stays full only if this removes nothing.
-  PurgeFor(session.identity(), context.time_unix_ms);
-  if (sessions().size() >= kRowsMax) {
-    return MakeError(
-        ErrorCode::kConflict,
-        "there are too many browser sessions; sign in with a token");
-  }
+  const absl::Status status =
+      Reserve(context, session.hash(), session.identity());
+  if (!status.ok()) return status;
   session.set_one_time(true);
   session.set_expires_at_unix_ms(context.time_unix_ms + kOneTimeMs);
   session.set_create_index(context.index.value());

@@ -28,6 +28,8 @@ class SessionState final : public Resource {
   static constexpr int kCommand = 1008;
   static constexpr int64_t kOneTimeMs = int64_t{10} * 60 * 1000;
   static constexpr int64_t kSessionMs = int64_t{12} * 3600 * 1000;
+  // The longest that a copy outlives the session in its home region.
+  static constexpr int64_t kCopyMs = int64_t{10} * 60 * 1000;
   static constexpr size_t kRowsMax = 4096;
   // A further row replaces the identity's row that expires first.
   static constexpr size_t kRowsPerIdentityMax = 32;
@@ -57,6 +59,11 @@ class SessionState final : public Resource {
                                      BrowserSession session);
   absl::StatusOr<std::string> Exchange(const CommandContext& context,
                                        const SessionExchange& exchange);
+  absl::StatusOr<std::string> Copy(const CommandContext& context,
+                                   const SessionCopy& copy);
+  // Makes space for a new row with `hash`.
+  absl::Status Reserve(const CommandContext& context, const std::string& hash,
+                       const std::string& identity);
   absl::Status CheckNewHash(const std::string& hash) const;
   void PurgeFor(const std::string& identity, int64_t time_unix_ms);
 

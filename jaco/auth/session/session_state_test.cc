@@ -62,6 +62,31 @@ TEST_F(SessionStateTest, AnIdentityDisplacesOnlyItsOwnRows) {
   EXPECT_TRUE(Exchange("a", "y"));
 }
 
+TEST_F(SessionStateTest, ACopyIsShortLivedAndReplacesOnlyItself) {
+  SessionChange change;
+  SessionCopy& copy = *change.mutable_copy();
+  copy.set_hash(server::HashToken("session"));
+  copy.set_home("east");
+  copy.set_life_ms(SessionState::kSessionMs);
+  EXPECT_FALSE(Apply(change)) << "it has no token";
+  copy.set_token_hash(server::HashToken("token"));
+  const auto life_ms = [&] {
+    return state_.Get<SessionState>().Find(copy.hash())->expires_at_unix_ms() -
+           now_ms_;
+  };
+  ASSERT_TRUE(Apply(change));
+  EXPECT_EQ(life_ms(), SessionState::kCopyMs);
+  now_ms_ += 1'000;
+  copy.set_life_ms(5);
+  ASSERT_TRUE(Apply(change));
+  EXPECT_EQ(life_ms(), 5);
+  copy.set_home("south");
+  EXPECT_FALSE(Apply(change));
+  ASSERT_TRUE(Create("a") && Exchange("a", "own"));
+  copy.set_hash(server::HashToken("own"));
+  EXPECT_FALSE(Apply(change));
+}
+
 }  // namespace
 
 }  // namespace jaco::fsm
