@@ -44,6 +44,9 @@ struct ServerStats {
   uint64_t corruption_repaired = 0;
   // The problems that only this server knows, such as a failed backup.
   std::vector<Problem> problems = {};
+  // The settings `region` and `authoritative_region`.
+  std::string region = {};
+  std::string authority = {};
 };
 
 struct MemberView {
@@ -90,6 +93,7 @@ struct ClusterView {
   // The problems of jobs, nodes and ingress certificates.
   std::vector<Problem> workload_problems;
   size_t omitted_problems = 0;  // See jobs::HealthSummary.
+  std::vector<Problem> region_problems;
   // The identities of the tokens that expire within a week.
   std::vector<std::string> tokens_ending;
   // Whether writes also need a majority of all members, by this server's

@@ -7,6 +7,7 @@
 #include "jaco/auth/token/token_state.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/proto/admin.pb.h"
+#include "jaco/ops/overview/region_problems.h"
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/variables/variable_state.h"
 
@@ -56,7 +57,9 @@ ServerStats VitalsOf(const VitalsReply& said, absl::Time asked,
           .repair = said.repair(),
           .corruption = {said.corruption().begin(), said.corruption().end()},
           .corruption_repaired = said.corruption_repaired(),
-          .problems = ProblemsIn(said)};
+          .problems = ProblemsIn(said),
+          .region = said.region(),
+          .authority = said.authority()};
 }
 
 void FillStores(const fsm::ClusterState& state, const ReplicatedKv& keys,
@@ -129,6 +132,8 @@ void OverviewService::TellVitals(ProposeDone done) {
         const absl::Time end = parts_.certificates->CertificateExpiry();
         if (end != absl::InfiniteFuture())
           reply.set_certificate_end_unix_ms(absl::ToUnixMillis(end));
+        reply.set_region(parts_.node->options().region.name);
+        reply.set_authority(parts_.node->options().region.authority);
         reply.set_repair(parts_.node->Repair());
         for (const std::string& finding : parts_.integrity->Findings()) {
           reply.add_corruption(finding);
@@ -236,6 +241,10 @@ void OverviewService::Finish() {
         {election.term.value(), node.NameOf(election.leader), election.time,
          absl::Nanoseconds(election.leaderless.nanoseconds())});
   }
+  view.region_problems = RegionProblems(
+      FederationFactsOf(node.state().Get<regions::FederationState>(),
+                        *parts_.regions),
+      view.members);
   FillStores(node.state(), *parts_.keys, view);
   FillWorkloads(*summary, view);
   FillTokens(node.state().Get<fsm::TokenState>(), view);

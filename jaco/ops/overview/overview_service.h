@@ -20,6 +20,10 @@
 #include "jaco/ops/overview/overview.h"
 #include "jaco/server/node/node.h"
 
+namespace jaco::regions {
+class RegionMonitor;
+}  // namespace jaco::regions
+
 namespace jaco::server {
 
 // The components from which a server's status is collected. Each must outlive
@@ -28,6 +32,7 @@ struct OverviewSources {
   Node* node;
   ClusterApi* cluster;
   OperatorApi* operators;
+  const regions::RegionMonitor* regions;
   const ReplicatedKv* keys;
   const Certificates* certificates;
   Autopilot* autopilot;

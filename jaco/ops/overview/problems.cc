@@ -315,6 +315,8 @@ std::vector<Problem> ProblemsOf(const ClusterView& view) {
     AddTokens(view.tokens_ending, problems);
     problems.insert(problems.end(), view.workload_problems.begin(),
                     view.workload_problems.end());
+    problems.insert(problems.end(), view.region_problems.begin(),
+                    view.region_problems.end());
   }
   std::ranges::stable_sort(problems, {}, &Problem::severity);
   return problems;
