@@ -35,6 +35,7 @@ struct AdmitRequest {
   // See fsm::Node. Members of releases without zones refuse these fields.
   std::string zone = {};
   bool non_voter = false;
+  std::string region = {};  // The setting. These members refuse it too.
 };
 struct AdmitResponse {
   std::string cluster_id;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/cluster/membership/etcd_urls.h"
@@ -45,6 +46,24 @@ absl::Status CheckInitialClusterToken(const BootstrapOptions& options,
       absl::StrCat("its --initial-cluster-token differs from that of ",
                    request.node_name(),
                    "; all members of a new cluster need the same token"));
+}
+
+absl::Status CheckSameRegion(const NodeOptions& options, absl::string_view name,
+                             absl::string_view region) {
+  const std::string& own = options.region.name;
+  if (region == own) return absl::OkStatus();
+  const auto has = [](absl::string_view server, absl::string_view setting) {
+    constexpr size_t kShownBytesMax = 128;
+    return absl::CHexEscape(absl::StrCat(
+        server.substr(0, kShownBytesMax),
+        setting.empty() ? " has no region setting" : " is in region ",
+        setting.substr(0, kShownBytesMax)));
+  };
+  return MakeError(
+      ErrorCode::kConfigMismatch,
+      absl::StrCat(has(name, region), " and ", has(options.node_name, own),
+                   ", but the servers of a cluster need the same region",
+                   kFederationAdvice));
 }
 
 absl::StatusOr<uint64_t> ChooseJoiningNode(const fsm::ClusterState& state,

@@ -32,6 +32,16 @@ bool IsInitialPeer(const BootstrapOptions& options,
 absl::Status CheckInitialClusterToken(const BootstrapOptions& options,
                                       const HelloRequest& request);
 
+// Ends the errors of attempts to join a server of another region.
+inline constexpr absl::string_view kFederationAdvice =
+    "; to federate two regions, run `jaco region token` in one and `jaco "
+    "region join` in the other";
+
+// Returns config_mismatch unless the server `name`, whose `region` setting is
+// given, may be in one cluster with this server.
+absl::Status CheckSameRegion(const NodeOptions& options, absl::string_view name,
+                             absl::string_view region);
+
 // Returns the id of the unstarted node that was added for the sender of
 // `request`, or 0 if the sender joins as a new node. Returns permission_denied
 // if the sender must be listed and is not, and node_already_member if it must

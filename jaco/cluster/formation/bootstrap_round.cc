@@ -6,10 +6,12 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
 #include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/formation/admission.h"
 #include "jaco/cluster/formation/bootstrap_peer.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
@@ -113,6 +115,7 @@ HelloRequest BootstrapService::Request(HelloRequest::Ask ask) const {
   *request.mutable_addresses() = described.addresses();
   request.set_address(described.address());
   request.set_member(described.member());
+  request.set_region(described.region());
   request.set_ask(ask);
   // As in etcd, a server that has data or only joins ignores its token.
   if (expect() > 0 && !described.member() &&
@@ -135,6 +138,7 @@ void BootstrapService::AskAll(const std::vector<std::string>& addresses,
     options().peer->Hello(
         address, request,
         [this, address, poll](absl::StatusOr<HelloResponse> answer) {
+          answer = IfInRegion(std::move(answer));
           if (answer.ok()) {
             const absl::Status same =
                 CheckSameInitialData(cluster_->RestoredFrom(),
@@ -145,8 +149,11 @@ void BootstrapService::AskAll(const std::vector<std::string>& addresses,
                   absl::StrCat(address, ": ", same.message()));
               answer = same;
             }
-          } else if (Active() && !options().initial_cluster_token.empty() &&
-                     CodeOf(answer.status()) == ErrorCode::kConfigMismatch) {
+          } else if (Active() &&
+                     CodeOf(answer.status()) == ErrorCode::kConfigMismatch &&
+                     (!options().initial_cluster_token.empty() ||
+                      absl::EndsWith(answer.status().message(),
+                                     kFederationAdvice))) {
             // The progress message shows only one server's failure.
             Report(absl::StrCat(address, ": ", answer.status().message()),
                    LogLevel::kError);

@@ -157,6 +157,11 @@ void BootstrapService::Hello(const Caller& caller, HelloRequest request,
   }
   absl::Status status = ValidateHello(request);
   if (status.ok()) status = CheckInitialClusterToken(options(), request);
+  // Members must still find each other while their setting is being changed.
+  if (!request.member() || node_->lifecycle() != Lifecycle::kMember) {
+    status.Update(CheckSameRegion(node_->options(), request.node_name(),
+                                  request.region()));
+  }
   if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
   if (node_->lifecycle() == Lifecycle::kMember) {
     return AnswerAsMember(caller, request, std::move(reply));
@@ -195,6 +200,7 @@ HelloResponse BootstrapService::Describe() const {
                                          : record_.server_id());
   response.set_node_name(node_->name());
   response.set_address(node_->api_address());
+  response.set_region(node_->options().region.name);
   response.set_expect(expect());
   response.set_restored_from(cluster_->RestoredFrom());
   if (raft != nullptr) {
@@ -379,12 +385,22 @@ void BootstrapService::JoinServers(const Caller& /*caller*/,
   }
 }
 
+// Older builds respond to a server of any region.
+absl::StatusOr<HelloResponse> BootstrapService::IfInRegion(
+    absl::StatusOr<HelloResponse> answer) const {
+  if (!answer.ok()) return answer;
+  absl::Status same =
+      CheckSameRegion(node_->options(), answer->node_name(), answer->region());
+  if (!same.ok()) return same;
+  return answer;
+}
+
 void BootstrapService::Greet(const std::string& address,
                              std::shared_ptr<JoinPoll> poll) {
   options().peer->Hello(
       address, Request(HelloRequest::NOTHING),
       [this, address, poll](const absl::StatusOr<HelloResponse>& answer) {
-        OnJoinAnswer(address, answer, *poll);
+        OnJoinAnswer(address, IfInRegion(answer), *poll);
       });
 }
 

@@ -102,6 +102,9 @@ class BootstrapService final : public FormationApi {
   void AnswerAsFresh(const HelloRequest& request, Reply<HelloResponse> reply);
   absl::Status CheckMayVote(const HelloRequest& request) const;
   HelloResponse Describe() const;
+  // Returns `answer`, or an error if it comes from another region.
+  absl::StatusOr<HelloResponse> IfInRegion(
+      absl::StatusOr<HelloResponse> answer) const;
   void Greet(const std::string& address, std::shared_ptr<JoinPoll> poll);
   void OnJoinAnswer(const std::string& address,
                     const absl::StatusOr<HelloResponse>& answer,

@@ -50,6 +50,7 @@ HelloRequest PeerRediscovery::Request() const {
   request.set_node_name(node_->name());
   request.set_address(node_->api_address());
   request.set_member(true);
+  request.set_region(node_->options().region.name);
   request.set_peer_address(node_->address());
   return request;
 }

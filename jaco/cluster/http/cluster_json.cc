@@ -109,7 +109,7 @@ absl::StatusOr<server::AdmitRequest> DecodeAdmitRequest(
   if (!object.ok()) return object.status();
   absl::Status status = CheckKeys(
       *object, {"node_id", "node_name", "address", "certificate_request",
-                "version", "feature_level", "zone", "non_voter"});
+                "version", "feature_level", "zone", "non_voter", "region"});
   server::AdmitRequest request;
   // The id is a string, because some JSON parsers cannot read 64-bit integers.
   std::string id;
@@ -122,6 +122,7 @@ absl::StatusOr<server::AdmitRequest> DecodeAdmitRequest(
   status.Update(ReadString(*object, "version", &request.version));
   status.Update(ReadNumber(*object, "feature_level", &level));
   status.Update(ReadString(*object, "zone", &request.zone));
+  status.Update(ReadString(*object, "region", &request.region));
   status.Update(ReadBool(*object, "non_voter", &request.non_voter));
   request.feature_level =
       static_cast<uint32_t>(std::min<uint64_t>(level, UINT32_MAX));
@@ -172,6 +173,7 @@ std::string EncodeAdmitRequest(const server::AdmitRequest& request) {
       {"feature_level", request.feature_level}};
   if (!request.zone.empty()) object["zone"] = Text(request.zone);
   if (request.non_voter) object["non_voter"] = true;
+  if (!request.region.empty()) object["region"] = Text(request.region);
   return json::serialize(object);
 }
 

@@ -5,12 +5,14 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
+#include "jaco/cluster/formation/admission.h"
 #include "jaco/cluster/membership/etcd_urls.h"
 #include "jaco/cluster/membership/zone_admission.h"
 #include "jaco/fsm/feature.h"
@@ -165,7 +167,9 @@ void JoinService::Admit(const Caller& caller, AdmitRequest request,
         MakeError(ErrorCode::kPermissionDenied, "a join token is required"),
         std::move(reply));
   }
-  absl::Status fits = CheckPlace(caller, request);
+  absl::Status fits =
+      CheckSameRegion(node_->options(), request.node_name, request.region);
+  fits.Update(CheckPlace(caller, request));
   fits.Update(CheckZoneAdmission(node_->state(), request));
   if (!fits.ok()) return node_->Refuse(std::move(fits), std::move(reply));
   auto authority = certificates_->SigningAuthority();
@@ -299,7 +303,7 @@ void JoinService::Ask(const std::string& peer, JoinToken token,
                respells_address_ ? RespelledAddress(node_->address())
                                  : node_->address(),
                std::move(made->request), options.version, options.feature_level,
-               zone_->name(), options.non_voter});
+               zone_->name(), options.non_voter, options.region.name});
 }
 
 // A cluster of an older release admits this server without its zone, which is
@@ -325,6 +329,12 @@ void JoinService::SendRequest(const std::shared_ptr<Joining>& joining,
 void JoinService::OnAdmitted(std::shared_ptr<Joining> joining,
                              absl::StatusOr<AdmitResponse> admitted) {
   if (IsPlaceholderConflict(admitted.status())) respells_address_ = true;
+  // The member runs a release without regions.
+  if (!node_->options().region.name.empty() &&
+      absl::StrContains(admitted.status().message(),
+                        "unknown field \"region\"")) {
+    return joining->reply(CheckSameRegion(node_->options(), joining->peer, ""));
+  }
   if (!admitted.ok()) return joining->reply(admitted.status());
   absl::StatusOr<Secrets> secrets = Accept(*joining, *admitted);
   if (!secrets.ok()) return joining->reply(secrets.status());
