@@ -5,6 +5,7 @@
 #include "jaco/cli/cli_output.h"
 #include "jaco/cluster/cli/cluster_output.h"
 #include "jaco/cluster/http/cluster_json.h"
+#include "jaco/net/api/json_fields.h"
 
 namespace jaco::cmd {
 namespace {
@@ -82,6 +83,16 @@ int ListNodes(CliSession& session) {
   return session.Say(FormatNodes(*status));
 }
 
+std::string RegionOfServer(CliSession& session) {
+  const auto outcome = session.Call({"GET", "/v1/federation"});
+  if (outcome.error) return "";
+  return net::DecodeResponse<std::string>(outcome.body,
+                                          [](net::ResponseReader& reader) {
+                                            return reader.String("region");
+                                          })
+      .value_or("");
+}
+
 // As Nomad's, whose JSON is that of its API.
 int ListServers(CliSession& session) {
   const auto outcome = session.Call({"GET", "/v1/cluster/status"});
@@ -92,7 +103,12 @@ int ListServers(CliSession& session) {
     return session.ShowPart(session.Call({"GET", "/v1/agent/members"}),
                             PickMembers);
   }
-  return session.Say(FormatServers(*status));
+  if (RegionOfServer(session).empty())
+    return session.Say(FormatServers(*status));
+  const auto members = session.Call({"GET", "/v1/agent/members"});
+  if (members.error) return session.Fail(*members.error);
+  const auto table = FormatServersOfRegions(members.body, status->leader);
+  return table.ok() ? session.Say(*table) : session.Fail(table.status());
 }
 
 }  // namespace jaco::cmd

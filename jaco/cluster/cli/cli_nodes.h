@@ -17,6 +17,10 @@ namespace jaco::cmd {
 int ListNodes(CliSession& session);
 int ListServers(CliSession& session);
 
+// Returns the name of the server's region, or an empty string if the cluster is
+// not a region or the server does not say.
+std::string RegionOfServer(CliSession& session);
+
 // Why this is no list of a cluster's nodes; OK if it is one.
 absl::Status CheckKnowsNodes(const server::StatusResponse& status);
 

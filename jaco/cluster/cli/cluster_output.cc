@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,8 +11,10 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "jaco/base/printable.h"
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/formation/formation_api.h"
+#include "jaco/net/api/json_fields.h"
 #include "jaco/net/api/nomad_members.h"
 #include "jaco/server/join_messages.h"
 
@@ -189,10 +192,53 @@ std::string FormatJoinedServers(const server::JoinServersResponse& response) {
                       " servers successfully\n");
 }
 
+namespace {
+
+std::vector<std::string> ServerColumns() {
+  return {"Name",         "Address", "Port",       "Status", "Leader",
+          "Raft Version", "Build",   "Datacenter", "Region"};
+}
+
+std::vector<std::string> MemberRow(net::ResponseReader& member,
+                                   const std::vector<std::string>& leaders) {
+  std::map<std::string, std::string> tags;
+  member.Texts("Tags", [&tags](auto key, auto value) {
+    tags.emplace(std::string(key), std::string(value));
+  });
+  const std::string name = member.String("Name");
+  std::vector<std::string> row = {
+      name,
+      member.String("Addr"),
+      tags["port"],
+      member.String("Status"),
+      std::ranges::count(leaders, name) > 0 ? "true" : "false",
+      tags["raft_vsn"],
+      tags["build"].empty() ? "-" : tags["build"],
+      tags["dc"],
+      tags["region"]};
+  for (std::string& cell : row) cell = Printable(cell);
+  return row;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> FormatServersOfRegions(absl::string_view members,
+                                                   absl::string_view leader) {
+  return net::DecodeResponse<std::string>(
+      members, [leader](net::ResponseReader& reader) {
+        std::vector<std::string> leaders = reader.MaybeStrings("OtherLeaders");
+        leaders.push_back(
+            absl::StrCat(leader, ".", reader.String("ServerRegion")));
+        std::vector<std::vector<std::string>> rows = {ServerColumns()};
+        reader.Objects("Members", [&](net::ResponseReader& member) {
+          rows.push_back(MemberRow(member, leaders));
+        });
+        return FormatColumns(rows);
+      });
+}
+
 std::string FormatServers(const server::StatusResponse& response) {
-  std::vector<std::vector<std::string>> rows = {
-      {"Name", "Address", "Port", "Status", "Leader", "Raft Version", "Build",
-       "Datacenter", "Region"}};
+  std::vector<std::vector<std::string>> rows = {ServerColumns()};
   for (const server::NodeStatus& node : response.nodes) {
     const auto [host, port] = SplitPort(node.address);
     rows.push_back(

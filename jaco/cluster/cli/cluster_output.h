@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/formation/formation_api.h"
@@ -21,6 +22,9 @@ std::string FormatNodes(const server::StatusResponse& response);
 // These match the output of `nomad server join` and `nomad server members`.
 std::string FormatJoinedServers(const server::JoinServersResponse& response);
 std::string FormatServers(const server::StatusResponse& response);
+// Formats a response of /v1/agent/members. `leader` leads the server's region.
+absl::StatusOr<std::string> FormatServersOfRegions(absl::string_view members,
+                                                   absl::string_view leader);
 
 }  // namespace jaco::cmd
 

@@ -9,7 +9,9 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/cli_session.h"
+#include "jaco/cluster/cli/cli_nodes.h"
 #include "jaco/cluster/http/operator_json.h"
+#include "jaco/net/api/nomad_members.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::cmd {
@@ -51,10 +53,17 @@ absl::Status CheckPeerOptions(const PeerOptions& options) {
                    "one of NAME, --peer-id and --peer-address is required");
 }
 
+// Returns what the API appends to the names of servers.
+std::string PeerNameSuffix(CliSession& session) {
+  const std::string region = RegionOfServer(session);
+  return absl::StrCat(".", region.empty() ? net::kRegion : region);
+}
+
 // Returns true if `name` is the peer's name, address or ID, as list-peers shows
 // them.
-bool IsCalled(const server::RaftPeer& peer, const std::string& name) {
-  return peer.node == name || peer.node == absl::StrCat(name, ".global") ||
+bool IsCalled(const server::RaftPeer& peer, const std::string& name,
+              const std::string& suffix) {
+  return peer.node == name || peer.node == name + suffix ||
          peer.address == name || absl::StrCat(peer.id) == name;
 }
 
@@ -69,8 +78,9 @@ std::optional<net::ApiError> FindPeer(CliSession& session,
   if (!peers.ok()) {
     return net::ApiError{"", std::string(peers.status().message())};
   }
+  const std::string suffix = PeerNameSuffix(session);
   for (const server::RaftPeer& peer : peers->peers) {
-    if (!IsCalled(peer, options->peer_name)) continue;
+    if (!IsCalled(peer, options->peer_name, suffix)) continue;
     options->peer_id = absl::StrCat(peer.id);
     return std::nullopt;
   }
@@ -124,7 +134,8 @@ int TransferLeadership(CliSession& session, PeerOptions options) {
                     "no other voter is healthy: see `jaco operator autopilot "
                     "health`"));
     }
-    options.peer_name = std::string(absl::StripSuffix(next->name, ".global"));
+    options.peer_name =
+        std::string(absl::StripSuffix(next->name, PeerNameSuffix(session)));
   }
   return ChangePeer(session, std::move(options), "PUT", "transfer-leadership",
                     "Transferred leadership to ");

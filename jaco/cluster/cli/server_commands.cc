@@ -25,10 +25,14 @@ int ForceLeave(CliSession& session, const std::string& name) {
   const auto outcome = session.CallLeader(
       {"POST", "/v1/node/remove",
        net::EncodeRemoveNodeRequest({.node_name = name, .force = true})});
-  const bool gone =
-      !outcome.error ||
-      outcome.error->code == ErrorCodeName(ErrorCode::kNodeNotFound);
-  return gone ? 0 : session.Fail(*outcome.error);
+  if (!outcome.error) return 0;
+  if (outcome.error->code != ErrorCodeName(ErrorCode::kNodeNotFound))
+    return session.Fail(*outcome.error);
+  if (RegionOfServer(session).empty()) return 0;
+  // The name may be NAME.REGION, as `jaco server members` prints it.
+  const auto in_region = session.Call(
+      {"PUT", "/v1/agent/force-leave?node=" + net::PercentEncode(name)});
+  return in_region.error ? session.Fail(*in_region.error) : 0;
 }
 
 int Join(CliSession& session, const std::vector<std::string>& addresses) {

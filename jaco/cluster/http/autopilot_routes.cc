@@ -8,6 +8,7 @@
 #include "jaco/cluster/http/operator_json.h"
 #include "jaco/cluster/operator_api.h"
 #include "jaco/net/api/nomad_paths.h"
+#include "jaco/net/api/region_name.h"
 
 namespace jaco::net {
 namespace {
@@ -55,10 +56,11 @@ void ShowAutopilotHealth(RouteCall call) {
   call.Get<server::OperatorApi>().Health(
       call.caller, std::move(call.answer)
                        .Then<server::AutopilotHealth>(
-                           [](const server::AutopilotHealth& health) {
+                           [region = ShownRegion(call.services())](
+                               const server::AutopilotHealth& health) {
                              return HttpResponse{
                                  .status = health.healthy ? 200 : 429,
-                                 .body = EncodeAutopilotHealth(health)};
+                                 .body = EncodeAutopilotHealth(health, region)};
                            }));
 }
 

@@ -35,16 +35,16 @@ uint64_t ReadId(ResponseReader& reader, absl::string_view key) {
   return absl::SimpleAtoi(reader.String(key), &id) ? id : 0;
 }
 
-std::string InRegion(absl::string_view name) {
-  return absl::StrCat(name, ".", kRegion);
+std::string InRegion(absl::string_view name, absl::string_view region) {
+  return absl::StrCat(name, ".", region);
 }
 
-json::object PeerValue(const server::RaftPeer& peer) {
+json::object PeerValue(const server::RaftPeer& peer, absl::string_view region) {
   const bool known = !peer.node.empty();
   return {{"Address", Text(peer.address)},
           {"ID", Id(peer.id)},
           {"Leader", peer.leader},
-          {"Node", Text(known ? InRegion(peer.node) : kUnknownNode)},
+          {"Node", Text(known ? InRegion(peer.node, region) : kUnknownNode)},
           {"RaftProtocol", Text(known ? kRaftProtocol : "unknown")},
           {"Voter", peer.voter}};
 }
@@ -82,7 +82,8 @@ absl::Duration ReadDuration(ResponseReader& reader, absl::string_view key) {
   return ParseGoDuration(reader.String(key)).value_or(absl::ZeroDuration());
 }
 
-json::object HealthValue(const server::ServerHealth& server) {
+json::object HealthValue(const server::ServerHealth& server,
+                         absl::string_view region) {
   json::object value = {
       {"Address", Text(server.address)},
       {"Healthy", server.healthy},
@@ -92,7 +93,7 @@ json::object HealthValue(const server::ServerHealth& server) {
       {"LastTerm", server.last_term},
       {"Leader", server.leader},
       {"Name", Text(server.name.empty() ? std::string(kUnknownNode)
-                                        : InRegion(server.name))},
+                                        : InRegion(server.name, region))},
       {"SerfStatus", server.alive ? "alive" : "failed"},
       {"StableSince", TimeText(server.stable_since)},
       {"Version", Text(server.version)},
@@ -102,12 +103,13 @@ json::object HealthValue(const server::ServerHealth& server) {
   return value;
 }
 
-json::object MemberValue(const server::AgentNode& node) {
+json::object MemberValue(const server::AgentNode& node,
+                         absl::string_view region) {
   const auto at = ParseHostPort(node.address);
   const std::string host = at.ok() ? at->host : "";
   const uint16_t port = at.ok() ? at->port : 0;
   return {{"Addr", Text(host)},
-          {"Name", Text(InRegion(node.name))},
+          {"Name", Text(InRegion(node.name, region))},
           {"Port", port},
           {"Status", Text(SerfStatus(node.status, node.down))},
           {"Tags", json::object{{"build", Text(node.version)},
@@ -115,7 +117,7 @@ json::object MemberValue(const server::AgentNode& node) {
                                 {"id", Id(node.id)},
                                 {"port", Text(absl::StrCat(port))},
                                 {"raft_vsn", Text(kRaftProtocol)},
-                                {"region", Text(kRegion)},
+                                {"region", Text(region)},
                                 {"role", "nomad"},
                                 {"rpc_addr", Text(host)}}}};
 }
@@ -138,10 +140,11 @@ json::object RaftStats(const server::AgentInfo& info) {
 
 }  // namespace
 
-std::string EncodeRaftConfiguration(const server::RaftPeers& peers) {
+std::string EncodeRaftConfiguration(const server::RaftPeers& peers,
+                                    absl::string_view region) {
   json::array servers;
   for (const server::RaftPeer& peer : peers.peers) {
-    servers.push_back(PeerValue(peer));
+    servers.push_back(PeerValue(peer, region));
   }
   return json::serialize(
       json::object{{"Index", peers.index}, {"Servers", std::move(servers)}});
@@ -241,12 +244,13 @@ absl::StatusOr<server::AutopilotSettings> DecodeAutopilot(
   return settings;
 }
 
-std::string EncodeAutopilotHealth(const server::AutopilotHealth& health) {
+std::string EncodeAutopilotHealth(const server::AutopilotHealth& health,
+                                  absl::string_view region) {
   json::array voters;
   json::array servers;
   for (const server::ServerHealth& server : health.servers) {
     if (server.voter) voters.push_back(Id(server.id));
-    servers.push_back(HealthValue(server));
+    servers.push_back(HealthValue(server, region));
   }
   return json::serialize(
       WithZoneHealth(health, {{"FailureTolerance", health.failure_tolerance},
@@ -296,22 +300,34 @@ std::string EncodeStatusPeers(const server::AgentInfo& info) {
   return json::serialize(addresses);
 }
 
-std::string EncodeAgentMembers(const server::AgentInfo& info) {
+std::string EncodeAgentMembers(const server::AgentInfo& info,
+                               absl::string_view region,
+                               const std::vector<RegionMember>& others) {
   json::array members;
   for (const server::AgentNode& node : info.nodes) {
-    members.push_back(WithZoneTags(node, MemberValue(node)));
+    members.push_back(WithZoneTags(node, MemberValue(node, region)));
   }
-  return json::serialize(json::object{{"Members", std::move(members)},
-                                      {"ServerDC", Text(kDatacenter)},
-                                      {"ServerName", Text(info.self.name)},
-                                      {"ServerRegion", Text(kRegion)}});
+  json::array leaders;
+  for (const RegionMember& other : others) {
+    members.push_back(MemberValue(other.node, other.region));
+    if (other.leader)
+      leaders.push_back(Text(InRegion(other.node.name, other.region)));
+  }
+  json::object result = {{"Members", std::move(members)},
+                         {"ServerDC", Text(kDatacenter)},
+                         {"ServerName", Text(info.self.name)},
+                         {"ServerRegion", Text(region)}};
+  // Nomad has no such field.
+  if (!others.empty()) result["OtherLeaders"] = std::move(leaders);
+  return json::serialize(result);
 }
 
 std::string EncodeAgentSelf(const server::AgentInfo& info,
-                            absl::string_view host_id) {
+                            absl::string_view host_id, absl::string_view region,
+                            size_t known_regions) {
   const bool leads = info.leader != 0 && info.leader == info.self.id;
   json::object stats = {
-      {"nomad", json::object{{"known_regions", "1"},
+      {"nomad", json::object{{"known_regions", absl::StrCat(known_regions)},
                              {"leader", leads ? "true" : "false"},
                              {"leader_addr", Text(info.leader_address)},
                              {"server", "true"}}},
@@ -324,12 +340,12 @@ std::string EncodeAgentSelf(const server::AgentInfo& info,
        json::object{
            {"Datacenter", Text(kDatacenter)},
            {"NodeName", Text(info.self.name)},
-           {"Region", Text(kRegion)},
+           {"Region", Text(region)},
            {"Server", json::object{{"Enabled", true}}},
            // Hints would add links to the output of Nomad's CLI.
            {"UI", json::object{{"Enabled", true}, {"ShowCLIHints", false}}},
            {"Version", json::object{{"Version", Text(kVersion)}}}}},
-      {"member", WithZoneTags(info.self, MemberValue(info.self))},
+      {"member", WithZoneTags(info.self, MemberValue(info.self, region))},
       {"stats", std::move(stats)}});
 }
 
@@ -340,8 +356,8 @@ std::string EncodeAgentHealth(absl::string_view type, bool ok,
   return json::serialize(health);
 }
 
-std::string EncodeRegions() {
-  return json::serialize(json::array{Text(kRegion)});
+std::string EncodeRegions(const std::vector<std::string>& names) {
+  return json::serialize(json::array(names.begin(), names.end()));
 }
 
 absl::StatusOr<server::RetireAuthoritiesRequest> DecodeRetireAuthorities(

@@ -11,6 +11,7 @@
 #include "jaco/cluster/http/operator_json.h"
 #include "jaco/cluster/operator_api.h"
 #include "jaco/net/api/nomad_paths.h"
+#include "jaco/net/api/region_name.h"
 
 namespace jaco::net {
 namespace {
@@ -63,7 +64,11 @@ absl::StatusOr<server::PeerSelector> ReadSelector(const Query& query,
 void ListPeers(RouteCall call) {
   call.Get<server::OperatorApi>().ListPeers(
       call.caller, call.stale,
-      std::move(call.answer).Json(EncodeRaftConfiguration));
+      std::move(call.answer)
+          .Then<server::RaftPeers>([region = ShownRegion(call.services())](
+                                       const server::RaftPeers& peers) {
+            return HttpResponse{.body = EncodeRaftConfiguration(peers, region)};
+          }));
 }
 
 void RemovePeer(RouteCall call) {

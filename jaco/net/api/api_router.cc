@@ -58,6 +58,14 @@ absl::StatusOr<bool> ReadStale(const Route& route, const Query& query) {
   return query.Flag("stale");
 }
 
+// In a region, these need no token, as in Nomad. `nomad server members` asks
+// each region for its leader, even with a token that only one of them knows.
+bool IsOpenInRegion(const server::RequestGate& gate, absl::string_view target) {
+  const absl::string_view path = PathOf(target);
+  return (path == "/v1/regions" || path == "/v1/status/leader") &&
+         !gate.region().empty();
+}
+
 // Calls the handler, unless something is wrong with what is common to all
 // requests.
 void Dispatch(const RouteContext& context, const PathFamily& family,
@@ -110,13 +118,20 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& bearer,
   if (match.route == nullptr) {
     return answer.Send(WrongMethod(match, request, asker));
   }
+  if (IsOpenInRegion(gate_, request.target)) {
+    Route open = *match.route;
+    open.access = Access::kAnybody;
+    return Dispatch(context_, *match.family, open, request, caller,
+                    std::move(answer));
+  }
   Dispatch(context_, *match.family, *match.route, request, caller,
            std::move(answer));
 }
 
 bool ApiRouter::IsOpen(absl::string_view method,
                        absl::string_view target) const {
-  return routes_.IsForAnybody(method, target, !gate_.IsOpenForBootstrap());
+  return IsOpenInRegion(gate_, target) ||
+         routes_.IsForAnybody(method, target, !gate_.IsOpenForBootstrap());
 }
 
 std::string ApiRouter::DestinationOf(absl::string_view method,

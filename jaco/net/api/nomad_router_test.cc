@@ -274,7 +274,8 @@ TEST_F(NomadRouterTest, Health) {
   EXPECT_EQ(decoded->servers[0].last_contact, absl::Microseconds(12300));
   EXPECT_EQ(decoded->servers[0].conflict, "");
   health.servers[0].conflict = "two servers run as node-1";
-  const auto twins = DecodeAutopilotHealth(EncodeAutopilotHealth(health));
+  const auto twins =
+      DecodeAutopilotHealth(EncodeAutopilotHealth(health, "global"));
   ASSERT_TRUE(twins.ok());
   EXPECT_EQ(twins->servers[0].conflict, health.servers[0].conflict);
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
+#include "jaco/cluster/formation/admission.h"
 #include "jaco/cluster/formation/formation_api.h"
 #include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cluster/http/operator_json.h"
@@ -18,17 +19,25 @@
 #include "jaco/net/api/http_error.h"
 #include "jaco/net/api/json_fields.h"
 #include "jaco/net/api/log_tail.h"
-#include "jaco/net/api/nomad_members.h"
 #include "jaco/net/api/nomad_paths.h"
+#include "jaco/net/api/region_name.h"
+#include "jaco/net/api/region_routing.h"
 #include "jaco/ops/monitor/log_stream.h"
-#include "jaco/server/request_gate.h"
+#include "jaco/ops/monitor/region_members.h"
 
 namespace jaco::net {
 namespace {
 
+RegionViews ViewsOfRegions(const server::Services& services) {
+  const auto* const monitor = services.Find<regions::RegionMonitor>();
+  return monitor == nullptr ? RegionViews() : monitor->Views();
+}
+
 void Members(RouteCall call) {
-  call.answer.Send(
-      {.body = EncodeAgentMembers(call.Get<server::OperatorApi>().Agent())});
+  call.answer.Send({.body = EncodeAgentMembers(
+                        call.Get<server::OperatorApi>().Agent(),
+                        ShownRegion(call.services()),
+                        ForeignMembers(ViewsOfRegions(call.services())))});
 }
 
 // Returns the node of this server's own agent, or null if it has none.
@@ -43,14 +52,15 @@ const jobs::Host* OwnHost(const server::Services& services,
 void Self(RouteCall call) {
   const server::AgentInfo info = call.Get<server::OperatorApi>().Agent();
   const jobs::Host* const host = OwnHost(call.services(), info);
-  call.answer.Send(
-      {.body = EncodeAgentSelf(info, host == nullptr ? "" : host->id())});
+  call.answer.Send({.body = EncodeAgentSelf(
+                        info, host == nullptr ? "" : host->id(),
+                        ShownRegion(call.services()),
+                        LiveRegions(ViewsOfRegions(call.services())).size())});
 }
 
 void Regions(RouteCall call) {
-  const absl::string_view own = call.Get<server::RequestGate>().region();
-  call.answer.Send({.body = own.empty() ? EncodeRegions()
-                                        : absl::StrCat("[\"", own, "\"]")});
+  call.answer.Send(
+      {.body = EncodeRegions(LiveRegions(ViewsOfRegions(call.services())))});
 }
 
 // Returns the health message. With ?type=client it describes this server's own
@@ -80,6 +90,25 @@ void Health(RouteCall call) {
 
 // ---- Membership.
 
+// In Nomad, a join also federates regions.
+server::Reply<server::JoinServersResponse> WithFederationAdvice(
+    server::Reply<server::JoinServersResponse> reply) {
+  const auto advised = [](absl::string_view error) {
+    return absl::EndsWith(error, server::kFederationAdvice)
+               ? std::string(error)
+               : absl::StrCat(error, server::kFederationAdvice);
+  };
+  return [advised, reply = std::move(reply)](
+             absl::StatusOr<server::JoinServersResponse> joined) mutable {
+    if (!joined.ok()) {
+      return reply(MakeError(CodeOf(joined.status()),
+                             advised(joined.status().message())));
+    }
+    if (!joined->error.empty()) joined->error = advised(joined->error);
+    reply(std::move(joined));
+  };
+}
+
 // Serves ?address=A&address=B. As in Nomad, the status is 200 even if no server
 // was reached.
 void Join(RouteCall call) {
@@ -95,9 +124,11 @@ void Join(RouteCall call) {
   if (request.addresses.empty()) {
     return call.answer.Fail(FieldError("address", "missing address to join"));
   }
-  call.Get<server::FormationApi>().JoinServers(
-      call.caller, std::move(request),
-      std::move(call.answer).Json(EncodeJoinServersResponse));
+  auto reply = std::move(call.answer).Json(EncodeJoinServersResponse);
+  if (!ViewsOfRegions(call.services()).empty())
+    reply = WithFederationAdvice(std::move(reply));
+  call.Get<server::FormationApi>().JoinServers(call.caller, std::move(request),
+                                               std::move(reply));
 }
 
 // Nomad's clients expect an empty success response, even for an unknown node.
@@ -113,11 +144,29 @@ void RemoveDead(server::LeaveApi& leaves, const server::Caller& caller,
       });
 }
 
+// Only a server's own region can remove it.
+void ForceLeaveIn(const regions::RegionView& view, Answer answer) {
+  const std::string& region = view.region.name();
+  if (view.state != regions::RegionView::State::kUnreachable)
+    return ForwardTo(region, std::move(answer));
+  answer.Fail(MakeError(
+      ErrorCode::kPeerUnreachable,
+      absl::StrCat("region ", region,
+                   " does not respond, and only it can remove its servers; if "
+                   "it is permanently lost, run `jaco region remove ",
+                   region, "`")));
+}
+
 // Removes a node that does not respond. A live node stays, as in Nomad, where
 // it would rejoin automatically.
 void ForceLeave(RouteCall call) {
   const std::string asked = call.query.First("node").value_or("");
-  std::string name(absl::StripSuffix(asked, absl::StrCat(".", kRegion)));
+  const RegionViews views = ViewsOfRegions(call.services());
+  const regions::RegionView* const owner = RegionOfMember(views, asked);
+  if (owner != nullptr && owner->state != regions::RegionView::State::kLocal)
+    return ForceLeaveIn(*owner, std::move(call.answer));
+  std::string name(
+      absl::StripSuffix(asked, "." + ShownRegion(call.services())));
   if (name.empty()) {
     return call.answer.Fail(FieldError("node", "missing node to force leave"));
   }
@@ -162,7 +211,7 @@ absl::Status CheckIsWanted(const RouteCall& call) {
   const server::AgentInfo info = call.Get<server::OperatorApi>().Agent();
   const bool leads = info.leader != 0 && info.leader == info.self.id;
   const absl::string_view name =
-      absl::StripSuffix(wanted, absl::StrCat(".", kRegion));
+      absl::StripSuffix(wanted, "." + ShownRegion(call.services()));
   if (name == info.self.name || wanted == absl::StrCat(info.self.id) ||
       (wanted == "leader" && leads)) {
     return absl::OkStatus();
@@ -234,7 +283,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/agent/force-leave", Access::kWriteServer, ReadFrom::kNothing,
      ForceLeave},
     {"GET", "/v1/regions", Access::kAnyToken, ReadFrom::kThisServer, Regions,
-     kAlways},
+     kAlwaysHere},
 };
 
 }  // namespace
