@@ -1,0 +1,120 @@
+#!/usr/bin/python3
+"""Tests the web UI of a federation.
+
+    e2e_page_regions_test.py JACOD JACO
+
+Screenshots are written to $TEST_UNDECLARED_OUTPUTS_DIR.
+"""
+
+import json
+import uuid
+
+from e2e_page_tools import ToolsTest, log_line
+from harness.main import main
+from harness.regions import RegionsTest
+from harness.wait import expect
+
+CHOOSE = '''const picker = document.querySelector("#region select");
+picker.value = arguments[0];
+picker.dispatchEvent(new Event("change"));'''
+
+
+class PageRegionsTest(RegionsTest, ToolsTest):
+
+  def setUp(self):
+    super().setUp()
+    self.east = self.region('east')
+    self.west = self.region('west', agents=True)
+    self.node, self.operator = self.west.node, self.west.token
+    self.everywhere = str(uuid.uuid4())
+    for one in self.east, self.west:
+      one.node.call('POST', '/v1/acl/bootstrap', json.dumps({'BootstrapSecret': self.everywhere}))
+
+  def tearDown(self):
+    self.assert_no_script_errors()
+
+  def choose(self, region):
+    self.see(region, within='#region')
+    self.browser.execute_script(CHOOSE, region)
+    self.until('the region in the address',
+               lambda: self.browser.current_url.endswith('region=' + region))
+
+  def test_working_in_another_region(self):
+    self.federate(self.east, self.west)
+    page = self.start_printer(3, 'echo here >local/note')
+    self.open(self.east.node, self.everywhere, 'jobs')
+    self.see('Regions', within='#sidebar')
+    self.assertNotIn('printer', self.text())
+    self.choose('west')
+    self.click('printer')
+    self.see('Restart')
+    self.assertIn('jobs/printer@default?region=west', self.browser.current_url)
+    self.pictures('region-job')
+    self.until('the event stream of west', lambda: any(
+        'event/stream?stale=true&namespace=*&region=west' in entry['message']
+        for entry in self.browser.get_log('performance')))
+    self.check_task(page)
+    self.check_sign_out()
+
+  def check_task(self, page):
+    self.visit(f'{page}/logs?region=west')
+    self.see_line(log_line(3))
+    self.print_lines(1)
+    self.see_line(log_line(4))
+    self.click('Files')
+    for name in 't/', 'local/', 'note':
+      self.click(name)
+    self.see('here', within='.preview')
+    self.click('Shell')
+    self.click('Screen reader')
+    self.type_in('Command', '/bin/sh', '\ue007')
+    self.shell('echo $((6 * 7)) in $NOMAD_JOB_NAME', '42 in printer')
+    self.visit(f'{page}?region=west')
+    self.click('Restart')
+    self.confirm('Restart')
+    expect('the restart', lambda: self.running('printer')[0]['TaskStates']['t']
+           ['Restarts'], 1)
+
+  def check_sign_out(self):
+    secret = self.run_script('localStorage.getItem("jaco-token")')
+    self.assertNotEqual(secret, self.everywhere)
+    self.assertEqual(self.node.ask(secret, 'GET', '/v1/jobs').status, 200)
+    onward = self.node.ask(secret, 'POST', '/v1/federation/session/east')
+    self.assertEqual(onward.status, 403)
+    self.click('Sign out')
+    self.see('Sign in to jaco')
+    expect('the copy ends',
+           lambda: self.node.ask(secret, 'GET', '/v1/jobs').status, 403)
+
+  def test_local_sessions_and_a_lost_region(self):
+    self.open_link(self.east.node.command('ui').strip())
+    self.see('Healthy')
+    self.assertNotIn('Region', self.text('#sidebar'))
+    self.federate(self.east, self.west)
+    self.visit('?region=west')
+    self.see('Cannot show region west', 'local:ui, which is local to region east',
+             'sign in with a global token', within='#banner')
+    self.picture('region-local')
+    self.visit('?region=north')
+    self.see('No path to region', within='#banner')
+    self.open(self.east.node, self.east.token, '?region=west')
+    self.see('east-admin, which is local', within='#banner')
+    self.click('Sign out')
+    self.open(self.east.node, self.everywhere, 'servers?region=west')
+    self.see('west-1', within='#view')
+    self.node.kill()
+    self.see('Cannot show region west', 'The data is from', within='#banner')
+    self.see('west (unreachable)', within='#region')
+    self.picture('region-lost')
+    self.click('Show the regions from east')
+    self.see('Region west does not respond', 'unreachable', within='#view')
+    self.assertEqual(self.text('#banner'), '')
+    self.pictures('regions')
+    self.node.start()
+    self.until('west is back', lambda: 'unreachable' not in self.text())
+    self.click('west', '#view')
+    self.see('west-1', within='#view')
+
+
+if __name__ == '__main__':
+  main()
