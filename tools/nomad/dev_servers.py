@@ -15,7 +15,7 @@ import time
 from typing import Any, Callable, Iterator
 
 _TIMEOUT_SECONDS = 120
-_CONFIG = '''
+NOMAD_CONFIG = '''
 disable_update_check = true
 client {
   cpu_total_compute = 10000
@@ -43,16 +43,21 @@ class Api:
   port: int = 4646
   token: str = ''
 
-  def text(self, path: str, body: Any = None) -> str:
+  @contextlib.contextmanager
+  def open(self, path: str,
+           body: Any = None) -> Iterator[http.client.HTTPResponse]:
     with contextlib.closing(http.client.HTTPConnection(
         '127.0.0.1', self.port, timeout=30)) as server:
       server.request('PUT' if body else 'GET', path, body and json.dumps(body),
                      {'X-Nomad-Token': self.token})
       response = server.getresponse()
-      text = response.read().decode()
       if response.status != 200:
-        raise ConnectionError(f'{path}: {text}')
-      return text
+        raise ConnectionError(f'{path}: {response.read().decode()}')
+      yield response
+
+  def text(self, path: str, body: Any = None) -> str:
+    with self.open(path, body) as response:
+      return response.read().decode()
 
   def call(self, path: str, body: Any = None) -> Any:
     return json.loads(self.text(path, body))
@@ -90,7 +95,7 @@ def nomad_agent(nomad: str, token: str = '') -> Iterator[pathlib.Path]:
   require_own_network()  # The agent runs tasks for any client.
   with tempfile.TemporaryDirectory() as name:
     config = pathlib.Path(name, 'agent.hcl')
-    config.write_text(_CONFIG + ('acl { enabled = true }' if token else ''))
+    config.write_text(NOMAD_CONFIG + ('acl { enabled = true }' if token else ''))
     with subprocess.Popen(
         [nomad, 'agent', '-dev', f'-config={config}', f'-data-dir={name}'],
         stdout=subprocess.DEVNULL) as process:
