@@ -42,6 +42,7 @@ class Relay:
 
   def __init__(self, delay, loss, seed=0):
     self._delay, self._loss = delay, loss
+    self.fixed_delay = 0.0  # Seconds that every packet takes in addition.
     self._chance = random.Random(seed)
     self._lock = threading.Lock()
     self._devices = {}  # file by address
@@ -106,6 +107,7 @@ class Relay:
         len(self._under_way) >= _QUEUE_MAX):
       return
     due = time.monotonic() + self._delay * self._chance.random()
+    due += self.fixed_delay
     self._sequence += 1
     heapq.heappush(self._under_way, (due, self._sequence, to, packet))
 
