@@ -30,10 +30,9 @@ constexpr net::Route kRegionSessionRoutes[] = {
     {"POST",
      "/v1/federation/session/{region}",
      net::Access::kAnyToken,
-     // Writes only in the other region, so this one needs no leader.
-     net::ReadFrom::kThisServer,
+     net::ReadFrom::kNothing,
      ShareSession,
-     {.ignores_region = true}},
+     {.handler_checks_read_only = true, .ignores_region = true}},
 };
 
 }  // namespace

@@ -118,7 +118,7 @@ def main() -> None:
   parser = argparse.ArgumentParser(
       description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
   for program in 'nomad', 'jacod', 'jaco':
-    parser.add_argument(program, type=os.path.abspath)
+    parser.add_argument(program, type=lambda path: os.path.abspath(str(path)))
   parser.add_argument('--round-trip-ms', type=float, default=80)
   parser.add_argument('--seconds', type=float, default=8,
                       help='the length of each measurement of CPU time')

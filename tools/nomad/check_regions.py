@@ -70,7 +70,7 @@ def main() -> None:
   parts = ['commands', *(str(number + 1) for number in range(len(TRAPS)))]
   parser = argparse.ArgumentParser(description=__doc__)
   for program in 'nomad', 'jacod', 'jaco':
-    parser.add_argument(program, type=os.path.abspath)
+    parser.add_argument(program, type=lambda path: os.path.abspath(str(path)))
   parser.add_argument('--part', nargs='+', choices=parts, default=parts,
                       help='the commands, or the number of a trap')
   parser.add_argument('--only', choices=['nomad', 'jaco'],

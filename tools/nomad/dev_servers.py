@@ -95,7 +95,8 @@ def nomad_agent(nomad: str, token: str = '') -> Iterator[pathlib.Path]:
   require_own_network()  # The agent runs tasks for any client.
   with tempfile.TemporaryDirectory() as name:
     config = pathlib.Path(name, 'agent.hcl')
-    config.write_text(NOMAD_CONFIG + ('acl { enabled = true }' if token else ''))
+    config.write_text(
+        NOMAD_CONFIG + ('acl { enabled = true }' if token else ''))
     with subprocess.Popen(
         [nomad, 'agent', '-dev', f'-config={config}', f'-data-dir={name}'],
         stdout=subprocess.DEVNULL) as process:

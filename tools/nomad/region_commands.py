@@ -125,7 +125,8 @@ def jobs(cli: Cli) -> None:
   cli.see(east, 'job stop -detach -region west file')
   for flags in '', '-region west':
     cli.see(east, f'job status {flags}',
-            r'^(\S+) service \d+ (?:\w+ (\(stopped\)))?', note='after the stops')
+            r'^(\S+) service \d+ (?:\w+ (\(stopped\)))?',
+            note='after the stops')
 
 
 def tasks(cli: Cli) -> None:
@@ -168,7 +169,8 @@ def access(cli: Cli) -> None:
   tokens = {
       'global': cli.new_token(west, '-name everywhere -global -policy reader'),
       "east's": cli.new_token(east, '-name of-east -policy reader'),
-      "west's": cli.new_token(east, '-name of-west -region west -policy reader')}
+      "west's": cli.new_token(east, '-name of-west -region west '
+                              '-policy reader')}
   shared = tokens['global']['AccessorID']
   cli.await_copy(f'/v1/acl/token/{shared}')
   for note, token in tokens.items():
@@ -227,7 +229,7 @@ def waiting(cli: Cli) -> None:
     woken = threads.submit(east.api(token).wait_for, query + '20s', bool)
     cli.must(west, 'job run -detach -', job('late'))
     cli.keep('a blocking query', [one['ID'] for one in woken.result()])
-    event = next(filter(None, map(json.loads, events)))['Events'][0]
+    event = next(one for one in map(json.loads, events) if one)['Events'][0]
     cli.keep('an event', [event[key] for key in ('Topic', 'Type', 'Key')] +
              [event['Payload']['Job']['Region']])
 

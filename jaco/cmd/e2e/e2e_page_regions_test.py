@@ -28,7 +28,8 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.node, self.operator = self.west.node, self.west.token
     self.everywhere = str(uuid.uuid4())
     for one in self.east, self.west:
-      one.node.call('POST', '/v1/acl/bootstrap', json.dumps({'BootstrapSecret': self.everywhere}))
+      one.node.call('POST', '/v1/acl/bootstrap',
+                    json.dumps({'BootstrapSecret': self.everywhere}))
 
   def tearDown(self):
     self.assert_no_script_errors()
@@ -91,8 +92,8 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.see('Healthy')
     self.assertNotIn('Region', self.text('#sidebar'))
     self.federate(self.east, self.west)
-    self.visit('?region=west')
-    self.see('Cannot show region west', 'local:ui, which is local to region east',
+    self.open_link(self.east.node.command('ui', '--region=west').strip())
+    self.see('Cannot show region west', 'which is local to region east',
              'sign in with a global token', within='#banner')
     self.picture('region-local')
     self.visit('?region=north')

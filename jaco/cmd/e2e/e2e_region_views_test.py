@@ -62,7 +62,8 @@ class ViewsTest(RegionsTest):
     expect('only east', lambda: east.node.call('GET', '/v1/regions')[1],
            ['east'])
     self.assertEqual(findings(east.node)['region_unreachable'], 'warning')
-    self.assertIn('region west does not respond', east.node.jaco('doctor').stdout)
+    self.assertIn('region west does not respond',
+                  east.node.jaco('doctor').stdout)
     self.assertIn('`jaco region remove west`', self.jaco_in(
         east, 'server', 'force-leave', last.name + '.west', code=1))
     east.node.stop()
@@ -96,7 +97,7 @@ class FormationTest(RegionsTest):
     agreed_leader([west])
     self.assertIn(ADVICE, west.read_log())
     refusal = west.jaco('server', 'join', east.api)
-    self.assertIn('west-1 is in region west and east-1 is in region east',
+    self.assertIn('east-1 is in region east and west-1 is in region west',
                   refusal.stderr)
     self.assertEqual(refusal.stderr.count(ADVICE), 1)
     self.assertEqual(members(east), {'east-1.east': 'alive'})
@@ -109,7 +110,8 @@ class FormationTest(RegionsTest):
 
   def test_a_join_token_admits_only_to_the_same_region(self):
     east = self.region('east')
-    self.assertIn(ADVICE, east.node.jaco('server', 'join', east.node.api).stderr)
+    self.assertIn(ADVICE,
+                  east.node.jaco('server', 'join', east.node.api).stderr)
     token = east.node.new_join_token()
     other = self.server('other')
     for region, words in (None, 'has no region'), ('west', 'is in region west'):

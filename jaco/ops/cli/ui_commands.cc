@@ -3,11 +3,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/printable.h"
 #include "jaco/jobs/client/command_client.h"
+#include "jaco/net/api/query.h"
 
 namespace jaco::cmd {
 namespace {
@@ -31,8 +34,8 @@ std::optional<std::string> UiAddress(jobs::cli::JobClient& client) {
   return std::nullopt;
 }
 
-// Returns the query that signs the browser in, or nothing. The link must also
-// be printed when the cluster has no leader.
+// Returns the parameter that signs the browser in, or nothing. The link must
+// also be printed when the cluster has no leader.
 std::string UiSignInQuery(CliSession& session) {
   const auto outcome = session.Call({"POST", "/v1/acl/token/onetime", ""});
   if (outcome.error) {
@@ -46,22 +49,31 @@ std::string UiSignInQuery(CliSession& session) {
       "This link signs in with your permissions. It works once, within 10 "
       "minutes.\n");
   const Json response = Json::Parse(outcome.body).value_or(Json());
-  return "?ott=" + response["OneTimeToken"]["OneTimeSecretID"].Text();
+  return "ott=" + response["OneTimeToken"]["OneTimeSecretID"].Text();
 }
 
 int PrintUiLink(jobs::cli::JobClient& client, const UiOptions& options) {
-  const auto address = UiAddress(client);
-  if (!address) return 1;
-  std::string link = absl::StrCat("https://", *address, "/ui/");
+  std::string page;
   if (!options.job.empty()) {
     const auto job = client.FindJob(options.job);
     if (!job) return 1;
     const std::string path = jobs::cli::PathOf("jobs", (*job)["ID"].Text());
-    absl::StrAppend(&link, absl::StripPrefix(path, "/v1/"), "@",
-                    (*job)["Namespace"].Text());
+    page = absl::StrCat(absl::StripPrefix(path, "/v1/"), "@",
+                        (*job)["Namespace"].Text());
   }
   CliSession& session = client.session();
-  if (!options.no_sign_in) link += UiSignInQuery(session);
+  std::vector<std::string> query;
+  if (const std::string& region = session.client().region(); !region.empty())
+    query.push_back("region=" + net::PercentEncode(region));
+  // The browser signs in at this server, which forwards its requests.
+  session.SetRegion("");
+  const auto address = UiAddress(client);
+  if (!address) return 1;
+  if (!options.no_sign_in) query.push_back(UiSignInQuery(session));
+  std::erase(query, "");
+  const std::string link =
+      absl::StrCat("https://", *address, "/ui/", page, query.empty() ? "" : "?",
+                   absl::StrJoin(query, "&"));
   session.Tell(
       "If the browser does not trust the server, import the CA that `jaco "
       "cluster browser-ca` prints.\n");

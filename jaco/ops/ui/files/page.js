@@ -40,6 +40,12 @@ function showSignIn(why) {
   input.focus();
 }
 
+/** @param {unknown} error */
+function refused(error) {
+  forgetSession();
+  showSignIn(messageOf(error));
+}
+
 async function leave() {
   session.abort();
   closePage();
@@ -87,10 +93,6 @@ function enter() {
   byId('frame').hidden = false;
   window.addEventListener('popstate', open, {signal});
   window.addEventListener('keydown', onShortcut, {signal});
-  const refused = (/** @type {unknown} */ error) => {
-    forgetSession();
-    showSignIn(messageOf(error));
-  };
   window.addEventListener(
       'tokenrefused',
       (event) => event instanceof ErrorEvent && refused(event.error), {signal});

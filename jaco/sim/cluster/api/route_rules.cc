@@ -44,6 +44,7 @@ constexpr RouteRule kRouteRules[] = {
     {"PUT /v1/acl/token/onetime", "token", 400, kReadOnly, "namespace=x.y"},
     {"PUT /v1/acl/token/onetime/exchange", "anybody", 400},
     {"DELETE /v1/acl/session", "token", 200, kReadOnly},
+    {"POST /v1/federation/session/{}", "token", 200, kJaco | kReadOnly},
     {"GET /v1/acl/permissions", "token", 200, kLocalRead},
     // The cluster.
     {"GET /v1/health", "anybody", 200, kJaco | kLocalRead},
