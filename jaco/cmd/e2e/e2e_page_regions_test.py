@@ -6,9 +6,6 @@
 Screenshots are written to $TEST_UNDECLARED_OUTPUTS_DIR.
 """
 
-import json
-import uuid
-
 from e2e_page_tools import ToolsTest, log_line
 from harness.main import main
 from harness.regions import RegionsTest
@@ -24,12 +21,14 @@ class PageRegionsTest(RegionsTest, ToolsTest):
   def setUp(self):
     super().setUp()
     self.east = self.region('east')
-    self.west = self.region('west', agents=True)
+    self.west = self.region('west', agents=True, authoritative_region='east')
     self.node, self.operator = self.west.node, self.west.token
-    self.everywhere = str(uuid.uuid4())
-    for one in self.east, self.west:
-      one.node.call('POST', '/v1/acl/bootstrap',
-                    json.dumps({'BootstrapSecret': self.everywhere}))
+    self.everywhere = self.east.node.token('everywhere', '--global')
+
+  def join_regions(self):
+    self.federate(self.east, self.west)
+    expect('the copy of the token', lambda: self.node.ask(
+        self.everywhere, 'GET', '/v1/jobs').status, 200)
 
   def tearDown(self):
     self.assert_no_script_errors()
@@ -41,7 +40,7 @@ class PageRegionsTest(RegionsTest, ToolsTest):
                lambda: self.browser.current_url.endswith('region=' + region))
 
   def test_working_in_another_region(self):
-    self.federate(self.east, self.west)
+    self.join_regions()
     page = self.start_printer(3, 'echo here >local/note')
     self.open(self.east.node, self.everywhere, 'jobs')
     self.see('Regions', within='#sidebar')
@@ -56,6 +55,7 @@ class PageRegionsTest(RegionsTest, ToolsTest):
         for entry in self.browser.get_log('performance')))
     self.check_task(page)
     self.check_sign_out()
+    self.check_write_to_authority()
 
   def check_task(self, page):
     self.visit(f'{page}/logs?region=west')
@@ -87,11 +87,24 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     expect('the copy ends',
            lambda: self.node.ask(secret, 'GET', '/v1/jobs').status, 403)
 
+  def check_write_to_authority(self):
+    self.open(self.node, self.everywhere, 'administration/namespaces')
+    self.click('New namespace')
+    self.paste('[name=name]', 'team')
+    self.confirm('Save')
+    self.assertIn('team', self.east.node.command('namespace', 'list'))
+    self.click('Sign out')
+    self.open(self.node, self.west.token, 'administration/namespaces')
+    self.click('New namespace')
+    self.paste('[name=name]', 'mine')
+    self.click('Save', 'dialog')
+    self.see('west-admin, which is local to region west', within='dialog')
+
   def test_local_sessions_and_a_lost_region(self):
     self.open_link(self.east.node.command('ui').strip())
     self.see('Healthy')
     self.assertNotIn('Region', self.text('#sidebar'))
-    self.federate(self.east, self.west)
+    self.join_regions()
     self.open_link(self.east.node.command('ui', '--region=west').strip())
     self.see('Cannot show region west', 'which is local to region east',
              'sign in with a global token', within='#banner')
@@ -107,7 +120,7 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.see('Cannot show region west', 'The data is from', within='#banner')
     self.see('west (unreachable)', within='#region')
     self.picture('region-lost')
-    self.click('Show the regions from east')
+    self.click('List the regions')
     self.see('Region west does not respond', 'unreachable', within='#view')
     self.assertEqual(self.text('#banner'), '')
     self.pictures('regions')

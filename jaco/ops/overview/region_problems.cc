@@ -81,8 +81,8 @@ void AddAuthorityDisagreement(const std::vector<RegionView>& views,
   if (names.size() < 2) return;
   Problem problem = RegionWarning(
       "region_authority",
-      absl::StrCat("the regions have different authoritative regions (",
-                   Disagreement(names, "for"),
+      absl::StrCat("the regions disagree on the authoritative region (",
+                   Disagreement(names, "according to"),
                    "), so no token works in all of them"),
       "set the same authoritative_region in all regions");
   // Regions that are all their own authority may be meant to be independent.

@@ -71,8 +71,9 @@ TEST_F(RegionProblemsTest, IndependentRegionsAreOnlyANote) {
   Add("west", State::kAlive).status.set_authority("west");
   EXPECT_THAT(Findings(), ContainsRegex("^note region_authority"));
   Add("south", State::kAlive);
-  EXPECT_THAT(Findings(), ContainsRegex("^warning region_authority.*east for "
-                                        "east, south; west for west"));
+  EXPECT_THAT(Findings(),
+              ContainsRegex("^warning region_authority.*east according to "
+                            "east, south; west according to west"));
 }
 
 TEST_F(RegionProblemsTest, SaysThatTheRegionMustJoinAgain) {

@@ -82,7 +82,7 @@ function banner({cluster, updated, failure, responded}) {
     return notice(
         'bad', h('b', {}, plain(`Cannot show region ${shownRegion()}: `)),
         withCode(`${failure}. `), updated && `The data is from ${updated}. `,
-        link('regions', `Show the regions from ${home}`, {region: ''}));
+        link('regions', 'List the regions', {region: ''}));
   }
   if (!failure) {
     return cluster && !cluster.leader &&
