@@ -52,10 +52,10 @@ class Cli:
 
   def see(self, at: Region, command: str, pattern: str = '.+', *,
           note: str = '', given: str = '', token: str | None = None) -> None:
-    """Keeps the exit code, and the parts of the output that match."""
+    """Keeps the exit code, and the sorted parts of the output that match."""
     code, output = self.run(at, command, given, token)
     output = re.sub(' +', ' ', _ID.sub('ID', output))
-    parts = re.findall(pattern, output, re.M)
+    parts = sorted(re.findall(pattern, output, re.M))
     name = f'{at.name}$ nomad {_ID.sub("ID", command)}'
     self.keep(name + (note and f'  # {note}'),
               f'exit {code}, {parts}' if parts else f'{UNMATCHED} {output!r}')
@@ -203,7 +203,7 @@ def namespaces_and_pools(cli: Cli) -> None:
     cli.see(at, 'namespace list', '^team.*')
     cli.see(at, 'node pool list', r'^\w+')
   cli.must(west, 'job run -detach -namespace team -', job('member'))
-  cli.see(east, 'namespace delete team', r'non-terminal jobs in .*\]',
+  cli.see(east, 'namespace delete team', 'has non-terminal jobs|west',
           note='west has a job')
   cli.must(west, 'job stop -purge -namespace team member')
   cli.see(west, 'node pool delete fast')

@@ -8,7 +8,7 @@ from typing import Callable, NamedTuple
 
 from cli_checks.session import job
 from dev_regions import JacoRegion
-from harness.wait import wait
+from harness.wait import check, wait
 from region_commands import Cli
 
 _POLICY = '/v1/acl/policy/precious'
@@ -37,19 +37,24 @@ def _local_manager(cli: Cli, token: str | None = None) -> str:
 
 
 def _fate_of_policy(cli: Cli, manager: str) -> str:
-  west = cli.regions.west
+  """Has west follow east, which lacks the policy."""
+  east, west, _ = cli.regions
+  error = west.follow(east)
+  check(not error, error)
+  if isinstance(west, JacoRegion):
+    west.api(manager).wait_for('/v1/federation/sync',
+                               lambda sync: sync['state'] == 'held')
   west.api(manager).wait_for('/v1/acl/policies', lambda _: True)
   lost = _happens(lambda: not cli.has(west, _POLICY, manager))
   return 'west loses its policy' if lost else 'west keeps its policy'
 
 
 def join_with_own_policy(cli: Cli) -> str:
-  east, west, _ = cli.regions
+  west = cli.regions.west
   west.start(authority='west')
   manager = _local_manager(cli, west.bootstrap())
   _add_policy(cli, 'west', manager)
   west.kill()
-  west.follow(east)
   return _fate_of_policy(cli, manager)
 
 
@@ -68,7 +73,6 @@ def rebuilt_authority(cli: Cli) -> str:
     west.start()
     west.host.call('POST', '/v1/federation/leave', '{}')
     west.kill()
-  west.follow(east)
   return _fate_of_policy(cli, manager)
 
 
@@ -97,7 +101,8 @@ def namespace_of_lost_region(cli: Cli) -> str:
   cli.await_copy('/v1/namespace/team')
   cli.must(west, 'job run -detach -namespace team -', job('member'))
   _lose_west(cli)
-  cli.run(east, 'namespace delete team')
+  code, output = cli.run(east, 'namespace delete team')
+  check(code == 0 or 'west' in output, 'another refusal: ' + output)
   kept = cli.has(east, '/v1/namespace/team')
   return 'the namespace stays' if kept else 'the namespace is deleted'
 
