@@ -203,7 +203,8 @@ def namespaces_and_pools(cli: Cli) -> None:
     cli.see(at, 'namespace list', '^team.*')
     cli.see(at, 'node pool list', r'^\w+')
   cli.must(west, 'job run -detach -namespace team -', job('member'))
-  cli.see(east, 'namespace delete team', 'has non-terminal jobs|west',
+  cli.see(east, 'namespace delete team',
+          r'(?s)\A(?=.*(has non-terminal jobs))(?=.*(west))',
           note='west has a job')
   cli.must(west, 'job stop -purge -namespace team member')
   cli.see(west, 'node pool delete fast')
