@@ -323,8 +323,10 @@ TEST_F(CliTest, Usage) {
               HasSubstr("`jaco cluster` has no command \"statsu\""));
   EXPECT_THAT(err_.str(), HasSubstr("Did you mean `status`?"));
   EXPECT_EQ(Run({"join"}), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("Did you mean `jaco server join` or `jaco "
-                                    "node join` or `jaco bootstrap join`?"));
+  EXPECT_THAT(
+      err_.str(),
+      HasSubstr("Did you mean `jaco server join` or `jaco "
+                "node join` or `jaco region join` or `jaco bootstrap join`?"));
   EXPECT_EQ(Run({"token", "frobnicate"}), 1);
   EXPECT_THAT(err_.str(),
               HasSubstr("`jaco token` has no command "
