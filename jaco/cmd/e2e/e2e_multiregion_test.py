@@ -25,7 +25,8 @@ SCRIPT = ('echo "$VERSION $NOMAD_REGION $WHERE $NOMAD_META_site"; '
 def spread(version, regions=('west', 'east'), strategy='max_parallel = 1',
            update='', broken='', more=''):
   blocks = ''.join(
-      f'region "{name}" {{\ncount = {count}\nmeta {{ site = "{name[0]}" }}\n}}\n'
+      f'region "{name}" {{\ncount = {count}\n'
+      f'meta {{ site = "{name[0]}" }}\n}}\n'
       for count, name in enumerate(regions, 1))
   if 'type' not in more:
     update = f'update {{\n{QUICK}progress_deadline = "0"\n{update}\n}}\n'
