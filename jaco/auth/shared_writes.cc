@@ -44,13 +44,8 @@ bool ForwardTokenWrite(RouteCall& call, const std::string& name,
   const server::SharedWrites* const writes = SharedWritesOf(call);
   if (writes == nullptr) return false;
   const fsm::Token* const token = writes->FindToken(name);
-  if (token == nullptr) {
-    // The token may not have been copied yet. Only a caller with a copied token
-    // has permissions in the region that knows.
-    const fsm::Token* const own = writes->FindToken(call.caller.identity);
-    return own != nullptr && writes->IsCopy(*own) && ForwardSharedWrite(call);
-  }
-  if (!token->label().global()) return false;
+  // An unknown name may be that of a local token in the authoritative region.
+  if (token == nullptr || !token->label().global()) return false;
   if (write == TokenWrite::kChange && writes->IsCopy(*token))
     return ForwardSharedWrite(call);
   DelayUntilCopied(call, write == TokenWrite::kRevoke ? token->hash() : "");

@@ -60,8 +60,8 @@ bool ForwardSharedWrite(RouteCall& call);
 
 enum class TokenWrite { kChange, kRevoke };
 // Like ForwardSharedWrite, for a write to the token with this identity or
-// accessor ID. Local tokens are written here. A copied token is revoked here
-// too, which works while the authoritative region is down.
+// accessor ID. Local and unknown tokens are handled here. A copied token is
+// revoked here too, which works while the authoritative region is down.
 bool ForwardTokenWrite(RouteCall& call, const std::string& name,
                        TokenWrite write);
 

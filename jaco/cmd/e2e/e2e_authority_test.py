@@ -128,6 +128,22 @@ class CopyTest(AuthorityCase):
     self.assertIn('policy/dev', self.jaco_in(
         west, 'audit', '--type', 'region_change'))
 
+  def test_a_follower_leaves_the_local_tokens_of_the_authority_alone(self):
+    east, west = self.begin_regions(self.follower('west'))
+    token = self.global_token(east, 'ci', Global=False)
+    by_accessor = '/v1/acl/token/' + token['AccessorID']
+    for method, path, body in (
+        ('POST', '/v1/token/east-admin/rotate', {}),
+        ('DELETE', '/v1/token/east-admin', None),
+        ('PUT', by_accessor, {**token, 'Name': 'other'}),
+        ('DELETE', by_accessor, None)):
+      for region in east, west:
+        answer = region.node.ask(self.root, method, path + '?region=west', body)
+        self.assertIn(answer.status, (400, 404), (method, path, answer.body))
+    self.assertTrue(accepts(east, east.token))
+    self.assertEqual(
+        east.node.ask(self.root, 'GET', by_accessor).body['Name'], 'ci')
+
   def test_following_asks_before_it_deletes(self):
     east, south = self.region('east'), self.region('south')
     for region, rules in (east, READ), (south, WRITE):
