@@ -131,6 +131,8 @@ void IncomingLink::OnRequest(uint64_t id, LinkRequest& sent) {
                                 "too many requests to the other region are in "
                                 "progress"));
   }
+  if (IsBacklogged())
+    return Refuse(id, MakeError(ErrorCode::kRateLimited, kLinkIsBacklogged));
   const RequestPtr request = requests_[id] = std::make_shared<Request>();
   if (!sent.call().empty()) {
     return host().ServeCall(peer_key(), sent.call(), sent.body(),

@@ -58,9 +58,15 @@ bool Link::IsToMember() const {
          !host_->MemberName(peer_key_).empty();
 }
 
+bool Link::IsBacklogged() const {
+  return backlog_ticks_ > kLinkBacklogTicksMax &&
+         unsent_bytes() > kLinkBacklogBytes;
+}
+
 void Link::Tick() {
   if (closed_) return;
   ++age_ticks_;
+  backlog_ticks_ = unsent_bytes() > kLinkBacklogBytes ? backlog_ticks_ + 1 : 0;
   if (!established_ && age_ticks_ > kSilentTicksMax)
     return Close(LinkFailure("it does not respond"));
   if (!established_) return;

@@ -31,6 +31,12 @@ inline constexpr size_t kGuestFrameBytesMax = size_t{512} << 10;
 // How much of one stream may be sent before the other side has consumed it.
 inline constexpr size_t kStreamWindowBytes = size_t{512} << 10;
 
+// See Link::IsBacklogged.
+inline constexpr size_t kLinkBacklogBytes = size_t{16} << 20;
+inline constexpr int kLinkBacklogTicksMax = 20;
+inline constexpr absl::string_view kLinkIsBacklogged =
+    "the network between the regions is too slow for their traffic";
+
 // Returns how much of the window a `data` frame takes.
 inline size_t WindowBytesOf(absl::string_view data) { return data.size() + 64; }
 
@@ -58,6 +64,10 @@ class Link : public std::enable_shared_from_this<Link> {
   bool established() const { return established_; }
   // Returns true if the other side is a member of the federation now.
   bool IsToMember() const;
+  // Returns true if a lot has been waiting to be written for a long time. Such
+  // a link takes no new requests: clients that give up and try again would
+  // make its queue grow without a limit.
+  bool IsBacklogged() const;
 
  protected:
   // `host` must live until the link is closed.
@@ -108,6 +118,7 @@ class Link : public std::enable_shared_from_this<Link> {
   size_t sent_ = 0;  // Bytes of `sending_`.
   int age_ticks_ = 0;
   int silent_ticks_ = 0;
+  int backlog_ticks_ = 0;
   bool established_ = false;
   bool was_to_member_ = false;
   bool closed_ = false;

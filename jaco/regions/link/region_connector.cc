@@ -26,7 +26,13 @@ void RegionConnector::Send(const server::RegionAddress& to,
                            (link_->is_leaderless() && to.servers.size() > 1))) {
     link_->Retire();
   }
-  if (link_ != nullptr && link_->is_usable()) return link_->Start(call);
+  if (link_ != nullptr && link_->is_usable()) {
+    if (!link_->IsBacklogged()) return link_->Start(call);
+    const absl::Status status = net::NoPathToRegion(to.name, kLinkIsBacklogged);
+    return context_.reactor->Post([weak = std::weak_ptr(call), status] {
+      if (const auto refused = weak.lock()) refused->Fail(status);
+    });
+  }
   to_ = to;
   waiting_.push_back(call);
   if (!is_dialing_) StartDialing();

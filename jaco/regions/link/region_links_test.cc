@@ -168,6 +168,26 @@ TEST_F(RegionLinksTest, ASlowClientPausesItsStreamAndNoOtherRequest) {
   EXPECT_EQ(pieces.use_count(), 1);
 }
 
+TEST_F(RegionLinksTest, ResponsesDoNotPileUpOnASlowNetwork) {
+  west_.is_slow = true;
+  west_.handler = [](const auto&, net::HttpReply reply) {
+    reply({.body = std::string(kLinkBacklogBytes + 1, 'x')});
+  };
+  Send("west", Seconds(15));
+  Send("west");
+  EXPECT_EQ(world_.connections, 1U);
+  EXPECT_EQ(west_.served.size(), 1U);
+}
+
+TEST_F(RegionLinksTest, RequestsDoNotPileUpOnASlowNetwork) {
+  west_.is_slow = true;
+  east_.links.Call(world_.addresses["west"], "echo",
+                   std::string(kLinkBacklogBytes + 1, 'x'), Seconds(1),
+                   [](const auto&) {});
+  EXPECT_EQ(Send("west", Seconds(15)).text(), "no result");
+  EXPECT_THAT(Send("west").text(), HasSubstr("too slow"));
+}
+
 TEST_F(RegionLinksTest, ALostLinkBreaksItsStreams) {
   west_.handler = [&](const auto&, net::HttpReply reply) {
     reply({.stream = std::make_unique<EndlessBody>(std::make_shared<int>())});

@@ -34,10 +34,13 @@ struct MemoryStream final : env::ClientStream {
     Arrive(self, Duration(), "", /*ends=*/false);
   }
   void Write(absl::Span<const absl::string_view> pieces, Done done) override {
-    std::string bytes = absl::StrJoin(pieces, "");
-    reactor->Post([done = std::move(done), size = bytes.size()]() mutable {
-      done(size);
-    });
+    const bool is_slow = server->is_slow;
+    std::string bytes = is_slow ? std::string(pieces.front().substr(0, 1024))
+                                : absl::StrJoin(pieces, "");
+    reactor->After(is_slow ? Milliseconds(100) : Duration(),
+                   [done = std::move(done), size = bytes.size()]() mutable {
+                     done(size);
+                   });
     if (bytes == net::kRegionLinkRequest || server->is_cut_off) return;
     Arrive(peer, LinkWorld::kDelay, std::move(bytes), /*ends=*/false);
   }

@@ -68,6 +68,7 @@ struct FakeRegionServer final : LinkHost, LinkDialer {
   std::set<std::string> distrusted;  // Names of regions.
   bool knows_leader = true;
   bool is_cut_off = false;    // Its packets are lost.
+  bool is_slow = false;       // Its connections carry 10 KiB a second.
   bool behind_proxy = false;  // It sees another channel binding.
   std::vector<net::ForwardedRequest> served;
   // By default, responds with the region's name.
