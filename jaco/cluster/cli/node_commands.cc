@@ -54,8 +54,9 @@ int IssueJoinToken(CliSession& session, const JoinOptions& options) {
   const auto response = net::DecodeIssueJoinTokenResponse(outcome.body);
   if (!response.ok()) return session.Fail(response.status());
   // Where the operator reaches it, others do, too, unless that is from this
-  // host only: then the server has to say.
+  // host only, or the token is from another region: then the server has to say.
   std::string peer = session.client().remote_address();
+  if (!session.client().region().empty()) peer.clear();
   const bool server_knows = IsOfThisHost(peer) && !IsOfThisHost(response->peer);
   if (peer.empty() || server_knows) peer = response->peer;
   if (session.output() != "table") return session.PrintBody(outcome.body);

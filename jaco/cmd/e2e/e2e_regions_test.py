@@ -85,6 +85,16 @@ class ForwardingTest(RegionsTest):
         ask(west.token, 'GET', '/v1/var/a?region=west').body['Items'],
         {'value': 'new'})
 
+  def test_a_join_token_names_a_server_of_its_own_region(self):
+    east, west = self.region('east'), self.region('west')
+    self.federate(east, west)
+    printed = subprocess.check_output(
+        [JACO, 'node', 'issue-join-token', '--server', east.node.api,
+         '--ca-cert', os.path.join(east.node.data, 'node', 'ca.crt'),
+         '--region=west'],
+        env=dict(os.environ, JACO_TOKEN=west.token), text=True, timeout=60)
+    self.assertIn(f'--peer={west.node.api} ', printed)
+
   def test_guesses_through_another_region_are_throttled(self):
     east, west = self.region('east'), self.region('west')
     self.federate(east, west)
