@@ -14,6 +14,7 @@ import time
 
 import websocket  # type: ignore
 
+from harness import cases
 from harness.cases import JACO
 from harness.jobs import job, task
 from harness.main import main
@@ -94,6 +95,29 @@ class ForwardingTest(RegionsTest):
          '--region=west'],
         env=dict(os.environ, JACO_TOKEN=west.token), text=True, timeout=60)
     self.assertIn(f'--peer={west.node.api} ', printed)
+
+  def test_a_write_goes_to_the_region_in_its_body(self):
+    east = self.region('east')
+    west = self.region('west', authoritative_region='east')
+    self.federate(east, west)
+    root = east.node.token('root', '--global', '--allow-privileged')
+    wait('the token', lambda: west.node.ask(root, 'GET', '/v1/jobs')[0] == 200)
+    for region in east, west:
+      for script in 'sleep 1', 'sleep 2':
+        region.node.ask(root, 'PUT', '/v1/jobs', cases.job('web', script))
+
+    def revert(query='', **fields):
+      return east.node.ask(root, 'POST', '/v1/job/web/revert' + query,
+                           {'JobID': 'web', 'JobVersion': 0, **fields})
+
+    def versions():
+      return [region.node.call('GET', '/v1/job/web')[1]['Version']
+              for region in (east, west)]
+    self.assertEqual(revert(region='staging')[:2], NO_PATH)
+    self.assertEqual(revert(Region='west').status, 200)
+    self.assertEqual(versions(), [1, 2])
+    self.assertEqual(revert('?region=east', Region='west').status, 200)
+    self.assertEqual(versions(), [2, 2])
 
   def test_guesses_through_another_region_are_throttled(self):
     east, west = self.region('east'), self.region('west')

@@ -124,6 +124,8 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& bearer,
     return Dispatch(context_, *match.family, open, request, caller,
                     std::move(answer));
   }
+  const std::string named = OtherRegionInBody(gate_, *match.route, request);
+  if (!named.empty()) return ForwardTo(named, std::move(answer));
   Dispatch(context_, *match.family, *match.route, request, caller,
            std::move(answer));
 }

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/base/error.h"
+#include "jaco/net/api/json_fields.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/nomad_members.h"
 #include "jaco/net/api/query.h"
@@ -19,6 +20,18 @@ bool SubmitsJob(const Route* route) {
          (route->path == "/v1/jobs" || route->path == "/v1/validate/job" ||
           route->access == Access::kPlanJobs ||
           (route->path == "/v1/job/{id...}" && route->method != "DELETE"));
+}
+
+// Returns true if `route` changes an existing job, deployment, allocation or
+// node. The handlers that take a whole job find its region themselves.
+bool TakesRegionFromBody(const Route& route) {
+  if (route.method != "PUT" && route.method != "POST") return false;
+  if (route.access == Access::kPlanJobs) return false;
+  return absl::StartsWith(route.path, "/v1/job/{id...}/") ||
+         absl::StartsWith(route.path, "/v1/deployment/") ||
+         absl::StartsWith(route.path, "/v1/allocation/") ||
+         absl::StartsWith(route.path, "/v1/client/allocation/") ||
+         absl::StartsWith(route.path, "/v1/node/{id}/");
 }
 
 }  // namespace
@@ -36,6 +49,23 @@ std::string RegionOfRequest(const server::RequestGate& gate, const Route* route,
   if (!is_local) return asked;
   if (route == nullptr || !route->traits.authoritative) return "";
   return std::string(gate.remote_authority());
+}
+
+std::string OtherRegionInBody(const server::RequestGate& gate,
+                              const Route& route, const HttpRequest& request) {
+  if (gate.region().empty() || !TakesRegionFromBody(route)) return "";
+  const auto query = Query::Of(request.target);
+  if (!query.ok() || !query->First("region").value_or("").empty()) return "";
+  const auto object = ParseObject(request.body);
+  if (!object.ok()) return "";  // The handler refuses it.
+  for (const auto& member : *object) {
+    if (!absl::EqualsIgnoreCase(View(member.key()), "Region") ||
+        !member.value().is_string())
+      continue;
+    const absl::string_view name = View(member.value().get_string());
+    if (!IsRegionOfLocalJob(gate, name)) return std::string(name);
+  }
+  return "";
 }
 
 bool IsRegionOfLocalJob(const server::RequestGate& gate,

@@ -18,6 +18,11 @@ namespace jaco::net {
 std::string RegionOfRequest(const server::RequestGate& gate, const Route* route,
                             absl::string_view target);
 
+// Returns the other region that the body's `Region` names, or an empty string.
+// As in Nomad, `?region=` takes precedence.
+std::string OtherRegionInBody(const server::RequestGate& gate,
+                              const Route& route, const HttpRequest& request);
+
 // Returns true if a job that is submitted for the region `name` belongs to this
 // cluster. Nomad's clients send "global" for a job that names no region.
 bool IsRegionOfLocalJob(const server::RequestGate& gate,
