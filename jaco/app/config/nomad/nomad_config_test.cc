@@ -175,6 +175,10 @@ TEST_F(NomadConfigTest, AClientTakesItsCredentialsFromJacodYaml) {
               HasSubstr("a.hcl:1: client.enabled: the client names no server"));
   files["/d/jacod.yaml"] += "agent_servers: [c:4647]\n";
   EXPECT_THAT(Valid(client).agent.servers, ElementsAre("c:4647"));
+  std::string text;
+  flags.explanation = &text;
+  Valid("region = \"west\"\n" + client);
+  EXPECT_THAT(text, HasSubstr("a.hcl:1: region: no effect"));
 }
 
 TEST_F(NomadConfigTest, AppliesTheOptionsOfAClient) {
