@@ -118,6 +118,23 @@ class FederatedTest(RegionsTest):
     self.assertEqual(self.jobs(self.east), ['by-query', 'global'])
     self.assertEqual(self.read(self.east, '/v1/job/global')['Region'], 'east')
 
+  def test_a_region_can_be_named_global(self):
+    def submit(name, region='region = "global"', code=0):
+      return self.submit(job(name, task(':'), region), '--detach', code=code)
+    submit('before')
+    third = self.region('global', authoritative_region='east')
+    self.join(third, self.east)
+    wait('the region', lambda: self.east.statuses().get('global') == 'alive')
+    wait('the copy of the token', lambda: third.node.ask(
+        self.token, 'GET', '/v1/acl/token/self').status == 200)
+    submit('named')
+    submit('unnamed', region='')
+    self.assertEqual(self.jobs(third), ['named'])
+    third.node.kill()
+    wait('the outage', lambda: self.east.statuses()['global'] != 'alive')
+    self.assertIn('No path to region', submit('during', code=1))
+    self.assertEqual(self.jobs(self.east), ['before', 'unnamed'])
+
   def test_regions_deploy_in_turn(self):
     self.assertIn('Region east:', self.cli('job', 'plan', '-',
                                            given=spread(1), code=1))

@@ -44,9 +44,16 @@ struct StopOptions {
   bool detach = false;
 };
 
+// In a job's JSON, "global" also stands for no region, so the request says it.
+// This keeps the job out of other regions while a region "global" is down.
+absl::string_view GlobalRegionMember(const LoadedJob& job) {
+  return job.region == "global" ? R"(,"Region":"global")" : "";
+}
+
 std::optional<cmd::Json> AskForPlan(JobClient& client, const LoadedJob& job) {
   return client.Put(PathOf("job", job.id, "/plan"),
-                    absl::StrCat(R"({"Diff":true,"Job":)", job.job, "}"));
+                    absl::StrCat(R"({"Diff":true,"Job":)", job.job,
+                                 GlobalRegionMember(job), "}"));
 }
 
 cmd::CliSession::Outcome SendJob(JobClient& client, const LoadedJob& job,
@@ -55,7 +62,8 @@ cmd::CliSession::Outcome SendJob(JobClient& client, const LoadedJob& job,
       {"PUT", "/v1/jobs",
        absl::StrCat(R"({"Job":)", job.job, R"(,"Submission":)", job.submission,
                     R"(,"EnforceIndex":)", index ? "true" : "false",
-                    R"(,"JobModifyIndex":)", index.value_or(0), "}")});
+                    R"(,"JobModifyIndex":)", index.value_or(0),
+                    GlobalRegionMember(job), "}")});
 }
 
 std::optional<cmd::Json> Register(JobClient& client, const LoadedJob& job,

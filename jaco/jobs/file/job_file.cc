@@ -120,6 +120,7 @@ absl::StatusOr<ReadJob> JobOfTree(Source& source, const Value& tree, Form form,
                                       : "yaml";
   const file::Setting job = file::CheckJob(source, tree, form, read.warnings);
   read.names_namespace = !job.Text("namespace").empty();
+  read.names_global_region = job.Text("region") == "global";
   if (source.ok())
     read.job = file::AssembleJob(source, job, form, region, read.warnings);
   if (!source.ok()) return source.status();

@@ -29,6 +29,8 @@ struct ReadJob {
   std::string format;  // hcl2, json or yaml.
   // If false, the job has no `namespace` key, so the client may choose one.
   bool names_namespace = false;
+  // The job has `region = "global"`, which `job` stores as no region.
+  bool names_global_region = false;
 };
 
 // Values for HCL variables. Later members take precedence.

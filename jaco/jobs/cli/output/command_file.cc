@@ -119,6 +119,7 @@ absl::StatusOr<LoadedJob> ReadAndCheck(JobClient& client,
   LoadedJob loaded{id, boost::json::serialize(JobToJson(read->job)),
                    SubmissionOf(*bytes, read->format, *variables),
                    read->job.region()};
+  if (read->names_global_region) loaded.region = "global";
   if (!IsForAllRegions(read->job)) return loaded;
   for (const auto& region : read->job.multiregion().regions())
     loaded.regions.push_back(region.name());

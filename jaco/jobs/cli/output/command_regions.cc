@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
@@ -59,6 +60,9 @@ void UseRegionOfFile(JobClient& client, const LoadedJob& job) {
   const auto outcome = client.session().Call({"GET", "/v1/regions"});
   if (outcome.unreachable || outcome.body == R"(["global"])" ||
       HasCode(outcome, ErrorCode::kNotFound))
+    return;
+  // Without a region of that name, "global" is only the default.
+  if (job.region == "global" && !absl::StrContains(outcome.body, R"("global")"))
     return;
   client.session().SetRegion(job.region);
 }
