@@ -190,6 +190,8 @@ class FileParser {
     if (setting == nullptr) return UnknownKey(entry.key);
     absl::Status status;
     if (setting->list && entry.items) {
+      // Even an empty list overrides Nomad's keys.
+      config->given.insert(entry.key);
       for (const std::string& item : *entry.items) {
         if (status.ok()) status = SetValue(*setting, item, config);
       }
@@ -316,7 +318,11 @@ absl::Status CheckDev(const Config& config) {
        {"data_dir", "seal_key_file", "bootstrap_expect", "retry_join",
         "bootstrap_key", "bootstrap_key_file", "remote_bootstrap",
         "leave_on_terminate", "agent_dir", "agent_servers"}) {
-    if (!config.given.contains(key)) continue;
+    const absl::string_view name = key;
+    const bool is_empty_list =
+        (name == "retry_join" && config.retry_join.empty()) ||
+        (name == "agent_servers" && config.agent.servers.empty());
+    if (!config.given.contains(key) || is_empty_list) continue;
     return InvalidValue(
         absl::StrCat(key,
                      " is set, but --dev would ignore it, because --dev runs a "

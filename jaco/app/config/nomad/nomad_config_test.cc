@@ -341,6 +341,20 @@ TEST_F(NomadConfigTest, LaterFlagsWinAndYamlWinsOverAll) {
   EXPECT_THAT(Error(""), HasSubstr("reads one YAML file"));
 }
 
+TEST_F(NomadConfigTest, AnEmptyListInYamlAlsoWins) {
+  const std::string server =
+      absl::StrCat(kLoneServer, R"(server { retry_join = ["a"], encrypt = ")",
+                   kGossipKey, "\" }");
+  EXPECT_FALSE(Urls(server).empty());
+  EXPECT_THAT(Valid(server).retry_join, ElementsAre("a:4648"));
+  files["/d/jacod.yaml"] = "api_listeners: []\nretry_join: []\n";
+  EXPECT_TRUE(Urls(server).empty());
+  EXPECT_TRUE(Valid(server).retry_join.empty());
+  EXPECT_TRUE(
+      CheckDev(ParseConfig("retry_join: []\nagent_servers: []\n", "f").value())
+          .ok());
+}
+
 TEST_F(NomadConfigTest, TheContentsOfASingleFileDecideItsFormat) {
   flags.config = "/d/a.hcl";
   EXPECT_EQ(Valid("data_dir: /a").data_dir, "/a");
