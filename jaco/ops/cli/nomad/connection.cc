@@ -235,6 +235,7 @@ absl::StatusOr<Connection> PrepareConnection(ConnectionOptions options,
   return Connection{
       .name = absl::StrCat(options.address, region.empty() ? "" : ", region ",
                            region),
+      .region = region,
       .get = [context, conversation,
               region](std::string target) -> absl::StatusOr<Reply> {
         if (!region.empty()) {

@@ -34,7 +34,8 @@ absl::StatusOr<net::HttpRemote> ParseAddress(absl::string_view url);
 Reply ReplyOf(int status, absl::string_view body);
 
 struct Connection {
-  std::string name;  // For messages.
+  std::string name;    // For messages.
+  std::string region;  // Empty means that of the server.
   GetFromNomad get;
 };
 

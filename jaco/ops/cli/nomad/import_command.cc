@@ -94,10 +94,13 @@ class Import {
         }) {}
 
   int Run() {
-    const auto choices = ChoicesOf(flags_);
+    auto choices = ChoicesOf(flags_);
     if (!choices.ok()) return Fail(choices.status());
     const auto nomad = PrepareConnection(flags_.nomad, session_.world());
     if (!nomad.ok()) return Fail(nomad.status());
+    choices->nomad_region = nomad->region;
+    choices->across_regions =
+        !flags_.nomad.region.empty() && !session_.client().region().empty();
     session_.Tell(Line("Comparing Nomad at ", nomad->name, " with jaco at ",
                        session_.client().name()));
     auto plan = MakePlan(nomad->get, cluster_, *choices);

@@ -55,6 +55,8 @@ struct Choices {
   std::set<std::string> namespaces = {};  // Empty means all.
   bool overwrite = false;
   bool start = false;
+  std::string nomad_region = {};  // Empty means that of the server.
+  bool across_regions = false;    // The operator has named both regions.
 };
 
 // One object of Nomad, and what the import does with it.
@@ -87,9 +89,9 @@ struct Plan {
 };
 
 // Compares the two clusters, and changes neither. Fails if a server cannot be
-// used at all, if the token for this cluster is not an operator's, or if the
-// source is this cluster. A problem with one object or list becomes part of the
-// plan instead.
+// used at all, if the token for this cluster is not an operator's, if the
+// source is this cluster, or if the regions seem to be mixed up. A problem with
+// one object or list becomes part of the plan instead.
 absl::StatusOr<Plan> MakePlan(const GetFromNomad& nomad,
                               const CallCluster& cluster,
                               const Choices& choices);

@@ -127,6 +127,29 @@ TEST_F(NomadImportTest, RefusesClustersThatItCannotUse) {
   EXPECT_THAT(TryPlan().status().message(), HasSubstr("operator token"));
 }
 
+TEST_F(NomadImportTest, RefusesToMixUpRegions) {
+  nomad_["/v1/agent/self"] = R"({"config":{"Region":"east"}})";
+  nomad_["/v1/regions"] = R"(["east"])";
+  cluster_["/v1/federation"] = R"({"region":"west","regions":[]})";
+  EXPECT_EQ(Planned(), "");  // The only region gets a new name.
+  EXPECT_THAT(plan_.notes, IsEmpty());
+
+  cluster_["/v1/federation"] =
+      R"({"region":"west","regions":[{"name":"east"}]})";
+  EXPECT_THAT(TryPlan().status().message(), HasSubstr("into jaco's region"));
+  cluster_["/v1/federation"] = R"({"region":"west","regions":[]})";
+  nomad_["/v1/regions"] = R"(["east","west"])";
+  EXPECT_THAT(TryPlan().status().message(), HasSubstr("into jaco's region"));
+
+  choices_.nomad_region = "west";
+  EXPECT_EQ(Planned(), "");
+  EXPECT_THAT(plan_.notes, ElementsAre(HasSubstr("separately: east.")));
+  choices_.nomad_region = "east";
+  EXPECT_FALSE(TryPlan().ok());
+  choices_.across_regions = true;
+  EXPECT_TRUE(TryPlan().ok());
+}
+
 TEST_F(NomadImportTest, WhatMayBeHiddenIsNotTakenForEmpty) {
   nomad_["/v1/acl/token/self"] = R"({"Type":"client"})";
   nomad_["/v1/acl/roles"] = "403 Permission denied";

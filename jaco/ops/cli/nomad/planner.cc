@@ -50,6 +50,7 @@ Json Planner::Known::Find(const std::string& name) const {
 absl::StatusOr<Plan> Planner::Run() {
   CheckClusters();
   CheckNomadToken();
+  CheckRegions();
   namespaces_ = ListCluster("/v1/namespaces");
   pools_ = ListCluster("/v1/node/pools");
   policies_ = ListCluster("/v1/acl/policies");
@@ -142,6 +143,39 @@ void Planner::CheckNomadToken() {
         "Nomad's token is not a management token, so Nomad may hide "
         "namespaces, node pools, policies, roles, variables and jobs from it");
   }
+}
+
+// An imported job loses its region, so nothing else would notice a mix-up.
+void Planner::CheckRegions() {
+  std::string theirs = choices_.nomad_region;
+  if (theirs.empty()) {
+    theirs = FromNomad("/v1/agent/self").body["config"]["Region"].Text();
+  }
+  if (theirs.empty()) return;
+  const Json federation = FromCluster("/v1/federation").body;
+  const std::string ours = federation["region"].Text();
+  bool has_namesake = false;
+  for (const Json& region : federation["regions"].Items()) {
+    if (region["name"].Text() == theirs) has_namesake = true;
+  }
+  std::vector<std::string> others;
+  for (const Json& region : FromNomad("/v1/regions").body.Items()) {
+    if (region.Text() == ours) has_namesake = true;
+    if (region.Text() != theirs) others.push_back(region.Text());
+  }
+  if (has_namesake && !ours.empty() && ours != theirs &&
+      !choices_.across_regions) {
+    fatal_.Update(
+        MakeError(ErrorCode::kValidationFailed,
+                  absl::StrCat("this would import Nomad's region \"", theirs,
+                               "\" into jaco's region \"", ours,
+                               "\"; pass both --nomad-region and --region, "
+                               "usually with the same name")));
+  }
+  if (others.empty()) return;
+  plan_.notes.push_back(absl::StrCat(
+      "This is only Nomad's region ", theirs,
+      ". Import the others separately: ", absl::StrJoin(others, ", "), "."));
 }
 
 bool Planner::Wants(Kind kind) const {

@@ -57,6 +57,7 @@ class Planner {
 
   void CheckClusters();
   void CheckNomadToken();
+  void CheckRegions();
   bool Wants(Kind kind) const;
   // Returns a list of Nomad, or records a gap. `what` names the objects.
   std::vector<Json> ListNomad(const std::string& target,
