@@ -127,6 +127,10 @@ class AgentFilesTest(unittest.TestCase):
         f'agent_token_file: {self.root}/token\nagent_ca_file: {self.ca}\n'
         f'agent_task_user: {TASK_USER}\n')
     self.boot(4, directory)
+    doctor = subprocess.run([JACO, 'doctor', '--config', directory],
+                            capture_output=True, text=True, timeout=60)
+    self.assertEqual(doctor.returncode, 0, doctor.stdout)
+    self.assertIn('this host runs no server', doctor.stdout)
     wait('two nodes', lambda: [('node-3', 'ready'), ('node-4', 'ready')] ==
          sorted((n['Name'], n['Status']) for n in self.get('/v1/nodes')))
 

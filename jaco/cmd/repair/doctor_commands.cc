@@ -141,6 +141,16 @@ Findings Examine(CliSession& session, const std::optional<std::string>& file) {
   // socket: they may name a different one.
   if (file && is_here && !config && session.client().name() == kDefaultSocket)
     return findings;
+  if (config && config->agent_only &&
+      session.client().name() == kDefaultSocket) {
+    findings.problems.push_back(
+        {Severity::kNote, "not_checked",
+         "this host runs no server, so neither its agent nor the cluster was "
+         "checked",
+         "run `jaco doctor` on a server, and `systemctl status jaco-agent` "
+         "here"});
+    return findings;
+  }
   const absl::Time asked = absl::Now();
   const CliSession::Outcome outcome = AskServer(session, config);
   const std::optional<Json> overview = Json::Parse(outcome.body);
