@@ -75,7 +75,8 @@ void IssueRegionToken(net::RouteCall call) {
   absl::Status status = net::CheckKeys(*object, {"ttl_seconds"});
   status.Update(net::ReadNumber(*object, "ttl_seconds", &seconds));
   if (seconds == 0 || seconds > kSecondsMax)
-    status.Update(net::FieldError("ttl_seconds", "must be 1 second to 7 days"));
+    status.Update(net::FieldError(
+        "ttl_seconds", "a region token must be valid for 1 second to 7 days"));
   auto* const service = call.services().Find<FederationService>();
   if (service == nullptr) status.Update(net::NoService());
   if (!status.ok()) return call.answer.Fail(status);
