@@ -136,8 +136,9 @@ class FederatedTest(RegionsTest):
     self.assertEqual(self.jobs(self.east), ['before', 'unnamed'])
 
   def test_regions_deploy_in_turn(self):
-    self.assertIn('Region east:', self.cli('job', 'plan', '-',
-                                           given=spread(1), code=1))
+    plan = self.cli('job', 'plan', '-', given=spread(1), code=1)
+    self.assertIn('Region east:', plan)
+    self.assertNotIn('--region', plan)
     self.submit(spread(1))
     self.assertEqual((self.live(self.west), self.live(self.east)),
                      ([0], [0, 0]))

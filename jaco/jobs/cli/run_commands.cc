@@ -155,8 +155,12 @@ std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
       FormatDryRunResult(plan) +
       WhyUnplaced(unplaced, cmd::Json::Parse(job.job).value_or(cmd::Json()),
                   *hosts);
+  std::string changes = absl::StrCat(FormatDiff(plan["Diff"]),
+                                     dry_run.empty() ? "" : "\n", dry_run);
+  // A command with this region's name would change the others too.
+  if (!job.regions.empty() && ChangesAnything(plan)) return changes;
   return absl::StrCat(
-      FormatDiff(plan["Diff"]), dry_run.empty() ? "" : "\n", dry_run, "\n",
+      changes, "\n",
       ChangesAnything(plan)
           ? cmd::Line("`jaco job run --check-index ",
                       plan["JobModifyIndex"].Number(),
