@@ -4,7 +4,9 @@
     e2e_authority_test.py JACOD JACO [TEST...]
 """
 
+import json
 import os
+import shutil
 import signal
 
 from harness.jobs import job, task
@@ -245,6 +247,28 @@ class OutageTest(AuthorityCase):
     self.assertEqual(names(west, 'acl/policies'), {'later'})
     self.jaco_in(west, 'region', 'sync', '--accept')
     self.assertEqual(names(west, 'acl/policies'), set())
+
+  def test_an_authority_that_was_recovered_deletes_nothing(self):
+    east, west = self.begin_regions(self.follower('west'))
+    server, image = east.node, os.path.join(east.node.root, 'image')
+    server.stop()
+    shutil.copytree(server.data, image)
+    server.start()
+    expect('a write', lambda: put_policy(east, self.root, 'lost').status, 200)
+    expect('the policy', lambda: names(west, 'acl/policies'), {'lost'})
+    west.node.kill()
+    server.kill()
+    shutil.rmtree(server.data)
+    os.rename(image, server.data)
+    with open(os.path.join(server.data, 'raft', 'peers.json'), 'w') as peers:
+      json.dump([server.settings['cluster_addr']], peers)
+    server.start()
+    server.identities()
+    # The log grows past the index that west has copied.
+    for number in range(20):
+      self.assertEqual(server.issue(f'local-{number}')[0], 200)
+    west.node.start()
+    expect('the held changes', lambda: held(west), {'delete policy lost'})
 
   def test_leaving_suspends_the_copied_tokens(self):
     east, west = self.begin_regions(self.follower('west'))

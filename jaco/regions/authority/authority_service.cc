@@ -9,9 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/state/job_state.h"
+#include "jaco/raft/raft.h"
 #include "jaco/regions/authority/authority_state.h"
 #include "jaco/regions/authority/copy_plan.h"
 #include "jaco/regions/authority/sync_status.h"
+#include "jaco/storage/raft_log.h"
 
 namespace jaco::regions {
 namespace {
@@ -21,6 +23,12 @@ constexpr char kAwaitCall[] = "authority.await";
 constexpr char kUsageCall[] = "authority.usage";
 
 constexpr Duration kUsageTimeout = Seconds(8);
+
+// Each recovery skips kRecoveryTerms terms. A restore from a backup skips a
+// thousand times as many, and does not count, because it changes the key.
+uint64_t RecoveriesBefore(raft::Term term) {
+  return term.value() / storage::kRecoveryTerms % 1'000;
+}
 
 // Collects the results of several calls, and keeps the first error.
 struct CallGroup {
@@ -299,6 +307,7 @@ void AuthorityService::RespondToCopy(const std::string& key,
                reply = std::move(reply)](absl::Status status) mutable {
     status.Update(CheckMayServe(key));
     if (!status.ok()) return reply(status);
+    feed_.set_recoveries(RecoveriesBefore(node_->raft()->term()));
     reply(feed_.Respond(node_->state(), request).SerializeAsString());
   });
 }

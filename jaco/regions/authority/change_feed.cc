@@ -7,14 +7,10 @@
 #include "absl/strings/match.h"
 #include "jaco/regions/authority/authority_state.h"
 #include "jaco/regions/authority/copy_plan.h"
+#include "jaco/regions/authority/mirror.h"
 
 namespace jaco::regions {
 namespace {
-
-uint64_t RestoreIndexOf(const fsm::ClusterState& state) {
-  const auto& identity = state.Get<FederationState>().identity();
-  return identity ? identity->restore_index() : 0;
-}
 
 void AddToResponse(const AuthorityState& own, const std::string& key,
                    CopyResponse& response) {
@@ -63,6 +59,12 @@ bool ChangeFeed::OnRows(const fsm::ClusterState& state, uint64_t index,
     changes_.pop_front();
   }
   return changed_index_ == index;
+}
+
+uint64_t ChangeFeed::RestoreIndexOf(const fsm::ClusterState& state) const {
+  const auto& identity = state.Get<FederationState>().identity();
+  return (recoveries_ << kRecoveriesShift) +
+         (identity ? identity->restore_index() : 0);
 }
 
 bool ChangeFeed::NeedsAll(const fsm::ClusterState& state,

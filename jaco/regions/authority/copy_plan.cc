@@ -27,6 +27,9 @@ History HistoryOf(const Following& following, const Mirror& mirror) {
   if (!following.has_source()) return History::kFirst;
   if (following.source().key() != mirror.source.key())
     return History::kReplaced;
+  if ((following.source().restore_index() >> kRecoveriesShift) !=
+      (mirror.source.restore_index() >> kRecoveriesShift))
+    return History::kRolledBack;
   if (following.source().restore_index() != mirror.source.restore_index())
     return History::kRestored;
   return following.rolled_back() || mirror.index < following.source_index()
@@ -37,7 +40,7 @@ History HistoryOf(const Following& following, const Mirror& mirror) {
 std::string ReasonToHold(History history, const std::string& authority) {
   const char* reason = " would delete or overwrite what this region has";
   if (history == History::kRestored) reason = " was restored from a snapshot";
-  if (history == History::kRolledBack) reason = " has lost recent changes";
+  if (history == History::kRolledBack) reason = " may have lost recent changes";
   if (history == History::kReplaced)
     reason = " is not the cluster from which this region has copied before";
   const bool is_own = history == History::kFirst || history == History::kSame;
@@ -267,7 +270,8 @@ class CopyPlanner {
     const RowIndexes indexes = IndexesOf(row);
     return history_ == History::kRestored &&
            std::min(indexes.create, indexes.modify) >
-               mirror_.source.restore_index();
+               mirror_.source.restore_index() %
+                   (uint64_t{1} << kRecoveriesShift);
   }
 
   // Returns true if changes must wait for the operator.

@@ -187,6 +187,25 @@ TEST_F(CopyPlanTest, AnAuthorityThatLostChangesStaysHeld) {
   EXPECT_EQ(SourceOfDev(), "newer");
 }
 
+TEST_F(CopyPlanTest, ARecoveryIsNoticedAfterTheIndexHasCaughtUp) {
+  Sync();
+  testing::TestRegion recovered("east", 1);
+  recovered.set_recoveries(1);
+  for (int i = 0; i < 20; ++i) Ok(recovered.PutPolicy("dev", "older"));
+  west_.Sync(recovered);
+  EXPECT_THAT(west_.report().reason(), HasSubstr("lost recent changes"));
+  EXPECT_EQ(SourceOfDev(), "east");
+  west_.Accept();
+  west_.Sync(recovered);
+  EXPECT_EQ(SourceOfDev(), "older");
+
+  // A later restore still lets through what is created after it.
+  recovered.Restore(recovered.Save());
+  Ok(recovered.PutPolicy("new", "east"));
+  west_.Sync(recovered);
+  EXPECT_TRUE(west_.Has("policy/new"));
+}
+
 TEST_F(CopyPlanTest, ARestoredFollowerIsRepaired) {
   Sync();
   const std::string snapshot = west_.Save();

@@ -14,6 +14,11 @@
 
 namespace jaco::regions {
 
+// A `restore_index` in a Source, a request or a response names a history of the
+// authority. Its bits from this one up count the recoveries from a lost quorum,
+// which may lose writes. The others are the log index of the last restore.
+inline constexpr int kRecoveriesShift = 52;
+
 struct Mirror {
   // Applies a response of the region `source.key()`. Adds the keys that must be
   // compared again to `changed`, and sets `all_changed` if that is not enough.

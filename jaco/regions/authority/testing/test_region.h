@@ -45,6 +45,7 @@ class TestRegion {
   absl::Status PutPolicy(const std::string& name, const std::string& source);
   std::string Save() const { return state_.TakeSnapshot()(); }
   void Restore(const std::string& snapshot);
+  void set_recoveries(uint64_t count) { feed_.set_recoveries(count); }
 
   // Returns true if a server would accept the secret.
   bool Accepts(uint64_t secret) const;
