@@ -8,9 +8,13 @@ import json
 import os
 import shutil
 import signal
+import tempfile
 
+from harness.commands import run
+from harness.disk import Filler
 from harness.jobs import job, task
 from harness.main import main
+from harness.probe import require_namespaces
 from harness.regions import RegionsTest
 from harness.wait import expect, wait
 
@@ -270,6 +274,28 @@ class OutageTest(AuthorityCase):
     west.node.start()
     expect('the held changes', lambda: held(west), {'delete policy lost'})
 
+  def test_a_follower_with_a_full_disk_is_not_in_sync(self):
+    require_namespaces('mount')
+    disk = self.enterContext(tempfile.TemporaryDirectory())
+    run('mount', '-t', 'tmpfs', '-o', 'size=200m', 'none', disk)
+    self.addCleanup(run, 'umount', '-l', disk)
+    east, west = self.begin_regions(
+        self.follower('west', data_dir=os.path.join(disk, 'data')))
+    secret = east.node.token('leaked', '--global')
+    wait('the token', lambda: accepts(west, secret))
+    Filler(disk).fill()
+    large = {'Items': {'value': 'x' * 60_000}}
+    # The log has allocated space in advance.
+    self.assertTrue(any(
+        west.node.ask(west.token, 'PUT', '/v1/var/filler', large).status != 200
+        for _ in range(1000)))
+    self.jaco_in(east, 'token', 'revoke', 'leaked')
+    expect_state(west, 'failing')
+    self.assertIn('disk', sync(west)['reason'])
+    Filler(disk).free()
+    expect_state(west, 'in_sync')
+    wait('the revocation', lambda: not accepts(west, secret))
+
   def test_leaving_suspends_the_copied_tokens(self):
     east, west = self.begin_regions(self.follower('west'))
     put_policy(east, self.root, 'dev')
@@ -308,4 +334,4 @@ class OutageTest(AuthorityCase):
 
 
 if __name__ == '__main__':
-  main('net')
+  main('net', 'mount')

@@ -28,8 +28,14 @@ json::array DifferencesValue(
 }
 
 json::object SyncValue(const server::Services& services) {
-  const server::NodeHandle& node = services.Get<AuthorityService>().node();
-  const SyncStatus status = SyncStatusOf(node);
+  const AuthorityService& service = services.Get<AuthorityService>();
+  const server::NodeHandle& node = service.node();
+  SyncStatus status = SyncStatusOf(node);
+  if (status.state >= SyncState::kHeld && !service.write_error().empty()) {
+    status.state = SyncState::kFailing;
+    status.reason =
+        "this region cannot store the changes: " + service.write_error();
+  }
   const Following& following = node.state().Get<AuthorityState>().following();
   const CopyReport& report = status.state >= SyncState::kHeld
                                  ? following.report()

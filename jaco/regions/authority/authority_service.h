@@ -37,6 +37,8 @@ class AuthorityService final : public server::SharedWrites {
                    const RegionMonitor* monitor);
 
   const server::NodeHandle& node() const { return *node_; }
+  // See Copier.
+  const std::string& write_error() const { return copier_.write_error(); }
   // Runs `done` once the state includes all acknowledged writes.
   void Read(Done done) { retry_.Read(std::move(done)); }
 

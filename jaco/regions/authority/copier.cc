@@ -69,6 +69,7 @@ void Copier::Begin() {
   if (!HasWork()) {
     running_ = is_settled_ = false;
     failing_since_.reset();
+    write_error_.clear();
     mirror_ = {};
     open_.clear();
     offer_.Clear();
@@ -149,6 +150,7 @@ void Copier::Reconcile(int rounds) {
   open_ = std::move(plan.open);
   if (plan.commands.empty()) {
     offer_ = std::move(plan.offer);
+    write_error_.clear();
     confirms_ = false;
     is_settled_ = true;
     return Arm(Duration());
@@ -171,6 +173,10 @@ void Copier::ProposeAll(std::deque<AuthorityChange> commands,
       [this, raises_version, rest = std::move(commands),
        done = std::move(done)](const absl::StatusOr<std::string>& result,
                                raft::LogIndex) mutable {
+        // A conflict only means that the plan must be made again.
+        write_error_.clear();
+        if (!result.ok() && CodeOf(result.status()) != ErrorCode::kConflict)
+          write_error_ = std::string(result.status().message());
         if (!result.ok()) return done(false);
         if (raises_version) ++version_;
         ProposeAll(std::move(rest), std::move(done));

@@ -52,6 +52,10 @@ class Copier {
   // Ends a waiting poll, because something has changed in this region.
   void Interrupt();
 
+  // Returns why this server, as the leader, could not write its last change, or
+  // an empty string. The state cannot record such an error.
+  const std::string& write_error() const { return write_error_; }
+
  private:
   const Following& following() const;
   bool HasWork() const;
@@ -73,6 +77,7 @@ class Copier {
   bool poll_waits_ = false;
   bool is_settled_ = false;  // Nothing is left to do until a row changes.
   std::optional<Instant> failing_since_;
+  std::string write_error_;
 
   Mirror mirror_;
   std::string own_key_;         // With which `mirror_` was fetched.
