@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
+#include "jaco/raft/raft.h"
 #include "jaco/regions/federation_service.h"
 #include "jaco/server/crypto/sha256.h"
 
@@ -16,13 +17,28 @@ namespace {
 constexpr char kExchangeCall[] = "exchange";
 constexpr Duration kExchangeTimeout = Seconds(5);
 
-// Covers only what a merge compares, so that builds with different fields
-// agree.
+std::string AddressList(const Region& region) {
+  std::string list;
+  for (const RegionServer& server : region.servers())
+    absl::StrAppend(&list, " ", server.address());
+  return list;
+}
+
+// Returns true if `seen` would keep another region from taking this region's
+// own row, as happens after this region has lost writes.
+bool Shadows(const Region& seen, const Region& self) {
+  return seen.key() == self.key() && !seen.removed() &&
+         seen.version() >= self.version() &&
+         AddressList(seen) != AddressList(self);
+}
+
+// Covers only what a merge and Shadows compare, so that builds with different
+// fields agree.
 std::string DigestOfRows(const FederationState& state) {
   server::Sha256 digest;
   for (const auto& [key, region] : state.rows())
-    digest.Add(
-        absl::StrCat(key, region.removed() ? "-" : "+", region.version()));
+    digest.Add(absl::StrCat(key, region.removed() ? "-" : "+", region.version(),
+                            AddressList(region)));
   return digest.Finish();
 }
 
@@ -186,7 +202,17 @@ void RegionMonitor::MergeFrom(const std::string& key, const Regions& regions) {
   FederationChange change;
   change.mutable_merge()->set_from(key);
   *change.mutable_merge()->mutable_regions() = state().NewsIn(regions);
-  if (change.merge().regions_size() > 0) Propose(std::move(change));
+  if (change.merge().regions_size() > 0) return Propose(std::move(change));
+  // Only the leader can tell that its own row is not just late. Each
+  // announcement raises the version, until it is the highest again.
+  const raft::Raft* const raft = node_->raft();
+  if (raft == nullptr || raft->role() != raft::Role::kLeader) return;
+  for (const Region& seen : regions) {
+    if (!Shadows(seen, *state().self())) continue;
+    FederationChange again;
+    *again.mutable_announce()->mutable_server() = OwnServer(*node_);
+    return Propose(std::move(again));
+  }
 }
 
 // What is dropped or fails here is proposed again after the next exchange.

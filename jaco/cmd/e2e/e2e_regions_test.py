@@ -8,6 +8,7 @@ import base64
 import concurrent.futures
 import json
 import os
+import shutil
 import signal
 import subprocess
 import time
@@ -18,6 +19,7 @@ from harness import cases
 from harness.cases import JACO
 from harness.jobs import job, task
 from harness.main import main
+from harness.network import free_port
 from harness.regions import Region, RegionsTest
 from harness.wait import expect, wait
 
@@ -256,6 +258,25 @@ class MembershipTest(RegionsTest):
 
     self.jaco_in(west, 'region', 'leave')
     expect('two regions', south.statuses, {'east': 'alive', 'south': 'local'})
+
+  def test_addresses_spread_after_lost_writes(self):
+    east, west = self.region('east'), self.region('west')
+    self.federate(east, west)
+    server, image = east.node, os.path.join(east.node.root, 'image')
+
+    def move():
+      server.configure(listen_addr=f'127.0.0.1:{free_port()}')
+      server.start()
+      expect('the address', lambda: west.node.call(
+          'GET', '/v1/federation')[1]['regions'][0]['addresses'], [server.api])
+      server.stop()
+    server.stop()
+    shutil.copytree(server.data, image)
+    move()
+    move()
+    shutil.rmtree(server.data)
+    os.rename(image, server.data)
+    move()
 
   def test_a_restored_copy_does_not_take_the_place_of_its_original(self):
     east, west = self.region('east'), self.region('west')
