@@ -7,6 +7,7 @@ Screenshots are written to $TEST_UNDECLARED_OUTPUTS_DIR.
 """
 
 from e2e_page_tools import ToolsTest, log_line
+from harness.jobs import job, task
 from harness.main import main
 from harness.regions import RegionsTest
 from harness.wait import expect
@@ -99,6 +100,19 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.paste('[name=name]', 'mine')
     self.click('Save', 'dialog')
     self.see('west-admin, which is local to region west', within='dialog')
+
+  def plan(self, path, source):
+    self.visit(path)
+    self.paste('[name=source]', source)
+    self.click('Plan')
+
+  def test_a_job_file_of_another_region_is_refused(self):
+    self.join_regions()
+    self.open(self.east.node, self.everywhere)
+    for query, named in ('', 'west'), ('?region=west', 'east'):
+      self.plan('jobs/run' + query, job('web', task('true')).replace(
+          '{', f'{{\nregion = "{named}"\n', 1))
+      self.see(f'The file names region {named}', within='#view')
 
   def test_local_sessions_and_a_lost_region(self):
     self.open_link(self.east.node.command('ui').strip())

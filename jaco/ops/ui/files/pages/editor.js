@@ -9,6 +9,7 @@ import {button, crumbs, heading, link, notice, quiet, textInput, toolbar} from '
 
 import {isStack, jobApi, jobLink, qualified, readSource} from './job_model.js';
 import {planJob, planView} from './plan.js';
+import {shownRegion} from './regions.js';
 import {canKeepData, parseWithImages, tasksOf} from './stack_images.js';
 import {definitionJson, variablesOf} from './versions.js';
 
@@ -38,6 +39,14 @@ const STACK_EXAMPLE = `services:
 const drafts = new Map();
 
 /**
+ * Returns the region that a job names, or ''.
+ * @param {any} job
+ */
+function regionOf(job) {
+  return job.Region === 'global' ? '' : job.Region ?? '';
+}
+
+/**
  * @param {Draft} draft
  * @return {Promise<Parsed>}
  */
@@ -49,6 +58,13 @@ async function parseJob({source, variables, namespace}) {
           'PUT', 'jobs/parse', {JobHCL: source, Variables: variables},
           {namespace});
   const job = parsed.Job ?? parsed;
+  const [named, shown] = [regionOf(job), shownRegion()];
+  if (named && shown && named !== shown) {
+    throw new Error(
+        `The file names region ${named}, but this page shows region ${
+            shown}. ` +
+        'Select that region in the menu, or change the file.');
+  }
   return {
     job: {...job, Namespace: namespace || job.Namespace || 'default'},
     warnings: [],
