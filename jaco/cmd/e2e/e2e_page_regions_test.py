@@ -15,6 +15,12 @@ from harness.wait import expect
 CHOOSE = '''const picker = document.querySelector("#region select");
 picker.value = arguments[0];
 picker.dispatchEvent(new Event("change"));'''
+MULTIREGION = '''multiregion {
+  strategy { max_parallel = 1 }
+  region "east" {}
+  region "west" {}
+}
+'''
 
 
 class PageRegionsTest(RegionsTest, ToolsTest):
@@ -113,6 +119,21 @@ class PageRegionsTest(RegionsTest, ToolsTest):
       self.plan('jobs/run' + query, job('web', task('true')).replace(
           '{', f'{{\nregion = "{named}"\n', 1))
       self.see(f'The file names region {named}', within='#view')
+
+  def test_a_multiregion_job(self):
+    self.join_regions()
+    root = self.east.node.token('root', '--global', '--allow-privileged')
+    expect('the copy', lambda: self.node.ask(root, 'GET', '/v1/jobs')[0], 200)
+    self.open(self.east.node, root)
+    # East has no node, so west never gets its turn.
+    self.plan('jobs/run?region=west', job('web', task('sleep 600')).replace(
+        '{', '{\n' + MULTIREGION, 1))
+    self.see('This changes the job in east, west', within='dialog')
+    self.confirm('Run')
+    self.see('east west', within='[data-key=Regions]')
+    self.see('Deployment of version 0', 'pending', within='#view')
+    self.click('Stop')
+    self.see('only to region west', within='dialog')
 
   def test_local_sessions_and_a_lost_region(self):
     self.open_link(self.east.node.command('ui').strip())

@@ -7,7 +7,7 @@ import {messageOf, plain, withCode} from '../core/format.js';
 import {jobPath, navigate} from '../core/location.js';
 import {button, crumbs, heading, link, notice, quiet, textInput, toolbar} from '../core/widgets.js';
 
-import {isStack, jobApi, jobLink, qualified, readSource} from './job_model.js';
+import {isStack, jobApi, jobLink, qualified, readSource, regionsOf} from './job_model.js';
 import {planJob, planView} from './plan.js';
 import {shownRegion} from './regions.js';
 import {canKeepData, parseWithImages, tasksOf} from './stack_images.js';
@@ -119,6 +119,11 @@ async function planAndRun({job, warnings, submission}, edited) {
   const {JobModifyIndex} = plan;
   if (edited?.ID === job.ID && edited.JobModifyIndex !== JobModifyIndex) {
     warnings.push('The job has changed since you opened the editor.');
+  }
+  if (regionsOf(job).length > 0 && !regionOf(job)) {
+    warnings.push(
+        `This changes the job in ${regionsOf(job).join(', ')}. ` +
+        'The plan shows only one region; `jaco job plan` shows all.');
   }
   return confirmAction({
     title: `${JobModifyIndex ? 'Update' : 'Create'} ${

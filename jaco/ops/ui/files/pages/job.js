@@ -15,7 +15,7 @@ import {allocationList, eventList, stateOf, withVerdicts} from './allocation_lis
 import {deploymentCard, evaluationList} from './deployments.js';
 import {healthyGauge, problemList, readJobHealth, readJobs} from './health.js';
 import {jobButtons, may, scale} from './job_actions.js';
-import {isActive, isInProgress, isParent, isStack, jobApi, jobLink, listLink, newestFirst, programOf, qualified, readSource, typeOf, versionName} from './job_model.js';
+import {isActive, isInProgress, isParent, isStack, jobApi, jobLink, listLink, newestFirst, programOf, qualified, readSource, regionsOf, typeOf, versionName} from './job_model.js';
 import {jobList} from './jobs.js';
 import {placementFailures} from './plan.js';
 import {instanceList} from './services.js';
@@ -41,11 +41,15 @@ async function readAllocations(job) {
 /** @param {any} job */
 function jobFacts(job) {
   const periodic = isParent(job) && job.Periodic;
+  const page = jobPath(job.ID, job.Namespace);
+  const regions =
+      regionsOf(job).map((region) => [link(page, region, {region}), ' ']);
   return card('', facts({
                 'Healthy replicas': healthyGauge(job.report),
                 'Type': typeOf(job),
                 'Current': versionName(job),
                 'Submitted': age(job.SubmitTime),
+                'Regions': regions.length > 0 && regions,
                 'Namespace': job.Namespace,
                 'Node pool': job.NodePool,
                 'Priority': job.Priority,
@@ -117,6 +121,7 @@ function summaryView(job, [allocations, evaluations, deployments]) {
   const shown = current.slice(0, REPLICAS_SHOWN);
   const group = isStack(job) ? 'Service' : 'Group';
   const isCurrent = latest?.JobVersion === job.Version;
+  const awaitsRegions = ['pending', 'blocked'].includes(latest?.Status);
   return [
     problemList(job.report?.problems, true),
     placementFailures(blocked).map((text) => notice('warn', text)),
@@ -126,7 +131,7 @@ function summaryView(job, [allocations, evaluations, deployments]) {
             `${versionName(job, former.JobVersion)}: ${
                 former.StatusDescription}`),
     jobFacts(job),
-    isInProgress(latest) && deploymentCard(job, latest),
+    (isInProgress(latest) || awaitsRegions) && deploymentCard(job, latest),
     card(
         'Replicas', table(columns, shown.map(row), 'No replica is running.'),
         allocations.length > shown.length &&

@@ -8,7 +8,7 @@ import {jobPath, navigate} from '../core/location.js';
 import {can} from '../core/session.js';
 import {button, field, linkButton, notice, picker, quiet} from '../core/widgets.js';
 
-import {isParent, isStack, jobApi, versionName} from './job_model.js';
+import {isParent, isStack, jobApi, regionsOf, versionName} from './job_model.js';
 import {planJob, planView} from './plan.js';
 import {RECREATED_MARK, restart} from './restart.js';
 
@@ -149,12 +149,14 @@ export function scale(job, group) {
 /** @param {any} job */
 function stop(job) {
   const verb = job.Stop ? 'Purge' : 'Stop';
+  const effect = job.Stop ?
+      'This permanently deletes the definition and all its versions. ' +
+          'Volumes and variables remain, but its containers do not.' :
+      'All replicas stop. You can start the job again later.';
+  const scope = ` This applies only to region ${job.Region}.`;
   return confirmAction({
     title: `${verb} ${job.ID}?`,
-    body: job.Stop ?
-        'This permanently deletes the definition and all its versions. ' +
-            'Volumes and variables remain, but its containers do not.' :
-        'All replicas stop. You can start the job again later.',
+    body: effect + (regionsOf(job).length > 1 ? scope : ''),
     verb,
     danger: true,
     run: async () => {

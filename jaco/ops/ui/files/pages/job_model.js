@@ -87,6 +87,14 @@ export function isInProgress(deployment) {
   return ['running', 'paused'].includes(deployment?.Status);
 }
 
+/**
+ * Returns the regions of a multiregion job, or none.
+ * @param {{Multiregion?: {Regions: {Name: string}[]}}} job
+ */
+export function regionsOf(job) {
+  return job.Multiregion?.Regions?.map(({Name}) => Name) ?? [];
+}
+
 /** @param {any[]} rows */
 export function newestFirst(rows) {
   return [...rows].sort((a, b) => b.CreateIndex - a.CreateIndex);
