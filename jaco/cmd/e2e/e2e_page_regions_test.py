@@ -135,6 +135,15 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.click('Stop')
     self.see('only to region west', within='dialog')
 
+  def test_global_tokens_are_marked(self):
+    self.join_regions()
+    self.open(self.node, self.west.token, 'administration')
+    self.paste('#view input', 'everywhere')
+    self.until('one token', lambda: 'west-admin' not in self.text('#view'))
+    self.see('global', within='#view')
+    self.click('Revoke')
+    self.see('Revoke everywhere in all regions?', within='dialog')
+
   def test_local_sessions_and_a_lost_region(self):
     self.open_link(self.east.node.command('ui').strip())
     self.see('Healthy')

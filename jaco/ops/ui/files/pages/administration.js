@@ -25,6 +25,7 @@ function tokenRow(token) {
     token.agent ? 'agent' : roles.length + policies.length === 0 && 'operator',
     token.allow_privileged && 'privileged',
     token.read_only && 'read-only',
+    token.global && 'global',
   ];
   return [
     token.identity,

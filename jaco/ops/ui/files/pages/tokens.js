@@ -95,7 +95,7 @@ export function tokenButtons(token) {
         await send('POST', `${path}/rotate`, {grace: form.get('grace')})),
   });
   const revoke = () => confirmAction({
-    title: `Revoke ${token.identity}?`,
+    title: `Revoke ${token.identity}${token.global ? ' in all regions' : ''}?`,
     body: own ? 'This is your own token, so you will be signed out.' :
                 'The token and its browser sessions stop working at once.',
     verb: 'Revoke',
