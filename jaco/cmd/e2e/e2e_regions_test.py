@@ -121,6 +121,22 @@ class ForwardingTest(RegionsTest):
     self.assertEqual(revert('?region=east', Region='west').status, 200)
     self.assertEqual(versions(), [2, 2])
 
+  def test_node_meta_in_another_region_needs_a_node_id(self):
+    east, west = self.region('east'), self.region('west', agents=True)
+    self.federate(east, west)
+    node = west.node.call('GET', '/v1/nodes')[1][0]['ID']
+    path = '/v1/client/metadata?region=west'
+
+    def put(server, query='', **fields):
+      return server.ask(west.token, 'PUT', path + query,
+                        {'Meta': {'rack': 'a'}, **fields}).status
+    self.assertEqual(put(east.node), 400)
+    self.assertEqual(put(east.node, NodeID=''), 400)
+    self.assertEqual(east.node.ask(west.token, 'GET', path).status, 400)
+    self.assertEqual(put(east.node, NodeID=node), 200)
+    self.assertEqual(put(east.node, f'&node_id={node}'), 200)
+    self.assertEqual(put(west.node), 200)
+
   def test_guesses_through_another_region_are_throttled(self):
     east, west = self.region('east'), self.region('west')
     self.federate(east, west)

@@ -74,6 +74,22 @@ bool IsRegionOfLocalJob(const server::RequestGate& gate,
          (name == kRegion && !gate.KnowsRegion(name));
 }
 
+absl::Status CheckNamesItsNode(const HttpRequest& request) {
+  if (PathOf(request.target) != "/v1/client/metadata") return absl::OkStatus();
+  const auto query = Query::Of(request.target);
+  if (!query.ok() || !query->First("node_id").value_or("").empty())
+    return absl::OkStatus();
+  if (const auto object = ParseObject(request.body); object.ok()) {
+    for (const auto& member : *object) {
+      if (absl::EqualsIgnoreCase(View(member.key()), "NodeID") &&
+          member.value().is_string() && !member.value().get_string().empty())
+        return absl::OkStatus();
+    }
+  }
+  return MakeError(ErrorCode::kValidationFailed,
+                   "a request to another region needs a node ID");
+}
+
 std::string WithRegion(absl::string_view target, absl::string_view region) {
   const absl::string_view path = PathOf(target);
   std::string result = absl::StrCat(path, "?region=", PercentEncode(region));

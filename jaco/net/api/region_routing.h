@@ -28,6 +28,10 @@ std::string OtherRegionInBody(const server::RequestGate& gate,
 bool IsRegionOfLocalJob(const server::RequestGate& gate,
                         absl::string_view name);
 
+// Refuses a forwarded request that means the node of the server that the client
+// called. Here it would act on the node of whichever server received it.
+absl::Status CheckNamesItsNode(const HttpRequest& request);
+
 // Returns `target` with `region` as its only `region` parameter.
 std::string WithRegion(absl::string_view target, absl::string_view region);
 

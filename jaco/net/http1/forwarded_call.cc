@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/base/error.h"
+#include "jaco/net/api/region_routing.h"
 #include "jaco/net/api/route_table.h"
 #include "jaco/net/http1/websocket/websocket_upgrade.h"
 
@@ -82,6 +83,8 @@ class ForwardedCallRunner final
       if (!may.ok()) return Deny(may, 0);
     }
     if (request_.check_only) return call_.reply({.status = kContinue});
+    if (const absl::Status named = CheckNamesItsNode(Request()); !named.ok())
+      return Deny(named, 0);
     if (archive) {
       archive_place_ = owner_->TakeArchivePlace();
       if (archive_place_ == nullptr)
