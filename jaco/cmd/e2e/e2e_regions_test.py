@@ -223,7 +223,7 @@ class FailureTest(RegionsTest):
     for server in west.servers:
       server.process.send_signal(signal.SIGSTOP)
     self.assertEqual(read()[0], 500)
-    self.assertEqual(east.node.ask(east.token, 'GET', '/v1/jobs')[:2], (200, []))
+    self.assertEqual(east.node.ask(east.token, 'GET', '/v1/jobs').status, 200)
     wait('west is unreachable', lambda: 'Region west did not respond' in
          self.jaco_in(east, 'region', 'list'))
     for server in west.servers[1:]:

@@ -135,8 +135,8 @@ JOB = """job "j" {
   }
 }
 """
-# The first words of policies and volume specifications.
-NOT_JOBS = ('namespace', 'parameters')
+# The first words of policies, volume specifications and agent files.
+NOT_JOBS = ('namespace', 'parameters', 'server {')
 
 
 def job_around(snippet: str) -> str:
