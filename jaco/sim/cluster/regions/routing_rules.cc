@@ -16,6 +16,7 @@ void RoutingRules::OnApplied(Knowledge knowledge, Instant now) {
   Server& server = servers_[knowledge.node];
   Cluster& cluster = clusters_[knowledge.cluster];
   if (server.knows.start != knowledge.start) server.removed_at.clear();
+  cluster.own_keys.insert(knowledge.key);
   cluster.ever_trusted.insert(knowledge.members.begin(),
                               knowledge.members.end());
   for (const std::string& key : knowledge.removed) {
@@ -56,7 +57,11 @@ void RoutingRules::OnHandled(uint64_t tag, NodeNumber node) {
             absl::StrCat("server ", node, " of region ", to.knows.region,
                          " serves ", sent.intent.text, ", although ", why));
   };
-  if (!clusters_[sent.cluster].ever_trusted.contains(to.knows.key))
+  // The region may have got a new key since the request arrived.
+  const auto was_trusted = [&](const std::string& key) {
+    return clusters_[sent.cluster].ever_trusted.contains(key);
+  };
+  if (std::ranges::none_of(clusters_[to.knows.cluster].own_keys, was_trusted))
     report("wrong_region", "its cluster has never joined that of the sender");
   if (from.HadRemoved(to.knows.key, sent.at))
     report("region_removed", "the sender had removed its region");

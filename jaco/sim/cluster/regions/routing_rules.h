@@ -66,6 +66,7 @@ class RoutingRules {
     std::map<std::string, Instant> removed_at;  // In this incarnation.
   };
   struct Cluster {
+    std::set<std::string> own_keys;
     std::set<std::string> ever_trusted;
     std::map<std::string, uint64_t> removed_by_index;
   };

@@ -59,6 +59,8 @@ TEST_F(RoutingRulesTest, ARequestMayOverlapARemoval) {
   const uint64_t tag = SendToWest();
   Remove(east_, "w");
   Remove(west_, "e");
+  west_.key = "w2";
+  Apply(west_);
   rules_.OnHandled(tag, 2);
   EXPECT_EQ(found_, "");
 }
