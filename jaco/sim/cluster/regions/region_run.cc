@@ -13,6 +13,7 @@
 #include "jaco/sim/cluster/regions/region_nemesis.h"
 #include "jaco/sim/cluster/regions/region_operator.h"
 #include "jaco/sim/cluster/regions/region_world.h"
+#include "jaco/sim/cluster/regions/rollouts.h"
 #include "jaco/sim/cluster/regions/shared_objects.h"
 #include "jaco/sim/replica/frame_text.h"
 #include "jaco/sim/trace.h"
@@ -51,6 +52,7 @@ class RegionRun {
   RegionCaller caller_{world_};
   RegionNemesis nemesis_{world_};
   SharedObjects shared_{world_, caller_};
+  Rollouts rollouts_{world_, caller_};
   RegionOperator operator_{world_, caller_, nemesis_, shared_};
   // The times of the scenario count from the moment at which all regions run.
   Duration offset_;
@@ -101,6 +103,7 @@ void RegionRun::At(Instant at, EventLabel label, env::Task task) {
 void RegionRun::ScheduleFaults() {
   const ClientKind clients = RegionClientKind(scenario_.options);
   const ClientKind outages = RegionOutageKind(scenario_.options);
+  const ClientKind rollouts = RolloutClientKind(scenario_.options);
   const ClientKind shared = SharedObjectClientKind(scenario_.options);
   for (const Fault& fault : scenario_.faults) {
     At(fault.at,
@@ -115,6 +118,9 @@ void RegionRun::ScheduleFaults() {
     } else if (shared.Includes(operation.what)) {
       At(operation.at, {EventKind::kClient},
          [this, &operation] { shared_.Start(operation); });
+    } else if (rollouts.Includes(operation.what)) {
+      At(operation.at, {EventKind::kClient},
+         [this, &operation] { rollouts_.Start(operation); });
     } else if (clients.Includes(operation.what)) {
       At(operation.at, {EventKind::kClient}, [this, &operation] {
         StartRegionOperation(world_, caller_, operation);
@@ -165,6 +171,7 @@ void RegionRun::Settle() {
     return missing.empty();
   });
   WriteEverywhere();
+  rollouts_.Finish();
   shared_.ProbeRevokedTokens();
   operator_.StopOriginal();
   Await("servers return their resources", LeakedResource);
@@ -192,7 +199,8 @@ void RegionRun::WriteEverywhere() {
 
 std::vector<ClientKind> RegionClientKinds(const SwarmOptions& options) {
   return {RegionClientKind(options), RegionOutageKind(options),
-          RegionOperatorKind(options), SharedObjectClientKind(options)};
+          RegionOperatorKind(options), SharedObjectClientKind(options),
+          RolloutClientKind(options)};
 }
 
 absl::Status CheckRegionScenario(const Scenario& scenario) {

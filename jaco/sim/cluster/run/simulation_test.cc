@@ -73,6 +73,10 @@ TEST(SimulationTest, SeedsRunAsTheyDidEverywhere) {
     absl::StrAppend(&text, "volumes ");
     add(seed, sim::Run(seed, DrawVolumeWorld(seed), nullptr));
   }
+  for (const uint64_t seed : {1, 2, 3}) {
+    absl::StrAppend(&text, "regions ");
+    add(seed, sim::Run(seed, DrawRegionWorld(seed), nullptr));
+  }
   // A single world may be too troubled to start any.
   EXPECT_GT(tasks, 0u);
   if (rewrite != nullptr) {
