@@ -194,7 +194,8 @@ absl::Status FederationService::CheckMayJoin(
       ErrorCode::kConflict,
       absl::StrCat("this region is already federated with ",
                    state().Members().front()->name(), "; to add ", to.name,
-                   ", create the token here and use it there"));
+                   ", create the token here and use it there, or first run "
+                   "`jaco region leave` here"));
 }
 
 void FederationService::CallJoin(const server::Caller& caller,

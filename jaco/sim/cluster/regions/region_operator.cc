@@ -245,6 +245,12 @@ bool RegionOperator::Connect(const RegionCluster& hub,
     Ask(hub_was_removed ? hub : other, "POST", "/v1/federation/leave");
     return false;
   }
+  // An interrupted join can leave a member that does not know the region.
+  if (!hub_knows && !here->Members().empty() && !there->Members().empty() &&
+      there->MemberWithKey(UsableKeyOf(here)) == nullptr) {
+    Ask(other, "POST", "/v1/federation/leave");
+    return false;
+  }
   // A region with other members cannot join, but can be joined.
   const bool hub_joins =
       !there->Members().empty() && (hub_knows || here->Members().empty());
