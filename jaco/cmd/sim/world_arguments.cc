@@ -171,7 +171,8 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   // In a walk, each initial server would start a cluster of its own.
   if (options.walk && sets_servers) options = DrawSwarmOptions(seed);
   // A world with regions has no other workload, and only some kinds of fault.
-  if (options.regions > 0 && (sets_servers || keys_ || !set_.empty()))
+  if (options.regions > 0 &&
+      (sets_servers || keys_ || lying_disk_ || !set_.empty()))
     options = DrawSwarmOptions(seed);
   if (regions_ || (sets("regions=") && !sets("regions=0")))
     options = DrawRegionWorld(seed);
