@@ -12,9 +12,14 @@ void OutageRules::Disturb(NodeNumber node, Instant until) {
 
 void OutageRules::SetContact(NodeNumber from, NodeNumber to, Contact contact,
                              Instant now) {
-  if (std::exchange(contacts_[from][to], contact) == contact) return;
-  silent_since_[from][to] = now;
-  if (contact == Contact::kWorks) silent_since_[from][to].reset();
+  const Contact before = std::exchange(contacts_[from][to], contact);
+  if (before == contact) return;
+  // When a cut ends, TCP delivers what even a frozen server has sent earlier.
+  // If only its output is lost, `from` still gets heartbeats.
+  const bool has_improved = (before.is_frozen && !contact.is_frozen) ||
+                            (before.loses_input && !contact.loses_input);
+  if (has_improved || !before.hears_nothing()) silent_since_[from][to] = now;
+  if (contact == Contact()) silent_since_[from][to].reset();
 }
 
 void OutageRules::CheckPending(absl::string_view text, NodeNumber entry,

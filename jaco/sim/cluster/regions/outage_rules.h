@@ -23,16 +23,23 @@ class OutageRules {
   // A cluster must work again this long after its last own fault.
   static constexpr Duration kRecoveryTime = Seconds(3);
 
-  // What a running server notices of another. If only its own packets are lost,
-  // it depends on the other to close the link.
-  enum class Contact { kWorks, kIsNotHeard, kHearsNothing };
+  // The faults between a running server and another.
+  struct Contact {
+    bool hears_nothing() const { return is_frozen || loses_input; }
+    bool operator==(const Contact&) const = default;
+
+    bool is_frozen = false;  // The other one is.
+    bool loses_input = false;
+    bool loses_output = false;
+  };
 
   explicit OutageRules(ReportViolation report) : report_(std::move(report)) {}
 
   // Notes that a fault affects `node` until `until`. A fault between regions
   // affects none.
   void Disturb(NodeNumber node, Instant until);
-  // Each change of the contact restarts kFailureTime.
+  // A change restarts kFailureTime, unless it only adds a fault while `from`
+  // already hears nothing.
   void SetContact(NodeNumber from, NodeNumber to, Contact contact, Instant now);
 
   // Checks a request that `entry` has had to forward to one of `servers`, and

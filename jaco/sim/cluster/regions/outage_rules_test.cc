@@ -18,13 +18,23 @@ class OutageRulesTest : public testing::Test {
 };
 
 TEST_F(OutageRulesTest, ARequestFailsOnceAllServersAreSilent) {
-  rules_.SetContact(1, 2, OutageRules::Contact::kIsNotHeard, At(0));
+  rules_.SetContact(1, 2, {.loses_output = true}, At(0));
   rules_.CheckPending("GET /", 1, {2, 3}, At(0), At(9));
-  rules_.SetContact(1, 3, OutageRules::Contact::kHearsNothing, At(10));
+  rules_.SetContact(1, 3, {.is_frozen = true}, At(10));
+  rules_.SetContact(1, 3, {.is_frozen = true, .loses_input = true}, At(12));
   rules_.CheckPending("GET /", 1, {2, 3}, At(0), At(15));
   rules_.CheckPending("GET /", 1, {2, 3}, At(11), At(16));
   EXPECT_EQ(found_, "");
   rules_.CheckPending("GET /", 1, {2, 3}, At(0), At(16));
+  EXPECT_EQ(found_, "region_timeout");
+}
+
+TEST_F(OutageRulesTest, TheEndOfACutRestartsTheTime) {
+  rules_.SetContact(1, 2, {.is_frozen = true, .loses_input = true}, At(0));
+  rules_.SetContact(1, 2, {.is_frozen = true}, At(3));
+  rules_.CheckPending("GET /", 1, {2}, At(0), At(8));
+  EXPECT_EQ(found_, "");
+  rules_.CheckPending("GET /", 1, {2}, At(0), At(9));
   EXPECT_EQ(found_, "region_timeout");
 }
 

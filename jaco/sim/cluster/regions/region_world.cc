@@ -30,12 +30,10 @@ std::string DescribeFederation(const regions::FederationState& state) {
 
 OutageRules::Contact ContactOf(DrillSite& site, NodeNumber from,
                                NodeNumber to) {
-  using Contact = OutageRules::Contact;
-  if (site.queue().IsPaused(from)) return Contact::kWorks;
-  if (site.queue().IsPaused(to) || !site.fabric().IsOpen(to, from))
-    return Contact::kHearsNothing;
-  return site.fabric().IsOpen(from, to) ? Contact::kWorks
-                                        : Contact::kIsNotHeard;
+  if (site.queue().IsPaused(from)) return {};
+  return {.is_frozen = site.queue().IsPaused(to),
+          .loses_input = !site.fabric().IsOpen(to, from),
+          .loses_output = !site.fabric().IsOpen(from, to)};
 }
 
 }  // namespace
