@@ -233,6 +233,23 @@ class FailureTest(RegionsTest):
       server.kill()
     expect('a read', read, NO_PATH)
 
+  def test_reads_move_away_from_a_removed_server(self):
+    east, west = self.region('east'), self.region('west', 3)
+    self.federate(east, west)
+    wait('all addresses', lambda: all(
+        server.api in self.jaco_in(east, 'region', 'list')
+        for server in west.servers))
+
+    def server_in_use():
+      answer = east.node.ask(west.token, 'GET',
+                             '/v1/cluster/status?region=west')
+      self.assertEqual(answer.status, 200, answer.body)
+      return answer.body['node_name']
+    used = server_in_use()
+    other = next(one for one in west.servers if one.name != used)
+    other.command('node', 'remove', used)
+    wait('another server', lambda: server_in_use() != used)
+
 
 class MembershipTest(RegionsTest):
 

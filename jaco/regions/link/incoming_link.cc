@@ -14,6 +14,8 @@ namespace {
 // A request reaches its region, and from there the authoritative one.
 constexpr uint32_t kHopsMax = 2;
 constexpr int kGuestTicksMax = 60;
+// How long a removed server waits for the other side to stop using the link.
+constexpr int kRemovedTicksMax = 4;
 // Streams pause while this much waits to be written, so that they do not delay
 // other responses for long.
 constexpr size_t kUnsentBytesMax = size_t{256} << 10;
@@ -79,6 +81,11 @@ void IncomingLink::Finish() {
   }
 }
 
+bool IncomingLink::OnServerRemoved() {
+  if (!finishing_) Finish();
+  return ++removed_ticks_ <= kRemovedTicksMax;
+}
+
 bool IncomingLink::is_finished() const {
   return closed() || (unsent_bytes() == 0 &&
                       std::ranges::none_of(requests_, [](const auto& request) {
@@ -120,6 +127,16 @@ void IncomingLink::OnRequest(uint64_t id, LinkRequest& sent) {
   const bool is_member = IsToMember();
   if (!is_member && unsent_bytes() > kGuestFrameBytesMax) return Abandon();
   if (requests_.contains(id)) return Abandon();
+  if (host().own_key().empty()) {
+    if (!finishing_) Finish();
+    LinkFrame frame;
+    frame.set_id(id);
+    frame.set_unserved(true);
+    *frame.mutable_error() = LinkErrorOf(
+        MakeError(ErrorCode::kPeerUnreachable,
+                  "the other region's server has left its cluster; try again"));
+    return Send(frame);
+  }
   if (!is_member && sent.call().empty()) {
     return Refuse(id, MakeError(ErrorCode::kPeerUntrusted,
                                 "the other region does not trust this one; see "

@@ -61,6 +61,7 @@ class IncomingLink final : public Link {
   void OnTick() override;
   void OnDrained() override;
   void OnClosed(const absl::Status& why) override;
+  bool OnServerRemoved() override;
   bool is_stopping() const override { return finishing_; }
 
   // Returns a callback that calls `method` with the request `id` and its own
@@ -92,6 +93,7 @@ class IncomingLink final : public Link {
   std::map<uint64_t, RequestPtr> requests_;
   std::deque<uint64_t> stalled_;  // Streams that wait for the link to drain.
   std::set<uint64_t> is_stalled_;
+  int removed_ticks_ = 0;
   bool refused_ = false;
   bool finishing_ = false;
 };

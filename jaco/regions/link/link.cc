@@ -72,6 +72,7 @@ void Link::Tick() {
   if (!established_) return;
   if (++silent_ticks_ > kSilentTicksMax)
     return Close(LinkFailure("it has stopped responding"));
+  if (host_->own_key().empty() && OnServerRemoved()) return;
   const bool is_to_member = IsToMember();
   if ((was_to_member_ && !is_to_member) || own_key_ != host_->own_key())
     return Close(LinkFailure("the two regions are no longer federated"));

@@ -92,6 +92,9 @@ class Link : public std::enable_shared_from_this<Link> {
   virtual void OnDrained() {}
   // `why` is OK if the link was abandoned.
   virtual void OnClosed(const absl::Status& why) = 0;
+  // Called at each tick once the server has left its cluster. Returns true if
+  // the link should stay open for now.
+  virtual bool OnServerRemoved() { return false; }
   virtual bool is_stopping() const { return false; }
 
   LinkHost& host() const { return *host_; }

@@ -45,13 +45,13 @@ net::RequestHandle RegionLinks::Forward(
     const std::string& region, net::ForwardedRequest request,
     env::Task authenticated, server::Reply<net::HttpResponse> reply) {
   if (closed_) return nullptr;
-  const auto to = host_->Find(region);
+  auto to = host_->Find(region);
   const bool archive = host_->IsArchive(request.target);
   auto call = std::make_shared<RemoteCall>(
       region, LinkRequestOf(std::move(request), region),
       std::move(authenticated), std::move(reply));
   if (to.ok()) {
-    ConnectorFor(to->key, archive).Send(*to, call);
+    Send(*std::move(to), archive, call);
   } else {
     reactor_->Post([weak = std::weak_ptr(call), status = to.status()] {
       if (const auto failed = weak.lock()) failed->Fail(status);
@@ -86,7 +86,17 @@ void RegionLinks::Call(const server::RegionAddress& to, const std::string& name,
             ErrorCode::kTimeout,
             absl::StrCat("region ", region, " did not respond in time")));
       });
-  ConnectorFor(to.key, /*archive=*/false).Send(to, pending.call);
+  Send(to, /*archive=*/false, pending.call);
+}
+
+void RegionLinks::Send(server::RegionAddress to, bool archive,
+                       const std::shared_ptr<RemoteCall>& call) {
+  const auto send = [this, to = std::move(to),
+                     archive](const std::shared_ptr<RemoteCall>& one) {
+    ConnectorFor(to.key, archive).Send(to, one);
+  };
+  call->set_resend(send);
+  send(call);
 }
 
 RegionConnector& RegionLinks::ConnectorFor(const std::string& key,

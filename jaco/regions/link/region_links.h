@@ -64,6 +64,8 @@ class RegionLinks final : public net::RegionGateway, public server::RegionPeer {
   };
 
   RegionConnector& ConnectorFor(const std::string& key, bool archive);
+  void Send(server::RegionAddress to, bool archive,
+            const std::shared_ptr<RemoteCall>& call);
   void Add(std::shared_ptr<Link> link);
   void Tick();
   void AwaitFinished();

@@ -148,6 +148,27 @@ TEST_F(RegionLinksTest, AnotherServerReplacesOneThatCannotServe) {
   }
 }
 
+TEST_F(RegionLinksTest, RemovingAServerFailsNoRequest) {
+  HoldRequests();
+  Pending& begun = Send("west", Seconds(1));
+  FakeRegionServer& next = world_.Add("west", "w:2");
+  west_.is_removed = true;
+  EXPECT_EQ(Send("west", Seconds(1)).text(), "west");
+  EXPECT_EQ(next.served.size(), 1U);
+  ASSERT_EQ(held_.size(), 1U);
+  held_[0]({.body = "late"});
+  world_.reactor.RunFor(Seconds(1));
+  EXPECT_EQ(begun.text(), "late");
+}
+
+TEST_F(RegionLinksTest, ARemovedServerDoesNotKeepRequestsWaiting) {
+  HoldRequests();
+  Pending& waiting = Send("west", Seconds(1));
+  west_.is_removed = true;
+  EXPECT_THAT(Send("west").text(), HasSubstr("No path to region"));
+  EXPECT_THAT(waiting.text(), HasSubstr("lost the connection"));
+}
+
 TEST_F(RegionLinksTest, ASlowClientPausesItsStreamAndNoOtherRequest) {
   const auto pieces = std::make_shared<int>();
   west_.handler = [&](const auto&, net::HttpReply reply) {

@@ -12,6 +12,9 @@
 namespace jaco::regions {
 namespace {
 
+// A larger request is not kept in memory after it was sent.
+constexpr size_t kResentBytesMax = size_t{64} << 10;
+
 void RunIfSet(env::Task& task) {
   if (task != nullptr) std::exchange(task, nullptr)();
 }
@@ -80,6 +83,8 @@ void RemoteCall::Start(const std::shared_ptr<OutgoingLink>& link, uint64_t id) {
   LinkFrame frame;
   frame.mutable_request()->Swap(&request_);
   Send(frame);
+  if (frame.request().body().size() > kResentBytesMax) resend_ = nullptr;
+  if (resend_ != nullptr) frame.mutable_request()->Swap(&request_);
 }
 
 void RemoteCall::Send(LinkFrame& frame) {
@@ -104,6 +109,11 @@ void RemoteCall::OnLinkLost(const absl::Status& why) {
 
 void RemoteCall::OnFrame(LinkFrame& frame) {
   if (frame.authenticated()) RunIfSet(authenticated_);
+  if (frame.has_error() && frame.unserved() && reply_ != nullptr &&
+      resend_ != nullptr) {
+    link_.reset();
+    return std::exchange(resend_, nullptr)(shared_from_this());
+  }
   if (frame.has_error()) return Fail(StatusOf(frame.error()));
   if (frame.has_response()) return OnResponse(*frame.mutable_response());
   if (frame.kind_case() == LinkFrame::kConsumed) {

@@ -9,7 +9,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/event_loop.h"
@@ -36,6 +38,11 @@ class RemoteCall : public std::enable_shared_from_this<RemoteCall> {
   // Returns true if only a member may get the request, because it has a token.
   bool needs_member() const { return request_.call().empty(); }
 
+  // `resend` runs at most once, if a server has turned the request down because
+  // it has left its cluster. It should start the call on another link.
+  using Resend = absl::AnyInvocable<void(const std::shared_ptr<RemoteCall>&)>;
+  void set_resend(Resend resend) { resend_ = std::move(resend); }
+
   // Fails a request that has no response yet, or breaks off its body.
   void Fail(const absl::Status& status);
 
@@ -54,7 +61,8 @@ class RemoteCall : public std::enable_shared_from_this<RemoteCall> {
   bool Receive(absl::string_view message, net::BodyStream::Ready ready);
 
   const std::string region_;
-  LinkRequest request_;  // Until it is sent.
+  LinkRequest request_;  // While it may have to be sent.
+  Resend resend_;
   env::Task authenticated_;
   server::Reply<net::HttpResponse> reply_;  // Null after the response.
   std::weak_ptr<OutgoingLink> link_;

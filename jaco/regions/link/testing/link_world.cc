@@ -116,7 +116,7 @@ absl::StatusOr<server::RegionAddress> FakeRegionServer::Find(
 }
 
 std::string FakeRegionServer::own_key() const {
-  return world->identities.at(region).key();
+  return is_removed ? "" : world->identities.at(region).key();
 }
 
 absl::StatusOr<std::string> FakeRegionServer::SignWithOwnKey(

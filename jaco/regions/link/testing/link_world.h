@@ -67,6 +67,7 @@ struct FakeRegionServer final : LinkHost, LinkDialer {
   const std::string region;
   std::set<std::string> distrusted;  // Names of regions.
   bool knows_leader = true;
+  bool is_removed = false;    // From its cluster.
   bool is_cut_off = false;    // Its packets are lost.
   bool is_slow = false;       // Its connections carry 10 KiB a second.
   bool behind_proxy = false;  // It sees another channel binding.
