@@ -230,6 +230,7 @@ RegionStatus RegionMonitor::OwnStatus() const {
   status.set_leader(info.leader);
   status.set_feature_level(node_->state().feature_level());
   status.set_authority(authority.empty() ? calls_.region() : authority);
+  if (describe_copy_) *status.mutable_copy() = describe_copy_();
   for (const server::AgentNode& node : info.nodes) {
     RegionStatus::Server& server = *status.add_servers();
     server.set_id(node.id);
@@ -242,6 +243,19 @@ RegionStatus RegionMonitor::OwnStatus() const {
   return status;
 }
 
+RegionView RegionMonitor::ViewOf(const Region& member) const {
+  RegionView view = {member};
+  const auto found = contacts_.find(member.key());
+  if (found == contacts_.end()) return view;
+  const Contact& contact = found->second;
+  if (contact.responded) view.state = RegionView::State::kAlive;
+  if (!contact.error.empty()) view.state = RegionView::State::kUnreachable;
+  view.error = contact.error;
+  view.last_contact = contact.last_contact;
+  view.status = contact.status;
+  return view;
+}
+
 std::vector<RegionView> RegionMonitor::Views() const {
   if (calls_.region().empty()) return {};
   std::vector<RegionView> views(1);
@@ -249,17 +263,8 @@ std::vector<RegionView> RegionMonitor::Views() const {
   views[0].region.set_name(calls_.region());
   views[0].state = RegionView::State::kLocal;
   views[0].status = OwnStatus();
-  for (const Region* member : state().Members()) {
-    RegionView& view = views.emplace_back(RegionView{*member});
-    const auto found = contacts_.find(member->key());
-    if (found == contacts_.end()) continue;
-    const Contact& contact = found->second;
-    if (contact.responded) view.state = RegionView::State::kAlive;
-    if (!contact.error.empty()) view.state = RegionView::State::kUnreachable;
-    view.error = contact.error;
-    view.last_contact = contact.last_contact;
-    view.status = contact.status;
-  }
+  for (const Region* member : state().Members())
+    views.push_back(ViewOf(*member));
   std::ranges::stable_sort(
       views, {}, [](const RegionView& view) { return view.region.name(); });
   return views;

@@ -6,9 +6,11 @@
 #define JACO_JACO_REGIONS_REGION_MONITOR_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -61,6 +63,14 @@ class RegionMonitor final : public server::Service {
   // Returns this region and the other members, by name. Returns none if the
   // cluster is not a region.
   std::vector<RegionView> Views() const;
+  // Returns the view of another member.
+  RegionView ViewOf(const Region& member) const;
+
+  // Sets the source of the field `copy` in this region's status. It must not
+  // call Views.
+  void DescribeCopyWith(std::function<RegionStatus::Copy()> describe) {
+    describe_copy_ = std::move(describe);
+  }
 
   void Start() override { Wake(); }
   void Collect(Metrics* metrics) override;
@@ -95,6 +105,7 @@ class RegionMonitor final : public server::Service {
   server::NodeHandle* const node_;
   RegionCalls& calls_;
   server::OperatorApi& operators_;
+  std::function<RegionStatus::Copy()> describe_copy_;
   env::TimerId timer_ = 0;
   bool proposing_ = false;
   std::map<std::string, Contact> contacts_;  // By key.

@@ -127,10 +127,12 @@ schemas:
         allow_privileged: bool, read_only: bool, roles: 'Names?', policies: 'Names?', node_pool: 'text?',
         global: 'bool?', suspended: 'bool?', create_index: int, modify_index: int}]
   RegionDifference: {action: text, kind: text, name: text, note: text}
+  RegionFollower: {region: text, state: text, reason: text}
   RegionSync:
     {region: text, authoritative_region: text, state: text, reason: text, since: 'time?',
      last_contact: 'time?', copied_index: int, plan: text, held: [RegionDifference], held_count: int,
-     skipped: [RegionDifference], skipped_count: int, suspended_tokens: int}
+     skipped: [RegionDifference], skipped_count: int, suspended_tokens: int,
+     followers: [RegionFollower]}
   AclTokenRequest:
     {AccessorID: 'text?', Name: 'text?', Type: text, Policies: 'Names?', Global: 'bool?',
      ExpirationTTL: 'text?', ExpirationTime: 'time?'}

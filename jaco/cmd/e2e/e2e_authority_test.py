@@ -10,12 +10,13 @@ import shutil
 import signal
 import tempfile
 
+from harness.cluster import form_cluster
 from harness.commands import run
 from harness.disk import Filler
 from harness.jobs import job, task
 from harness.main import main
 from harness.probe import require_namespaces
-from harness.regions import RegionsTest
+from harness.regions import Region, RegionsTest
 from harness.wait import expect, wait
 
 READ = 'namespace "*" { policy = "read" }'
@@ -33,6 +34,10 @@ def expect_state(region, state):
 def held(region):
   return {f'{one["action"]} {one["kind"]} {one["name"]}'
           for one in sync(region).get('held', [])}
+
+
+def followers(region):
+  return {one['region']: one['state'] for one in sync(region)['followers']}
 
 
 def accepts(region, token):
@@ -253,19 +258,27 @@ class OutageTest(AuthorityCase):
     self.assertEqual(names(west, 'acl/policies'), set())
 
   def test_an_authority_that_was_recovered_deletes_nothing(self):
+    self.check_lost_writes(recovers=True)
+
+  def test_an_authority_that_was_reverted_deletes_nothing(self):
+    self.check_lost_writes(recovers=False)
+
+  def check_lost_writes(self, recovers):
     east, west = self.begin_regions(self.follower('west'))
     server, image = east.node, os.path.join(east.node.root, 'image')
-    server.stop()
+    # The image and the lost write are from the same term.
+    server.process.send_signal(signal.SIGSTOP)
     shutil.copytree(server.data, image)
-    server.start()
+    server.process.send_signal(signal.SIGCONT)
     expect('a write', lambda: put_policy(east, self.root, 'lost').status, 200)
     expect('the policy', lambda: names(west, 'acl/policies'), {'lost'})
     west.node.kill()
     server.kill()
     shutil.rmtree(server.data)
     os.rename(image, server.data)
-    with open(os.path.join(server.data, 'raft', 'peers.json'), 'w') as peers:
-      json.dump([server.settings['cluster_addr']], peers)
+    if recovers:
+      with open(os.path.join(server.data, 'raft', 'peers.json'), 'w') as peers:
+        json.dump([server.settings['cluster_addr']], peers)
     server.start()
     server.identities()
     # The log grows past the index that west has copied.
@@ -273,14 +286,40 @@ class OutageTest(AuthorityCase):
       self.assertEqual(server.issue(f'local-{number}')[0], 200)
     west.node.start()
     expect('the held changes', lambda: held(west), {'delete policy lost'})
+    self.assertIn('lost recent changes', sync(west)['reason'])
+    expect('the follower', lambda: followers(east), {'west': 'held'})
+    self.assertIn('region_follower_stale', problems(east))
+
+  def test_restarts_hold_nothing_and_hide_no_outage(self):
+    east, west = self.begin_regions(self.follower('west'))
+    put_policy(east, self.root, 'old')
+    wait('the policy', lambda: names(west, 'acl/policies'))
+    west.node.kill()
+    for _ in range(2):
+      restart(east.node)
+      east.node.identities()  # Waits for a leader.
+    east.node.ask(self.root, 'DELETE', '/v1/acl/policy/old')
+    east.node.process.send_signal(signal.SIGSTOP)
+    west.node.start()
+    west.node.identities()
+    self.assertIn(sync(west)['state'], ('waiting', 'failing'))
+    east.node.process.send_signal(signal.SIGCONT)
+    expect_state(west, 'in_sync')
+    self.assertEqual(names(west, 'acl/policies'), set())
 
   def test_a_follower_with_a_full_disk_is_not_in_sync(self):
     require_namespaces('mount')
     disk = self.enterContext(tempfile.TemporaryDirectory())
-    run('mount', '-t', 'tmpfs', '-o', 'size=200m', 'none', disk)
+    run('mount', '-t', 'tmpfs', '-o', 'size=600m', 'none', disk)
     self.addCleanup(run, 'umount', '-l', disk)
-    east, west = self.begin_regions(
-        self.follower('west', data_dir=os.path.join(disk, 'data')))
+    servers = [self.server(name, region='west', authoritative_region='east',
+                           data_dir=os.path.join(disk, name))
+               for name in ('west-1', 'west-2', 'west-3')]
+    for server in servers:
+      server.start()
+    form_cluster(servers)
+    east, west = self.begin_regions(Region(
+        'west', servers, servers[0].token('admin', '--allow-privileged')))
     secret = east.node.token('leaked', '--global')
     wait('the token', lambda: accepts(west, secret))
     Filler(disk).fill()
@@ -290,11 +329,18 @@ class OutageTest(AuthorityCase):
         west.node.ask(west.token, 'PUT', '/v1/var/filler', large).status != 200
         for _ in range(1000)))
     self.jaco_in(east, 'token', 'revoke', 'leaked')
-    expect_state(west, 'failing')
-    self.assertIn('disk', sync(west)['reason'])
+    self.assertNotEqual(followers(east), {'west': 'in_sync'})
+    expect('every server', lambda: sorted(
+        sync(west, one).get('state', '') for one in range(3)),
+           ['failing', 'lagging', 'lagging'])
+    self.assertIn('disk', str([sync(west, one) for one in range(3)]))
+    wait('the doctor', lambda: 'region_follower_stale' in problems(east))
+    self.assertRegex(self.jaco_in(east, 'region', 'sync'),
+                     r'west +(failing|lagging)')
     Filler(disk).free()
-    expect_state(west, 'in_sync')
-    wait('the revocation', lambda: not accepts(west, secret))
+    expect('the follower', lambda: followers(east), {'west': 'in_sync'})
+    self.assertFalse(accepts(west, secret))
+    self.assertNotIn('region_follower_stale', problems(east))
 
   def test_leaving_suspends_the_copied_tokens(self):
     east, west = self.begin_regions(self.follower('west'))

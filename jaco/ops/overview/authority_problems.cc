@@ -10,18 +10,20 @@
 
 namespace jaco::server {
 
-std::vector<jobs::Problem> AuthorityProblems(const NodeHandle& node) {
+std::vector<jobs::Problem> AuthorityProblems(
+    const NodeHandle& node, const regions::RegionMonitor& monitor) {
   using regions::SyncState;
-  const regions::SyncStatus status = regions::SyncStatusOf(node);
-  const regions::CopyReport& report =
-      node.state().Get<regions::AuthorityState>().following().report();
+  const regions::SyncStatus status = regions::SyncStatusOf(node, monitor);
+  const auto& own = node.state().Get<regions::AuthorityState>();
+  const regions::CopyReport& report = own.following().report();
   std::vector<jobs::Problem> problems;
   const auto warn = [&](const char* code, std::string what, const char* next) {
     problems.push_back(
         {jobs::Problem::Severity::kWarning, code, std::move(what), next});
   };
   if (status.state == SyncState::kWaiting ||
-      status.state == SyncState::kFailing) {
+      status.state == SyncState::kFailing ||
+      status.state == SyncState::kLagging) {
     warn("region_copy_stale",
          absl::StrCat("policies, global tokens and namespaces are not being "
                       "copied from region ",
@@ -38,11 +40,20 @@ std::vector<jobs::Problem> AuthorityProblems(const NodeHandle& node) {
                       " cannot be made here (", report.skipped_count(), ")"),
          "`jaco region sync` says why");
   }
-  if (status.suspended_tokens > 0) {
+  for (const regions::FollowerStatus& one : regions::FollowersOf(monitor)) {
+    if (!one.is_problem) continue;
+    warn("region_follower_stale",
+         cmd::Printable(absl::StrCat(
+             "region ", one.region,
+             " may still accept revoked tokens and removed permissions (",
+             one.state, one.reason.empty() ? "" : ": ", one.reason, ")")),
+         "run `jaco region sync` and `jaco doctor` in that region");
+  }
+  if (const size_t suspended = own.CountSuspended(); suspended > 0) {
     warn("tokens_suspended",
          absl::StrCat("global tokens from a region that is no longer trusted "
                       "are suspended (",
-                      status.suspended_tokens, ")"),
+                      suspended, ")"),
          "revoke them, or run `jaco region sync --keep-tokens`");
   }
   return problems;

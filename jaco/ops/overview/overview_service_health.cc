@@ -186,7 +186,7 @@ void OverviewService::AddNodeAndIngressProblems(
                     std::back_inserter(problems));
   std::ranges::move(AccessNotes(parts_.node->state()),
                     std::back_inserter(problems));
-  std::ranges::move(AuthorityProblems(*parts_.node),
+  std::ranges::move(AuthorityProblems(*parts_.node, *parts_.regions),
                     std::back_inserter(problems));
   AddCertificateProblems(*parts_.node, tables, jobs::HttpsDomainsOf(tables),
                          problems);

@@ -27,39 +27,49 @@ json::array DifferencesValue(
   return list;
 }
 
+// Another region may have written `reason`.
+std::string ReasonText(const std::string& reason) {
+  return IsUtf8(reason) ? reason : absl::CHexEscape(reason);
+}
+
+json::array FollowersValue(const RegionMonitor& monitor) {
+  json::array list;
+  for (const FollowerStatus& one : FollowersOf(monitor)) {
+    list.push_back(json::object{{"region", one.region},
+                                {"state", one.state},
+                                {"reason", ReasonText(one.reason)}});
+  }
+  return list;
+}
+
 json::object SyncValue(const server::Services& services) {
   const AuthorityService& service = services.Get<AuthorityService>();
-  const server::NodeHandle& node = service.node();
-  SyncStatus status = SyncStatusOf(node);
-  if (status.state >= SyncState::kHeld && !service.write_error().empty()) {
-    status.state = SyncState::kFailing;
-    status.reason =
-        "this region cannot store the changes: " + service.write_error();
-  }
-  const Following& following = node.state().Get<AuthorityState>().following();
+  const auto& monitor = services.Get<RegionMonitor>();
+  const auto& own = service.node().state().Get<AuthorityState>();
+  const SyncStatus status = service.Status();
+  const Following& following = own.following();
   const CopyReport& report = status.state >= SyncState::kHeld
                                  ? following.report()
                                  : CopyReport::default_instance();
-  json::object value = {
-      {"region", services.Get<RegionCalls>().region()},
-      {"authoritative_region", status.authority},
-      {"state", net::Text(SyncStateName(status.state))},
-      {"reason",
-       IsUtf8(status.reason) ? status.reason : absl::CHexEscape(status.reason)},
-      {"since", nullptr},
-      {"last_contact", nullptr},
-      {"copied_index", following.source_index()},
-      {"plan", report.plan()},
-      {"held", DifferencesValue(report.held())},
-      {"held_count", report.held_count()},
-      {"skipped", DifferencesValue(report.skipped())},
-      {"skipped_count", report.skipped_count()},
-      {"suspended_tokens", status.suspended_tokens}};
+  json::object value = {{"region", services.Get<RegionCalls>().region()},
+                        {"authoritative_region", status.authority},
+                        {"state", net::Text(SyncStateName(status.state))},
+                        {"reason", ReasonText(status.reason)},
+                        {"since", nullptr},
+                        {"last_contact", nullptr},
+                        {"copied_index", following.source_index()},
+                        {"plan", report.plan()},
+                        {"held", DifferencesValue(report.held())},
+                        {"held_count", report.held_count()},
+                        {"skipped", DifferencesValue(report.skipped())},
+                        {"skipped_count", report.skipped_count()},
+                        {"suspended_tokens", own.CountSuspended()},
+                        {"followers", FollowersValue(monitor)}};
   if (following.has_report()) {
     value["since"] =
         net::TimeText(absl::FromUnixMillis(following.reported_at_unix_ms()));
   }
-  for (const RegionView& view : services.Get<RegionMonitor>().Views()) {
+  for (const RegionView& view : monitor.Views()) {
     if (view.region.name() == status.authority && view.last_contact)
       value["last_contact"] = net::TimeText(*view.last_contact);
   }

@@ -9,11 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/state/job_state.h"
-#include "jaco/raft/raft.h"
 #include "jaco/regions/authority/authority_state.h"
 #include "jaco/regions/authority/copy_plan.h"
 #include "jaco/regions/authority/sync_status.h"
-#include "jaco/storage/raft_log.h"
 
 namespace jaco::regions {
 namespace {
@@ -23,12 +21,7 @@ constexpr char kAwaitCall[] = "authority.await";
 constexpr char kUsageCall[] = "authority.usage";
 
 constexpr Duration kUsageTimeout = Seconds(8);
-
-// Each recovery skips kRecoveryTerms terms. A restore from a backup skips a
-// thousand times as many, and does not count, because it changes the key.
-uint64_t RecoveriesBefore(raft::Term term) {
-  return term.value() / storage::kRecoveryTerms % 1'000;
-}
+constexpr Duration kEpochWait = Seconds(2);
 
 // Collects the results of several calls, and keeps the first error.
 struct CallGroup {
@@ -68,13 +61,15 @@ absl::Status StatusOfUsage(const std::string& region,
 }  // namespace
 
 AuthorityService::AuthorityService(server::NodeHandle* node, RegionCalls* calls,
-                                   const RegionMonitor* monitor)
+                                   RegionMonitor* monitor)
     : node_(node),
       calls_(*calls),
       monitor_(*monitor),
       retry_(node),
       waits_(node->env().loop),
+      epochs_(node, &feed_),
       copier_(node, calls) {
+  monitor->DescribeCopyWith([this] { return DescribeCopy(); });
   calls->Handle(kPollCall, std::bind_front(&AuthorityService::ServeCopy, this));
   calls->Handle(kOfferCall,
                 std::bind_front(&AuthorityService::ServeOffer, this));
@@ -90,7 +85,30 @@ AuthorityService::AuthorityService(server::NodeHandle* node, RegionCalls* calls,
     waits_.Wake();
     copier_.Interrupt();
   });
-  node->WatchState([this] { copier_.OnStateMoved(); });
+  node->WatchState([this] {
+    copier_.OnStateMoved();
+    epochs_.OnStateMoved();
+  });
+}
+
+SyncStatus AuthorityService::Status() const {
+  SyncStatus status = SyncStatusOf(*node_, monitor_);
+  if (status.state >= SyncState::kHeld && !copier_.write_error().empty()) {
+    status.state = SyncState::kFailing;
+    status.reason = "it cannot store the changes: " + copier_.write_error();
+  }
+  return status;
+}
+
+RegionStatus::Copy AuthorityService::DescribeCopy() const {
+  const SyncStatus status = Status();
+  RegionStatus::Copy copy;
+  copy.set_authority(status.authority);
+  copy.set_state(std::string(SyncStateName(status.state)));
+  copy.set_reason(status.reason);
+  copy.set_copied_index(following().source_index());
+  copy.set_changed_index(feed_.ChangedIndex(node_->state()));
+  return copy;
 }
 
 const Following& AuthorityService::following() const {
@@ -133,7 +151,7 @@ void AuthorityService::Accept(const server::Caller& caller, std::string plan,
   Read([this, caller, plan = std::move(plan),
         done = std::move(done)](const absl::Status& read) mutable {
     if (!read.ok()) return done(read);
-    const SyncStatus status = SyncStatusOf(*node_);
+    const SyncStatus status = SyncStatusOf(*node_, monitor_);
     if (status.state == SyncState::kFailing ||
         status.state == SyncState::kWaiting) {
       return done(MakeError(
@@ -211,7 +229,7 @@ void AuthorityService::CallRegionsOf(absl::string_view authority,
 
 void AuthorityService::AwaitFollowers(Done done) {
   AwaitRequest request;
-  request.set_index(feed_.changed_index());
+  request.set_index(feed_.ChangedIndex(node_->state()));
   CallRegionsOf(calls_.region(), kAwaitCall, request.SerializeAsString(),
                 std::move(done));
 }
@@ -307,9 +325,23 @@ void AuthorityService::RespondToCopy(const std::string& key,
                reply = std::move(reply)](absl::Status status) mutable {
     status.Update(CheckMayServe(key));
     if (!status.ok()) return reply(status);
-    feed_.set_recoveries(RecoveriesBefore(node_->raft()->term()));
-    reply(feed_.Respond(node_->state(), request).SerializeAsString());
+    epochs_.OnCopyRequested();
+    waits_.Until([this] { return epochs_.IsCurrent(); }, kEpochWait,
+                 [this, key, request, reply = std::move(reply)]() mutable {
+                   reply(CopyFor(key, request));
+                 });
   });
+}
+
+absl::StatusOr<std::string> AuthorityService::CopyFor(
+    const std::string& key, const CopyRequest& request) const {
+  if (absl::Status status = CheckMayServe(key); !status.ok()) return status;
+  if (!epochs_.IsCurrent()) {
+    return MakeError(ErrorCode::kNoLeader,
+                     absl::StrCat("the leader of region ", calls_.region(),
+                                  " is new and has not been able to write"));
+  }
+  return feed_.Respond(node_->state(), request).SerializeAsString();
 }
 
 void AuthorityService::ServeOffer(const Region& /*from*/,

@@ -8,6 +8,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/auth/shared_writes.h"
 #include "jaco/base/time.h"
@@ -15,6 +16,8 @@
 #include "jaco/regions/authority/change_feed.h"
 #include "jaco/regions/authority/condition_waits.h"
 #include "jaco/regions/authority/copier.h"
+#include "jaco/regions/authority/epoch_keeper.h"
+#include "jaco/regions/authority/sync_status.h"
 #include "jaco/regions/region_calls.h"
 #include "jaco/regions/region_monitor.h"
 #include "jaco/server/no_leader_retry.h"
@@ -34,11 +37,11 @@ class AuthorityService final : public server::SharedWrites {
 
   // The arguments must outlive this object.
   AuthorityService(server::NodeHandle* node, RegionCalls* calls,
-                   const RegionMonitor* monitor);
+                   RegionMonitor* monitor);
 
   const server::NodeHandle& node() const { return *node_; }
-  // See Copier.
-  const std::string& write_error() const { return copier_.write_error(); }
+  // Like SyncStatusOf, but the leader also says why it cannot store the copy.
+  SyncStatus Status() const;
   // Runs `done` once the state includes all acknowledged writes.
   void Read(Done done) { retry_.Read(std::move(done)); }
 
@@ -65,6 +68,7 @@ class AuthorityService final : public server::SharedWrites {
   using Reply = RegionCalls::Reply;
 
   const Following& following() const;
+  RegionStatus::Copy DescribeCopy() const;
   void OnRows(raft::LogIndex index, absl::Span<const fsm::RowChange> changes);
   void Propose(const server::Caller& caller, const AuthorityChange& change,
                Done done);
@@ -73,6 +77,8 @@ class AuthorityService final : public server::SharedWrites {
   void ServeCopy(const Region& from, absl::string_view payload, Reply reply);
   void RespondToCopy(const std::string& key, const CopyRequest& request,
                      Reply reply);
+  absl::StatusOr<std::string> CopyFor(const std::string& key,
+                                      const CopyRequest& request) const;
   void ServeOffer(const Region& from, absl::string_view payload, Reply reply);
   void ServeAwait(const Region& from, absl::string_view payload, Reply reply);
   void ServeUsage(const Region& from, absl::string_view payload, Reply reply);
@@ -88,6 +94,7 @@ class AuthorityService final : public server::SharedWrites {
   server::NoLeaderRetry retry_;
   ConditionWaits waits_;
   ChangeFeed feed_;
+  EpochKeeper epochs_;
   Copier copier_;
 };
 

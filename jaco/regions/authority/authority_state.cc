@@ -47,6 +47,7 @@ AuthorityState::AuthorityState(fsm::Tables* tables, const fsm::StateLimits&)
     : following_(tables, fsm::OnRestore::kStays),
       marks_(tables, fsm::OnRestore::kReplaced),
       revocations_(tables),
+      epochs_(tables, fsm::OnRestore::kStays),
       tokens_(ForeignTable<fsm::Token, fsm::TokenTable>(tables)),
       policies_(ForeignTable<fsm::Policy>(tables)),
       roles_(ForeignTable<fsm::AclRole>(tables)),
@@ -69,6 +70,11 @@ fsm::Command AuthorityState::CommandOf(const AuthorityChange& change) {
 const Following& AuthorityState::following() const {
   const std::optional<Following>& row = following_.row();
   return row ? *row : Following::default_instance();
+}
+
+const Epoch& AuthorityState::newest_epoch() const {
+  return epochs_.rows().empty() ? Epoch::default_instance()
+                                : epochs_.rows().rbegin()->second;
 }
 
 std::optional<CopiedRow> AuthorityState::FindRow(const std::string& key) const {
@@ -247,6 +253,10 @@ absl::Status AuthorityState::Apply(const Context& context,
                      "cannot follow a region: the cluster is not initialized");
   }
   if (change.has_accept()) return Accept(context, change.accept());
+  if (change.has_begin_epoch()) {
+    BeginEpoch(context, change.begin_epoch());
+    return absl::OkStatus();
+  }
   if (change.has_merge() || change.has_keep_tokens()) {
     change.has_merge() ? Merge(context, change.merge()) : KeepTokens(context);
     return absl::OkStatus();
@@ -307,6 +317,25 @@ void AuthorityState::KeepTokens(const Context& context) {
   AuditCopy(context, "kept_tokens", absl::StrCat(count));
 }
 
+void AuthorityState::BeginEpoch(const Context& context,
+                                const AuthorityChange::BeginEpoch& begin) {
+  Epoch row = newest_epoch();
+  if (begin.previous() != row.id() || begin.id() == 0) return;
+  if (begin.id() != row.id()) {
+    row.set_last_index(begin.previous_last_index());
+    if (row.id() != 0) epochs_.Put(row);
+    row.set_number(row.number() + 1);
+    row.set_id(begin.id());
+    row.set_term(begin.term());
+    row.clear_last_index();
+  }
+  row.set_index(context.index.value());
+  epochs_.Put(std::move(row));
+  if (epochs_.rows().size() <= kEpochsMax) return;
+  const uint64_t oldest = epochs_.rows().begin()->first;
+  epochs_.Remove(oldest);
+}
+
 void AuthorityState::Merge(const Context& context,
                            const AuthorityChange::Merge& merge) {
   for (const Revocation& row : merge.revocations()) Withdraw(context, row);
@@ -337,7 +366,10 @@ absl::Status AuthorityState::Copy(const Context& context,
     row.clear_source_index();
     row.clear_rolled_back();
   }
-  if (copy.source_index() != 0) row.set_source_index(copy.source_index());
+  if (copy.source_index() != 0) {
+    row.set_source_index(copy.source_index());
+    row.mutable_source()->set_epoch(copy.source().epoch());
+  }
   if (copy.has_report()) {
     const CopyReport& report = copy.report();
     if (!report.plan().empty() && row.report().plan().empty())

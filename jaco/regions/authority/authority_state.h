@@ -18,6 +18,7 @@
 #define JACO_JACO_REGIONS_AUTHORITY_AUTHORITY_STATE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -48,6 +49,13 @@ struct RowTraits<regions::CopyMark> {
   static Key KeyOf(const regions::CopyMark& mark) { return mark.key(); }
 };
 
+template <>
+struct RowTraits<regions::Epoch> {
+  using Key = uint64_t;
+  static constexpr absl::string_view kPrefix = "authority/epoch/";
+  static Key KeyOf(const regions::Epoch& epoch) { return epoch.number(); }
+};
+
 }  // namespace jaco::fsm
 
 namespace jaco::regions {
@@ -58,6 +66,7 @@ class AuthorityState final : public fsm::Resource,
   static constexpr absl::string_view kName = "authority";
   // The field number of AuthorityChange in a `Command`.
   static constexpr int kCommand = 1010;
+  static constexpr size_t kEpochsMax = 1'000;
 
   // REQUIRES: `tables` has those of tokens, policies, jobs and the federation.
   AuthorityState(fsm::Tables* tables, const fsm::StateLimits& /*limits*/);
@@ -67,6 +76,9 @@ class AuthorityState final : public fsm::Resource,
   // Returns an empty row if the region has never followed another.
   const Following& following() const;
   const RevocationTable& revocations() const { return revocations_; }
+  const fsm::Table<Epoch>& epochs() const { return epochs_; }
+  // Returns an empty row if the region has never served a copy.
+  const Epoch& newest_epoch() const;
 
   // Returns the row with this key, which may be a local token.
   std::optional<CopiedRow> FindRow(const std::string& key) const;
@@ -108,6 +120,8 @@ class AuthorityState final : public fsm::Resource,
   absl::Status Follow(const Context& context, const std::string& authority);
   absl::Status Accept(const Context& context, const std::string& plan);
   void KeepTokens(const Context& context);
+  void BeginEpoch(const Context& context,
+                  const AuthorityChange::BeginEpoch& begin);
   void Merge(const Context& context, const AuthorityChange::Merge& merge);
   absl::Status Copy(const Context& context, const AuthorityChange::Copy& copy);
   void TakeStep(const Context& context, const std::string& source,
@@ -127,6 +141,7 @@ class AuthorityState final : public fsm::Resource,
   fsm::SingleRow<Following> following_;
   fsm::Table<CopyMark> marks_;
   RevocationTable revocations_;
+  fsm::Table<Epoch> epochs_;
 
   // These belong to other resources.
   fsm::TokenTable& tokens_;

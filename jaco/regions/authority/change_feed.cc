@@ -7,10 +7,14 @@
 #include "absl/strings/match.h"
 #include "jaco/regions/authority/authority_state.h"
 #include "jaco/regions/authority/copy_plan.h"
-#include "jaco/regions/authority/mirror.h"
 
 namespace jaco::regions {
 namespace {
+
+uint64_t RestoreIndexOf(const fsm::ClusterState& state) {
+  const auto& identity = state.Get<FederationState>().identity();
+  return identity ? identity->restore_index() : 0;
+}
 
 void AddToResponse(const AuthorityState& own, const std::string& key,
                    CopyResponse& response) {
@@ -21,6 +25,7 @@ void AddToResponse(const AuthorityState& own, const std::string& key,
     if (row != nullptr) *response.add_revocations() = *row;
     return;
   }
+  // The key of an epoch gets an empty item, so the follower confirms its index.
   CopyResponse::Item& item = *response.add_items();
   item.set_key(key);
   const std::optional<CopiedRow> row = own.FindRow(key);
@@ -34,6 +39,7 @@ void AddToResponse(const AuthorityState& own, const std::string& key,
 std::vector<std::string> WatchedPrefixes() {
   std::vector<std::string> prefixes = {
       std::string(fsm::RowTraits<Revocation>::kPrefix),
+      std::string(fsm::RowTraits<Epoch>::kPrefix),
       std::string(fsm::RowTraits<Following>::kPrefix)};
   for (const CopiedKind& kind : kCopiedKinds)
     prefixes.emplace_back(kind.prefix);
@@ -61,15 +67,15 @@ bool ChangeFeed::OnRows(const fsm::ClusterState& state, uint64_t index,
   return changed_index_ == index;
 }
 
-uint64_t ChangeFeed::RestoreIndexOf(const fsm::ClusterState& state) const {
-  const auto& identity = state.Get<FederationState>().identity();
-  return (recoveries_ << kRecoveriesShift) +
-         (identity ? identity->restore_index() : 0);
+uint64_t ChangeFeed::ChangedIndex(const fsm::ClusterState& state) const {
+  return std::max(changed_index_,
+                  state.Get<AuthorityState>().newest_epoch().index());
 }
 
 bool ChangeFeed::NeedsAll(const fsm::ClusterState& state,
                           const CopyRequest& request) const {
   return request.index() == 0 ||
+         request.epoch() != state.Get<AuthorityState>().newest_epoch().id() ||
          request.restore_index() != RestoreIndexOf(state) ||
          request.index() < std::max(complete_after_, state.taken_at().value());
 }
@@ -88,7 +94,12 @@ CopyResponse ChangeFeed::Respond(const fsm::ClusterState& state,
   response.set_full(NeedsAll(state, request) ||
                     request.index() > response.index());
   std::set<std::string> keys;
-  if (response.full()) keys = own.AllKeys();
+  response.set_epoch(own.newest_epoch().id());
+  if (response.full()) {
+    keys = own.AllKeys();
+    for (const auto& [number, epoch] : own.epochs().rows())
+      *response.add_epochs() = epoch;
+  }
   for (auto change = changes_.rbegin();
        change != changes_.rend() && change->first > request.index() &&
        !response.full();

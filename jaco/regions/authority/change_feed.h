@@ -29,12 +29,9 @@ class ChangeFeed {
   bool OnRows(const fsm::ClusterState& state, uint64_t index,
               absl::Span<const fsm::RowChange> changes);
 
-  // Sets how often the cluster has been recovered from a lost quorum.
-  // REQUIRES: `count` < 4096
-  void set_recoveries(uint64_t count) { recoveries_ = count; }
-
-  // Returns the log index of the last change that followers need, or 0.
-  uint64_t changed_index() const { return changed_index_; }
+  // Returns the log index of the last change that followers need, or 0. If it
+  // is below `state.taken_at()`, there may have been a later one.
+  uint64_t ChangedIndex(const fsm::ClusterState& state) const;
   // Returns true if the response to `request` would not be empty.
   bool HasNewsFor(const fsm::ClusterState& state,
                   const CopyRequest& request) const;
@@ -43,14 +40,12 @@ class ChangeFeed {
                        const CopyRequest& request) const;
 
  private:
-  uint64_t RestoreIndexOf(const fsm::ClusterState& state) const;
   bool NeedsAll(const fsm::ClusterState& state,
                 const CopyRequest& request) const;
 
   std::deque<std::pair<uint64_t, std::string>> changes_;  // Index and key.
   uint64_t complete_after_ = 0;  // `changes_` has all after this index.
   uint64_t changed_index_ = 0;
-  uint64_t recoveries_ = 0;
 };
 
 // Returns the part of `offer` that would change `state`, up to the limits of a

@@ -103,6 +103,7 @@ void Copier::Poll(const Region& authority) {
   }
   CopyRequest request;
   request.set_restore_index(mirror_.source.restore_index());
+  request.set_epoch(mirror_.source.epoch());
   request.set_index(mirror_.index);
   *request.mutable_offer() = offer_;
   poll_waits_ = is_settled_ && offer_.revocations().empty();

@@ -27,14 +27,12 @@ History HistoryOf(const Following& following, const Mirror& mirror) {
   if (!following.has_source()) return History::kFirst;
   if (following.source().key() != mirror.source.key())
     return History::kReplaced;
-  if ((following.source().restore_index() >> kRecoveriesShift) !=
-      (mirror.source.restore_index() >> kRecoveriesShift))
+  if (following.rolled_back() ||
+      !mirror.Continues(following.source().epoch(), following.source_index()))
     return History::kRolledBack;
-  if (following.source().restore_index() != mirror.source.restore_index())
-    return History::kRestored;
-  return following.rolled_back() || mirror.index < following.source_index()
-             ? History::kRolledBack
-             : History::kSame;
+  return following.source().restore_index() == mirror.source.restore_index()
+             ? History::kSame
+             : History::kRestored;
 }
 
 std::string ReasonToHold(History history, const std::string& authority) {
@@ -270,8 +268,7 @@ class CopyPlanner {
     const RowIndexes indexes = IndexesOf(row);
     return history_ == History::kRestored &&
            std::min(indexes.create, indexes.modify) >
-               mirror_.source.restore_index() %
-                   (uint64_t{1} << kRecoveriesShift);
+               mirror_.source.restore_index();
   }
 
   // Returns true if changes must wait for the operator.

@@ -187,11 +187,38 @@ TEST_F(CopyPlanTest, AnAuthorityThatLostChangesStaysHeld) {
   EXPECT_EQ(SourceOfDev(), "newer");
 }
 
-TEST_F(CopyPlanTest, ARecoveryIsNoticedAfterTheIndexHasCaughtUp) {
+TEST_F(CopyPlanTest, ElectionsAreNoLossUntilTheEpochIsForgotten) {
+  east_.BeginEpoch(1, 0);
   Sync();
+  uint64_t id = 1;
+  const auto elect = [&](size_t times, const std::string& source) {
+    for (size_t i = 0; i < times; ++i) east_.BeginEpoch(++id, east_.applied());
+    Ok(east_.PutPolicy("dev", source));
+    Sync();
+  };
+  elect(AuthorityState::kEpochsMax - 1, "second");
+  EXPECT_EQ(SourceOfDev(), "second");
+  elect(AuthorityState::kEpochsMax - 1, "third");
+  EXPECT_EQ(SourceOfDev(), "third");
+  elect(AuthorityState::kEpochsMax, "fourth");
+  EXPECT_THAT(west_.Held(), ElementsAre("change policy dev"));
+}
+
+TEST_F(CopyPlanTest, ASnapshotRestoreKeepsTheEpochs) {
+  const std::string snapshot = east_.Save();
+  east_.BeginEpoch(7, 0);
+  east_.Restore(snapshot);
+  EXPECT_EQ(east_.own().newest_epoch().id(), 7U);
+}
+
+TEST_F(CopyPlanTest, ALossIsNoticedAfterTheIndexHasCaughtUp) {
+  east_.BeginEpoch(1, 0);
+  Sync();
+  // The image has the epoch, but not its end.
   testing::TestRegion recovered("east", 1);
-  recovered.set_recoveries(1);
+  recovered.BeginEpoch(1, 0);
   for (int i = 0; i < 20; ++i) Ok(recovered.PutPolicy("dev", "older"));
+  recovered.BeginEpoch(2, east_.applied() - 1);
   west_.Sync(recovered);
   EXPECT_THAT(west_.report().reason(), HasSubstr("lost recent changes"));
   EXPECT_EQ(SourceOfDev(), "east");

@@ -14,11 +14,6 @@
 
 namespace jaco::regions {
 
-// A `restore_index` in a Source, a request or a response names a history of the
-// authority. Its bits from this one up count the recoveries from a lost quorum,
-// which may lose writes. The others are the log index of the last restore.
-inline constexpr int kRecoveriesShift = 52;
-
 struct Mirror {
   // Applies a response of the region `source.key()`. Adds the keys that must be
   // compared again to `changed`, and sets `all_changed` if that is not enough.
@@ -26,9 +21,13 @@ struct Mirror {
   // is full or continues the previous one.
   absl::Status Take(const CopyResponse& response,
                     std::set<std::string>& changed, bool& all_changed);
+  // Returns true if the authority still has all that it had written up to
+  // `log_index` in the epoch with this ID.
+  bool Continues(uint64_t epoch, uint64_t log_index) const;
 
   Source source;
-  uint64_t index = 0;  // 0 before the first response
+  uint64_t index = 0;                       // 0 before the first response
+  std::map<uint64_t, uint64_t> epoch_ends;  // The last indexes, by ID.
   // Only valid rows without unknown fields, by key. A policy that this build
   // does not fully understand is replaced by one that denies everything.
   std::map<std::string, CopiedRow> rows;

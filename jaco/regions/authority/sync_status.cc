@@ -1,5 +1,8 @@
 #include "jaco/regions/authority/sync_status.h"
 
+#include <algorithm>
+#include <cstdint>
+
 #include "jaco/fsm/feature.h"
 #include "jaco/regions/authority/authority_state.h"
 
@@ -17,6 +20,42 @@ absl::string_view FollowedAuthority(const server::NodeHandle& node) {
   if (OwnRegionName(node).empty() || state.Get<FederationState>().has_left())
     return "";
   return state.Get<AuthorityState>().following().authority();
+}
+
+// Corrects the status of a copy that was complete at its last comparison.
+void CheckAgainst(const RegionView& authority, uint64_t copied_index,
+                  SyncStatus& status) {
+  if (authority.state == RegionView::State::kUnknown) {
+    status.state = SyncState::kWaiting;
+    status.reason = "this server has not heard from the authority yet";
+  } else if (authority.state == RegionView::State::kUnreachable) {
+    status.state = SyncState::kFailing;
+    status.reason = authority.error;
+  } else if (authority.status.copy().changed_index() > copied_index) {
+    status.state = SyncState::kLagging;
+    status.reason = "the authority has changes that are not stored yet";
+  } else if (authority.status.leader() == 0) {
+    status.state = SyncState::kWaiting;
+    status.reason = "the authority has no leader";
+  }
+}
+
+FollowerStatus FollowerStatusOf(const RegionView& view,
+                                uint64_t changed_index) {
+  const RegionStatus::Copy& copy = view.status.copy();
+  const std::string& name = view.region.name();
+  const std::string waiting(SyncStateName(SyncState::kWaiting));
+  const bool is_behind = copy.copied_index() < changed_index;
+  if (view.state == RegionView::State::kUnreachable)
+    return {name, "unreachable", view.error,
+            is_behind && view.last_contact.has_value()};
+  if (view.state == RegionView::State::kUnknown)
+    return {name, waiting, "this server has not heard from it yet"};
+  const bool says_in_sync = copy.state() == SyncStateName(SyncState::kInSync);
+  if (says_in_sync && is_behind)
+    return {name, waiting, "it has not confirmed the latest change yet"};
+  return {name, copy.state(), copy.reason(),
+          !says_in_sync && (is_behind || copy.state() != waiting)};
 }
 
 }  // namespace
@@ -43,6 +82,8 @@ absl::string_view SyncStateName(SyncState state) {
       return "failing";
     case SyncState::kHeld:
       return "held";
+    case SyncState::kLagging:
+      return "lagging";
     case SyncState::kPartial:
       return "partial";
     case SyncState::kInSync:
@@ -51,12 +92,13 @@ absl::string_view SyncStateName(SyncState state) {
   return "in_sync";
 }
 
-SyncStatus SyncStatusOf(const server::NodeHandle& node) {
+SyncStatus SyncStatusOf(const server::NodeHandle& node,
+                        const RegionMonitor& monitor) {
   const auto& own = node.state().Get<AuthorityState>();
   const Following& following = own.following();
   const CopyReport& report = following.report();
   SyncStatus status = {SyncState::kWaiting, std::string(RemoteAuthority(node)),
-                       "", own.CountSuspended()};
+                       ""};
   if (status.authority.empty()) {
     status.state = SyncState::kAuthoritative;
   } else if (!node.state().Has(fsm::Feature::kRegions)) {
@@ -78,8 +120,27 @@ SyncStatus SyncStatusOf(const server::NodeHandle& node) {
   } else {
     status.state =
         report.skipped_count() > 0 ? SyncState::kPartial : SyncState::kInSync;
+    CheckAgainst(monitor.ViewOf(**member), following.source_index(), status);
   }
   return status;
+}
+
+std::vector<FollowerStatus> FollowersOf(const RegionMonitor& monitor) {
+  const std::vector<RegionView> views = monitor.Views();
+  const auto self =
+      std::ranges::find(views, RegionView::State::kLocal, &RegionView::state);
+  if (self == views.end() || !self->status.copy().authority().empty())
+    return {};
+  const uint64_t changed_index = self->status.copy().changed_index();
+  std::vector<FollowerStatus> followers;
+  for (const RegionView& view : views) {
+    const bool may_follow =
+        view.last_contact
+            ? view.status.copy().authority() == self->region.name()
+            : &view != &*self && changed_index != 0;
+    if (may_follow) followers.push_back(FollowerStatusOf(view, changed_index));
+  }
+  return followers;
 }
 
 }  // namespace jaco::regions

@@ -3,10 +3,11 @@
 #ifndef JACO_JACO_REGIONS_AUTHORITY_SYNC_STATUS_H_
 #define JACO_JACO_REGIONS_AUTHORITY_SYNC_STATUS_H_
 
-#include <cstddef>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
+#include "jaco/regions/region_monitor.h"
 #include "jaco/server/node_handle.h"
 
 namespace jaco::regions {
@@ -23,9 +24,10 @@ absl::string_view RemoteAuthority(const server::NodeHandle& node);
 
 enum class SyncState {
   kAuthoritative,  // The region follows no other.
-  kWaiting,        // The leader has not compared the regions yet.
+  kWaiting,        // It is not known yet how the regions compare.
   kFailing,        // The last attempt to copy has failed.
   kHeld,           // Changes wait for the operator.
+  kLagging,        // The authority has changes that are not stored here.
   kPartial,        // Some changes cannot be made.
   kInSync,
 };
@@ -35,12 +37,28 @@ absl::string_view SyncStateName(SyncState state);
 struct SyncStatus {
   SyncState state = SyncState::kAuthoritative;
   std::string authority;  // Empty if the region follows no other.
-  std::string reason;     // Why the copy is waiting, failing or held.
-  size_t suspended_tokens = 0;
+  std::string reason;     // Empty if the copy is partial or in sync.
 };
 
-// Returns the status according to this server's state.
-SyncStatus SyncStatusOf(const server::NodeHandle& node);
+// Returns the status according to this server's state, and to what it has heard
+// from the authority itself. The state alone is not enough, because a region
+// that cannot write cannot record that either.
+SyncStatus SyncStatusOf(const server::NodeHandle& node,
+                        const RegionMonitor& monitor);
+
+// A region that follows this one, as this server last heard of it.
+struct FollowerStatus {
+  std::string region;
+  // The SyncStateName that it has reported, or "unreachable". It is "waiting"
+  // instead of "in_sync" until the region has confirmed the latest change.
+  std::string state;
+  std::string reason;
+  bool is_problem = false;  // It needs more than a moment to catch up.
+};
+
+// Returns none unless this region is authoritative. A region that has not
+// responded since this server started may be a follower, and is listed too.
+std::vector<FollowerStatus> FollowersOf(const RegionMonitor& monitor);
 
 }  // namespace jaco::regions
 

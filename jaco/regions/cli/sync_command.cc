@@ -34,6 +34,24 @@ std::string FormatDifferences(absl::string_view title, const cmd::Json& list,
                       more > 0 ? cmd::Line("and ", more, " more") : "");
 }
 
+std::string FormatFollowers(const cmd::Json& followers) {
+  cmd::Rows rows = {{"FOLLOWER", "STATE", "REASON"}};
+  bool all_in_sync = true;
+  for (const cmd::Json& one : followers.Items()) {
+    const std::string state = one["state"].Text();
+    all_in_sync &= state == "in_sync";
+    rows.push_back({one["region"].Text(),
+                    absl::StrReplaceAll(state, {{"_", " "}}),
+                    one["reason"].Text()});
+  }
+  if (rows.size() == 1) return "";
+  return absl::StrCat("\n", cmd::Columns(rows),
+                      all_in_sync ? ""
+                                  : "\nA region that is not in sync may still "
+                                    "accept revoked tokens and removed "
+                                    "permissions.\n");
+}
+
 std::string FormatSyncState(const cmd::Json& sync, absl::Time now) {
   const std::string authority = sync["authoritative_region"].Text();
   if (sync["region"].Text().empty())
@@ -53,7 +71,7 @@ std::string FormatSyncState(const cmd::Json& sync, absl::Time now) {
 
 std::string FormatSync(const cmd::Json& sync, absl::Time now) {
   std::string text =
-      FormatSyncState(sync, now) +
+      FormatSyncState(sync, now) + FormatFollowers(sync["followers"]) +
       FormatDifferences("These changes to this region are held:", sync["held"],
                         sync["held_count"].Number()) +
       FormatDifferences("These changes cannot be made:", sync["skipped"],

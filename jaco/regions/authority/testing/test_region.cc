@@ -137,6 +137,14 @@ void TestRegion::Restore(const std::string& snapshot) {
   Must(Apply(command));
 }
 
+void TestRegion::BeginEpoch(uint64_t id, uint64_t after) {
+  AuthorityChange change;
+  change.mutable_begin_epoch()->set_id(id);
+  change.mutable_begin_epoch()->set_previous(own().newest_epoch().id());
+  change.mutable_begin_epoch()->set_previous_last_index(after);
+  Must(Apply(change));
+}
+
 bool TestRegion::Accepts(uint64_t secret) const {
   const auto& tokens = state_.Get<fsm::TokenState>();
   const fsm::Token* const token = tokens.FindByHash(Hash(secret));
@@ -188,6 +196,7 @@ CopyResponse TestRegion::Poll(TestRegion& authority) {
   offer_.Clear();
   CopyRequest request;
   request.set_restore_index(mirror_.source.restore_index());
+  request.set_epoch(mirror_.source.epoch());
   request.set_index(mirror_.index);
   return authority.feed_.Respond(authority.state_, request);
 }

@@ -45,7 +45,9 @@ class TestRegion {
   absl::Status PutPolicy(const std::string& name, const std::string& source);
   std::string Save() const { return state_.TakeSnapshot()(); }
   void Restore(const std::string& snapshot);
-  void set_recoveries(uint64_t count) { feed_.set_recoveries(count); }
+  // Begins an epoch for a term that has begun after the log index `after`.
+  void BeginEpoch(uint64_t id, uint64_t after);
+  uint64_t applied() const { return state_.applied().value(); }
 
   // Returns true if a server would accept the secret.
   bool Accepts(uint64_t secret) const;
