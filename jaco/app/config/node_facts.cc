@@ -210,8 +210,9 @@ std::string AddressOfInterface(const std::string& name, const Machine& machine,
 }
 
 void SubtractReserved(const AgentConfig& agent, jobs::Resources* capacity) {
-  const auto rest = [](int64_t total, int64_t reserved) {
-    return std::max<int64_t>(total - reserved, 1);
+  const auto rest = [](uint64_t total, int64_t reserved) {
+    return static_cast<uint64_t>(
+        std::max<int64_t>(static_cast<int64_t>(total) - reserved, 1));
   };
   capacity->set_cpu_mhz(rest(capacity->cpu_mhz(), agent.reserved_cpu_mhz));
   capacity->set_memory_mb(

@@ -250,6 +250,7 @@ TEST_F(NonvoterBootstrapTest, ANonvoterDoesNotCountTowardBootstrapExpect) {
 TEST(VoterSpreadTest, ReportsEachDefect) {
   const auto defect = [](absl::string_view zones, absl::string_view roles) {
     std::vector<sim::ZoneMember> members;
+    members.reserve(zones.size());
     for (size_t i = 0; i < zones.size(); ++i) {
       members.push_back(
           {{std::string(1, zones[i]), roles[i] == '!'}, roles[i] != '.'});
