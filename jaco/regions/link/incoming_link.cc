@@ -127,16 +127,7 @@ void IncomingLink::OnRequest(uint64_t id, LinkRequest& sent) {
   const bool is_member = IsToMember();
   if (!is_member && unsent_bytes() > kGuestFrameBytesMax) return Abandon();
   if (requests_.contains(id)) return Abandon();
-  if (host().own_key().empty()) {
-    if (!finishing_) Finish();
-    LinkFrame frame;
-    frame.set_id(id);
-    frame.set_unserved(true);
-    *frame.mutable_error() = LinkErrorOf(
-        MakeError(ErrorCode::kPeerUnreachable,
-                  "the other region's server has left its cluster; try again"));
-    return Send(frame);
-  }
+  if (host().own_key().empty()) return TurnAway(id);
   if (!is_member && sent.call().empty()) {
     return Refuse(id, MakeError(ErrorCode::kPeerUntrusted,
                                 "the other region does not trust this one; see "
@@ -176,6 +167,10 @@ void IncomingLink::OnCallResult(uint64_t id, const RequestPtr& request,
 
 void IncomingLink::OnLocalResponse(uint64_t id, const RequestPtr& request,
                                    net::HttpResponse response) {
+  // A read that the server's removal has interrupted is safe to repeat.
+  if (response.status >= 500 && request->forwarded->method == "GET" &&
+      !request->forwarded->websocket && host().own_key().empty())
+    return TurnAway(id);
   if (response.forward_to.empty() || request->forwarded->hops >= kHopsMax)
     return Respond(id, request, std::move(response));
   request->handle = gateway_->Forward(response.forward_to, *request->forwarded,
@@ -209,6 +204,18 @@ void IncomingLink::Refuse(uint64_t id, const absl::Status& status) {
   LinkFrame frame;
   frame.set_id(id);
   *frame.mutable_error() = LinkErrorOf(status);
+  Send(frame);
+}
+
+void IncomingLink::TurnAway(uint64_t id) {
+  requests_.erase(id);
+  if (!finishing_) Finish();
+  LinkFrame frame;
+  frame.set_id(id);
+  frame.set_unserved(true);
+  *frame.mutable_error() = LinkErrorOf(
+      MakeError(ErrorCode::kPeerUnreachable,
+                "the other region's server has left its cluster; try again"));
   Send(frame);
 }
 

@@ -79,6 +79,8 @@ class IncomingLink final : public Link {
   void Respond(uint64_t id, const RequestPtr& request,
                absl::StatusOr<net::HttpResponse> response);
   void Refuse(uint64_t id, const absl::Status& status);
+  // Tells the other side to send the request to another server.
+  void TurnAway(uint64_t id);
 
   // Sends as much of the body as the window allows.
   void Pump(uint64_t id, const RequestPtr& request);

@@ -161,6 +161,17 @@ TEST_F(RegionLinksTest, RemovingAServerFailsNoRequest) {
   EXPECT_EQ(begun.text(), "late");
 }
 
+TEST_F(RegionLinksTest, AReadThatARemovalInterruptsIsRepeated) {
+  ASSERT_EQ(Send("west").text(), "west");
+  world_.Add("west", "w:2");
+  HoldRequests();
+  Pending& begun = Send("west", Seconds(1));
+  west_.is_removed = true;
+  held_.at(0)({.status = 500, .body = "removed"});
+  world_.reactor.RunFor(Seconds(1));
+  EXPECT_EQ(begun.text(), "west");
+}
+
 TEST_F(RegionLinksTest, ARemovedServerDoesNotKeepRequestsWaiting) {
   HoldRequests();
   Pending& waiting = Send("west", Seconds(1));
