@@ -81,6 +81,11 @@ class LinkWorld {
  public:
   static constexpr Duration kDelay = Milliseconds(10);  // Of each direction.
 
+  // Closes all links first, because each refers to two servers.
+  ~LinkWorld() {
+    for (auto& [address, server] : servers) server.links.Close();
+  }
+
   // Adds a server of `region` at `address`.
   FakeRegionServer& Add(const std::string& region, const std::string& address);
   // Returns the client's end of a new connection to `server`. The link's HTTP
