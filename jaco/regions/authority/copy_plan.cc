@@ -234,8 +234,9 @@ class CopyPlanner {
       const bool is_copy = own_.MarkOf(pair.key, *pair.local) != nullptr;
       const bool is_bare = IsBarePool(*pair.local);
       if (is_bare && !is_copy && !pair.wanted && OfferPool(*pair.local)) return;
-      pair.held =
-          !(is_copy && history_ == History::kSame) && !(is_bare && pair.wanted);
+      const bool is_current_copy = is_copy && history_ == History::kSame;
+      const bool is_wanted_bare_pool = is_bare && pair.wanted;
+      pair.held = !is_current_copy && !is_wanted_bare_pool;
     } else if (pair.wanted) {
       pair.held = !IsHarmlessAddition(*pair.wanted) ||
                   DependsOnAny(*pair.wanted, held_keys_, mirror_);
@@ -373,8 +374,9 @@ class CopyPlanner {
     const bool reports =
         !following_.has_report() ||
         following_.report().SerializeAsString() != report_.SerializeAsString();
-    if (steps_.empty() && !binds && !rolls_back && !reports &&
-        !(confirms && is_bound && following_.source_index() < mirror_.index))
+    const bool advances =
+        confirms && is_bound && following_.source_index() < mirror_.index;
+    if (steps_.empty() && !binds && !rolls_back && !reports && !advances)
       return;
     AddStepCommands();
     AuthorityChange::Copy& first = *plan_.commands.front().mutable_copy();

@@ -90,7 +90,7 @@ void Link::SendHeartbeat() {
 
 void Link::Close(const absl::Status& why) {
   if (std::exchange(closed_, true)) return;
-  const auto self = shared_from_this();
+  const auto self = weak_from_this().lock();
   if (stream_ != nullptr) stream_->Close();
   OnClosed(why);
 }
@@ -204,7 +204,7 @@ void Link::Write() {
   if (sending_.empty()) sending_.swap(queued_);
   stream_->Write(
       {absl::string_view(sending_).substr(sent_)},
-      [self = shared_from_this()](const absl::StatusOr<size_t>& size) {
+      [self = weak_from_this().lock()](const absl::StatusOr<size_t>& size) {
         if (self->closed_) return;
         size.ok() ? self->OnWritten(*size)
                   : self->Close(LinkFailure("it has closed the connection"));

@@ -76,7 +76,8 @@ void Rollouts::Submit(Prng prng) {
   }
   const std::string job = absl::StrCat("m", ++jobs_);
   const size_t max_parallel = prng.Between(1, regions.size() - 1);
-  const char* const kOnFailure[] = {"fail_local", "fail_local", "", "fail_all"};
+  constexpr const char* kOnFailure[] = {"fail_local", "fail_local", "",
+                                        "fail_all"};
   const char* const on_failure = kOnFailure[prng.Below(4)];
   RegionRequest request = DrawRegionRequest(world_, prng);
   request.http.local = false;
