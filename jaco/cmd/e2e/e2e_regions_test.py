@@ -174,7 +174,8 @@ class ForwardingTest(RegionsTest):
       self.assertTrue(line)
     self.assertEqual(east.node.call('GET', '/v1/jobs'), (200, []))
     self.node = west.node
-    wait('the task', lambda: self.log_of('web') == ['started'])
+    wait('the task',
+         lambda: self.running('web') and self.log_of('web') == ['started'])
     allocation = self.running('web')[0]['ID']
     self.assertIn('started', self.jaco_in(
         east, '--region=west', 'alloc', 'logs', allocation, **remote))
