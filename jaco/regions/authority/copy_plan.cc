@@ -231,10 +231,13 @@ class CopyPlanner {
   void Classify(RowPair pair) {
     plan_.open.insert(pair.key);
     if (pair.local && !pair.adds) {
-      const bool is_copy = own_.MarkOf(pair.key, *pair.local) != nullptr;
+      const CopyMark* const mark = own_.MarkOf(pair.key, *pair.local);
+      const bool is_copy = mark != nullptr;
       const bool is_bare = IsBarePool(*pair.local);
       if (is_bare && !is_copy && !pair.wanted && OfferPool(*pair.local)) return;
-      const bool is_current_copy = is_copy && history_ == History::kSame;
+      // A row may have come from another cluster that had the authority's name.
+      const bool is_current_copy = is_copy && history_ == History::kSame &&
+                                   mark->source() == mirror_.source.key();
       const bool is_wanted_bare_pool = is_bare && pair.wanted;
       pair.held = !is_current_copy && !is_wanted_bare_pool;
     } else if (pair.wanted) {
