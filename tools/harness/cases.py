@@ -44,7 +44,8 @@ class Server(Host):
   def ask(self, token: Optional[str], method: str, target: str,
           body: Any = None) -> Answer:
     with self.send(token, method, target, body) as response:
-      text = response.read().decode()
+      # The end of a log may begin in the middle of a character.
+      text = response.read().decode(errors='replace')
     is_json = response.headers.get_content_type() == 'application/json'
     return Answer(response.status, json.loads(text) if is_json else text,
                   response.headers)
