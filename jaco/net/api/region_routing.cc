@@ -1,6 +1,7 @@
 #include "jaco/net/api/region_routing.h"
 
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -34,6 +35,21 @@ bool TakesRegionFromBody(const Route& route) {
          absl::StartsWith(route.path, "/v1/node/{id}/");
 }
 
+// Returns the strings that the JSON body has under `key`, in any case. Returns
+// none for an invalid body, which the handler refuses.
+std::vector<std::string> BodyStringsNamed(const HttpRequest& request,
+                                          absl::string_view key) {
+  std::vector<std::string> found;
+  const auto object = ParseObject(request.body);
+  if (!object.ok()) return found;
+  for (const auto& member : *object) {
+    if (absl::EqualsIgnoreCase(View(member.key()), key) &&
+        member.value().is_string())
+      found.emplace_back(View(member.value().get_string()));
+  }
+  return found;
+}
+
 }  // namespace
 
 std::string RegionOfRequest(const server::RequestGate& gate, const Route* route,
@@ -56,14 +72,8 @@ std::string OtherRegionInBody(const server::RequestGate& gate,
   if (gate.region().empty() || !TakesRegionFromBody(route)) return "";
   const auto query = Query::Of(request.target);
   if (!query.ok() || !query->First("region").value_or("").empty()) return "";
-  const auto object = ParseObject(request.body);
-  if (!object.ok()) return "";  // The handler refuses it.
-  for (const auto& member : *object) {
-    if (!absl::EqualsIgnoreCase(View(member.key()), "Region") ||
-        !member.value().is_string())
-      continue;
-    const absl::string_view name = View(member.value().get_string());
-    if (!IsRegionOfLocalJob(gate, name)) return std::string(name);
+  for (const std::string& name : BodyStringsNamed(request, "Region")) {
+    if (!IsRegionOfLocalJob(gate, name)) return name;
   }
   return "";
 }
@@ -79,12 +89,8 @@ absl::Status CheckNamesItsNode(const HttpRequest& request) {
   const auto query = Query::Of(request.target);
   if (!query.ok() || !query->First("node_id").value_or("").empty())
     return absl::OkStatus();
-  if (const auto object = ParseObject(request.body); object.ok()) {
-    for (const auto& member : *object) {
-      if (absl::EqualsIgnoreCase(View(member.key()), "NodeID") &&
-          member.value().is_string() && !member.value().get_string().empty())
-        return absl::OkStatus();
-    }
+  for (const std::string& id : BodyStringsNamed(request, "NodeID")) {
+    if (!id.empty()) return absl::OkStatus();
   }
   return MakeError(ErrorCode::kValidationFailed,
                    "a request to another region needs a node ID");
