@@ -8,6 +8,7 @@
 #include "jaco/base/error.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/raft/raft.h"
+#include "jaco/regions/propose.h"
 #include "jaco/regions/region_key.h"
 #include "jaco/regions/region_token.h"
 #include "jaco/server/crypto/token.h"
@@ -98,22 +99,10 @@ FederationChange FederationService::NewChange() const {
   return change;
 }
 
-// The read lets `done` see the change in this server's state.
 void FederationService::Propose(const server::Caller& caller,
                                 const FederationChange& change, Done done) {
-  retry_.Run<std::string>(
-      [this, caller, change](server::Reply<std::string> reply) {
-        node_->Propose(
-            caller, FederationState::CommandOf(change),
-            [reply = std::move(reply)](absl::StatusOr<std::string> result,
-                                       raft::LogIndex) mutable {
-              reply(std::move(result));
-            });
-      },
-      [this, done = std::move(done)](
-          const absl::StatusOr<std::string>& result) mutable {
-        result.ok() ? retry_.Read(std::move(done)) : done(result.status());
-      });
+  ProposeAndRead(node_, &retry_, caller, FederationState::CommandOf(change),
+                 std::move(done));
 }
 
 void FederationService::EnsureKey(const server::Caller& caller, Done done) {

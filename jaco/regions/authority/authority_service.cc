@@ -12,6 +12,7 @@
 #include "jaco/regions/authority/authority_state.h"
 #include "jaco/regions/authority/copy_plan.h"
 #include "jaco/regions/authority/sync_status.h"
+#include "jaco/regions/propose.h"
 
 namespace jaco::regions {
 namespace {
@@ -126,22 +127,10 @@ void AuthorityService::EndWaits() {
   waits_.End();
 }
 
-// The read lets `done` see the change in this server's state.
 void AuthorityService::Propose(const server::Caller& caller,
                                const AuthorityChange& change, Done done) {
-  retry_.Run<std::string>(
-      [this, caller, change](server::Reply<std::string> reply) {
-        node_->Propose(
-            caller, AuthorityState::CommandOf(change),
-            [reply = std::move(reply)](absl::StatusOr<std::string> result,
-                                       raft::LogIndex) mutable {
-              reply(std::move(result));
-            });
-      },
-      [this, done = std::move(done)](
-          const absl::StatusOr<std::string>& result) mutable {
-        result.ok() ? Read(std::move(done)) : done(result.status());
-      });
+  ProposeAndRead(node_, &retry_, caller, AuthorityState::CommandOf(change),
+                 std::move(done));
 }
 
 // ---- The operator's decisions.
