@@ -31,9 +31,8 @@ void RegionHost::Attach(App* app, ServeForwarded serve) {
   serve_ = std::move(serve);
 }
 
-std::string RegionHost::DestinationOf(absl::string_view method,
-                                      absl::string_view target) const {
-  return app_->inside().router().DestinationOf(method, target);
+std::string RegionHost::DestinationOf(const net::HttpRequest& request) const {
+  return app_->inside().router().DestinationOf(request);
 }
 
 bool RegionHost::IsArchive(absl::string_view target) const {

@@ -24,8 +24,7 @@ class RegionHost final : public regions::LinkHost {
   // be given before the links are used, and live until they are closed.
   void Attach(App* app, ServeForwarded serve);
 
-  std::string DestinationOf(absl::string_view method,
-                            absl::string_view target) const override;
+  std::string DestinationOf(const net::HttpRequest& request) const override;
   bool IsArchive(absl::string_view target) const override;
   absl::StatusOr<server::RegionAddress> Find(
       absl::string_view region) const override;

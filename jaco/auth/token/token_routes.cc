@@ -9,8 +9,6 @@
 #include "jaco/auth/shared_writes.h"
 #include "jaco/auth/token/token_json.h"
 #include "jaco/auth/token/tokens.h"
-#include "jaco/net/api/region_routing.h"
-#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -32,11 +30,6 @@ std::string CutPage(absl::string_view from, uint64_t per_page,
 void List(RouteCall call) {
   const auto per_page = call.query.Number("per_page");
   if (!per_page.ok()) return call.answer.Fail(per_page.status());
-  if (call.query.Flag("authoritative").value_or(false)) {
-    const absl::string_view authority =
-        call.Get<server::RequestGate>().remote_authority();
-    if (!authority.empty()) return ForwardTo(authority, std::move(call.answer));
-  }
   call.Get<server::Tokens>().List(
       call.caller,
       std::move(call.answer)
@@ -79,7 +72,12 @@ void Revoke(RouteCall call) {
 
 constexpr Route kTokenRoutes[] = {
     {"GET", "/v1/tokens", Access::kOperator, ReadFrom::kLeader, List},
-    {"POST", "/v1/token", Access::kOperator, ReadFrom::kNothing, Issue},
+    {"POST",
+     "/v1/token",
+     Access::kOperator,
+     ReadFrom::kNothing,
+     Issue,
+     {.issues_tokens = true}},
     {"DELETE", "/v1/token/{identity}", Access::kOperator, ReadFrom::kNothing,
      Revoke},
     {"POST", "/v1/token/{identity}/rotate", Access::kOperator,

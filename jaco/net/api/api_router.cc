@@ -102,8 +102,7 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& bearer,
   Answer answer(
       ReauthorizeStreams(gate_, caller, match.route, std::move(reply)),
       match.family, asker);
-  const std::string region =
-      RegionOfRequest(gate_, match.route, request.target);
+  const std::string region = RegionOfRequest(gate_, match.route, request);
   if (!region.empty()) return ForwardTo(region, std::move(answer));
   if (!match.before_cluster) {
     const absl::Status gate = CheckInitialized();
@@ -124,8 +123,6 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& bearer,
     return Dispatch(context_, *match.family, open, request, caller,
                     std::move(answer));
   }
-  const std::string named = OtherRegionInBody(gate_, *match.route, request);
-  if (!named.empty()) return ForwardTo(named, std::move(answer));
   Dispatch(context_, *match.family, *match.route, request, caller,
            std::move(answer));
 }
@@ -136,10 +133,10 @@ bool ApiRouter::IsOpen(absl::string_view method,
          routes_.IsForAnybody(method, target, !gate_.IsOpenForBootstrap());
 }
 
-std::string ApiRouter::DestinationOf(absl::string_view method,
-                                     absl::string_view target) const {
+std::string ApiRouter::DestinationOf(const HttpRequest& request) const {
   if (gate_.region().empty()) return "";
-  return RegionOfRequest(gate_, routes_.Match(method, target).route, target);
+  return RegionOfRequest(
+      gate_, routes_.Match(request.method, request.target).route, request);
 }
 
 absl::Status ApiRouter::CheckInitialized() const {

@@ -42,9 +42,9 @@ class ApiRouter {
   bool IsOpen(absl::string_view method, absl::string_view target) const;
 
   // Returns the region that must serve a request, or an empty string for this
-  // one. Handle does not serve such a request, and sets `forward_to`.
-  std::string DestinationOf(absl::string_view method,
-                            absl::string_view target) const;
+  // one. Handle does not serve such a request, and sets `forward_to`. The
+  // result may change from empty to a region once the body has been read.
+  std::string DestinationOf(const HttpRequest& request) const;
 
  private:
   absl::Status CheckInitialized() const;

@@ -50,32 +50,50 @@ std::vector<std::string> BodyStringsNamed(const HttpRequest& request,
   return found;
 }
 
+// The handler forwards what this does not recognize.
+bool AsksForGlobalToken(const HttpRequest& request) {
+  const auto object = ParseObject(request.body);
+  if (!object.ok()) return false;
+  bool is_global = false;
+  for (const auto& member : *object) {
+    const absl::string_view key = View(member.key());
+    if (absl::EqualsIgnoreCase(key, "AccessorID") && member.value() != "")
+      return false;
+    if (absl::EqualsIgnoreCase(key, "global"))
+      is_global = member.value() == true;
+  }
+  return is_global;
+}
+
+bool IsForAuthority(const Route& route, const Query& query,
+                    const HttpRequest& request) {
+  if (route.method == "GET") return query.Flag("authoritative").value_or(false);
+  return route.traits.authoritative ||
+         (route.traits.issues_tokens && AsksForGlobalToken(request));
+}
+
 }  // namespace
 
 std::string RegionOfRequest(const server::RequestGate& gate, const Route* route,
-                            absl::string_view target) {
+                            const HttpRequest& request) {
   const absl::string_view own = gate.region();
-  if (own.empty() || !absl::StartsWith(target, "/v1/")) return "";
+  if (own.empty() || !absl::StartsWith(request.target, "/v1/")) return "";
   if (route != nullptr && route->traits.ignores_region) return "";
-  const auto query = Query::Of(target);
+  const auto query = Query::Of(request.target);
   if (!query.ok()) return "";  // The router refuses it.
   std::string asked = query->First("region").value_or("");
   const bool is_local = SubmitsJob(route) ? IsRegionOfLocalJob(gate, asked)
                                           : asked.empty() || asked == own;
   if (!is_local) return asked;
-  if (route == nullptr || !route->traits.authoritative) return "";
-  return std::string(gate.remote_authority());
-}
-
-std::string OtherRegionInBody(const server::RequestGate& gate,
-                              const Route& route, const HttpRequest& request) {
-  if (gate.region().empty() || !TakesRegionFromBody(route)) return "";
-  const auto query = Query::Of(request.target);
-  if (!query.ok() || !query->First("region").value_or("").empty()) return "";
-  for (const std::string& name : BodyStringsNamed(request, "Region")) {
-    if (!IsRegionOfLocalJob(gate, name)) return name;
+  if (route == nullptr) return "";
+  if (asked.empty() && TakesRegionFromBody(*route)) {
+    for (const std::string& name : BodyStringsNamed(request, "Region")) {
+      if (!IsRegionOfLocalJob(gate, name)) return name;
+    }
   }
-  return "";
+  return IsForAuthority(*route, *query, request)
+             ? std::string(gate.remote_authority())
+             : "";
 }
 
 bool IsRegionOfLocalJob(const server::RequestGate& gate,

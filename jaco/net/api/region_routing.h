@@ -14,14 +14,10 @@
 namespace jaco::net {
 
 // Returns the region that must serve a request, or an empty string for this
-// one. `route` is null if the path or the method is unknown.
+// one. `route` is null if the path or the method is unknown. As in Nomad,
+// `?region=` takes precedence over the body's `Region`.
 std::string RegionOfRequest(const server::RequestGate& gate, const Route* route,
-                            absl::string_view target);
-
-// Returns the other region that the body's `Region` names, or an empty string.
-// As in Nomad, `?region=` takes precedence.
-std::string OtherRegionInBody(const server::RequestGate& gate,
-                              const Route& route, const HttpRequest& request);
+                            const HttpRequest& request);
 
 // Returns true if a job that is submitted for the region `name` belongs to this
 // cluster. Nomad's clients send "global" for a job that names no region.

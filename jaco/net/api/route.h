@@ -220,6 +220,8 @@ struct RouteTraits {
   // The route changes what is copied to all regions, so the authoritative
   // region serves it, whichever region the request names.
   bool authoritative = false;
+  // Likewise, if the body asks for a new global token.
+  bool issues_tokens = false;
 };
 
 struct Route {

@@ -301,6 +301,9 @@ class Session final : public HttpSession,
   }
 
   void Dispatch() {
+    const HttpRequest request = RequestOf(http_);
+    if (region_.empty() && options_.regions != nullptr && !request.body.empty())
+      region_ = options_.regions->DestinationOf(request);
     if (!region_.empty()) return Forward(region_);
     Identify([](Session& self, absl::StatusOr<server::Caller> caller,
                 int64_t wait_seconds) {

@@ -56,8 +56,7 @@ class RegionGateway {
   virtual ~RegionGateway() = default;
 
   // See ApiRouter::DestinationOf.
-  virtual std::string DestinationOf(absl::string_view method,
-                                    absl::string_view target) const = 0;
+  virtual std::string DestinationOf(const HttpRequest& request) const = 0;
 
   // Returns false if no member of the federation has this name.
   virtual bool IsMember(const std::string& region) const = 0;

@@ -17,8 +17,9 @@ bool IsRegionLinkUpgrade(const HttpConnection& connection) {
 std::string DestinationOf(const HttpServerOptions& options,
                           const HttpConnection& connection) {
   if (options.regions == nullptr) return "";
-  return options.regions->DestinationOf(connection.method(),
-                                        connection.target());
+  return options.regions->DestinationOf({.method = connection.method(),
+                                         .target = connection.target(),
+                                         .body = ""});
 }
 
 bool HasBodyUpTo(const HttpConnection& connection, size_t bytes_max) {

@@ -23,8 +23,7 @@ class LinkHost {
   virtual ~LinkHost() = default;
 
   // See ApiRouter::DestinationOf.
-  virtual std::string DestinationOf(absl::string_view method,
-                                    absl::string_view target) const = 0;
+  virtual std::string DestinationOf(const net::HttpRequest& request) const = 0;
   // Returns true if the request or the response is a whole archive.
   virtual bool IsArchive(absl::string_view target) const = 0;
   // These are the same as in RegionCalls.

@@ -36,9 +36,8 @@ RegionLinks::RegionLinks(env::Reactor* reactor, LinkDialer* dialer,
       ticker_(reactor->NewTimer()),
       finish_timer_(reactor->NewTimer()) {}
 
-std::string RegionLinks::DestinationOf(absl::string_view method,
-                                       absl::string_view target) const {
-  return closed_ ? "" : host_->DestinationOf(method, target);
+std::string RegionLinks::DestinationOf(const net::HttpRequest& request) const {
+  return closed_ ? "" : host_->DestinationOf(request);
 }
 
 net::RequestHandle RegionLinks::Forward(

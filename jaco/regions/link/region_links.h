@@ -36,8 +36,7 @@ class RegionLinks final : public net::RegionGateway, public server::RegionPeer {
   RegionLinks(const RegionLinks&) = delete;
   RegionLinks& operator=(const RegionLinks&) = delete;
 
-  std::string DestinationOf(absl::string_view method,
-                            absl::string_view target) const override;
+  std::string DestinationOf(const net::HttpRequest& request) const override;
   bool IsMember(const std::string& region) const override {
     return host_->Find(region).ok();
   }

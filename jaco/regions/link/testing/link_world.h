@@ -42,8 +42,7 @@ class LinkWorld;
 struct FakeRegionServer final : LinkHost, LinkDialer {
   FakeRegionServer(LinkWorld* in, std::string of_region);
 
-  std::string DestinationOf(absl::string_view,
-                            absl::string_view) const override {
+  std::string DestinationOf(const net::HttpRequest&) const override {
     return "";
   }
   bool IsArchive(absl::string_view) const override { return false; }
