@@ -193,4 +193,11 @@ absl::Status ValidateAutopilot(const AutopilotConfig& config) {
   return absl::OkStatus();
 }
 
+absl::Status CheckModifyIndex(uint64_t expected, uint64_t actual) {
+  if (expected == actual) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kConflict,
+      absl::StrCat("cas is ", expected, ", but the modify index is ", actual));
+}
+
 }  // namespace jaco::fsm

@@ -63,6 +63,10 @@ absl::Status ValidateTokenHash(absl::string_view hash);
 // validation_failed.
 absl::Status ValidateAutopilot(const AutopilotConfig& config);
 
+// Returns the conflict error of a conditional write unless the indexes are
+// equal. An index of 0 stands for a row that does not exist.
+absl::Status CheckModifyIndex(uint64_t expected, uint64_t actual);
+
 }  // namespace jaco::fsm
 
 #endif  // JACO_FSM_VALIDATE_H_

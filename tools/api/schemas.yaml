@@ -11,7 +11,7 @@ parameters:
   all: [bool, Include results from earlier jobs with the same ID.]
   allocated: [bool, 'Include the number, CPU and memory of the unfinished allocations of each node.']
   allocID: [text, The ID of the allocation.]
-  authoritative: [bool, List the tokens of the authoritative region.]
+  authoritative: [bool, Read from the authoritative region.]
   cas: [int, 'Check-and-set: write only if the last change was at this index. With 0, write only if the object does not exist.']
   choose: [text, 'COUNT|KEY: return COUNT instances, always the same ones for the same KEY.']
   dc: [text, Return only results in this datacenter.]

@@ -4,6 +4,7 @@
 #define JACO_AUTH_ACL_ACL_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -71,8 +72,10 @@ class Acl : public Service {
   // validation_failed if the token does not exist.
   virtual void DeleteToken(const Caller& caller, std::string accessor,
                            Reply<uint64_t> reply) = 0;
-  // Updates a role, or creates one if it has no ID.
+  // Updates a role, or creates one if it has no ID. PolicyChange explains
+  // `expected_index`.
   virtual void SaveRole(const Caller& caller, fsm::AclRole role,
+                        std::optional<uint64_t> expected_index,
                         Reply<fsm::AclRole> reply) = 0;
   // Applies `change` and replies with the log index. acl_state.proto lists the
   // errors.

@@ -191,7 +191,10 @@ void ChangePolicy(RouteCall call, const fsm::PolicyChange& change) {
 void PutPolicy(RouteCall call) {
   auto policy = DecodePolicy(call.argument, call.body);
   if (!policy.ok()) return call.answer.Fail(policy.status());
+  const auto cas = call.query.Number("cas");
+  if (!cas.ok()) return call.answer.Fail(cas.status());
   fsm::PolicyChange change;
+  if (cas->has_value()) change.set_expected_index(**cas);
   *change.mutable_put() = *std::move(policy);
   ChangePolicy(std::move(call), change);
 }
@@ -251,8 +254,10 @@ void SaveAclRole(RouteCall call) {
         MakeError(ErrorCode::kValidationFailed,
                   "ACL role ID does not match request path"));
   }
+  const auto cas = call.query.Number("cas");
+  if (!cas.ok()) return call.answer.Fail(cas.status());
   acl->SaveRole(
-      call.caller, *std::move(role),
+      call.caller, *std::move(role), *cas,
       std::move(call.answer).Then<fsm::AclRole>([](const fsm::AclRole& saved) {
         return Changed(saved.modify_index(), EncodeAclRole(saved));
       }));
@@ -269,7 +274,12 @@ void DeleteAclRole(RouteCall call) {
 constexpr Route kRoutes[] = {
     SharedWriteRoute<Bootstrap>("PUT", "/v1/acl/bootstrap", Access::kAnybody),
     ReadRoute("/v1/acl/tokens", ListTokens, Access::kOperator),
-    PutRoute("/v1/acl/token", SaveToken, Access::kOperator),
+    {"PUT",
+     "/v1/acl/token",
+     Access::kOperator,
+     ReadFrom::kNothing,
+     SaveToken,
+     {.issues_tokens = true}},
     ReadRoute("/v1/acl/token/self", ShowOwnToken, Access::kAnyToken),
     ReadRoute("/v1/acl/token/{accessor}", ShowToken, Access::kByPermissions),
     PutRoute("/v1/acl/token/{accessor}", SaveToken, Access::kOperator),

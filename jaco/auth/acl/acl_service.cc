@@ -111,6 +111,7 @@ bool NeedsOperationsLevel(const fsm::PolicyChange& change) {
 // that the rest needs.
 fsm::Feature FitToCluster(const fsm::ClusterState& state,
                           fsm::PolicyChange& change) {
+  if (change.has_expected_index()) return fsm::Feature::kRegions;
   if (state.Has(fsm::Feature::kOperations) || NeedsOperationsLevel(change)) {
     return fsm::Feature::kOperations;
   }
@@ -316,18 +317,21 @@ void AclService::DeleteToken(const Caller& caller, std::string accessor,
 }
 
 void AclService::SaveRole(const Caller& caller, fsm::AclRole role,
+                          std::optional<uint64_t> expected_index,
                           Reply<fsm::AclRole> reply) {
   fsm::PolicyChange change;
+  if (expected_index) change.set_expected_index(*expected_index);
   if (role.id().empty()) {
     role.set_id(NewUuid(*node_->env().entropy));
     *change.mutable_create_role() = std::move(role);
   } else {
     *change.mutable_update_role() = std::move(role);
   }
+  fsm::Command command = NewCommand(/*with_roles=*/true);
+  if (expected_index)
+    command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kRegions));
   node_->Propose(
-      caller,
-      CommandWith(NewCommand(/*with_roles=*/true), fsm::AclState::kCommand,
-                  change),
+      caller, CommandWith(std::move(command), fsm::AclState::kCommand, change),
       [reply = std::move(reply)](const absl::StatusOr<std::string>& row,
                                  raft::LogIndex) mutable {
         if (!row.ok()) return reply(row.status());

@@ -32,6 +32,7 @@ class AclService final : public Acl {
   void ChangePolicy(const Caller& caller, const fsm::PolicyChange& change,
                     Reply<uint64_t> reply) override;
   void SaveRole(const Caller& caller, fsm::AclRole role,
+                std::optional<uint64_t> expected_index,
                 Reply<fsm::AclRole> reply) override;
   void EndWaits() override;
 

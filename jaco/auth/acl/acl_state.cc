@@ -54,6 +54,17 @@ const AclRole* AclState::FindRoleByName(absl::string_view name) const {
 
 absl::Status AclState::Apply(const CommandContext& context,
                              const PolicyChange& change) {
+  if (change.has_expected_index()) {
+    const Policy* const policy = policies_.Find(change.put().name());
+    const AclRole* const role = FindRoleByName(
+        (change.has_create_role() ? change.create_role() : change.update_role())
+            .name());
+    absl::Status status = CheckModifyIndex(
+        change.expected_index(), policy != nullptr ? policy->modify_index()
+                                 : role != nullptr ? role->modify_index()
+                                                   : 0);
+    if (!status.ok()) return status;
+  }
   if (change.has_put()) return Put(context, change.put());
   if (change.has_create_role()) return PutRole(context, change.create_role());
   if (!change.has_update_role() && !change.has_remove_role()) {

@@ -57,6 +57,9 @@ template <DecodeChange kDecode>
 void PutNamed(net::RouteCall call) {
   auto command = kDecode(call.argument, call.body);
   if (!command.ok()) return call.answer.Fail(command.status());
+  const auto cas = call.query.Number("cas");
+  if (!cas.ok()) return call.answer.Fail(cas.status());
+  if (cas->has_value()) command->set_expected_index(**cas);
   AnswerPlainChange(std::move(call), *std::move(command));
 }
 

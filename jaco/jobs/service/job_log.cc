@@ -89,7 +89,7 @@ fsm::Feature FeatureOf(const Command& command) {
   const auto is_on = [&](const ClusterSwitch& one) {
     return (config.*one.get)() == kSwitchOn;
   };
-  if (command.job_register().stop() ||
+  if (command.job_register().stop() || command.has_expected_index() ||
       command.pool_put().node_identity_ttl_ns() != 0 ||
       command.job_register().job().is_in_region() ||
       command.job_stop().version_index() != 0 ||

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/fsm/validate.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/grants.h"
 #include "jaco/jobs/model/job_key.h"
@@ -22,7 +23,8 @@ namespace {
 // Stores a namespace or a node pool. `rows` is its table.
 template <typename Row>
 absl::Status PutNamedRow(absl::string_view kind, Row row,
-                         const std::map<std::string, Row>& rows, uint64_t index,
+                         const std::map<std::string, Row>& rows,
+                         const Command& command, uint64_t index,
                          JobTables& tables) {
   constexpr size_t kRowsMax = 10'000;
   constexpr size_t kRowBytesMax = 16 << 10;
@@ -31,6 +33,14 @@ absl::Status PutNamedRow(absl::string_view kind, Row row,
                    " letters, digits and dashes");
   }
   const auto known = rows.find(row.name());
+  if (command.has_expected_index()) {
+    // Until it is changed, the default namespace is shown with index 1.
+    const uint64_t absent = row.name() == kDefaultNamespace ? 1 : 0;
+    absl::Status status = fsm::CheckModifyIndex(
+        command.expected_index(),
+        known == rows.end() ? absent : known->second.modify_index());
+    if (!status.ok()) return status;
+  }
   if (row.ByteSizeLong() > kRowBytesMax ||
       (known == rows.end() && rows.size() >= kRowsMax)) {
     return MakeError(
@@ -99,8 +109,9 @@ absl::Status Change::PutNamespace(const Namespace& row) {
   if (!row.has_grants() && known != nullptr)
     *next.mutable_grants() = known->grants();
   if (!next.grants().restricted()) next.clear_grants();
-  absl::Status status = PutNamedRow("namespace", std::move(next),
-                                    tables_.namespaces(), index(), tables_);
+  absl::Status status =
+      PutNamedRow("namespace", std::move(next), tables_.namespaces(), command_,
+                  index(), tables_);
   if (status.ok()) {
     context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "namespace", row.name());
   }
@@ -126,8 +137,8 @@ absl::Status Change::PutPool(const NodePool& row) {
   if (row.name() == kDefaultPool || row.name() == kAllPools) {
     return Refused("modifying node pool \"", row.name(), "\" is not allowed");
   }
-  absl::Status status =
-      PutNamedRow("node pool", row, tables_.pools(), index(), tables_);
+  absl::Status status = PutNamedRow("node pool", row, tables_.pools(), command_,
+                                    index(), tables_);
   if (status.ok()) {
     context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "node_pool", row.name());
   }

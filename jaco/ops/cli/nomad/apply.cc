@@ -1,10 +1,11 @@
 // Makes the writes of a plan.
 
 #include <cstddef>
-#include <optional>
+#include <map>
 #include <string>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "jaco/ops/cli/nomad/plan.h"
 #include "jaco/ops/cli/nomad/planner.h"
@@ -17,22 +18,35 @@ constexpr int kPausesMax = 50;
 constexpr char kChangedMeanwhile[] =
     "it has changed in jaco since the plan was made; repeat the import";
 
-// Returns why the object must not be written, or an empty string.
-absl::StatusOr<std::string> FindConflict(const CallCluster& cluster,
-                                         const Item& item) {
+// Each region has its own indexes for a shared object.
+std::map<std::string, std::string> WithoutIndexes(const Json& object) {
+  std::map<std::string, std::string> members;
+  for (const auto& [name, value] : object.Members()) {
+    if (name != "CreateIndex" && name != "ModifyIndex" && name != "Hash")
+      members[name] = value.Serialize();
+  }
+  return members;
+}
+
+// Makes the write of a shared object depend on the index that it has in the
+// authoritative region. Returns why it must not be written, or an empty string.
+absl::StatusOr<std::string> AddCondition(const CallCluster& cluster,
+                                         Item& item) {
   if (item.read_target.empty()) return "";
-  const auto now = cluster("GET", item.read_target, "");
+  const auto now = cluster("GET", item.read_target + "?authoritative", "");
   if (!now.ok()) return now.status();
   if (!now->ok() && !now->not_found()) {
     return "cannot read it in jaco: " + now->error;
   }
-  std::optional<int64_t> index;
-  if (now->ok()) index = now->body["ModifyIndex"].Number();
-  return index == item.index ? "" : kChangedMeanwhile;
+  const Json current = now->ok() ? now->body : Json();
+  if (WithoutIndexes(current) != WithoutIndexes(item.seen))
+    return kChangedMeanwhile;
+  absl::StrAppend(&item.target, "?cas=", current["ModifyIndex"].Number());
+  return "";
 }
 
 absl::Status WriteItem(const CallCluster& cluster, Item& item) {
-  const auto conflict = FindConflict(cluster, item);
+  const auto conflict = AddCondition(cluster, item);
   if (!conflict.ok()) return conflict.status();
   if (!conflict->empty()) {
     Leave(item, Action::kFailed, *conflict);
@@ -45,7 +59,8 @@ absl::Status WriteItem(const CallCluster& cluster, Item& item) {
   const bool has_changed =
       item.kind == Kind::kVariable
           ? reply->status == 409
-          : absl::StartsWith(reply->error, "Enforcing job modify index");
+          : absl::StartsWith(reply->error, "Enforcing job modify index") ||
+                absl::StartsWith(reply->error, "cas is ");
   Leave(item, Action::kFailed, has_changed ? kChangedMeanwhile : reply->error);
   return absl::OkStatus();
 }
@@ -56,7 +71,7 @@ absl::Status AwaitReadable(const CallCluster& cluster, const ApplyHooks& hooks,
                            absl::Span<const Item> items) {
   int pauses = 0;
   for (const Item& item : items) {
-    if (!item.done || item.index || item.read_target.empty()) continue;
+    if (!item.done || !item.seen.IsNull() || item.read_target.empty()) continue;
     for (; pauses < kPausesMax; ++pauses) {
       const auto reply = cluster("GET", item.read_target, "");
       if (!reply.ok()) return reply.status();

@@ -64,8 +64,7 @@ absl::StatusOr<Choices> ChoicesOf(const ImportFlags& flags) {
   return choices;
 }
 
-// A request may be repeated, because each write either is conditional or has
-// the same effect twice.
+// A request may be repeated, because each write is conditional.
 absl::StatusOr<Reply> AskCluster(JobClient& client,
                                  const CliSession::Request& request) {
   const CliSession::Outcome outcome = client.Repeat(request);

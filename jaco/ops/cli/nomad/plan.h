@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -75,10 +74,10 @@ struct Item {
   // The PUT that writes it. The body may contain secrets.
   std::string target = {};
   std::string body = {};
-  // For kinds without compare-and-set: where the cluster shows the object, and
-  // the ModifyIndex that it had during planning, if it existed.
+  // For the kinds that regions share: where the cluster shows the object, and
+  // what it showed during planning, which is null if there was none.
   std::string read_target = {};
-  std::optional<int64_t> index = std::nullopt;
+  Json seen = {};
 };
 
 struct Plan {

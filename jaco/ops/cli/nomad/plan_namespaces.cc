@@ -109,7 +109,7 @@ void Planner::PlanNamed(Kind kind, const Json& theirs, Known& known) {
   Decide(item, is_built_in ? Json() : ours, DifferenceOfNamed(theirs, ours),
          valid);
   if (is_built_in) {
-    item.index = kBuiltInIndex;
+    item.seen = ours;
   } else if (item.action == Action::kCreate) {
     known.created.insert(item.name);
   }

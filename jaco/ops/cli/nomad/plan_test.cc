@@ -70,7 +70,8 @@ class NomadImportTest : public ::testing::Test {
                              const std::string& target, const std::string&) {
       if (method == "GET") return Respond(cluster_, target);
       events_.push_back(target);
-      (lag == 0 ? cluster_ : pending)[target] = "{}";
+      (lag == 0 ? cluster_ : pending)[target.substr(0, target.find("?cas"))] =
+          "{}";
       return refusals_.contains(target) ? Respond(refusals_, target)
                                         : ReplyOf(200, "{}");
     };
@@ -295,10 +296,11 @@ TEST_F(NomadImportTest, WaitsForANewPoolAndContinuesAfterAFailure) {
   nomad_["/v1/node/pools"] = R"([{"Name":"p"},{"Name":"q"}])";
   AddVariable();
   EXPECT_EQ(Planned(), "create p, create q, create db");
-  refusals_["/v1/node/pool/p"] = "400 no";
+  refusals_["/v1/node/pool/p?cas=0"] = "400 no";
   EXPECT_TRUE(Apply(/*lag=*/2).ok());
-  EXPECT_THAT(events_, ElementsAre("/v1/node/pool/p", "/v1/node/pool/q",
-                                   "pause", "pause", HasSubstr("/v1/var/db")));
+  EXPECT_THAT(events_,
+              ElementsAre("/v1/node/pool/p?cas=0", "/v1/node/pool/q?cas=0",
+                          "pause", "pause", HasSubstr("/v1/var/db")));
   EXPECT_THAT(FormatResult(plan_, 3), HasSubstr("Imported 2 of 3 objects"));
   EXPECT_FALSE(IsComplete(plan_));
 }
@@ -306,10 +308,21 @@ TEST_F(NomadImportTest, WaitsForANewPoolAndContinuesAfterAFailure) {
 TEST_F(NomadImportTest, KeepsWhatWasCreatedAfterThePlan) {
   nomad_["/v1/node/pools"] = R"([{"Name":"p"}])";
   EXPECT_EQ(Planned(), "create p");
-  cluster_["/v1/node/pool/p"] = R"({"Name":"p","ModifyIndex":9})";
+  cluster_["/v1/node/pool/p?authoritative"] = R"({"Name":"p","ModifyIndex":9})";
   EXPECT_TRUE(Apply().ok());
   EXPECT_THAT(events_, IsEmpty());
   EXPECT_EQ(plan_.items[0].action, Action::kFailed);
+}
+
+TEST_F(NomadImportTest, OverwritesOnlyTheVersionThatTheAuthorityHas) {
+  choices_.overwrite = true;
+  nomad_["/v1/node/pools"] = R"([{"Name":"p","Description":"new"}])";
+  cluster_["/v1/node/pools"] = R"([{"Name":"p","ModifyIndex":3}])";
+  cluster_["/v1/node/pool/p?authoritative"] = R"({"Name":"p","ModifyIndex":9})";
+  refusals_["/v1/node/pool/p?cas=9"] = "409 cas is 9, but the index is 12";
+  EXPECT_EQ(Planned(), "update p");
+  EXPECT_TRUE(Apply().ok());
+  EXPECT_THAT(plan_.items[0].reason, HasSubstr("has changed in jaco"));
 }
 
 TEST(NomadAddressTest, TakesTheUrlsOfNomadsCli) {

@@ -98,12 +98,11 @@ void Planner::CheckClusters() {
   }
   const Json ours = FromCluster("/v1/cluster/status").body;
   const auto level = static_cast<int64_t>(fsm::Feature::kRegions);
-  if (Wants(Kind::kJob) && ours["feature_level"].Number() < level) {
-    return fatal_.Update(MakeError(
-        ErrorCode::kConfigMismatch,
-        absl::StrCat("importing jobs without starting them needs feature "
-                     "level ",
-                     level, "; upgrade all servers")));
+  if (ours["feature_level"].Number() < level) {
+    return fatal_.Update(
+        MakeError(ErrorCode::kConfigMismatch,
+                  absl::StrCat("an import needs feature level ", level,
+                               "; upgrade all servers")));
   }
   // Nomad does not have this route.
   const std::string id =
@@ -251,7 +250,7 @@ void Planner::Decide(Item& item, const Json& ours, absl::string_view difference,
   if (!choices_.overwrite) return Leave(item, Action::kDiffers, reason);
   item.action = Action::kUpdate;
   item.reason = reason;
-  item.index = ours["ModifyIndex"].Number();
+  item.seen = ours;
 }
 
 Item& Planner::Add(Kind kind, std::string name, std::string name_space) {

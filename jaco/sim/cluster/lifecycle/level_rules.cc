@@ -50,6 +50,7 @@ uint32_t LevelOfAccessChange(const std::string& payload) {
 uint32_t LevelOfPolicyChange(const std::string& payload) {
   fsm::PolicyChange change;
   change.ParseFromString(payload);
+  if (change.has_expected_index()) return 10;
   if (change.change_case() > 2 || change.put().has_workload()) return 9;
   for (const fsm::NamespaceBlock& block : change.put().namespaces()) {
     if (!block.jobs().empty() || block.granted() > UINT32_MAX) return 9;
@@ -77,7 +78,7 @@ bool HasLevel10JobFields(const jobs::Command& command) {
       if (!task.container().image_digest().empty()) return true;
     }
   }
-  return command.job_register().stop() ||
+  return command.job_register().stop() || command.has_expected_index() ||
          command.pool_put().node_identity_ttl_ns() != 0 ||
          command.has_volume() || command.volume_delete().purge() ||
          command.host_drain().moves_volumes();
