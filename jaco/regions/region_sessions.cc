@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/auth/session/global_secret.h"
 #include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
+#include "jaco/server/crypto/token.h"
 
 namespace jaco::regions {
 namespace {
@@ -15,6 +17,7 @@ namespace {
 constexpr char kCopySessionCall[] = "copy_session";
 // The request is the hash of the session.
 constexpr char kEndSessionCall[] = "end_session";
+constexpr size_t kSealedTokenBytesMax = 256;
 
 void ShareSession(net::RouteCall call) {
   auto* const sessions = call.services().Find<RegionSessions>();
@@ -52,22 +55,21 @@ const fsm::BrowserSession* RegionSessions::FindSession(
   return node_->state().Get<fsm::SessionState>().Find(hash);
 }
 
-bool RegionSessions::IsGlobalToken(const std::string& hash) const {
-  const fsm::Token* const token =
-      node_->state().Get<fsm::TokenState>().FindByHash(hash);
-  return token != nullptr && token->label().global();
-}
-
 void RegionSessions::Share(const server::Caller& caller,
                            const std::string& region,
                            RegionCalls::Reply reply) {
   if (calls_.region().empty() || region == calls_.region()) return reply("");
   if (const auto to = calls_.Find(region); !to.ok()) return reply(to.status());
   const fsm::BrowserSession* const session = FindSession(caller.token_hash);
-  if (session == nullptr && IsGlobalToken(caller.token_hash)) return reply("");
+  std::string token = server::GlobalTokenOf(node_->state(), caller);
+  if (session == nullptr && !token.empty()) return reply("");
+  if (token.empty() && !caller.global_secret.empty()) {
+    return reply(MakeError(ErrorCode::kPermissionDenied,
+                           "this session is older than the region; sign in "
+                           "again to work in other regions"));
+  }
   // Copies of copies could keep each other alive after a sign-out.
-  if (session == nullptr || !session->home().empty() ||
-      !IsGlobalToken(session->token_hash())) {
+  if (session == nullptr || !session->home().empty() || token.empty()) {
     return reply(MakeError(
         ErrorCode::kPermissionDenied,
         absl::StrCat("you are signed in as ", caller.identity,
@@ -77,7 +79,8 @@ void RegionSessions::Share(const server::Caller& caller,
   }
   fsm::SessionCopy copy;
   copy.set_hash(session->hash());
-  copy.set_token_hash(session->token_hash());
+  copy.set_token(std::move(token));
+  copy.set_sealed_token(session->sealed_token());
   copy.set_life_ms(session->expires_at_unix_ms() -
                    absl::ToUnixMillis(node_->env().clock->WallNow()));
   calls_.Call(region, kCopySessionCall, copy.SerializeAsString(),
@@ -86,7 +89,7 @@ void RegionSessions::Share(const server::Caller& caller,
 
 // A region that misses the call drops its copy when that expires.
 void RegionSessions::EndCopies(const fsm::BrowserSession& session) {
-  if (!session.home().empty() || !IsGlobalToken(session.token_hash())) return;
+  if (!session.home().empty() || session.sealed_token().empty()) return;
   for (const Region* member : calls_.state().Members()) {
     calls_.Call(AddressOf(*member), kEndSessionCall, session.hash(),
                 RegionCalls::kTimeout, [](const auto&) {});
@@ -101,7 +104,8 @@ void RegionSessions::ServeCopy(const Region& from, absl::string_view payload,
   node_->Read([this, sent = std::move(sent), home = from.name(),
                reply = std::move(reply)](const absl::Status& read) mutable {
     if (!read.ok()) return reply(read);
-    if (!IsGlobalToken(sent.token_hash())) {
+    const std::string hash = server::HashToken(sent.token());
+    if (!server::IsGlobalToken(node_->state(), hash)) {
       return reply(MakeError(
           ErrorCode::kPermissionDenied,
           absl::StrCat("region ", calls_.region(),
@@ -110,11 +114,14 @@ void RegionSessions::ServeCopy(const Region& from, absl::string_view payload,
                        home)));
     }
     fsm::SessionChange change;
-    fsm::SessionCopy& copy = *change.mutable_copy() = sent;
-    copy.DiscardUnknownFields();
+    fsm::SessionCopy& copy = *change.mutable_copy();
+    copy.set_hash(sent.hash());
+    copy.set_life_ms(sent.life_ms());
+    copy.set_sealed_token(sent.sealed_token().substr(0, kSealedTokenBytesMax));
+    copy.set_token_hash(hash);
     copy.set_home(home);
     const auto& tokens = node_->state().Get<fsm::TokenState>();
-    copy.set_identity(tokens.FindByHash(sent.token_hash())->identity());
+    copy.set_identity(tokens.FindByHash(hash)->identity());
     Propose(copy.identity(), change, std::move(reply));
   });
 }

@@ -36,7 +36,6 @@ class RegionSessions final : public server::Service {
 
  private:
   const fsm::BrowserSession* FindSession(const std::string& hash) const;
-  bool IsGlobalToken(const std::string& hash) const;
   void EndCopies(const fsm::BrowserSession& session);
   void ServeCopy(const Region& from, absl::string_view payload,
                  RegionCalls::Reply reply);

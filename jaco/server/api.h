@@ -53,6 +53,9 @@ struct Caller {
   // The public key that a server of another region has proved to have. Such a
   // caller is also `anonymous`.
   std::string region_key = {};
+  // In a region, the secret that the caller has shown, if it is that of a
+  // global token or of a session of one. Other regions accept no other proof.
+  std::string global_secret = {};
 
   static Caller Local() { return {.privileged = true}; }
 };

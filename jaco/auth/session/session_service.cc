@@ -2,9 +2,11 @@
 
 #include <utility>
 
+#include "jaco/auth/session/global_secret.h"
 #include "jaco/auth/token/token_state.h"
 #include "jaco/auth/user/user_state.h"
 #include "jaco/base/error.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/server/crypto/token.h"
 
@@ -67,15 +69,21 @@ void SessionService::CreateOneTime(const Caller& caller,
   if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
   std::string secret = NewUuid(*node_->env().entropy);
   change.mutable_create()->set_hash(HashToken(secret));
+  if (!caller.global_secret.empty() &&
+      node_->state().Has(fsm::Feature::kRegions)) {
+    change.mutable_create()->set_sealed_token(
+        SealForSession(*node_->env().entropy, secret, caller.global_secret));
+  }
   Propose(caller, change, std::move(secret), std::move(reply));
 }
 
 // Reads first, so that clients without a secret cannot write to the log.
 void SessionService::Exchange(absl::string_view one_time_secret,
                               Reply<NewSessionSecret> reply) {
-  node_->Read([this, hash = HashToken(one_time_secret),
+  node_->Read([this, shown = std::string(one_time_secret),
                reply = std::move(reply)](const absl::Status& read) mutable {
     if (!read.ok()) return reply(read);
+    const std::string hash = HashToken(shown);
     const fsm::BrowserSession* const known = Find(hash);
     if (known == nullptr || !known->one_time() ||
         node_->env().clock->WallNow() >=
@@ -86,6 +94,11 @@ void SessionService::Exchange(absl::string_view one_time_secret,
     fsm::SessionChange change;
     change.mutable_exchange()->set_one_time_hash(hash);
     change.mutable_exchange()->set_hash(HashToken(secret));
+    if (!known->sealed_token().empty()) {
+      change.mutable_exchange()->set_sealed_token(
+          SealForSession(*node_->env().entropy, secret,
+                         OpenForSession(shown, known->sealed_token())));
+    }
     Propose({.identity = known->identity()}, change, std::move(secret),
             std::move(reply));
   });

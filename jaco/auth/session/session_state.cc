@@ -18,9 +18,12 @@ absl::Status InvalidOneTimeToken() {
 }
 
 Command SessionState::CommandOf(const SessionChange& change) {
+  const bool is_for_regions = change.has_copy() ||
+                              !change.create().sealed_token().empty() ||
+                              !change.exchange().sealed_token().empty();
   Command command;
   command.set_needs_level(static_cast<uint32_t>(
-      change.has_copy() ? Feature::kRegions : Feature::kOperations));
+      is_for_regions ? Feature::kRegions : Feature::kOperations));
   return CommandWith(std::move(command), kCommand, change);
 }
 
@@ -97,6 +100,7 @@ absl::StatusOr<std::string> SessionState::Copy(const CommandContext& context,
   session.set_identity(copy.identity());
   session.set_token_hash(copy.token_hash());
   session.set_home(copy.home());
+  session.set_sealed_token(copy.sealed_token());
   session.set_expires_at_unix_ms(
       context.time_unix_ms + std::clamp<int64_t>(copy.life_ms(), 0, kCopyMs));
   session.set_create_index(context.index.value());
@@ -128,6 +132,7 @@ absl::StatusOr<std::string> SessionState::Exchange(
   sessions_.Remove(exchange.one_time_hash());
   session.set_hash(exchange.hash());
   session.set_one_time(false);
+  session.set_sealed_token(exchange.sealed_token());
   session.set_expires_at_unix_ms(context.time_unix_ms + kSessionMs);
   session.set_create_index(context.index.value());
   context.Audit(AUDIT_TYPE_SESSION_CHANGE, "signed_in", session.identity());

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "jaco/auth/session/global_secret.h"
 #include "jaco/auth/session/session_service.h"
 #include "jaco/auth/token/token_permissions.h"
 #include "jaco/auth/token/token_state.h"
@@ -321,9 +322,10 @@ void TokenService::Authenticate(absl::string_view token, bool stale,
   auto judge = [this, token = std::string(token), stale,
                 reply = std::move(reply)](absl::Status read) mutable {
     const std::string hash = HashOrWorkloadOf(token);
-    if (read.ok()) return reply(BearerOf(hash, node_->state()));
+    if (read.ok()) return reply(BearerOfSecret(token, hash, node_->state()));
     if (!stale || !node_->MayDoWithout(read)) return reply(std::move(read));
-    if (auto bearer = BearerOf(hash, node_->KnownState()); bearer.ok()) {
+    if (auto bearer = BearerOfSecret(token, hash, node_->KnownState());
+        bearer.ok()) {
       JACO_RARE("token: is accepted without a leader");
       bearer->unconfirmed = true;
       return reply(std::move(bearer));
@@ -397,6 +399,18 @@ absl::StatusOr<Caller> TokenService::BearerOf(
   return caller;
 }
 
+absl::StatusOr<Caller> TokenService::BearerOfSecret(
+    const std::string& secret, const std::string& hash,
+    const fsm::ClusterState& state) const {
+  auto caller = BearerOf(hash, state);
+  if (!caller.ok() || node_->options().region.name.empty()) return caller;
+  const fsm::BrowserSession* const session =
+      state.Get<fsm::SessionState>().Find(hash);
+  if (IsGlobalToken(state, session == nullptr ? hash : session->token_hash()))
+    caller->global_secret = secret;
+  return caller;
+}
+
 absl::StatusOr<Caller> TokenService::BearerOfToken(
     const std::string& hash, const fsm::ClusterState& state) const {
   // A server that was just admitted knows none: that is no fault of the token.
@@ -422,7 +436,8 @@ absl::StatusOr<Caller> TokenService::BearerOfToken(
                      absl::StrCat("the token of ", known->identity(),
                                   " was rotated; use its new secret"));
   }
-  if (known->revoked_at_unix_ms() != 0) {
+  if (known->revoked_at_unix_ms() != 0 ||
+      (is_withdrawn_ && is_withdrawn_(*known, hash))) {
     return MakeError(
         ErrorCode::kTokenRevoked,
         absl::StrCat("the token of ", known->identity(), " was revoked"));
@@ -438,8 +453,9 @@ absl::StatusOr<Caller> TokenService::BearerOfToken(
     return MakeError(
         ErrorCode::kTokenInvalid,
         absl::StrCat("the token of ", known->identity(),
-                     " is from a region that this one no longer trusts; use a "
-                     "local token, or run `jaco region sync` on a server"));
+                     " is suspended, because it may have been revoked in "
+                     "another region; use a local token, or run `jaco region "
+                     "sync` on a server"));
   }
   return Caller{
       .identity = known->identity(),

@@ -3,7 +3,10 @@
 #ifndef JACO_AUTH_TOKEN_TOKEN_SERVICE_H_
 #define JACO_AUTH_TOKEN_TOKEN_SERVICE_H_
 
+#include <functional>
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "jaco/auth/token/tokens.h"
 #include "jaco/server/api.h"
@@ -47,6 +50,14 @@ class TokenService final : public Tokens {
   // Whether it is an operator's and good, as far as this server knows.
   bool Recognizes(absl::string_view token) const;
 
+  // Returns true if the secret with this hash is known to be revoked or
+  // rotated, although the state does not say so.
+  using IsWithdrawn =
+      std::function<bool(const fsm::Token& token, const std::string& hash)>;
+  void AlsoRefuse(IsWithdrawn is_withdrawn) {
+    is_withdrawn_ = std::move(is_withdrawn);
+  }
+
  private:
   void ProposeWithAclRoles(const Caller& caller, fsm::Command command,
                            std::string secret, Reply<IssueTokenResponse> reply);
@@ -60,6 +71,10 @@ class TokenService final : public Tokens {
   std::string HashOrWorkloadOf(absl::string_view token) const;
   absl::StatusOr<Caller> BearerOf(const std::string& hash,
                                   const fsm::ClusterState& state) const;
+  // Like BearerOf, for a caller who has just shown `secret`.
+  absl::StatusOr<Caller> BearerOfSecret(const std::string& secret,
+                                        const std::string& hash,
+                                        const fsm::ClusterState& state) const;
   // Like BearerOf, but does not accept browser sessions.
   absl::StatusOr<Caller> BearerOfToken(const std::string& hash,
                                        const fsm::ClusterState& state) const;
@@ -67,6 +82,7 @@ class TokenService final : public Tokens {
   NodeHandle* const node_;
   const AgentLookup find_agent_;
   const WorkloadLookup workloads_;
+  IsWithdrawn is_withdrawn_;
 };
 
 }  // namespace jaco::server

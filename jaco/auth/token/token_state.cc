@@ -312,7 +312,7 @@ absl::StatusOr<Token> TokenState::Unchanged(const std::string& identity,
     return MakeError(ErrorCode::kConflict,
                      absl::StrCat("the token of ", identity,
                                   " is a copy; change it in the authoritative "
-                                  "region"));
+                                  "region, or see `jaco region sync`"));
   }
   if (token->modify_index() == modify_index) return *token;
   JACO_RARE("token: two changes race");

@@ -4,8 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/auth/session/session_state.h"
-#include "jaco/auth/token/token_state.h"
+#include "jaco/auth/session/global_secret.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/http/job_region.h"
 #include "jaco/jobs/http/route_calls.h"
@@ -15,29 +14,19 @@
 #include "jaco/jobs/service/job_authorizer.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/regions/multiregion/decision.h"
+#include "jaco/server/crypto/token.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::regions {
 namespace {
 
 constexpr char kCopyCall[] = "multiregion_copy";
+// A region that has nothing to do with a job must not delay it for long.
+constexpr Duration kOptionalCallTimeout = Seconds(1);
 
 const std::string& JobIdOfCall(const CopyCall& call) {
   return call.has_job_stop() ? call.job_stop().job_id()
                              : call.job_register().job().id();
-}
-
-bool IsHashOfGlobalToken(const fsm::ClusterState& state,
-                         const std::string& hash) {
-  const fsm::Token* const token = state.Get<fsm::TokenState>().FindByHash(hash);
-  return !hash.empty() && token != nullptr && token->label().global();
-}
-
-// Returns the hash of the token behind a browser session, or else `hash`.
-std::string HashBehindSession(const fsm::ClusterState& state,
-                              const std::string& hash) {
-  const auto* const session = state.Get<fsm::SessionState>().Find(hash);
-  return session == nullptr ? hash : session->token_hash();
 }
 
 absl::Status CheckCopyAccess(const server::Caller& caller,
@@ -118,12 +107,11 @@ JobCopies::JobCopies(server::NodeHandle* node, RegionCalls* calls,
 }
 
 void JobCopies::Change(const server::Caller& caller, const std::string& region,
-                       CopyCall call, Duration timeout, Reply reply) {
+                       CopyCall call, bool is_optional, Reply reply) {
   if (region == calls_->region())
     return Run(caller, std::move(call), std::move(reply));
-  call.set_token_hash(HashBehindSession(node_->state(), caller.token_hash));
-  if (calls_->Find(region).ok() &&
-      !IsHashOfGlobalToken(node_->state(), call.token_hash())) {
+  std::string token = server::GlobalTokenOf(node_->state(), caller);
+  if (calls_->Find(region).ok() && token.empty()) {
     return node_->Refuse(
         MakeError(
             ErrorCode::kPermissionDenied,
@@ -133,7 +121,9 @@ void JobCopies::Change(const server::Caller& caller, const std::string& region,
                 : "only a global token can change a job in another region"),
         std::move(reply));
   }
-  calls_->Call(region, kCopyCall, call.SerializeAsString(), timeout,
+  if (!is_optional) call.set_token(std::move(token));
+  calls_->Call(region, kCopyCall, call.SerializeAsString(),
+               is_optional ? kOptionalCallTimeout : RegionCalls::kTimeout,
                [reply = std::move(reply)](
                    const absl::StatusOr<std::string>& response) mutable {
                  CopyResult result;
@@ -161,13 +151,16 @@ void JobCopies::Run(std::optional<server::Caller> caller, CopyCall call,
        reply = std::move(reply)](const absl::StatusOr<uint64_t>& read) mutable {
         if (!read.ok()) return reply(read.status());
         if (caller) return Execute(*caller, call, std::move(reply));
-        const auto bearer = BearerOfGlobalToken(call.token_hash());
-        if (!bearer.ok()) return reply(bearer.status());
+        const std::string& key = JobIdOfCall(call);
+        const bool only_asks =
+            call.token().empty() && call.is_dry_run() && call.has_job_stop();
+        const auto bearer = BearerOfGlobalToken(call.token());
+        if (!bearer.ok() && !only_asks) return reply(bearer.status());
         // A job that was submitted to this region alone is not a copy.
         if (call.has_job_stop() &&
-            !ProgressOfJob(jobs_->tables(), JobIdOfCall(call)).has_rollout())
+            !ProgressOfJob(jobs_->tables(), key).has_rollout())
           return reply(CopyResult());
-        const std::string& key = JobIdOfCall(call);
+        if (only_asks) return reply(DescribeCopy(jobs_->tables(), key));
         Execute(
             server::InJob(*bearer, jobs::NamespaceOf(key), jobs::JobIdOf(key)),
             call, std::move(reply));
@@ -175,8 +168,9 @@ void JobCopies::Run(std::optional<server::Caller> caller, CopyCall call,
 }
 
 absl::StatusOr<server::Caller> JobCopies::BearerOfGlobalToken(
-    const std::string& hash) const {
-  if (!IsHashOfGlobalToken(node_->state(), hash)) {
+    const std::string& secret) const {
+  const std::string hash = server::HashToken(secret);
+  if (!server::IsGlobalToken(node_->state(), hash)) {
     return MakeError(ErrorCode::kPermissionDenied,
                      "the token is not a global token of this region");
   }

@@ -29,9 +29,10 @@ class JobCopies {
 
   // Has `region` carry out `call`. Besides the errors of the change and of
   // RegionCalls::Call, fails with permission_denied if `region` is another
-  // one and the caller has no global token.
+  // one and the caller has no global token. An optional call only asks a region
+  // that the job does not name, so it has a short timeout and omits the token.
   void Change(const server::Caller& caller, const std::string& region,
-              CopyCall call, Duration timeout, Reply reply);
+              CopyCall call, bool is_optional, Reply reply);
 
  private:
   void Serve(absl::string_view payload, Reply reply);
@@ -39,7 +40,7 @@ class JobCopies {
   // another region.
   void Run(std::optional<server::Caller> caller, CopyCall call, Reply reply);
   absl::StatusOr<server::Caller> BearerOfGlobalToken(
-      const std::string& hash) const;
+      const std::string& secret) const;
   absl::StatusOr<jobs::Command> Prepare(const server::Caller& caller,
                                         const CopyCall& call,
                                         CopyResult& result) const;

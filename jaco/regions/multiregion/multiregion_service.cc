@@ -5,12 +5,6 @@
 #include "jaco/env/draw_seed.h"
 
 namespace jaco::regions {
-namespace {
-
-// A region that has nothing to do with a job must not delay it for long.
-constexpr Duration kOptionalCallTimeout = Seconds(1);
-
-}  // namespace
 
 SubmissionContext MultiregionService::ContextFor(const server::Caller& caller) {
   SubmissionContext context{.own_region = calls_->region()};
@@ -18,8 +12,7 @@ SubmissionContext MultiregionService::ContextFor(const server::Caller& caller) {
     context.members.insert(member->name());
   context.change = [this, caller](const std::string& region, CopyCall call,
                                   bool is_optional, JobCopies::Reply reply) {
-    copies_.Change(caller, region, std::move(call),
-                   is_optional ? kOptionalCallTimeout : RegionCalls::kTimeout,
+    copies_.Change(caller, region, std::move(call), is_optional,
                    std::move(reply));
   };
   return context;
