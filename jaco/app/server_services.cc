@@ -145,7 +145,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   services->Add<regions::FederationService>(node, &region_calls);
   services->Add<regions::RegionMonitor>(node, &region_calls, &operators);
   services->Add<regions::AuthorityService>(
-      node, &region_calls, &services->Get<regions::RegionMonitor>());
+      node, &region_calls, &services->Get<regions::RegionMonitor>(), &tokens);
   services->Add<regions::RegionSessions>(node, &region_calls,
                                          &services->Get<SessionService>());
   services->Add<OverviewService>(OverviewSources{

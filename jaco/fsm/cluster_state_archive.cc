@@ -60,7 +60,7 @@ absl::StatusOr<std::string> ClusterState::RestoreState(raft::LogIndex index) {
   if (restored->has_value()) {
     tables_.ReplaceBy(**std::move(restored));
     for (const auto& resource : tables_.resources())
-      resource->OnRestored(index);
+      resource->OnRestored(index, Resource::RestoredFrom::kSnapshot);
     Audit(index, AUDIT_TYPE_SNAPSHOT_RESTORED, "restore_id",
           piece.restore_id());
     return std::string();
@@ -217,7 +217,8 @@ absl::Status ClusterState::BeginAnew(raft::LogIndex index, const Node& node,
   AdvanceTo(index);
   PutNode(index, node);
   RaiseFeatureLevel();
-  for (const auto& resource : tables_.resources()) resource->OnRestored(index);
+  for (const auto& resource : tables_.resources())
+    resource->OnRestored(index, Resource::RestoredFrom::kBackup);
   Audit(index, AUDIT_TYPE_RESTORE_COMPLETED, "snapshot_index",
         absl::StrCat(from.value()));
   return absl::OkStatus();

@@ -120,7 +120,8 @@ class Resource {
   // Called after a snapshot or backup was restored at `index`. If the resource
   // has no rows, this must not add any, because builds without the resource may
   // apply the same entry.
-  virtual void OnRestored(raft::LogIndex /*index*/) {}
+  enum class RestoredFrom { kSnapshot, kBackup };
+  virtual void OnRestored(raft::LogIndex /*index*/, RestoredFrom /*from*/) {}
 
   // Returns true if a secret with this hash is already in use. All secrets of a
   // cluster must be distinct.

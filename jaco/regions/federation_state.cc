@@ -56,7 +56,6 @@ absl::Status ValidateRegion(const Region& region) {
 FederationState::FederationState(fsm::Tables* tables, const fsm::StateLimits&)
     : regions_(tables, fsm::OnRestore::kStays),
       identity_(tables, fsm::OnRestore::kStays),
-      marker_(tables, fsm::OnRestore::kCleared),
       invitations_(tables, fsm::OnRestore::kStays) {}
 
 fsm::Command FederationState::CommandOf(const FederationChange& change) {
@@ -143,19 +142,12 @@ void FederationState::AddCommands(fsm::Commands* commands) {
       });
 }
 
-void FederationState::OnRestored(raft::LogIndex index) {
+void FederationState::OnRestored(raft::LogIndex index, RestoredFrom from) {
   if (!identity()) return;
   RegionIdentity restored = *identity();
   restored.set_restore_index(index.value());
-  if (marker_.row()) restored.set_detached(true);
+  if (from == RestoredFrom::kBackup) restored.set_detached(true);
   identity_.Put(std::move(restored));
-  PutMarker();
-}
-
-void FederationState::PutMarker() {
-  RestoreMarker marker;
-  marker.set_key(identity()->key());
-  marker_.Put(std::move(marker));
 }
 
 absl::Status FederationState::Apply(const Context& context,
@@ -192,7 +184,6 @@ absl::Status FederationState::Create(const Context& context,
   identity.set_key(own.key());
   identity.set_sealed_seed(create.sealed_seed());
   identity_.Put(std::move(identity));
-  PutMarker();
   regions_.Put(own);
   context.Audit(fsm::AUDIT_TYPE_REGION_CHANGE, "new_key", own.key());
   return absl::OkStatus();

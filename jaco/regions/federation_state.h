@@ -35,13 +35,6 @@ struct RowTraits<regions::RegionIdentity> {
 };
 
 template <>
-struct RowTraits<regions::RestoreMarker> {
-  using Key = NoKey;
-  static constexpr absl::string_view kPrefix = "region/marker";
-  static Key KeyOf(const regions::RestoreMarker&) { return {}; }
-};
-
-template <>
 struct RowTraits<regions::Invitation> {
   using Key = std::string;
   static constexpr absl::string_view kPrefix = "region/token/";
@@ -97,7 +90,7 @@ class FederationState final : public fsm::Resource {
   absl::Status CheckToken(const FederationChange::Admit& admit) const;
 
   void AddCommands(fsm::Commands* commands) override;
-  void OnRestored(raft::LogIndex index) override;
+  void OnRestored(raft::LogIndex index, RestoredFrom from) override;
 
  private:
   using Context = fsm::CommandContext;
@@ -116,11 +109,9 @@ class FederationState final : public fsm::Resource {
   absl::Status Announce(const FederationChange::Announce& announce);
   bool IsNews(const Region& region) const;
   void Take(const Context& context, const Region& region);
-  void PutMarker();
 
   fsm::Table<Region> regions_;
   fsm::SingleRow<RegionIdentity> identity_;
-  fsm::SingleRow<RestoreMarker> marker_;
   fsm::Table<Invitation> invitations_;
 };
 

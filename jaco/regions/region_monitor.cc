@@ -155,6 +155,8 @@ void RegionMonitor::OnResponse(const Region& region, const std::string& own_key,
   contact.last_contact = node_->env().clock->WallNow();
   contact.digest = response.digest();
   contact.status = response.status();
+  if (on_contact_ && state().MemberWithKey(region.key()) != nullptr)
+    on_contact_(region, response.status());
 }
 
 void RegionMonitor::OnFailure(const Region& region,

@@ -72,6 +72,11 @@ class RegionMonitor final : public server::Service {
     describe_copy_ = std::move(describe);
   }
 
+  // Sets the function that is called with each status of another member.
+  using ContactWatcher =
+      std::function<void(const Region&, const RegionStatus&)>;
+  void OnContact(ContactWatcher watcher) { on_contact_ = std::move(watcher); }
+
   void Start() override { Wake(); }
   void Collect(Metrics* metrics) override;
 
@@ -106,6 +111,7 @@ class RegionMonitor final : public server::Service {
   RegionCalls& calls_;
   server::OperatorApi& operators_;
   std::function<RegionStatus::Copy()> describe_copy_;
+  ContactWatcher on_contact_;
   env::TimerId timer_ = 0;
   bool proposing_ = false;
   std::map<std::string, Contact> contacts_;  // By key.

@@ -113,7 +113,7 @@ void VariableState::AddCommands(Commands* commands) {
       });
 }
 
-void VariableState::OnRestored(raft::LogIndex index) {
+void VariableState::OnRestored(raft::LogIndex index, RestoredFrom /*from*/) {
   if (!mark_.row()) return;
   VariableMark mark = *mark_.row();
   mark.set_restore_index(index.value());

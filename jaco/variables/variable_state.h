@@ -122,7 +122,7 @@ class VariableState final : public Resource {
   bool HasNamespace(absl::string_view name_space) const;
 
   void AddCommands(Commands* commands) override;
-  void OnRestored(raft::LogIndex index) override;
+  void OnRestored(raft::LogIndex index, RestoredFrom from) override;
 
  private:
   using Verdict = VariableOutcome::Verdict;

@@ -139,6 +139,23 @@ class CopyTest(AuthorityCase):
     self.assertIn('policy/dev', self.jaco_in(
         west, 'audit', '--type', 'region_change'))
 
+  def test_a_conditional_write_uses_the_index_of_the_authority(self):
+    _, west = self.begin_regions(self.follower('west'))
+    role = {'Name': 'x', 'Policies': [{'Name': 'x'}]}
+    for read, write, body in (
+        ('acl/policy/x', 'acl/policy/x', {'Name': 'x', 'Rules': READ}),
+        ('acl/role/name/x', 'acl/role', role),
+        ('namespace/x', 'namespace/x', {'Name': 'x'}),
+        ('node/pool/x', 'node/pool/x', {'Name': 'x'})):
+      def put(index, write=write, body=body):
+        return west.node.ask(self.root, 'PUT', f'/v1/{write}?cas={index}', body)
+      self.assertEqual(put(0).status, 200, write)
+      shown = west.node.ask(self.root, 'GET', f'/v1/{read}?authoritative').body
+      role['ID'] = shown.get('ID', '')
+      self.assertIn('cas is 0', put(0).body)
+      self.assertEqual(put(shown['ModifyIndex']).status, 200, write)
+      self.assertIn('but the modify index is', put(shown['ModifyIndex']).body)
+
   def test_a_follower_leaves_the_local_tokens_of_the_authority_alone(self):
     east, west = self.begin_regions(self.follower('west'))
     token = self.global_token(east, 'ci', Global=False)
@@ -257,6 +274,34 @@ class OutageTest(AuthorityCase):
     self.jaco_in(west, 'region', 'sync', '--accept')
     self.assertEqual(names(west, 'acl/policies'), set())
 
+  def test_a_backup_of_the_authority_revives_no_token(self):
+    east, west = self.begin_regions(self.follower('west'))
+    secret = east.node.token('leaked', '--global')
+    backup = os.path.join(east.node.root, 'east.backup')
+    key = self.jaco_in(east, 'backup', '--output', backup).split(
+        'backup_key: ')[1].split()[0]
+    self.jaco_in(east, 'token', 'revoke', 'leaked')
+    wait('the revocation', lambda: not accepts(west, secret))
+    east.node.kill()
+    server = self.server('east-2', region='east')
+    server.start()
+    restored = Region('east', [server], east.token)
+    self.jaco_in(restored, 'restore', backup, '--passphrase-file=-',
+                 given=key)
+    expect('the tokens', lambda: [
+        accepts(restored, one) for one in (east.token, self.root, secret)],
+           [True, False, False])
+    self.assertIn('tokens_suspended', problems(restored))
+
+    self.jaco_in(west, 'region', 'remove', 'east')
+    self.join(restored, west)
+    expect('the revocation', lambda: sync(restored)['suspended_tokens'], 1)
+    self.jaco_in(restored, 'region', 'sync', '--keep-tokens')
+    expect_state(west, 'in_sync')
+    for region in restored, west:
+      expect('the tokens', lambda one=region: [
+          accepts(one, token) for token in (self.root, secret)], [True, False])
+
   def test_an_authority_that_was_recovered_deletes_nothing(self):
     self.check_lost_writes(recovers=True)
 
@@ -266,7 +311,6 @@ class OutageTest(AuthorityCase):
   def check_lost_writes(self, recovers):
     east, west = self.begin_regions(self.follower('west'))
     server, image = east.node, os.path.join(east.node.root, 'image')
-    # The image and the lost write are from the same term.
     server.process.send_signal(signal.SIGSTOP)
     shutil.copytree(server.data, image)
     server.process.send_signal(signal.SIGCONT)
@@ -307,7 +351,7 @@ class OutageTest(AuthorityCase):
     expect_state(west, 'in_sync')
     self.assertEqual(names(west, 'acl/policies'), set())
 
-  def test_a_follower_with_a_full_disk_is_not_in_sync(self):
+  def test_a_follower_with_a_full_disk_still_refuses_revoked_tokens(self):
     require_namespaces('mount')
     disk = self.enterContext(tempfile.TemporaryDirectory())
     run('mount', '-t', 'tmpfs', '-o', 'size=600m', 'none', disk)
@@ -334,6 +378,10 @@ class OutageTest(AuthorityCase):
         sync(west, one).get('state', '') for one in range(3)),
            ['failing', 'lagging', 'lagging'])
     self.assertIn('disk', str([sync(west, one) for one in range(3)]))
+    expect('every server to refuse the token', lambda: [
+        server.ask(secret, 'GET', '/v1/tokens').status for server in servers],
+           [401] * 3)
+    self.assertTrue(accepts(west, self.root))
     wait('the doctor', lambda: 'region_follower_stale' in problems(east))
     self.assertRegex(self.jaco_in(east, 'region', 'sync'),
                      r'west +(failing|lagging)')

@@ -51,10 +51,10 @@ std::vector<jobs::Problem> AuthorityProblems(
   }
   if (const size_t suspended = own.CountSuspended(); suspended > 0) {
     warn("tokens_suspended",
-         absl::StrCat("global tokens from a region that is no longer trusted "
+         absl::StrCat("global tokens from a backup or a former authority "
                       "are suspended (",
                       suspended, ")"),
-         "revoke them, or run `jaco region sync --keep-tokens`");
+         "`jaco region sync` says how to keep them");
   }
   return problems;
 }

@@ -22,7 +22,6 @@ constexpr char kAwaitCall[] = "authority.await";
 constexpr char kUsageCall[] = "authority.usage";
 
 constexpr Duration kUsageTimeout = Seconds(8);
-constexpr Duration kEpochWait = Seconds(2);
 
 // Collects the results of several calls, and keeps the first error.
 struct CallGroup {
@@ -62,14 +61,19 @@ absl::Status StatusOfUsage(const std::string& region,
 }  // namespace
 
 AuthorityService::AuthorityService(server::NodeHandle* node, RegionCalls* calls,
-                                   RegionMonitor* monitor)
+                                   RegionMonitor* monitor,
+                                   server::TokenService* tokens)
     : node_(node),
       calls_(*calls),
       monitor_(*monitor),
       retry_(node),
       waits_(node->env().loop),
-      epochs_(node, &feed_),
-      copier_(node, calls) {
+      copier_(node, calls),
+      unstored_(node, calls) {
+  tokens->AlsoRefuse(
+      std::bind_front(&UnstoredRevocations::IsWithdrawn, &unstored_));
+  monitor->OnContact(
+      std::bind_front(&UnstoredRevocations::OnContact, &unstored_));
   monitor->DescribeCopyWith([this] { return DescribeCopy(); });
   calls->Handle(kPollCall, std::bind_front(&AuthorityService::ServeCopy, this));
   calls->Handle(kOfferCall,
@@ -86,10 +90,7 @@ AuthorityService::AuthorityService(server::NodeHandle* node, RegionCalls* calls,
     waits_.Wake();
     copier_.Interrupt();
   });
-  node->WatchState([this] {
-    copier_.OnStateMoved();
-    epochs_.OnStateMoved();
-  });
+  node->WatchState([this] { copier_.OnStateMoved(); });
 }
 
 SyncStatus AuthorityService::Status() const {
@@ -108,7 +109,10 @@ RegionStatus::Copy AuthorityService::DescribeCopy() const {
   copy.set_state(std::string(SyncStateName(status.state)));
   copy.set_reason(status.reason);
   copy.set_copied_index(following().source_index());
-  copy.set_changed_index(feed_.ChangedIndex(node_->state()));
+  copy.set_copied_digest(following().source_digest());
+  const FeedPosition position = feed_.Position(node_->state());
+  copy.set_index(position.index);
+  copy.set_digest(position.digest);
   return copy;
 }
 
@@ -218,7 +222,9 @@ void AuthorityService::CallRegionsOf(absl::string_view authority,
 
 void AuthorityService::AwaitFollowers(Done done) {
   AwaitRequest request;
-  request.set_index(feed_.ChangedIndex(node_->state()));
+  const FeedPosition position = feed_.Position(node_->state());
+  request.set_index(position.index);
+  request.set_digest(position.digest);
   CallRegionsOf(calls_.region(), kAwaitCall, request.SerializeAsString(),
                 std::move(done));
 }
@@ -314,23 +320,8 @@ void AuthorityService::RespondToCopy(const std::string& key,
                reply = std::move(reply)](absl::Status status) mutable {
     status.Update(CheckMayServe(key));
     if (!status.ok()) return reply(status);
-    epochs_.OnCopyRequested();
-    waits_.Until([this] { return epochs_.IsCurrent(); }, kEpochWait,
-                 [this, key, request, reply = std::move(reply)]() mutable {
-                   reply(CopyFor(key, request));
-                 });
+    reply(feed_.Respond(node_->state(), request).SerializeAsString());
   });
-}
-
-absl::StatusOr<std::string> AuthorityService::CopyFor(
-    const std::string& key, const CopyRequest& request) const {
-  if (absl::Status status = CheckMayServe(key); !status.ok()) return status;
-  if (!epochs_.IsCurrent()) {
-    return MakeError(ErrorCode::kNoLeader,
-                     absl::StrCat("the leader of region ", calls_.region(),
-                                  " is new and has not been able to write"));
-  }
-  return feed_.Respond(node_->state(), request).SerializeAsString();
 }
 
 void AuthorityService::ServeOffer(const Region& /*from*/,
@@ -339,6 +330,7 @@ void AuthorityService::ServeOffer(const Region& /*from*/,
   if (absl::Status status = ParsePayload(payload, &offer); !status.ok())
     return reply(status);
   offer.clear_pools();
+  for (const Revocation& row : offer.revocations()) unstored_.Remember(row);
   TakeOffer(offer, [this, reply = std::move(reply)](
                        const absl::Status& taken) mutable {
     if (!taken.ok()) return reply(taken);
@@ -356,10 +348,11 @@ void AuthorityService::ServeAwait(const Region& from, absl::string_view payload,
   if (absl::Status status = ParsePayload(payload, &request); !status.ok())
     return reply(status);
   waits_.Until(
-      [this, name = from.name(), index = request.index()] {
+      [this, name = from.name(),
+       wanted = FeedPosition{request.index(), request.digest()}] {
         const Following& row = following();
         return row.authority() != name || !row.report().plan().empty() ||
-               row.source_index() >= index;
+               !StoredPosition(row).IsBehind(wanted);
       },
       kAwaitMax,
       [reply = std::move(reply)]() mutable { reply(std::string()); });

@@ -11,13 +11,14 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/auth/shared_writes.h"
+#include "jaco/auth/token/token_service.h"
 #include "jaco/base/time.h"
 #include "jaco/regions/authority/authority.pb.h"
 #include "jaco/regions/authority/change_feed.h"
 #include "jaco/regions/authority/condition_waits.h"
 #include "jaco/regions/authority/copier.h"
-#include "jaco/regions/authority/epoch_keeper.h"
 #include "jaco/regions/authority/sync_status.h"
+#include "jaco/regions/authority/unstored_revocations.h"
 #include "jaco/regions/region_calls.h"
 #include "jaco/regions/region_monitor.h"
 #include "jaco/server/no_leader_retry.h"
@@ -37,7 +38,7 @@ class AuthorityService final : public server::SharedWrites {
 
   // The arguments must outlive this object.
   AuthorityService(server::NodeHandle* node, RegionCalls* calls,
-                   RegionMonitor* monitor);
+                   RegionMonitor* monitor, server::TokenService* tokens);
 
   const server::NodeHandle& node() const { return *node_; }
   // Like SyncStatusOf, but the leader also says why it cannot store the copy.
@@ -77,8 +78,6 @@ class AuthorityService final : public server::SharedWrites {
   void ServeCopy(const Region& from, absl::string_view payload, Reply reply);
   void RespondToCopy(const std::string& key, const CopyRequest& request,
                      Reply reply);
-  absl::StatusOr<std::string> CopyFor(const std::string& key,
-                                      const CopyRequest& request) const;
   void ServeOffer(const Region& from, absl::string_view payload, Reply reply);
   void ServeAwait(const Region& from, absl::string_view payload, Reply reply);
   void ServeUsage(const Region& from, absl::string_view payload, Reply reply);
@@ -94,8 +93,8 @@ class AuthorityService final : public server::SharedWrites {
   server::NoLeaderRetry retry_;
   ConditionWaits waits_;
   ChangeFeed feed_;
-  EpochKeeper epochs_;
   Copier copier_;
+  UnstoredRevocations unstored_;
 };
 
 }  // namespace jaco::regions

@@ -47,7 +47,6 @@ AuthorityState::AuthorityState(fsm::Tables* tables, const fsm::StateLimits&)
     : following_(tables, fsm::OnRestore::kStays),
       marks_(tables, fsm::OnRestore::kReplaced),
       revocations_(tables),
-      epochs_(tables, fsm::OnRestore::kStays),
       tokens_(ForeignTable<fsm::Token, fsm::TokenTable>(tables)),
       policies_(ForeignTable<fsm::Policy>(tables)),
       roles_(ForeignTable<fsm::AclRole>(tables)),
@@ -70,11 +69,6 @@ fsm::Command AuthorityState::CommandOf(const AuthorityChange& change) {
 const Following& AuthorityState::following() const {
   const std::optional<Following>& row = following_.row();
   return row ? *row : Following::default_instance();
-}
-
-const Epoch& AuthorityState::newest_epoch() const {
-  return epochs_.rows().empty() ? Epoch::default_instance()
-                                : epochs_.rows().rbegin()->second;
 }
 
 std::optional<CopiedRow> AuthorityState::FindRow(const std::string& key) const {
@@ -220,7 +214,22 @@ bool AuthorityState::Restrict(const fsm::Token& token, raft::LogIndex index) {
   return token.revoked_at_unix_ms() != 0;
 }
 
-void AuthorityState::OnRestored(raft::LogIndex index) {
+// The backup lacks the later revocations. The tokens become copies from the
+// cluster that was backed up, whose key is no longer trusted.
+void AuthorityState::SuspendIfDetached(raft::LogIndex index) {
+  const auto is_member = [](const auto& row) { return !row.second.removed(); };
+  const Region* const own = regions_.Find(own_key());
+  if (own == nullptr || own->removed() || !identity_.row()->detached() ||
+      std::ranges::count_if(regions_.rows(), is_member) < 2)
+    return;
+  for (const auto& [identity, token] : tokens_.rows()) {
+    if (token.label().global() && !IsCopy(token))
+      PutMark(fsm::RowKey(token), own_key(), index, token.create_index());
+  }
+}
+
+void AuthorityState::OnRestored(raft::LogIndex index, RestoredFrom /*from*/) {
+  SuspendIfDetached(index);
   if (!revocations_.rows().empty()) {
     for (const auto& [identity, token] : tokens_.rows()) Restrict(token, index);
   }
@@ -253,10 +262,6 @@ absl::Status AuthorityState::Apply(const Context& context,
                      "cannot follow a region: the cluster is not initialized");
   }
   if (change.has_accept()) return Accept(context, change.accept());
-  if (change.has_begin_epoch()) {
-    BeginEpoch(context, change.begin_epoch());
-    return absl::OkStatus();
-  }
   if (change.has_merge() || change.has_keep_tokens()) {
     change.has_merge() ? Merge(context, change.merge()) : KeepTokens(context);
     return absl::OkStatus();
@@ -317,25 +322,6 @@ void AuthorityState::KeepTokens(const Context& context) {
   AuditCopy(context, "kept_tokens", absl::StrCat(count));
 }
 
-void AuthorityState::BeginEpoch(const Context& context,
-                                const AuthorityChange::BeginEpoch& begin) {
-  Epoch row = newest_epoch();
-  if (begin.previous() != row.id() || begin.id() == 0) return;
-  if (begin.id() != row.id()) {
-    row.set_last_index(begin.previous_last_index());
-    if (row.id() != 0) epochs_.Put(row);
-    row.set_number(row.number() + 1);
-    row.set_id(begin.id());
-    row.set_term(begin.term());
-    row.clear_last_index();
-  }
-  row.set_index(context.index.value());
-  epochs_.Put(std::move(row));
-  if (epochs_.rows().size() <= kEpochsMax) return;
-  const uint64_t oldest = epochs_.rows().begin()->first;
-  epochs_.Remove(oldest);
-}
-
 void AuthorityState::Merge(const Context& context,
                            const AuthorityChange::Merge& merge) {
   for (const Revocation& row : merge.revocations()) Withdraw(context, row);
@@ -364,11 +350,12 @@ absl::Status AuthorityState::Copy(const Context& context,
     AuditCopy(context, "copies_from", row.authority());
     *row.mutable_source() = copy.source();
     row.clear_source_index();
+    row.clear_source_digest();
     row.clear_rolled_back();
   }
   if (copy.source_index() != 0) {
     row.set_source_index(copy.source_index());
-    row.mutable_source()->set_epoch(copy.source().epoch());
+    row.set_source_digest(copy.source_digest());
   }
   if (copy.has_report()) {
     const CopyReport& report = copy.report();
@@ -402,13 +389,17 @@ void AuthorityState::TakeStep(const Context& context, const std::string& source,
     AuditCopy(context, "copied", key);
   }
   const std::optional<CopiedRow> row = FindRow(key);
-  if (!row) return;
+  if (row) PutMark(key, source, context.index, IndexesOf(*row).create);
+}
+
+void AuthorityState::PutMark(const std::string& key, const std::string& source,
+                             raft::LogIndex index, uint64_t create_index) {
   CopyMark mark;
   mark.set_key(key);
   mark.set_source(source);
   mark.set_own_key(own_key());
-  mark.set_index(context.index.value());
-  mark.set_create_index(IndexesOf(*row).create);
+  mark.set_index(index.value());
+  mark.set_create_index(create_index);
   marks_.Put(std::move(mark));
 }
 

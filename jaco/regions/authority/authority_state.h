@@ -13,6 +13,8 @@
 // - A namespace or node pool is not deleted while it is in use.
 // - A copied token is valid only while the region that has confirmed it has
 //   been a member ever since, or after the operator has kept it.
+// - A global token from the backup of a federated region is valid only after
+//   an authority has confirmed it, or the operator has kept it.
 
 #ifndef JACO_JACO_REGIONS_AUTHORITY_AUTHORITY_STATE_H_
 #define JACO_JACO_REGIONS_AUTHORITY_AUTHORITY_STATE_H_
@@ -49,13 +51,6 @@ struct RowTraits<regions::CopyMark> {
   static Key KeyOf(const regions::CopyMark& mark) { return mark.key(); }
 };
 
-template <>
-struct RowTraits<regions::Epoch> {
-  using Key = uint64_t;
-  static constexpr absl::string_view kPrefix = "authority/epoch/";
-  static Key KeyOf(const regions::Epoch& epoch) { return epoch.number(); }
-};
-
 }  // namespace jaco::fsm
 
 namespace jaco::regions {
@@ -66,9 +61,9 @@ class AuthorityState final : public fsm::Resource,
   static constexpr absl::string_view kName = "authority";
   // The field number of AuthorityChange in a `Command`.
   static constexpr int kCommand = 1010;
-  static constexpr size_t kEpochsMax = 1'000;
 
-  // REQUIRES: `tables` has those of tokens, policies, jobs and the federation.
+  // REQUIRES: `tables` has those of tokens, policies, jobs and the federation,
+  // whose resources come before this one.
   AuthorityState(fsm::Tables* tables, const fsm::StateLimits& /*limits*/);
 
   static fsm::Command CommandOf(const AuthorityChange& change);
@@ -76,9 +71,6 @@ class AuthorityState final : public fsm::Resource,
   // Returns an empty row if the region has never followed another.
   const Following& following() const;
   const RevocationTable& revocations() const { return revocations_; }
-  const fsm::Table<Epoch>& epochs() const { return epochs_; }
-  // Returns an empty row if the region has never served a copy.
-  const Epoch& newest_epoch() const;
 
   // Returns the row with this key, which may be a local token.
   std::optional<CopiedRow> FindRow(const std::string& key) const;
@@ -111,7 +103,7 @@ class AuthorityState final : public fsm::Resource,
   bool IsSuspended(const fsm::Token& token) const override;
 
   void AddCommands(fsm::Commands* commands) override;
-  void OnRestored(raft::LogIndex index) override;
+  void OnRestored(raft::LogIndex index, RestoredFrom from) override;
 
  private:
   using Context = fsm::CommandContext;
@@ -120,12 +112,13 @@ class AuthorityState final : public fsm::Resource,
   absl::Status Follow(const Context& context, const std::string& authority);
   absl::Status Accept(const Context& context, const std::string& plan);
   void KeepTokens(const Context& context);
-  void BeginEpoch(const Context& context,
-                  const AuthorityChange::BeginEpoch& begin);
   void Merge(const Context& context, const AuthorityChange::Merge& merge);
   absl::Status Copy(const Context& context, const AuthorityChange::Copy& copy);
   void TakeStep(const Context& context, const std::string& source,
                 const AuthorityChange::Step& step);
+  void PutMark(const std::string& key, const std::string& source,
+               raft::LogIndex index, uint64_t create_index);
+  void SuspendIfDetached(raft::LogIndex index);
   // These return false if they have changed nothing.
   bool PutRow(const Context& context, CopiedRow row,
               const std::optional<CopiedRow>& known);
@@ -141,7 +134,6 @@ class AuthorityState final : public fsm::Resource,
   fsm::SingleRow<Following> following_;
   fsm::Table<CopyMark> marks_;
   RevocationTable revocations_;
-  fsm::Table<Epoch> epochs_;
 
   // These belong to other resources.
   fsm::TokenTable& tokens_;

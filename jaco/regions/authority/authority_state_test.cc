@@ -49,6 +49,7 @@ class RandomFederation {
     if (choice == 7) snapshots_[at] = region.Save();
     if (choice == 8 && !snapshots_[at].empty()) region.Restore(snapshots_[at]);
     if (choice == 9) region.ChangeLeader();
+    if (choice == 9 && prng_.Chance(1, 2)) region.Restart();
     if (choice == 10 && !region.report().plan().empty()) region.Accept();
     if (choice > 10 && at != 0) Copy(at);
     for (size_t i = 0; i < regions_.size(); ++i) {

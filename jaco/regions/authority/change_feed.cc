@@ -5,6 +5,7 @@
 #include <set>
 
 #include "absl/strings/match.h"
+#include "jaco/base/hash.h"
 #include "jaco/regions/authority/authority_state.h"
 #include "jaco/regions/authority/copy_plan.h"
 
@@ -16,6 +17,26 @@ uint64_t RestoreIndexOf(const fsm::ClusterState& state) {
   return identity ? identity->restore_index() : 0;
 }
 
+uint64_t DigestOfRow(absl::string_view key, absl::string_view bytes) {
+  return Murmur3(bytes, Murmur3(key)).low;
+}
+
+uint64_t DigestOfRow(const fsm::SharedRow& row) {
+  return IsSharedRow(row) ? DigestOfRow(row->first, row->second) : 0;
+}
+
+uint64_t DigestOfAllRows(const AuthorityState& own) {
+  uint64_t sum = 0;
+  for (const std::string& key : own.AllKeys()) {
+    const std::optional<CopiedRow> row = own.FindRow(key);
+    if (row && (!row->has_token() || row->token().label().global()))
+      sum += DigestOfRow(key, BytesOfRow(*row));
+  }
+  for (const auto& [hash, row] : own.revocations().rows())
+    sum += DigestOfRow(fsm::RowKey(row), row.SerializeAsString());
+  return sum;
+}
+
 void AddToResponse(const AuthorityState& own, const std::string& key,
                    CopyResponse& response) {
   constexpr absl::string_view kPrefix = fsm::RowTraits<Revocation>::kPrefix;
@@ -25,7 +46,6 @@ void AddToResponse(const AuthorityState& own, const std::string& key,
     if (row != nullptr) *response.add_revocations() = *row;
     return;
   }
-  // The key of an epoch gets an empty item, so the follower confirms its index.
   CopyResponse::Item& item = *response.add_items();
   item.set_key(key);
   const std::optional<CopiedRow> row = own.FindRow(key);
@@ -39,7 +59,6 @@ void AddToResponse(const AuthorityState& own, const std::string& key,
 std::vector<std::string> WatchedPrefixes() {
   std::vector<std::string> prefixes = {
       std::string(fsm::RowTraits<Revocation>::kPrefix),
-      std::string(fsm::RowTraits<Epoch>::kPrefix),
       std::string(fsm::RowTraits<Following>::kPrefix)};
   for (const CopiedKind& kind : kCopiedKinds)
     prefixes.emplace_back(kind.prefix);
@@ -48,63 +67,93 @@ std::vector<std::string> WatchedPrefixes() {
 
 bool ChangeFeed::OnRows(const fsm::ClusterState& state, uint64_t index,
                         absl::Span<const fsm::RowChange> changes) {
+  if (!state.Get<FederationState>().identity()) {
+    changes_.clear();
+    sum_.reset();
+    complete_after_ = index;
+    return true;
+  }
   // The row Following decides whether this region is authoritative, and which
   // tokens are suspended.
-  if (!state.Get<FederationState>().identity() ||
-      changes.front().key() == fsm::RowTraits<Following>::kPrefix) {
-    changes_.clear();
-    complete_after_ = index;
+  if (changes.front().key() == fsm::RowTraits<Following>::kPrefix) {
+    suspensions_changed_at_ = index;
     return true;
   }
   for (const fsm::RowChange& change : changes) {
     if (!IsSharedChange(change)) continue;
-    changes_.emplace_back(index, change.key());
-    changed_index_ = index;
+    const uint64_t delta =
+        DigestOfRow(change.after) - DigestOfRow(change.before);
+    if (sum_ && index > sum_->index) sum_->digest += delta;
+    changes_.push_back({index, change.key(), delta});
     if (changes_.size() <= kChangesMax) continue;
-    complete_after_ = changes_.front().first;
+    complete_after_ = changes_.front().index;
     changes_.pop_front();
   }
-  return changed_index_ == index;
+  return !changes_.empty() && changes_.back().index == index;
 }
 
-uint64_t ChangeFeed::ChangedIndex(const fsm::ClusterState& state) const {
-  return std::max(changed_index_,
-                  state.Get<AuthorityState>().newest_epoch().index());
+FeedPosition ChangeFeed::Position(const fsm::ClusterState& state) const {
+  const uint64_t applied = state.applied().value();
+  if (!state.Get<FederationState>().identity()) return {applied, 0};
+  if (!sum_ || sum_->index < state.taken_at().value() || sum_->index > applied)
+    sum_ = {applied, DigestOfAllRows(state.Get<AuthorityState>())};
+  return {applied, sum_->digest};
+}
+
+uint64_t ChangeFeed::Start(const fsm::ClusterState& state) const {
+  return std::max(complete_after_, state.taken_at().value());
+}
+
+CopyResponse::Continuity ChangeFeed::ContinuityOf(
+    const fsm::ClusterState& state, FeedPosition position) const {
+  if (position.index == 0) return CopyResponse::CONTINUITY_KEPT;
+  const FeedPosition now = Position(state);
+  if (position.index > now.index) return CopyResponse::CONTINUITY_BROKEN;
+  const uint64_t index = std::max(position.index, Start(state));
+  uint64_t digest = now.digest;
+  for (auto change = changes_.rbegin();
+       change != changes_.rend() && change->index > index; ++change)
+    digest -= change->delta;
+  if (digest == position.digest) return CopyResponse::CONTINUITY_KEPT;
+  return index == position.index ? CopyResponse::CONTINUITY_BROKEN
+                                 : CopyResponse::CONTINUITY_UNKNOWN;
 }
 
 bool ChangeFeed::NeedsAll(const fsm::ClusterState& state,
                           const CopyRequest& request) const {
   return request.index() == 0 ||
-         request.epoch() != state.Get<AuthorityState>().newest_epoch().id() ||
          request.restore_index() != RestoreIndexOf(state) ||
-         request.index() < std::max(complete_after_, state.taken_at().value());
+         request.index() < std::max(Start(state), suspensions_changed_at_) ||
+         ContinuityOf(state, {request.index(), request.digest()}) !=
+             CopyResponse::CONTINUITY_KEPT;
 }
 
 bool ChangeFeed::HasNewsFor(const fsm::ClusterState& state,
                             const CopyRequest& request) const {
-  return NeedsAll(state, request) || changed_index_ > request.index();
+  // This server may only be a little behind the one that responded last.
+  if (request.index() > state.applied().value()) return false;
+  return NeedsAll(state, request) ||
+         (!changes_.empty() && changes_.back().index > request.index());
 }
 
 CopyResponse ChangeFeed::Respond(const fsm::ClusterState& state,
                                  const CopyRequest& request) const {
   const auto& own = state.Get<AuthorityState>();
+  const FeedPosition now = Position(state);
   CopyResponse response;
   response.set_restore_index(RestoreIndexOf(state));
-  response.set_index(state.applied().value());
-  response.set_full(NeedsAll(state, request) ||
-                    request.index() > response.index());
+  response.set_index(now.index);
+  response.set_digest(now.digest);
+  response.set_continuity(
+      ContinuityOf(state, {request.stored_index(), request.stored_digest()}));
+  response.set_full(NeedsAll(state, request));
   std::set<std::string> keys;
-  response.set_epoch(own.newest_epoch().id());
-  if (response.full()) {
-    keys = own.AllKeys();
-    for (const auto& [number, epoch] : own.epochs().rows())
-      *response.add_epochs() = epoch;
-  }
+  if (response.full()) keys = own.AllKeys();
   for (auto change = changes_.rbegin();
-       change != changes_.rend() && change->first > request.index() &&
+       change != changes_.rend() && change->index > request.index() &&
        !response.full();
        ++change)
-    keys.insert(change->second);
+    keys.insert(change->key);
   for (const std::string& key : keys) AddToResponse(own, key, response);
   return response;
 }

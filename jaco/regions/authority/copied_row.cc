@@ -61,12 +61,6 @@ bool MayBeStored(const jobs::NodePool& pool) {
          pool.name() != jobs::kDefaultPool && pool.name() != jobs::kAllPools;
 }
 
-bool IsGlobalTokenRow(const fsm::SharedRow& row) {
-  fsm::Token token;
-  return row != nullptr && token.ParseFromString(row->second) &&
-         token.label().global();
-}
-
 }  // namespace
 
 const CopiedKind* KindOfKey(absl::string_view key) {
@@ -124,9 +118,15 @@ bool HaveSameContent(CopiedRow a, CopiedRow b) {
   return a.SerializeAsString() == b.SerializeAsString();
 }
 
+bool IsSharedRow(const fsm::SharedRow& row) {
+  if (row == nullptr) return false;
+  fsm::Token token;
+  return !absl::StartsWith(row->first, fsm::RowTraits<fsm::Token>::kPrefix) ||
+         (token.ParseFromString(row->second) && token.label().global());
+}
+
 bool IsSharedChange(const fsm::RowChange& change) {
-  return !absl::StartsWith(change.key(), fsm::RowTraits<fsm::Token>::kPrefix) ||
-         IsGlobalTokenRow(change.before) || IsGlobalTokenRow(change.after);
+  return IsSharedRow(change.before) || IsSharedRow(change.after);
 }
 
 }  // namespace jaco::regions

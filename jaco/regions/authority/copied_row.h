@@ -67,6 +67,8 @@ bool HaveSameContent(CopiedRow a, CopiedRow b);
 
 // Returns false for the change of a local token, and otherwise true.
 bool IsSharedChange(const fsm::RowChange& change);
+// Likewise for one side of a change. Returns false for null.
+bool IsSharedRow(const fsm::SharedRow& row);
 
 }  // namespace jaco::regions
 

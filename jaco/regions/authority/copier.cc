@@ -101,10 +101,7 @@ void Copier::Poll(const Region& authority) {
     offer_.Clear();
     is_settled_ = false;
   }
-  CopyRequest request;
-  request.set_restore_index(mirror_.source.restore_index());
-  request.set_epoch(mirror_.source.epoch());
-  request.set_index(mirror_.index);
+  CopyRequest request = mirror_.NextRequest(following());
   *request.mutable_offer() = offer_;
   poll_waits_ = is_settled_ && offer_.revocations().empty();
   if (poll_waits_)
@@ -133,8 +130,6 @@ void Copier::OnResponse(const absl::StatusOr<std::string>& payload) {
   if (!status.ok()) return Fail(status);
   offer_.Clear();
   failing_since_.reset();
-  confirms_ |= response.full() || response.items_size() > 0 ||
-               response.revocations_size() > 0;
   Reconcile(kReconcileRoundsMax);
 }
 
@@ -146,13 +141,12 @@ void Copier::Reconcile(int rounds) {
   if (rounds == 0) return Arm(kRetryPause);
   if (std::exchange(all_open_, false))
     open_ = AllKeysOf(node_->state(), mirror_);
-  CopyPlan plan = PlanCopy(node_->state(), mirror_, open_, confirms_,
+  CopyPlan plan = PlanCopy(node_->state(), mirror_, open_,
                            absl::ToUnixMillis(node_->env().clock->WallNow()));
   open_ = std::move(plan.open);
   if (plan.commands.empty()) {
     offer_ = std::move(plan.offer);
     write_error_.clear();
-    confirms_ = false;
     is_settled_ = true;
     return Arm(Duration());
   }

@@ -83,8 +83,7 @@ class Copier {
   std::string own_key_;         // With which `mirror_` was fetched.
   std::set<std::string> open_;  // The keys to compare next.
   bool all_open_ = true;
-  bool confirms_ = false;  // See PlanCopy.
-  uint64_t version_ = 0;   // What the state has unless another has changed it.
+  uint64_t version_ = 0;  // What the state has unless another has changed it.
   AuthorityChange::Merge offer_;
 };
 

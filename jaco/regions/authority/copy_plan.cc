@@ -28,7 +28,8 @@ History HistoryOf(const Following& following, const Mirror& mirror) {
   if (following.source().key() != mirror.source.key())
     return History::kReplaced;
   if (following.rolled_back() ||
-      !mirror.Continues(following.source().epoch(), following.source_index()))
+      mirror.source.restore_index() < following.source().restore_index() ||
+      mirror.ContinuityOf(following) == CopyResponse::CONTINUITY_BROKEN)
     return History::kRolledBack;
   return following.source().restore_index() == mirror.source.restore_index()
              ? History::kSame
@@ -95,10 +96,13 @@ struct RowPair {
 class CopyPlanner {
  public:
   CopyPlanner(const fsm::ClusterState& state, const Mirror& mirror,
-              int64_t now_unix_ms)
-      : state_(state), mirror_(mirror), now_unix_ms_(now_unix_ms) {}
+              History history, int64_t now_unix_ms)
+      : state_(state),
+        mirror_(mirror),
+        history_(history),
+        now_unix_ms_(now_unix_ms) {}
 
-  CopyPlan Run(const std::set<std::string>& keys, bool confirms) && {
+  CopyPlan Run(const std::set<std::string>& keys) && {
     for (const std::string& key : keys) CompareRevocations(key);
     // Revocations come first and alone: they are never held, and they change
     // which tokens differ.
@@ -111,13 +115,17 @@ class CopyPlanner {
            key != keys.end() && absl::StartsWith(*key, kind.prefix); ++key)
         Compare(*key);
     }
+    if (MayUndoLostWrites()) {
+      return CopyPlanner(state_, mirror_, History::kRolledBack, now_unix_ms_)
+          .Run(keys);
+    }
     const bool holds = DecideToHold();
     for (const RowPair& pair : differing_)
       holds&& pair.held ? Hold(pair) : Carry(pair);
     if (!holds || history_ != History::kFirst) {
       for (const RowPair& pair : unmarked_) AddStep(pair).set_mark(true);
     }
-    MakeCommands(holds, confirms);
+    MakeCommands(holds);
     return std::move(plan_);
   }
 
@@ -275,6 +283,20 @@ class CopyPlanner {
                mirror_.source.restore_index();
   }
 
+  // If the authority cannot confirm the last copy, only rows that it has
+  // written since are certain to be newer. A missing row may never have existed
+  // there.
+  bool MayUndoLostWrites() const {
+    if (history_ != History::kSame ||
+        mirror_.ContinuityOf(following_) == CopyResponse::CONTINUITY_KEPT)
+      return false;
+    return std::ranges::any_of(differing_, [this](const RowPair& pair) {
+      return pair.wanted
+                 ? IndexesOf(*pair.wanted).modify <= following_.source_index()
+                 : UseOf(pair).empty();
+    });
+  }
+
   // Returns true if changes must wait for the operator.
   bool DecideToHold() {
     if (held_keys_.empty()) return false;
@@ -365,7 +387,7 @@ class CopyPlanner {
     }
   }
 
-  void MakeCommands(bool holds, bool confirms) {
+  void MakeCommands(bool holds) {
     // A long list shows what would be lost before what would be added.
     std::ranges::stable_sort(held_, std::greater<>(), &Difference::action);
     held_.resize(std::min<size_t>(held_.size(), kListedDifferencesMax));
@@ -378,7 +400,9 @@ class CopyPlanner {
         !following_.has_report() ||
         following_.report().SerializeAsString() != report_.SerializeAsString();
     const bool advances =
-        confirms && is_bound && following_.source_index() < mirror_.index;
+        is_bound &&
+        (following_.source_digest() != mirror_.digest ||
+         mirror_.ContinuityOf(following_) != CopyResponse::CONTINUITY_KEPT);
     if (steps_.empty() && !binds && !rolls_back && !reports && !advances)
       return;
     AddStepCommands();
@@ -386,16 +410,19 @@ class CopyPlanner {
     first.set_binds(binds);
     first.set_rolled_back(rolls_back);
     AuthorityChange::Copy& last = *plan_.commands.back().mutable_copy();
-    if (is_bound) last.set_source_index(mirror_.index);
+    if (is_bound) {
+      last.set_source_index(mirror_.index);
+      last.set_source_digest(mirror_.digest);
+    }
     if (reports) *last.mutable_report() = report_;
   }
 
   const fsm::ClusterState& state_;
   const Mirror& mirror_;
+  const History history_;
   const int64_t now_unix_ms_;
   const AuthorityState& own_ = state_.Get<AuthorityState>();
   const Following& following_ = own_.following();
-  const History history_ = HistoryOf(following_, mirror_);
 
   std::vector<RowPair> differing_;
   std::vector<RowPair> unmarked_;  // Equal, but not yet known as copies.
@@ -409,9 +436,10 @@ class CopyPlanner {
 }  // namespace
 
 CopyPlan PlanCopy(const fsm::ClusterState& state, const Mirror& mirror,
-                  const std::set<std::string>& keys, bool confirms,
-                  int64_t now_unix_ms) {
-  return CopyPlanner(state, mirror, now_unix_ms).Run(keys, confirms);
+                  const std::set<std::string>& keys, int64_t now_unix_ms) {
+  const History history =
+      HistoryOf(state.Get<AuthorityState>().following(), mirror);
+  return CopyPlanner(state, mirror, history, now_unix_ms).Run(keys);
 }
 
 std::set<std::string> AllKeysOf(const fsm::ClusterState& state,

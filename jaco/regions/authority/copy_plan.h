@@ -39,11 +39,8 @@ struct CopyPlan {
 // `mirror` must come from a request that was sent after the last change of the
 // state's version, other than by the commands of plans from the same response,
 // and after the last change of the region's key.
-// If `confirms` is set, the plan records the mirror's index even if no row
-// changes.
 CopyPlan PlanCopy(const fsm::ClusterState& state, const Mirror& mirror,
-                  const std::set<std::string>& keys, bool confirms,
-                  int64_t now_unix_ms);
+                  const std::set<std::string>& keys, int64_t now_unix_ms);
 
 // Returns all keys that either region has.
 std::set<std::string> AllKeysOf(const fsm::ClusterState& state,

@@ -133,9 +133,7 @@ TEST_F(CopyPlanTest, AnEmptyReplacementDeletesNothing) {
                                    "delete namespace team", "add token fresh"));
   EXPECT_THAT(west_.report().reason(), HasSubstr("not the cluster"));
   EXPECT_EQ(west_.own().CountSuspended(), 1);
-  AuthorityChange keep;
-  keep.set_keep_tokens(true);
-  Ok(west_.Apply(keep));
+  west_.KeepTokens();
   EXPECT_TRUE(west_.Accepts(1));
 }
 
@@ -187,38 +185,78 @@ TEST_F(CopyPlanTest, AnAuthorityThatLostChangesStaysHeld) {
   EXPECT_EQ(SourceOfDev(), "newer");
 }
 
-TEST_F(CopyPlanTest, ElectionsAreNoLossUntilTheEpochIsForgotten) {
-  east_.BeginEpoch(1, 0);
+TEST_F(CopyPlanTest, ARestartOfTheAuthorityIsNoLoss) {
+  Ok(east_.PutPolicy("old", "east"));
   Sync();
-  uint64_t id = 1;
-  const auto elect = [&](size_t times, const std::string& source) {
-    for (size_t i = 0; i < times; ++i) east_.BeginEpoch(++id, east_.applied());
-    Ok(east_.PutPolicy("dev", source));
-    Sync();
-  };
-  elect(AuthorityState::kEpochsMax - 1, "second");
+  Ok(east_.Issue("own", 2, ""));
+  east_.Restart();
+  Ok(east_.RunAcl("remove: 'old'"));
+  Sync();
+  EXPECT_FALSE(west_.Has("policy/old"));
+
+  Ok(east_.PutPolicy("dev", "second"));
+  Ok(east_.Issue("new", 3));
+  Ok(east_.Revoke("ci"));
+  east_.Restart();
+  Sync();
   EXPECT_EQ(SourceOfDev(), "second");
-  elect(AuthorityState::kEpochsMax - 1, "third");
-  EXPECT_EQ(SourceOfDev(), "third");
-  elect(AuthorityState::kEpochsMax, "fourth");
-  EXPECT_THAT(west_.Held(), ElementsAre("change policy dev"));
+  EXPECT_TRUE(west_.Accepts(3) && !west_.Accepts(1));
 }
 
-TEST_F(CopyPlanTest, ASnapshotRestoreKeepsTheEpochs) {
-  const std::string snapshot = east_.Save();
-  east_.BeginEpoch(7, 0);
-  east_.Restore(snapshot);
-  EXPECT_EQ(east_.own().newest_epoch().id(), 7U);
+TEST_F(CopyPlanTest, ADeletionThatCannotBeToldFromALossIsHeld) {
+  Sync();
+  Ok(east_.RunAcl("remove: 'dev'"));
+  east_.Restart();
+  for (int i = 0; i < 2; ++i) Sync();
+  EXPECT_THAT(west_.Held(), ElementsAre("delete policy dev"));
+  Accept();
+  EXPECT_FALSE(west_.Has("policy/dev"));
+}
+
+// The leader resumes from a memory snapshot, so its term is the same too.
+TEST_F(CopyPlanTest, ARevertIsNoticedWhateverTheServersRemember) {
+  Ok(east_.PutPolicy("dev", "narrower"));
+  Sync();
+  for (const bool restarts : {false, true}) {
+    testing::TestRegion reverted("east", 1), west("west", 2);
+    west.Follow(east_);
+    west.Sync(east_);
+    Ok(reverted.PutPolicy("dev", "east"));
+    Ok(reverted.Issue("ci", 1, kDevToken));
+    Ok(reverted.RunJobs("namespace_put { name: 'team' }"));
+    for (int i = 0; i < 5; ++i)
+      Ok(reverted.Issue(absl::StrCat("t", i), 10 + i, ""));
+    if (restarts) reverted.Restart();
+    west.Sync(reverted);
+    EXPECT_THAT(west.Held(), ElementsAre("change policy dev")) << restarts;
+  }
+}
+
+TEST_F(CopyPlanTest, ABackupDoesNotReviveRevokedTokens) {
+  testing::TestRegion other("south", 3);
+  Ok(east_.Issue("own", 2, ""));
+  const std::string alone = east_.Save();
+  east_.Admit(other);
+  const std::string backup = east_.Save();
+  east_.RestoreBackup(backup);
+  EXPECT_FALSE(east_.Accepts(1));
+  EXPECT_TRUE(east_.Accepts(2));
+  east_.Restore(backup);
+  EXPECT_FALSE(east_.Accepts(1));
+  Ok(east_.Issue("new", 3));
+  EXPECT_TRUE(east_.Accepts(3));
+  east_.KeepTokens();
+  EXPECT_TRUE(east_.Accepts(1));
+
+  // No other region can know more than a backup from before the first join.
+  other.RestoreBackup(alone);
+  EXPECT_TRUE(other.Accepts(1));
 }
 
 TEST_F(CopyPlanTest, ALossIsNoticedAfterTheIndexHasCaughtUp) {
-  east_.BeginEpoch(1, 0);
   Sync();
-  // The image has the epoch, but not its end.
   testing::TestRegion recovered("east", 1);
-  recovered.BeginEpoch(1, 0);
   for (int i = 0; i < 20; ++i) Ok(recovered.PutPolicy("dev", "older"));
-  recovered.BeginEpoch(2, east_.applied() - 1);
   west_.Sync(recovered);
   EXPECT_THAT(west_.report().reason(), HasSubstr("lost recent changes"));
   EXPECT_EQ(SourceOfDev(), "east");

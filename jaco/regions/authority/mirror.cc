@@ -48,16 +48,26 @@ void TakeItem(const CopyResponse::Item& item, Mirror& mirror) {
 
 }  // namespace
 
-bool Mirror::Continues(uint64_t epoch, uint64_t log_index) const {
-  if (epoch == source.epoch()) return log_index <= index;
-  const auto end = epoch_ends.find(epoch);
-  return end != epoch_ends.end() && log_index <= end->second;
+CopyRequest Mirror::NextRequest(const Following& following) const {
+  CopyRequest request;
+  request.set_restore_index(source.restore_index());
+  request.set_index(index);
+  request.set_digest(digest);
+  request.set_stored_index(following.source_index());
+  request.set_stored_digest(following.source_digest());
+  return request;
+}
+
+CopyResponse::Continuity Mirror::ContinuityOf(
+    const Following& following) const {
+  const bool has_copied =
+      following.source_index() == index && following.source_digest() == digest;
+  return has_copied ? CopyResponse::CONTINUITY_KEPT : continuity;
 }
 
 absl::Status Mirror::Take(const CopyResponse& response,
                           std::set<std::string>& changed, bool& all_changed) {
   const bool continues = index != 0 && response.index() >= index &&
-                         response.epoch() == source.epoch() &&
                          response.restore_index() == source.restore_index();
   if (response.index() == 0 || (!response.full() && !continues)) {
     return MakeError(ErrorCode::kValidationFailed,
@@ -67,13 +77,11 @@ absl::Status Mirror::Take(const CopyResponse& response,
     rows.clear();
     unsupported.clear();
     revocations.clear();
-    epoch_ends.clear();
-    for (const Epoch& epoch : response.epochs())
-      epoch_ends[epoch.id()] = epoch.last_index();
     all_changed = true;
   }
   source.set_restore_index(response.restore_index());
-  source.set_epoch(response.epoch());
+  digest = response.digest();
+  continuity = response.continuity();
   index = response.index();
   for (const CopyResponse::Item& item : response.items()) {
     const CopiedKind* const kind = KindOfKey(item.key());

@@ -21,13 +21,16 @@ struct Mirror {
   // is full or continues the previous one.
   absl::Status Take(const CopyResponse& response,
                     std::set<std::string>& changed, bool& all_changed);
-  // Returns true if the authority still has all that it had written up to
-  // `log_index` in the epoch with this ID.
-  bool Continues(uint64_t epoch, uint64_t log_index) const;
+  // Returns the request for what has changed since the last response.
+  CopyRequest NextRequest(const Following& following) const;
+  // Returns whether the authority still has what `following` has copied.
+  // `following` is that of the last request, or has copied the response.
+  CopyResponse::Continuity ContinuityOf(const Following& following) const;
 
   Source source;
-  uint64_t index = 0;                       // 0 before the first response
-  std::map<uint64_t, uint64_t> epoch_ends;  // The last indexes, by ID.
+  uint64_t index = 0;  // 0 before the first response
+  uint64_t digest = 0;
+  CopyResponse::Continuity continuity = CopyResponse::CONTINUITY_UNKNOWN;
   // Only valid rows without unknown fields, by key. A policy that this build
   // does not fully understand is replaced by one that denies everything.
   std::map<std::string, CopiedRow> rows;

@@ -1,10 +1,10 @@
 #include "jaco/regions/authority/sync_status.h"
 
 #include <algorithm>
-#include <cstdint>
 
 #include "jaco/fsm/feature.h"
 #include "jaco/regions/authority/authority_state.h"
+#include "jaco/regions/authority/change_feed.h"
 
 namespace jaco::regions {
 namespace {
@@ -22,8 +22,12 @@ absl::string_view FollowedAuthority(const server::NodeHandle& node) {
   return state.Get<AuthorityState>().following().authority();
 }
 
+FeedPosition PositionIn(const RegionView& view) {
+  return {view.status.copy().index(), view.status.copy().digest()};
+}
+
 // Corrects the status of a copy that was complete at its last comparison.
-void CheckAgainst(const RegionView& authority, uint64_t copied_index,
+void CheckAgainst(const RegionView& authority, FeedPosition copied,
                   SyncStatus& status) {
   if (authority.state == RegionView::State::kUnknown) {
     status.state = SyncState::kWaiting;
@@ -31,7 +35,7 @@ void CheckAgainst(const RegionView& authority, uint64_t copied_index,
   } else if (authority.state == RegionView::State::kUnreachable) {
     status.state = SyncState::kFailing;
     status.reason = authority.error;
-  } else if (authority.status.copy().changed_index() > copied_index) {
+  } else if (copied.IsBehind(PositionIn(authority))) {
     status.state = SyncState::kLagging;
     status.reason = "the authority has changes that are not stored yet";
   } else if (authority.status.leader() == 0) {
@@ -40,12 +44,12 @@ void CheckAgainst(const RegionView& authority, uint64_t copied_index,
   }
 }
 
-FollowerStatus FollowerStatusOf(const RegionView& view,
-                                uint64_t changed_index) {
+FollowerStatus FollowerStatusOf(const RegionView& view, FeedPosition latest) {
   const RegionStatus::Copy& copy = view.status.copy();
   const std::string& name = view.region.name();
   const std::string waiting(SyncStateName(SyncState::kWaiting));
-  const bool is_behind = copy.copied_index() < changed_index;
+  const bool is_behind =
+      FeedPosition{copy.copied_index(), copy.copied_digest()}.IsBehind(latest);
   if (view.state == RegionView::State::kUnreachable)
     return {name, "unreachable", view.error,
             is_behind && view.last_contact.has_value()};
@@ -120,7 +124,7 @@ SyncStatus SyncStatusOf(const server::NodeHandle& node,
   } else {
     status.state =
         report.skipped_count() > 0 ? SyncState::kPartial : SyncState::kInSync;
-    CheckAgainst(monitor.ViewOf(**member), following.source_index(), status);
+    CheckAgainst(monitor.ViewOf(**member), StoredPosition(following), status);
   }
   return status;
 }
@@ -131,14 +135,14 @@ std::vector<FollowerStatus> FollowersOf(const RegionMonitor& monitor) {
       std::ranges::find(views, RegionView::State::kLocal, &RegionView::state);
   if (self == views.end() || !self->status.copy().authority().empty())
     return {};
-  const uint64_t changed_index = self->status.copy().changed_index();
   std::vector<FollowerStatus> followers;
   for (const RegionView& view : views) {
     const bool may_follow =
         view.last_contact
             ? view.status.copy().authority() == self->region.name()
-            : &view != &*self && changed_index != 0;
-    if (may_follow) followers.push_back(FollowerStatusOf(view, changed_index));
+            : &view != &*self;
+    if (may_follow)
+      followers.push_back(FollowerStatusOf(view, PositionIn(*self)));
   }
   return followers;
 }

@@ -86,11 +86,14 @@ std::string FormatSync(const cmd::Json& sync, absl::Time now) {
   if (const int64_t count = sync["suspended_tokens"].Number(); count > 0) {
     text += "\n" +
             cmd::Line("Suspended: ", cmd::Counted(count, "global token"),
-                      " from a region that is no longer trusted (see `jaco "
+                      " from a backup or a former authority (see `jaco "
                       "token list`).") +
             cmd::Line(
-                "To use them as this region's own, run `jaco region "
-                "sync --keep-tokens`.");
+                "First join the other regions, which know what was revoked "
+                "meanwhile. Then, to use") +
+            cmd::Line(
+                "the rest as this region's own, run `jaco region sync "
+                "--keep-tokens`.");
   }
   return text;
 }
@@ -139,8 +142,8 @@ void AddSyncCommand(cmd::CommandLine& line) {
               "With --accept, fail unless the changes are still those that "
               "were shown with this ID")
       .Flag("--keep-tokens", &options->keep_tokens,
-            "Make the suspended global tokens of a former authority valid "
-            "again")
+            "Make the suspended global tokens of a backup or a former "
+            "authority valid again")
       .Output();
 }
 

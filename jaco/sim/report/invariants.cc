@@ -61,6 +61,7 @@ constexpr Sentence kSentences[] = {
     {"region_timeout", "A request to a silent region fails within 5 seconds."},
     {"region_token", "A region token admits at most one cluster."},
     {"rollout_order", "Regions deploy a job in order, max_parallel at a time."},
+    {"token_forged", "Acting as a global token requires its secret."},
     {"token_revived", "A revoked global token never becomes valid again."},
     {"wrong_region", "A request acts only on the region that it is for."},
     {"shutdown",

@@ -137,12 +137,23 @@ void TestRegion::Restore(const std::string& snapshot) {
   Must(Apply(command));
 }
 
-void TestRegion::BeginEpoch(uint64_t id, uint64_t after) {
-  AuthorityChange change;
-  change.mutable_begin_epoch()->set_id(id);
-  change.mutable_begin_epoch()->set_previous(own().newest_epoch().id());
-  change.mutable_begin_epoch()->set_previous_last_index(after);
-  Must(Apply(change));
+void TestRegion::RestoreBackup(const std::string& snapshot) {
+  Must(state_.RestoreSnapshot(snapshot));
+  fsm::Node node = state_.nodes().begin()->second;
+  node.set_id(node.id() + 1);
+  Must(state_.BeginAnew(raft::LogIndex(applied() + 1), node, kTimeUnixMs));
+  feed_ = {};
+}
+
+void TestRegion::Restart() {
+  Must(state_.RestoreSnapshot(Save()));
+  feed_ = {};
+}
+
+void TestRegion::KeepTokens() {
+  AuthorityChange keep;
+  keep.set_keep_tokens(true);
+  Must(Apply(keep));
 }
 
 bool TestRegion::Accepts(uint64_t secret) const {
@@ -156,13 +167,17 @@ bool TestRegion::Accepts(uint64_t secret) const {
          !tokens.IsSuspended(*token);
 }
 
-void TestRegion::Follow(const TestRegion& authority) {
+void TestRegion::Admit(const TestRegion& other) {
   FederationChange join;
   join.set_own_key(self_.key());
   join.mutable_merge()->set_joins(true);
-  join.mutable_merge()->set_from(authority.self_.key());
-  *join.mutable_merge()->add_regions() = authority.self_;
+  join.mutable_merge()->set_from(other.self_.key());
+  *join.mutable_merge()->add_regions() = other.self_;
   Must(Apply(FederationState::CommandOf(join)));
+}
+
+void TestRegion::Follow(const TestRegion& authority) {
+  Admit(authority);
   AuthorityChange change;
   change.set_version(own().following().version());
   change.set_follow(authority.self_.name());
@@ -194,19 +209,15 @@ CopyResponse TestRegion::Poll(TestRegion& authority) {
   *news.mutable_merge() = NewsInOffer(authority.state_, offer_);
   if (news.merge().ByteSizeLong() > 0) Must(authority.Apply(news));
   offer_.Clear();
-  CopyRequest request;
-  request.set_restore_index(mirror_.source.restore_index());
-  request.set_epoch(mirror_.source.epoch());
-  request.set_index(mirror_.index);
-  return authority.feed_.Respond(authority.state_, request);
+  return authority.feed_.Respond(authority.state_,
+                                 mirror_.NextRequest(own().following()));
 }
 
 CopyPlan TestRegion::NextPlan() {
   if (version_ != own().following().version()) all_open_ = true;
   version_ = own().following().version();
   if (std::exchange(all_open_, false)) open_ = AllKeysOf(state_, mirror_);
-  CopyPlan plan =
-      PlanCopy(state_, mirror_, open_, /*confirms=*/true, kTimeUnixMs);
+  CopyPlan plan = PlanCopy(state_, mirror_, open_, kTimeUnixMs);
   open_ = plan.open;
   offer_ = plan.offer;
   return plan;

@@ -45,8 +45,11 @@ class TestRegion {
   absl::Status PutPolicy(const std::string& name, const std::string& source);
   std::string Save() const { return state_.TakeSnapshot()(); }
   void Restore(const std::string& snapshot);
-  // Begins an epoch for a term that has begun after the log index `after`.
-  void BeginEpoch(uint64_t id, uint64_t after);
+  // Goes on as a new cluster from `snapshot`, as from a backup.
+  void RestoreBackup(const std::string& snapshot);
+  // Loads the state again, and so forgets its recent changes.
+  void Restart();
+  void KeepTokens();
   uint64_t applied() const { return state_.applied().value(); }
 
   // Returns true if a server would accept the secret.
@@ -55,6 +58,7 @@ class TestRegion {
     return own().FindRow(key).has_value();
   }
 
+  void Admit(const TestRegion& other);
   // Makes this region trust and follow `authority`, and no other.
   void Follow(const TestRegion& authority);
   void Remove(const TestRegion& other);

@@ -19,6 +19,10 @@ void CopyRules::OnState(State state, Instant now) {
     cluster.revoked_at.try_emplace(token, now);
     revoked_.insert(token);
   }
+  if (state.is_backup && !before.is_backup) {
+    for (const auto& [object, contents] : state.objects)
+      cluster.backed_up.insert(object);
+  }
   if (state.key != before.key) {
     cluster.key_since = now;
     cluster_by_key_.try_emplace(state.key, state.cluster);
@@ -68,6 +72,9 @@ void CopyRules::CheckTokens(const Cluster& cluster) {
                                             " accepts ", token, ", ", why));
     };
     if (cluster.revoked_at.contains(token)) report("which it had revoked");
+    if (!state.follows && !cluster.keeps_tokens &&
+        cluster.backed_up.contains(token))
+      report("which was revoked after its backup");
     if (state.authority_key.empty() || source == cluster_by_key_.end())
       continue;
     const auto& at_source = clusters_[source->second].revoked_at;

@@ -36,6 +36,8 @@ class CopyRules {
     std::set<std::string> revoked = {};
     // The tokens of revoked_anywhere() that it accepts.
     std::set<std::string> accepted = {};
+    // It is the backup of a federated region, and has not joined again.
+    bool is_backup = false;
   };
 
   explicit CopyRules(ReportViolation report) : report_(std::move(report)) {}
@@ -46,6 +48,8 @@ class CopyRules {
   void OnConsent(int cluster, const std::string& object) {
     clusters_[cluster].consents.insert(object);
   }
+  // The operator has asked `cluster` to keep its suspended tokens.
+  void OnKeepSent(int cluster) { clusters_[cluster].keeps_tokens = true; }
   // Must be called in the order of the cluster's log.
   void OnState(State state, Instant now);
   // `cluster` has accepted `token` in a request that was sent at `sent`.
@@ -60,6 +64,8 @@ class CopyRules {
     Instant key_since;
     std::set<std::string> consents;
     std::map<std::string, Instant> revoked_at;
+    std::set<std::string> backed_up;  // The objects that a backup has brought.
+    bool keeps_tokens = false;
   };
 
   void CheckLosses(const Cluster& cluster, const State& next);

@@ -1,5 +1,7 @@
 #include "jaco/sim/cluster/regions/copy_rules.h"
 
+#include <utility>
+
 #include "gtest/gtest.h"
 
 namespace jaco::sim {
@@ -88,6 +90,19 @@ TEST_F(CopyRulesTest, ARegionThatJoinsAgainRefusesEarlierRevocations) {
   west_.key = "w2";
   Apply(west_);
   EXPECT_EQ(found_, "token_revived");
+}
+
+TEST_F(CopyRulesTest, ABackupRevivesNoTokenUnlessTheOperatorKeepsIt) {
+  RevokeIn(east_);
+  CopyRules::State restored = {3, "east", false, "e"};
+  restored.is_backup = true;
+  restored.objects = {{"token/t", "hash"}};
+  restored.accepted = {"token/t"};
+  Apply(restored);
+  EXPECT_EQ(std::exchange(found_, ""), "token_revived");
+  rules_.OnKeepSent(3);
+  Apply(restored);
+  EXPECT_EQ(found_, "");
 }
 
 TEST_F(CopyRulesTest, NoLaterRequestSucceedsWithARevokedToken) {

@@ -1,11 +1,13 @@
 #include "jaco/sim/cluster/regions/region_caller.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/rare.h"
+#include "jaco/regions/authority/authority_state.h"
 #include "jaco/sim/cluster/regions/region_port.h"
 #include "jaco/sim/cluster/world/http/request_writer.h"
 
@@ -66,6 +68,7 @@ uint64_t RegionCaller::Address(Exchange& exchange) {
   if (exchange.acts_in != entry.region) exchange.first_hop = exchange.acts_in;
   if (!is_entry_region) exchange.first_hop = region;
   exchange.cluster = world_.ClusterOf(request.entry)->servers;
+  exchange.may_suspend_token = HasSuspendedTokens(request.entry);
   exchange.sent = world_.now();
   return world_.routing().OnSent(
       {exchange.text, request.entry, region, exchange.acts_in,
@@ -131,10 +134,22 @@ void RegionCaller::OnInput(int track) {
   if (exchange.reader.complete() || !exchange.stream->end().ok()) Finish(track);
 }
 
-// A region that follows another has the management token only as a copy.
+bool RegionCaller::HasSuspendedTokens(NodeNumber entry) const {
+  const RegionCluster* const cluster = world_.ClusterOf(entry);
+  const SiteServer& node = world_.site().at(entry);
+  return cluster != nullptr && cluster->was_rebuilt && node.IsMember() &&
+         node.server().state().Get<regions::AuthorityState>().CountSuspended() >
+             0;
+}
+
+// A region that follows another has the management token only as a copy, and
+// one that was restored from a backup suspends it.
 bool RegionCaller::MayLackToken(const Exchange& exchange, int status) const {
-  return (status == 401 || status == 403) && !exchange.request.http.local &&
-         world_.has_authority() && exchange.acts_in != kAuthorityName;
+  if ((status != 401 && status != 403) || exchange.request.http.local)
+    return false;
+  return exchange.may_suspend_token ||
+         HasSuspendedTokens(exchange.request.entry) ||
+         (world_.has_authority() && exchange.acts_in != kAuthorityName);
 }
 
 void RegionCaller::Finish(int track) {

@@ -72,6 +72,7 @@ class RegionCaller {
     std::string first_hop = {};  // Empty if it is not forwarded.
     ServerList cluster = {};     // That of the entry server.
     Instant sent = {};
+    bool may_suspend_token = false;  // Its cluster did so when it was sent.
     EventId timer = 0;
     ResponseReader reader = ResponseReader();
     std::unique_ptr<BufferedStream> stream = nullptr;
@@ -80,6 +81,7 @@ class RegionCaller {
   // Returns the tag.
   uint64_t Address(Exchange& exchange);
   void OnInput(int track);
+  bool HasSuspendedTokens(NodeNumber entry) const;
   bool MayLackToken(const Exchange& exchange, int status) const;
   void Finish(int track);
   void Tick();

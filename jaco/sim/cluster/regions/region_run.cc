@@ -15,6 +15,7 @@
 #include "jaco/sim/cluster/regions/region_world.h"
 #include "jaco/sim/cluster/regions/rollouts.h"
 #include "jaco/sim/cluster/regions/shared_objects.h"
+#include "jaco/sim/cluster/regions/stolen_key.h"
 #include "jaco/sim/replica/frame_text.h"
 #include "jaco/sim/trace.h"
 
@@ -173,7 +174,10 @@ void RegionRun::Settle() {
   WriteEverywhere();
   rollouts_.Finish();
   shared_.ProbeRevokedTokens();
+  if (world_.drill().prng.Chance(1, 8)) ActWithStolenKey(world_);
   operator_.StopOriginal();
+  if (world_.has_authority() && world_.drill().prng.Chance(1, 4))
+    shared_.RevokeWithFullDisks();
   Await("servers return their resources", LeakedResource);
 }
 

@@ -28,6 +28,7 @@ constexpr SharedKind kSharedKinds[] = {
     {"role", "/v1/acl/role", R"(,"Policies":[{"Name":"common"}])"},
 };
 constexpr size_t kSharedRole = 3;
+constexpr int kFillingWritesMax = 40;
 
 // Returns an empty object unless `body` is a JSON object.
 boost::json::object SharedJsonOf(const std::string& body) {
@@ -60,6 +61,14 @@ CopyRules::Objects SharedObjectsOf(const fsm::ClusterState& state,
     }
   }
   return objects;
+}
+
+bool IsBackupOfFederatedRegion(const regions::FederationState& federation) {
+  const auto is_member = [](const auto& row) { return !row.second.removed(); };
+  const auto& rows = federation.rows();
+  const auto own = rows.find(federation.identity()->key());
+  return federation.identity()->detached() && own != rows.end() &&
+         is_member(*own) && std::ranges::count_if(rows, is_member) > 1;
 }
 
 // Favors the last few.
@@ -100,6 +109,7 @@ void SharedObjects::Observe(SiteServer& node) {
   if (federation.identity()) {
     state.key = federation.identity()->key();
     state.restore_index = federation.identity()->restore_index();
+    state.is_backup = IsBackupOfFederatedRegion(federation);
   }
   if (const auto member = federation.MemberNamed(node.setup().authority);
       member.ok()) {
@@ -246,8 +256,18 @@ void SharedObjects::Populate(const RegionCluster& cluster) {
   }
 }
 
+bool SharedObjects::KeepTokens(const RegionCluster& cluster) {
+  if (!cluster.was_rebuilt) return true;
+  rules_.OnKeepSent(cluster.setup.group);
+  return caller_
+             .Call({.entry = world_.drill().client.Pick(cluster.servers),
+                    .http = {.method = "POST",
+                             .target = "/v1/federation/sync/keep-tokens"}})
+             .status == 200;
+}
+
 bool SharedObjects::Accept(const RegionCluster& cluster) {
-  if (cluster.setup.authority.empty()) return true;
+  if (cluster.setup.authority.empty()) return KeepTokens(cluster);
   DrillContext& drill = world_.drill();
   const ApiResponse shown =
       caller_.Call({.entry = drill.client.Pick(cluster.servers),
@@ -288,6 +308,52 @@ void SharedObjects::ProbeRevokedTokens() {
     }
   }
   world_.site().Repeat("all requests end", [this] { return caller_.idle(); });
+}
+
+void SharedObjects::RevokeWithFullDisks() {
+  DrillSite& site = world_.site();
+  const RegionCluster& follower = world_.regions().back();
+  const auto ask_authority = [this](const char* method, std::string target,
+                                    std::string body) {
+    return caller_.Call(
+        {.entry = world_.drill().client.Pick(world_.regions()[0].servers),
+         .http = {.method = method,
+                  .target = std::move(target),
+                  .body = std::move(body)}});
+  };
+  const ApiResponse issued = ask_authority(
+      "POST", "/v1/token", R"({"identity":"last","global":true})");
+  const std::string secret = SharedTextOf(SharedJsonOf(issued.body), "token");
+  if (secret.empty()) return;
+  const auto all_say = [&](bool accepts) {
+    return std::ranges::all_of(follower.servers, [&](NodeNumber node) {
+      return site.at(node).IsMember() &&
+             site.at(node).server().Recognizes(secret) == accepts;
+    });
+  };
+  site.Repeat("a new token is copied", [&] { return all_say(true); });
+  site.Narrate("the disks of " + follower.name() + " are full");
+  for (const NodeNumber node : follower.servers)
+    site.at(node).computer().FillDisk();
+  // The log has allocated space in advance.
+  for (int i = 0; i < kFillingWritesMax; ++i) {
+    const ApiResponse written = caller_.Call(
+        {.entry = follower.servers[0],
+         .http = {.method = "PUT",
+                  .target = "/v1/var/filler",
+                  .body = absl::StrCat(R"({"Items":{"v":")",
+                                       std::string(8'000, 'x'), "\"}}")}});
+    if (written.status == 200) continue;
+    JACO_RARE("regions: a token is revoked while a follower cannot write");
+    break;
+  }
+  rules_.OnDeletionSent("token/last");
+  site.Repeat("a region with full disks refuses a revoked token", [&] {
+    return ask_authority("DELETE", "/v1/token/last", "").status == 200 &&
+           all_say(false);
+  });
+  for (const NodeNumber node : follower.servers)
+    site.at(node).computer().MakeRoom();
 }
 
 // Together with CopyRules, this makes every region refuse a token that one of

@@ -32,10 +32,14 @@ class SharedObjects {
   // Creates a few objects in a cluster that follows no region. Different
   // clusters use the same names.
   void Populate(const RegionCluster& cluster);
-  // Accepts the changes that wait in `cluster`. Returns true if it is in sync.
+  // Accepts the changes that wait in `cluster`, or keeps the tokens of its
+  // backup if it follows no region. Returns true if it is in sync.
   bool Accept(const RegionCluster& cluster);
   // Presents a few revoked tokens to every region.
   void ProbeRevokedTokens();
+  // Revokes a token while the disks of a follower are full, and waits until all
+  // of its servers refuse the token. Requires that all regions are in sync.
+  void RevokeWithFullDisks();
 
   // Returns how a server differs from the authority, or an empty string.
   std::string MissingCopy();
@@ -53,6 +57,7 @@ class SharedObjects {
   };
 
   void Observe(SiteServer& node);
+  bool KeepTokens(const RegionCluster& cluster);
   ApiRequest PutRequest(const Object& object);
   void Put(size_t object, RegionRequest request, Prng prng);
   void Delete(const Object& object, RegionRequest request, Prng prng);
