@@ -56,9 +56,9 @@ absl::Status AclState::Apply(const CommandContext& context,
                              const PolicyChange& change) {
   if (change.has_expected_index()) {
     const Policy* const policy = policies_.Find(change.put().name());
-    const AclRole* const role = FindRoleByName(
-        (change.has_create_role() ? change.create_role() : change.update_role())
-            .name());
+    const AclRole* const role =
+        change.has_update_role() ? FindRole(change.update_role().id())
+                                 : FindRoleByName(change.create_role().name());
     absl::Status status = CheckModifyIndex(
         change.expected_index(), policy != nullptr ? policy->modify_index()
                                  : role != nullptr ? role->modify_index()

@@ -155,6 +155,8 @@ class CopyTest(AuthorityCase):
       self.assertIn('cas is 0', put(0).body)
       self.assertEqual(put(shown['ModifyIndex']).status, 200, write)
       self.assertIn('but the modify index is', put(shown['ModifyIndex']).body)
+      if role['ID']:
+        self.assertIn('cas is 0', put(0, body={**role, 'Name': 'y'}).body)
 
   def test_a_follower_leaves_the_local_tokens_of_the_authority_alone(self):
     east, west = self.begin_regions(self.follower('west'))
@@ -295,7 +297,6 @@ class OutageTest(AuthorityCase):
 
     self.jaco_in(west, 'region', 'remove', 'east')
     self.join(restored, west)
-    expect('the revocation', lambda: sync(restored)['suspended_tokens'], 1)
     self.jaco_in(restored, 'region', 'sync', '--keep-tokens')
     expect_state(west, 'in_sync')
     for region in restored, west:
@@ -362,10 +363,17 @@ class OutageTest(AuthorityCase):
     for server in servers:
       server.start()
     form_cluster(servers)
-    east, west = self.begin_regions(Region(
-        'west', servers, servers[0].token('admin', '--allow-privileged')))
-    secret = east.node.token('leaked', '--global')
-    wait('the token', lambda: accepts(west, secret))
+    east, west, south = self.begin_regions(Region(
+        'west', servers, servers[0].token('admin', '--allow-privileged')),
+                                           self.follower('south'))
+    secret, second = (
+        east.node.token(name, '--global') for name in ('leaked', 'second'))
+    wait('the tokens', lambda: accepts(west, second) and accepts(south, second))
+
+    def expect_refusal(token):
+      expect('every server to refuse the token', lambda: [
+          server.ask(token, 'GET', '/v1/tokens').status for server in servers],
+             [401] * 3)
     Filler(disk).fill()
     large = {'Items': {'value': 'x' * 60_000}}
     # The log has allocated space in advance.
@@ -373,21 +381,28 @@ class OutageTest(AuthorityCase):
         west.node.ask(west.token, 'PUT', '/v1/var/filler', large).status != 200
         for _ in range(1000)))
     self.jaco_in(east, 'token', 'revoke', 'leaked')
-    self.assertNotEqual(followers(east), {'west': 'in_sync'})
+    self.assertNotEqual(followers(east)['west'], 'in_sync')
     expect('every server', lambda: sorted(
         sync(west, one).get('state', '') for one in range(3)),
            ['failing', 'lagging', 'lagging'])
     self.assertIn('disk', str([sync(west, one) for one in range(3)]))
-    expect('every server to refuse the token', lambda: [
-        server.ask(secret, 'GET', '/v1/tokens').status for server in servers],
-           [401] * 3)
+    expect_refusal(secret)
     self.assertTrue(accepts(west, self.root))
     wait('the doctor', lambda: 'region_follower_stale' in problems(east))
     self.assertRegex(self.jaco_in(east, 'region', 'sync'),
                      r'west +(failing|lagging)')
+
+    # Neither learning nor storing a revocation needs the authority.
+    east.node.kill()
+    self.jaco_in(south, 'token', 'revoke', 'second')
+    expect_refusal(second)
     Filler(disk).free()
-    expect('the follower', lambda: followers(east), {'west': 'in_sync'})
-    self.assertFalse(accepts(west, secret))
+    expect('the revocations to be stored', lambda: sorted(
+        one['identity'] for one in west.node.call('GET', '/v1/tokens')[1].get(
+            'tokens', []) if one.get('revoked_at')), ['leaked', 'second'])
+    east.node.start()
+    expect('the followers', lambda: followers(east) if sync(east).get('state')
+           else {}, {'west': 'in_sync', 'south': 'in_sync'})
     self.assertNotIn('region_follower_stale', problems(east))
 
   def test_leaving_suspends_the_copied_tokens(self):

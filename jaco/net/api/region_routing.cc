@@ -59,8 +59,9 @@ bool AsksForGlobalToken(const HttpRequest& request) {
     const absl::string_view key = View(member.key());
     if (absl::EqualsIgnoreCase(key, "AccessorID") && member.value() != "")
       return false;
-    if (absl::EqualsIgnoreCase(key, "global"))
-      is_global = member.value() == true;
+    if (!absl::EqualsIgnoreCase(key, "global")) continue;
+    if (member.value() != true) return false;
+    is_global = true;
   }
   return is_global;
 }

@@ -69,7 +69,7 @@ AuthorityService::AuthorityService(server::NodeHandle* node, RegionCalls* calls,
       retry_(node),
       waits_(node->env().loop),
       copier_(node, calls),
-      unstored_(node, calls) {
+      unstored_(node, calls, [this] { waits_.Wake(); }) {
   tokens->AlsoRefuse(
       std::bind_front(&UnstoredRevocations::IsWithdrawn, &unstored_));
   monitor->OnContact(
@@ -166,10 +166,28 @@ void AuthorityService::Accept(const server::Caller& caller, std::string plan,
   });
 }
 
+absl::Status AuthorityService::CheckHasAllRevocations() const {
+  for (const RegionView& view : monitor_.Views()) {
+    if (unstored_.HasAllOf(view)) continue;
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat("the revocations that region ", view.region.name(),
+                     " knows of are not stored here yet; try again when it "
+                     "works, or run `jaco region remove` if it is gone "
+                     "permanently"));
+  }
+  return absl::OkStatus();
+}
+
 void AuthorityService::KeepTokens(const server::Caller& caller, Done done) {
-  AuthorityChange change;
-  change.set_keep_tokens(true);
-  Propose(caller, change, std::move(done));
+  waits_.Until([this] { return CheckHasAllRevocations().ok(); }, kAcceptWait,
+               [this, caller, done = std::move(done)]() mutable {
+                 const absl::Status status = CheckHasAllRevocations();
+                 if (!status.ok()) return done(status);
+                 AuthorityChange change;
+                 change.set_keep_tokens(true);
+                 Propose(caller, change, std::move(done));
+               });
 }
 
 // ---- Writes.
@@ -298,13 +316,19 @@ void AuthorityService::ServeCopy(const Region& from, absl::string_view payload,
                                  Reply reply) {
   CopyRequest request;
   absl::Status status = ParsePayload(payload, &request);
+  if (status.ok() && request.only_revocations())
+    return reply(feed_.Respond(node_->state(), request).SerializeAsString());
   status.Update(CheckMayServe(from.key()));
   if (!status.ok()) return reply(status);
   const AuthorityChange::Merge offer = request.offer();
   request.clear_offer();
   TakeOffer(offer, [this, key = from.key(), request, reply = std::move(reply)](
                        const absl::Status& taken) mutable {
-    if (!taken.ok()) return reply(taken);
+    if (!taken.ok()) {
+      return reply(MakeError(CodeOf(taken),
+                             absl::StrCat("region ", calls_.region(),
+                                          " cannot write: ", taken.message())));
+    }
     waits_.Until(
         [this, request] { return feed_.HasNewsFor(node_->state(), request); },
         std::min(Milliseconds(request.wait_ms()), Copier::kPollWait),
@@ -330,7 +354,6 @@ void AuthorityService::ServeOffer(const Region& /*from*/,
   if (absl::Status status = ParsePayload(payload, &offer); !status.ok())
     return reply(status);
   offer.clear_pools();
-  for (const Revocation& row : offer.revocations()) unstored_.Remember(row);
   TakeOffer(offer, [this, reply = std::move(reply)](
                        const absl::Status& taken) mutable {
     if (!taken.ok()) return reply(taken);

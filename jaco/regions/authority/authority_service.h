@@ -31,7 +31,8 @@ class AuthorityService final : public server::SharedWrites {
  public:
   // How long a write waits for the other regions to have it.
   static constexpr Duration kAwaitMax = Seconds(1);
-  // How long Accept waits for the changes to be made.
+  // How long Accept waits for the changes to be made, and KeepTokens for
+  // revocations.
   static constexpr Duration kAcceptWait = Seconds(8);
 
   using Done = absl::AnyInvocable<void(absl::Status)>;
@@ -51,6 +52,7 @@ class AuthorityService final : public server::SharedWrites {
   // conflict if other changes are held, or the copy is failing.
   void Accept(const server::Caller& caller, std::string plan, Done done);
   // Makes the suspended tokens this region's own, so that they are valid again.
+  // Fails with conflict unless the revocations of all members arrive soon.
   void KeepTokens(const server::Caller& caller, Done done);
 
   // See SharedWrites.
@@ -74,6 +76,7 @@ class AuthorityService final : public server::SharedWrites {
   void Propose(const server::Caller& caller, const AuthorityChange& change,
                Done done);
   void TakeOffer(const AuthorityChange::Merge& offer, Done done);
+  absl::Status CheckHasAllRevocations() const;
   absl::Status CheckMayServe(const std::string& key) const;
   void ServeCopy(const Region& from, absl::string_view payload, Reply reply);
   void RespondToCopy(const std::string& key, const CopyRequest& request,

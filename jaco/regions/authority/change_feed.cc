@@ -121,9 +121,11 @@ CopyResponse::Continuity ChangeFeed::ContinuityOf(
 
 bool ChangeFeed::NeedsAll(const fsm::ClusterState& state,
                           const CopyRequest& request) const {
+  const bool may_lack_rows =
+      request.restore_index() != RestoreIndexOf(state) ||
+      request.index() < std::max(Start(state), suspensions_changed_at_);
   return request.index() == 0 ||
-         request.restore_index() != RestoreIndexOf(state) ||
-         request.index() < std::max(Start(state), suspensions_changed_at_) ||
+         (may_lack_rows && !request.only_revocations()) ||
          ContinuityOf(state, {request.index(), request.digest()}) !=
              CopyResponse::CONTINUITY_KEPT;
 }
@@ -155,6 +157,7 @@ CopyResponse ChangeFeed::Respond(const fsm::ClusterState& state,
        ++change)
     keys.insert(change->key);
   for (const std::string& key : keys) AddToResponse(own, key, response);
+  if (request.only_revocations()) response.clear_items();
   return response;
 }
 

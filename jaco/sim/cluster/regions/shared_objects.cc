@@ -312,48 +312,53 @@ void SharedObjects::ProbeRevokedTokens() {
 
 void SharedObjects::RevokeWithFullDisks() {
   DrillSite& site = world_.site();
-  const RegionCluster& follower = world_.regions().back();
-  const auto ask_authority = [this](const char* method, std::string target,
-                                    std::string body) {
-    return caller_.Call(
-        {.entry = world_.drill().client.Pick(world_.regions()[0].servers),
-         .http = {.method = method,
-                  .target = std::move(target),
-                  .body = std::move(body)}});
+  const std::vector<RegionCluster>& all = world_.regions();
+  const size_t first = world_.drill().prng.Below(all.size());
+  const RegionCluster& full = all[first];
+  const RegionCluster& other = all[(first + 1) % all.size()];
+  const auto ask = [this](const RegionCluster& region, const char* method,
+                          std::string target, std::string body) {
+    return caller_.Call({.entry = world_.drill().client.Pick(region.servers),
+                         .http = {.method = method,
+                                  .target = std::move(target),
+                                  .body = std::move(body)}});
   };
-  const ApiResponse issued = ask_authority(
-      "POST", "/v1/token", R"({"identity":"last","global":true})");
+  const ApiResponse issued =
+      ask(all[0], "POST", "/v1/token", R"({"identity":"last","global":true})");
   const std::string secret = SharedTextOf(SharedJsonOf(issued.body), "token");
   if (secret.empty()) return;
   const auto all_say = [&](bool accepts) {
-    return std::ranges::all_of(follower.servers, [&](NodeNumber node) {
+    return std::ranges::all_of(full.servers, [&](NodeNumber node) {
       return site.at(node).IsMember() &&
              site.at(node).server().Recognizes(secret) == accepts;
     });
   };
-  site.Repeat("a new token is copied", [&] { return all_say(true); });
-  site.Narrate("the disks of " + follower.name() + " are full");
-  for (const NodeNumber node : follower.servers)
+  site.Repeat("a new token is copied",
+              [&] { return all_say(true) && MissingCopy().empty(); });
+  site.Narrate("the disks of " + full.name() + " are full");
+  for (const NodeNumber node : full.servers)
     site.at(node).computer().FillDisk();
   // The log has allocated space in advance.
   for (int i = 0; i < kFillingWritesMax; ++i) {
     const ApiResponse written = caller_.Call(
-        {.entry = follower.servers[0],
+        {.entry = full.servers[0],
          .http = {.method = "PUT",
                   .target = "/v1/var/filler",
                   .body = absl::StrCat(R"({"Items":{"v":")",
                                        std::string(8'000, 'x'), "\"}}")}});
     if (written.status == 200) continue;
-    JACO_RARE("regions: a token is revoked while a follower cannot write");
+    JACO_RARE("regions: a token is revoked while a region cannot write");
     break;
   }
   rules_.OnDeletionSent("token/last");
   site.Repeat("a region with full disks refuses a revoked token", [&] {
-    return ask_authority("DELETE", "/v1/token/last", "").status == 200 &&
+    return ask(other, "DELETE", "/v1/token/last", "").status == 200 &&
            all_say(false);
   });
-  for (const NodeNumber node : follower.servers)
+  for (const NodeNumber node : full.servers)
     site.at(node).computer().MakeRoom();
+  site.Repeat("the revocation is stored",
+              [this] { return MissingCopy().empty(); });
 }
 
 // Together with CopyRules, this makes every region refuse a token that one of

@@ -37,8 +37,8 @@ class SharedObjects {
   bool Accept(const RegionCluster& cluster);
   // Presents a few revoked tokens to every region.
   void ProbeRevokedTokens();
-  // Revokes a token while the disks of a follower are full, and waits until all
-  // of its servers refuse the token. Requires that all regions are in sync.
+  // Revokes a token while the disks of another region are full, and waits until
+  // all of its servers refuse the token. Requires that all regions are in sync.
   void RevokeWithFullDisks();
 
   // Returns how a server differs from the authority, or an empty string.

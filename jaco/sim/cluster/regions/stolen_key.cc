@@ -7,23 +7,30 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/auth/session/session_state.pb.h"
+#include "jaco/regions/federation_routes.h"
 #include "jaco/regions/multiregion/multiregion.pb.h"
-#include "jaco/regions/region_calls.h"
 #include "jaco/server/crypto/token.h"
 
 namespace jaco::sim {
 namespace {
 
-// Has a server of the last region call the first. Returns true if that works.
+// Calls the first region with the key of the last. Returns true if that works.
 bool CallFirstRegion(RegionWorld& world, const std::string& name,
                      const std::string& payload) {
-  SiteServer& node = world.site().at(world.regions().back().servers[0]);
-  if (!node.IsMember()) return false;
+  SiteServer& node = world.site().at(world.regions()[0].servers[0]);
+  const regions::FederationState* const thief =
+      world.FederationOf(world.regions().back());
+  if (!node.IsMember() || thief == nullptr) return false;
+  const server::Caller caller = {.identity = "anonymous",
+                                 .anonymous = true,
+                                 .region_key = thief->identity()->key()};
   const auto result = std::make_shared<std::optional<bool>>();
-  node.computer().hardware().loop.Post([&node, &world, name, payload, result] {
-    node.server().Get<regions::RegionCalls>().Call(
-        world.regions()[0].name(), name, payload, Seconds(2),
-        [result](const auto& response) { *result = response.ok(); });
+  node.computer().hardware().loop.Post([&node, caller, name, payload, result] {
+    const std::string target = absl::StrCat(regions::kRegionCallPath, name);
+    node.app().Handle({.method = "POST", .target = target, .body = payload},
+                      caller, [result](const net::HttpResponse& response) {
+                        *result = response.status == 200;
+                      });
   });
   world.site().RunFor(Seconds(5), [&] { return result->has_value(); });
   return result->value_or(false);
