@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# Installs the packages on a fresh Debian 12, which has nothing of the build's,
-# and does there what the README shows: a cluster is formed, survives SIGKILL and
-# is taken off the host without a trace. manual_test.py also boots that system.
+# Installs the packages on a fresh Debian 12 and 13, which have nothing of the
+# build's, and does there what the README shows: a cluster is formed, survives
+# SIGKILL and is taken off the host without a trace. The programs of the archive
+# do the same before any library is installed. manual_test.py boots each system.
 #
-#   install_test.sh PACKAGE...
+#   install_test.sh [--release bookworm|trixie] [--no-manual] FILE...
 #
-# Needs root and the mirrors that apt is configured for. The system is built in a
-# temporary directory; its servers are in a network of their own.
+# The files are those that tools/package prints. Needs root and the Debian mirror
+# that apt is configured for. The system is built in a temporary directory; its
+# servers are in a network of their own.
 set -euo pipefail
 
 if ((EUID != 0)) || ! hash mmdebstrap systemd-nspawn; then
@@ -14,21 +16,31 @@ if ((EUID != 0)) || ! hash mmdebstrap systemd-nspawn; then
   exit 1
 fi
 
+if [[ "${1:-}" != --release ]]; then
+  for release in bookworm trixie; do "$0" --release "$release" "$@"; done
+  exit
+fi
+release="$2"
+shift 2
+follow_manual=true
+if [[ "${1:-}" == --no-manual ]]; then
+  follow_manual=false
+  shift
+fi
+
 root="$(mktemp -d)"
 trap 'rm -rf --one-file-system "$root"' EXIT
 chmod 0755 "$root"
 
-# apt's own sources, without those of other distributors.
-sources="$(apt-get indextargets \
-  --format 'deb $(REPO_URI) $(RELEASE) $(COMPONENT)' \
-  'Created-By: Packages' 'Origin: Debian' | sort -u)"
-if [[ -z "$sources" ]]; then
+mirror="$(apt-get indextargets --format '$(REPO_URI)' \
+  'Created-By: Packages' 'Label: Debian' | sort -u | head -n 1)"
+if [[ -z "$mirror" ]]; then
   echo "install_test: apt knows no source of Debian's" >&2
   exit 1
 fi
 
-echo 'install_test: building a fresh Debian 12'
-mmdebstrap --quiet --variant=apt bookworm "$root" - <<<"$sources"
+echo "install_test: building a fresh Debian $release"
+mmdebstrap --quiet --variant=apt --dpkgopt=force-unsafe-io "$release" "$root" "$mirror"
 mkdir "$root/packages"
 cp "$@" "$root/packages"
 
@@ -51,19 +63,21 @@ in_root() {
         LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive "$@"' - "$root" "$@"
 }
 
-echo 'install_test: installing the packages'
-if chroot "$root" dpkg --get-selections | grep -E -- '-dev\b|^g\+\+'; then
-  echo 'install_test: this is no fresh system' >&2
-  exit 1
-fi
-cp -L /etc/resolv.conf "$root/etc/"
-in_root -- sh -c '
-  apt-get update
-  apt-get install --yes --no-install-recommends /packages/*.deb' \
-  >"$root/install.log" 2>&1 || {
-  cat "$root/install.log"
+fail() {
+  echo "install_test: $*" >&2
   exit 1
 }
+
+# apt_get ARGUMENTS: runs apt-get in the system, and shows its output if it fails.
+apt_get() {
+  in_root -- sh -c "apt-get --yes $1" >"$root/apt.log" 2>&1 ||
+    fail "apt-get $1: $(cat "$root/apt.log")"
+}
+
+if chroot "$root" dpkg --get-selections | grep -E -- '-dev\b|^g\+\+'; then
+  fail 'this is no fresh system'
+fi
+cp -L /etc/resolv.conf "$root/etc/"
 
 cat >"$root/use.sh" <<'USE'
 set -euo pipefail
@@ -73,7 +87,8 @@ fail() {
   exit 1
 }
 
-# systemd does this elsewhere.
+# The package and systemd do this elsewhere.
+getent passwd jaco >/dev/null || useradd --system jaco
 install -d -o jaco -g jaco -m 0755 /run/jaco
 install -d -o jaco -g jaco -m 0700 /var/lib/jaco
 start() {
@@ -84,7 +99,7 @@ start() {
       ! grep -q starting /status; then return; fi
     sleep 0.1
   done
-  fail 'jacod does not start with the settings of the package'
+  fail 'jacod does not start'
 }
 
 start
@@ -105,24 +120,44 @@ jaco-sim run --seed 1
 kill "$server"
 wait "$server" || fail "SIGTERM ended jacod with $?"
 USE
-echo 'install_test: using them'
+
+echo 'install_test: using the archive, through links'
+in_root --net -- bash -euc '
+  tar --extract --file /packages/jaco-*.tar.gz --directory /opt
+  (cd /opt/jaco-* && sha256sum --check --quiet SHA256SUMS)
+  ln -s /opt/jaco-*/bin/* /usr/local/bin
+  PATH="$PATH:/usr/local/bin" bash /use.sh
+  userdel jaco
+  rm -r /opt/jaco-* /usr/local/bin/jaco* /var/lib/jaco /run/jaco'
+
+echo 'install_test: installing the client'
+apt_get update
+apt_get 'install --no-install-recommends /packages/jaco-client_*.deb'
+in_root -- jaco --version
+if grep '^jaco:' "$root/etc/passwd" || [[ -e "$root/usr/bin/jacod" ]]; then
+  fail 'the client brings a server'
+fi
+
+echo 'install_test: installing the server in its place, and the simulator'
+apt_get 'install --simulate --install-recommends /packages/jaco_*.deb'
+grep -q '^Inst wireguard-tools' "$root/apt.log" || fail 'apt ignores Recommends'
+if grep -E '^Inst (linux-image|dkms)' "$root/apt.log"; then
+  fail 'the package brings a kernel'
+fi
+apt_get 'install --no-install-recommends /packages/jaco_*.deb /packages/jaco-sim_*.deb'
 in_root --net -- bash /use.sh
 
-echo 'install_test: following the manual under systemd'
-in_root -- apt-get install --yes --no-install-recommends curl dbus etcd-client \
-  iproute2 python3 systemd-resolved systemd-sysv >"$root/install.log" 2>&1 || {
-  cat "$root/install.log"
-  exit 1
-}
-here="$(dirname "$0")"
-PYTHONPATH="$here/../jaco/cmd/e2e" "$here/manual_test.py" "$root"
-
-echo 'install_test: removing them'
-in_root -- apt-get -o Dpkg::Use-Pty=0 purge --yes jaco jaco-sim >/dev/null
-left="$(cd "$root" && ls -d etc/jaco* lib/systemd/system/jaco* usr/bin/jaco* \
-  var/lib/jaco* etc/systemd/system/*/jaco* 2>/dev/null || true)"
-if [[ -n "$left" ]]; then
-  echo "install_test: purging leaves $left" >&2
-  exit 1
+if "$follow_manual"; then
+  echo 'install_test: following the manual under systemd'
+  apt_get 'install --no-install-recommends curl dbus etcd-client iproute2 \
+    python3 systemd-resolved systemd-sysv'
+  here="$(dirname "$0")"
+  PYTHONPATH="$here/../jaco/cmd/e2e" "$here/manual_test.py" "$root"
 fi
-echo 'install_test: passed'
+
+echo 'install_test: removing the packages'
+apt_get 'purge jaco jaco-sim'
+left="$(cd "$root" && ls -d etc/jaco* lib/systemd/system/jaco* usr/bin/jaco* \
+  usr/lib/jaco* var/lib/jaco* etc/systemd/system/*/jaco* 2>/dev/null || true)"
+if [[ -n "$left" ]]; then fail "purging leaves $left"; fi
+echo "install_test: passed on $release"

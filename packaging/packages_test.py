@@ -6,6 +6,7 @@ Installing them on a fresh system is tested by install_test.sh.
 
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
@@ -39,6 +40,7 @@ class PackagesTest(unittest.TestCase):
   """Builds the packages once and shares them among all tests."""
 
   packages: Dict[str, pathlib.Path]
+  archive: pathlib.Path
   root: pathlib.Path  # directory that holds the unpacked files
 
   @classmethod
@@ -48,11 +50,13 @@ class PackagesTest(unittest.TestCase):
     directory = pathlib.Path(scratch.name)
     # xz would take minutes for programs that are not optimised.
     os.environ['DPKG_DEB_COMPRESSOR_TYPE'] = 'none'
+    os.environ['DPKG_DEB_COMPRESSOR_LEVEL'] = '1'
     paths = _output('packaging/make-packages', '.', _PROGRAMS, directory)
     cls.packages = {
         pathlib.Path(path).name.split('_')[0]: pathlib.Path(path)
         for path in paths.splitlines()
     }
+    cls.archive, = directory.glob('*.tar.gz')
     cls.root = directory / 'root'
     for name in 'jaco', 'jaco-sim':
       _output('dpkg-deb', '-x', cls.packages[name], cls.root)
@@ -92,6 +96,52 @@ class PackagesTest(unittest.TestCase):
       depends = _output('dpkg-deb', '-f', self.packages[name], 'Depends')
       self.assertIn('libprotobuf32 (>= ', depends)
       self.assertNotIn('-dev', depends)
+      # Debian 13 does not have these.
+      self.assertNotRegex(depends, 'absl|fmt|re2|rocksdb|spdlog|yaml|zydis')
+
+  def libraries_from_host(self, program: pathlib.Path,
+                          tree: pathlib.Path) -> List[str]:
+    loaded = re.findall(r'(\S+)\.so\S* => (\S+)', _output('ldd', program))
+    self.assertTrue(loaded)
+    return [name for name, path in loaded if not path.startswith(f'{tree}/')]
+
+  def test_package_uses_its_rocksdb_and_the_openssl_of_the_host(self) -> None:
+    from_host = self.libraries_from_host(self.root / 'usr/bin/jacod', self.root)
+    self.assertIn('libssl', from_host)
+    self.assertNotIn('librocksdb', from_host)
+    self.assertIn('rocksdb (= ', _output(
+        'dpkg-deb', '-f', self.packages['jaco'], 'Static-Built-Using'))
+
+  def test_client_package_starts_nothing(self) -> None:
+    package = self.packages['jaco-client']
+    files = _output('dpkg-deb', '--contents', package)
+    self.assertEqual(re.findall(r'/usr/bin/(.+)', files), ['jaco'])
+    self.assertNotIn('/systemd/', files)
+    self.assertNotRegex(_output('dpkg-deb', '--info', package), 'postinst')
+
+  def test_archive_needs_only_the_c_library(self) -> None:
+    directory = self.archive.parent
+    _output('sha256sum', '--check', 'SHA256SUMS', cwd=directory)
+    _output('tar', '-xf', self.archive, cwd=directory)
+    tree = directory / self.archive.name.split('-linux-')[0]
+    listed = _output('sha256sum', '--check', 'SHA256SUMS', cwd=tree)
+    self.assertIn(f'packages/{self.packages["jaco"].name}: OK', listed)
+    self.assertIn('licenses/librocksdb', listed)
+    for name in 'jaco', 'jacod', 'jaco-etcd', 'jaco-sim':
+      self.assertLessEqual(
+          set(self.libraries_from_host(tree / 'bin' / name, tree)),
+          {'libc', 'libm', 'libpthread', 'libresolv'})
+    (directory / 'link').symlink_to(tree / 'bin/jacod')
+    self.assertEqual(f'jaco-{_output(directory / "link", "--version")}',
+                     f'{tree.name}\n')
+
+  def test_installed_pages_have_no_dead_links(self) -> None:
+    documents = self.root / 'usr/share/doc'
+    for page in documents.rglob('*.md'):
+      for link in re.findall(r'\]\(([\w./-]+)[#)]', page.read_text('utf-8')):
+        self.assertTrue((page.parent / link).exists(), f'{page}: {link}')
+    tutorial = (documents / 'jaco/manual/compose/start.md').read_text('utf-8')
+    self.assertIn('](../../examples/stack', tutorial)
 
   def test_version_is_that_of_the_program(self) -> None:
     version = _output(self.root / 'usr/bin/jacod', '--version').strip()

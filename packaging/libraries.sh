@@ -1,0 +1,44 @@
+# shellcheck shell=bash
+# Gives programs private copies of the shared libraries that they load. See
+# docs/internals/decisions/0090-portable-packages.md.
+
+# The libraries whose sonames differ between Debian 12 and 13.
+readonly release_specific='^lib(absl_.*|fmt|re2|rocksdb|spdlog|yaml-cpp|Zydis)\.so'
+# The parts of glibc, which must match the host's loader and name services.
+readonly c_library='^(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so'
+
+# loaded_libraries PROGRAM...: prints the paths of all libraries that they load.
+loaded_libraries() {
+  local program listing
+  for program in "$@"; do
+    listing="$(ldd "$program")" || return
+    if grep 'not found' <<<"$listing" >&2; then return 1; fi
+    sed -n 's#^\t.* => \(/[^ ]*\) .*#\1#p' <<<"$listing"
+  done | sort --unique
+}
+
+# copy_libraries KIND DIRECTORY LICENSES PROGRAM...: copies libraries to
+# DIRECTORY, and their licenses and versions to LICENSES. KIND is
+# `release_specific` or `all`. glibc is never copied.
+copy_libraries() {
+  local kind="$1" directory="$2" licenses="$3" libraries library name
+  local files=()
+  libraries="$(loaded_libraries "${@:4}")"
+  for library in $libraries; do
+    name="${library##*/}"
+    if [[ "$name" =~ $c_library ]]; then continue; fi
+    if [[ "$kind" == all || "$name" =~ $release_specific ]]; then
+      install -D -m 0644 "$library" "$directory/$name"
+      # The pattern matches with and without /usr.
+      files+=("*${library#/usr}")
+    fi
+  done
+  local packages package
+  packages="$(dpkg-query --search "${files[@]}" | sed 's|: .*||' | sort -u)"
+  for package in $packages; do
+    install -D -m 0644 "/usr/share/doc/${package%:*}/copyright" \
+      "$licenses/${package%:*}.copyright"
+  done
+  dpkg-query --show --showformat='${source:Package} (= ${source:Version})\n' \
+    $packages | sort --unique >"$licenses/sources"
+}
