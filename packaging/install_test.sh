@@ -87,12 +87,13 @@ fail() {
   exit 1
 }
 
-# The package and systemd do this elsewhere.
-getent passwd jaco >/dev/null || useradd --system jaco
-install -d -o jaco -g jaco -m 0755 /run/jaco
-install -d -o jaco -g jaco -m 0700 /var/lib/jaco
+# Without the package there is no user `jaco`.
+user="$(id --user --name jaco 2>/dev/null || echo root)"
+# systemd does this elsewhere.
+install -d -o "$user" -g "$user" -m 0755 /run/jaco
+install -d -o "$user" -g "$user" -m 0700 /var/lib/jaco
 start() {
-  setpriv --reuid jaco --regid jaco --clear-groups jacod 2>>/jacod.log &
+  setpriv --reuid "$user" --regid "$user" --clear-groups jacod 2>>/jacod.log &
   server=$!
   for ((i = 0; i < 200; ++i)); do
     if jaco cluster status >/status 2>/dev/null &&
@@ -126,9 +127,8 @@ in_root --net -- bash -euc '
   tar --extract --file /packages/jaco-*.tar.gz --directory /opt
   (cd /opt/jaco-* && sha256sum --check --quiet SHA256SUMS)
   ln -s /opt/jaco-*/bin/* /usr/local/bin
-  PATH="$PATH:/usr/local/bin" bash /use.sh
-  userdel jaco
-  rm -r /opt/jaco-* /usr/local/bin/jaco* /var/lib/jaco /run/jaco'
+  PATH="$PATH:/usr/local/bin" bash /use.sh'
+in_root -- sh -c 'rm -r /opt/jaco-* /usr/local/bin/jaco* /var/lib/jaco* /run/jaco*'
 
 echo 'install_test: installing the client'
 apt_get update

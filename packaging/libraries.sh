@@ -17,6 +17,18 @@ loaded_libraries() {
   done | sort --unique
 }
 
+# packages_of PATH...: prints the packages that have the files, which dpkg may know
+# with or without a leading /usr. A wildcard would make the search take seconds.
+packages_of() {
+  local owners
+  owners="$(dpkg-query --search "$@" "${@/#//usr}" 2>/dev/null || true)"
+  if (($(wc --lines <<<"$owners") != $#)); then
+    echo "Not all of these libraries come from Debian packages: $*" >&2
+    return 1
+  fi
+  sed 's/: .*//' <<<"$owners" | sort --unique
+}
+
 # copy_libraries KIND DIRECTORY LICENSES PROGRAM...: copies libraries to
 # DIRECTORY, and their licenses and versions to LICENSES. KIND is
 # `release_specific` or `all`. glibc is never copied.
@@ -29,12 +41,11 @@ copy_libraries() {
     if [[ "$name" =~ $c_library ]]; then continue; fi
     if [[ "$kind" == all || "$name" =~ $release_specific ]]; then
       install -D -m 0644 "$library" "$directory/$name"
-      # The pattern matches with and without /usr.
-      files+=("*${library#/usr}")
+      files+=("${library#/usr}")
     fi
   done
   local packages package
-  packages="$(dpkg-query --search "${files[@]}" | sed 's|: .*||' | sort -u)"
+  packages="$(packages_of "${files[@]}")"
   for package in $packages; do
     install -D -m 0644 "/usr/share/doc/${package%:*}/copyright" \
       "$licenses/${package%:*}.copyright"
