@@ -5,10 +5,10 @@
     jaco_repositories()
 
 All come from Debian packages (tools/install-deps lists them), so nothing is
-downloaded.
+downloaded. MODULE.bazel does the same for Bazel 8.
 """
 
-load("//third_party/repositories:system.bzl", "stub_repository", "system_rules_cc")
+load("//third_party/repositories:system.bzl", "stub_repository", "system_facts", "system_rules_cc")
 
 _LOCAL = {
     "bazel_skylib": "/usr/share/bazel/tools/skylib",
@@ -19,22 +19,9 @@ _LOCAL = {
 
 # The web UI's libraries; see //third_party/web.
 _WEB = {
-    "debian_dygraphs": "/usr/share/javascript/dygraphs",
-    "debian_xterm": "/usr/share/nodejs/xterm/lib",
+    "dygraphs": "/usr/share/javascript/dygraphs",
+    "xterm": "/usr/share/nodejs",
 }
-
-# A recursive glob would fail, because dygraphs has a link to its own directory.
-_WEB_BUILD = """
-SCRIPTS = glob(["**/*.js" if "xterm" in repository_name() else "*.js"])
-
-exports_files(glob(["*.css"]) + SCRIPTS)
-
-filegroup(
-    name = "scripts",
-    srcs = SCRIPTS,
-    visibility = ["//visibility:public"],
-)
-"""
 
 def jaco_repositories():
     """Defines the repositories that the workspace does not have yet."""
@@ -44,12 +31,14 @@ def jaco_repositories():
         if not native.existing_rule(name):
             native.local_repository(name = name, path = path)
     for name, path in _WEB.items():
-        if not native.existing_rule(name):
+        if not native.existing_rule("debian_" + name):
             native.new_local_repository(
-                name = name,
+                name = "debian_" + name,
                 path = path,
-                build_file_content = _WEB_BUILD,
+                build_file = str(Label("//third_party/repositories:%s.BUILD" % name)),
             )
+    if not native.existing_rule("jaco_system"):
+        system_facts(name = "jaco_system")
 
     # Every test depends on the coverage tools, though we never run them.
     if not native.existing_rule("remote_coverage_tools"):

@@ -53,7 +53,7 @@ def _library(name, files, deps, **kwargs):
 
 def library_sources(patterns, exclude = []):
     """Returns the files that match `patterns`, except tests and their support."""
-    return native.glob(patterns, exclude = _NOT_LIBRARY + exclude)
+    return native.glob(patterns, exclude = _NOT_LIBRARY + exclude, allow_empty = True)
 
 def jaco_folder_library(
         name,
@@ -126,11 +126,12 @@ def jaco_folder_test(name, deps = [], srcs = None, exclude = [], data = [], size
       **kwargs: passed on to cc_test.
     """
     if srcs == None:
-        srcs = native.glob(["**/*_test.cc"], exclude = _TESTING + exclude)
-        corpora = [_fuzz_cases(source) for source in native.glob(["**/*_fuzz.cc"], exclude = exclude)]
+        srcs = native.glob(["**/*_test.cc"], exclude = _TESTING + exclude, allow_empty = True)
+        targets = native.glob(["**/*_fuzz.cc"], exclude = exclude, allow_empty = True)
+        corpora = [_fuzz_cases(source) for source in targets]
         if corpora:
             srcs += [corpus + "_fuzz_cases.cc" for corpus in corpora]
-            srcs += native.glob(["**/*_fuzz.h"])
+            srcs += native.glob(["**/*_fuzz.h"], allow_empty = True)
             data = depset(data + ["//testdata/fuzz:" + corpus for corpus in corpora]).to_list()
             deps = deps + ["//jaco/base:testing"]
     jaco_cc_test(

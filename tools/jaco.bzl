@@ -21,11 +21,20 @@ layers that tools/layers.py lists.
     )
 """
 
+load("@jaco_system//:facts.bzl", "IS_DEBIAN_12")
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
-load("@rules_proto//proto:defs.bzl", "proto_library")
 load("//tools:proto.bzl", "proto_sources")
 load("//tools:together.bzl", "together")
 load("//tools/prelude:layers.bzl", "prelude_of")
+
+def _strictness():
+    if not IS_DEBIAN_12:
+        # Newer compilers bring warnings that CI does not see. Newer libraries
+        # deprecate functions whose replacements Debian 12 lacks.
+        return ["-Wno-deprecated-declarations"]
+
+    # In a repository that uses this one, other flags may bring other warnings.
+    return [] if Label("//tools:jaco.bzl").workspace_name else ["-Werror"]
 
 # System headers are exempt: the compiler finds them in /usr/include.
 JACO_COPTS = [
@@ -37,8 +46,7 @@ JACO_COPTS = [
     "-Wimplicit-fallthrough",
     # Designated initialisers leave the other fields at their defaults.
     "-Wno-missing-field-initializers",
-    # In a repository that uses this one, other flags may bring other warnings.
-] + ([] if Label("//tools:jaco.bzl").workspace_name else ["-Werror"])
+] + _strictness()
 
 _PRIVATE = ["//visibility:private"]
 
@@ -164,20 +172,19 @@ def _cc_label(proto):
     return (proto if ":" in proto else proto + ":" + proto.split("/")[-1]) + "_cc"
 
 def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
-    """A proto_library `name` and its C++ code, `name`_cc.
+    """The .proto files `name` and their C++ code, `name`_cc.
 
     Args:
-      name: of the proto_library; C++ targets depend on `name`_cc.
+      name: of the files with their imports; C++ targets depend on `name`_cc.
       srcs: .proto files; they import each other by their path from the root.
       deps: other jaco_proto_library targets (not their _cc).
       visibility: of both targets.
       **kwargs: handed on to both.
     """
-    proto_library(
+    native.filegroup(
         name = name,
-        srcs = srcs,
+        srcs = srcs + deps,
         visibility = visibility,
-        deps = deps,
         **kwargs
     )
     prelude = prelude_of("")
@@ -186,8 +193,9 @@ def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
     sources = [stem + ".pb.cc" for stem in stems]
     proto_sources(
         name = name + "_sources",
+        srcs = srcs,
         outs = headers + sources,
-        proto = ":" + name,
+        imports = ":" + name,
         visibility = _PRIVATE,
         **kwargs
     )

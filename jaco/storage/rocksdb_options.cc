@@ -72,6 +72,10 @@ rocksdb::Options RepeatableOptions(rocksdb::Env* env) {
   options.write_buffer_size = size_t{1} << 30;
   // With that buffer size, even a small memtable would allocate 1 MiB.
   options.arena_block_size = size_t{32} << 10;
+  // These are the defaults of RocksDB 7.8, which later versions have changed.
+  options.compaction_readahead_size = 0;
+  options.level_compaction_dynamic_level_bytes = false;
+  options.write_dbid_to_manifest = false;
   StayOnOneThread(options);
   return options;
 }
@@ -80,6 +84,8 @@ rocksdb::BlockBasedTableOptions RepeatableTableOptions(size_t cache_bytes) {
   rocksdb::BlockBasedTableOptions options;
   // The file system adapter checks the footer of this version.
   options.format_version = 5;
+  // Otherwise RocksDB 9 lets the allocator decide the size of a filter.
+  options.optimize_filters_for_memory = false;
   options.block_cache = rocksdb::NewLRUCache(cache_bytes,
                                              /*num_shard_bits=*/0);
   return options;

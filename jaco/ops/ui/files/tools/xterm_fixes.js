@@ -1,5 +1,6 @@
 // Corrects control sequences that Debian's xterm.js 3.8.1 gets wrong. That
-// version has no API for this, so the code uses its private members.
+// version has no API for this, so the code uses its private members. Version
+// 5.3, in Debian 13, needs only the limits on loops.
 
 /** @typedef {(parameters: number[], prefix: string) => void} Handler */
 
@@ -39,10 +40,26 @@ function fixHandlers(core) {
   });
 }
 
+/**
+ * Limits the loops of version 5, whose handlers share their parameters.
+ * @param {any} core
+ */
+function limitLoops(core) {
+  for (const final of LINE_LOOPS + COLUMN_LOOPS) {
+    const limit = (/** @type {{params: Int32Array}} */ {params}) => {
+      const most = LINE_LOOPS.includes(final) ? core.rows : core.cols;
+      params[0] = Math.min(params[0], most);
+      return false;  // The next handler runs too.
+    };
+    core._inputHandler._parser.registerCsiHandler({final}, limit);
+  }
+}
+
 /** @param {any} terminal */
 export function fixTerminal(terminal) {
   const core = terminal._core;
   const parser = core._inputHandler._parser;
+  if (!parser.setCsiHandler) return limitLoops(core);
   fixHandlers(core);
   for (const [code, handle] of Object.entries(parser._csiHandlers)) {
     const final = String.fromCharCode(Number(code));
