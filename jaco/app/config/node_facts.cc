@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,6 +29,9 @@ namespace {
 
 constexpr size_t kAttributeBytesMax = 256;
 constexpr int64_t kMhzWhenUnknown = 1000;
+// Virtual arm64 machines commonly hide their frequency. This is the low end of
+// what server cores run at.
+constexpr int64_t kArm64MhzWhenUnknown = 2000;
 // The CPU frequency is rounded to this step, because the kernel's measurement
 // differs slightly between boots.
 constexpr int64_t kMhzStep = 100;
@@ -44,6 +48,28 @@ std::string ValueOfLine(absl::string_view text, absl::string_view key,
     return std::string(absl::StripSuffix(absl::StripPrefix(value, "\""), "\""));
   }
   return "";
+}
+
+// Returns the frequency of one core, if the kernel reports it.
+std::optional<int64_t> ReportedMhz(const Machine& machine) {
+  int64_t number = 0;
+  if (absl::SimpleAtoi(machine.cpu_khz_max, &number) && number >= 1000) {
+    return number / 1000;
+  }
+  const std::string mhz = ValueOfLine(machine.cpu_info, "cpu MHz", ':');
+  if (absl::SimpleAtoi(mhz.substr(0, mhz.find('.')), &number) &&
+      number >= kMhzStep) {
+    return (number + kMhzStep / 2) / kMhzStep * kMhzStep;
+  }
+  return std::nullopt;
+}
+
+// Returns the capacity that one core offers to tasks. Hard limits use CoreMhz,
+// because a higher guess there would give running tasks less CPU time.
+int64_t OfferedCoreMhz(const Machine& machine) {
+  return ReportedMhz(machine).value_or(machine.architecture == "aarch64"
+                                           ? kArm64MhzWhenUnknown
+                                           : kMhzWhenUnknown);
 }
 
 // Returns Go's name for the architecture, which is the name that job files use.
@@ -118,7 +144,7 @@ void AddAttributes(const Machine& machine, jobs::HostFacts* facts) {
   set("os.signals", jobs::kSignals);
   set("cpu.arch", CpuArchitecture(machine.architecture));
   set("cpu.modelname", ValueOfLine(machine.cpu_info, "model name", ':'));
-  set("cpu.frequency", CoreMhz(machine));
+  set("cpu.frequency", OfferedCoreMhz(machine));
   set("cpu.numcores", facts->cores());
   set("cpu.totalcompute", facts->capacity().cpu_mhz());
   set("cpu.usablecompute", facts->capacity().cpu_mhz());
@@ -252,16 +278,7 @@ int64_t GivenOr(int64_t given, uint64_t measured) {
 }  // namespace
 
 int64_t CoreMhz(const Machine& machine) {
-  int64_t number = 0;
-  if (absl::SimpleAtoi(machine.cpu_khz_max, &number) && number >= 1000) {
-    return number / 1000;
-  }
-  const std::string mhz = ValueOfLine(machine.cpu_info, "cpu MHz", ':');
-  if (absl::SimpleAtoi(mhz.substr(0, mhz.find('.')), &number) &&
-      number >= kMhzStep) {
-    return (number + kMhzStep / 2) / kMhzStep * kMhzStep;
-  }
-  return kMhzWhenUnknown;
+  return ReportedMhz(machine).value_or(kMhzWhenUnknown);
 }
 
 Machine Remeasured(const Machine& known, Machine measured) {
@@ -297,7 +314,7 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
   facts.set_cores(std::max(machine.facts.cores, 1u));
   jobs::Resources& capacity = *facts.mutable_capacity();
   capacity.set_cpu_mhz(
-      GivenOr(agent.cpu_mhz, facts.cores() * CoreMhz(machine)));
+      GivenOr(agent.cpu_mhz, facts.cores() * OfferedCoreMhz(machine)));
   capacity.set_memory_mb(
       GivenOr(agent.memory_mb, machine.facts.memory_bytes >> 20));
   capacity.set_disk_mb(

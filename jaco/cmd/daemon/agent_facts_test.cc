@@ -82,6 +82,18 @@ TEST(AgentFactsTest, PrefersMaximumCpuFrequency) {
   EXPECT_EQ(FactsWith("", {}).capacity().cpu_mhz(), 1000);
 }
 
+TEST(AgentFactsTest, AssumesAServerCoreOnArm64WithoutAFrequency) {
+  Machine machine = Small();
+  machine.architecture = "aarch64";
+  machine.cpu_info = "BogoMIPS\t: 50.00\n";
+  EXPECT_EQ(FactsWith("", machine).capacity().cpu_mhz(), 8000);
+  EXPECT_EQ(Attribute(FactsWith("", machine), "cpu.frequency"), "2000");
+  // A task with a hard limit keeps the CPU time that earlier releases gave it.
+  EXPECT_EQ(CoreMhz(machine), 1000);
+  machine.cpu_khz_max = "1500000\n";
+  EXPECT_EQ(FactsWith("", machine).capacity().cpu_mhz(), 6000);
+}
+
 TEST(AgentFactsTest, UsesAdvertisedAddress) {
   EXPECT_EQ(FactsWith("").address(), "10.0.0.5");
   EXPECT_EQ(FactsWith("advertise: a.example.net").address(), "10.0.0.5");
