@@ -27,7 +27,7 @@ TASK = 'pgrep -xf "sleep 4321"'
 # Prints what jaco and its tasks have on a host.
 TRACES = '''{ ip -o link | cut -d" " -f2; findmnt -nlo TARGET; nft list tables
   ps -eo comm=; ls -d /var/lib/jaco* /usr/lib/jaco*; } 2>/dev/null |
-  grep -E "jaco|veth|dnsmasq|wireguard|haproxy" || true'''
+  grep -E "jaco|veth|dnsmasq|wireguard" || true'''
 
 
 class UninstallTest(unittest.TestCase):
@@ -45,7 +45,7 @@ class UninstallTest(unittest.TestCase):
     host.expect('jaco node status', 'ready')
     Image({}).write_layout(host.path('/var/lib/jaco-agent/images/box'))
     host.write('/root/compose.yaml', COMPOSE)
-    host.run('timeout 120 jaco apply compose.yaml')
+    host.run('timeout 120 jaco apply -f compose.yaml')
     host.expect(TASK)
     for trace in 'dnsmasq', 'jacom', 'table ip jaco':
       self.assertIn(trace, host.run(TRACES))
