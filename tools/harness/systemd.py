@@ -32,31 +32,40 @@ systemd-sysusers --root "$0"'''
 # Waits until it has been moved to its cgroups. nspawn keeps its state in /run.
 _LAUNCH = 'read -r _; mount -t tmpfs run /run; exec "$@"'
 # Container runtimes write to the controllers, which nspawn mounts read-only.
+# Debian 13's systemd must be told to accept a kernel with cgroups v1.
 _INIT = '''findmnt -nlt cgroup -o TARGET | xargs -rn1 mount -o remount,bind,rw
-exec /lib/systemd/systemd systemd.wants=systemd-networkd.service'''
+exec /lib/systemd/systemd systemd.wants=systemd-networkd.service \\
+  SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1 $([ -e /sys/fs/cgroup/cgroup.procs ] ||
+    echo systemd.unified_cgroup_hierarchy=0)'''
 
 
 class SystemdHost:
   """The host node-NUMBER. Its files are in `root`, and survive a reboot."""
 
   def __init__(self, switch: Switch, number: int, system: str = '') -> None:
-    """Uses an overlay of the directory `system`, or else of only our /usr."""
+    """Starts from the directory `system`, or else from only our /usr.
+
+    Only /usr is an overlay, because containers cannot keep their layers on one.
+    """
     check(namespaces.have('mount'), 'a host needs a private mount namespace')
     self._machine = Machine(switch, number)
     self.name, self.address = f'node-{number}', self._machine.address
     self._work = work = Path(tempfile.mkdtemp(prefix='jaco-host-'))
     self.root = work / 'root'
     self.home = self.root / 'root'
-    self._overlay = self.root if system else self.root / 'usr'
+    self._overlay = self.root / 'usr'
     for directory in self._overlay, work / 'upper', work / 'work':
       directory.mkdir(parents=True)
     if not system:
       (work / 'upper/local').mkdir()
       os.setxattr(work / 'upper/local', 'trusted.overlay.opaque', b'y')
     run('mount', '-t', 'overlay', 'overlay', self._overlay, '-o',
-        f'lowerdir={system or "/usr"},upperdir={work}/upper,'
+        f'lowerdir={system}/usr,upperdir={work}/upper,'
         f'workdir={work}/work')
-    if not system:
+    if system:
+      run('cp', '-a', '--target-directory', self.root,
+          *(path for path in Path(system).iterdir() if path.name != 'usr'))
+    else:
       run('sh', '-ec', _SKELETON, self.root)
     self.write('/etc/hostname', self.name)
     self.write('/etc/hosts', '127.0.0.1 localhost\n')
