@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
@@ -51,6 +52,7 @@ absl::StatusOr<std::string> FindToken(const ApiClientOptions& options) {
     if (!text.ok()) return text.status();
     token = *std::move(text);
   }
+  if (!token && !options.context_name.empty()) token = options.context_token;
   if (!token && !options.token_needed) return "";
   if (!token) {
     return Invalid(
@@ -86,8 +88,18 @@ absl::StatusOr<std::string> FindSocketToken(ApiClientOptions options,
 absl::StatusOr<std::string> FindAuthorities(const ApiClientOptions& options) {
   std::string path = options.ca_cert;
   if (path.empty()) path = options.ca_cert_variable.value_or("");
-  if (path.empty()) path = options.default_ca_cert;
+  const bool is_default = path.empty();
+  if (is_default && !options.context_name.empty()) {
+    return options.context_ca_cert;
+  }
+  if (is_default) path = options.default_ca_cert;
   auto text = ReadInput(path, kSecretBytesMax, nullptr);
+  if (is_default && absl::IsPermissionDenied(text.status())) {
+    return MakeError(
+        ErrorCode::kPermissionDenied,
+        absl::StrCat("no CA certificate was given, and this user cannot read ",
+                     path, "; pass --ca-cert or set JACO_CA_CERT"));
+  }
   if (absl::IsNotFound(text.status())) {
     return MakeError(ErrorCode::kNotFound,
                      absl::StrCat("ca cert not found at ", path,
@@ -97,6 +109,10 @@ absl::StatusOr<std::string> FindAuthorities(const ApiClientOptions& options) {
   auto certificate = ReadText(*text);
   if (certificate.ok()) return certificate;
   return Invalid(absl::StrCat(path, ": ", certificate.status().message()));
+}
+
+bool ListsOnlyGlobalRegion(const net::HttpAnswer& regions) {
+  return regions.body == absl::StrCat("[\"", net::kRegion, "\"]");
 }
 
 }  // namespace
@@ -111,6 +127,10 @@ absl::StatusOr<ApiClient> ApiClient::Create(const ApiClientOptions& options) {
   }
   client.region_ = options.region.empty() ? options.region_variable.value_or("")
                                           : options.region;
+  if (client.region_.empty() && options.default_region != net::kRegion) {
+    client.default_region_ = options.default_region;
+  }
+  client.context_name_ = options.context_name;
   if (servers.empty()) {
     auto token = FindSocketToken(options, !client.region_.empty());
     if (!token.ok()) return token.status();
@@ -152,7 +172,27 @@ absl::StatusOr<net::HttpAnswer> ApiClient::Call(absl::string_view method,
                                                 const net::TakePiece& take) {
   const absl::Status status = CheckServerHasRegion(timeout);
   if (!status.ok()) return status;
-  return Send(method, InRegion(target), body, timeout, take);
+  const auto region = ResolveDefaultRegion(timeout);
+  if (!region.ok()) return region.status();
+  return Send(
+      method,
+      region->empty() ? InRegion(target) : net::WithRegion(target, *region),
+      body, timeout, take);
+}
+
+// Releases up to 0.3.0 ignored $NOMAD_REGION, and had no regions.
+absl::StatusOr<std::string> ApiClient::ResolveDefaultRegion(
+    absl::Duration timeout) {
+  if (default_region_.empty() || !region_.empty()) return "";
+  const auto regions = Send("GET", "/v1/regions", "", timeout, nullptr);
+  if (!regions.ok()) return regions.status();
+  if (regions->status == 404 || ListsOnlyGlobalRegion(*regions)) {
+    default_region_.clear();
+  } else if (regions->status == 200) {
+    region_ = std::exchange(default_region_, "");
+    server_has_region_ = true;
+  }
+  return default_region_;
 }
 
 std::string ApiClient::InRegion(absl::string_view target) const {
@@ -167,7 +207,7 @@ absl::Status ApiClient::CheckServerHasRegion(absl::Duration timeout) {
     return absl::OkStatus();
   const auto regions = Send("GET", "/v1/regions", "", timeout, nullptr);
   if (!regions.ok()) return regions.status();
-  if (regions->body == absl::StrCat("[\"", net::kRegion, "\"]")) {
+  if (ListsOnlyGlobalRegion(*regions)) {
     return net::NoPathToRegion(region_,
                                "the server knows only the region \"global\"");
   }
@@ -201,9 +241,11 @@ void ApiClient::Choose() {
   if (chosen_ || remotes_.size() < 2) return;
   for (size_t i = 0; i < remotes_.size() && !chosen_; ++i) {
     const size_t candidate = (remote_ + i) % remotes_.size();
-    chosen_ = net::CallRemote(remotes_[candidate], "GET", "/v1/health", "",
-                              kChoiceTimeout)
-                  .ok();
+    const auto health = net::CallRemote(remotes_[candidate], "GET",
+                                        "/v1/health", "", kChoiceTimeout);
+    // A context may list a server that another operator has removed.
+    chosen_ = health.ok() && (context_name_.empty() ||
+                              !absl::StrContains(health->body, "\"removed\""));
     if (chosen_) remote_ = candidate;
   }
 }

@@ -34,6 +34,14 @@ struct ApiClientOptions {
   bool token_needed = true;                     // with --server
   std::string region;                           // --region
   std::optional<std::string> region_variable;   // $JACO_REGION; after the flag
+  // $NOMAD_REGION. It comes last, and a cluster without a region ignores it.
+  std::string default_region;
+  std::string context_flag;  // --context
+  // These are set if `server` is from a context. A flag or variable overrides
+  // the token and the CA certificate.
+  std::string context_name;
+  std::string context_token;
+  std::string context_ca_cert;  // PEM
 };
 
 class ApiClient {
@@ -70,6 +78,8 @@ class ApiClient {
   const std::string& name() const { return name_; }
   // host:port of the API that --server names; empty: it is the local socket.
   std::string remote_address() const;
+  // Returns the name of the context that chose the servers, or an empty string.
+  const std::string& context_name() const { return context_name_; }
 
  private:
   ApiClient() = default;
@@ -83,6 +93,9 @@ class ApiClient {
   // Fails if the server would serve a request for `region_` itself, because its
   // cluster has no region.
   absl::Status CheckServerHasRegion(absl::Duration timeout);
+  // Makes `default_region_` the region if the cluster has regions. Returns the
+  // region for this one request if the server cannot tell yet.
+  absl::StatusOr<std::string> ResolveDefaultRegion(absl::Duration timeout);
   std::string InRegion(absl::string_view target) const;
 
   std::string name_;
@@ -93,6 +106,8 @@ class ApiClient {
   std::string socket_token_;  // for requests that go on to other regions
   std::string region_;
   bool server_has_region_ = false;
+  std::string default_region_;  // Empty once it has been resolved.
+  std::string context_name_;
 };
 
 }  // namespace jaco::cmd

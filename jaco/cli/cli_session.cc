@@ -1,5 +1,8 @@
 #include "jaco/cli/cli_session.h"
 
+#include <algorithm>
+
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "jaco/base/error.h"
@@ -22,9 +25,44 @@ std::string CodeNameOf(const absl::Status& status) {
   return std::string(ErrorCodeName(CodeOf(status)));
 }
 
+// Returns false for the common reads. Any other request counts as a write.
+bool MayChangeCluster(const CliSession::Request& request) {
+  constexpr absl::string_view kReadsWithBody[] = {
+      "/v1/etcd/kv/range", "/v1/etcd/watch", "/v1/etcd/lease/leases",
+      "/v1/etcd/lease/timetolive", "/v1/validate/"};
+  return request.method != "GET" &&
+         std::ranges::none_of(kReadsWithBody, [&](absl::string_view path) {
+           return absl::StartsWith(request.target, path);
+         });
+}
+
+bool IsAboutCredentials(const net::ApiError& error) {
+  return error.code == ErrorCodeName(ErrorCode::kTokenInvalid) ||
+         error.code == ErrorCodeName(ErrorCode::kTokenRevoked) ||
+         error.code == ErrorCodeName(ErrorCode::kPeerUntrusted);
+}
+
 }  // namespace
 
 CliSession::Outcome CliSession::Call(const Request& request) {
+  const std::string& context = client_.context_name();
+  if (context.empty()) return Exchange(request);
+  if (MayChangeCluster(request) && !std::exchange(has_named_context_, true)) {
+    Tell(absl::StrCat("Using context \"", context, "\" (", client_.name(),
+                      ")\n"));
+  }
+  Outcome outcome = Exchange(request);
+  if (outcome.unreachable) {
+    absl::StrAppend(&outcome.error->message, "\n  The context \"", context,
+                    "\" has the servers ", client_.name(), ".");
+  } else if (outcome.error && IsAboutCredentials(*outcome.error)) {
+    absl::StrAppend(&outcome.error->message, "\n  `jaco context add ", context,
+                    " USER@HOST` renews the credentials of this context.");
+  }
+  return outcome;
+}
+
+CliSession::Outcome CliSession::Exchange(const Request& request) {
   const auto answer = client_.Call(request.method, request.target, request.body,
                                    request.timeout, request.take);
   if (!answer.ok()) {

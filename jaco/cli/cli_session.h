@@ -54,6 +54,8 @@ class CliSession {
   void KeepConnection() { client_.KeepConnection(); }
   void SetRegion(std::string region) { client_.SetRegion(std::move(region)); }
 
+  // If a context chose the cluster, names it on standard error before the first
+  // request that may change it.
   Outcome Call(const Request& request);
   // The same, again and again for a while if an election is under way: the
   // command may succeed if it is patient.
@@ -107,10 +109,13 @@ class CliSession {
   const ApiClient& client() const { return client_; }
 
  private:
+  Outcome Exchange(const Request& request);
+
   const CliWorld& world_;
   const std::string& output_;
   ApiClient client_;
   std::string if_lost_;
+  bool has_named_context_ = false;
 };
 
 }  // namespace jaco::cmd

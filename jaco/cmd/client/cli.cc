@@ -19,6 +19,7 @@
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/command_line.h"
+#include "jaco/cli/context_choice.h"
 #include "jaco/cmd/client/cli_completion.h"
 #include "jaco/cmd/client/cli_resources.h"
 
@@ -194,14 +195,47 @@ int Finish(int code, int failure, const std::string& if_lost,
   return failure;
 }
 
-int RunChosen(CommandLine& line, ApiClientOptions api, const CliWorld& world) {
-  const CommandTraits& command = *line.chosen();
-  if (command.this_host) {
+// Returns the command that was given, such as "jaco job import".
+std::string ParsedPath(const CommandParser& parser) {
+  for (const CommandParser& command : parser.commands()) {
+    if (command.parsed()) return ParsedPath(command);
+  }
+  return parser.path();
+}
+
+// For `job import`, the variable names the region to read from. The other two
+// need to know their region before their first request.
+bool ReadsNomadRegion(const std::string& path) {
+  return path != "jaco job import" && path != "jaco doctor" &&
+         path != "jaco ui";
+}
+
+absl::StatusOr<ApiClient> ClientOfChosen(CommandLine& line,
+                                         ApiClientOptions api,
+                                         const CliWorld& world) {
+  const std::string path = ParsedPath(line.parser());
+  api.token_needed = line.chosen()->token_needed;
+  if (line.chosen()->this_host) {
+    if (!api.context_flag.empty() && api.context_flag != kLocalContext) {
+      return MakeError(
+          ErrorCode::kValidationFailed,
+          absl::StrCat("`", path, "` does not use a context; omit --context"));
+    }
     api.server_variable.reset();
     api.region_variable.reset();
+    return ApiClient::Create(api);
   }
-  api.token_needed = command.token_needed;
-  auto client = ApiClient::Create(api);
+  if (ReadsNomadRegion(path)) {
+    api.default_region = world.environment("NOMAD_REGION").value_or("");
+  }
+  const absl::Status chosen = ChooseContext(world, &api);
+  if (!chosen.ok()) return chosen;
+  return ApiClient::Create(api);
+}
+
+int RunChosen(CommandLine& line, ApiClientOptions api, const CliWorld& world) {
+  const CommandTraits& command = *line.chosen();
+  auto client = ClientOfChosen(line, std::move(api), world);
   if (!client.ok()) {
     *world.err << FormatError(ErrorCodeName(CodeOf(client.status())),
                               client.status().message());
