@@ -1,5 +1,6 @@
 #include "jaco/cluster/cli/cluster_commands.h"
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -8,6 +9,9 @@
 #include "jaco/cli/cli_session.h"
 #include "jaco/cluster/cli/cli_operator_output.h"
 #include "jaco/cluster/cli/cluster_output.h"
+#include "jaco/cluster/cli/context_commands.h"
+#include "jaco/cluster/cli/ssh/host_setup.h"
+#include "jaco/cluster/cli/ssh/rolling_upgrade.h"
 #include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cluster/http/operator_json.h"
 #include "jaco/net/api/json_fields.h"
@@ -17,7 +21,16 @@ namespace {
 
 constexpr absl::Duration kInitTimeout = absl::Seconds(60);
 
-int Init(CliSession& session, const std::string& name) {
+constexpr uint64_t kUpgradeTimeoutSeconds = 300;
+constexpr uint64_t kUpgradeTimeoutSecondsMax = 86'400;
+
+int Init(CliSession& session, const std::string& name,
+         const HostOptions& options) {
+  if (!options.hosts.empty()) return InitClusterOverSsh(session, name, options);
+  if (!options.package.empty()) {
+    return session.Fail(MakeError(ErrorCode::kValidationFailed,
+                                  "--package needs a host, as USER@HOST"));
+  }
   session.IfLost(
       "the cluster is initialized, but its operator token was lost: run `jaco "
       "token issue --allow-privileged --name NAME` on this host to get a new "
@@ -59,19 +72,47 @@ int RetireAuthorities(CliSession& session, bool force) {
       net::DecodeAuthorities, FormatRetired);
 }
 
+void AddUpgradeCommand(CommandLine& line) {
+  const auto options = std::make_shared<HostOptions>();
+  const auto seconds = std::make_shared<uint64_t>(kUpgradeTimeoutSeconds);
+  line.Add("cluster upgrade",
+           "Upgrade the servers over SSH, one at a time, while tasks keep "
+           "running",
+           "cluster upgrade",
+           [options, seconds](CliSession& session) {
+             return UpgradeOverSsh(session, *options, absl::Seconds(*seconds));
+           })
+      .Words("hosts", &options->hosts,
+             "Servers as USER@HOST (default: all servers of the context)")
+      .Option("--package", &options->package, kPackageHelp)
+      .Number("--timeout", seconds.get(), 1, kUpgradeTimeoutSecondsMax,
+              "Seconds to wait for a healthy cluster at each host (default: "
+              "300)");
+}
+
 }  // namespace
 
 void AddClusterCommands(CommandLine& line) {
   const auto name = std::make_shared<std::string>();
   const auto force = std::make_shared<bool>(false);
-  line.Group("cluster", "Control the local daemon's cluster");
-  line.Add("cluster init", "Initialize a new cluster",
-           "cluster init --name demo",
-           [name](CliSession& session) { return Init(session, *name); })
+  const auto hosts = std::make_shared<HostOptions>();
+  line.Group("cluster", "Create, inspect and upgrade a cluster");
+  line.Add("cluster init",
+           "Create a cluster on this host, or install jaco on other hosts over "
+           "SSH and create it there",
+           "cluster init --name demo admin@10.0.0.5",
+           [name, hosts](CliSession& session) {
+             return Init(session, *name, *hosts);
+           })
+      .Words("hosts", &hosts->hosts,
+             "Debian hosts as USER@HOST (default: the jacod on this host)")
       .Option("--name", name.get(),
-              "Human-readable cluster name (default: the cluster id)")
+              "Name of the cluster and its context (default: the cluster id; "
+              "with hosts, \"default\")")
+      .Option("--package", &hosts->package, kPackageHelp)
       .Output()
       .ThisHost();
+  AddUpgradeCommand(line);
   line.Add(
           "cluster status",
           "Show whether this server is initialized, the leader and the servers",
@@ -93,6 +134,7 @@ void AddClusterCommands(CommandLine& line) {
       .Flag(
           "--force", force.get(),
           "Proceed even if servers still use certificates from a previous CA");
+  AddContextCommands(line);
 }
 
 }  // namespace jaco::cmd

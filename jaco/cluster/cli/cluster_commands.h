@@ -5,8 +5,8 @@
 
 namespace jaco::cmd {
 
-// Adds `jaco cluster init`, `status`, `browser-ca`, `rotate-ca` and
-// `retire-ca`.
+// Adds `jaco cluster init`, `upgrade`, `status`, `browser-ca`, `rotate-ca` and
+// `retire-ca`, and `jaco context`.
 void AddClusterCommands(CommandLine& line);
 
 }  // namespace jaco::cmd

@@ -11,11 +11,13 @@
 #include "jaco/base/secret_text.h"
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
+#include "jaco/cli/context_file.h"
 #include "jaco/cli/io/input_file.h"
 #include "jaco/cli/node_dependents.h"
 #include "jaco/cluster/cli/cli_nodes.h"
 #include "jaco/cluster/cli/cluster_output.h"
 #include "jaco/cluster/cli/join_outcome.h"
+#include "jaco/cluster/cli/ssh/host_setup.h"
 #include "jaco/cluster/http/cluster_json.h"
 #include "jaco/net/api/host_names.h"
 
@@ -136,6 +138,22 @@ std::string DependentsOfServer(CliSession& session, const std::string& name) {
   return text;
 }
 
+// Keeps the last known address, without which the context would be unusable.
+// Errors do not matter, because clients skip a server that was removed.
+void RemoveServerFromContext(CliSession& session, const std::string& name) {
+  const ApiClient& client = session.client();
+  if (client.context_name().empty() || !client.region().empty()) return;
+  UpdateContextFile(session.world(), [&](ContextFile& file) {
+    auto context = file.Find(client.context_name());
+    if (!context.ok()) return context.status();
+    std::erase_if(context->servers, [&](const ContextServer& server) {
+      return server.name == name;
+    });
+    if (context->IsUsable()) file.contexts[context->name] = *context;
+    return absl::OkStatus();
+  }).IgnoreError();
+}
+
 int RemoveNode(CliSession& session, const RemoveOptions& options) {
   const std::string dependents = DependentsOfServer(session, options.name);
   const auto outcome = session.CallLeader(
@@ -143,6 +161,7 @@ int RemoveNode(CliSession& session, const RemoveOptions& options) {
        net::EncodeRemoveNodeRequest(
            {.node_name = options.name, .force = options.force})});
   if (outcome.error) return session.Fail(*outcome.error);
+  RemoveServerFromContext(session, options.name);
   if (!dependents.empty()) {
     session.Tell(Line("Warning: do not wipe ", options.name,
                       ". The cluster still depends on it for:") +
@@ -186,6 +205,15 @@ void AddJoinCommands(CommandLine& line) {
 void AddNodeCommands(CommandLine& line) {
   const auto options = std::make_shared<RemoveOptions>();
   line.Group("node", "Manage servers, and the nodes that run tasks");
+  const auto hosts = std::make_shared<HostOptions>();
+  line.Add("node add",
+           "Install jaco on hosts over SSH, and join them to the cluster",
+           "node add admin@10.0.0.6 admin@10.0.0.7",
+           [hosts](CliSession& session) {
+             return AddHostsOverSsh(session, *hosts);
+           })
+      .Required("hosts", &hosts->hosts, "Debian hosts as USER@HOST")
+      .Option("--package", &hosts->package, kPackageHelp);
   AddJoinCommands(line);
   line.Add("node remove",
            "Remove a server from the cluster. Its agent keeps its tasks: run "
