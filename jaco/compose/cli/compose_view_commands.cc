@@ -1,18 +1,14 @@
-// Implements `jaco status` and `jaco logs`.
+// Implements `jaco status`.
 
 #include <algorithm>
-#include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/interruption.h"
@@ -20,8 +16,9 @@
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/cli/endpoints.h"
 #include "jaco/compose/cli/images/deployed_images.h"
+#include "jaco/compose/cli/replica_selection.h"
+#include "jaco/compose/cli/stack_logs.h"
 #include "jaco/compose/cli/stack_namespace.h"
-#include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/net/api/query.h"
@@ -29,85 +26,9 @@
 namespace jaco::compose::cli {
 namespace {
 
-struct ViewOptions {
-  std::string target;  // DEPLOYMENT or DEPLOYMENT/SERVICE.
+struct ViewOptions : ReplicaSelection {
   bool follow = false;
-  std::optional<uint64_t> tail;
-
-  std::string deployment() const { return target.substr(0, target.find('/')); }
-  std::string service() const {
-    return std::string(
-        absl::StripPrefix(target.substr(deployment().size()), "/"));
-  }
-  // Returns the selected services that run in the allocation. A service that
-  // shares another's network is a further task of that service's group.
-  std::vector<std::string> ServicesIn(const cmd::Json& job,
-                                      const cmd::Json& allocation) const {
-    const std::string group = allocation["TaskGroup"].Text();
-    std::vector<std::string> names = {group};
-    for (const cmd::Json& task :
-         jobs::cli::GroupOf(job, group)["Tasks"].Items()) {
-      if (task["Name"].Text() != group) names.push_back(task["Name"].Text());
-    }
-    std::erase_if(names, [this](const std::string& name) {
-      return !service().empty() && name != service();
-    });
-    return names;
-  }
 };
-
-// Maps each service to the name of its group.
-std::map<std::string, std::string> GroupsByService(const cmd::Json& job) {
-  std::map<std::string, std::string> groups;
-  for (const cmd::Json& group : job["TaskGroups"].Items()) {
-    const std::string name = group["Name"].Text();
-    groups[name] = name;
-    for (const cmd::Json& task : group["Tasks"].Items())
-      groups[task["Name"].Text()] = name;
-  }
-  return groups;
-}
-
-std::optional<cmd::Json> FindTarget(jobs::cli::JobClient& client,
-                                    const ViewOptions& options) {
-  auto job = FindComposed(client, options.deployment());
-  if (!job || options.service().empty() ||
-      GroupsByService(*job).contains(options.service()))
-    return job;
-  std::vector<std::string> names;
-  for (const auto& [name, group] : GroupsByService(*job)) names.push_back(name);
-  client.Fail(
-      ErrorCode::kNotFound,
-      absl::StrCat("there is no service \"", options.service(),
-                   "\"; the services are: ", absl::StrJoin(names, ", ")));
-  return std::nullopt;
-}
-
-// Returns a name such as "shop-web-0". A global service uses the node's name
-// instead of the number.
-std::string ReplicaName(const cmd::Json& job, const std::string& service,
-                        const cmd::Json& allocation) {
-  const std::string name = allocation["Name"].Text();
-  const std::string slot = name.substr(name.rfind('[') + 1);
-  return absl::StrCat(
-      job["ID"].Text(), "-", service, "-",
-      jobs::cli::IsOnEveryHost(job) || allocation["EveryNode"].IsTrue()
-          ? allocation["NodeName"].Text()
-          : slot.substr(0, slot.find(']')));
-}
-
-// Returns the newest allocation of each replica, except those that were told to
-// stop and have finished.
-std::vector<cmd::Json> ReplicasOf(const cmd::Json& job,
-                                  const cmd::Json& allocations,
-                                  const ViewOptions& options) {
-  std::vector<cmd::Json> replicas = jobs::cli::NewestOfEachName(allocations);
-  std::erase_if(replicas, [&](const cmd::Json& one) {
-    return options.ServicesIn(job, one).empty() ||
-           (jobs::cli::HasEnded(one) && !jobs::cli::IsWanted(one));
-  });
-  return replicas;
-}
 
 std::optional<std::vector<jobs::cli::JobStatusView>> StatusViewsOf(
     jobs::cli::JobClient& client, const ViewOptions& options) {
@@ -303,113 +224,6 @@ int ShowStatus(jobs::cli::JobClient& client, const ViewOptions& options) {
   }
 }
 
-// Prints stdout and stderr of every replica as replicas start and stop.
-class ReplicaLogs {
- public:
-  ReplicaLogs(jobs::cli::JobClient* client, const ViewOptions* options)
-      : client_(client), options_(options) {}
-
-  // Prints new output from all logs.
-  void Round(const cmd::Json& job, const cmd::Json& allocations) {
-    if (!std::exchange(begun_, true)) {
-      for (const cmd::Json& one : ReplicasOf(job, allocations, *options_))
-        Open(job, one, options_->tail);
-      for (const cmd::Json& one : allocations.Items()) {
-        if (jobs::cli::HasEnded(one)) seen_.insert(one["ID"].Text());
-      }
-    }
-    for (const cmd::Json& one : jobs::cli::InOrder(allocations)) {
-      Open(job, one, std::nullopt);
-      const auto logs = open_.find(one["ID"].Text());
-      if (logs == open_.end()) continue;
-      const bool last = !options_->follow || jobs::cli::HasEnded(one);
-      Print(one, last, logs->second);
-      if (last) open_.erase(logs);
-    }
-  }
-
-  bool found() const { return found_; }
-  bool failed() const { return failed_; }
-
- private:
-  void Open(const cmd::Json& job, const cmd::Json& one,
-            std::optional<uint64_t> tail) {
-    const std::string id = one["ID"].Text();
-    if (one["TaskStates"][one["TaskGroup"].Text()].IsNull() ||
-        !seen_.insert(id).second)
-      return;
-    for (const std::string& task : options_->ServicesIn(job, one)) {
-      if (one["TaskStates"][task].IsNull()) continue;
-      const std::string label = cmd::ShowBytes(absl::StrCat(
-          "[", ReplicaName(job, task, one), "@", one["NodeName"].Text(), "] "));
-      for (const bool is_stderr : {false, true})
-        open_[id].emplace_back(
-            id, task, jobs::cli::TaskLog::Options{is_stderr, tail}, label);
-      found_ = true;
-    }
-  }
-
-  void Print(const cmd::Json& one, bool last,
-             std::vector<jobs::cli::TaskLog>& logs) {
-    // Skip an unresponsive node for a while, because each request to it takes
-    // seconds to time out.
-    absl::Time& silent_until =
-        silences_.try_emplace(one["NodeID"].Text(), absl::InfinitePast())
-            .first->second;
-    for (jobs::cli::TaskLog& log : logs) {
-      const bool asked = absl::Now() >= silent_until;
-      const auto outcome =
-          asked ? log.Print(*client_) : cmd::CliSession::Outcome();
-      if (last) log.Finish(*client_);
-      if (asked && !outcome.error) continue;
-      if (jobs::cli::HasCode(outcome, ErrorCode::kPeerUnreachable))
-        silent_until = absl::Now() + client_->world().retry_for;
-      failed_ = failed_ || last;
-      if (!told_.insert(one["ID"].Text()).second) continue;
-      client_->session().Tell(cmd::Line(
-          "Warning: no log of ", jobs::cli::AllocationLabel(one), ": ",
-          asked ? outcome.error->message : "its node is not responding",
-          last ? "" : ", retrying"));
-    }
-  }
-
-  jobs::cli::JobClient* const client_;
-  const ViewOptions* const options_;
-  std::map<std::string, std::vector<jobs::cli::TaskLog>>
-      open_;  // Keyed by allocation ID.
-  std::set<std::string> seen_, told_;
-  // Maps the ID of an unresponsive node to the time until which it is skipped.
-  std::map<std::string, absl::Time> silences_;
-  bool begun_ = false;
-  bool found_ = false;
-  bool failed_ = false;
-};
-
-int PrintLogs(jobs::cli::JobClient& client, const ViewOptions& options) {
-  const auto job = FindTarget(client, options);
-  if (!job) return 1;
-  if (options.follow) cmd::EndWellWhenInterrupted();
-  const std::string id = options.deployment();
-  ReplicaLogs logs(&client, &options);
-  for (;; absl::SleepFor(client.world().follow_every / 2)) {
-    const auto allocations =
-        client.GetIfAny(jobs::cli::PathOf("job", id, "/allocations"));
-    if (!allocations) return 1;
-    logs.Round(*job, *allocations);
-    if (!options.follow || !client.world().out->good()) break;
-    if (!std::ranges::all_of(allocations->Items(), jobs::cli::HasEnded))
-      continue;
-    const auto still = client.GetIfAny(jobs::cli::PathOf("job", id));
-    if (!still) return 1;
-    if (still->IsNull()) break;
-  }
-  if (!logs.found()) {
-    client.session().Tell(
-        cmd::Line("No replica has started; `jaco status ", id, "` says why."));
-  }
-  return logs.failed() ? 1 : 0;
-}
-
 }  // namespace
 
 void AddComposeViewCommands(cmd::CommandLine& line) {
@@ -422,16 +236,7 @@ void AddComposeViewCommands(cmd::CommandLine& line) {
       .Flag("-w,--watch", &options->follow,
             "Print the status again after each change")
       .Output();
-  AddStackCommand(line, "logs", "Print the logs of a compose service",
-                  "logs shop/web --follow",
-                  jobs::cli::WithOptions(options, PrintLogs),
-                  StackIn(&options->target))
-      .Required("service", &options->target,
-                "STACK/SERVICE, or STACK for all of its services")
-      .Flag("-f,--follow", &options->follow,
-            "Follow the logs until the stack is deleted")
-      .Option("-n,--tail", &options->tail,
-              "Start with this many lines from the end of each log");
+  AddStackLogCommands(line);
 }
 
 }  // namespace jaco::compose::cli
