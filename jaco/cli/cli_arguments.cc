@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 
 namespace jaco::cmd {
@@ -18,6 +19,43 @@ size_t SizeOfOutput(absl::string_view argument) {
   const bool whole = absl::StartsWith(argument, "--output=") ||
                      (absl::StartsWith(argument, "-o") && argument.size() > 2);
   return whole ? 1 : 0;
+}
+
+// Returns true if an option of `jaco compose` is followed by its value.
+bool PrecedesValue(absl::string_view option) {
+  for (const absl::string_view flag :
+       {"-h", "--help", "--dry-run", "--compatibility", "--all-resources"}) {
+    if (option == flag) return false;
+  }
+  return absl::StartsWith(option, "--") ? !absl::StrContains(option, '=')
+                                        : option.size() == 2;
+}
+
+// Spells out -f and -p, which some subcommands use for other options.
+std::string LongProjectOption(absl::string_view option) {
+  absl::string_view value = option;
+  const char* const name = absl::ConsumePrefix(&value, "-f") ? "--file"
+                           : absl::ConsumePrefix(&value, "-p")
+                               ? "--project-name"
+                               : nullptr;
+  if (name == nullptr) return std::string(option);
+  absl::ConsumePrefix(&value, "=");
+  return absl::StrCat(name, value.empty() ? "" : "=", value);
+}
+
+// Moves the options that begin at `first` behind the subcommand that follows
+// them.
+void MoveProjectOptions(size_t first, Arguments& arguments) {
+  Arguments moved;
+  size_t i = first;
+  while (i < arguments.size() && absl::StartsWith(arguments[i], "-")) {
+    moved.push_back(LongProjectOption(arguments[i]));
+    if (PrecedesValue(arguments[i++]) && i < arguments.size())
+      moved.push_back(arguments[i++]);
+  }
+  if (i == arguments.size()) return;
+  moved.insert(moved.begin(), arguments[i]);
+  for (std::string& argument : moved) arguments[first++] = std::move(argument);
 }
 
 }  // namespace
@@ -52,6 +90,8 @@ absl::StatusOr<Arguments> ArrangeArguments(Arguments arguments,
       to.push_back(std::move(arguments[i]));
     }
   }
+  if (i < arguments.size() && arguments[i] == "compose")
+    MoveProjectOptions(i + 1, arguments);
   in_front.insert(
       in_front.end(),
       std::make_move_iterator(arguments.begin() + static_cast<ptrdiff_t>(i)),

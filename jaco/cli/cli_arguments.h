@@ -14,7 +14,9 @@ namespace jaco::cmd {
 absl::Status CheckValues(const std::vector<std::string>& arguments);
 
 // The arguments of `jaco` as CLI11 takes them: -o FORMAT before the first word
-// of the command, one of `commands`, goes to the end. As CheckValues.
+// of the command, one of `commands`, goes to the end. Options between `compose`
+// and its subcommand go behind the subcommand, with -f and -p spelled out. As
+// CheckValues.
 absl::StatusOr<std::vector<std::string>> ArrangeArguments(
     std::vector<std::string> arguments,
     const std::vector<std::string>& commands);

@@ -8,7 +8,7 @@ namespace {
 
 std::string Arranged(std::vector<std::string> arguments) {
   const auto arranged =
-      ArrangeArguments(std::move(arguments), {"token", "backup"});
+      ArrangeArguments(std::move(arguments), {"token", "backup", "compose"});
   return arranged.ok() ? absl::StrJoin(*arranged, " ")
                        : std::string(arranged.status().message());
 }
@@ -29,6 +29,18 @@ TEST(CliArgumentsTest, TheRestStaysAsItIs) {
             "token list -o json --socket=s");
   EXPECT_EQ(Arranged({"backup", "-o", "file"}), "backup -o file");
   EXPECT_EQ(Arranged({"tokn", "x"}), "tokn x");
+}
+
+TEST(CliArgumentsTest, ProjectOptionsGoBehindTheSubcommand) {
+  EXPECT_EQ(Arranged({"compose", "-f", "x.yaml", "logs", "-f"}),
+            "compose logs --file x.yaml -f");
+  EXPECT_EQ(Arranged({"compose", "-p", "up", "--profile=a", "-fx", "ps", "b"}),
+            "compose ps --project-name up --profile=a --file=x b");
+  EXPECT_EQ(Arranged({"compose", "--dry-run", "-f", "-", "up"}),
+            "compose up --dry-run --file -");
+  EXPECT_EQ(Arranged({"compose", "config", "-f", "x"}), "compose config -f x");
+  EXPECT_EQ(Arranged({"compose", "--help"}), "compose --help");
+  EXPECT_EQ(Arranged({"compose", "-f"}), "compose -f");
 }
 
 TEST(CliArgumentsTest, AnOptionNeedsItsValue) {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/binds/deploy.h"
 #include "jaco/compose/cli/deletion.h"
@@ -15,6 +14,7 @@
 #include "jaco/compose/cli/images/deployed_images.h"
 #include "jaco/compose/cli/images/image_choice.h"
 #include "jaco/compose/cli/job_inputs.h"
+#include "jaco/compose/cli/project_command.h"
 #include "jaco/compose/cli/registry_auth.h"
 #include "jaco/compose/cli/revisions.h"
 #include "jaco/compose/cli/secret_store.h"
@@ -38,9 +38,7 @@ struct ComposeOptions {
   std::string overlay_by_flag;
   std::string compose;
   ProjectOptions project;
-  std::string deployment;
   std::vector<std::string> recreate;
-  std::optional<uint64_t> revision;
   std::string pull;
   bool dry_run = false;
   bool wait = false;
@@ -58,12 +56,6 @@ ComposeFiles ComposeFilesOf(jobs::cli::JobClient& client,
       jobs::cli::JobInputFiles("").Exists(kUsualOverlay).value_or(true))
     files.overlay = kUsualOverlay;
   return files;
-}
-
-void TellWarnings(jobs::cli::JobClient& client,
-                  const std::vector<std::string>& warnings) {
-  for (const std::string& warning : warnings)
-    client.session().Tell(cmd::Line("Warning: ", warning));
 }
 
 // Prints the error or the warnings from reading a project.
@@ -114,28 +106,9 @@ int ShowPlan(jobs::cli::JobClient& client, const jobs::Job& job) {
           *hosts)));
 }
 
-// With --wait, follows the evaluation in `answer`. `before` are the allocations
-// from before the change.
-int Follow(jobs::cli::JobClient& client, const ComposeOptions& options,
-           const std::string& id, const cmd::Json& answer,
-           const cmd::Json& before) {
-  const std::string evaluation = answer["EvalID"].Text();
-  if (!options.wait || evaluation.empty()) return 0;
-  return jobs::cli::FollowEvaluation(client, id, evaluation, before,
-                                     jobs::cli::WaitScope::kOutcome);
-}
-
-std::optional<cmd::Json> AllocationsBefore(jobs::cli::JobClient& client,
-                                           const ComposeOptions& options,
-                                           const std::string& id) {
-  return options.wait
-             ? client.GetIfAny(jobs::cli::PathOf("job", id, "/allocations"))
-             : cmd::Json();
-}
-
 int RegisterCompose(jobs::cli::JobClient& client, const ComposeOptions& options,
                     const jobs::Job& job, const cmd::Json& was) {
-  const auto before = AllocationsBefore(client, options, job.id());
+  const auto before = AllocationsBefore(client, options.wait, job.id());
   if (!before) return 1;
   const auto answer =
       client.Put("/v1/jobs", absl::StrCat("{", JobMember(job), "}"));
@@ -149,7 +122,7 @@ int RegisterCompose(jobs::cli::JobClient& client, const ComposeOptions& options,
                       : cmd::Line("Applied revision: ",
                                   RevisionOf((*is)["Version"]))) != 0)
     return 1;
-  return Follow(client, options, job.id(), *answer, *before);
+  return FollowChange(client, options.wait, job.id(), *answer, *before);
 }
 
 bool HasPlaceholders(const ComposedJob& composed) {
@@ -295,68 +268,6 @@ int PrintProject(jobs::cli::JobClient& client, const ComposeOptions& options) {
   return config ? client.session().PrintBody(config->json) : 1;
 }
 
-// Returns the version to roll back to, or nullopt after printing an error.
-std::optional<cmd::Json> ChooseRevision(
-    jobs::cli::JobClient& client, const ComposeOptions& options,
-    const std::vector<cmd::Json>& versions) {
-  std::vector<int64_t> earlier;
-  for (size_t i = 1; i < versions.size(); ++i) {
-    if (versions[i]["Stop"].IsTrue() || !jobs::cli::IsComposed(versions[i]))
-      continue;
-    earlier.push_back(RevisionOf(versions[i]["Version"]));
-    if (options.revision == static_cast<uint64_t>(earlier.back()))
-      return versions[i];
-  }
-  if (!options.revision) {
-    if (auto target = RollbackTarget(versions)) return target;
-  }
-  client.Fail(
-      ErrorCode::kConflict,
-      absl::StrCat("deployment \"", options.deployment,
-                   "\" has no previous revision",
-                   options.revision ? absl::StrCat(" ", *options.revision)
-                                    : " that differs",
-                   earlier.empty() ? "" : "; --revision takes ",
-                   absl::StrJoin(earlier, ", ")));
-  return std::nullopt;
-}
-
-int RollBack(jobs::cli::JobClient& client, const ComposeOptions& options) {
-  const std::string& id = options.deployment;
-  const auto history =
-      FindComposed(client, id)
-          ? client.Get(jobs::cli::PathOf("job", id, "/versions"))
-          : std::nullopt;
-  const auto before =
-      history ? AllocationsBefore(client, options, id) : std::nullopt;
-  if (!before) return 1;
-  const std::vector<cmd::Json> versions = (*history)["Versions"].Items();
-  const auto previous = ChooseRevision(client, options, versions);
-  if (!previous) return 1;
-  if (const std::string why = WhyRollbackHidesData(versions[0], *previous);
-      !why.empty())
-    return client.Fail(ErrorCode::kConflict, why);
-  TellWarnings(client, DescribeStandIns(versions[0], *previous));
-  const cmd::Json version = (*previous)["Version"];
-  // Versions of a global deployment are never marked stable, so do not warn.
-  if (!options.revision && !(*previous)["Stable"].IsTrue() &&
-      !jobs::cli::IsOnEveryHost(*previous)) {
-    client.session().Tell(
-        cmd::Line("Warning: revision ", RevisionOf(version),
-                  " was never healthy, but there is no healthy "
-                  "revision to roll back to"));
-  }
-  const auto answer = client.PutOnce(
-      jobs::cli::PathOf("job", id, "/revert"),
-      absl::StrCat(R"({"JobID":)", cmd::JsonString(id), R"(,"JobVersion":)",
-                   version.Number(), R"(,"EnforcePriorVersion":)",
-                   versions[0]["Version"].Number(), "}"));
-  if (!answer || client.Say(cmd::Line("Rolled back to revision: ",
-                                      RevisionOf(version))) != 0)
-    return 1;
-  return Follow(client, options, id, *answer, *before);
-}
-
 cmd::Command WithProjectOptions(cmd::Command command, ComposeOptions& options) {
   ProjectOptions& project = options.project;
   return command
@@ -392,13 +303,32 @@ std::optional<cmd::Json> FindComposed(jobs::cli::JobClient& client,
   return std::nullopt;
 }
 
+void TellWarnings(jobs::cli::JobClient& client,
+                  const std::vector<std::string>& warnings) {
+  for (const std::string& warning : warnings)
+    client.session().Tell(cmd::Line("Warning: ", warning));
+}
+
+std::optional<cmd::Json> AllocationsBefore(jobs::cli::JobClient& client,
+                                           bool wait, const std::string& id) {
+  return wait ? client.GetIfAny(jobs::cli::PathOf("job", id, "/allocations"))
+              : cmd::Json();
+}
+
+int FollowChange(jobs::cli::JobClient& client, bool wait, const std::string& id,
+                 const cmd::Json& answer, const cmd::Json& before) {
+  const std::string evaluation = answer["EvalID"].Text();
+  if (!wait || evaluation.empty()) return 0;
+  return jobs::cli::FollowEvaluation(client, id, evaluation, before,
+                                     jobs::cli::WaitScope::kOutcome);
+}
+
 void AddComposeCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<ComposeOptions>();
   const auto project_name = [options](jobs::cli::JobClient& client) {
     const auto config = ReadComposeConfig(ComposeFilesOf(client, *options));
     return config.ok() ? config->name : "";
   };
-  const char* const wait_help = "Wait until the replicas are healthy";
   WithProjectOptions(
       AddStackCommand(line, "apply",
                       "Deploy a compose file, or update its stack",
@@ -417,7 +347,7 @@ void AddComposeCommands(cmd::CommandLine& line) {
           "--pull", &options->pull, {"always", "missing", "never"},
           "Pull images with this policy instead of each service's pull_policy")
       .Flag("--dry-run", &options->dry_run, "Only show what would change")
-      .Flag("--wait", &options->wait, wait_help);
+      .Flag("--wait", &options->wait, "Wait until the replicas are healthy");
   WithProjectOptions(
       line.Add("validate",
                "Check a compose file and its overlay, without a server",
@@ -429,7 +359,7 @@ void AddComposeCommands(cmd::CommandLine& line) {
               "Check this compose file, with an overlay only if one is named")
       .Output()
       .ThisHost();
-  line.Group("compose", "Inspect compose projects");
+  AddComposeGroup(line);
   WithProjectOptions(
       line.Add(
           "compose config",
@@ -440,14 +370,7 @@ void AddComposeCommands(cmd::CommandLine& line) {
       .Output()
       .ThisHost();
   AddComposeViewCommands(line);
-  AddStackCommand(line, "rollback",
-                  "Roll a compose stack back to its last healthy revision",
-                  "rollback shop", jobs::cli::WithOptions(options, RollBack),
-                  StackIn(&options->deployment))
-      .Required("stack", &options->deployment, "Name of the stack")
-      .Option("--revision", &options->revision,
-              "Roll back to this revision instead")
-      .Flag("--wait", &options->wait, wait_help);
+  AddRollbackCommand(line);
   const auto deletion = std::make_shared<DeleteOptions>();
   AddStackCommand(line, "delete", "Stop and delete a compose stack",
                   "delete shop",

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "jaco/cli/command_answer.h"
 #include "jaco/cli/command_line.h"
@@ -19,6 +20,8 @@ namespace jaco::compose::cli {
 void AddComposeCommands(cmd::CommandLine& line);
 // Adds the read-only commands, `status` and `logs`.
 void AddComposeViewCommands(cmd::CommandLine& line);
+// Adds the command `rollback`.
+void AddRollbackCommand(cmd::CommandLine& line);
 // Adds the command `exec`.
 void AddComposeExecCommand(cmd::CommandLine& line);
 
@@ -26,6 +29,18 @@ void AddComposeExecCommand(cmd::CommandLine& line);
 // Otherwise prints an error.
 std::optional<cmd::Json> FindComposed(jobs::cli::JobClient& client,
                                       const std::string& name);
+
+void TellWarnings(jobs::cli::JobClient& client,
+                  const std::vector<std::string>& warnings);
+
+// Returns the `before` of FollowChange, or nullopt after printing an error.
+std::optional<cmd::Json> AllocationsBefore(jobs::cli::JobClient& client,
+                                           bool wait, const std::string& id);
+// With `wait`, follows the evaluation in `answer`. `before` are the allocations
+// from before the change. Returns the exit code.
+int FollowChange(jobs::cli::JobClient& client, bool wait, const std::string& id,
+                 const cmd::Json& answer, const cmd::Json& before);
+
 // Converts a job version, which counts from 0, to a revision, which counts from
 // 1.
 inline int64_t RevisionOf(const cmd::Json& version) {
