@@ -10,6 +10,7 @@
 #include "jaco/agent/host/worker_pool.h"
 #include "jaco/agent/inspect/alloc_files.h"
 #include "jaco/agent/inspect/disk_meter.h"
+#include "jaco/agent/inspect/merged_log.h"
 #include "jaco/agent/inspect/usage_sampler.h"
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/base/error.h"
@@ -36,8 +37,25 @@ absl::StatusOr<std::string> Serialized(const absl::StatusOr<Message>& message) {
   return message->SerializeAsString();
 }
 
-absl::StatusOr<std::string> ServeFiles(const std::string& top,
+absl::StatusOr<std::string> ServeLog(const std::string& root,
+                                     const std::string& allocation,
+                                     const inspect::LogQuery& query) {
+  if (!IsPlainName(query.task()))
+    return MakeError(ErrorCode::kNotFound, "unknown task name");
+  const absl::Time now = env::PosixClock().WallNow();
+  inspect::LogPage page =
+      ReadMergedLog({AllocationPath(root, allocation),
+                     ControlPath(root, allocation, query.task()), query.task()},
+                    query);
+  page.set_unix_ns(absl::ToUnixNanos(now));
+  return page.SerializeAsString();
+}
+
+absl::StatusOr<std::string> ServeFiles(const std::string& root,
+                                       const std::string& allocation,
                                        const inspect::Request& request) {
+  if (request.has_log()) return ServeLog(root, allocation, request.log());
+  const std::string top = AllocationPath(root, allocation);
   if (request.has_list())
     return Serialized(ListAllocFiles(top, request.list()));
   if (request.has_stat()) return Serialized(StatAllocFile(top, request.stat()));
@@ -101,8 +119,9 @@ class PosixInspector final : public inspect::Inspector {
     }
     Run(
         files_,
-        [top = AllocationPath(root_, allocation),
-         request = std::move(request)] { return ServeFiles(top, request); },
+        [root = root_, allocation, request = std::move(request)] {
+          return ServeFiles(root, allocation, request);
+        },
         WithTimeout(std::move(done)));
   }
 

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -15,6 +16,10 @@ namespace {
 constexpr Duration kDirectoryLook = Seconds(3);
 // This many reads are enough to drain a pipe whose writers have exited.
 constexpr int kLastReadsMax = 256;
+// Each of the two files with times may take a quarter of the space of one
+// stream, within these bounds.
+constexpr uint64_t kTimesFileBytesMin = 1 << 20;
+constexpr uint64_t kTimesFileBytesMax = 32 << 20;
 
 }  // namespace
 
@@ -45,6 +50,7 @@ void LogPump::Run() {
   for (const size_t stream : {0, 1}) {
     for (int i = 0; i < kLastReadsMax && Carry(stream);) ++i;
   }
+  if (times_) times_->Finish(absl::ToUnixNanos(clock_.WallNow()), Ends());
 }
 
 void LogPump::OpenWriters() {
@@ -55,6 +61,10 @@ void LogPump::OpenWriters() {
         LogLocation{allocation_, control_, launch_spec_.id.task, stream == 1},
         spec.log_files, spec.log_file_bytes);
   }
+  times_.emplace(control_,
+                 std::clamp(spec.log_files * spec.log_file_bytes / 4,
+                            kTimesFileBytesMin, kTimesFileBytesMax),
+                 Ends());
 }
 
 // Waits for output. Returns false when the pump must finish.
@@ -74,6 +84,7 @@ bool LogPump::Carry(size_t stream) {
   if (size == 0 || (size < 0 && errno == EIO))
     pipes_[stream] = env::Descriptor();
   if (size > 0 && writers_[stream]) {
+    times_->Mark(absl::ToUnixNanos(clock_.WallNow()), stream == 1, Ends());
     writers_[stream]->Append({bytes, static_cast<size_t>(size)});
   }
   return size > 0;

@@ -7,6 +7,7 @@
 #include <string>
 #include <thread>
 
+#include "jaco/agent/task/log_times.h"
 #include "jaco/agent/task/task_logs.h"
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/env/posix/descriptor.h"
@@ -31,6 +32,7 @@ class LogPump {
   void OpenWriters();
   bool Wait();
   bool Carry(size_t stream);
+  LogOffsets Ends() const { return {writers_[0]->end(), writers_[1]->end()}; }
   bool IsDirectoryDeleted() const;
 
   const LaunchSpec& launch_spec_;
@@ -38,6 +40,7 @@ class LogPump {
   const env::PosixClock clock_;
   std::array<env::Descriptor, 2> pipes_;
   std::array<std::optional<LogWriter>, 2> writers_;
+  std::optional<LogTimesWriter> times_;  // Set if the writers are.
   const env::Descriptor finish_;
   std::thread thread_;
 };

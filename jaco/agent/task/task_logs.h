@@ -39,6 +39,10 @@ class LogWriter {
   // advance the offset. Starts a new file if the current one was deleted, moved
   // or truncated.
   void Append(absl::string_view bytes);
+  // Returns the offset that the next byte will have.
+  uint64_t end() const {
+    return files_.empty() ? 0 : files_.back().offset + size_;
+  }
 
  private:
   bool IsIntact() const;

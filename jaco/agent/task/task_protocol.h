@@ -7,6 +7,7 @@
 //     7                           the record of attempt 7
 //     7.socket                    the socket of that attempt's supervisor
 //     stdout, stderr              the offsets of each stream's log files
+//     times, times.old            the times of the output; see log_times.h
 //     bundle/                     for an isolated task; see task_bundle.h
 //   ROOT/image-cache/             see image_cache.h
 //   ROOT/image-store/             see image_store.h

@@ -9,6 +9,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/http/allocation_json.h"
 #include "jaco/jobs/http/client/agent_stream.h"
+#include "jaco/jobs/http/client/merged_log_route.h"
 #include "jaco/jobs/http/requests_json.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_parts.h"
@@ -100,6 +101,8 @@ class TaskLogCursor final : public AgentCursor {
 };
 
 void ReadTaskLog(net::RouteCall call) {
+  if (call.query.First("type") == "merged")
+    return ServeMergedLog(std::move(call));
   auto request = LogRequestOf(call);
   if (!request.ok()) return call.answer.Fail(request.status());
   StreamFromAgent(std::move(call),
