@@ -28,30 +28,6 @@ namespace {
 
 constexpr size_t kHookFileBytesMax = 32 << 20;
 
-absl::StatusOr<std::string> DescribeHook(const LaunchSpec& launch_spec,
-                                         pid_t task, const TaskHook& hook) {
-  ProcessSpec spec = launch_spec.spec;
-  if (hook.privileged()) spec.isolation->docker->set_privileged(true);
-  const auto privileges =
-      PrivilegesOf(spec, /*is_root=*/true, launch_spec.host);
-  if (!privileges.ok()) return privileges.status();
-  std::optional<Account> account;
-  if (!hook.user().empty()) {
-    const std::string root = absl::StrCat("/proc/", task, "/root/.");
-    const auto found = FindAccount(
-        hook.user(), ReadInRoot(root, "/etc/passwd", kHookFileBytesMax),
-        ReadInRoot(root, "/etc/group", kHookFileBytesMax));
-    if (!found.ok()) return found.status();
-    account = *found;
-    account->groups.push_back(account->gid);
-  }
-  const std::string path = BundlePath(launch_spec) + "/config.json";
-  const env::Descriptor config(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!config.ok()) return env::ErrnoStatus("open", path, errno);
-  return HookProcessOf(env::ReadRest(config.get(), kHookFileBytesMax), hook,
-                       account, privileges->capabilities);
-}
-
 // The description is a file in memory, because it has the environment. The
 // input is a pipe, because runc would give the host's /dev/null to the
 // container.
@@ -79,6 +55,30 @@ absl::Status RunHook(const LaunchSpec& launch_spec, pid_t task,
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> DescribeHook(const LaunchSpec& launch_spec,
+                                         pid_t task, const TaskHook& hook) {
+  ProcessSpec spec = launch_spec.spec;
+  if (hook.privileged()) spec.isolation->docker->set_privileged(true);
+  const auto privileges =
+      PrivilegesOf(spec, /*is_root=*/true, launch_spec.host);
+  if (!privileges.ok()) return privileges.status();
+  std::optional<Account> account;
+  if (!hook.user().empty()) {
+    const std::string root = absl::StrCat("/proc/", task, "/root/.");
+    const auto found = FindAccount(
+        hook.user(), ReadInRoot(root, "/etc/passwd", kHookFileBytesMax),
+        ReadInRoot(root, "/etc/group", kHookFileBytesMax));
+    if (!found.ok()) return found.status();
+    account = *found;
+    account->groups.push_back(account->gid);
+  }
+  const std::string path = BundlePath(launch_spec) + "/config.json";
+  const env::Descriptor config(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!config.ok()) return env::ErrnoStatus("open", path, errno);
+  return HookProcessOf(env::ReadRest(config.get(), kHookFileBytesMax), hook,
+                       account, privileges->capabilities);
+}
 
 // Forking is safe for the same reason as in ForkScript.
 pid_t ForkHooks(const LaunchSpec& launch_spec, const TaskLaunch& launch,

@@ -5,10 +5,12 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -39,6 +41,7 @@ class ExecHelper {
   void Run() {
     fcntl(channel_, F_SETFL, O_NONBLOCK);
     while (connected_ && !done_) Step();
+    if (command_.detach && process_.pid != 0) return ServeDetached();
     const int code = process_.pid == 0 ? 0 : EndScript(process_.pid);
     runner_.sweep();
     EndOrphans();
@@ -48,6 +51,26 @@ class ExecHelper {
   }
 
  private:
+  // Ends the session, and stays until the command and its children have closed
+  // their output, so that they can go on writing.
+  void ServeDetached() {
+    // A PID namespace cannot exit until its processes are reaped.
+    signal(SIGCHLD, SIG_IGN);
+    waitpid(process_.pid, nullptr, WNOHANG);
+    process_.in = env::Descriptor();
+    Send(ExecFrame::kExit, "0");
+    Flush();
+    close(channel_);
+    while (process_.out.ok() || process_.err.ok()) {
+      pollfd entries[] = {{process_.out.get(), POLLIN},
+                          {process_.err.get(), POLLIN}};
+      poll(entries, std::size(entries), -1);
+      ReadOutput();
+      unsent_.clear();
+    }
+    wait(nullptr);
+  }
+
   void Step() {
     pollfd entries[] = {{channel_, POLLRDHUP},
                         {exit_.get(), POLLIN},
@@ -63,7 +86,7 @@ class ExecHelper {
     if (entries[2].revents != 0) received_ += ReadSome(channel_).value_or("");
     if ((entries[3].revents & POLLHUP) != 0) stdin_.clear();
     HandleInput();
-    if (unsent_.empty()) ReadOutput();
+    if (unsent_.empty() && !command_.detach) ReadOutput();
     if (!WriteSome(channel_, unsent_)) connected_ = false;
   }
 
@@ -81,6 +104,8 @@ class ExecHelper {
     switch (frame.kind) {
       case ExecFrame::kArgument:
         return command_.words.push_back(std::move(frame.data));
+      case ExecFrame::kOption:
+        return SetOption(frame.data);
       case ExecFrame::kTerminal:
         command_.terminal = true;
         return;
@@ -100,8 +125,22 @@ class ExecHelper {
     }
   }
 
+  void SetOption(const std::string& option) {
+    if (!std::exchange(has_options_, true)) {
+      command_.words.clear();
+      Send(ExecFrame::kKnowsOptions, "");
+    }
+    if (command_.SetOption(option)) return;
+    done_ = true;
+    Send(ExecFrame::kFailure,
+         "the task's supervisor does not know an option; upgrade the node's "
+         "agent and restart the task");
+  }
+
   void Start() {
-    if (process_.pid != 0 || command_.words.empty()) return;
+    if (process_.pid != 0 || (command_.words.empty() && command_.copy.empty() &&
+                              command_.ports.empty()))
+      return;
     auto process = runner_.start(command_);
     if (!process.ok()) {
       done_ = true;
@@ -111,7 +150,7 @@ class ExecHelper {
     process_ = *std::move(process);
     exit_ = env::Descriptor(
         static_cast<int>(syscall(SYS_pidfd_open, process_.pid, 0)));
-    done_ = !exit_.ok();
+    done_ = !exit_.ok() || command_.detach;
     for (const env::Descriptor* file :
          {&process_.in, &process_.out, &process_.err}) {
       fcntl(file->get(), F_SETFL, O_NONBLOCK);
@@ -210,6 +249,7 @@ class ExecHelper {
   // close and reopen the terminal without ending the output.
   env::Descriptor terminal_;
   bool input_ended_ = false;  // Only set with a terminal.
+  bool has_options_ = false;
   bool at_line_start_ = true;
   bool connected_ = true;
   bool done_ = false;

@@ -17,7 +17,7 @@ struct ExecRunner {
 
 // Forks a helper that serves one session on `channel`; see exec_frames.h. When
 // the command exits or the channel closes, the helper kills everything that the
-// command has started.
+// command has started, unless the command is detached.
 void ForkExec(int channel, const ExecRunner& runner);
 
 }  // namespace jaco::agent

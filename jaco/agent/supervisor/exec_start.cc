@@ -10,12 +10,15 @@
 #include <boost/json.hpp>
 #include <cerrno>
 #include <cstddef>
+#include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/container/task_bundle.h"
+#include "jaco/agent/container/task_hooks.h"
 #include "jaco/agent/container/user_namespace.h"
 #include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/host/mounts.h"
@@ -64,29 +67,43 @@ ProcessSpec SpecOfExec(const ExecCommand& command) {
   return spec;
 }
 
-// Returns the task's own process description with another command, so that the
-// user, capabilities and limits cannot differ. Returns "" if it is unreadable.
-std::string DescribeExec(const LaunchSpec& launch_spec,
-                         const ExecCommand& command) {
+// Returns the task's own process description, so that the capabilities and
+// limits cannot differ. Another user gets what a hook with that user would get.
+absl::StatusOr<boost::json::object> ReadProcessOf(const LaunchSpec& launch_spec,
+                                                  pid_t task,
+                                                  const std::string& user) {
+  TaskHook hook;
+  hook.set_user(user);
   const env::Descriptor file(
       open((BundlePath(launch_spec) + "/config.json").c_str(),
            O_RDONLY | O_CLOEXEC));
+  const absl::StatusOr<std::string> text =
+      user.empty() ? env::ReadRest(file.get(), kExecConfigBytesMax)
+                   : DescribeHook(launch_spec, task, hook);
+  if (!text.ok()) return text.status();
   boost::json::error_code error;
   boost::json::parse_options options;
   options.allow_invalid_utf8 = true;
-  boost::json::value config = boost::json::parse(
-      env::ReadRest(file.get(), kExecConfigBytesMax), error, {}, options);
-  if (error) return "";
-  boost::json::object& process = config.at("process").as_object();
+  boost::json::value config = boost::json::parse(*text, error, {}, options);
+  if (error) return absl::UnknownError("cannot read the task's configuration");
+  return (user.empty() ? config.at("process") : config).as_object();
+}
+
+std::string DescribeExec(const LaunchSpec& launch_spec,
+                         const ExecCommand& command,
+                         boost::json::object process) {
   const auto words = CommandWithin(launch_spec, SpecOfExec(command));
   process["args"] = boost::json::array(words.begin(), words.end());
   process["terminal"] = command.terminal;
   if (command.terminal) {
     process["consoleSize"] = boost::json::object{
         {"height", command.size.ws_row}, {"width", command.size.ws_col}};
-    // runc uses the last value of a variable.
     process["env"].as_array().emplace_back(kExecTerminalType);
   }
+  // runc uses the last value of a variable.
+  for (const std::string& variable : command.variables)
+    process["env"].as_array().emplace_back(variable);
+  if (!command.directory.empty()) process["cwd"] = command.directory;
   return boost::json::serialize(process);
 }
 
@@ -123,23 +140,52 @@ absl::StatusOr<ExecProcess> RunWithConsole(const std::string& bundle,
                      CopyDescriptor(message->file)};
 }
 
+void ReplaceVariable(const std::string& variable,
+                     std::vector<std::string>& variables) {
+  const std::string name = variable.substr(0, variable.find('=') + 1);
+  std::erase_if(variables, [&name](const std::string& other) {
+    return other.starts_with(name);
+  });
+  variables.push_back(variable);
+}
+
+absl::Status RefuseOtherUser() {
+  return absl::PermissionDeniedError(
+      "only a container can have commands of another user");
+}
+
 }  // namespace
+
+absl::StatusOr<ExecProcess> ForkWithPipes(absl::FunctionRef<absl::Status()> run,
+                                          int failure_code) {
+  ExecProcess ours, theirs;
+  ours.pid = OpenExecPipes(ours, theirs) ? fork() : -1;
+  if (ours.pid < 0) return env::ErrnoStatus("start", "a process", errno);
+  if (ours.pid > 0) return ours;
+  dup2(theirs.in.get(), STDIN_FILENO);
+  dup2(theirs.out.get(), STDOUT_FILENO);
+  dup2(theirs.err.get(), STDERR_FILENO);
+  env::KeepOnly({});
+  const absl::Status status = run();
+  env::WriteAll(STDERR_FILENO, status.message());
+  _exit(status.ok() ? 0 : failure_code);
+}
 
 absl::StatusOr<ExecProcess> StartExecOnHost(LaunchSpec launch_spec,
                                             const TaskUser& user,
                                             uint64_t brand,
                                             const ExecCommand& command) {
+  if (!command.user.empty() || !command.copy.empty()) return RefuseOtherUser();
   ExecProcess ours, theirs;
   if (!(command.terminal ? OpenExecTerminal(command.size, ours, theirs)
                          : OpenExecPipes(ours, theirs))) {
     return env::ErrnoStatus("open", "the command's streams", errno);
   }
-  if (command.terminal) {
-    std::erase_if(launch_spec.spec.env, [](const std::string& variable) {
-      return variable.starts_with("TERM=");
-    });
-    launch_spec.spec.env.emplace_back(kExecTerminalType);
-  }
+  ProcessSpec& spec = launch_spec.spec;
+  if (command.terminal) ReplaceVariable(kExecTerminalType, spec.env);
+  for (const std::string& variable : command.variables)
+    ReplaceVariable(variable, spec.env);
+  if (!command.directory.empty()) spec.work_dir = command.directory;
   const auto pid =
       StartLikeTask(std::move(launch_spec), user, brand, SpecOfExec(command),
                     {theirs.in.get(), theirs.out.get(), theirs.err.get()});
@@ -149,11 +195,15 @@ absl::StatusOr<ExecProcess> StartExecOnHost(LaunchSpec launch_spec,
 }
 
 absl::StatusOr<ExecProcess> StartExecInSandbox(const LaunchSpec& launch_spec,
+                                               pid_t task,
                                                const ExecCommand& command) {
+  const auto& docker = launch_spec.spec.isolation->docker;
+  if (!command.user.empty() && !docker) return RefuseOtherUser();
+  const auto process = ReadProcessOf(launch_spec, task, command.user);
+  if (!process.ok()) return process.status();
   // The description is a file in memory, because it has the environment.
   const env::Descriptor file(memfd_create("exec", MFD_CLOEXEC));
-  const std::string text = DescribeExec(launch_spec, command);
-  if (text.empty() || !env::WriteAll(file.get(), text))
+  if (!env::WriteAll(file.get(), DescribeExec(launch_spec, command, *process)))
     return env::ErrnoStatus("copy", "the task's configuration", errno);
   const std::string bundle = BundlePath(launch_spec);
   if (command.terminal) return RunWithConsole(bundle, SharedPathOf(file));
@@ -161,7 +211,6 @@ absl::StatusOr<ExecProcess> StartExecInSandbox(const LaunchSpec& launch_spec,
   if (!OpenExecPipes(ours, theirs))
     return env::ErrnoStatus("open", "the command's streams", errno);
   // runc passes the pipes on to the container's user if its root owns them.
-  const auto& docker = launch_spec.spec.isolation->docker;
   for (const env::Descriptor* end : {&theirs.in, &theirs.out, &theirs.err}) {
     if (docker && docker->user_namespace())
       std::ignore = fchown(end->get(), kMappedIdsFirst, kMappedIdsFirst);

@@ -1,4 +1,4 @@
-// Starts the command of an exec session with its task's user and environment.
+// Starts the process of an exec session.
 
 #ifndef JACO_AGENT_SUPERVISOR_EXEC_START_H_
 #define JACO_AGENT_SUPERVISOR_EXEC_START_H_
@@ -7,17 +7,16 @@
 #include <sys/types.h>
 
 #include <cstdint>
-#include <string>
-#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "jaco/agent/task/task_launch.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/exec/exec_spec.h"
 
 namespace jaco::agent {
 
-struct ExecCommand {
-  std::vector<std::string> words;
+struct ExecCommand : jobs::ExecSpec {
   bool terminal = false;
   winsize size = {.ws_row = 24, .ws_col = 80};
 };
@@ -29,14 +28,21 @@ struct ExecProcess {
   env::Descriptor in, out, err;
 };
 
+// Forks a child that calls `run` with pipes as its standard streams. If `run`
+// fails, the child prints the error and exits with `failure_code`.
+absl::StatusOr<ExecProcess> ForkWithPipes(absl::FunctionRef<absl::Status()> run,
+                                          int failure_code);
+
 // Starts the command in the same way as a task that has no sandbox.
 absl::StatusOr<ExecProcess> StartExecOnHost(LaunchSpec launch_spec,
                                             const TaskUser& user,
                                             uint64_t brand,
                                             const ExecCommand& command);
 
-// Starts the command in the task's container. The caller must be a subreaper.
+// Starts the command in the sandbox whose main process is `task`. The caller
+// must be a subreaper.
 absl::StatusOr<ExecProcess> StartExecInSandbox(const LaunchSpec& launch_spec,
+                                               pid_t task,
                                                const ExecCommand& command);
 
 }  // namespace jaco::agent

@@ -21,7 +21,9 @@
 #include "jaco/agent/host/mounts.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/images/image_text.h"
+#include "jaco/agent/supervisor/container_copy.h"
 #include "jaco/agent/supervisor/exec_helper.h"
+#include "jaco/agent/supervisor/port_forward.h"
 #include "jaco/agent/supervisor/task_script.h"
 #include "jaco/agent/task/task_remains.h"
 #include "jaco/env/posix/descriptor.h"
@@ -207,13 +209,17 @@ void Sandbox::ForkScriptWithin(int channel) const {
   ForkScript(channel, {start, [&] { Sweep(brand); }});
 }
 
-void Sandbox::ForkExecWithin(int channel) const {
+void Sandbox::ForkExecWithin(int channel, pid_t task) const {
   const uint64_t brand = NewBrand();
   const auto start = [&](const ExecCommand& command) {
+    if (!command.ports.empty())
+      return StartPortForward(launch_spec_, command.ports);
     TakeBrand(brand);
     umask(022);
+    if (!command.copy.empty())
+      return StartContainerCopy(launch_spec_, task, command);
     EnterMountNamespace().IgnoreError();
-    return StartExecInSandbox(launch_spec_, command);
+    return StartExecInSandbox(launch_spec_, task, command);
   };
   ForkExec(channel, {start, [&] { Sweep(brand); }});
 }

@@ -51,8 +51,8 @@ class Sandbox {
   const std::string& memory_events() const { return memory_events_; }
   // Like ForkScript, but runs the script inside the sandbox.
   void ForkScriptWithin(int channel) const;
-  // Like ForkExec, but runs the command inside the sandbox.
-  void ForkExecWithin(int channel) const;
+  // Like ForkExec, inside the sandbox. `task` is the task's main process.
+  void ForkExecWithin(int channel, pid_t task) const;
 
   // Removes the cgroups, and the files of an unfinished pull. Call this after
   // all processes have exited.

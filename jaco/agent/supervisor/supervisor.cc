@@ -31,6 +31,7 @@
 #include "jaco/agent/supervisor/exec_helper.h"
 #include "jaco/agent/supervisor/log_pump.h"
 #include "jaco/agent/supervisor/oom_watch.h"
+#include "jaco/agent/supervisor/port_forward.h"
 #include "jaco/agent/supervisor/sandbox.h"
 #include "jaco/agent/supervisor/secrets_directory.h"
 #include "jaco/agent/supervisor/task_script.h"
@@ -279,9 +280,11 @@ class Supervisor {
   }
 
   void StartExec(int channel) {
-    if (sandbox_) return sandbox_->ForkExecWithin(channel);
+    if (sandbox_) return sandbox_->ForkExecWithin(channel, task_);
     const auto start = [this](const ExecCommand& command) {
-      return StartExecOnHost(launch_spec_, user_, brand_, command);
+      return command.ports.empty()
+                 ? StartExecOnHost(launch_spec_, user_, brand_, command)
+                 : StartPortForward(launch_spec_, command.ports);
     };
     ForkExec(channel, {start, [] {}});
   }

@@ -1,10 +1,7 @@
 #include "jaco/agent/supervisor/volume_helper.h"
 
 #include <fcntl.h>
-#include <linux/capability.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -21,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/host/extended_attributes.h"
 #include "jaco/agent/host/mounts.h"
+#include "jaco/agent/supervisor/confined_tar.h"
 #include "jaco/agent/supervisor/exec_helper.h"
 #include "jaco/agent/supervisor/exec_stream.h"
 #include "jaco/env/posix/errno_status.h"
@@ -36,53 +34,15 @@ constexpr int kVolumeChannelFd = 3;
 constexpr size_t kTarErrorBytesMax = 4096;
 constexpr uint64_t kUnwrittenBytesMax = uint64_t{256} << 20;
 
-env::Descriptor OpenPathOnly(const char* path) {
-  return env::Descriptor(open(path, O_PATH | O_CLOEXEC));
-}
-
-bool BindIntoJail(const env::Descriptor& tree, const char* name) {
-  return tree.ok() && mkdir(name, 0755) == 0 &&
-         AttachMount(tree, OpenPathOnly(name));
-}
-
-bool KeepOnlyFileCapabilities() {
-  constexpr uint64_t kKept = 1U << CAP_CHOWN | 1U << CAP_DAC_OVERRIDE |
-                             1U << CAP_FOWNER | 1U << CAP_FSETID |
-                             1U << CAP_MKNOD | 1U << CAP_SETFCAP;
-  for (int number = 0; prctl(PR_CAPBSET_READ, number) >= 0; ++number) {
-    if ((kKept >> number & 1) == 0 && prctl(PR_CAPBSET_DROP, number) != 0)
-      return false;
-  }
-  return true;
-}
-
-// Leaves this process only the node's programs and the volume, which becomes
-// the working directory. A link in an archive or in the volume leads nowhere.
 absl::Status ConfineToVolume(const std::string& path, bool writes) {
   if (geteuid() != 0)
     return absl::FailedPreconditionError("the node's agent must run as root");
   if (absl::Status status = EnterMountNamespace(); !status.ok()) return status;
-  constexpr uint32_t kInert = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
-  const env::Descriptor volume = NewBindMount(
-      OpenPathOnly(path.c_str()),
-      kInert | MOUNT_ATTR_NOEXEC | (writes ? 0 : MOUNT_ATTR_RDONLY),
-      /*follows_host=*/false);
-  const env::Descriptor jail = NewTmpfs(4096, 0755, kInert);
-  bool ok = jail.ok() && AttachMount(jail, OpenPathOnly(path.c_str())) &&
-            fchdir(jail.get()) == 0 && BindIntoJail(volume, "volume");
-  for (const char* name : {"/bin", "/lib", "/lib64"}) {
-    const env::Descriptor source = OpenPathOnly(name);
-    ok = ok && (!source.ok() ||
-                BindIntoJail(NewBindMount(source, kInert | MOUNT_ATTR_RDONLY,
-                                          /*follows_host=*/false),
-                             name + 1));
-  }
-  ok = ok &&
-       mount(nullptr, ".", nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY,
-             nullptr) == 0 &&
-       chroot(".") == 0 && chdir("/volume") == 0 && KeepOnlyFileCapabilities();
-  return ok ? absl::OkStatus()
-            : env::ErrnoStatus("confine tar to", path, errno);
+  const env::Descriptor volume =
+      NewInertMount(OpenPathOnly(path.c_str()), writes);
+  return EnterTarJail(volume, path) && KeepOnlyFileCapabilities()
+             ? absl::OkStatus()
+             : env::ErrnoStatus("confine tar to", path, errno);
 }
 
 // A project volume for a single file keeps its layout in the archive.
@@ -181,27 +141,6 @@ absl::Status RunVolumeAction(const std::string& path,
   return output.status();
 }
 
-absl::StatusOr<ExecProcess> ForkVolumeAction(const std::string& path,
-                                             const std::string& action) {
-  env::Descriptor ours[3], theirs[3];
-  for (int i = 0; i < 3; ++i) {
-    int ends[2];
-    if (pipe(ends) != 0) return env::ErrnoStatus("start", action, errno);
-    ours[i] = env::Descriptor(ends[i == STDIN_FILENO ? 1 : 0]);
-    theirs[i] = env::Descriptor(ends[i == STDIN_FILENO ? 0 : 1]);
-  }
-  const pid_t pid = fork();
-  if (pid < 0) return env::ErrnoStatus("start", action, errno);
-  if (pid > 0)
-    return ExecProcess{pid, std::move(ours[0]), std::move(ours[1]),
-                       std::move(ours[2])};
-  for (int i = 0; i < 3; ++i) dup2(theirs[i].get(), i);
-  env::KeepOnly({});
-  const absl::Status status = RunVolumeAction(path, action);
-  env::WriteAll(STDERR_FILENO, status.message());
-  _exit(status.ok() ? 0 : 1);
-}
-
 void ReapVolumeHelper(boost::asio::io_context& context, pid_t pid) {
   using Watch = boost::asio::posix::stream_descriptor;
   const auto watch = std::make_shared<Watch>(context);
@@ -234,10 +173,11 @@ std::unique_ptr<env::ByteStream> StartVolumeHelper(
 void ServeVolumeIfAsked(int argc, char** argv) {
   if (argc != 4 || absl::string_view(argv[1]) != kVolumeHelperArgument) return;
   signal(SIGPIPE, SIG_IGN);
-  ForkExec(kVolumeChannelFd, {[argv](const ExecCommand&) {
-                                return ForkVolumeAction(argv[2], argv[3]);
-                              },
-                              [] {}});
+  const auto act = [argv] { return RunVolumeAction(argv[2], argv[3]); };
+  const auto start = [&act](const ExecCommand&) {
+    return ForkWithPipes(act, /*failure_code=*/1);
+  };
+  ForkExec(kVolumeChannelFd, {start, [] {}});
   wait(nullptr);
   _exit(0);
 }

@@ -21,12 +21,15 @@ struct ExecFrame {
   enum Kind : char {
     // To the helper.
     kArgument = 'a',  // The next word of the command.
+    // A part of an ExecSpec. The first one discards the words of kArgument.
+    kOption = 'o',
     kTerminal = 't',  // Asks for a terminal.
     kResize = 'w',    // The rows, a space and the columns.
     kRun = 'r',       // Starts the command.
     kStdin = '0',
     kCloseStdin = 'c',
     // From the helper.
+    kKnowsOptions = 'k',  // Responds to the first kOption.
     kStarted = 's',
     kStdout = '1',
     kStderr = '2',

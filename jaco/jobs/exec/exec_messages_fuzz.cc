@@ -6,6 +6,7 @@
 
 #include "jaco/base/check.h"
 #include "jaco/jobs/exec/exec_messages.h"
+#include "jaco/jobs/exec/exec_spec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace jobs = jaco::jobs;
@@ -23,6 +24,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       const auto again = jobs::TakeExecFrame(&bytes);
       JACO_CHECK(again && again->data == frame.data && bytes.empty());
     }
+  }
+  if (jobs::ExecSpec spec, copy; spec.SetOption(text)) {
+    for (const std::string& option : spec.Options())
+      JACO_CHECK(copy.SetOption(option));
+    JACO_CHECK(copy.Options() == spec.Options());
   }
   while (const auto frame = jobs::TakeExecFrame(&text))
     jobs::EncodeExecOutput(*frame);

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/exec/exec_messages.h"
+#include "jaco/jobs/http/exec_parameters.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/service/exec_service.h"
 #include "jaco/jobs/service/job_authorizer.h"
@@ -59,7 +59,7 @@ struct ExecTarget {
   server::Caller caller;
   net::Access access = net::Access::kExecTasks;
   std::string allocation_id, task, job_key, action;
-  std::vector<std::string> command;
+  ExecParameters parameters;
   bool terminal = false;
 };
 
@@ -83,6 +83,8 @@ absl::StatusOr<const Task*> AuthorizedTask(const ExecTarget& target) {
     if (task.name() != target.task) continue;
     may = AuthorizeExec(*caller, tables.VersionOf(*allocation).job(),
                         /*isolated=*/task.driver() != "raw_exec");
+    may.Update(AuthorizeExecSpec(*caller, allocation->job_id(), task,
+                                 target.parameters.spec));
     if (!may.ok()) return may;
     return &task;
   }
@@ -94,7 +96,7 @@ absl::StatusOr<std::vector<std::string>> CommandOfTarget(
     const ExecTarget& target) {
   const auto task = AuthorizedTask(target);
   if (!task.ok()) return task.status();
-  if (target.action.empty()) return target.command;
+  if (target.action.empty()) return target.parameters.spec.words;
   for (const Action& action : (*task)->actions()) {
     if (action.name() != target.action) continue;
     std::vector<std::string> words = {action.command()};
@@ -111,24 +113,30 @@ void AcceptExec(const ExecTarget& target, net::Answer& answer) {
   if (!command.ok()) return answer.Fail(command.status());
   auto* const service = target.services->Find<ExecService>();
   if (service == nullptr) return answer.Fail(net::NoService());
-  const std::string& key = target.services->Get<Jobs>()
-                               .tables()
-                               .FindAllocation(target.allocation_id)
-                               ->job_id();
+  const JobTables& tables = target.services->Get<Jobs>().tables();
+  const Allocation& allocation = *tables.FindAllocation(target.allocation_id);
+  const Host* const host = tables.FindHost(allocation.host_id());
+  ExecParameters parameters = target.parameters;
+  const auto ports =
+      ResolveForwardedPorts(parameters.ports, allocation,
+                            host == nullptr ? HostFacts() : host->facts());
+  if (!ports.ok()) return answer.Fail(ports.status());
+  parameters.spec.words = *command;
+  parameters.spec.ports = *ports;
   ExecRequest request = {
       .caller = target.caller,
       .allocation_id = target.allocation_id,
       .task = target.task,
       .command = *command,
       .terminal = target.terminal,
-      .details = {{"namespace", std::string(NamespaceOf(key))},
-                  {"job", std::string(JobIdOf(key))},
+      .details = {{"namespace", std::string(NamespaceOf(allocation.job_id()))},
+                  {"job", std::string(JobIdOf(allocation.job_id()))},
                   {"allocation", target.allocation_id},
                   {"task", target.task},
-                  {"action", target.action},
-                  {"command", boost::json::serialize(boost::json::array(
-                                  command->begin(), command->end()))}},
+                  {"action", target.action}},
       .authorize = [target] { return AuthorizedTask(target).status(); }};
+  request.details.merge(AuditDetailsOf(parameters));
+  if (!parameters.is_plain) request.options = parameters.spec.Options();
   answer.Send(
       {.status = net::kSwitchingProtocols,
        .stream = std::make_unique<ExecSocket>(service, std::move(request))});
@@ -155,10 +163,11 @@ void ServeExec(net::RouteCall call) {
     target.action = RequiredExecParameter(call, "action", &status);
     target.allocation_id = RequiredExecParameter(call, "allocID", &status);
   } else {
-    const auto command =
-        DecodeExecCommand(call.query.First("command").value_or(""));
-    status.Update(command.status());
-    if (command.ok()) target.command = *command;
+    const auto parameters = ReadExecParameters(call.query);
+    status.Update(parameters.status());
+    if (parameters.ok()) target.parameters = *parameters;
+    const ExecParameters& given = target.parameters;
+    if (given.spec.words.empty() || given.spec.detach) target.terminal = false;
     target.allocation_id = call.argument;
   }
   if (!status.ok()) return call.answer.Fail(status);

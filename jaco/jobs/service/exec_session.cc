@@ -3,6 +3,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/exec/exec_messages.h"
+#include "jaco/jobs/exec/exec_spec.h"
 
 namespace jaco::jobs {
 namespace {
@@ -10,6 +11,9 @@ namespace {
 constexpr Duration kExecTokenInterval = Seconds(1);
 // A command with a terminal waits this long for the terminal's size.
 constexpr Duration kTerminalSizeWait = Milliseconds(500);
+constexpr char kOlderSupervisor[] =
+    "an older version of jaco started this task, so it can only run plain "
+    "commands; upgrade the node's agent and restart the task";
 
 }  // namespace
 
@@ -29,8 +33,11 @@ void ExecSession::Start() {
   tunnel_ = std::make_shared<ExecTunnel>(
       ExecTunnel::Options{dependencies_.loop, dependencies_.clock,
                           dependencies_.wait, send, [this] { Wake(); }});
+  if (!request_.options.empty()) request_.command = {kUnrunnableCommand};
   for (const std::string& word : request_.command)
     tunnel_->Write({ExecFrame::kArgument, word});
+  for (const std::string& option : request_.options)
+    tunnel_->Write({ExecFrame::kOption, option});
   if (request_.terminal) tunnel_->Write({ExecFrame::kTerminal});
   After(request_.terminal ? kTerminalSizeWait : Duration(),
         &ExecSession::RunCommand);
@@ -74,6 +81,11 @@ std::optional<std::string> ExecSession::Next(env::Task ready) {
     if (!frame && tunnel_->status().ok()) {
       has_output_ = std::move(ready);
       return "";
+    }
+    if (frame && !request_.options.empty() && !helper_knows_options_) {
+      helper_knows_options_ = frame->kind == ExecFrame::kKnowsOptions;
+      if (!helper_knows_options_) End(kOlderSupervisor);
+      continue;
     }
     if (!frame || frame->kind == ExecFrame::kFailure) {
       End(frame ? frame->data : TunnelFailure());

@@ -30,6 +30,8 @@ struct ExecRequest {
   // If set, `command` is an action in this directory of a volume.
   std::string host_id = {};
   std::string volume_directory = {};
+  // If set, these replace `command`. See ExecSpec.
+  std::vector<std::string> options = {};
 };
 
 // Must be owned by a shared_ptr and used on the event loop thread.
@@ -81,6 +83,7 @@ class ExecSession : public std::enable_shared_from_this<ExecSession> {
   bool audited_ = false;
   bool told_to_run_ = false;
   bool started_ = false;
+  bool helper_knows_options_ = false;
 };
 
 }  // namespace jaco::jobs
