@@ -1,144 +1,108 @@
 #include "jaco/compose/cli/stack_logs.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/interruption.h"
 #include "jaco/compose/cli/compose_commands.h"
+#include "jaco/compose/cli/project_command.h"
 #include "jaco/compose/cli/replica_selection.h"
 #include "jaco/compose/cli/stack_namespace.h"
-#include "jaco/jobs/cli/output/command_log.h"
+#include "jaco/compose/cli/task_target.h"
+#include "jaco/jobs/cli/log_commands.h"
+#include "jaco/jobs/cli/log_flags.h"
 #include "jaco/jobs/cli/output/command_problems.h"
-#include "jaco/jobs/cli/output/command_tables.h"
 
 namespace jaco::compose::cli {
 namespace {
 
-// Prints stdout and stderr of every replica as replicas start and stop.
-class ReplicaLogs {
- public:
-  ReplicaLogs(jobs::cli::JobClient* client, const StackLogOptions* options)
-      : client_(client), options_(options) {}
-
-  // Prints new output from all logs.
-  void Round(const cmd::Json& job, const cmd::Json& allocations) {
-    if (!std::exchange(begun_, true)) {
-      for (const cmd::Json& one : ReplicasOf(job, allocations, {}))
-        Open(job, one, options_->tail);
-      for (const cmd::Json& one : allocations.Items()) {
-        if (jobs::cli::HasEnded(one)) seen_.insert(one["ID"].Text());
-      }
-    }
-    for (const cmd::Json& one : jobs::cli::InOrder(allocations)) {
-      Open(job, one, std::nullopt);
-      const auto logs = open_.find(one["ID"].Text());
-      if (logs == open_.end()) continue;
-      const bool last = !options_->follow || jobs::cli::HasEnded(one);
-      Print(one, last, logs->second);
-      if (last) open_.erase(logs);
-    }
+// Returns the allocations of the replicas. Of a stopped service, these are the
+// last ones that it had.
+std::vector<cmd::Json> LoggedReplicasOf(const cmd::Json& job,
+                                        const cmd::Json& allocations) {
+  std::vector<cmd::Json> replicas = ReplicasOf(job, allocations, {});
+  std::set<std::string> active;
+  for (const cmd::Json& one : replicas) active.insert(one["TaskGroup"].Text());
+  for (const cmd::Json& one : jobs::cli::NewestOfEachName(allocations)) {
+    const std::string group = one["TaskGroup"].Text();
+    if (!active.contains(group) && !jobs::cli::GroupOf(job, group).IsNull())
+      replicas.push_back(one);
   }
-
-  bool found() const { return found_; }
-  bool failed() const { return failed_; }
-
- private:
-  void Open(const cmd::Json& job, const cmd::Json& one,
-            std::optional<uint64_t> tail) {
-    const std::string id = one["ID"].Text();
-    if (one["TaskStates"][one["TaskGroup"].Text()].IsNull() ||
-        !seen_.insert(id).second)
-      return;
-    for (const std::string& task : ReplicaSelection().ServicesIn(job, one)) {
-      if (one["TaskStates"][task].IsNull() ||
-          (!options_->services.empty() && !options_->services.contains(task)))
-        continue;
-      const std::string label = cmd::ShowBytes(absl::StrCat(
-          "[", ReplicaName(job, task, one), "@", one["NodeName"].Text(), "] "));
-      for (const bool is_stderr : {false, true})
-        open_[id].emplace_back(
-            id, task, jobs::cli::TaskLog::Options{is_stderr, tail}, label);
-      found_ = true;
-    }
-  }
-
-  void Print(const cmd::Json& one, bool last,
-             std::vector<jobs::cli::TaskLog>& logs) {
-    // Skip an unresponsive node for a while, because each request to it takes
-    // seconds to time out.
-    absl::Time& silent_until =
-        silences_.try_emplace(one["NodeID"].Text(), absl::InfinitePast())
-            .first->second;
-    for (jobs::cli::TaskLog& log : logs) {
-      const bool asked = absl::Now() >= silent_until;
-      const auto outcome =
-          asked ? log.Print(*client_) : cmd::CliSession::Outcome();
-      if (last) log.Finish(*client_);
-      if (asked && !outcome.error) continue;
-      if (jobs::cli::HasCode(outcome, ErrorCode::kPeerUnreachable))
-        silent_until = absl::Now() + client_->world().retry_for;
-      failed_ = failed_ || last;
-      if (!told_.insert(one["ID"].Text()).second) continue;
-      client_->session().Tell(cmd::Line(
-          "Warning: no log of ", jobs::cli::AllocationLabel(one), ": ",
-          asked ? outcome.error->message : "its node is not responding",
-          last ? "" : ", retrying"));
-    }
-  }
-
-  jobs::cli::JobClient* const client_;
-  const StackLogOptions* const options_;
-  std::map<std::string, std::vector<jobs::cli::TaskLog>>
-      open_;  // Keyed by allocation ID.
-  std::set<std::string> seen_, told_;
-  // Maps the ID of an unresponsive node to the time until which it is skipped.
-  std::map<std::string, absl::Time> silences_;
-  bool begun_ = false;
-  bool found_ = false;
-  bool failed_ = false;
-};
-
-struct LogsArguments : ReplicaSelection {
-  bool follow = false;
-  std::optional<uint64_t> tail;
-};
-
-int RunLogs(jobs::cli::JobClient& client, const LogsArguments& arguments) {
-  if (!FindTarget(client, arguments)) return 1;
-  if (arguments.follow) cmd::EndWellWhenInterrupted();
-  StackLogOptions options = {.stack = arguments.deployment(),
-                             .follow = arguments.follow,
-                             .tail = arguments.tail};
-  if (!arguments.service().empty()) options.services = {arguments.service()};
-  return PrintStackLogs(client, options);
+  return replicas;
 }
 
-}  // namespace
+// Selects logs and gives them their prefixes.
+struct StackLogLabels {
+  // Returns Compose's name for a replica, which counts from 1, or nullopt if it
+  // is not selected.
+  std::optional<std::string> NameOf(const cmd::Json& one,
+                                    const std::string& service) const {
+    const std::string name = one["Name"].Text();
+    uint64_t slot = 0;
+    if ((!services.empty() && !services.contains(service)) ||
+        !absl::SimpleAtoi(
+            absl::StripSuffix(name.substr(name.rfind('[') + 1), "]"), &slot) ||
+        (index != 0 && index != slot + 1))
+      return std::nullopt;
+    if (jobs::cli::IsOnEveryHost(job) || one["EveryNode"].IsTrue())
+      return absl::StrCat(service, "-", one["NodeName"].Text());
+    return absl::StrCat(service, "-", slot + 1);
+  }
 
-int PrintStackLogs(jobs::cli::JobClient& client,
-                   const StackLogOptions& options) {
-  const auto job = FindComposed(client, options.stack);
-  if (!job) return 1;
-  const std::string& id = options.stack;
-  ReplicaLogs logs(&client, &options);
+  void FitTo(const std::vector<cmd::Json>& replicas) {
+    for (const cmd::Json& one : replicas) {
+      for (const std::string& service : ReplicaSelection().ServicesIn(job, one))
+        width = std::max(width, NameOf(one, service).value_or("").size());
+    }
+  }
+
+  std::optional<std::string> LabelOf(const cmd::Json& one,
+                                     const std::string& service) const {
+    auto name = NameOf(one, service);
+    if (!name) return std::nullopt;
+    if (!as_compose) {
+      return absl::StrCat("[", ReplicaName(job, service, one), "@",
+                          one["NodeName"].Text(), "] ");
+    }
+    name->resize(std::max(width, name->size()), ' ');
+    return *name + "  | ";
+  }
+
+  cmd::Json job;
+  std::set<std::string> services = {};  // Empty selects all services.
+  uint64_t index = 0;                   // 0 selects all replicas.
+  bool as_compose = true;
+  size_t width = 0;
+};
+
+int FollowStackLogs(jobs::cli::JobClient& client, StackLogLabels labels,
+                    const jobs::cli::LogView& view,
+                    const std::function<bool(const cmd::Json&)>& should_stop) {
+  const std::string id = labels.job["ID"].Text();
+  jobs::cli::LogFollower logs(
+      &client, view, [&labels](const cmd::Json& one, const std::string& task) {
+        return labels.LabelOf(one, task);
+      });
   for (;; absl::SleepFor(client.world().follow_every / 2)) {
-    const auto allocations =
+    const auto all =
         client.GetIfAny(jobs::cli::PathOf("job", id, "/allocations"));
-    if (!allocations) return 1;
-    const bool stops = options.should_stop && options.should_stop(*allocations);
-    logs.Round(*job, *allocations);
-    if (!options.follow || stops || !client.world().out->good()) break;
-    if (!std::ranges::all_of(allocations->Items(), jobs::cli::HasEnded))
-      continue;
-    const auto still = client.GetIfAny(jobs::cli::PathOf("job", id));
-    if (!still) return 1;
-    if (still->IsNull()) break;
+    if (!all) return 1;
+    bool is_last = should_stop && should_stop(*all);
+    if (view.follow && std::ranges::all_of(all->Items(), jobs::cli::HasEnded)) {
+      const auto job = client.GetIfAny(jobs::cli::PathOf("job", id));
+      if (!job) return 1;
+      is_last = is_last || job->IsNull();
+    }
+    const std::vector<cmd::Json> replicas = LoggedReplicasOf(labels.job, *all);
+    labels.FitTo(replicas);
+    if (!logs.Round(replicas, *all, is_last)) break;
   }
   if (!logs.found()) {
     client.session().Tell(
@@ -147,18 +111,81 @@ int PrintStackLogs(jobs::cli::JobClient& client,
   return logs.failed() ? 1 : 0;
 }
 
+struct LogsArguments {
+  std::string target;
+  std::vector<std::string> services;
+  uint64_t index = 0;
+  jobs::cli::LogFlags flags;
+};
+
+int RunLogs(jobs::cli::JobClient& client, const LogsArguments& arguments) {
+  const auto view = client.Take(LogViewOf(arguments.flags, absl::Now()));
+  const auto target =
+      view ? FindTaskTarget(client, arguments.target, /*prefers_service=*/false)
+           : std::nullopt;
+  if (!target) return 1;
+  if (!jobs::cli::IsComposed(target->job))
+    return jobs::cli::PrintJobLogs(client, target->job, target->task, *view);
+  if (view->follow) cmd::EndWellWhenInterrupted();
+  StackLogLabels labels = {.job = target->job, .as_compose = false};
+  if (!target->task.empty()) labels.services = {target->task};
+  return FollowStackLogs(client, std::move(labels), *view, nullptr);
+}
+
+int RunProjectLogs(jobs::cli::JobClient& client, const ComposeFiles& files,
+                   const LogsArguments& arguments) {
+  const auto view = client.Take(LogViewOf(arguments.flags, absl::Now()));
+  const auto job = view ? FindProjectStack(client, files) : std::nullopt;
+  if (!job) return 1;
+  if (arguments.index != 0 && arguments.services.size() != 1) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "--index requires exactly one service");
+  }
+  StackLogLabels labels = {.job = *job, .index = arguments.index};
+  for (const std::string& service : arguments.services) {
+    if (!CheckHasService(client, *job, service)) return 1;
+    labels.services.insert(service);
+  }
+  if (view->follow) cmd::EndWellWhenInterrupted();
+  return FollowStackLogs(client, std::move(labels), *view, nullptr);
+}
+
+}  // namespace
+
+int PrintStackLogs(jobs::cli::JobClient& client,
+                   const StackLogOptions& options) {
+  const auto job = FindComposed(client, options.stack);
+  if (!job) return 1;
+  return FollowStackLogs(
+      client, {.job = *job, .services = options.services},
+      {.filter = {.tail = options.tail, .since = options.since},
+       .follow = options.follow,
+       .timestamps = options.timestamps,
+       .prefix = options.prefix,
+       .color = options.color},
+      options.should_stop);
+}
+
 void AddStackLogCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<LogsArguments>();
-  AddStackCommand(line, "logs", "Print the logs of a compose service",
-                  "logs shop/web --follow",
-                  jobs::cli::WithOptions(options, RunLogs),
-                  StackIn(&options->target))
-      .Required("service", &options->target,
-                "STACK/SERVICE, or STACK for all of its services")
-      .Flag("-f,--follow", &options->follow,
-            "Follow the logs until the stack is deleted")
-      .Option("-n,--tail", &options->tail,
-              "Start with this many lines from the end of each log");
+  jobs::cli::WithLogFlags(
+      AddStackCommand(line, "logs", "Print the logs of a stack or a job",
+                      "logs shop/web --follow --since 10m",
+                      jobs::cli::WithOptions(options, RunLogs),
+                      StackIn(&options->target)),
+      &options->flags,
+      "Follow the logs until the stack is deleted or the job has finished")
+      .Option(
+          "service", &options->target,
+          "STACK, STACK/SERVICE, JOB, JOB/TASK, or a SERVICE of the project "
+          "in the working directory (default: that project)");
+  jobs::cli::WithLogFlags(
+      AddProjectCommand(line, "logs", "Print the logs of the services",
+                        "compose logs --follow --since 10m web",
+                        InProject(options, RunProjectLogs)),
+      &options->flags, "Follow the logs until the stack is deleted")
+      .Option("--index", &options->index, "Replica number, counted from 1")
+      .Words("services", &options->services, "Service names (default: all)");
 }
 
 }  // namespace jaco::compose::cli

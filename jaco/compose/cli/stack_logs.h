@@ -37,7 +37,7 @@ struct StackLogOptions {
 int PrintStackLogs(jobs::cli::JobClient& client,
                    const StackLogOptions& options);
 
-// Adds the command `logs`.
+// Adds the commands `logs` and `compose logs`.
 void AddStackLogCommands(cmd::CommandLine& line);
 
 }  // namespace jaco::compose::cli

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/cli/command_words.h"
@@ -64,58 +65,112 @@ std::optional<GroupTask> ChooseExecTask(JobClient& client, const cmd::Json& job,
     client.Fail(ErrorCode::kNotFound,
                 "no task matches; the tasks are: " + names);
   } else {
-    client.Fail(ErrorCode::kValidationFailed,
-                "choose a task with --task or --group: " + names);
+    client.Fail(
+        ErrorCode::kValidationFailed,
+        absl::StrCat("choose a task ", options.how_to_choose, ": ", names));
   }
   return std::nullopt;
 }
 
-std::string ExecUrl(const cmd::Json& allocation, const std::string& task,
-                    const ExecOptions& options) {
-  const std::string id = allocation["ID"].Text();
-  const std::string query = absl::StrCat(
-      "?namespace=", net::PercentEncode(allocation["Namespace"].Text()),
-      "&task=", net::PercentEncode(task));
-  if (!options.action.empty()) {
-    return absl::StrCat(PathOf("job", allocation["JobID"].Text(), "/action"),
-                        query, "&allocID=", net::PercentEncode(id),
-                        "&action=", net::PercentEncode(options.action));
-  }
+std::string QueryOfTask(const RunningTask& task) {
   return absl::StrCat(
-      PathOf("client/allocation", id, "/exec"), query, "&command=",
-      net::PercentEncode(options.command.empty()
-                             ? R"(["/bin/sh"])"
-                             : cmd::JsonStrings(options.command)));
+      "?namespace=", net::PercentEncode(task.allocation["Namespace"].Text()),
+      "&task=", net::PercentEncode(task.name));
 }
 
-int RunExecSession(JobClient& client, const cmd::Json& allocation,
-                   const std::string& task, const ExecOptions& options) {
-  const bool at_terminal = options.interactive &&
-                           client.world().out_is_terminal &&
-                           isatty(STDIN_FILENO) != 0;
-  const bool terminal = !options.no_tty && (options.tty || at_terminal);
-  auto connection = client.session().client().Upgrade(
-      absl::StrCat(ExecUrl(allocation, task, options),
-                   "&tty=", terminal ? "true" : "false"),
-      cmd::CliSession::kTimeout);
-  if (!connection.ok()) return client.session().Fail(connection.status());
-  if (const net::HttpAnswer& answer = connection->answer;
-      answer.status != net::kSwitchingProtocols) {
-    const net::ApiError error =
-        net::DecodeError(answer.body)
-            .value_or(net::ApiError{
-                "", absl::StrCat("the server responded with HTTP status ",
-                                 answer.status)});
-    return error.message.starts_with("no such path")
-               ? client.Fail(
-                     ErrorCode::kConfigMismatch,
-                     "this server cannot run commands in tasks; upgrade it")
-               : client.Fail(error);
+// Uses Nomad's parameter if it can, because older servers and tasks know that.
+std::string QueryOfCommand(const cmd::CliWorld& world,
+                           const ExecOptions& options) {
+  std::string query;
+  const auto add = [&query](const char* name, const std::string& value) {
+    absl::StrAppend(&query, "&", name, "=", net::PercentEncode(value));
+  };
+  for (const std::string& variable : options.variables) {
+    if (absl::StrContains(variable, '=')) {
+      add("env", variable);
+    } else if (const auto value = world.environment(variable.c_str())) {
+      add("env", absl::StrCat(variable, "=", *value));
+    }
   }
-  net::WebSocketClient socket(*std::move(connection));
-  const auto code = AttachToExec(socket, {terminal, options.interactive});
-  return code.ok() ? *code
-                   : client.Fail({"", std::string(code.status().message())});
+  if (!options.user.empty()) add("user", options.user);
+  if (!options.directory.empty()) add("workdir", options.directory);
+  if (options.detach) add("detach", "true");
+  std::vector<std::string> words = options.command;
+  if (words.empty()) words = {"/bin/sh"};
+  if (query.empty()) {
+    add("command", cmd::JsonStrings(words));
+  } else {
+    for (const std::string& word : words) add("arg", word);
+  }
+  return query;
+}
+
+std::unique_ptr<net::WebSocketClient> OpenExecUrl(JobClient& client,
+                                                  const std::string& url) {
+  auto connection =
+      client.session().client().Upgrade(url, cmd::CliSession::kTimeout);
+  if (!connection.ok()) {
+    client.session().Fail(connection.status());
+    return nullptr;
+  }
+  const net::HttpAnswer& answer = connection->answer;
+  if (answer.status == net::kSwitchingProtocols)
+    return std::make_unique<net::WebSocketClient>(*std::move(connection));
+  const net::ApiError error =
+      net::DecodeError(answer.body)
+          .value_or(net::ApiError{
+              "", absl::StrCat("the server responded with HTTP status ",
+                               answer.status)});
+  if (error.message.starts_with("no such path")) {
+    client.Fail(ErrorCode::kConfigMismatch,
+                "this server cannot run commands in tasks; upgrade it");
+  } else if (error.message.starts_with("command must be") &&
+             !absl::StrContains(url, "&command=")) {
+    client.Fail(ErrorCode::kConfigMismatch,
+                "this server can only run plain commands in tasks, without "
+                "options, copies or forwarded ports; upgrade it");
+  } else {
+    client.Fail(error);
+  }
+  return nullptr;
+}
+
+// Returns a shell's exit code for the reason why a command did not start.
+int ExitCodeOfStartFailure(const std::string& message) {
+  if (!absl::StrContains(message, "exec: \"") &&
+      !absl::StrContains(message, "exec: \\\""))
+    return 1;
+  return absl::StrContains(message, "not found") ||
+                 absl::StrContains(message, "no such file")
+             ? 127
+             : 126;
+}
+
+int RunExecSession(JobClient& client, const RunningTask& task,
+                   const ExecOptions& options) {
+  const bool reads_stdin = options.interactive && !options.detach;
+  const bool at_terminal = reads_stdin && client.world().out_is_terminal &&
+                           isatty(STDIN_FILENO) != 0;
+  const bool terminal =
+      !options.no_tty && !options.detach && (options.tty || at_terminal);
+  const char* const tty = terminal ? "&tty=true" : "&tty=false";
+  const auto socket =
+      options.action.empty()
+          ? OpenExecSession(client, task,
+                            QueryOfCommand(client.world(), options) + tty)
+          : OpenExecUrl(
+                client,
+                absl::StrCat(
+                    PathOf("job", task.allocation["JobID"].Text(), "/action"),
+                    QueryOfTask(task), "&allocID=",
+                    net::PercentEncode(task.allocation["ID"].Text()),
+                    "&action=", net::PercentEncode(options.action), tty));
+  if (socket == nullptr) return 1;
+  const auto code = AttachToExec(*socket, {terminal, reads_stdin});
+  if (code.ok()) return *code;
+  const std::string message(code.status().message());
+  client.Fail({"", message});
+  return options.exits_like_docker ? ExitCodeOfStartFailure(message) : 1;
 }
 
 int ExecInAllocation(JobClient& client, const ExecOptions& options) {
@@ -126,7 +181,7 @@ int ExecInAllocation(JobClient& client, const ExecOptions& options) {
   ExecOptions in_group = options;
   in_group.group = (*found)["TaskGroup"].Text();
   const auto chosen = ChooseExecTask(client, (*found)["Job"], in_group);
-  return chosen ? RunExecSession(client, *found, chosen->second, options) : 1;
+  return chosen ? RunExecSession(client, {*found, chosen->second}, options) : 1;
 }
 
 int RunOrListActions(JobClient& client, const ExecOptions& options) {
@@ -151,30 +206,61 @@ int RunOrListActions(JobClient& client, const ExecOptions& options) {
 
 }  // namespace
 
-int ExecInJob(JobClient& client, const cmd::Json& job,
-              const ExecOptions& options) {
+std::vector<RunningTask> FindRunningTasks(JobClient& client,
+                                          const cmd::Json& job,
+                                          const ExecOptions& options) {
   const auto chosen = ChooseExecTask(client, job, options);
-  if (!chosen) return 1;
+  if (!chosen) return {};
   const auto& [group, task] = *chosen;
   const auto all = client.Get(PathOf("job", job["ID"].Text(), "/allocations"));
-  if (!all) return 1;
+  if (!all) return {};
   const std::string slot =
       options.index ? absl::StrCat("[", *options.index, "]") : "";
+  std::vector<RunningTask> tasks;
   for (const cmd::Json& one : InOrder(*all)) {
     if (IsWanted(one) && one["ClientStatus"].Text() != "unknown" &&
         !HasEnded(one) && one["TaskGroup"].Text() == group &&
         one["TaskStates"][task]["State"].Text() == "running" &&
         one["Name"].Text().ends_with(slot) &&
         one["ID"].Text().starts_with(options.allocation)) {
-      return RunExecSession(client, one, task, options);
+      tasks.push_back({one, task});
     }
   }
-  return client.Fail(
-      ErrorCode::kNotFound,
-      absl::StrCat(
-          "task \"", task,
-          "\" is not running in any matching allocation; see `jaco job status ",
-          job["ID"].Text(), "`"));
+  if (!tasks.empty()) return tasks;
+  client.Fail(ErrorCode::kNotFound,
+              options.not_running.empty()
+                  ? absl::StrCat("task \"", task,
+                                 "\" is not running in any matching "
+                                 "allocation; see `jaco job status ",
+                                 job["ID"].Text(), "`")
+                  : options.not_running);
+  return {};
+}
+
+std::unique_ptr<net::WebSocketClient> OpenExecSession(
+    JobClient& client, const RunningTask& task, const std::string& query) {
+  return OpenExecUrl(client,
+                     absl::StrCat(PathOf("client/allocation",
+                                         task.allocation["ID"].Text(), "/exec"),
+                                  QueryOfTask(task), query));
+}
+
+int ExecInJob(JobClient& client, const cmd::Json& job,
+              const ExecOptions& options) {
+  const auto tasks = FindRunningTasks(client, job, options);
+  return tasks.empty() ? 1 : RunExecSession(client, tasks.front(), options);
+}
+
+cmd::Command WithProcessFlags(cmd::Command command, ExecOptions* options) {
+  return command
+      .Each("-e,--env", &options->variables,
+            "Set NAME=VALUE, or pass on the local variable NAME; repeatable")
+      .Option("-u,--user", &options->user,
+              "Run the command as this USER[:GROUP] of the container")
+      .Option("-w,--workdir", &options->directory,
+              "Run the command in this directory")
+      .Flag("-d,--detach", &options->detach,
+            "Run the command in the background and discard its output");
 }
 
 cmd::Command WithStreamFlags(cmd::Command command, ExecOptions* options) {
@@ -188,11 +274,13 @@ cmd::Command WithStreamFlags(cmd::Command command, ExecOptions* options) {
 
 void AddExecCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<ExecOptions>();
-  WithStreamFlags(AddNamespaced(line, "alloc exec",
-                                "Open a shell or run a command in a task",
-                                "alloc exec 90fc1dfe ls -l local",
-                                WithOptions(options, ExecInAllocation)),
-                  options.get())
+  WithProcessFlags(
+      WithStreamFlags(AddNamespaced(line, "alloc exec",
+                                    "Open a shell or run a command in a task",
+                                    "alloc exec 90fc1dfe ls -l local",
+                                    WithOptions(options, ExecInAllocation)),
+                      options.get()),
+      options.get())
       .Required("id", &options->id, "Allocation ID or ID prefix")
       .Flag("--job", &options->of_job,
             "Treat the ID as a job's, and use one of its allocations")

@@ -1,12 +1,10 @@
 #include "jaco/jobs/cli/log_commands.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -14,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/interruption.h"
+#include "jaco/jobs/cli/log_flags.h"
 #include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_problems.h"
@@ -22,15 +21,12 @@
 namespace jaco::jobs::cli {
 namespace {
 
-// Limits the allocations followed at once, because each log needs one request
-// per round.
-constexpr size_t kLoggedAllocationsMax = 256;
-
 struct LogOptions {
   std::string id;  // The ID of the job or allocation.
   std::string task;
-  bool follow = false;
+  LogFlags flags;
   TaskLog::Options log;
+  bool both_streams = false;
 };
 
 void PauseBetweenReads(const cmd::CliWorld& world) {
@@ -77,13 +73,13 @@ int PrintAllocationLog(JobClient& client, const LogOptions& options) {
   const std::string task =
       options.task.empty() && tasks.size() == 1 ? *tasks.begin() : options.task;
   if (!tasks.contains(task)) return FailForTask(client, task, tasks);
-  if (options.follow) cmd::EndWellWhenInterrupted();
+  if (options.flags.follow) cmd::EndWellWhenInterrupted();
   const std::string id = (*one)["ID"].Text();
   TaskLog log(id, task, options.log);
   for (bool told = false; one; one = client.Get(PathOf("allocation", id))) {
     const cmd::Json state = (*one)["TaskStates"][task];
-    const bool last =
-        !options.follow || HasEnded(*one) || state["State"].Text() == "dead";
+    const bool last = !options.flags.follow || HasEnded(*one) ||
+                      state["State"].Text() == "dead";
     // The agent may not know the allocation yet.
     const bool unborn = state.IsNull() && !HasEnded(*one);
     const auto outcome =
@@ -116,180 +112,89 @@ std::vector<cmd::Json> CurrentOf(const cmd::Json& allocations) {
   return wanted.empty() ? newest : current;
 }
 
-// Prints the logs of a job's allocations as they start and stop.
-class JobLogs {
- public:
-  JobLogs(JobClient* client, const LogOptions* options)
-      : client_(client), options_(options) {}
-
-  // Prints new output from all logs. `allocations` are the job's allocations.
-  void Round(const cmd::Json& allocations) {
-    for (const cmd::Json& one : CurrentOf(allocations)) Adopt(one);
-    if (!std::exchange(begun_, true)) {
-      for (const cmd::Json& one : allocations.Items()) {
-        if (HasEnded(one)) seen_.insert(one["ID"].Text());
-      }
-    }
-    for (const cmd::Json& one : InOrder(allocations)) {
-      // Open the logs of finished allocations too, because an allocation may
-      // have started and finished since the last round.
-      Adopt(one);
-      const auto logs = open_.find(one["ID"].Text());
-      if (logs == open_.end()) continue;
-      const bool last = !options_->follow || HasEnded(one);
-      PrintAll(one, last, &logs->second);
-      if (last) open_.erase(logs);
-    }
-  }
-
-  bool failed() const { return failed_; }
-  bool found() const { return found_; }
-
- private:
-  using Logs = std::map<std::string, TaskLog>;  // Keyed by task name.
-
-  void Adopt(const cmd::Json& one) {
-    const std::string id = one["ID"].Text();
-    const auto tasks = one["TaskStates"].Members();
-    if (tasks.empty() || seen_.contains(id)) return;
-    if (open_.size() == kLoggedAllocationsMax) return TellOfLimit();
-    seen_.insert(id);
-    TaskLog::Options options = options_->log;
-    if (begun_) options.tail.reset();
-    for (const auto& [task, state] : tasks) {
-      if (!options_->task.empty() && task != options_->task) continue;
-      const std::string label = absl::StrCat("[", one["Name"].Text(),
-                                             tasks.size() > 1 ? "/" + task : "",
-                                             "@", one["NodeName"].Text(), "] ");
-      open_[id].try_emplace(task, id, task, options, cmd::ShowBytes(label));
-      found_ = true;
-    }
-  }
-
-  void TellOfLimit() {
-    failed_ = true;
-    if (std::exchange(told_of_limit_, true)) return;
-    client_->session().Tell(
-        cmd::Line("Warning: only ", kLoggedAllocationsMax,
-                  " allocations are read at a time; `jaco alloc "
-                  "logs ID` reads any other"));
-  }
-
-  void PrintAll(const cmd::Json& one, bool last, Logs* logs) {
-    // Skip an unresponsive node, because each request to it takes seconds to
-    // time out.
-    Silence& silence = silences_[one["NodeID"].Text()];
-    for (auto& [task, log] : *logs) {
-      const bool asked = absl::Now() >= silence.until;
-      cmd::CliSession::Outcome outcome;
-      if (asked) outcome = log.Print(*client_);
-      if (HasCode(outcome, ErrorCode::kPeerUnreachable)) {
-        silence = {options_->follow ? absl::Now() + client_->world().retry_for
-                                    : absl::InfiniteFuture(),
-                   *outcome.error};
-      }
-      if (!asked) outcome.error = silence.error;
-      if (last) log.Finish(*client_);
-      if (outcome.error) TellOfError(one, *outcome.error, last);
-    }
-  }
-
-  void TellOfError(const cmd::Json& one, const net::ApiError& error,
-                   bool last) {
-    failed_ = failed_ || last;
-    if (!told_.insert(one["ID"].Text()).second) return;
-    client_->session().Tell(cmd::Line("Warning: no log of ",
-                                      AllocationLabel(one), ": ", error.message,
-                                      last ? "" : ", retrying"));
-  }
-
-  struct Silence {
-    absl::Time until = absl::InfinitePast();
-    net::ApiError error;
-  };
-
-  JobClient* const client_;
-  const LogOptions* const options_;
-  std::map<std::string, Logs> open_;  // Keyed by allocation ID.
-  std::set<std::string> seen_, told_;
-  // Maps the ID of an unresponsive node to its error and the time to retry.
-  std::map<std::string, Silence> silences_;
-  bool begun_ = false;
-  bool found_ = false;
-  bool failed_ = false;
-  bool told_of_limit_ = false;
-};
-
-int PrintJobLogs(JobClient& client, const LogOptions& options) {
-  auto job = client.FindJob(options.id);
-  if (!job) return 1;
-  if (IsParent(*job)) {
-    return client.Fail(
-        ErrorCode::kValidationFailed,
-        absl::StrCat(
-            "only the children of this job have logs; `jaco job status ",
-            (*job)["ID"].Text(), "` lists them"));
-  }
-  const auto tasks = TasksOf(*job, "");
-  if (!options.task.empty() && !tasks.contains(options.task)) {
-    return FailForTask(client, options.task, tasks);
-  }
-  if (options.follow) cmd::EndWellWhenInterrupted();
-  const std::string id = (*job)["ID"].Text();
-  JobLogs logs(&client, &options);
-  for (; job; job = client.GetIfAny(PathOf("job", id))) {
-    const auto all = client.GetIfAny(PathOf("job", id, "/allocations"));
-    if (!all) return 1;
-    logs.Round(*all);
-    const bool ended =
-        job->IsNull() || ((*job)["Status"].Text() == "dead" &&
-                          std::ranges::all_of(all->Items(), HasEnded));
-    if (!options.follow || ended || !client.world().out->good()) break;
-    PauseBetweenReads(client.world());
-  }
-  if (job && !logs.found()) {
-    client.session().Tell(cmd::Line("No task of job \"", id,
-                                    "\" has started; `jaco job status ", id,
-                                    "` says why."));
-  }
-  return !job || logs.failed() ? 1 : 0;
+std::string LabelOfTaskLog(const cmd::Json& allocation,
+                           const std::string& task) {
+  const bool is_alone = allocation["TaskStates"].Members().size() == 1;
+  return absl::StrCat("[", allocation["Name"].Text(),
+                      is_alone ? "" : "/" + task, "@",
+                      allocation["NodeName"].Text(), "] ");
 }
 
-void AddLogOptions(cmd::Command command, LogOptions* options) {
-  command
-      .Flag("-f,--follow", &options->follow,
-            "Follow the logs until the tasks have exited")
-      .Flag("--stderr", &options->log.is_stderr,
-            "Print standard error instead of standard output")
-      .Option("-n,--tail", &options->log.tail,
-              "Start with this many lines from the end of each log");
+int RunJobLogs(JobClient& client, const LogOptions& options) {
+  auto view = client.Take(LogViewOf(options.flags, absl::Now()));
+  const auto job = view ? client.FindJob(options.id) : std::nullopt;
+  if (!job) return 1;
+  if (!options.both_streams)
+    view->filter.only = options.log.is_stderr ? "stderr" : "stdout";
+  return PrintJobLogs(client, *job, options.task, *view);
 }
 
 }  // namespace
 
+int PrintJobLogs(JobClient& client, const cmd::Json& job,
+                 const std::string& task, const LogView& view) {
+  const std::string id = job["ID"].Text();
+  if (IsParent(job)) {
+    return client.Fail(
+        ErrorCode::kValidationFailed,
+        absl::StrCat(
+            "only the children of this job have logs; `jaco job status ", id,
+            "` lists them"));
+  }
+  const auto tasks = TasksOf(job, "");
+  if (!task.empty() && !tasks.contains(task))
+    return FailForTask(client, task, tasks);
+  if (view.follow) cmd::EndWellWhenInterrupted();
+  LogFollower logs(&client, view,
+                   [&task](const cmd::Json& one, const std::string& name) {
+                     return task.empty() || name == task
+                                ? std::optional(LabelOfTaskLog(one, name))
+                                : std::nullopt;
+                   });
+  for (std::optional state = job;; state = client.GetIfAny(PathOf("job", id))) {
+    const auto all = state ? client.GetIfAny(PathOf("job", id, "/allocations"))
+                           : std::nullopt;
+    if (!all) return 1;
+    const bool ended =
+        state->IsNull() || ((*state)["Status"].Text() == "dead" &&
+                            std::ranges::all_of(all->Items(), HasEnded));
+    if (!logs.Round(CurrentOf(*all), *all, ended)) break;
+    PauseBetweenReads(client.world());
+  }
+  if (!logs.found()) {
+    client.session().Tell(cmd::Line("No task of job \"", id,
+                                    "\" has started; `jaco job status ", id,
+                                    "` says why."));
+  }
+  return logs.failed() ? 1 : 0;
+}
+
 void AddLogCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<LogOptions>();
-  AddLogOptions(
+  const char* const follow_help = "Follow the logs until the tasks have exited";
+  const char* const stderr_help =
+      "Print standard error instead of standard output";
+  WithLogFlags(
       AddNamespaced(line, "job logs", "Print the logs of all tasks of a job",
                     "job logs web --follow --tail 10",
-                    [options](JobClient& client) {
-                      return PrintJobLogs(client, *options);
-                    })
-          .Required("job", &options->id, "Job ID or ID prefix")
-          .Option("--task", &options->task,
-                  "Print only the logs of tasks with this name"),
-      options.get());
-  AddLogOptions(
-      AddNamespaced(line, "alloc logs",
-                    "Print the log of one task, byte for byte",
-                    "alloc logs 90fc1dfe --stderr",
-                    [options](JobClient& client) {
-                      return PrintAllocationLog(client, *options);
-                    })
-          .Required("id", &options->id, "Allocation ID or ID prefix")
-          .Option("task", &options->task,
-                  "Task name, required if the allocation has several tasks"),
-      options.get());
+                    WithOptions(options, RunJobLogs)),
+      &options->flags, follow_help)
+      .Required("job", &options->id, "Job ID or ID prefix")
+      .Option("--task", &options->task,
+              "Print only the logs of tasks with this name")
+      .Flag("--stderr", &options->log.is_stderr, stderr_help)
+      .Flag("--both", &options->both_streams,
+            "Print standard output and standard error, in the order of time");
+  AddNamespaced(line, "alloc logs", "Print the log of one task, byte for byte",
+                "alloc logs 90fc1dfe --stderr",
+                WithOptions(options, PrintAllocationLog))
+      .Required("id", &options->id, "Allocation ID or ID prefix")
+      .Option("task", &options->task,
+              "Task name, required if the allocation has several tasks")
+      .Flag("-f,--follow", &options->flags.follow, follow_help)
+      .Flag("--stderr", &options->log.is_stderr, stderr_help)
+      .Option("-n,--tail", &options->log.tail,
+              "Start with this many lines from the end of each log");
 }
 
 }  // namespace jaco::jobs::cli

@@ -1,7 +1,11 @@
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "jaco/cmd/client/testing/command_testing.h"
+#include "jaco/jobs/cli/exec_forward.h"
+#include "jaco/jobs/cli/log_flags.h"
 #include "jaco/jobs/cli/output/command_frames.h"
 
 namespace jaco::jobs::cli {
@@ -20,6 +24,50 @@ std::string Log(absl::string_view id, size_t offset,
   return absl::StrCat("GET /v1/client/fs/logs/", id,
                       "?task=t&type=stdout&origin=", origin,
                       "&offset=", offset);
+}
+
+std::string Merged(absl::string_view id, absl::string_view more = "") {
+  return absl::StrCat("GET /v1/client/fs/logs/", id,
+                      "?task=t&type=merged&only=stdout", more);
+}
+
+// Each chunk has its time in seconds.
+std::string Page(absl::string_view cursor,
+                 const std::vector<std::pair<int64_t, std::string>>& chunks,
+                 int remaining = 0, int64_t now = 100) {
+  constexpr int64_t kSecond = 1'000'000'000;
+  std::vector<std::string> items;
+  items.reserve(chunks.size());
+  for (const auto& [time, data] : chunks) {
+    items.push_back(absl::StrCat("{'Time':", time * kSecond, ",'Data':'",
+                                 absl::Base64Escape(data), "'}"));
+  }
+  return absl::StrCat("{'Cursor':'", cursor, "','Remaining':", remaining,
+                      ",'Now':", now * kSecond, ",'Chunks':[",
+                      absl::StrJoin(items, ","), "]}");
+}
+
+TEST(LogTimeTest, TakesDurationsTimesAndUnixSeconds) {
+  const auto seconds = [](const std::string& text) {
+    const auto time = ParseLogTime(text, absl::FromUnixSeconds(100'000),
+                                   absl::FixedTimeZone(3600));
+    return time ? absl::ToUnixSeconds(*time) : -1;
+  };
+  EXPECT_EQ(seconds("1d1m"), 13'540);
+  EXPECT_EQ(seconds("1234.5"), 1234);
+  EXPECT_EQ(seconds("1970-01-02T00:00:01Z"), 86'401);
+  EXPECT_EQ(seconds("1970-01-02"), 82'800);
+  for (const char* bad : {"", "-5m", "inf", "5 minutes", "1970-13-01"})
+    EXPECT_EQ(seconds(bad), -1) << bad;
+}
+
+TEST(PortMappingTest, TheLocalPortIsOptional) {
+  EXPECT_EQ(ParsePortMapping("80")->local, 80);
+  EXPECT_EQ(ParsePortMapping("8080:http")->local, 8080);
+  EXPECT_EQ(ParsePortMapping(":80")->local, 0);
+  for (const char* bad :
+       {"", "80:", "1:0", "65536:1", "a:1", "1:2:3", "53/udp"})
+    EXPECT_FALSE(ParsePortMapping(bad)) << bad;
 }
 
 TEST(LogFramesTest, FramesMayBeCutAnywhere) {
@@ -83,21 +131,21 @@ TEST_F(JobLogsTest, UnresponsiveNodeDoesNotHideOtherLogs) {
   On(kAllocs, {List({Alloc("a1", 0, 1, "running"), Alloc("b1", 1, 1, "running"),
                      Alloc("c0", 2, 2, "failed"),
                      Alloc("c1", 2, 2, "running", "'CreateIndex':9")})});
-  On(Log("a1", 0), {"!peer_unreachable no path"});
-  On(Log("c1", 0), {Frame(0, "one\ntw") + Frame(6, "o")});
+  On(Merged("a1"), {"!peer_unreachable no path"});
+  On(Merged("c1"), {Page("1", {{1, "one\ntw"}, {2, "o"}})});
   EXPECT_EQ(Run({"job", "logs", "web"}), 1);
   EXPECT_EQ(out_.str(), "[web.g[2]@node-2] one\n[web.g[2]@node-2] two\n");
   EXPECT_EQ(err_.str(),
             "Warning: no log of web.g[0] (a1) on node-1: no path\n"
             "Warning: no log of web.g[1] (b1) on node-1: no path\n");
-  EXPECT_THAT(Sent(Log("b1", 0)), SizeIs(0));
+  EXPECT_THAT(Sent(Merged("b1")), SizeIs(0));
 }
 
 TEST_F(JobLogsTest, AStoppedJobShowsItsLastAllocations) {
   On(kAllocs, {List({Alloc("a0", 0, 1, "complete", "'DesiredStatus':'stop'"),
                      Alloc("a1", 0, 2, "complete",
                            "'DesiredStatus':'stop','CreateIndex':9")})});
-  On(Log("a1", 0), {Frame(0, "bye\n")});
+  On(Merged("a1"), {Page("1", {{1, "bye\n"}})});
   EXPECT_EQ(Run({"job", "logs", "web"}), 0) << err_.str();
   EXPECT_EQ(out_.str(), "[web.g[0]@node-2] bye\n");
 }
@@ -107,11 +155,52 @@ TEST_F(JobLogsTest, FollowingAJobTakesUpNewAllocations) {
   On(kAllocs,
      {List({Alloc("a1", 0, 1, "running")}),
       List({Alloc("a1", 0, 1, "failed"), Alloc("b1", 1, 2, "complete")})});
-  On(Log("a1", 0), {Frame(0, "ha")});
-  On(Log("a1", 2), {Frame(2, "lf\n")});
-  On(Log("b1", 0), {Frame(0, "new\n")});
+  On(Merged("a1"), {Page("1", {{1, "ha"}})});
+  On(Merged("a1", "&cursor=1"), {Page("2", {{2, "lf\n"}})});
+  On(Merged("b1"), {Page("1", {{3, "new\n"}})});
   EXPECT_EQ(Run({"job", "logs", "web", "-f"}), 0) << err_.str();
   EXPECT_EQ(out_.str(), "[web.g[0]@node-1] half\n[web.g[1]@node-2] new\n");
+}
+
+TEST_F(JobLogsTest, MergesThePagesOfAllAllocationsByTime) {
+  On(kAllocs,
+     {List({Alloc("a1", 0, 1, "running"), Alloc("b1", 1, 2, "running")})});
+  const std::string since = "&since=2000000000";
+  On(Merged("a1", since), {Page("1", {{1, "old\n"}, {2, "a\n"}}, 9)});
+  On(Merged("a1", "&cursor=1"), {Page("2", {{4, "c\n"}, {9, "late\n"}}, 9)});
+  On(Merged("b1", since), {Page("1", {{3, "b\n"}, {5, "d\n"}})});
+  EXPECT_EQ(Run({"job", "logs", "web", "--no-log-prefix", "--since", "2",
+                 "--until", "8"}),
+            0);
+  EXPECT_EQ(out_.str() + err_.str(), "a\nb\nc\nd\n");
+}
+
+TEST_F(JobLogsTest, ALineWrittenDuringARoundWaitsForOlderOnes) {
+  On("GET /v1/job/web", {kWeb, "{'Status':'dead'}"});
+  On(kAllocs,
+     {List({Alloc("a1", 0, 1, "running"), Alloc("b1", 1, 2, "running")}),
+      List({Alloc("a1", 0, 1, "failed"), Alloc("b1", 1, 2, "failed")})});
+  On(Merged("a1"), {Page("1", {}, 0, /*now=*/10)});
+  On(Merged("b1"), {Page("1", {{12, "b\n"}}, 0, /*now=*/13)});
+  On(Merged("a1", "&cursor=1"), {Page("2", {{11, "a\n"}})});
+  On(Merged("b1", "&cursor=1"), {Page("1", {})});
+  EXPECT_EQ(Run({"job", "logs", "web", "-ft", "--no-log-prefix"}), 0);
+  EXPECT_EQ(out_.str(),
+            "1970-01-01T00:00:11.000000000Z a\n"
+            "1970-01-01T00:00:12.000000000Z b\n");
+}
+
+TEST_F(JobLogsTest, LogsWithoutTimesArePrintedWithAWarning) {
+  On(kAllocs,
+     {List({Alloc("a1", 0, 1, "running"), Alloc("b1", 1, 2, "running")})});
+  const std::string since = "&since=2000000000";
+  On(Merged("a1", since), {"!validation_failed must provide log type"});
+  On(Log("a1", 0), {Frame(0, "a\n")});
+  On(Merged("b1", since), {Page("1", {{0, "b\n"}})});
+  EXPECT_EQ(Run({"job", "logs", "web", "--since", "2"}), 0);
+  EXPECT_EQ(out_.str(), "[web.g[0]@node-1] a\n[web.g[1]@node-2] b\n");
+  EXPECT_THAT(err_.str(), HasSubstr("(a1) on node-1 have no times"));
+  EXPECT_THAT(err_.str(), HasSubstr("(b1) on node-2 have no times"));
 }
 
 }  // namespace

@@ -10,8 +10,6 @@
 namespace jaco::jobs::cli {
 namespace {
 
-// The maximum length of a labelled line. Longer lines are split.
-constexpr size_t kLabelledLineBytesMax = 64 << 10;
 // The initial size, maximum size and growth factor of the window that is read
 // at the end of a log to find its last lines.
 constexpr uint64_t kTailBytesFirst = 16 << 10;
@@ -92,7 +90,7 @@ bool TaskLog::Write(JobClient& client, absl::string_view data) {
   std::string text;
   for (const char c : data) {
     if (c != '\n') line_.push_back(c);
-    if (c != '\n' && line_.size() < kLabelledLineBytesMax) continue;
+    if (c != '\n' && line_.size() < kLogLineBytesMax) continue;
     absl::StrAppend(&text, label_, line_, "\n");
     line_.clear();
   }

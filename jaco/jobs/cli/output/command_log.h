@@ -5,6 +5,7 @@
 #ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_LOG_H_
 #define JACO_JOBS_CLI_OUTPUT_COMMAND_LOG_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,6 +16,10 @@
 #include "jaco/jobs/client/command_client.h"
 
 namespace jaco::jobs::cli {
+
+// The maximum length of a line that has a label or a time. Longer lines are
+// split.
+inline constexpr size_t kLogLineBytesMax = 64 << 10;
 
 class TaskLog {
  public:
