@@ -52,8 +52,11 @@ absl::StatusOr<TarRun> PlanTarRun(const jobs::ExecSpec& spec) {
     return absl::NotFoundError(absl::StrCat("cannot copy to ", spec.path,
                                             ": the directory does not exist"));
   }
-  return TarRun{target->directory,
+  TarRun run = {target->directory,
                 jobs::files::UnpackCommand(target->name, spec.keeps_owners)};
+  // Otherwise a service could lose access to its own directory.
+  run.command.emplace_back("--no-overwrite-dir");
+  return run;
 }
 
 bool BecomeMappedRoot(const env::Descriptor& users) {
