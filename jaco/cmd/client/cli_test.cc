@@ -23,6 +23,7 @@
 #include "jaco/cluster/formation/formation_api.h"
 #include "jaco/cluster/membership/leave_api.h"
 #include "jaco/cluster/operator_api.h"
+#include "jaco/cmd/client/cli_help.h"
 #include "jaco/cmd/client/cli_resources.h"
 
 namespace jaco::cmd {
@@ -376,6 +377,32 @@ TEST_F(CliTest, EveryHelpHasAnExampleAndTheWayToAServer) {
   EXPECT_EQ(Run({"token", "list", "--help"}), 0);
   EXPECT_THAT(out_.str(), HasSubstr("--server"));
   EXPECT_THAT(out_.str(), HasSubstr("--token-file"));
+}
+
+TEST_F(CliTest, HelpListsEveryCommandInAGroup) {
+  ASSERT_EQ(Run({"--help"}), 0);
+  const std::string help = out_.str();
+  EXPECT_THAT(help, Not(HasSubstr(kUngroupedHeading)))
+      << "add the command to a group in cli_help.cc";
+  EXPECT_THAT(help, HasSubstr("\nInspect and debug:\n  status "));
+  EXPECT_THAT(help, HasSubstr("\n  --server TEXT "));
+  EXPECT_THAT(help, Not(HasSubstr("--token ")));
+
+  ApiClientOptions api;
+  CommandLine line(&api);
+  AddResources(line);
+  for (const CommandParser& command : line.parser().commands())
+    EXPECT_THAT(help, HasSubstr(absl::StrCat("\n  ", command.name(), "  ")));
+  line.Add("juggle", "Juggle", "juggle", [](CliSession&) { return 0; });
+  EXPECT_THAT(ProgramHelp(line.parser()),
+              HasSubstr(absl::StrCat(kUngroupedHeading, "\n  juggle ")));
+}
+
+TEST_F(CliTest, SuggestsTheCommandsThatOtherProgramsNameDifferently) {
+  EXPECT_EQ(Run({"volume", "list"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("Did you mean `jaco volume status`?"));
+  EXPECT_EQ(Run({"deploy"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("Did you mean `jaco compose up`?"));
 }
 
 // A stream behind which there is no room.
