@@ -10,6 +10,9 @@ grep -qx 'ProtectSystem=strict' "$unit"
 # Tasks outlive a stop of the agent, and the agent one of the server.
 grep -qx 'KillMode=process' "$agent_unit"
 if grep -E '^(Requires|Requisite|BindsTo|PartOf)=' "$agent_unit"; then exit 1; fi
+# A restart of the server applies changed settings to the agent too.
+grep -q '^ExecStartPost=.*jacod --check-agent.*try-restart jaco-agent' "$unit"
+grep -q '^WantedBy=.*jacod.service' "$agent_unit"
 # The next agent must see the mounts of this one, and the files in /run.
 if grep -E '^(Private|Protect|Read(Only|Write)Paths|RuntimeDirectory)' "$agent_unit"; then exit 1; fi
 # Tasks inherit the hard limit of cores.

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "jaco/agent/copier/worker_main.h"
 #include "jaco/agent/supervisor/supervisor.h"
@@ -28,6 +29,7 @@
 #include "jaco/cmd/daemon/etcd_files.h"
 #include "jaco/cmd/daemon/ops/browser_tls.h"
 #include "jaco/cmd/daemon/ops/scheduled_backups.h"
+#include "jaco/cmd/daemon/running_settings.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/net/unix_socket.h"
 #include "jaco/server/crypto/crypto_library.h"
@@ -95,6 +97,22 @@ int Check(Config config, bool agent) {
   return 0;
 }
 
+// jacod.service restarts the agent unless this returns 0.
+int CheckRunningAgent(const Config& config) {
+  const auto drift = DriftOfAgent(config);
+  if (!drift) {
+    std::cout << "No agent with known settings is running.\n";
+    return 1;
+  }
+  if (drift->changed.empty()) {
+    std::cout << "The agent runs with the current settings.\n";
+    return 0;
+  }
+  std::cout << "These settings have changed since the agent started: "
+            << absl::StrJoin(drift->changed, ", ") << "\n";
+  return 1;
+}
+
 int Explain(ConfigFlags flags) {
   std::string explanation;
   flags.explanation = &explanation;
@@ -132,6 +150,7 @@ void AllowAllFiles() {
 int Run(int argc, char** argv) {
   ConfigFlags flags;
   bool check = false;
+  bool check_agent = false;
   bool agent = false;
   bool explain = false;
   std::vector<std::string> paths;
@@ -160,6 +179,9 @@ int Run(int argc, char** argv) {
   program.AddFlag(
       "--check", &check,
       "Validate the configuration and the key files that it names, then exit");
+  program.AddFlag("--check-agent", &check_agent,
+                  "Exit with 0 if this host's agent runs with the settings "
+                  "that its files have now, and otherwise with 1");
   program.AddFlag("--explain", &explain,
                   "Validate only the configuration, print how each key of "
                   "Nomad's agent files is treated, then exit");
@@ -196,8 +218,16 @@ int Run(int argc, char** argv) {
     flags.more_configs.assign(paths.begin() + 1, paths.end());
   }
   if (explain) return Explain(flags);
+  if (paths.empty()) {
+    paths = {
+        Environment("JACO_CONFIG").value_or(std::string(kDefaultConfigPath))};
+  }
+  // If the files change in between, the record errs towards a restart.
+  const std::string record =
+      flags.dev ? "" : RecordSettings(paths, LocalHost());
   auto config = LoadConfig(flags, Environment, LocalHost());
   absl::Status status = config.status();
+  if (status.ok() && check_agent) return CheckRunningAgent(*config);
   if (status.ok() && flags.dev) status = CheckDev(*config);
   if (status.ok()) status = server::PrepareCryptoLibrary();
   if (status.ok() && !agent) status = CheckNotServerUnit(*config);
@@ -205,13 +235,14 @@ int Run(int argc, char** argv) {
   agent = agent || config->agent_only;
   if (check) return Check(*std::move(config), agent);
   AllowAllFiles();
-  status = agent
-               ? RunAgent(*std::move(config), Environment)
-               : RunDaemon(*std::move(config),
-                           flags.dev ? DaemonMode::kDev : DaemonMode::kNormal,
-                           [&flags] {
-                             return LoadConfig(flags, Environment, LocalHost());
-                           });
+  status = agent ? RunAgent(*std::move(config), Environment, record)
+                 : RunDaemon(
+                       *std::move(config),
+                       flags.dev ? DaemonMode::kDev : DaemonMode::kNormal,
+                       [&flags] {
+                         return LoadConfig(flags, Environment, LocalHost());
+                       },
+                       record);
   return status.ok() ? 0 : Fail(status);
 }
 

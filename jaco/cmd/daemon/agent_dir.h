@@ -2,6 +2,7 @@
 // started it use:
 //
 //   LOCK                   locked by the running agent
+//   settings               its record; see running_settings.h
 //   state/                 the agent's persistent state
 //   images/                image archives provided by the operator
 //   alloc/, tasks/, ...    see jaco/agent/task/task_protocol.h

@@ -38,6 +38,7 @@
 #include "jaco/cmd/daemon/agent_launcher.h"
 #include "jaco/cmd/daemon/catalog_api.h"
 #include "jaco/cmd/daemon/facts_monitor.h"
+#include "jaco/cmd/daemon/running_settings.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_disk.h"
 #include "jaco/env/posix/posix_entropy.h"
@@ -142,7 +143,7 @@ class AgentProgram {
         static_cast<uint32_t>(config_.agent.gc_inode_percent);
   }
 
-  absl::Status Run() {
+  absl::Status Run(absl::string_view settings_record) {
     for (const std::string& warning : config_.warnings) {
       logger_.Write(LogLevel::kWarning, "agent", warning);
     }
@@ -151,7 +152,7 @@ class AgentProgram {
       RemoveUnusedNetworks();
       return absl::OkStatus();
     }
-    absl::Status status = Open();
+    absl::Status status = Open(settings_record);
     if (!status.ok()) return status;
     signals_.async_wait(
         [this](boost::system::error_code, int) { End("received a signal"); });
@@ -163,7 +164,7 @@ class AgentProgram {
   }
 
  private:
-  absl::Status Open() {
+  absl::Status Open(absl::string_view settings_record) {
     absl::Status status = ReadServers(config_.agent, &options_);
     if (status.ok()) status = CheckIngress(config_.agent);
     if (status.ok()) status = MakeAgentDirectory(config_);
@@ -171,6 +172,7 @@ class AgentProgram {
     auto lock = AgentLock::Take(directory_);
     if (!lock.ok()) return lock.status();
     lock_.emplace(*std::move(lock));
+    record_.emplace(AgentRecordPath(directory_), settings_record);
     if (!dev_) config_.agent.volume_dir = PlaceVolumes(config_);
     status = OpenTaskInterfaces();
     if (!status.ok()) return status;
@@ -346,6 +348,7 @@ class AgentProgram {
   env::PosixFileSystem files_;
   env::PosixHost host_;
   std::optional<AgentLock> lock_;
+  std::optional<SettingsRecordFile> record_;
   env::PosixEventLoop loop_;
   boost::asio::signal_set signals_{loop_.io_context(), SIGINT, SIGTERM};
   env::PosixDisk disk_{&loop_, &files_};
@@ -375,7 +378,8 @@ absl::Status CheckAgentFiles(const Config& config) {
   return status.ok() ? VaultOf(config.agent).status() : status;
 }
 
-absl::Status RunAgent(Config config, EnvironmentReader environment) {
+absl::Status RunAgent(Config config, EnvironmentReader environment,
+                      const std::string& settings_record) {
   prctl(PR_SET_NAME, kAgentName);
   ::signal(SIGPIPE, SIG_IGN);
   ::signal(SIGHUP, SIG_IGN);
@@ -384,7 +388,8 @@ absl::Status RunAgent(Config config, EnvironmentReader environment) {
   if (config.agent.directory.empty()) {
     config.agent.directory = environment("STATE_DIRECTORY").value_or("");
   }
-  return std::make_unique<AgentProgram>(std::move(config), environment)->Run();
+  return std::make_unique<AgentProgram>(std::move(config), environment)
+      ->Run(settings_record);
 }
 
 }  // namespace jaco::cmd

@@ -48,6 +48,7 @@
 #include "jaco/cmd/daemon/ops/scheduled_backups.h"
 #include "jaco/cmd/daemon/peer_authenticator.h"
 #include "jaco/cmd/daemon/peer_tls.h"
+#include "jaco/cmd/daemon/running_settings.h"
 #include "jaco/cmd/daemon/sd_notify.h"
 #include "jaco/cmd/etcd_restore/restore_record.h"
 #include "jaco/env/draw_seed.h"
@@ -129,12 +130,14 @@ class Daemon {
   Daemon(const Daemon&) = delete;
   Daemon& operator=(const Daemon&) = delete;
 
-  absl::Status Run() {
+  absl::Status Run(absl::string_view settings_record) {
     for (const std::string& warning : config_.warnings) {
       log_.Write(LogLevel::kWarning, "jacod", warning);
     }
     absl::Status status = Open();
     if (!status.ok()) return status;
+    const SettingsRecordFile record(ServerRecordPath(config_.unix_socket),
+                                    settings_record);
     AwaitSignals();
     AwaitHangup();
     app_->Start(
@@ -645,7 +648,8 @@ class Daemon {
 
 }  // namespace
 
-absl::Status RunDaemon(Config config, DaemonMode mode, ReadConfig read_config) {
+absl::Status RunDaemon(Config config, DaemonMode mode, ReadConfig read_config,
+                       const std::string& settings_record) {
   ::signal(SIGPIPE, SIG_IGN);
   // It would write to stderr, in words of its own and without a limit, of what
   // strangers send. Whoever parses says what is wrong with it.
@@ -667,7 +671,7 @@ absl::Status RunDaemon(Config config, DaemonMode mode, ReadConfig read_config) {
   // On the heap: it goes before the directory it works in.
   return std::make_unique<Daemon>(std::move(config), mode,
                                   std::move(read_config))
-      ->Run();
+      ->Run(settings_record);
 }
 
 }  // namespace jaco::cmd
