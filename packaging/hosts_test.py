@@ -9,6 +9,7 @@ without them, because it runs only on request.
 
 import re
 import unittest
+from pathlib import Path
 
 from harness.cases import JACO, JACOD
 from harness.docker import DockerHost
@@ -17,6 +18,9 @@ from harness.main import main
 from harness.network import Switch
 from harness.systemd import SystemdHost
 
+MANUAL = Path(__file__).resolve().parents[1] / 'docs/manual'
+AGENT_PID = 'systemctl show -P MainPID jaco-agent'
+TASK_PID = 'pgrep -xf "sleep 4321"'
 BOOT_ID = 'cat /proc/sys/kernel/random/boot_id'
 
 
@@ -57,6 +61,75 @@ class HostsTest(unittest.TestCase):
     first.power_off()
     first.boot()
     first.expect('jaco kv get color', 'green')
+
+  def test_one_restart_applies_the_settings_to_server_and_agent(self) -> None:
+    host = self.server(1)
+    host.run('jaco cluster init')
+    host.expect('jaco node status', 'ready')
+    host.write('/root/job.hcl', job(
+        'idle', f'update {{\n{QUICK}}}' +
+        task('exec sleep 4321').replace('raw_exec', 'exec')))
+    host.run('timeout 60 jaco job run job.hcl')
+    agent, running = host.run(AGENT_PID), host.run(TASK_PID)
+
+    # Without a change, the agent does not depend on its server.
+    host.configure('# Only a comment.')
+    host.run('systemctl stop jacod; systemctl start jacod')
+    self.assertEqual(host.run(AGENT_PID), agent)
+
+    host.run("echo 'node_class: blue' >>/etc/jaco/jacod.yaml")
+    for process in 'server', 'agent':
+      self.assertRegex(host.attempt('jaco doctor').stdout,
+                       f'WARNING +the {process} .*jacod.yaml: node_class\n')
+    host.run('systemctl restart jacod')
+    self.assertNotEqual(host.run(AGENT_PID), agent)
+    host.expect('jaco node status node-1', 'blue')
+    host.expect('jaco doctor', 'the agent runs with the current settings')
+
+    host.configure('agent: false')
+    host.expect('! systemctl is-active jaco-agent')
+    host.run("sed -i '$d' /etc/jaco/jacod.yaml; systemctl restart jacod")
+    host.expect('jacod --check-agent')
+    self.assertEqual(host.run(TASK_PID), running)
+
+    # An agent that the operator has disabled stays off.
+    host.run('systemctl disable --now jaco-agent')
+    host.configure('datacenter: east')
+    host.run('! systemctl is-active jaco-agent')
+
+  def test_the_doctor_and_a_restore_use_the_settings_of_the_unit(self) -> None:
+    host = self.server(1)
+    host.run('jaco cluster init; jaco kv put color blue')
+    host.run('echo a long passphrase >/run/passphrase; '
+             'jaco backup --output /run/backup --passphrase-file /run/passphrase')
+    host.write('/etc/jaco/my drill.yaml', 'data_dir: /var/lib/jaco/drill\n')
+    host.write('/etc/systemd/system/jacod.service.d/drill.conf',
+               '[Service]\nEnvironment="JACO_CONFIG=/etc/jaco/my drill.yaml"\n')
+    host.run('systemctl daemon-reload; systemctl stop jacod; '
+             'chown jaco /run/backup /run/passphrase')
+    self.assertIn('the settings in /etc/jaco/my drill.yaml are valid',
+                  host.attempt('jaco doctor').stdout)
+    self.assertIn('the cluster is in /var/lib/jaco/drill', host.run(
+        'setpriv --reuid jaco --regid jaco --init-groups '
+        'jaco restore /run/backup --passphrase-file /run/passphrase'))
+    host.run('systemctl start jacod')
+    host.expect('jaco kv get color', 'blue')
+
+  def test_the_seal_key_of_the_manual_satisfies_the_doctor(self) -> None:
+    host = self.server(1)
+    host.run('jaco cluster init')
+    host.expect('jaco doctor', 'has no seal key')
+    section = (MANUAL / 'operate/security.md').read_text().split(
+        '## Secrets on the disk')[1]
+    host.run(section.split('```sh')[1].split('```')[0])
+    host.expect('jaco doctor', 'Production checklist')
+    self.assertNotIn('seal key', host.run('jaco doctor'))
+    agent = host.run(AGENT_PID)
+    host.run('systemctl restart jacod')
+    self.assertEqual(host.run(AGENT_PID), agent)
+    host.reboot()
+    host.expect('jaco kv put color blue')
+    host.run('test ! -e /run/jaco-seal-key')
 
   def test_docker_keeps_a_volume_across_a_reboot(self) -> None:
     host = DockerHost(self.switch, 1)

@@ -80,6 +80,27 @@ class DoctorTest(ClusterTest):
     node.ask(self.operator, 'PUT', '/v1/jobs', job('bad', 'exit 1'))
     wait('it is named', lambda: 'job_failing' in doctor(node)[1], seconds=25)
 
+  def test_the_checklist_has_only_notes(self):
+    node, = self.cluster(1)
+    done = subprocess.run(
+        [JACO, 'doctor', '--config', node.config, '-o', 'json'],
+        capture_output=True, text=True, timeout=60, check=True)
+    notes = json.loads(done.stdout)['checklist']
+    self.assertEqual(
+        [(note['severity'], note['code']) for note in notes],
+        [('note', code) for code in (
+            'token_without_expiry', 'no_backups', 'no_seal_key', 'no_alerts')])
+
+  def test_settings_that_have_changed_since_the_start(self):
+    node, = self.cluster(1)
+    node.configure(datacenter='east')
+    code, problems = doctor(node)
+    self.assertEqual(code, 0)
+    self.assertRegex(problems['settings_changed'], 'the server .*: datacenter ')
+    node.kill()
+    node.start()
+    self.assertNotIn('settings_changed', doctor(node)[1])
+
   def test_api(self):
     node, = self.cluster(1)
     file = pathlib.Path(node.root, 'body.json')

@@ -20,7 +20,9 @@
 #include "jaco/cli/command_answer.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cmd/config/local_host.h"
+#include "jaco/cmd/repair/doctor_checklist.h"
 #include "jaco/cmd/repair/doctor_host.h"
+#include "jaco/cmd/repair/unit_environment.h"
 
 namespace jaco::cmd {
 namespace {
@@ -29,23 +31,25 @@ using server::Problem;
 using Severity = Problem::Severity;
 
 constexpr absl::Duration kDoctorTimeout = absl::Seconds(8);
+// For all requests of the production checklist together.
+constexpr absl::Duration kChecklistTimeout = absl::Seconds(10);
 
 // Loads and checks the settings. Returns nullopt if they are invalid or cannot
 // be read.
 std::optional<Config> DiagnoseSettings(const std::optional<std::string>& file,
                                        const CliWorld& world,
                                        Findings* findings) {
-  const std::string path =
-      file.value_or(world.environment("JACO_CONFIG")
-                        .value_or(std::string(kDefaultConfigPath)));
+  const ReadVariable environment =
+      WithUnitVariables(world.environment, file.has_value());
+  const std::string path = file.value_or(
+      environment("JACO_CONFIG").value_or(std::string(kDefaultConfigPath)));
   // Ignore $JACO_SOCKET: it selects the socket that this command connects to
   // and is not a setting of the server.
   auto config = LoadConfig(
       {.config = file},
-      [&world](const char* name) {
-        return name == absl::string_view("JACO_SOCKET")
-                   ? std::nullopt
-                   : world.environment(name);
+      [&environment](const char* name) {
+        return name == absl::string_view("JACO_SOCKET") ? std::nullopt
+                                                        : environment(name);
       },
       LocalHost());
   if (config.ok()) {
@@ -118,18 +122,41 @@ void CompareClocks(const Json& overview, absl::Time asked, Findings* findings) {
        "run `timedatectl set-ntp true` on both hosts"});
 }
 
-// Requests the cluster overview. Uses the socket from the settings unless the
-// user has specified one.
+// Sends a GET request. Uses the socket from the settings unless the user has
+// specified one.
 CliSession::Outcome AskServer(CliSession& session,
-                              const std::optional<Config>& config) {
-  const CliSession::Request request{"GET", "/v1/cluster/overview", "",
-                                    kDoctorTimeout};
+                              const std::optional<Config>& config,
+                              const std::string& target,
+                              absl::Duration timeout) {
+  const CliSession::Request request{"GET", target, "", timeout};
   if (!config || session.client().name() != kDefaultSocket)
     return session.Call(request);
   auto client = ApiClient::Create({.socket = config->unix_socket});
   if (!client.ok()) return session.Call(request);
   return CliSession(session.world(), session.output(), *std::move(client))
       .Call(request);
+}
+
+bool HasBroken(const std::vector<Problem>& problems) {
+  return std::ranges::count(problems, Severity::kBroken, &Problem::severity) >
+         0;
+}
+
+// The list is left out during an outage, where it would only distract.
+void DiagnoseChecklist(CliSession& session, const std::optional<Config>& config,
+                       const Json& overview, Findings* findings) {
+  if (HasBroken(findings->problems)) return;
+  const absl::Time deadline = absl::Now() + kChecklistTimeout;
+  const auto read = [&](const std::string& target) -> std::optional<Json> {
+    const absl::Duration left = deadline - absl::Now();
+    if (left <= absl::ZeroDuration()) return std::nullopt;
+    const auto outcome = AskServer(session, config, target, left);
+    return outcome.error ? std::nullopt : Json::Parse(outcome.body);
+  };
+  // With --region, the overview is that of another host.
+  const bool has_settings = config && session.client().region().empty();
+  findings->checklist =
+      CheckProductionList(overview, has_settings ? &*config : nullptr, read);
 }
 
 Findings Examine(CliSession& session, const std::optional<std::string>& file) {
@@ -149,10 +176,12 @@ Findings Examine(CliSession& session, const std::optional<std::string>& file) {
          "checked",
          "run `jaco doctor` on a server, and `systemctl status jaco-agent` "
          "here"});
+    DiagnoseRunningSettings(*config, "", &findings);
     return findings;
   }
   const absl::Time asked = absl::Now();
-  const CliSession::Outcome outcome = AskServer(session, config);
+  const CliSession::Outcome outcome =
+      AskServer(session, config, "/v1/cluster/overview", kDoctorTimeout);
   const std::optional<Json> overview = Json::Parse(outcome.body);
   std::vector<PeerEndpoint> peers;
   if (overview) {
@@ -181,10 +210,17 @@ Findings Examine(CliSession& session, const std::optional<std::string>& file) {
          outcome.error ? outcome.error->message : "the response is not JSON",
          is_here ? "" : "run `jaco doctor` on that host"});
   }
-  if (config) DiagnoseConfiguredFiles(*config, &findings);
-  if (config) DiagnoseDisk(*config, &findings);
+  if (config) {
+    const std::string socket = session.client().name() == kDefaultSocket
+                                   ? config->unix_socket
+                                   : session.client().name();
+    DiagnoseRunningSettings(*config, overview ? socket : "", &findings);
+    DiagnoseConfiguredFiles(*config, &findings);
+    DiagnoseDisk(*config, &findings);
+  }
   if (is_here) DiagnoseConnectivity(peers, &findings);
   if (is_here) DiagnoseClock(&findings);
+  if (overview) DiagnoseChecklist(session, config, *overview, &findings);
   return findings;
 }
 
@@ -218,6 +254,11 @@ std::string AsText(const Findings& findings) {
     if (!problem.next.empty()) add("", "Next: " + problem.next);
   }
   for (const std::string& good : findings.good) add("ok", good);
+  if (!findings.checklist.empty()) text += "\nProduction checklist\n";
+  for (const Problem& note : findings.checklist) {
+    add("NOTE", note.what);
+    if (!note.next.empty()) add("", "Next: " + note.next);
+  }
   return text;
 }
 
@@ -241,9 +282,11 @@ std::string AsJson(const Findings& findings) {
   const auto good = [](std::string* out, const std::string& one) {
     *out += JsonString(ShowText(one));
   };
-  return absl::StrCat(
-      R"({"problems":[)", absl::StrJoin(findings.problems, ",", problem),
-      R"(],"ok":[)", absl::StrJoin(findings.good, ",", good), "]}");
+  return absl::StrCat(R"({"problems":[)",
+                      absl::StrJoin(findings.problems, ",", problem),
+                      R"(],"ok":[)", absl::StrJoin(findings.good, ",", good),
+                      R"(],"checklist":[)",
+                      absl::StrJoin(findings.checklist, ",", problem), "]}");
 }
 
 int RunDoctor(CliSession& session, const std::optional<std::string>& file) {
@@ -252,10 +295,7 @@ int RunDoctor(CliSession& session, const std::optional<std::string>& file) {
   const int printed = session.output() == "table"
                           ? session.Say(AsText(findings))
                           : session.PrintBody(AsJson(findings));
-  const bool is_broken =
-      !findings.problems.empty() &&
-      findings.problems.front().severity == Severity::kBroken;
-  return is_broken ? 1 : printed;
+  return HasBroken(findings.problems) ? 1 : printed;
 }
 
 }  // namespace
@@ -269,7 +309,7 @@ void AddDoctorCommands(CommandLine& line) {
           [file](CliSession& session) { return RunDoctor(session, *file); })
       .Option("--config", file.get(),
               "Configuration file of the local server ($JACO_CONFIG, "
-              "/etc/jaco/jacod.yaml)")
+              "that of jacod.service, /etc/jaco/jacod.yaml)")
       .Output();
 }
 

@@ -11,15 +11,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "jaco/app/config/server_options.h"
 #include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/daemon/etcd_files.h"
+#include "jaco/cmd/daemon/running_settings.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/net/unix_socket.h"
 
@@ -95,7 +98,35 @@ void DiagnoseFileSystem(const std::string& directory, Findings* findings) {
   }
 }
 
+void ReportDrift(const char* process, const char* unit,
+                 std::optional<SettingsDrift> drift, Findings* findings) {
+  if (!drift) return;
+  // A reload applies this setting without a new record.
+  std::erase(drift->changed, "log_level");
+  if (drift->changed.empty()) {
+    return findings->good.push_back(
+        absl::StrCat(process, " runs with the current settings"));
+  }
+  findings->problems.push_back(
+      {Severity::kWarning, "settings_changed",
+       absl::StrCat(process, " (process ", drift->pid,
+                    ") has not applied these changes of ",
+                    absl::StrJoin(drift->paths, " and "), ": ",
+                    absl::StrJoin(drift->changed, ", ")),
+       absl::StrCat("`systemctl restart ", unit, "`; tasks keep running")});
+}
+
 }  // namespace
+
+void DiagnoseRunningSettings(const Config& config, const std::string& socket,
+                             Findings* findings) {
+  const auto server = socket.empty() ? std::nullopt : DriftOfServer(socket);
+  ReportDrift("the server", "jacod", server, findings);
+  // A restart of the server's unit also restarts an outdated agent.
+  const bool follows_server = server && !server->changed.empty();
+  ReportDrift("the agent", follows_server ? "jacod" : "jaco-agent",
+              DriftOfAgent(config), findings);
+}
 
 // A systemd credential is reported as not checked, because only the service can
 // read it.

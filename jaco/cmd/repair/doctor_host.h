@@ -14,6 +14,7 @@ namespace jaco::cmd {
 
 struct Findings {
   std::vector<server::Problem> problems;
+  std::vector<server::Problem> checklist;  // See doctor_checklist.h.
   std::vector<std::string> good;  // One line for each check that passed.
 };
 
@@ -28,6 +29,11 @@ struct PeerEndpoint {
 void DiagnoseConfiguredFiles(const Config& config, Findings* findings);
 void DiagnoseDisk(const Config& config, Findings* findings);
 void DiagnoseClock(Findings* findings);
+
+// Checks that the agent, and the server at `socket`, run with the settings that
+// their files have now. `socket` is empty if no server responds.
+void DiagnoseRunningSettings(const Config& config, const std::string& socket,
+                             Findings* findings);
 
 // Checks the data directory and the ports of a server that does not respond.
 // Returns the other members that the server knows of.

@@ -13,6 +13,7 @@
 #include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/repair/offline_restore.h"
+#include "jaco/cmd/repair/unit_environment.h"
 #include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/ops/backup/backup_json.h"
@@ -74,7 +75,8 @@ int RestoreHere(const RestoreOptions& options, CliSession& session,
                 ArchiveInput& archive) {
   std::string data_dir;
   const auto restored = RestoreOffline(
-      options, session.world().environment,
+      options,
+      WithUnitVariables(session.world().environment, !options.config.empty()),
       [&archive] { return archive.Next(); }, &data_dir);
   if (!restored.ok()) return session.Fail(restored.status());
   return session.Say(
