@@ -359,7 +359,7 @@ Problems of the ingress
 n: busy
 
 Problems of web
-Group "g" waits until "db" is healthy.
+Service "g" waits until "db" is healthy.
 
 Note: stack web was applied below feature level 10, so a reboot or a drain can discard the data outside its volumes; run `jaco apply` once all servers and agents are upgraded
 )");

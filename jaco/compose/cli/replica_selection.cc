@@ -5,7 +5,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/jobs/cli/output/command_problems.h"
-#include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/cli/output/command_terms.h"
 
 namespace jaco::compose::cli {
 
@@ -56,13 +56,9 @@ std::optional<cmd::Json> FindTarget(jobs::cli::JobClient& client,
 
 std::string ReplicaName(const cmd::Json& job, const std::string& service,
                         const cmd::Json& allocation) {
-  const std::string name = allocation["Name"].Text();
-  const std::string slot = name.substr(name.rfind('[') + 1);
   return absl::StrCat(
       job["ID"].Text(), "-", service, "-",
-      jobs::cli::IsOnEveryHost(job) || allocation["EveryNode"].IsTrue()
-          ? allocation["NodeName"].Text()
-          : slot.substr(0, slot.find(']')));
+      jobs::cli::ReplicaSuffix(allocation, jobs::cli::IsOnEveryHost(job)));
 }
 
 std::vector<cmd::Json> ReplicasOf(const cmd::Json& job,

@@ -70,12 +70,25 @@ std::string FormatPeerRegions(JobClient& client, const cmd::Json& deployment) {
                        RegionsOf(client.GetIfAllowed(PathOf("job", job_id))));
 }
 
+// Returns the latest deployment of the job or stack `name`. Returns a null
+// value if there is none, or if `name` is also the prefix of a deployment's ID.
+cmd::Json LatestDeploymentOf(JobClient& client, const std::string& name) {
+  if (name.empty()) return {};
+  cmd::Json latest = client.GetIfAllowed(PathOf("job", name, "/deployment"));
+  if (latest.IsNull()) return latest;
+  for (const cmd::Json& one : client.GetIfAllowed("/v1/deployments").Items()) {
+    if (one["ID"].Text().starts_with(name)) return {};
+  }
+  return latest;
+}
+
 int Show(JobClient& client, const DeploymentOptions& options) {
   if (options.follow && !client.wants_table()) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "give either --follow or --output");
   }
-  const auto one = client.FindDeployment(options.id);
+  const cmd::Json latest = LatestDeploymentOf(client, options.id);
+  const auto one = latest.IsNull() ? client.FindDeployment(options.id) : latest;
   if (!one) return 1;
   const std::string id = (*one)["ID"].Text();
   if (options.follow) return FollowDeployment(client, id);
@@ -85,11 +98,16 @@ int Show(JobClient& client, const DeploymentOptions& options) {
     return client.session().PrintBody(
         JsonObject({{"Deployment", *one}, {"Allocations", *all}}));
   }
+  const std::string job_id = (*one)["JobID"].Text();
+  cmd::Rows head = {{"ID:", id},
+                    {"Job:", job_id},
+                    {"Created:", cmd::Moment((*one)["CreateTime"])}};
+  const JobTerms terms(client.GetIfAllowed(PathOf("job", job_id)));
+  if (terms.is_stack())
+    head.push_back(
+        {"Stack:", terms.NameVersion((*one)["JobVersion"].Number())});
   return client.Say(absl::StrCat(
-      DescribeDeploymentStatus(*one), "\n",
-      cmd::Columns({{"ID:", id},
-                    {"Job:", (*one)["JobID"].Text()},
-                    {"Created:", cmd::Moment((*one)["CreateTime"])}}),
+      DescribeDeploymentStatus(*one), "\n", cmd::Columns(head),
       Section("Groups", FormatProgress(*one)),
       Section("Regions", FormatPeerRegions(client, *one)),
       Section("Allocations", FormatAllocations(*all, absl::Now()))));
@@ -235,7 +253,9 @@ void AddDeploymentCommands(cmd::CommandLine& line) {
   AddNamespaced(line, "deployment status",
                 "Show a deployment and its allocations",
                 "deployment status 3f2a9c1e", WithOptions(options, Show))
-      .Required("id", &options->id, kDeploymentIdHelp)
+      .Required("id", &options->id,
+                "Deployment ID or ID prefix, or a job or stack for its latest "
+                "deployment")
       .Flag(
           "-f,--follow", &options->follow,
           "Follow the deployment like `jaco job run`, and exit with its result")

@@ -96,6 +96,23 @@ TEST_F(DeploymentCommandsTest, AFailureKeepsItsReasonThroughTheRevert) {
                                    "Job \"web\" was reverted to version 0.\n"));
 }
 
+TEST_F(DeploymentCommandsTest, AStackHasServicesRevisionsAndReplicas) {
+  On("GET /v1/job/web", {"{'ID':'web','Meta':{'jaco.compose':'true'}}"});
+  On(kDeployment, {Deployment("running"),
+                   Failed("Too slow - rolling back to job version 0")});
+  On(kChecks, {absl::StrCat("{'c':", kFailing, "}"), "{}"});
+  On(kLatest, {Deployment("running")});
+  EXPECT_EQ(Run({"deployment", "status", "web", "--follow"}), 1) << err_.str();
+  EXPECT_EQ(out_.str(),
+            "Deployment d1 of revision 2 is running.\n"
+            "Service \"g\": 0 of 2 healthy\n"
+            "Service \"g\": 0 of 2 healthy, 1 unhealthy\n"
+            "Deployment d1 of revision 2 has failed: Too slow - rolling back "
+            "to revision 1\n"
+            "  web-g-0 (a1) on node-1: check \"alive\" fails: 500 no\n"
+            "Stack \"web\" was reverted to revision 1.\n");
+}
+
 TEST_F(DeploymentCommandsTest, AFailingTaskIsReportedAtOnce) {
   On(kDeployment,
      {Deployment("running", "'RequireProgressBy':'2999-01-01T00:00:00Z'"),

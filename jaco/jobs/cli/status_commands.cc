@@ -102,6 +102,8 @@ std::string FormatJobHead(const cmd::Json& job, const cmd::Json& health,
                     {"Priority:", absl::StrCat(job["Priority"].Number())},
                     {"Datacenters:", cmd::Joined(job["Datacenters"])},
                     {"Submitted:", cmd::Moment(job["SubmitTime"])}};
+  if (const JobTerms terms(job); terms.is_stack())
+    rows.push_back({"Stack:", terms.NameVersion(job["Version"].Number())});
   if (!health.IsNull()) rows.push_back({"Health:", FormatJobHealth(health)});
   if (const std::string region = job["Region"].Text();
       !region.empty() && region != "global")
@@ -162,40 +164,6 @@ std::string FormatLatest(const cmd::Json& deployment) {
   return Section(
       absl::StrCat(TitleOf(deployment), ": ", deployment["Status"].Text()),
       FormatProgress(deployment));
-}
-
-int ShowJob(JobClient& client, const std::string& id) {
-  const auto job = client.FindJob(id);
-  if (job && IsParent(*job)) return ShowParent(client, *job);
-  const auto view = job ? FetchJobStatusView(client, *job) : std::nullopt;
-  if (!view) return 1;
-  const auto summary =
-      client.Get(PathOf("job", (*job)["ID"].Text(), "/summary"));
-  if (!summary) return 1;
-  const auto report = HealthReport::FetchJob(client, (*job)["ID"].Text());
-  const cmd::Json health = report.OfJob(*job);
-  if (!client.wants_table()) {
-    return client.session().PrintBody(
-        JsonObject({{"Job", *job},
-                    {"Summary", *summary},
-                    {"Allocations", view->allocations},
-                    {"Evaluations", view->evaluations},
-                    {"LatestDeployment", view->deployment},
-                    {"Health", health}}));
-  }
-  const absl::Time now = absl::Now();
-  const auto checks = FailingChecksOf(client, *view);
-  if (!checks) return 1;
-  const std::string troubles =
-      FormatJobProblems(health, *checks + DescribeProblemsOf(*view, now));
-  return client.Say(absl::StrCat(
-      troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, health, now),
-      Section("Groups", FormatGroups(*job, *summary)),
-      FormatLatest(view->deployment),
-      Section("Regions",
-              FormatRegions(client, (*job)["ID"].Text(), RegionsOf(*job))),
-      Section("Allocations",
-              FormatAllocations(view->allocations, now, report))));
 }
 
 int ListAllocations(JobClient& client) {
@@ -331,13 +299,47 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
 
 }  // namespace
 
+int ShowJobStatus(JobClient& client, const std::string& id) {
+  const auto job = client.FindJob(id);
+  if (job && IsParent(*job)) return ShowParent(client, *job);
+  const auto view = job ? FetchJobStatusView(client, *job) : std::nullopt;
+  if (!view) return 1;
+  const auto summary =
+      client.Get(PathOf("job", (*job)["ID"].Text(), "/summary"));
+  if (!summary) return 1;
+  const auto report = HealthReport::FetchJob(client, (*job)["ID"].Text());
+  const cmd::Json health = report.OfJob(*job);
+  if (!client.wants_table()) {
+    return client.session().PrintBody(
+        JsonObject({{"Job", *job},
+                    {"Summary", *summary},
+                    {"Allocations", view->allocations},
+                    {"Evaluations", view->evaluations},
+                    {"LatestDeployment", view->deployment},
+                    {"Health", health}}));
+  }
+  const absl::Time now = absl::Now();
+  const auto checks = FailingChecksOf(client, *view);
+  if (!checks) return 1;
+  const std::string troubles =
+      FormatJobProblems(health, *checks + DescribeProblemsOf(*view, now));
+  return client.Say(absl::StrCat(
+      troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, health, now),
+      Section("Groups", FormatGroups(*job, *summary)),
+      FormatLatest(view->deployment),
+      Section("Regions",
+              FormatRegions(client, (*job)["ID"].Text(), RegionsOf(*job))),
+      Section("Allocations",
+              FormatAllocations(view->allocations, now, report))));
+}
+
 void AddStatusCommands(cmd::CommandLine& line) {
   const auto id = std::make_shared<std::optional<std::string>>();
   AddNamespaced(line, "job status",
                 "List jobs, or show the status and problems of one job",
                 "job status web",
                 [id](JobClient& client) {
-                  return *id ? ShowJob(client, **id) : ListJobs(client);
+                  return *id ? ShowJobStatus(client, **id) : ListJobs(client);
                 })
       .Option("job", id.get(), "Job ID or ID prefix")
       .Output();

@@ -15,6 +15,7 @@
 #include "jaco/jobs/cli/output/command_deployment.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_plan.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/client/command_client.h"
 
@@ -41,12 +42,15 @@ std::string FormatVersions(const cmd::Json& versions,
         absl::StrCat(one["Status"].Text(), " (", cmd::ShortId(one["ID"]), ")");
   }
   cmd::Rows rows = {{"VERSION", "STABLE", "SUBMITTED", "DEPLOYMENT"}};
+  const bool is_stack = std::ranges::any_of(versions.Items(), IsComposed);
+  if (is_stack) rows[0].emplace_back("REVISION");
   for (const cmd::Json& one : versions.Items()) {
     const int64_t number = one["Version"].Number();
     rows.push_back(
         {absl::StrCat(number, one["Stop"].IsTrue() ? " (stopped)" : ""),
          one["Stable"].IsTrue() ? "yes" : "no", cmd::Moment(one["SubmitTime"]),
          outcomes[number]});
+    if (is_stack) rows.back().push_back(absl::StrCat(number + 1));
   }
   return cmd::Columns(rows);
 }
@@ -96,7 +100,8 @@ int ChangeJob(JobClient& client, const VersionOptions& options,
 }
 
 int Revert(JobClient& client, const VersionOptions& options) {
-  if (!client.FindJob(options.job, /*by_prefix=*/false)) return 1;
+  const auto job = client.FindJob(options.job, /*by_prefix=*/false);
+  if (!job) return 1;
   const auto history = client.Get(PathOf("job", options.job, "/versions"));
   if (!history) return 1;
   std::vector<std::string> kept;
@@ -109,6 +114,11 @@ int Revert(JobClient& client, const VersionOptions& options) {
         ErrorCode::kNotFound,
         absl::StrCat("job \"", options.job, "\" has no version ", wanted,
                      "; its versions are: ", absl::StrJoin(kept, ", ")));
+  }
+  if (IsComposed(*job)) {
+    client.session().Tell(cmd::Line("Note: version ", wanted,
+                                    " of the job is revision ",
+                                    options.version + 1, " of the stack"));
   }
   return ChangeJob(
       client, options, "/revert",

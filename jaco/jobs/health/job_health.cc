@@ -5,8 +5,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/health/allocation_health.h"
 #include "jaco/jobs/health/group_data.h"
@@ -92,13 +94,33 @@ std::string WhyUnplaced(const JobIndex& job, const Group& group) {
   return "";
 }
 
-Problem ProblemOfJob(const std::string& key, Severity severity,
-                     const std::string& code, const std::string& what) {
+bool IsStackJob(const Job& job) {
+  return FindValue(job.meta(), kComposeMeta) != nullptr;
+}
+
+// Rewrites "job version N" in the description of a stack's deployment. The
+// revisions of a stack count from 1.
+std::string WithRevisionNumber(const std::string& description) {
+  const std::pair<std::string, std::string> around =
+      absl::StrSplit(description, absl::MaxSplits("job version ", 1));
+  const std::string digits = around.second.substr(0, around.second.find(' '));
+  uint64_t version = 0;
+  if (!absl::SimpleAtoi(digits, &version)) return description;
+  return absl::StrCat(around.first, "revision ", version + 1,
+                      around.second.substr(digits.size()));
+}
+
+Problem ProblemOfJob(const Job& job, Severity severity, const std::string& code,
+                     const std::string& what) {
+  const std::string& key = job.id();
+  const bool is_stack = IsStackJob(job);
   const absl::string_view name_space = NamespaceOf(key);
   return {.severity = severity,
           .code = code,
-          .what = absl::StrCat("job ", JobLabel(key), ": ", what),
-          .next = absl::StrCat("`jaco job status ", WordForShell(JobIdOf(key)),
+          .what = absl::StrCat(is_stack ? "stack " : "job ", JobLabel(key),
+                               ": ", what),
+          .next = absl::StrCat(is_stack ? "`jaco status " : "`jaco job status ",
+                               WordForShell(JobIdOf(key)),
                                name_space == kDefaultNamespace
                                    ? ""
                                    : absl::StrCat(" --namespace ", name_space),
@@ -127,6 +149,7 @@ class JobAssessor {
         version_(version),
         key_(version.job().id()),
         is_batch_(IsBatch(version.job().type())),
+        is_stack_(IsStackJob(version.job())),
         now_ms_(now_ms),
         replicas_(replicas) {}
 
@@ -227,18 +250,27 @@ class JobAssessor {
   ReplicaHealth Describe(const Allocation& one,
                          const AllocationHealth& state) const {
     const Host* const host = tables_.FindHost(one.host_id());
-    return {one.id(),
-            NameOf(one),
-            host == nullptr ? one.host_id() : host->facts().name(),
-            state.health,
-            state.task,
+    const std::string& node =
+        host == nullptr ? one.host_id() : host->facts().name();
+    return {one.id(), NameReplica(one, node), node, state.health, state.task,
             state.why};
+  }
+
+  std::string NameReplica(const Allocation& one,
+                          const std::string& node) const {
+    if (!is_stack_) return NameOf(one);
+    return absl::StrCat(JobIdOf(key_), "-", one.group(), "-",
+                        one.host_seat() != 0 ? node : absl::StrCat(one.slot()));
+  }
+
+  std::string NameGroup(const GroupTally& group) const {
+    return absl::StrCat(is_stack_ ? "service " : "group ", group.name);
   }
 
   Problem& Report(Severity severity, const std::string& code,
                   const std::string& what) {
     return result_.problems.emplace_back(
-        ProblemOfJob(key_, severity, code, what));
+        ProblemOfJob(version_.job(), severity, code, what));
   }
 
   // Returns true if a service of the group is down.
@@ -276,14 +308,15 @@ class JobAssessor {
     if (!group.why_unplaced.empty()) {
       Report(group.placed > group.failing ? Severity::kWarning : severity,
              "job_blocked",
-             absl::StrCat("replicas of group ", group.name,
+             absl::StrCat("replicas of ", NameGroup(group),
                           " cannot be placed, because ", group.why_unplaced));
     } else if (group.placed < group.count.desired && IsSettled()) {
       Report(Severity::kWarning, "job_blocked",
-             absl::StrCat("group ", group.name, " has only ", group.placed,
-                          " of ", group.count.desired, " replicas",
+             absl::StrCat(NameGroup(group), " has only ", group.placed, " of ",
+                          group.count.desired, " replicas",
                           tables_.index().waiting.contains(key_)
-                              ? ", because it waits for other groups"
+                              ? absl::StrCat(", because it waits for other ",
+                                             is_stack_ ? "services" : "groups")
                               : ", and no more are being placed"));
     }
     if (group.failing == 0 || (is_service_down && !group.crash_loops)) return;
@@ -293,10 +326,9 @@ class JobAssessor {
                               : group.crash_loops
                                   ? std::pair("crash_loop", " keeps crashing")
                                   : std::pair("job_failing", " is failing");
-    Report(
-        severity, code,
-        absl::StrCat("group ", group.name, verb, " in ", group.failing, " of ",
-                     group.count.desired + group.canaries, " replicas"))
+    Report(severity, code,
+           absl::StrCat(NameGroup(group), verb, " in ", group.failing, " of ",
+                        group.count.desired + group.canaries, " replicas"))
         .replicas = group.examples;
   }
 
@@ -347,12 +379,15 @@ class JobAssessor {
   void ReportDeployment(const Deployment& deployment) {
     // The revisions of a stack count from 1.
     const std::string which =
-        FindValue(version_.job().meta(), kComposeMeta) != nullptr
+        is_stack_
             ? absl::StrCat("the deployment of revision ", version_.number() + 1)
             : absl::StrCat("the deployment of version ", version_.number());
     if (deployment.status() == DEPLOYMENT_STATUS_FAILED) {
-      Report(Severity::kWarning, "deployment_failed",
-             absl::StrCat(which, " has failed: ", deployment.description()));
+      Report(
+          Severity::kWarning, "deployment_failed",
+          absl::StrCat(which, " has failed: ",
+                       is_stack_ ? WithRevisionNumber(deployment.description())
+                                 : deployment.description()));
     } else if (deployment.has_regional() &&
                deployment.status() == DEPLOYMENT_STATUS_CANCELLED) {
       Report(Severity::kWarning, "deployment_failed",
@@ -369,6 +404,7 @@ class JobAssessor {
   const JobVersion& version_;
   const std::string& key_;
   const bool is_batch_;
+  const bool is_stack_;
   const int64_t now_ms_;
   std::vector<ReplicaHealth>* const replicas_;
   JobHealth result_;
@@ -413,7 +449,8 @@ JobHealth AssessParent(const JobTables& tables, const JobRecord& parent,
     if (BlocksSchedule(tables, parent, key) &&
         codes.insert("run_stuck").second) {
       result.problems.push_back(ProblemOfJob(
-          parent.id(), Severity::kWarning, "run_stuck",
+          tables.FindCurrent(parent.id())->job(), Severity::kWarning,
+          "run_stuck",
           absl::StrCat("launches are skipped, because ", JobIdOf(key),
                        " has not finished for over an hour")));
     }

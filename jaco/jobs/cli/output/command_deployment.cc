@@ -70,28 +70,26 @@ absl::Time DeadlineOfProgress(const cmd::Json& deployment) {
   return first;
 }
 
-std::string TitleOf(const cmd::Json& deployment, bool of_stack) {
-  const int64_t version = deployment["JobVersion"].Number();
+std::string TitleOf(const cmd::Json& deployment, const JobTerms& terms) {
   return absl::StrCat("Deployment ", cmd::ShortId(deployment["ID"]), " of ",
-                      of_stack ? absl::StrCat("revision ", version + 1,
-                                              " (job version ", version, ")")
-                               : absl::StrCat("version ", version));
+                      terms.NameVersion(deployment["JobVersion"].Number()));
 }
 
-std::string ProgressOf(const std::string& name, const cmd::Json& group) {
+std::string ProgressOf(const std::string& name, const cmd::Json& group,
+                       const JobTerms& terms) {
   const int64_t unhealthy = group["UnhealthyAllocs"].Number();
   return cmd::Line(
-      "Group \"", name, "\": ", group["HealthyAllocs"].Number(), " of ",
+      terms.NameGroup(name), ": ", group["HealthyAllocs"].Number(), " of ",
       GoalOf(group), AwaitsPromotion(group) ? " canaries" : "", " healthy",
       unhealthy == 0 ? "" : absl::StrCat(", ", unhealthy, " unhealthy"));
 }
 
 std::string DescribeDeploymentStatus(const cmd::Json& deployment,
-                                     bool of_stack) {
-  const std::string title = TitleOf(deployment, of_stack),
+                                     const JobTerms& terms) {
+  const std::string title = TitleOf(deployment, terms),
                     id = cmd::ShortId(deployment["ID"]);
   const std::string status = deployment["Status"].Text();
-  const std::string why = deployment["StatusDescription"].Text();
+  const std::string why = terms.DescribeStatus(deployment);
   if (AwaitsOperator(deployment)) {
     return cmd::Line(title,
                      " has healthy canaries and is waiting for promotion.") +

@@ -8,6 +8,7 @@
 
 #include "absl/time/time.h"
 #include "jaco/cli/command_answer.h"
+#include "jaco/jobs/cli/output/command_terms.h"
 
 namespace jaco::jobs::cli {
 
@@ -19,14 +20,14 @@ bool AwaitsOperator(const cmd::Json& deployment);
 // InfiniteFuture if it has no deadline.
 absl::Time DeadlineOfProgress(const cmd::Json& deployment);
 
-// Returns a title such as "Deployment ab12cd34 of version 3". That of a
-// Compose stack also has the revision, which is another number.
-std::string TitleOf(const cmd::Json& deployment, bool of_stack = false);
+// Returns a title such as "Deployment ab12cd34 of version 3".
+std::string TitleOf(const cmd::Json& deployment, const JobTerms& terms = {});
 // Returns a line with the counts of one entry of a deployment's "TaskGroups".
-std::string ProgressOf(const std::string& name, const cmd::Json& group);
+std::string ProgressOf(const std::string& name, const cmd::Json& group,
+                       const JobTerms& terms = {});
 // Returns lines that describe the deployment's status and what to do next.
 std::string DescribeDeploymentStatus(const cmd::Json& deployment,
-                                     bool of_stack = false);
+                                     const JobTerms& terms = {});
 // Returns a table of the deployment's groups.
 std::string FormatProgress(const cmd::Json& deployment);
 

@@ -60,19 +60,20 @@ std::string FormatJobProblems(const cmd::Json& entry,
   return headlines + replicas;
 }
 
-int TellJobIsUp(JobClient& client, const std::string& id) {
+int TellJobIsUp(JobClient& client, const std::string& id,
+                const JobTerms& terms) {
   const HealthReport report = HealthReport::FetchJob(client, id);
   for (const cmd::Json& job : report.jobs()) {
     for (const cmd::Json& problem : job["problems"].Items()) {
       const std::string code = problem["code"].Text();
       if (!code.starts_with("volume_") && code != "node_wait") continue;
       const std::string health = job["health"].Text();
-      client.Say(cmd::Line("Job \"", id, "\" is ", health, ".") +
+      client.Say(cmd::Line(terms.NameJob(id), " is ", health, ".") +
                  FormatJobProblems(job, ""));
       return health == "failing" ? 1 : 0;
     }
   }
-  return client.Say(cmd::Line("Job \"", id, "\" is healthy."));
+  return client.Say(cmd::Line(terms.NameJob(id), " is healthy."));
 }
 
 }  // namespace jaco::jobs::cli

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "jaco/cli/command_answer.h"
+#include "jaco/jobs/cli/output/command_terms.h"
 #include "jaco/jobs/client/command_client.h"
 
 namespace jaco::jobs::cli {
@@ -49,7 +50,8 @@ std::string FormatJobProblems(const cmd::Json& entry,
 
 // Prints the outcome for a job whose replicas have all become healthy, which
 // its data or a node that is down may contradict. Returns the exit code.
-int TellJobIsUp(JobClient& client, const std::string& id);
+int TellJobIsUp(JobClient& client, const std::string& id,
+                const JobTerms& terms);
 
 }  // namespace jaco::jobs::cli
 

@@ -88,7 +88,9 @@ bool HasLogOfFailure(const cmd::Json& allocation) {
   return false;
 }
 
-std::string NextAfterFailure(const std::string& job_id, bool has_log) {
+std::string NextAfterFailure(const cmd::Json& job, bool has_log) {
+  if (IsComposed(job)) return NextAfterComposeFailure(job);
+  const std::string job_id = job["ID"].Text();
   return has_log
              ? cmd::Line("Next: `jaco job logs ", job_id,
                          " --stderr` and `jaco job status ", job_id,
@@ -110,6 +112,7 @@ class Starts {
          WaitScope concern)
       : client_(client),
         job_(std::move(job)),
+        terms_(job_),
         outcome_follows_(concern == WaitScope::kOutcome && IsBatch(job_)) {
     for (const cmd::Json& one : before.Items()) before_[one["ID"].Text()] = one;
   }
@@ -130,7 +133,7 @@ class Starts {
       (placed ? new_ones : old_ones)
           .push_back(cmd::Line(change,
                                placed && IsCanary(one) ? " canary " : " ",
-                               AllocationLabel(one), PreemptionOf(one)));
+                               terms_.NameReplica(one), PreemptionOf(one)));
       if (placed) told_[one["ID"].Text()] = "";
       changed_ = true;
     }
@@ -151,7 +154,7 @@ class Starts {
       if (told_.size() <= cmd::kLinesShown ||
           (failing_.contains(told->first) &&
            failing_.size() <= cmd::kLinesShown)) {
-        client_->Say(cmd::Line(AllocationLabel(one), news));
+        client_->Say(cmd::Line(terms_.NameReplica(one), news));
       }
     }
     return all_known;
@@ -163,7 +166,7 @@ class Starts {
     std::vector<std::string> lines;
     for (const cmd::Json& one : FailingOf(job_, all_)) {
       if (failing_.contains(one["ID"].Text()) || IsLeftToOutcome(one)) continue;
-      lines.push_back(cmd::Line(AllocationLabel(one), StatusTextOf(one)));
+      lines.push_back(cmd::Line(terms_.NameReplica(one), StatusTextOf(one)));
     }
     if (!silently) client_->Say(cmd::FirstLines(lines));
   }
@@ -187,13 +190,13 @@ class Starts {
       const cmd::Json all =
           waiting.size() < cmd::kLinesShown ? all_ : cmd::Json();
       waiting.push_back(
-          cmd::Line(AllocationLabel(one), " ", WhyItWaits(one, all)));
+          cmd::Line(terms_.NameReplica(one), " ", WhyItWaits(one, all)));
     }
     std::string text = cmd::FirstLines(waiting);
     if (told_.size() > cmd::kLinesShown)
       text += cmd::Line("Running: ", running);
     if (changed_) text += UpdateOf(job_, all_);
-    if (failed() && !outcome_follows_) text += NextAfterFailure(id(), has_log_);
+    if (failed() && !outcome_follows_) text += NextAfterFailure(job_, has_log_);
     client_->Say(text);
   }
 
@@ -206,7 +209,8 @@ class Starts {
     const bool told_later = std::ranges::any_of(
         FailingOf(job_, all_),
         [this](const cmd::Json& one) { return IsLeftToOutcome(one); });
-    client_->Say(cmd::Line("No allocation changes.") +
+    client_->Say(cmd::Line(terms_.is_stack() ? "No replica changes."
+                                             : "No allocation changes.") +
                  (told_later ? "" : DescribeProblemsOf(view, absl::Now())));
     if (all_.Items().empty() && IsOnEveryHost(job_)) {
       client_->Say(cmd::Line(
@@ -255,6 +259,7 @@ class Starts {
 
   JobClient* const client_;
   const cmd::Json job_;
+  const JobTerms terms_;
   // True if AwaitOutcome will run afterwards even if a task fails, and will
   // report that failure.
   const bool outcome_follows_;
@@ -324,9 +329,9 @@ std::optional<int> TellOutcome(JobClient& client, const JobStatusView& view) {
   std::vector<cmd::Json> failing = FailingOf(view.job, view.allocations);
   if (batch) std::erase_if(failing, std::not_fn(HasEnded));
   if (!failing.empty()) {
-    client.Say(
-        DescribeProblemsOf(view, absl::Now()) +
-        NextAfterFailure(id, std::ranges::any_of(failing, HasLogOfFailure)));
+    client.Say(DescribeProblemsOf(view, absl::Now()) +
+               NextAfterFailure(view.job,
+                                std::ranges::any_of(failing, HasLogOfFailure)));
     return 1;
   }
   if (!batch && !UnplacedOf(view.evaluations).IsNull()) {
@@ -335,7 +340,7 @@ std::optional<int> TellOutcome(JobClient& client, const JobStatusView& view) {
   }
   if (!IsThrough(view)) return std::nullopt;
   return batch ? client.Say(cmd::Line("Job \"", id, "\" is complete."))
-               : TellJobIsUp(client, id);
+               : TellJobIsUp(client, id, JobTerms(view.job));
 }
 
 // Explains why allocations cannot be placed. Returns false after printing an
@@ -355,7 +360,8 @@ bool ReportNoCapacity(JobClient& client, const cmd::Json& job,
                       : absl::StrCat("jaco job revert ", id, " VERSION");
   client.Say(
       WhyUnplaced(unplaced, job, *hosts) +
-      cmd::Line("The job stays registered and will be placed when there is "
+      cmd::Line(IsComposed(job) ? "The stack" : "The job",
+                " stays registered and will be placed when there is "
                 "capacity; ",
                 is_update
                     ? absl::StrCat("`", undo, "` undoes the change.")
@@ -367,6 +373,7 @@ bool ReportNoCapacity(JobClient& client, const cmd::Json& job,
 
 int AwaitOutcome(JobClient& client, const cmd::Json& submitted) {
   const std::string id = submitted["ID"].Text();
+  const JobTerms terms(submitted);
   for (PollBackoff pace(client.world());; pace.Pause()) {
     const auto job = client.Get(PathOf("job", id));
     if (!job) return 1;
@@ -374,10 +381,9 @@ int AwaitOutcome(JobClient& client, const cmd::Json& submitted) {
                                        submitted["JobModifyIndex"].Number()) {
       return client.Fail(
           ErrorCode::kConflict,
-          absl::StrCat(
-              "job \"", id,
-              "\" was changed or stopped while waiting; `jaco job status ", id,
-              "` shows it"));
+          absl::StrCat(terms.is_stack() ? "stack \"" : "job \"", id,
+                       "\" was changed or stopped while waiting; ",
+                       terms.StatusCommand(id), " shows it"));
     }
     const auto view = FetchJobStatusView(client, *job);
     if (!view) return 1;
@@ -426,6 +432,7 @@ int FollowEvaluation(JobClient& client, const std::string& job_id,
 int FollowStop(JobClient& client, const std::string& job_id) {
   std::optional<std::set<std::string>> awaited;
   bool told = false;
+  const JobTerms terms(client.GetIfAllowed(PathOf("job", job_id)));
   for (PollBackoff pace(client.world());; pace.Pause()) {
     const auto all = client.GetIfAny(PathOf("job", job_id, "/allocations"));
     if (!all) return 1;
@@ -437,8 +444,8 @@ int FollowStop(JobClient& client, const std::string& job_id) {
       const std::string id = one["ID"].Text();
       if (HasEnded(one) || (awaited && !awaited->contains(id))) continue;
       left.insert(id);
-      lines.push_back(
-          cmd::Line("Waiting for the tasks to exit in ", AllocationLabel(one)));
+      lines.push_back(cmd::Line("Waiting for the tasks to exit in ",
+                                terms.NameReplica(one)));
     }
     if (left.empty()) return 0;
     awaited = std::move(left);

@@ -160,7 +160,7 @@ std::string DescribeWaitingGroups(const cmd::Json& job) {
     for (const cmd::Json& other : awaited.Items()) {
       states.push_back(AwaitedStateOf(group, other.Text()));
     }
-    lines.push_back(cmd::Line("Group \"", name, "\" waits until ",
+    lines.push_back(cmd::Line(JobTerms(job).NameGroup(name), " waits until ",
                               absl::StrJoin(states, " and "), "."));
   }
   return cmd::FirstLines(lines);
@@ -183,12 +183,13 @@ bool LacksHosts(const cmd::Json& unplaced) {
 
 std::string WhyUnplaced(const cmd::Json& unplaced, const cmd::Json& job,
                         const cmd::Json& hosts) {
+  const JobTerms terms(job);
   std::string text;
   for (const auto& [name, metric] : unplaced.Members()) {
-    text += cmd::Line(
-        "Group \"", name, "\": ",
-        cmd::Counted(metric["CoalescedFailures"].Number() + 1, "allocation"),
-        " cannot be placed.");
+    text +=
+        cmd::Line(terms.NameGroup(name), ": ",
+                  terms.CountReplicas(metric["CoalescedFailures"].Number() + 1),
+                  " cannot be placed.");
     text += ReasonsOf(metric, job, GroupOf(job, name), hosts);
   }
   return text;

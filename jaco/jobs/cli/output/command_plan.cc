@@ -5,9 +5,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_problems.h"
@@ -95,6 +97,26 @@ std::string FormatBlock(const cmd::Json& block, absl::string_view kind,
   return text;
 }
 
+// Rewrites warnings of the form `Group "GROUP" of job "JOB" ...`.
+std::string FormatDataWarningsOfStack(const cmd::Json& plan) {
+  std::string text;
+  for (const cmd::Json& warning : plan["DataWarnings"].Items()) {
+    const std::vector<std::string> parts =
+        absl::StrSplit(warning.Text(), absl::MaxSplits('"', 4));
+    if (parts.size() != 5 || parts[0] != "Group ") {
+      text += cmd::Line("Warning: ", warning.Text());
+    } else if (absl::StartsWith(parts[4], " has no volume, so")) {
+      // As with Docker, this is normal for a stateless service.
+      text += cmd::Line(
+          "Service \"", parts[1],
+          "\" gets new containers, which keep only what is in volumes.");
+    } else {
+      text += cmd::Line("Warning: service \"", parts[1], "\"", parts[4]);
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string FormatDiff(const cmd::Json& diff) {
@@ -102,7 +124,7 @@ std::string FormatDiff(const cmd::Json& diff) {
   return cmd::Line("Job \"", diff["ID"].Text(), "\" is unchanged.");
 }
 
-std::string FormatDryRunResult(const cmd::Json& plan) {
+std::string FormatDryRunResult(const cmd::Json& plan, const JobTerms& terms) {
   std::string text;
   for (const auto& [group, counts] :
        plan["Annotations"]["DesiredTGUpdates"].Members()) {
@@ -118,14 +140,16 @@ std::string FormatDryRunResult(const cmd::Json& plan) {
           "; ", canaries, canaries == 1 ? " canary comes" : " canaries come",
           " first");
     }
-    text +=
-        cmd::Line("Group \"", group, "\": ", absl::StrJoin(parts, ", "), ".");
+    text += cmd::Line(terms.NameGroup(group), ": ", absl::StrJoin(parts, ", "),
+                      ".");
   }
   std::vector<std::string> victims;
   for (const cmd::Json& one : InOrder(plan["Annotations"]["PreemptedAllocs"])) {
     victims.push_back(cmd::Line("It preempts ", AllocationLabel(one), "."));
   }
-  return text + cmd::FirstLines(victims) + FormatDataWarnings(plan);
+  return text + cmd::FirstLines(victims) +
+         (terms.is_stack() ? FormatDataWarningsOfStack(plan)
+                           : FormatDataWarnings(plan));
 }
 
 std::string FormatDataWarnings(const cmd::Json& plan) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "jaco/cli/command_answer.h"
+#include "jaco/jobs/cli/output/command_terms.h"
 
 namespace jaco::jobs::cli {
 
@@ -15,7 +16,8 @@ std::string FormatDiff(const cmd::Json& diff);
 
 // Describes what would happen to each group's allocations, and which
 // allocations would be preempted.
-std::string FormatDryRunResult(const cmd::Json& plan);
+std::string FormatDryRunResult(const cmd::Json& plan,
+                               const JobTerms& terms = {});
 
 // Returns true if running the job would change the job or an allocation, or
 // leave an allocation unplaced.

@@ -84,9 +84,9 @@ std::string WhyTemplatesLag(const cmd::Json& allocation) {
 }
 
 std::string ProblemOf(const cmd::Json& allocation, const cmd::Json& all,
-                      const std::string& sequel) {
+                      const std::string& sequel, const JobTerms& terms) {
   const std::string status = allocation["ClientStatus"].Text();
-  const std::string which = AllocationLabel(allocation);
+  const std::string which = terms.NameReplica(allocation);
   const std::string why = WhyItFails(allocation);
   if (status == "lost") return cmd::Line(which, " was lost with its node.");
   if (const cmd::Json by = allocation["PreemptedByAllocation"];
@@ -126,10 +126,10 @@ bool HasDeployments(const cmd::Json& job) {
 
 std::string RolloutOf(const JobStatusView& view) {
   if (IsActive(view.deployment))
-    return DescribeDeploymentStatus(view.deployment, IsComposed(view.job));
+    return DescribeDeploymentStatus(view.deployment, JobTerms(view.job));
   if (!HasFailedDeployment(view)) return UpdateOf(view.job, view.allocations);
   if (IsComposed(view.job)) {
-    return DescribeDeploymentStatus(view.deployment, /*of_stack=*/true) +
+    return DescribeDeploymentStatus(view.deployment, JobTerms(view.job)) +
            NextAfterComposeFailure(view.job);
   }
   return DescribeDeploymentStatus(view.deployment) +
@@ -309,6 +309,14 @@ std::string UpdateOf(const cmd::Json& job, const cmd::Json& allocations) {
         GroupOf(job, name)["Update"]["MaxParallel"].Number();
     return setbacks[name] >= std::max<int64_t>(at_once, 1);
   });
+  if (const JobTerms terms(job); terms.is_stack()) {
+    return cmd::Line(
+        "Still running an earlier revision: ", terms.CountReplicas(older),
+        stuck ? absl::StrCat(". The update is stuck because the new revision "
+                             "fails; `jaco rollback ",
+                             job["ID"].Text(), "` undoes it.")
+              : ". The update continues as the new replicas become healthy.");
+  }
   return cmd::Line(
       "Still running an earlier version: ", cmd::Counted(older, "allocation"),
       stuck ? ". The update is stuck because the new version fails. To roll "
@@ -370,7 +378,8 @@ std::optional<std::string> FailingChecksOf(JobClient& client,
   for (const cmd::Json& one : InOrder(view.allocations)) {
     const auto why = reasons.find(one["ID"].Text());
     if (why != reasons.end())
-      lines.push_back(cmd::Line(AllocationLabel(one), ": ", why->second));
+      lines.push_back(
+          cmd::Line(JobTerms(view.job).NameReplica(one), ": ", why->second));
   }
   return cmd::FirstLines(lines);
 }
@@ -403,7 +412,8 @@ std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now) {
     std::string problem = ProblemOf(
         allocation, all,
         given_up ? "It is not replaced, because its deployment has failed."
-                 : sequel);
+                 : sequel,
+        JobTerms(view.job));
     if (!problem.empty()) lines.push_back(std::move(problem));
   }
   return WhyUnplaced(UnplacedOf(view.evaluations), view.job, view.hosts) +

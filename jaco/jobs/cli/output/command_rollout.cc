@@ -43,6 +43,9 @@ class Rollout {
   Rollout(JobClient* client, std::string id)
       : client_(client), id_(std::move(id)) {}
 
+  // Valid once Follow has returned a deployment.
+  const JobTerms& terms() const { return terms_; }
+
   // Returns the deployment once it has finished or needs an operator, or
   // nullopt after an error.
   std::optional<cmd::Json> Follow() {
@@ -50,10 +53,15 @@ class Rollout {
     for (PollBackoff pace(client_->world());; pace.Pause()) {
       const auto deployment = client_->Get(PathOf("deployment", id_));
       if (!deployment) return std::nullopt;
+      if (deployment_.IsNull()) {
+        terms_ = JobTerms(client_->GetIfAllowed(
+            PathOf("job", (*deployment)["JobID"].Text())));
+      }
       deployment_ = *deployment;
       const bool over = !IsActive(deployment_) || AwaitsOperator(deployment_) ||
                         deployment_["Status"].Text() == "blocked";
-      if (!over) TellOnce("stand", DescribeDeploymentStatus(deployment_));
+      if (!over)
+        TellOnce("stand", DescribeDeploymentStatus(deployment_, terms_));
       TellProgress();
       if (over) return Conclude() ? deployment : std::nullopt;
       if (absl::Now() < next_look) continue;
@@ -76,7 +84,7 @@ class Rollout {
 
   void TellProgress() {
     for (const auto& [name, group] : deployment_["TaskGroups"].Members()) {
-      if (TellOnce("group " + name, ProgressOf(name, group))) {
+      if (TellOnce("group " + name, ProgressOf(name, group, terms_))) {
         progressed_ = absl::Now();
       }
     }
@@ -112,14 +120,14 @@ class Rollout {
       const std::string placement = PlacementKeyOf(one);
       const bool certain = IsUnhealthy(one) || !WhyItFails(one).empty();
       if (!why->empty()) {
-        found[placement] = {cmd::Line(AllocationLabel(one), ": ", *why),
+        found[placement] = {cmd::Line(terms_.NameReplica(one), ": ", *why),
                             certain};
       } else if (ailments_.contains(placement) &&
                  (certain || one["ClientStatus"].Text() != "running" ||
                   !IsActive(deployment_))) {
         found[placement] = ailments_[placement];
       } else if (certain) {
-        found[placement] = {cmd::Line(AllocationLabel(one), " is unhealthy"),
+        found[placement] = {cmd::Line(terms_.NameReplica(one), " is unhealthy"),
                             true};
       }
     }
@@ -179,7 +187,7 @@ class Rollout {
 
   // Prints the final status. Returns false after printing an error.
   bool Conclude() {
-    std::string text = DescribeDeploymentStatus(deployment_);
+    std::string text = DescribeDeploymentStatus(deployment_, terms_);
     if (deployment_["Status"].Text() == "failed") {
       if (!Examine()) return false;
       for (const auto& [placement, ailment] : ailments_)
@@ -192,6 +200,7 @@ class Rollout {
   JobClient* const client_;
   const std::string id_;
   cmd::Json deployment_;
+  JobTerms terms_;
   std::map<std::string, std::string> told_;
   std::map<std::string, AllocationProblem>
       ailments_;  // Keyed by the result of PlacementKeyOf.
@@ -208,8 +217,8 @@ bool IsWell(const cmd::Json& deployment) {
 int FollowRevert(JobClient& client, const cmd::Json& failed) {
   const std::string job_id = failed["JobID"].Text();
   const auto version = RevertedTo(failed);
+  const cmd::Json job = client.GetIfAllowed(PathOf("job", job_id));
   if (!version) {
-    const cmd::Json job = client.GetIfAllowed(PathOf("job", job_id));
     if (IsComposed(job))
       return client.Say("Nothing was reverted.\n" +
                         NextAfterComposeFailure(job));
@@ -224,16 +233,18 @@ int FollowRevert(JobClient& client, const cmd::Json& failed) {
     const auto end = Rollout(&client, (*latest)["ID"].Text()).Follow();
     if (!end || !IsWell(*end)) return 1;
   }
-  return client.Say(cmd::Line("Job \"", job_id, "\" was reverted to version ",
-                              *version, "."));
+  const JobTerms terms(job);
+  return client.Say(cmd::Line(terms.NameJob(job_id), " was reverted to ",
+                              terms.NameVersion(*version), "."));
 }
 
 int FollowDeployment(JobClient& client, const std::string& id) {
-  const auto end = Rollout(&client, id).Follow();
+  Rollout rollout(&client, id);
+  const auto end = rollout.Follow();
   if (!end) return 1;
   const std::string status = (*end)["Status"].Text();
   if (status == "successful") {
-    return TellJobIsUp(client, (*end)["JobID"].Text());
+    return TellJobIsUp(client, (*end)["JobID"].Text(), rollout.terms());
   }
   if (status == "failed") FollowRevert(client, *end);
   return IsWell(*end) ? 0 : 1;
