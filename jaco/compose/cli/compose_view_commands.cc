@@ -16,6 +16,7 @@
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/cli/endpoints.h"
 #include "jaco/compose/cli/images/deployed_images.h"
+#include "jaco/compose/cli/other_jobs.h"
 #include "jaco/compose/cli/replica_selection.h"
 #include "jaco/compose/cli/stack_logs.h"
 #include "jaco/compose/cli/stack_namespace.h"
@@ -31,12 +32,10 @@ struct ViewOptions : ReplicaSelection {
 };
 
 std::optional<std::vector<jobs::cli::JobStatusView>> StatusViewsOf(
-    jobs::cli::JobClient& client, const ViewOptions& options) {
-  const auto stubs = client.Get("/v1/jobs?meta=true&prefix=" +
-                                net::PercentEncode(options.deployment()));
-  if (!stubs) return std::nullopt;
+    jobs::cli::JobClient& client, const cmd::Json& stubs,
+    const ViewOptions& options) {
   std::vector<jobs::cli::JobStatusView> views;
-  for (const cmd::Json& stub : stubs->Items()) {
+  for (const cmd::Json& stub : stubs.Items()) {
     const std::string id = stub["ID"].Text();
     if (!jobs::cli::IsComposed(stub) ||
         (!options.target.empty() && id != options.deployment()))
@@ -105,7 +104,7 @@ void AddReplicaRows(const jobs::cli::JobStatusView& view,
 
 std::string FormatTables(const std::vector<jobs::cli::JobStatusView>& views,
                          const ViewOptions& options) {
-  if (views.empty()) return "No deployments\n";
+  if (views.empty()) return "";
   std::string digests;
   cmd::Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS", "HEALTH"}};
   cmd::Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
@@ -201,25 +200,49 @@ std::string JsonOfStatusViews(
   return absl::StrCat("[", absl::StrJoin(items, ","), "]");
 }
 
+// Puts the other jobs after the description of the stacks, which may be empty.
+std::string WithOtherJobs(const std::string& stacks, const OtherJobs& others) {
+  if (!stacks.empty()) return stacks + others.text;
+  // Scripts look for this line, but it must not suggest that all is well.
+  return others.are_healthy ? "No deployments\n" + others.text
+                            : others.text.substr(1);
+}
+
+bool IsOtherJob(jobs::cli::JobClient& client, const std::string& id) {
+  if (id.empty()) return false;
+  const cmd::Json job = client.GetIfAllowed(jobs::cli::PathOf("job", id));
+  return !job.IsNull() && !jobs::cli::IsComposed(job);
+}
+
 int ShowStatus(jobs::cli::JobClient& client, const ViewOptions& options) {
+  if (IsOtherJob(client, options.target))
+    return ShowOtherJob(client, options.target, options.follow);
   if (!options.target.empty() && !FindTarget(client, options)) return 1;
   if (options.follow) cmd::EndWellWhenInterrupted();
-  for (std::string shown;; absl::SleepFor(client.world().follow_every)) {
-    const auto views = StatusViewsOf(client, options);
+  for (std::optional<std::string> shown;;
+       absl::SleepFor(client.world().follow_every)) {
+    const auto stubs = client.Get("/v1/jobs?meta=true&prefix=" +
+                                  net::PercentEncode(options.deployment()));
+    const auto views =
+        stubs ? StatusViewsOf(client, *stubs, options) : std::nullopt;
     const auto endpoints =
         views ? EndpointsOf(client, *views, options) : std::nullopt;
     if (!endpoints) return 1;
     const std::string tables =
         FormatTables(*views, options) + FormatEndpoints(*endpoints);
-    if (tables == shown) continue;
-    const bool first = std::exchange(shown, tables).empty();
+    const OtherJobs others = options.target.empty() && client.wants_table()
+                                 ? DescribeOtherJobs(client, *stubs)
+                                 : OtherJobs();
+    if (tables + others.text == shown) continue;
+    const bool first = !std::exchange(shown, tables + others.text);
     const auto troubles = FormatTroubles(client, *views);
     if (!troubles) return 1;
-    const int code =
-        client.wants_table()
-            ? client.Say(absl::StrCat(first ? "" : "---\n", tables, *troubles))
-            : client.session().PrintBody(
-                  JsonOfStatusViews(*views, *endpoints, options));
+    const int code = client.wants_table()
+                         ? client.Say(absl::StrCat(
+                               first ? "" : "---\n",
+                               WithOtherJobs(tables + *troubles, others)))
+                         : client.session().PrintBody(
+                               JsonOfStatusViews(*views, *endpoints, options));
     if (code != 0 || !options.follow) return code;
   }
 }
@@ -229,10 +252,11 @@ int ShowStatus(jobs::cli::JobClient& client, const ViewOptions& options) {
 void AddComposeViewCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<ViewOptions>();
   AddStackCommand(
-      line, "status", "Show the status of compose stacks", "status shop/web",
-      jobs::cli::WithOptions(options, ShowStatus), StackIn(&options->target))
+      line, "status", "Show the status and problems of stacks and jobs",
+      "status shop/web", jobs::cli::WithOptions(options, ShowStatus),
+      StackIn(&options->target))
       .Option("stack", &options->target,
-              "Show only this STACK or STACK/SERVICE")
+              "Show only this STACK, STACK/SERVICE or JOB")
       .Flag("-w,--watch", &options->follow,
             "Print the status again after each change")
       .Output();

@@ -13,14 +13,13 @@
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/file/settings.h"
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::compose::cli {
 namespace {
 
-// A key of a group's meta, where a change replaces the allocations.
-constexpr char kRecreatedMark[] = "jaco.recreated";
 // A label of the first container, where a change is applied in place.
 constexpr char kRetriedMark[] = "jaco.retried";
 
@@ -42,7 +41,31 @@ bool NeedsRetry(jobs::cli::JobClient& client, const cmd::Json& job) {
                              jobs::cli::HasEnded);
 }
 
-// Serializes `value` for comparisons, without marks and empty members.
+// Returns an empty job if this client cannot read it.
+jobs::Job JobOfRevision(const cmd::Json& revision) {
+  boost::json::error_code ignored;
+  const auto read =
+      jobs::JobFromJson(boost::json::parse(revision.Serialize(), ignored));
+  return read.ok() ? read->job : jobs::Job();
+}
+
+// Serializes what a rollback would change.
+std::string DefinitionOf(const cmd::Json& job) {
+  if (jobs::cli::IsComposed(job)) return WithoutMarks(job["TaskGroups"]);
+  std::string text;
+  for (const auto& [name, value] : job.Members()) {
+    if (jobs::file::IsListed(
+            name,
+            "Version, VersionTag, Stable, Stop, Status, StatusDescription, "
+            "SubmitTime, CreateIndex, ModifyIndex, JobModifyIndex"))
+      continue;
+    absl::StrAppend(&text, name, "(", WithoutMarks(value), ")");
+  }
+  return text;
+}
+
+}  // namespace
+
 std::string WithoutMarks(const cmd::Json& value) {
   std::string text;
   const auto add = [&text](const std::string& name, const cmd::Json& part) {
@@ -57,16 +80,6 @@ std::string WithoutMarks(const cmd::Json& value) {
   if (value.IsNull() || value.IsList() || !members.empty()) return text;
   return value.Serialize() == "{}" ? "" : value.Serialize();
 }
-
-// Returns an empty job if this client cannot read it.
-jobs::Job JobOfRevision(const cmd::Json& revision) {
-  boost::json::error_code ignored;
-  const auto read =
-      jobs::JobFromJson(boost::json::parse(revision.Serialize(), ignored));
-  return read.ok() ? read->job : jobs::Job();
-}
-
-}  // namespace
 
 absl::Status MarkRecreated(const cmd::Json& deployed,
                            const std::vector<std::string>& services,
@@ -166,10 +179,11 @@ std::optional<cmd::Json> RollbackTarget(
   std::optional<cmd::Json> newest;
   for (const cmd::Json& one : versions) {
     // Stopping a job also creates a version, but it is not a rollback target.
-    if (one["Stop"].IsTrue() || !jobs::cli::IsComposed(one)) continue;
+    if (one["Stop"].IsTrue() ||
+        jobs::cli::IsComposed(one) != jobs::cli::IsComposed(versions[0]))
+      continue;
     if (!versions[0]["Stop"].IsTrue() &&
-        WithoutMarks(one["TaskGroups"]) ==
-            WithoutMarks(versions[0]["TaskGroups"]))
+        DefinitionOf(one) == DefinitionOf(versions[0]))
       continue;
     if (one["Stable"].IsTrue()) return one;
     if (!newest) newest = one;

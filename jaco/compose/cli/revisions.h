@@ -18,6 +18,12 @@
 
 namespace jaco::compose::cli {
 
+// A key of a group's meta, where a change replaces the allocations.
+inline constexpr char kRecreatedMark[] = "jaco.recreated";
+
+// Serializes `value` for comparisons, without marks and empty members.
+std::string WithoutMarks(const cmd::Json& value);
+
 // Below, `deployed` is the current job, or a null value.
 
 // Marks `job` so that it replaces the replicas of `services`. Returns not_found
@@ -43,7 +49,7 @@ std::vector<std::string> DescribeStandIns(const cmd::Json& deployed,
 
 // Returns the version to roll back to: the newest stable version that differs
 // from the current one in more than its marks, or else the newest that does.
-// `versions` starts with the current version.
+// `versions` starts with the current version of a stack or another job.
 std::optional<cmd::Json> RollbackTarget(const std::vector<cmd::Json>& versions);
 
 }  // namespace jaco::compose::cli
