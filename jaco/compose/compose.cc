@@ -112,6 +112,7 @@ absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
   if (!reading.ok()) return reading.Verdict();
   composed.directory = project.directory;
   composed.is_named = project.is_named;
+  composed.sources = reading.yaml_files();
   composed.warnings = reading.warnings();
   for (const auto& [name, given] : overlay.services) {
     if (!project.inactive.contains(name))

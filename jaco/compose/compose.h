@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -71,6 +72,8 @@ struct ComposedJob {
   bool is_named = true;  // If false, the stack has its directory's name.
   // True if ComposeFiles::why_no_label_routes has a bearing on the job.
   bool has_label_routes = false;
+  // The path and text of the overlay, if any, and of each compose file.
+  std::vector<std::pair<std::string, std::string>> sources;
 };
 
 // Reads the files and returns the job. A validation_failed error lists all

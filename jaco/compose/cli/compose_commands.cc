@@ -18,7 +18,9 @@
 #include "jaco/compose/cli/registry_auth.h"
 #include "jaco/compose/cli/revisions.h"
 #include "jaco/compose/cli/secret_store.h"
+#include "jaco/compose/cli/stack_changes.h"
 #include "jaco/compose/cli/stack_namespace.h"
+#include "jaco/compose/cli/stack_source.h"
 #include "jaco/compose/cli/uploads/project_uploads.h"
 #include "jaco/compose/cli/workstation.h"
 #include "jaco/compose/compose.h"
@@ -86,7 +88,8 @@ bool KnowsHosts(jobs::cli::JobClient& client, std::set<std::string> names) {
   return false;
 }
 
-int ShowPlan(jobs::cli::JobClient& client, const jobs::Job& job) {
+int ShowPlan(jobs::cli::JobClient& client, const jobs::Job& job,
+             const cmd::Json& was) {
   const std::string body =
       absl::StrCat(R"({"Diff":true,)", JobMember(job), "}");
   const auto plan =
@@ -98,20 +101,22 @@ int ShowPlan(jobs::cli::JobClient& client, const jobs::Job& job) {
                          ? cmd::Json()
                          : jobs::cli::HostsIfAllowed(client);
   if (!hosts) return 1;
+  const cmd::Json wanted = cmd::Json::Parse(body).value_or(cmd::Json())["Job"];
   return client.Say(absl::StrCat(
+      DescribeStackChanges(was, wanted, "these files"), "\n",
       jobs::cli::FormatDiff((*plan)["Diff"]), "\n",
-      jobs::cli::FormatDryRunResult(*plan),
-      jobs::cli::WhyUnplaced(
-          unplaced, cmd::Json::Parse(body).value_or(cmd::Json())["Job"],
-          *hosts)));
+      jobs::cli::FormatDryRunResult(*plan, jobs::cli::JobTerms(wanted)),
+      jobs::cli::WhyUnplaced(unplaced, wanted, *hosts)));
 }
 
 int RegisterCompose(jobs::cli::JobClient& client, const ComposeOptions& options,
-                    const jobs::Job& job, const cmd::Json& was) {
+                    const ComposedJob& composed, const cmd::Json& was) {
+  const jobs::Job& job = composed.job;
   const auto before = AllocationsBefore(client, options.wait, job.id());
   if (!before) return 1;
-  const auto answer =
-      client.Put("/v1/jobs", absl::StrCat("{", JobMember(job), "}"));
+  const auto answer = client.Put(
+      "/v1/jobs", absl::StrCat("{", JobMember(job), R"(,"Submission":)",
+                               SubmissionOfStack(client, composed), "}"));
   const auto is =
       answer ? client.Get(jobs::cli::PathOf("job", job.id())) : std::nullopt;
   if (!is) return 1;
@@ -161,9 +166,9 @@ int ApplyContainers(jobs::cli::JobClient& client, const ComposeOptions& options,
   }
   const auto blobs = client.Take(PrepareUploads(client.session(), composed));
   if (!blobs || !DeployBinds(client, was, options.dry_run, composed)) return 1;
-  if (options.dry_run) return ShowPlan(client, job);
+  if (options.dry_run) return ShowPlan(client, job, was);
   if (!SendUploads(client, *blobs) || !secrets.Save()) return 1;
-  return RegisterCompose(client, options, job, was);
+  return RegisterCompose(client, options, composed, was);
 }
 
 // Translates the files again with what their images declare. Returns false
@@ -232,8 +237,8 @@ int Apply(jobs::cli::JobClient& client, const ComposeOptions& options) {
         "--with-registry-auth needs `network: mesh`; on the host's network, "
         "set agent_registry_auth_file on the nodes");
   }
-  return options.dry_run ? ShowPlan(client, job)
-                         : RegisterCompose(client, options, job, was);
+  return options.dry_run ? ShowPlan(client, job, was)
+                         : RegisterCompose(client, options, composed, was);
 }
 
 int Validate(jobs::cli::JobClient& client, const ComposeOptions& options) {

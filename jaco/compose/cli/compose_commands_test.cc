@@ -58,11 +58,24 @@ TEST_F(ComposeCommandsTest, ApplySaysTheRevision) {
   EXPECT_EQ(out_.str(), "No changes\n");
 }
 
+TEST_F(ComposeCommandsTest, ADryRunWarnsOnlyOfUnusualLosses) {
+  On("PUT /v1/job/web/plan",
+     {R"({'Annotations':{'DesiredTGUpdates':{'g':{'DestructiveUpdate':1}}},
+          'DataWarnings':[
+              'Group \'g\' of job \'web\' has no volume, so it will be lost.',
+              'Group \'h\' of job \'web\' leaves \'v\' behind.']})"});
+  EXPECT_EQ(Run({"apply", overlay_, "--dry-run"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr(R"(Service "g": 1 to replace.
+Service "g" gets new containers, which keep only what is in volumes.
+Warning: service "h" leaves "v" behind.
+)"));
+}
+
 TEST_F(ComposeCommandsTest, OtherJobsAreLeftAlone) {
   On(kJob, {kWeb});
   EXPECT_EQ(Run({"apply", overlay_}), 1);
   EXPECT_THAT(err_.str(), StartsWith("Error: conflict: there is a job"));
-  for (const char* command : {"delete", "rollback", "status", "logs"}) {
+  for (const char* command : {"delete", "logs"}) {
     EXPECT_EQ(Run({command, "web"}), 1);
     EXPECT_THAT(err_.str(), HasSubstr("was not created from a compose file"));
   }
@@ -145,7 +158,7 @@ TEST_F(ComposeCommandsTest, RollbackSeeksAnotherRevisionThatWasHealthy) {
                        Composed(0, other + stable)}),
             0);
   EXPECT_EQ(out_.str(), "Rolled back to revision: 1\n");
-  EXPECT_EQ(err_.str(), "");
+  EXPECT_EQ(err_.str(), "No service's settings change.\n");
   EXPECT_EQ(roll_back({Composed(0)}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("has no previous revision"));
   EXPECT_THAT(
@@ -154,6 +167,70 @@ TEST_F(ComposeCommandsTest, RollbackSeeksAnotherRevisionThatWasHealthy) {
   EXPECT_EQ(roll_back({Composed(2), Composed(1, other), Composed(0, other)}),
             0);
   EXPECT_THAT(err_.str(), HasSubstr("revision 2 was never healthy"));
+}
+
+TEST_F(ComposeCommandsTest, ADryRunOfARollbackOnlyNamesTheChanges) {
+  const auto with_image = [](int version, const char* image) {
+    return Composed(
+        version,
+        absl::StrCat(",'Stable':true,'TaskGroups':[{'Tasks':[{'Name':'g',"
+                     "'Config':{'image':'",
+                     image, "'}}]}]"));
+  };
+  On("GET /v1/job/web/versions",
+     {absl::StrCat("{'Versions':",
+                   List({with_image(1, "i:2"), with_image(0, "i:1")}), "}")});
+  EXPECT_EQ(Run({"rollback", "web", "--dry-run"}), 0) << err_.str();
+  EXPECT_EQ(
+      out_.str(),
+      "Would roll back to revision 1\ng: the image (i:1) of revision 1\n");
+  EXPECT_THAT(Sent("PUT /v1/job/web/revert"), IsEmpty());
+}
+
+TEST_F(ComposeCommandsTest, RollbackTakesAJob) {
+  On("GET /v1/job/web/versions",
+     {"{'Versions':[{'Version':2,'Meta':{'a':'2'}},"
+      "{'Version':1,'Meta':{'a':'2'},'Stable':true},"
+      "{'Version':0,'Meta':{'a':'1'},'Stable':true}]}"});
+  On("PUT /v1/job/web/revert", {"{}"});
+  EXPECT_EQ(Run({"rollback", "web"}), 0) << err_.str();
+  EXPECT_EQ(out_.str() + err_.str(), "Rolled back to version: 0\n");
+  EXPECT_EQ(Run({"rollback", "web", "--revision", "1"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("`jaco job revert web VERSION`"));
+  EXPECT_THAT(
+      Sent("PUT /v1/job/web/revert"),
+      ElementsAre(R"({"JobID":"web","JobVersion":0,"EnforcePriorVersion":2})"));
+}
+
+TEST_F(ComposeCommandsTest, StatusNeverHidesAFailingJob) {
+  const auto status = [this](const char* name_space, const char* health) {
+    On("GET /v1/jobs/health?namespace=%2A",
+       {absl::StrCat("{'jobs':[{'id':'hello','namespace':'", name_space, "',",
+                     health, "}]}")});
+    EXPECT_EQ(Run({"status"}), 0) << err_.str();
+    return out_.str();
+  };
+  On("GET /v1/jobs?meta=true&prefix=",
+     {"[{'ID':'hello','Namespace':'default','Type':'service','Status':'running'"
+      "}]"});
+  EXPECT_THAT(status("default", "'health':'healthy'"),
+              StartsWith("No deployments\n\nJobs\n"));
+  EXPECT_EQ(status("default",
+                   "'health':'failing','problems':[{'severity':'broken','what':"
+                   "'down'}]"),
+            R"(Jobs
+JOB    TYPE     STATUS   HEALTH
+hello  service  running  failing
+
+Problems of hello
+BROKEN: down
+)");
+  EXPECT_EQ(Run({"status", "-o", "json"}), 0);
+  EXPECT_EQ(out_.str(), "[]\n");
+  On("GET /v1/jobs?meta=true&prefix=", {"[]"});
+  EXPECT_EQ(
+      status("team", "'health':'failing'"),
+      "Problems in other namespaces\nhello in namespace team is failing\n");
 }
 
 TEST_F(ComposeCommandsTest, StatusHasTheCheckThatFails) {
@@ -166,11 +243,12 @@ TEST_F(ComposeCommandsTest, StatusHasTheCheckThatFails) {
   On("GET /v1/service/g", {"[{'AllocID':'a1','Checks':[{'Check':'c','Status':'"
                            "failure','Output':'no'}]}]"});
   EXPECT_EQ(Run({"status"}), 0) << err_.str();
-  EXPECT_THAT(out_.str(), HasSubstr("node-1: check \"c\" fails: no\n"));
+  EXPECT_THAT(out_.str(),
+              HasSubstr("web-g-0 (a1) on node-1: check \"c\" fails: no\n"));
 }
 
 TEST_F(ComposeCommandsTest, AWatchShowsEachChangeOnce) {
-  const std::string jobs = List({Composed(1), "{'ID':'other'}"});
+  const std::string jobs = List({Composed(1)});
   On("GET /v1/jobs?meta=true&prefix=",
      {jobs, jobs, "[]", "!permission_denied no more"});
   On(kAllocs, {List({Replica("a1", 0, "running")})});

@@ -87,6 +87,9 @@ std::vector<Value> Reading::LoadYaml(const std::string& path,
   const LoadedFile* loaded =
       Spend(kBytesMax / (4 * kFilesMax)) ? Load(path, named_by) : nullptr;
   if (loaded == nullptr) return {};
+  if (std::ranges::none_of(yaml_files_,
+                           [&](const auto& one) { return one.first == path; }))
+    yaml_files_.emplace_back(path, loaded->text);
   hcl::Source source(path, loaded->text);
   std::vector<Value> roots = hcl::ReadComposeYaml(source);
   if (!source.ok()) Abort(source.status());

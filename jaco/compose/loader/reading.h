@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -59,6 +60,10 @@ class Reading {
   // Like Load, but returns the file's YAML documents.
   std::vector<Value> LoadYaml(const std::string& path,
                               const Value* named_by = nullptr);
+  // Returns the path and text of each file that LoadYaml has read, in order.
+  const std::vector<std::pair<std::string, std::string>>& yaml_files() const {
+    return yaml_files_;
+  }
   // Returns the `start` of a file, or 0 if it cannot be read.
   int StartOf(const std::string& path);
 
@@ -100,6 +105,7 @@ class Reading {
   std::map<std::string, absl::StatusOr<LoadedFile>> files_;
   std::map<int, std::string> paths_ = {{0, ""}};  // By LoadedFile::start.
   std::set<std::string> relative_;
+  std::vector<std::pair<std::string, std::string>> yaml_files_;
   int next_start_ = 1;
   absl::Status fatal_;
   Findings problems_;

@@ -355,6 +355,13 @@ void ShowVersions(net::RouteCall call) {
             });
 }
 
+// The files that `jaco apply` stores can have secrets that the job lacks, such
+// as build arguments.
+bool SourceMayHaveCredentials(const JobVersion& version) {
+  return version.submission().format() == "compose-project" ||
+         HasCredentials(version.job());
+}
+
 void ShowSubmission(net::RouteCall call) {
   static constexpr absl::string_view kAbsent = "job source not found";
   const auto number = call.query.Number("version");
@@ -372,7 +379,7 @@ void ShowSubmission(net::RouteCall call) {
           return net::NotFound(kAbsent);
         }
         if (policy.For(job.id()) == Credentials::kHidden &&
-            HasCredentials(version->job())) {
+            SourceMayHaveCredentials(*version)) {
           return net::NotFound(
               "job source not found: it contains credentials, which this token "
               "may not read");
