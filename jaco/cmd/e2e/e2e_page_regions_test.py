@@ -132,8 +132,14 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.confirm('Run')
     self.see('east west', within='[data-key=Regions]')
     self.see('Deployment of version 0', 'pending', within='#view')
+    self.see('Fail', within='#view')
     self.click('Stop')
-    self.see('only to region west', within='dialog')
+    self.see('Only west', 'All regions (east, west)', within='dialog')
+    self.run_script('document.querySelector("[name=scope]").value = "all"')
+    self.picture('stop-everywhere')
+    self.confirm('Stop')
+    for region in self.east, self.west:
+      self.assertTrue(region.node.ask(root, 'GET', '/v1/job/web').body['Stop'])
 
   def test_global_tokens_are_marked(self):
     self.join_regions()

@@ -190,7 +190,7 @@ class PageTest(BrowserTest):
     self.click('Edit')
     self.paste('[name=env]', 'IMAGE=two')
     self.click('Plan')
-    self.see('+ image: oci:two', within='dialog')
+    self.see('web: the image (oci:two) of this file', within='dialog')
     self.confirm('Run')
     self.act('Roll back')
     self.see('revision 3', 'oci:one')

@@ -56,7 +56,11 @@ export function search() {
                  .map(([path, name]) => ({path, name, kind: 'page'})));
 }
 
-function sectionInMenu() {
+/** Returns the path of the menu's entry that the page belongs to. */
+export function sectionInMenu() {
+  // The address of a stack is that of a job, so only its page can tell.
+  const parent = byId('view').querySelector('.crumbs a');
+  if (parent?.textContent === 'Stacks') return 'stacks';
   return currentPlace().section.replace('allocations', 'jobs');
 }
 

@@ -8,7 +8,7 @@ import {keepFollowingEvents, keepRefreshing, onRefresh} from './core/live.js';
 import {currentQuery, navigate, REGION, ROOT, setQuery} from './core/location.js';
 import {can, forgetSession, loadUser, redeem, signIn, signOut} from './core/session.js';
 import {field, notice, quiet} from './core/widgets.js';
-import {search, showFrame} from './frame.js';
+import {search, sectionInMenu, showFrame} from './frame.js';
 import {closePage, openPage} from './router.js';
 
 // Aborts when the user is signed out.
@@ -75,6 +75,22 @@ function newConnection() {
   };
 }
 
+/**
+ * Calls `draw` when a page that has loaded turns out to be in another section.
+ * @param {() => void} draw
+ * @param {AbortSignal} signal
+ */
+function followSection(draw, signal) {
+  let section = '';
+  const observer = new MutationObserver(() => {
+    if (section === sectionInMenu()) return;
+    section = sectionInMenu();
+    draw();
+  });
+  observer.observe(byId('view'), {childList: true, subtree: true});
+  signal.addEventListener('abort', () => observer.disconnect());
+}
+
 function enter() {
   session.abort();
   const {signal} = session = new AbortController();
@@ -96,6 +112,7 @@ function enter() {
   window.addEventListener(
       'tokenrefused',
       (event) => event instanceof ErrorEvent && refused(event.error), {signal});
+  followSection(draw, signal);
   keepRefreshing(signal);
   onRefresh(async () => {
     try {

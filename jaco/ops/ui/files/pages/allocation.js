@@ -16,7 +16,7 @@ import {mountTerminal} from '../tools/terminal.js';
 import {eventRow, stateBadges} from './allocation_list.js';
 import {briefly, readJobHealth, replicaOf} from './health.js';
 import {may} from './job_actions.js';
-import {isActive, jobLink, listLink, programOf, versionName} from './job_model.js';
+import {isActive, isStack, jobLink, listLink, programOf, versionName, withReplicaName} from './job_model.js';
 import {checkBadge, endpoint} from './services.js';
 
 const SIGNALS =
@@ -161,7 +161,7 @@ function detailsView(alloc) {
     card('', facts({
            'ID': h('span', {class: 'mono'}, alloc.ID),
            'Node': link(`clients/${alloc.NodeID}`, alloc.NodeName),
-           'Job': versionName(alloc.Job),
+           [isStack(alloc.Job) ? 'Stack' : 'Job']: versionName(alloc.Job),
            'Status': alloc.ClientStatus,
            'Created': age(alloc.CreateTime),
            'Replaces': previous &&
@@ -272,7 +272,11 @@ export async function allocationPage(root, {id, tab, query}, signal) {
       tab === '' && optional(read(`allocation/${ID}/checks`, {namespace})),
       loadPermissions(namespace, JobID),
     ]);
-    return {...one, checks, replica: replicaOf(report, ID)};
+    return {
+      ...withReplicaName(one, one.Job),
+      checks,
+      replica: replicaOf(report, ID)
+    };
   });
   const [alloc] = await Promise.all([
     load(),

@@ -29,8 +29,10 @@ export function stateOf(alloc) {
 export function withVerdicts(allocations, report) {
   const replicas = new Map(
       report?.replicas?.map((/** @type {any} */ one) => [one.allocation, one]));
-  const all = newestFirst(allocations)
-                  .map((one) => ({...one, replica: replicas.get(one.ID)}));
+  const all = newestFirst(allocations).map((one) => {
+    const replica = replicas.get(one.ID);
+    return {...one, replica, Name: replica?.name ?? one.Name};
+  });
   const current = all.filter((one) => one.replica);
   current.sort(
       (a, b) => healthRank(stateOf(a)) - healthRank(stateOf(b)) ||

@@ -8,7 +8,7 @@ import {live} from '../core/live.js';
 import {badge, button, card, gauge, heading, quiet, table, toolbar} from '../core/widgets.js';
 
 import {may} from './job_actions.js';
-import {isInProgress, jobLink, newestFirst, versionName} from './job_model.js';
+import {isInProgress, isStack, jobLink, newestFirst, statusText, versionName} from './job_model.js';
 import {placementFailures} from './plan.js';
 
 const CHANGES = {
@@ -27,6 +27,11 @@ const CHANGES = {
     request: {Pause: false},
     body: 'The deployment continues to replace replicas.'
   },
+  Unblock: {
+    route: 'unblock',
+    request: {},
+    body: 'This region accepts the version without waiting for the others.'
+  },
   Fail: {
     route: 'fail',
     request: {},
@@ -39,7 +44,13 @@ function awaitsPromotion(group) {
   return group.DesiredCanaries > 0 && !group.Promoted;
 }
 
-
+/**
+ * Returns whether a multiregion deployment waits for other regions.
+ * @param {any} deployment
+ */
+export function awaitsRegions(deployment) {
+  return ['pending', 'blocked'].includes(deployment?.Status);
+}
 
 /**
  * @param {any} job
@@ -60,6 +71,10 @@ function deploymentButtons(job, deployment) {
     return may(job, `${route}-deployment`) &&
         button(verb, () => confirmAction(action), attributes);
   };
+  const fail = offer('Fail', {class: 'danger'});
+  if (awaitsRegions(deployment)) {
+    return toolbar(deployment.Status === 'blocked' && offer('Unblock'), fail);
+  }
   const waiting = Object.values(deployment.TaskGroups).filter(awaitsPromotion);
   const disabled =
       waiting.some((group) => group.HealthyAllocs < group.DesiredCanaries);
@@ -69,16 +84,20 @@ function deploymentButtons(job, deployment) {
         disabled,
         title: disabled && 'The canaries are not healthy yet'
       }),
-      offer(deployment.Status === 'paused' ? 'Resume' : 'Pause'),
-      offer('Fail', {class: 'danger'}));
+      offer(deployment.Status === 'paused' ? 'Resume' : 'Pause'), fail);
 }
 
 /**
  * @param {any} job
  * @param {any} deployment
+ * @param {any[]} allocations The result of `withVerdicts`.
  */
-export function deploymentCard(job, deployment) {
-  const {Status, StatusDescription, JobVersion, TaskGroups} = deployment;
+export function deploymentCard(job, deployment, allocations) {
+  const {Status, JobVersion, TaskGroups} = deployment;
+  // A deployment counts a replica as unhealthy only at its deadline.
+  const failing = allocations.filter(
+      (one) => isInProgress(deployment) && one.JobVersion === JobVersion &&
+          one.replica?.health === 'failing');
   const rows = Object.entries(TaskGroups).map(([name, group]) => {
     const canaries = awaitsPromotion(group);
     const goal = canaries ? group.DesiredCanaries : group.DesiredTotal;
@@ -88,7 +107,9 @@ export function deploymentCard(job, deployment) {
       gauge(done, goal, `${done} of ${goal}${canaries ? ' canaries' : ''}`),
       `${group.DesiredCanaries}${group.Promoted ? ', promoted' : ''}`,
       group.PlacedAllocs,
-      group.UnhealthyAllocs,
+      Math.max(
+          group.UnhealthyAllocs,
+          failing.filter((one) => one.TaskGroup === name).length),
       Status === 'running' && done < goal ? age(group.RequireProgressBy) : '–',
     ];
   });
@@ -96,11 +117,15 @@ export function deploymentCard(job, deployment) {
       [
         `Deployment of ${versionName(job, JobVersion)}`,
         Status === 'running' ? badge('info', 'in progress') : badge(Status),
-        isInProgress(deployment) && deploymentButtons(job, deployment)
+        (isInProgress(deployment) || awaitsRegions(deployment)) &&
+            deploymentButtons(job, deployment)
       ],
-      quiet(plain(StatusDescription)),
+      quiet(plain(statusText(job, deployment))),
       table(
-          ['Group', 'Progress', 'Canaries', 'Placed', 'Unhealthy', 'Deadline'],
+          [
+            isStack(job) ? 'Service' : 'Group', 'Progress', 'Canaries',
+            'Placed', 'Unhealthy', 'Deadline'
+          ],
           rows));
 }
 

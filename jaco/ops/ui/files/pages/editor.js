@@ -7,8 +7,8 @@ import {messageOf, plain, withCode} from '../core/format.js';
 import {jobPath, navigate} from '../core/location.js';
 import {button, crumbs, heading, link, notice, quiet, textInput, toolbar} from '../core/widgets.js';
 
-import {isStack, jobApi, jobLink, qualified, readSource, regionsOf} from './job_model.js';
-import {planJob, planView} from './plan.js';
+import {isStack, jobApi, jobLink, PROJECT_FORMAT, qualified, readSource, regionsOf} from './job_model.js';
+import {planJob, planView, stackPlanView} from './plan.js';
 import {shownRegion} from './regions.js';
 import {canKeepData, parseWithImages, tasksOf} from './stack_images.js';
 import {definitionJson, variablesOf} from './versions.js';
@@ -33,7 +33,10 @@ const STACK_EXAMPLE = `services:
 `;
 
 /** @typedef {Record<string, string>} Draft The form's values by name. */
-/** @typedef {{job: any, warnings: string[], submission: object}} Parsed */
+/**
+ * @typedef {{job: any, warnings: string[], submission: object, deployed?:
+ * any}} Parsed
+ */
 
 /** @type {Map<string, Draft>} Text that was not submitted, by page. */
 const drafts = new Map();
@@ -104,6 +107,7 @@ async function parseStack({source, variables, env, project}, tell) {
   }
   return {
     job: parsed.Job,
+    deployed,
     warnings: parsed.Warnings ?? [],
     submission: {Source: source, Variables: variables, Format: 'compose'},
   };
@@ -114,7 +118,7 @@ async function parseStack({source, variables, env, project}, tell) {
  * @param {Parsed} parsed
  * @param {any} edited The job as it was when the editor opened, or null.
  */
-async function planAndRun({job, warnings, submission}, edited) {
+async function planAndRun({job, warnings, submission, deployed}, edited) {
   const plan = await planJob(job);
   const {JobModifyIndex} = plan;
   if (edited?.ID === job.ID && edited.JobModifyIndex !== JobModifyIndex) {
@@ -128,7 +132,11 @@ async function planAndRun({job, warnings, submission}, edited) {
   return confirmAction({
     title: `${JobModifyIndex ? 'Update' : 'Create'} ${
         qualified(job.ID, job.Namespace)}?`,
-    body: planView(plan, warnings),
+    body: deployed ?
+        stackPlanView(
+            plan, {before: deployed, after: job, origin: 'this file'},
+            warnings) :
+        planView(plan, warnings),
     verb: 'Run',
     run: async () => {
       const body = {
@@ -248,10 +256,16 @@ function draftOf(job, source) {
   };
 }
 
+/** @param {any} job */
+async function readEditableSource(job) {
+  const source = await readSource(job);
+  return source?.Format === PROJECT_FORMAT ? null : source;
+}
+
 /** @type {import('../router.js').Page} */
 export async function editorPage(root, {section, id, namespace, tab}) {
   const job = tab === 'edit' ? await get(jobApi({ID: id}), {namespace}) : null;
-  const source = job && await readSource(job);
+  const source = job && await readEditableSource(job);
   const stack = job ? source?.Format === 'compose' : section === 'stacks';
   const page = location.pathname;
   const saved = drafts.get(page);

@@ -123,7 +123,8 @@ function problemNotice(problem, onJobPage, named) {
               `allocations/${first.allocation}/logs`, 'Read logs',
               {task: first.task}),
       path && !onJobPage && ROOT + path !== location.pathname &&
-          linkButton(path, job ? 'Open job' : 'Open'));
+          linkButton(
+              path, job && !what.startsWith('stack ') ? 'Open job' : 'Open'));
 }
 
 /**

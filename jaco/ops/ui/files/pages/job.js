@@ -12,14 +12,14 @@ import {mountLogs} from '../tools/logs.js';
 
 import {chosenTask, taskPicker} from './allocation.js';
 import {allocationList, eventList, stateOf, withVerdicts} from './allocation_list.js';
-import {deploymentCard, evaluationList} from './deployments.js';
+import {awaitsRegions, deploymentCard, evaluationList} from './deployments.js';
 import {healthyGauge, problemList, readJobHealth, readJobs} from './health.js';
 import {jobButtons, may, scale} from './job_actions.js';
-import {isActive, isInProgress, isParent, isStack, jobApi, jobLink, listLink, newestFirst, programOf, qualified, readSource, regionsOf, typeOf, versionName} from './job_model.js';
+import {isActive, isInProgress, isParent, isStack, jobApi, jobLink, listLink, newestFirst, programOf, qualified, regionsOf, statusText, typeOf, versionName, withReplicaName} from './job_model.js';
 import {jobList} from './jobs.js';
 import {placementFailures} from './plan.js';
 import {instanceList} from './services.js';
-import {definitionView, versionsView} from './versions.js';
+import {definitionView, readDefinition, versionsView} from './versions.js';
 
 const REPLICAS_SHOWN = 20;
 
@@ -34,8 +34,9 @@ function readOf(job, rest, query = {}) {
 
 /** @param {any} job */
 async function readAllocations(job) {
-  return withVerdicts(
-      await readOf(job, '/allocations', {resources: true}), job.report);
+  /** @type {any[]} */
+  const all = await readOf(job, '/allocations', {resources: true});
+  return withVerdicts(all.map((one) => withReplicaName(one, job)), job.report);
 }
 
 /** @param {any} job */
@@ -46,13 +47,13 @@ function jobFacts(job) {
       regionsOf(job).map((region) => [link(page, region, {region}), ' ']);
   return card('', facts({
                 'Healthy replicas': healthyGauge(job.report),
-                'Type': typeOf(job),
+                'Type': !isStack(job) && typeOf(job),
                 'Current': versionName(job),
                 'Submitted': age(job.SubmitTime),
                 'Regions': regions.length > 0 && regions,
                 'Namespace': job.Namespace,
                 'Node pool': job.NodePool,
-                'Priority': job.Priority,
+                'Priority': !isStack(job) && job.Priority,
                 'Variables': can('variables') && link('variables', 'Show', {
                                prefix: `nomad/jobs/${job.ParentID || job.ID}`,
                                namespace: job.Namespace
@@ -87,7 +88,9 @@ function groupRow(job, group) {
     ],
     group.Tasks.map(
         (task) =>
-            h('div', {}, plain(task.Name), ' ',
+            h('div', {},
+              (!isStack(job) || task.Name !== group.Name) &&
+                  [plain(task.Name), ' '],
               h('code', {}, plain(programOf(task))))),
     `${sum('CPU')} MHz, ${size(sum('MemoryMB') * 2 ** 20)}`,
     scalable && toolbar(button('Scale', () => scale(job, group))),
@@ -121,27 +124,31 @@ function summaryView(job, [allocations, evaluations, deployments]) {
   const shown = current.slice(0, REPLICAS_SHOWN);
   const group = isStack(job) ? 'Service' : 'Group';
   const isCurrent = latest?.JobVersion === job.Version;
-  const awaitsRegions = ['pending', 'blocked'].includes(latest?.Status);
   return [
     problemList(job.report?.problems, true),
-    placementFailures(blocked).map((text) => notice('warn', text)),
+    placementFailures(blocked, group).map((text) => notice('warn', text)),
     isCurrent && former?.StatusDescription.includes(' - rolling back') &&
         notice(
             'info',
             `${versionName(job, former.JobVersion)}: ${
-                former.StatusDescription}`),
+                statusText(job, former)}`),
     jobFacts(job),
-    (isInProgress(latest) || awaitsRegions) && deploymentCard(job, latest),
+    (isInProgress(latest) || awaitsRegions(latest)) &&
+        deploymentCard(job, latest, allocations),
     card(
         'Replicas', table(columns, shown.map(row), 'No replica is running.'),
         allocations.length > shown.length &&
             link(
                 `${jobPath(job.ID, job.Namespace)}/allocations`,
-                `All ${allocations.length} allocations`)),
+                isStack(job) ? 'All replicas, with earlier ones' :
+                               `All ${allocations.length} allocations`)),
     card(
         `${group}s`,
         table(
-            [group, 'Healthy', 'Tasks', 'Reserved per replica', ''],
+            [
+              group, 'Healthy', isStack(job) ? 'Image' : 'Tasks',
+              'Reserved per replica', ''
+            ],
             job.TaskGroups.map(
                 (/** @type {any} */ one) => groupRow(job, one)))),
     endpointsCard(job),
@@ -153,6 +160,7 @@ function summaryView(job, [allocations, evaluations, deployments]) {
 /**
  * @typedef {object} Tab
  * @property {string} title
+ * @property {string} [stackTitle]
  * @property {(job: any) => boolean} [applies]
  * @property {(job: any) => Promise<any>} [load]
  * @property {(job: any, data: any, redraw: () => void) => any} [draw]
@@ -185,12 +193,14 @@ const TABS = {
   'events': {
     title: 'Events',
     applies: (job) => !isParent(job),
-    load: (job) => readOf(job, '/allocations'),
+    load: readAllocations,
     draw: (job, all, redraw) => listCard(eventList(all), redraw),
   },
-  'definition': {title: 'Definition', load: readSource, draw: definitionView},
+  'definition':
+      {title: 'Definition', load: readDefinition, draw: definitionView},
   'versions': {
     title: 'Versions',
+    stackTitle: 'Revisions',
     load: (job) => readOf(
         job, '/versions',
         {'diffs': true, 'diff_version': currentQuery().against}),
@@ -199,19 +209,22 @@ const TABS = {
   'deployments': {
     title: 'Deployments',
     applies: (job) => !job.Type.endsWith('batch'),
-    load: (job) => readOf(job, '/deployments'),
-    draw: (job, all) => all.length === 0 ?
+    load: (job) =>
+        Promise.all([readOf(job, '/deployments'), readAllocations(job)]),
+    draw: (job, [all, allocations]) => all.length === 0 ?
         quiet('There are no deployments.') :
-        newestFirst(all).map((one) => deploymentCard(job, one)),
+        newestFirst(all).map((one) => deploymentCard(job, one, allocations)),
   },
   'allocations': {
     title: 'Allocations',
+    stackTitle: 'Replicas',
     applies: (job) => !isParent(job),
     load: readAllocations,
     draw: (job, all, redraw) => listCard(allocationList(all, job), redraw),
   },
   'services': {
     title: 'Services',
+    stackTitle: 'Addresses',
     applies: (job) => job.report?.services.length > 0,
     load: (job) => readOf(job, '/services'),
     draw: (job, all, redraw) => instanceList(all, redraw),
@@ -231,7 +244,9 @@ const TABS = {
 function jobHeader(job, tab) {
   const titles = Object.entries(TABS)
                      .filter(([, {applies}]) => applies?.(job) ?? true)
-                     .map(([path, {title}]) => [path, title]);
+                     .map(([
+                            path, {title, stackTitle}
+                          ]) => [path, isStack(job) && stackTitle || title]);
   return [
     crumbs(listLink(job), job.ParentID && jobLink(job.ParentID, job.Namespace)),
     heading(
@@ -257,7 +272,8 @@ async function mountJobLogs(root, job, query, signal) {
   if (!stub) return root.append(quiet('The job has no allocations.'));
   const alloc = {
     ...stub,
-    ...await read(`allocation/${stub.ID}`, {namespace: job.Namespace})
+    ...await read(`allocation/${stub.ID}`, {namespace: job.Namespace}),
+    Name: stub.Name,
   };
   const path = `${jobPath(job.ID, job.Namespace)}/logs`;
   const options = all.map(

@@ -9,8 +9,9 @@ import {can} from '../core/session.js';
 import {button, field, linkButton, notice, picker, quiet} from '../core/widgets.js';
 
 import {isParent, isStack, jobApi, regionsOf, versionName} from './job_model.js';
-import {planJob, planView} from './plan.js';
-import {RECREATED_MARK, restart} from './restart.js';
+import {planJob, planView, stackPlanView} from './plan.js';
+import {restart} from './restart.js';
+import {essence, MARKS} from './stack_changes.js';
 
 /**
  * @param {any} job
@@ -30,30 +31,16 @@ function change(job, rest, body = {}) {
 }
 
 /**
- * Serializes `value` without counts, the marks of restarts, and empty members.
- * @param {any} value
- * @return {string}
- */
-function essence(value) {
-  if (typeof value !== 'object') return JSON.stringify(value);
-  const ignored = ['Count', RECREATED_MARK, 'jaco.retried'];
-  const members = Object.entries(value ?? {}).map(([name, member]) => {
-    const text = ignored.includes(name) ? '' : essence(member);
-    return text && `${name}(${text})`;
-  });
-  return members.join('');
-}
-
-/**
  * Returns the newest stable version whose groups differ from the current ones
  * in more than their counts, or else the closest to that.
  * @param {any} job
  * @param {any[]} earlier Ordered newest first.
  */
 function rollbackTarget(job, earlier) {
-  const current = essence(job.TaskGroups);
+  const ignored = ['Count', ...MARKS];
+  const current = essence(job.TaskGroups, ignored);
   const different =
-      earlier.filter((one) => essence(one.TaskGroups) !== current);
+      earlier.filter((one) => essence(one.TaskGroups, ignored) !== current);
   return different.find((one) => one.Stable) ?? different[0] ?? earlier[0];
 }
 
@@ -66,9 +53,13 @@ async function rollbackPreview(job, target) {
       'has never completed a deployment.';
   const failed = (/** @type {unknown} */ error) =>
       notice('warn', `Cannot show the changes: ${messageOf(error)}`);
+  const view = (/** @type {any} */ plan) => isStack(job) ?
+      stackPlanView(
+          plan, {before: job, after: target, origin: versionName(target)}) :
+      planView(plan);
   return [
     job.Stable && !target.Stable && notice('warn', risk),
-    await planJob(target).then(planView, failed)
+    await planJob(target).then(view, failed)
   ];
 }
 
@@ -153,18 +144,26 @@ function stop(job) {
       'This permanently deletes the definition and all its versions. ' +
           'Volumes and variables remain, but its containers do not.' :
       'All replicas stop. You can start the job again later.';
-  const scope = ` This applies only to region ${job.Region}.`;
+  const scopes = [
+    ['', `Only ${job.Region}`],
+    ['all', `All regions (${regionsOf(job).join(', ')})`]
+  ];
   return confirmAction({
     title: `${verb} ${job.ID}?`,
-    body: effect + (regionsOf(job).length > 1 ? scope : ''),
+    body: [
+      h('p', {}, effect),
+      regionsOf(job).length > 1 && field('Regions', picker('scope', scopes, ''))
+    ],
     verb,
     danger: true,
-    run: async () => {
-      await send(
+    run: async (form) => {
+      const global = form.get('scope') === 'all' || undefined;
+      const {Warnings} = await send(
           'DELETE', jobApi(job), undefined,
-          {namespace: job.Namespace, purge: job.Stop});
+          {namespace: job.Namespace, purge: job.Stop, global});
       if (job.Stop) navigate(isStack(job) ? 'stacks' : 'jobs');
-      return `${job.Stop ? 'Purged' : 'Stopping'} ${job.ID}.`;
+      return `${job.Stop ? 'Purged' : 'Stopping'} ${job.ID}. ${Warnings ?? ''}`
+          .trim();
     },
   });
 }

@@ -34,6 +34,33 @@ export function versionName(job, version = job.Version) {
 }
 
 /**
+ * Returns the StatusDescription of a deployment, which may name a version.
+ * @param {any} job
+ * @param {{StatusDescription: string}} deployment
+ */
+export function statusText(job, {StatusDescription: text}) {
+  if (!isStack(job)) return text;
+  return text.replace(
+      /job version (\d+)/, (all, version) => versionName(job, Number(version)));
+}
+
+/**
+ * Returns an allocation with the name that the job's commands use, such as
+ * "shop-web-0" for a replica of a stack.
+ * @param {any} alloc
+ * @param {any} job
+ */
+export function withReplicaName(alloc, job) {
+  if (!isStack(job)) return alloc;
+  const isGlobal = alloc.EveryNode || job.Type.startsWith('sys') ||
+      job.TaskGroups?.some(
+          (/** @type {any} */ group) =>
+              group.Name === alloc.TaskGroup && group.EveryNode);
+  const suffix = isGlobal ? alloc.NodeName : /\[(\d+)\]$/.exec(alloc.Name)?.[1];
+  return {...alloc, Name: `${job.ID}-${alloc.TaskGroup}-${suffix}`};
+}
+
+/**
  * Returns the job's path in the API.
  * @param {{ID: string}} job
  * @param {string} rest
@@ -51,6 +78,10 @@ export function readSource(job) {
       jobApi(job, '/submission'),
       {namespace: job.Namespace, version: job.Version}));
 }
+
+// The format of the files that `jaco apply` stores. The editor cannot run them,
+// because it lacks the rest of their project.
+export const PROJECT_FORMAT = 'compose-project';
 
 /**
  * Returns `name`, followed by its namespace unless that is the default one.

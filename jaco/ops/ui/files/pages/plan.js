@@ -6,6 +6,7 @@ import {counted, duration, plain, withCode} from '../core/format.js';
 import {collapsed, notice, quiet} from '../core/widgets.js';
 
 import {jobApi} from './job_model.js';
+import {stackChanges} from './stack_changes.js';
 
 const UPDATES = Object.entries({
   Place: 'to create',
@@ -67,8 +68,9 @@ export function diffView(diff) {
 /**
  * Returns a sentence for each group that cannot be placed.
  * @param {any} result An evaluation or a plan.
+ * @param {string} noun What the job calls a group.
  */
-export function placementFailures(result) {
+export function placementFailures(result, noun = 'Group') {
   return Object.entries(result?.FailedTGAllocs ?? {}).map(([group, why]) => {
     const reasons = [
       ...Object.entries(why.ConstraintFiltered ?? {})
@@ -80,7 +82,7 @@ export function placementFailures(result) {
                   `${counted(count, 'node')} without capacity: ${what}`),
     ];
     return plain(
-        `Group ${group} cannot be placed: ` +
+        `${noun} ${group} cannot be placed: ` +
         (reasons.join(', ') || 'no node is ready in its datacenters'));
   });
 }
@@ -116,5 +118,38 @@ export function planView(plan, warnings = []) {
     effects.length > 0 && notice('info', effects),
     plan.Diff.Type === 'Added' ? collapsed('All fields of the new job', diff) :
                                  diff,
+  ];
+}
+
+// As with Docker, it is normal that an update discards a container's own files.
+const USUAL_LOSS = / has no volume, so the files in its present containers/;
+
+/**
+ * Like `planView`, for a change of a stack.
+ * @param {any} plan
+ * @param {{before: any, after: any, origin: string}} change See `stackChanges`.
+ * @param {string[]} warnings
+ */
+export function stackPlanView(plan, {before, after, origin}, warnings = []) {
+  const replaced = Object.entries(plan.Annotations.DesiredTGUpdates)
+                       .filter(([, counts]) => counts.DestructiveUpdate > 0)
+                       .map(([name]) => name);
+  const inStackTerms = (/** @type {string} */ text) =>
+      text.replace(/^Group (".*?") of job ".*?"/, 'Service $1');
+  // The list of warnings follows their count.
+  const ofPlan = `${plan.Warnings}`
+                     .split('\n* ')
+                     .slice(1)
+                     .filter((text) => !USUAL_LOSS.test(text))
+                     .map(inStackTerms);
+  return [
+    [...placementFailures(plan, 'Service'), ...warnings, ...ofPlan].map(
+        (text) => text && notice('warn', withCode(text))),
+    notice('info', stackChanges(before, after, origin)),
+    replaced.length > 0 &&
+        quiet(plain(
+            `This replaces the replicas of ${replaced.join(', ')}. As in any ` +
+            'update, new containers keep only what is in volumes.')),
+    collapsed('Changes of the job', diffView(plan.Diff)),
   ];
 }

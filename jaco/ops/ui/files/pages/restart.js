@@ -8,10 +8,9 @@ import {can} from '../core/session.js';
 import {field, notice, picker} from '../core/widgets.js';
 
 import {readJobHealth, replicaOf} from './health.js';
-import {jobApi, readSource} from './job_model.js';
+import {jobApi, readSource, withReplicaName} from './job_model.js';
+import {RECREATED_MARK} from './stack_changes.js';
 
-// The key of a group's meta that `jaco apply --recreate` also changes.
-export const RECREATED_MARK = 'jaco.recreated';
 const RESTART_TIMEOUT_MS = 300e3;
 
 const METHODS = [['place', 'In place'], ['update', 'Rolling update']];
@@ -67,9 +66,11 @@ async function restartInPlace(job, group, progress, closed) {
   /** @type {any[]} */
   const all =
       await get(jobApi(job, '/allocations'), {namespace: job.Namespace});
-  const running = all.filter(
-      (one) => one.ClientStatus === 'running' && one.DesiredStatus === 'run' &&
-          (!group || one.TaskGroup === group));
+  const running = all.map((one) => withReplicaName(one, job))
+                      .filter(
+                          (one) => one.ClientStatus === 'running' &&
+                              one.DesiredStatus === 'run' &&
+                              (!group || one.TaskGroup === group));
   if (running.length === 0) throw new Error('No replica is running.');
   window.addEventListener(
       'beforeunload', (event) => event.preventDefault(), {signal: closed});

@@ -8,7 +8,7 @@ import {matches} from '../core/list.js';
 import {jobPath} from '../core/location.js';
 import {link, quiet} from '../core/widgets.js';
 
-import {qualified} from './job_model.js';
+import {isStack, qualified, withReplicaName} from './job_model.js';
 
 const RESULTS_SHOWN = 10;
 
@@ -19,22 +19,27 @@ async function readTargets() {
   const query = {namespace: '*', task_states: false};
   /** @type {any[][]} */
   const [jobs, nodes, allocations] = await Promise.all([
-    read('jobs', query), read('nodes', {resources: true}),
+    read('jobs', {...query, meta: true}), read('nodes', {resources: true}),
     read('allocations', query)
   ].map((list) => list.catch(() => [])));
+  const byPath =
+      new Map(jobs.map((job) => [jobPath(job.ID, job.Namespace), job]));
+  const named = allocations.map(
+      (one) => withReplicaName(
+          one, byPath.get(jobPath(one.JobID, one.Namespace)) ?? {}));
   return [
-    ...jobs.map(({ID, Namespace}) => ({
-                  path: jobPath(ID, Namespace),
-                  name: qualified(ID, Namespace),
-                  kind: 'job'
+    ...jobs.map((job) => ({
+                  path: jobPath(job.ID, job.Namespace),
+                  name: qualified(job.ID, job.Namespace),
+                  kind: isStack(job) ? 'stack' : 'job'
                 })),
     ...nodes.map(
         ({ID, Name}) => ({path: `clients/${ID}`, name: Name, kind: 'node'})),
-    ...allocations.map(({ID, Name, ClientStatus}) => ({
-                         path: `allocations/${ID}`,
-                         name: `${Name} ${ID.slice(0, 8)}`,
-                         kind: `${ClientStatus} allocation`
-                       })),
+    ...named.map(({ID, Name, ClientStatus}) => ({
+                   path: `allocations/${ID}`,
+                   name: `${Name} ${ID.slice(0, 8)}`,
+                   kind: `${ClientStatus} allocation`
+                 })),
   ];
 }
 

@@ -1,16 +1,17 @@
 // A job's definition and its earlier versions.
 
-import {send} from '../core/api.js';
+import {read, send} from '../core/api.js';
 import {confirmAction} from '../core/dialog.js';
 import {h} from '../core/dom.js';
-import {age, plain} from '../core/format.js';
+import {age, plain, withCode} from '../core/format.js';
 import {refresh} from '../core/live.js';
 import {currentQuery, setQuery} from '../core/location.js';
-import {badge, button, card, collapsed, picker, quiet, textInput, toolbar} from '../core/widgets.js';
+import {badge, button, card, collapsed, notice, picker, quiet, textInput, toolbar} from '../core/widgets.js';
 
 import {may, rollBack} from './job_actions.js';
-import {jobApi, versionName} from './job_model.js';
+import {isStack, jobApi, readSource, versionName} from './job_model.js';
 import {diffView} from './plan.js';
+import {stackChanges} from './stack_changes.js';
 
 // Members that describe the state of a job rather than define it.
 const STATE_MEMBERS = [
@@ -18,6 +19,7 @@ const STATE_MEMBERS = [
   'VersionTag', 'SubmitTime', 'CreateIndex', 'ModifyIndex', 'JobModifyIndex',
   'NextLaunch', 'LastSkippedLaunch', 'WaitingGroups'
 ];
+const EARLIER_SOURCES_MAX = 5;
 // Strings, comments and literals, which look alike in HCL, JSON and YAML.
 const TOKENS =
     /("(?:[^"\\]|\\.)*"?:?|^\s*(?:#|\/\/).*|\b(?:true|false|\d+)(?=,?$))/;
@@ -62,6 +64,42 @@ function sourceView(text) {
 }
 
 /**
+ * Returns the job's file with its `Version`, or null. Scaling or restarting a
+ * stack creates a revision without files, so it gets the latest that has any.
+ * @param {any} job
+ */
+export async function readDefinition(job) {
+  let source = await readSource(job);
+  if (source || !isStack(job)) return source;
+  const {Versions} =
+      await read(jobApi(job, '/versions'), {namespace: job.Namespace});
+  for (const one of Versions.slice(1, EARLIER_SOURCES_MAX + 1)) {
+    source = await readSource(one);
+    if (source) break;
+  }
+  return source;
+}
+
+/**
+ * Says what the definition of a stack leaves out.
+ * @param {any} job
+ * @param {any} source
+ */
+function stackSourceNote(job, source) {
+  if (!source) {
+    return quiet(withCode(
+        may(job, 'register-job') ?
+            'The Compose file is not stored. ' +
+                '`jaco apply` stores it with the next change.' :
+            'Only those who may deploy this stack can see its Compose file.'));
+  }
+  return source.Version !== job.Version &&
+      notice('info',
+             `This is the file of ${versionName(job, source.Version)}. ` +
+                 'Later revisions were made without a file.');
+}
+
+/**
  * @param {any} job
  * @param {any} source
  * @param {() => void} redraw
@@ -74,11 +112,17 @@ export function definitionView(job, source, redraw) {
         redraw();
       }, {'aria-pressed': json === asJson});
   const variables = !asJson && variablesOf(source);
+  const isCompose = source?.Format.startsWith('compose');
   return [
+    isStack(job) && (!source || !asJson) && stackSourceNote(job, source),
     card(
         [
-          `Definition of ${versionName(job)}`,
-          source && toolbar(choice('As submitted', false), choice('JSON', true))
+          `Definition of ${
+              versionName(job, asJson ? job.Version : source.Version)}`,
+          source &&
+              toolbar(
+                  choice(isCompose ? 'Compose file' : 'As submitted', false),
+                  choice('JSON', true))
         ],
         sourceView(asJson ? definitionJson(job) : source.Source)),
     variables &&
@@ -125,6 +169,21 @@ function comparisonPicker(versions) {
 }
 
 /**
+ * @param {any} base The version that `job` is compared with, if any.
+ * @param {any} job
+ * @param {any} diff
+ */
+function changesView(base, job, diff) {
+  const noun = isStack(job) ? 'revision' : 'version';
+  if (!diff) return quiet(`This is the oldest ${noun} that the cluster keeps.`);
+  if (!isStack(job) || !base) return diffView(diff);
+  return [
+    stackChanges(base, job, versionName(job)),
+    collapsed('Changes of the job', diffView(diff))
+  ];
+}
+
+/**
  * @param {any} job
  * @param {{Versions: any[], Diffs: any[]?}} history
  */
@@ -142,11 +201,12 @@ export function versionsView(job, {Versions, Diffs}) {
           i > 0 && !one.Stop && may(job, 'revert-job') &&
               button('Roll back to this', () => rollBack(job, one.Version))),
     ];
+    const {against} = currentQuery();
+    const base = against ?
+        Versions.find(({Version}) => `${Version}` === against) :
+        Versions[i + 1];
     return card(
-        title,
-        Diffs?.[i] ?
-            diffView(Diffs[i]) :
-            quiet('This is the oldest version that the cluster keeps.'),
+        title, changesView(base, one, Diffs?.[i]),
         collapsed('Full definition', h('pre', {}, plain(definitionJson(one)))));
   });
   return [Versions.length > 2 && toolbar(comparisonPicker(Versions)), cards];
