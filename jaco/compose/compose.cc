@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/base/error.h"
 #include "jaco/compose/loader/project.h"
 #include "jaco/compose/loader/scope.h"
 #include "jaco/compose/loader/values.h"
@@ -25,6 +27,22 @@ bool IsComposeFile(const Value& root) {
     has_services |= item.name == "services" && item.kind == Value::kObject;
   }
   return has_services;
+}
+
+void RefuseJobFiles(const Document& document, const ComposeFiles& files) {
+  std::vector<std::string> paths = files.project.files;
+  paths.push_back(files.overlay);
+  for (const std::string& path : paths) {
+    if (!path.ends_with(".nomad") && !path.ends_with(".hcl") &&
+        !path.ends_with(".nomad.json"))
+      continue;
+    return document.reading().Abort(MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat(Quoted(path),
+                     " is a job file, not a compose file or an overlay; "
+                     "deploy it with `jaco job run`, or check it with `jaco "
+                     "job validate`")));
+  }
 }
 
 Overlay LoadOverlay(const Document& document, const std::string& path) {
@@ -52,8 +70,21 @@ std::string HomeOf(const Document& document, const ComposeFiles& files) {
   return FindDirectory(document, options, files.workstation.environment);
 }
 
+void OverrideReplicas(const Document& document, const ComposeFiles& files,
+                      Overlay& overlay) {
+  for (const auto& [name, count] : files.replicas) {
+    Override& entry = overlay.services[name];
+    if (entry.placement == "global" || !entry.schedule.empty())
+      document.Refuse(entry.line, "cannot scale service ", Quoted(name),
+                      ", because it is global or has a schedule");
+    entry.replicas = count;
+  }
+}
+
 std::pair<Project, Overlay> LoadAll(const Document& document,
                                     const ComposeFiles& files) {
+  RefuseJobFiles(document, files);
+  if (document.reading().aborted()) return {};
   const std::string directory = HomeOf(document, files);
   const std::string path =
       files.overlay.empty() ? PathIn(directory, kUsualOverlay) : files.overlay;
@@ -67,6 +98,7 @@ std::pair<Project, Overlay> LoadAll(const Document& document,
     document.Warn(document.reading().StartOf(other),
                   "this file is not read; rename it to jaco.yaml");
   }
+  OverrideReplicas(document, files, overlay);
   ProjectOptions options = files.project;
   Environment outer;
   if (overlay.shell_environment) outer = files.workstation.environment;
@@ -111,6 +143,7 @@ absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
   ComposedJob composed = JobOf(document, project, overlay, files);
   if (!reading.ok()) return reading.Verdict();
   composed.directory = project.directory;
+  composed.inactive = project.inactive;
   composed.is_named = project.is_named;
   composed.sources = reading.yaml_files();
   composed.warnings = reading.warnings();

@@ -4,6 +4,7 @@
 #ifndef JACO_COMPOSE_COMPOSE_H_
 #define JACO_COMPOSE_COMPOSE_H_
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -20,6 +21,13 @@ namespace jaco::compose {
 
 inline constexpr char kUsualOverlay[] = "jaco.yaml";
 
+// Labels of a group's first container, where a change replaces no replica. A
+// scheduled service has no replicas, and the first two labels. A stopped
+// service has no replicas either, and the third label has their former number.
+inline constexpr char kScheduleLabel[] = "jaco.schedule";
+inline constexpr char kTimeZoneLabel[] = "jaco.time_zone";
+inline constexpr char kStoppedLabel[] = "jaco.stopped";
+
 enum class ComposeForm {
   kHost,  // `exec` tasks on the node's network.
   kMesh,  // `docker` tasks on private networks, which need feature level 8.
@@ -34,6 +42,8 @@ struct ComposeFiles {
   bool standalone = false;
   ProjectOptions project;
   Workstation workstation;
+  // Numbers of replicas that override the files, by service.
+  std::map<std::string, uint32_t> replicas;
   // The form to use unless the overlay has the key `network`.
   ComposeForm form = ComposeForm::kMesh;
   // The named volumes that the deployed job mounts. A directory that has become
@@ -62,6 +72,8 @@ struct ComposedJob {
   jobs::Job job;  // Already validated by ValidationErrorsOf.
   std::vector<std::string> warnings;
   std::set<std::string> hosts;  // The nodes that the overlay names.
+  // The services that no active profile enables.
+  std::set<std::string> inactive;
   // What the client must store in the cluster before it submits the job.
   std::vector<ComposePack> packs;
   std::vector<ComposeBuild> builds;

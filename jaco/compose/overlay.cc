@@ -4,6 +4,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/strip.h"
+#include "jaco/jobs/model/cron.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh_names.h"
 #include "jaco/jobs/model/route_rules.h"
@@ -61,6 +62,29 @@ void AddBackupHook(const Document& document, const Value* script,
   action.add_args(document.Text(script));
 }
 
+void ReadSchedule(const Document& document, Keys& keys, Overlay& overlay,
+                  Override& service) {
+  const Value* schedule = MeshKey(keys, "schedule", overlay);
+  service.schedule = document.Text(schedule);
+  service.time_zone = document.Text(keys["time_zone"]);
+  if (schedule == nullptr) {
+    if (!service.time_zone.empty())
+      document.Refuse(service.line, "time_zone needs a schedule");
+    return;
+  }
+  if (const std::string why = jobs::ValidateCron(service.schedule);
+      !why.empty())
+    document.Refuse(schedule->line, "the schedule ", Quoted(service.schedule),
+                    " is not a cron pattern: ", why);
+  if (service.replicas || service.placement == "global") {
+    document.Refuse(schedule->line,
+                    "a service with a schedule runs once each time; remove "
+                    "replicas and placement: global");
+  } else {
+    service.replicas = 0;
+  }
+}
+
 void AddOverride(const Document& document, const Value& given,
                  Overlay& overlay) {
   Keys keys(document, &given, "an entry of services");
@@ -79,6 +103,7 @@ void AddOverride(const Document& document, const Value& given,
                 jobs::kPreBackupAction, service);
   AddBackupHook(document, MeshKey(keys, "post_backup", overlay),
                 jobs::kPostBackupAction, service);
+  ReadSchedule(document, keys, overlay, service);
   keys.RefuseRest();
   if (service.placement == "global" && service.replicas.has_value()) {
     document.Refuse(given.line, "service ", Quoted(name),

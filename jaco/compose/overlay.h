@@ -26,6 +26,8 @@ struct Override {
   bool waits_for_node = false;
   std::set<std::string> networks;  // If not empty, replaces the service's.
   std::vector<jobs::Action> backup_hooks;
+  std::string schedule;   // A cron pattern. Empty if not set.
+  std::string time_zone;  // Of the schedule.
 };
 
 // An entry of `routes`.

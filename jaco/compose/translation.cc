@@ -73,6 +73,11 @@ bool HasValidServices(const Document& document, const Project& project) {
   }
   bool valid = true;
   for (const Value& service : given->items) {
+    const Value* image = Find(service, "image");
+    if (image != nullptr &&
+        (image->text.ends_with(':') || absl::StrContains(image->text, ":@")))
+      document.Refuse(image->line, "the image ", Quoted(image->text),
+                      " has an empty tag; is a variable not set?");
     if (IsName(service.name)) continue;
     valid = false;
     document.Refuse(service.line, "a service name must have ", kNameRule,

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Callable
 
 from data.cluster import Cluster
+from data.commands import LONG, QUICK, compare_commands
 from data.comparison import Comparison
 from data.images import Images, registry_outage
 from data.projects import FILES, KINDS, Project, Service
@@ -30,7 +31,8 @@ from stack.hosts import open_hosts
 # The methods of Trial that a seed chooses from.
 STEPS = ('up', 'edit_variable', 'edit_files', 'add_mount', 'list_volumes',
          'mistype_tag', 'push', 'pull', 'crash', 'stop', 'reboot', 'outage',
-         'silence', 'down', 'down_volumes')
+         'silence', 'down', 'down_volumes', 'stop_one', 'restart', 'up_one')
+COMMANDS = {'none': (), 'quick': QUICK, 'all': QUICK + LONG}
 
 
 class Trial:
@@ -131,7 +133,22 @@ class Trial:
     self._recover_from(kill)
 
   def stop(self) -> None:
-    self._up_after(lambda one: one.stop())
+    self._up_after(lambda one: one.compose('stop'))
+
+  def stop_one(self) -> None:
+    name = self._some_service().name
+    self._both(lambda one: one.compose(f'stop {name}'))
+    self._both(lambda one: one.compose(f'start {name}'))
+
+  def restart(self) -> None:
+    self._both(lambda one: one.compose('restart'))
+
+  def up_one(self) -> None:
+    """Changes all services in the file, but deploys only one."""
+    for service in self._project.services:
+      service.variable = self._number
+    name = self._some_service().name
+    self._both(lambda one: one.up(name))
 
   def reboot(self) -> None:
     self._recover_from(lambda one: one.reboot())
@@ -205,7 +222,9 @@ def parse() -> argparse.Namespace:
   parser = option_parser(__doc__)
   parser.add_argument('--compose', type=Path, required=True,
                       help='the program, as printed by tools/fetch-program')
-  parser.add_argument('--seeds', type=int, nargs='+', default=[1])
+  parser.add_argument('--seeds', type=int, nargs='*', default=[1])
+  parser.add_argument('--commands', choices=COMMANDS, default='none',
+                      help='also compare these daily commands')
   parser.add_argument('--more-steps', type=int, default=0, metavar='N',
                       help='add N random steps to one of each kind')
   parser.add_argument('--steps', nargs='+', choices=STEPS, metavar='STEP',
@@ -228,9 +247,13 @@ def main() -> None:
   with (open_hosts(options.programs) as (work, hosts),
         docker_host(options.compose) as docker):
     images, cluster = Images(work / 'images'), Cluster(hosts)
+    scripts = COMMANDS[options.commands]
+    differences = scripts and compare_commands(docker.run, cluster.shell,
+                                               images, scripts)
     failed = [seed for seed in options.seeds
               if not passes(seed, options, images, docker, cluster)]
     check(not failed, f'seeds {failed}')
+    check(not differences, 'the commands differ')
 
 
 if __name__ == '__main__':

@@ -169,9 +169,10 @@ absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
                                   const std::vector<std::string>& options) {
   const std::string own = absl::StrCat(bundle, "/runc/", getpid());
   std::vector<std::string> arguments = {
-      "runc", "--root",   bundle + "/runc", "--log",     own + ".log",
-      verb,   "--detach", "--pid-file",     own + ".pid"};
-  if (verb == "run") arguments.insert(arguments.end(), {"--bundle", bundle});
+      "runc",       "--root", bundle + "/runc", "--log",
+      own + ".log", verb,     "--pid-file",     own + ".pid"};
+  if (verb != "create") arguments.emplace_back("--detach");
+  if (verb != "exec") arguments.insert(arguments.end(), {"--bundle", bundle});
   arguments.insert(arguments.end(), options.begin(), options.end());
   arguments.emplace_back("task");
   arguments.insert(arguments.end(), command.begin(), command.end());

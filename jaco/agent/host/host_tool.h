@@ -38,10 +38,10 @@ absl::StatusOr<std::string> RunTool(
     const std::vector<std::string>& arguments,
     const std::function<absl::Status()>& watch = {});
 
-// Runs the runc command `verb`, "run" or "exec", for the container in `bundle`.
-// Returns the pid of the started process. `streams` are its standard input,
-// output and error, with -1 for /dev/null. The caller must be a subreaper and
-// becomes the parent of that process.
+// Runs the runc command `verb`, which is "run", "create" or "exec", for the
+// container in `bundle`. Returns the pid of the started process. `streams` are
+// its standard input, output and error, with -1 for /dev/null. The caller must
+// be a subreaper and becomes the parent of that process.
 absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
                                   const std::string& verb,
                                   const std::vector<std::string>& command,

@@ -7,11 +7,14 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include <boost/json/parse.hpp>
 #include <cerrno>
 #include <csignal>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/container/joined_namespaces.h"
@@ -35,6 +38,7 @@ namespace {
 constexpr size_t kMemoryEventsBytesMax = 1024;
 constexpr int kSweepsMax = 100;
 constexpr useconds_t kSweepPauseMicroseconds = 2000;
+constexpr char kAttachedVariable[] = "JACO_ATTACHED=1";
 constexpr char kGuardName[] = "jaco-guard";
 
 void AwaitSupervisorExit(int supervisor) {
@@ -96,7 +100,30 @@ absl::StatusOr<std::vector<std::string>> ScriptCommandWithin(
   return image->health_check;
 }
 
+// Returns the entrypoint and the arguments in runc's configuration, or nothing
+// if that is unreadable.
+std::vector<std::string> ConfiguredCommand(const env::Descriptor& file) {
+  constexpr size_t kBytesMax = 32 << 20;
+  const env::Descriptor reader(
+      open(SharedPathOf(file).c_str(), O_RDONLY | O_CLOEXEC));
+  boost::json::error_code error;
+  boost::json::parse_options options;
+  options.allow_invalid_utf8 = true;
+  const boost::json::value config = boost::json::parse(
+      env::ReadRest(reader.get(), kBytesMax), error, {}, options);
+  std::vector<std::string> words;
+  if (error) return words;
+  for (const auto& word : config.at("process").at("args").as_array())
+    words.emplace_back(word.as_string().c_str());
+  return words;
+}
+
 }  // namespace
+
+bool Sandbox::is_attached() const {
+  return launch_spec_.spec.isolation->docker &&
+         absl::c_linear_search(launch_spec_.spec.env, kAttachedVariable);
+}
 
 bool Sandbox::has_terminal() const {
   const auto& docker = launch_spec_.spec.isolation->docker;
@@ -165,7 +192,8 @@ absl::StatusOr<pid_t> Sandbox::RunTask(const TaskLaunch& launch) const {
       docker && docker->interactive() ? OpenIdleInput() : env::Descriptor();
   std::vector<int> streams = {input.get(), launch.out, launch.err};
   if (has_terminal()) streams.assign(streams.size(), launch.out);
-  return RunDetached(BundlePath(launch_spec_), "run", {}, streams);
+  return RunDetached(BundlePath(launch_spec_), is_attached() ? "create" : "run",
+                     {}, streams);
 }
 
 void Sandbox::OnRunning() {
@@ -209,9 +237,21 @@ void Sandbox::ForkScriptWithin(int channel) const {
   ForkScript(channel, {start, [&] { Sweep(brand); }});
 }
 
-void Sandbox::ForkExecWithin(int channel, pid_t task) const {
+pid_t Sandbox::ForkOwnCommand(int channel, pid_t task) const {
+  if (const pid_t child = fork(); child != 0) return child;
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  const std::vector<std::string> words = ConfiguredCommand(config_);
+  if (!words.empty()) ForkExecWithin(channel, task, words);
+  env::KeepOnly({});
+  wait(nullptr);
+  _exit(0);
+}
+
+void Sandbox::ForkExecWithin(int channel, pid_t task,
+                             const std::vector<std::string>& words) const {
   const uint64_t brand = NewBrand();
-  const auto start = [&](const ExecCommand& command) {
+  const auto start = [&](ExecCommand command) {
+    if (!words.empty()) command.words = words;
     if (!command.ports.empty())
       return StartPortForward(launch_spec_, command.ports);
     TakeBrand(brand);

@@ -34,6 +34,9 @@ class Sandbox {
       : launch_spec_(launch_spec), brand_(brand) {}
 
   bool has_terminal() const;
+  // Returns true for the container of an attached `jaco compose run`. Its first
+  // process only waits, and its command runs in the session of ForkOwnCommand.
+  bool is_attached() const;
 
   // Starts the keeper or the guard. The calling process must be
   // single-threaded.
@@ -52,7 +55,12 @@ class Sandbox {
   // Like ForkScript, but runs the script inside the sandbox.
   void ForkScriptWithin(int channel) const;
   // Like ForkExec, inside the sandbox. `task` is the task's main process.
-  void ForkExecWithin(int channel, pid_t task) const;
+  // Unless `words` is empty, it replaces the command that the session asks for.
+  void ForkExecWithin(int channel, pid_t task,
+                      const std::vector<std::string>& words = {}) const;
+  // Like ForkExecWithin, for the container's own command. Returns a child that
+  // exits when the session is over, or -1.
+  pid_t ForkOwnCommand(int channel, pid_t task) const;
 
   // Removes the cgroups, and the files of an unfinished pull. Call this after
   // all processes have exited.

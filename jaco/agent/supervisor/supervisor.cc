@@ -58,6 +58,10 @@ constexpr Duration kStopTimeoutMax = Seconds(86'400);
 // The pause between rounds of SIGKILL doubles from the minimum to the maximum.
 constexpr Duration kKillAgainMin = Milliseconds(10);
 constexpr Duration kKillAgainMax = Seconds(2);
+// How long an attached container waits for its session, and how long it stays
+// after that session, while the agent passes on the last output.
+constexpr Duration kAttachTimeout = Seconds(60);
+constexpr Duration kDetachDelay = Seconds(5);
 
 // Opens the reading and the writing end of a pipe or a terminal.
 bool OpenOutputStream(bool is_terminal, int ends[2]) {
@@ -280,6 +284,11 @@ class Supervisor {
   }
 
   void StartExec(int channel) {
+    if (is_attached() && !std::exchange(has_attached_, true)) {
+      session_ = sandbox_->ForkOwnCommand(channel, task_);
+      if (session_ > 0 && !stopping_) kill_at_ = Instant::Never();
+      return;
+    }
     if (sandbox_) return sandbox_->ForkExecWithin(channel, task_);
     const auto start = [this](const ExecCommand& command) {
       return command.ports.empty()
@@ -325,8 +334,15 @@ class Supervisor {
 
   void ReportRunning() {
     running_ = true;
+    if (is_attached()) KillWithin(kAttachTimeout);
     Tell(kRunningWord, "", secrets_.get());
     if (api_.ok()) Tell(kApiWord, "", api_.get());
+  }
+
+  bool is_attached() const { return sandbox_ && sandbox_->is_attached(); }
+
+  void KillWithin(Duration time) {
+    kill_at_ = std::min(kill_at_, clock_.Now() + time);
   }
 
   const DockerOptions* docker() const {
@@ -425,6 +441,7 @@ class Supervisor {
       HearLaunch();
       if (child.si_pid == task_) OnExit(child);
       if (child.si_pid == hooks_) OnHooksEnded(child.si_status == 0);
+      if (child.si_pid == session_) KillWithin(kDetachDelay);
       waitpid(child.si_pid, nullptr, 0);
     }
   }
@@ -438,6 +455,8 @@ class Supervisor {
       end_ = {.kind = Kind::kNoStart, .message = "its launch was killed"};
     }
     if (end_.kind == Kind::kNoStart || building_) return;
+    // The client has got the exit code of the command.
+    if (is_attached() && running_) return;
     end_.signal = child.si_code == CLD_EXITED ? 0 : child.si_status;
     end_.exit_code = end_.signal == 0 ? child.si_status : 128 + end_.signal;
     end_.oom_killed =
@@ -469,8 +488,10 @@ class Supervisor {
   std::vector<env::Descriptor> agents_;
   std::optional<Sandbox> sandbox_;
   std::optional<LogPump> pump_;
-  pid_t task_ = 0;   // 0 if the task is not running.
-  pid_t hooks_ = 0;  // The process of ForkHooks, or 0.
+  pid_t task_ = 0;     // 0 if the task is not running.
+  pid_t hooks_ = 0;    // The process of ForkHooks, or 0.
+  pid_t session_ = 0;  // The process of Sandbox::ForkOwnCommand.
+  bool has_attached_ = false;
   env::Descriptor hook_output_;
   // True while task_ is the process that runs Sandbox::Build.
   bool building_ = false;

@@ -7,6 +7,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/input_file.h"
 #include "jaco/compose/cli/deployed_job.h"
+#include "jaco/compose/cli/images/image_history.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -24,13 +25,8 @@ absl::StatusOr<std::string> ReadServiceSecret(
 void CopyDeployedImage(const cmd::Json& deployed, const std::string& service,
                        jobs::Upload& image) {
   for (const cmd::Json& task : ServiceTasksOf(deployed)) {
-    if (task["Name"].Text() != service) continue;
-    for (const cmd::Json& upload : task["Uploads"].Items()) {
-      if (upload["Type"].Text() != "image") continue;
-      image.clear_digests();
-      for (const cmd::Json& one : upload["Digests"].Items())
-        image.add_digests(one.Text());
-    }
+    if (task["Name"].Text() == service && !BuildOfTask(task).digests().empty())
+      image = BuildOfTask(task);
   }
 }
 

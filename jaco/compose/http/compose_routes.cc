@@ -14,6 +14,7 @@
 #include "jaco/jobs/http/parse_calls.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/images/image_facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/net/api/nomad_calls.h"
 
 namespace jaco::compose {
@@ -107,6 +108,11 @@ absl::StatusOr<std::string> TranslateComposeRequest(
     return jobs::http::job_body::Invalid(
         "the project has builds, secrets or mounts of its own files; deploy it "
         "with `jaco apply`");
+  }
+  for (const jobs::Group& group : composed->job.groups()) {
+    if (jobs::FindValue(group.tasks(0).container().labels(), kScheduleLabel))
+      return jobs::http::job_body::Invalid(
+          "the project has a scheduled service; deploy it with `jaco apply`");
   }
   return boost::json::serialize(boost::json::object{
       {"Job", jobs::JobToJson(composed->job)},

@@ -42,6 +42,8 @@ struct ProjectOptions {
   std::vector<std::string> files;
   std::vector<std::string> env_files;
   std::vector<std::string> profiles;
+  // The services that a command names. Their profiles count as chosen.
+  std::vector<std::string> services;
   std::string directory;
   std::string name;
   bool needs_images = true;  // If false, a service may have no image.

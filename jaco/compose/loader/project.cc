@@ -206,6 +206,12 @@ Project Completed(const Scope& scope, const ProjectOptions& options,
   if (profiles.empty())
     profiles = SplitSetting(scope.variables, "COMPOSE_PROFILES", ",");
   Value& services = MapAt(project, "services");
+  for (const std::string& name : options.services) {
+    const Value* named = Find(services, name);
+    if (named == nullptr) continue;
+    for (const Value& profile : ItemsAt(*named, "profiles"))
+      profiles.push_back(profile.text);
+  }
   const std::set<std::string> inactive =
       ApplyProfiles(document, profiles, services);
   CompleteServices(scope, options.needs_images, services);

@@ -21,30 +21,6 @@
 namespace jaco::compose {
 namespace {
 
-// Splits `text` at whitespace, handling quotes and backslashes like a shell.
-// Returns nullopt if a quote is not closed.
-std::optional<std::vector<std::string>> SplitWords(absl::string_view text) {
-  std::vector<std::string> words;
-  char quote = 0;
-  bool in_word = false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    const bool blank = quote == 0 && absl::ascii_isspace(c);
-    if (!std::exchange(in_word, !blank) && !blank) words.emplace_back();
-    if (blank) continue;
-    if (c == '\\' && i + 1 < text.size() &&
-        (quote == 0 ||
-         (quote == '"' && absl::StrContains("\"\\$`", text[i + 1])))) {
-      words.back() += text[++i];
-    } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
-      quote = quote == 0 ? c : '\0';
-    } else {
-      words.back() += c;
-    }
-  }
-  return quote == 0 ? std::optional(words) : std::nullopt;
-}
-
 void AddMountOption(const Document& document, const std::string& option,
                     Value& mount) {
   if (IsOneOf(option, "ro rw")) {
@@ -94,6 +70,28 @@ void AddHostAddress(const Document& document, int line, absl::string_view name,
 }
 
 }  // namespace
+
+std::optional<std::vector<std::string>> SplitWords(absl::string_view text) {
+  std::vector<std::string> words;
+  char quote = 0;
+  bool in_word = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    const bool blank = quote == 0 && absl::ascii_isspace(c);
+    if (!std::exchange(in_word, !blank) && !blank) words.emplace_back();
+    if (blank) continue;
+    if (c == '\\' && i + 1 < text.size() &&
+        (quote == 0 ||
+         (quote == '"' && absl::StrContains("\"\\$`", text[i + 1])))) {
+      words.back() += text[++i];
+    } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
+      quote = quote == 0 ? c : '\0';
+    } else {
+      words.back() += c;
+    }
+  }
+  return quote == 0 ? std::optional(words) : std::nullopt;
+}
 
 void ResolvePath(const Scope& scope, Value& value) {
   if (!value.IsScalar() || absl::StartsWith(value.text, "/")) return;

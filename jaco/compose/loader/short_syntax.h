@@ -4,9 +4,18 @@
 #ifndef JACO_COMPOSE_LOADER_SHORT_SYNTAX_H_
 #define JACO_COMPOSE_LOADER_SHORT_SYNTAX_H_
 
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
 #include "jaco/compose/loader/scope.h"
 
 namespace jaco::compose {
+
+// Splits `text` at whitespace, handling quotes and backslashes like a shell.
+// Returns nullopt if a quote is not closed.
+std::optional<std::vector<std::string>> SplitWords(absl::string_view text);
 
 // Makes a path absolute.
 void ResolvePath(const Scope& scope, Value& value);

@@ -425,6 +425,10 @@ bool IsWithin(absl::string_view path, absl::string_view directory) {
 }
 
 std::string VolumeNameFor(const Stack& stack, absl::string_view path) {
+  return VolumeNameFor(stack.name(), path);
+}
+
+std::string VolumeNameFor(absl::string_view stack, absl::string_view path) {
   std::string label;
   for (const char c : path.substr(0, kVolumeLabelBytesMax)) {
     if (absl::ascii_isalnum(c)) {
@@ -433,7 +437,7 @@ std::string VolumeNameFor(const Stack& stack, absl::string_view path) {
       label += '-';
     }
   }
-  return absl::StrCat(stack.name(), "_", label, "-",
+  return absl::StrCat(stack, "_", label, "-",
                       absl::Hex(Crc32c(path), absl::kZeroPad8));
 }
 

@@ -47,6 +47,7 @@ bool IsWithin(absl::string_view path, absl::string_view directory);
 // Returns the name of the volume that stands for a path. Deployments find their
 // data by this name, so it must never change.
 std::string VolumeNameFor(const Stack& stack, absl::string_view path);
+std::string VolumeNameFor(absl::string_view stack, absl::string_view path);
 
 }  // namespace jaco::compose
 

@@ -12,6 +12,7 @@
 #include "jaco/compose/placement.h"
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::compose {
 namespace {
@@ -48,6 +49,7 @@ class MeshTranslation {
       group.clear_tasks();
       MakeDurable(group);
       Add(*service, group);
+      AddSchedule(group);
     }
     composed_.job.set_type(placer_.Finish());
   }
@@ -76,6 +78,26 @@ class MeshTranslation {
       document_.Refuse(entry.line,
                        "wait_for_node needs feature level 10; upgrade all "
                        "servers and agents first");
+  }
+
+  // The client derives a periodic job from the group, which has no replicas.
+  void AddSchedule(jobs::Group& group) const {
+    const Override entry = stack_.overlay().Of(group.name());
+    if (entry.schedule.empty() || group.tasks().empty()) return;
+    if (!group.durable())
+      document_.Refuse(entry.line,
+                       "schedule needs feature level 10; upgrade all servers "
+                       "and agents first");
+    if (group.tasks_size() > 1 || !group.ports().empty() ||
+        !group.ingress_ports().empty() || !group.routes().empty())
+      document_.Refuse(entry.line, "service ", Quoted(group.name()),
+                       " has a schedule, so it cannot have ports or routes, or "
+                       "share its namespaces with another service");
+    jobs::Pairs* labels =
+        group.mutable_tasks(0)->mutable_container()->mutable_labels();
+    jobs::SetValue(kScheduleLabel, entry.schedule, labels);
+    jobs::SetValue(kTimeZoneLabel,
+                   entry.time_zone.empty() ? "UTC" : entry.time_zone, labels);
   }
 
   void Add(const Value& value, jobs::Group& group) {

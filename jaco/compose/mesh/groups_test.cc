@@ -91,6 +91,43 @@ TEST_F(ComposeMeshTest, BackupHooksBecomeActions) {
        "services: [{name: web, pre_backup: dump $DB, post_backup: rm x}]"});
 }
 
+TEST_F(ComposeMeshTest, AScheduledServiceHasNoReplicas) {
+  ExpectJob({"restart: always",
+             {"!count:", "key: jaco.schedule value: 0 3 * * *",
+              "key: jaco.time_zone value: Asia/Tokyo"},
+             "",
+             "services: [{name: web, schedule: 0 3 * * *, time_zone: "
+             "Asia/Tokyo}]"});
+  const auto error = [this](const std::string& web, const std::string& keys) {
+    return std::string(
+        Read({.web = web, .overlay = "services: [{name: web, " + keys + "}]"})
+            .status()
+            .message());
+  };
+  EXPECT_THAT(error("", "schedule: often"), HasSubstr("not a cron pattern"));
+  EXPECT_THAT(error("", "time_zone: UTC"), HasSubstr("needs a schedule"));
+  EXPECT_THAT(error("", "schedule: '@daily', replicas: 2"),
+              HasSubstr("remove replicas"));
+  EXPECT_THAT(error("ports: ['80:80']", "schedule: '@daily'"),
+              HasSubstr("cannot have ports"));
+  EXPECT_THAT(error("labels: [jaco.stopped=1]", ""), HasSubstr("jaco sets it"));
+}
+
+TEST_F(ComposeMeshTest, ANamedServiceActivatesItsProfiles) {
+  const MeshCase project = {.rest = "  tool: {image: i, profiles: [tools]}"};
+  EXPECT_THAT(Read(project)->inactive, ::testing::ElementsAre("tool"));
+  options_.project.services = {"tool"};
+  options_.replicas = {{"tool", 3}};
+  EXPECT_EQ(Read(project)->job.groups(0).count(), 3);
+}
+
+TEST_F(ComposeMeshTest, RefusesAnEmptyTagAndAJobFile) {
+  EXPECT_THAT(Read({.rest = "  db: {image: 'db:${TAG}'}"}).status().message(),
+              HasSubstr("compose.yaml:3: the image \"db:\" has an empty tag"));
+  options_.overlay = "web.nomad";
+  EXPECT_THAT(Read({}).status().message(), HasSubstr("`jaco job run`"));
+}
+
 TEST_F(ComposeMeshTest, AFailedDumpFailsItsHookWithOrWithoutBash) {
   for (const char* path : {"PATH=/bin", "PATH=/nonexistent"}) {
     const auto run = [&](const std::string& key, const std::string& script) {

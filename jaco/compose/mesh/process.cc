@@ -65,6 +65,11 @@ void FillLabels(MeshService& service) {
   for (const Value* given : {service.keys["annotations"],
                              service.deploy["labels"], service.keys["labels"]})
     AddPairs(service.document, given, labels);
+  for (const char* name : {kScheduleLabel, kTimeZoneLabel, kStoppedLabel}) {
+    if (labels.contains(name))
+      service.Refuse(service.value, "the label " + Quoted(name),
+                     "jaco sets it; a schedule belongs in jaco.yaml");
+  }
   CopyPairs(labels, service.container().mutable_labels());
   if (labels.contains("rebalance"))
     jobs::SetValue("rebalance", labels["rebalance"],

@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::images {
 namespace {
@@ -55,6 +56,27 @@ void AddHealthCheck(const boost::json::object& check, jobs::Container& facts) {
 }
 
 }  // namespace
+
+absl::string_view StackOf(const jobs::Job& job) {
+  const absl::string_view key = job.id();
+  const size_t slash = key.find('/');
+  if (slash == key.npos || job.groups().empty() ||
+      job.groups(0).tasks().empty() ||
+      job.groups(0).tasks(0).container().image_user().empty())
+    return "";
+  const absl::string_view stack = key.substr(0, slash);
+  for (const jobs::Pair& pair : job.meta()) {
+    if (pair.key() == kStackMeta && pair.value() == jobs::JobIdOf(stack))
+      return stack;
+  }
+  return "";
+}
+
+absl::string_view OwnerOf(const jobs::Job& job) {
+  if (const absl::string_view stack = StackOf(job); !stack.empty())
+    return stack;
+  return job.parent_id().empty() ? job.id() : job.parent_id();
+}
 
 bool IsLocalFile(absl::string_view name) {
   return absl::StartsWith(name, "oci:") ||

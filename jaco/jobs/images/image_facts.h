@@ -22,10 +22,20 @@ inline std::string PinnedName(absl::string_view job_key,
   return absl::StrCat(digest, " ", job_key);
 }
 
-// Returns the key of the job for which nodes keep the images of `job`.
-inline const std::string& OwnerOf(const jobs::Job& job) {
-  return job.parent_id().empty() ? job.id() : job.parent_id();
-}
+// The meta key of a job that runs a service of a stack once or on a schedule.
+// Its value is the name of the stack.
+inline constexpr char kStackMeta[] = "jaco.stack";
+
+// Returns the key of the stack whose images, variables and volumes `job` may
+// use, or an empty string. The ID of such a job begins with the stack's name
+// and a slash, and its first container has an `image_user`. Servers below
+// feature level 10, which do not check the submitter's access to the stack,
+// refuse that setting.
+absl::string_view StackOf(const jobs::Job& job);
+
+// Returns the key of the job as which `job` acts, and for which nodes keep its
+// images: its stack, its parent, or the job itself.
+absl::string_view OwnerOf(const jobs::Job& job);
 
 // Returns true if the image's name refers to a file on the nodes.
 bool IsLocalFile(absl::string_view name);

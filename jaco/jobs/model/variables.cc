@@ -32,6 +32,12 @@ absl::string_view FamilyPrefixOf(absl::string_view address) {
   return absl::StrContains(address, ':') ? "NOMAD_IPv6_" : "NOMAD_IPv4_";
 }
 
+// The second key marks the runs of a stack's services; see images::kStackMeta.
+bool IsFromComposeFile(const Job& job) {
+  return FindValue(job.meta(), kComposeMeta) != nullptr ||
+         FindValue(job.meta(), "jaco.stack") != nullptr;
+}
+
 }  // namespace
 
 uint32_t CpuLimitOf(const Task& task, const HostFacts& facts) {
@@ -47,7 +53,7 @@ Variables::Variables(const Place& place, const Job& job, const Group& group,
       overrides_(place.overrides),
       host_id_(place.host_id),
       values_(std::move(given)),
-      is_compose_(FindValue(job.meta(), kComposeMeta) != nullptr) {
+      is_compose_(IsFromComposeFile(job)) {
   if (job.is_in_region()) region_ = job.region();
   AddNames(place, job, group, task);
   AddPorts(place, group, task);

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/auth/role/role_state.h"
 #include "jaco/base/error.h"
+#include "jaco/jobs/images/image_facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/service/job_claims.h"
 #include "jaco/jobs/service/own_volumes.h"
@@ -84,7 +85,7 @@ absl::Status CheckMount(const server::Caller& caller, const std::string& name,
 }
 
 absl::Status CheckMounts(const server::Caller& caller, const Group& group,
-                         OwnVolumes& own) {
+                         bool is_of_stack, OwnVolumes& own) {
   absl::Status status;
   for (const VolumeRequest& volume : group.volumes()) {
     status.Update(CheckMount(caller, volume.source(), volume.read_only()));
@@ -100,12 +101,24 @@ absl::Status CheckMounts(const server::Caller& caller, const Group& group,
       const absl::Status by_rule =
           CheckMount(caller, mount.source(), read_only);
       if (by_rule.ok() || own.AllowNamed(caller, mount.source(), read_only) ||
-          (group.durable() && own.Allow(caller, mount.source(), read_only)))
+          (is_of_stack && own.Allow(caller, mount.source(), read_only)))
         continue;
       status.Update(by_rule);
     }
   }
   return status;
+}
+
+// A job that acts as a stack can read that stack's secrets.
+absl::Status CheckMayActAs(const server::Caller& caller,
+                           absl::string_view stack) {
+  if (server::MayForJob(caller, NamespaceOf(stack), JobIdOf(stack),
+                        server::kRegisterJobs))
+    return absl::OkStatus();
+  return MakeError(ErrorCode::kPermissionDenied,
+                   absl::StrCat("the job acts as the stack \"", JobIdOf(stack),
+                                "\", which the token of ", caller.identity,
+                                " may not submit"));
 }
 
 // Returns true if a task could use an etcd port without credentials. Only the
@@ -162,9 +175,12 @@ absl::Status AuthorizeJobCommand(const fsm::ClusterState& state,
   if (job == nullptr) return absl::OkStatus();
   absl::Status status =
       CheckCapabilities(*job, CapabilitiesOf(caller, options, job->id()));
-  OwnVolumes own(&tables, job->id());
+  const absl::string_view stack = images::StackOf(*job);
+  if (!stack.empty()) status.Update(CheckMayActAs(caller, stack));
+  OwnVolumes own(&tables, stack.empty() ? job->id() : std::string(stack));
   for (const Group& group : job->groups()) {
-    status.Update(CheckMounts(caller, group, own));
+    status.Update(
+        CheckMounts(caller, group, group.durable() || !stack.empty(), own));
   }
   if (caller.rights != nullptr) {
     status.Update(CheckGrants(tables, *job));

@@ -59,8 +59,8 @@ class Runtime(abc.ABC):
     """Deploys the files. Both runtimes understand the flags."""
 
   @abc.abstractmethod
-  def stop(self) -> None:
-    """Stops the containers without removing them."""
+  def compose(self, arguments: str) -> None:
+    """Runs a Compose command in the project's directory."""
 
   @abc.abstractmethod
   def down(self, flags: str) -> None:
@@ -94,7 +94,7 @@ class Docker(Runtime):
     self._host = host
     self._has_volumes = False
 
-  def _compose(self, arguments: str) -> None:
+  def compose(self, arguments: str) -> None:
     self._host.run(f'cd {self.project.name}; docker-compose {arguments}')
 
   def running(self) -> list[tuple[int, Process]]:
@@ -114,15 +114,12 @@ class Docker(Runtime):
     if not self._has_volumes:
       # Docker fails if two containers fill a volume at the same time.
       for service in self.project.services:
-        self._compose(f'create --scale {service.name}=1 {service.name}')
+        self.compose(f'create --scale {service.name}=1 {service.name}')
       self._has_volumes = True
-    self._compose(f'up --detach {flags}')
-
-  def stop(self) -> None:
-    self._compose('stop')
+    self.compose(f'up --detach {flags}')
 
   def down(self, flags: str) -> None:
-    self._compose(f'down {flags}')
+    self.compose(f'down {flags}')
     self._has_volumes = not flags
 
   def reboot(self) -> None:
@@ -169,13 +166,13 @@ class Jaco(Runtime):
         }}''')
 
   def _up(self, flags: str) -> None:
-    self._jaco(f'apply --wait {flags}')
+    self.compose(f'up --wait {flags}')
 
-  def stop(self) -> None:
-    self._jaco(f'job stop {self.project.name}')
+  def compose(self, arguments: str) -> None:
+    self._jaco(f'compose {arguments}')
 
   def down(self, flags: str) -> None:
-    self._jaco(f'delete --wait {flags} {self.project.name}')
+    self.compose(f'down {flags}')
 
   def reboot(self) -> None:
     for host in self._cluster.hosts:

@@ -20,7 +20,7 @@ std::optional<absl::Status> ImageWait::Poll(AllocState& alloc,
                                  : std::nullopt;
   const DockerOptions& docker = *spec.isolation->docker;
   images::Target target;
-  target.set_job(images::OwnerOf(alloc.assignment().job()));
+  target.set_job(std::string(images::OwnerOf(alloc.assignment().job())));
   target.set_name(spec.isolation->image);
   target.set_digest(task.container().image_digest());
   target.set_user(docker.registry_user());

@@ -13,6 +13,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/compose/cli/deployed_job.h"
+#include "jaco/compose/cli/services/service_groups.h"
 #include "jaco/jobs/cli/transfer/import.h"
 #include "jaco/jobs/files/tree.h"
 #include "jaco/jobs/model/facts.h"
@@ -112,6 +113,14 @@ void ProjectOrigin::RecordIn(jobs::Job& job) const {
                      ->mutable_tasks(0)
                      ->mutable_container()
                      ->mutable_labels());
+}
+
+void CopyOrigin(const jobs::Job& source, jobs::Job& job) {
+  const std::string origin = LabelOf(source.groups(0), kOriginLabel);
+  if (origin.empty()) return;
+  for (jobs::Group& group : *job.mutable_groups())
+    SetLabel(kOriginLabel, "", group);
+  SetLabel(kOriginLabel, origin, *job.mutable_groups(0));
 }
 
 absl::Status ProjectOrigin::CheckStack(bool changes) const {

@@ -47,6 +47,10 @@ class ProjectOrigin {
   std::string recorded_, deployed_services_;
 };
 
+// Makes the first container of `job`, and no other, record the origin of
+// `source`. Does nothing if `source` has none.
+void CopyOrigin(const jobs::Job& source, jobs::Job& job);
+
 }  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_BINDS_ORIGIN_H_

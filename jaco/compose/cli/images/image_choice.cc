@@ -17,6 +17,8 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/cli/images/deployed_images.h"
+#include "jaco/compose/cli/images/image_history.h"
+#include "jaco/compose/cli/services/service_groups.h"
 #include "jaco/compose/cli/uploads/project_uploads.h"
 #include "jaco/jobs/images/image_facts.h"
 
@@ -48,7 +50,7 @@ bool ImageChoice::Choose(const ComposedJob& first) {
   for (const ComposeImage& policy : first.pulls) {
     if (!AddService(policy)) return false;
   }
-  return Find() && Pull() && Build(first);
+  return Find() && TakeNewer() && Pull() && Build(first);
 }
 
 bool ImageChoice::AddService(const ComposeImage& policy) {
@@ -143,6 +145,34 @@ bool ImageChoice::TakeFound(Service& service, const cmd::Json& result) {
   return true;
 }
 
+// Docker Compose runs the image that `docker compose pull` has left behind.
+bool ImageChoice::TakeNewer() {
+  std::vector<Service*> asked;
+  for (Service& service : services_) {
+    if (!options_.takes_pulled || !images_.contains(service.name) ||
+        service.policy.age_max_ms)
+      continue;
+    service.question.newest = true;
+    asked.push_back(&service);
+  }
+  const auto results = Ask("find", asked);
+  for (size_t i = 0; results && i < asked.size(); ++i) {
+    Service& service = *asked[i];
+    const cmd::Json& result = (*results)[i];
+    const std::string digest = result["Digest"].Text();
+    if (digest.empty() || digest == images_[service.name].image_digest())
+      continue;
+    // Without a time to compare, a node that is down may have a newer image.
+    const bool is_newer =
+        IsPinnedImage(service.deployed, service.image)
+            ? absl::FromUnixMillis(result["UnixMillis"].Number()) >
+                  DeployedSince(client_, deployed_, service.name)
+            : service.deployed.IsNull() && !result["Partial"].IsTrue();
+    if (is_newer) Settle(service, ImageOfResult(result));
+  }
+  return results.has_value();
+}
+
 // Pulls each name once, so that its services get the same image.
 bool ImageChoice::Pull() {
   std::vector<Service*> asked;
@@ -157,7 +187,7 @@ bool ImageChoice::Pull() {
     } else if (!service.policy.may_pull) {
       return Fail(service, "no node has it, and the pull policy is never");
     } else if (positions.emplace(service.image, asked.size()).second) {
-      if (!images::IsLocalFile(service.image))
+      if (!options_.quiet && !images::IsLocalFile(service.image))
         client_.session().Tell(cmd::Line("Pulling ", service.image));
       asked.push_back(&service);
     } else if (!service.question.stored_login.empty()) {
@@ -175,7 +205,8 @@ bool ImageChoice::TakePulled(Service& service, const cmd::Json& result) {
   if (!result["HasNodes"].IsTrue())
     return LeaveUnpinned(service, "no ready node can pull its image");
   if (result["Digest"].Text().empty()) {
-    const bool is_unused = job_.groups(service.policy.slot.group).count() == 0;
+    const jobs::Group& group = job_.groups(service.policy.slot.group);
+    const bool is_unused = group.count() == 0 && !IsScheduled(group);
     return is_unused ? LeaveUnpinned(service, result["Error"].Text())
                      : Fail(service, result["Error"].Text());
   }
@@ -214,14 +245,47 @@ bool ImageChoice::Fail(const Service& service, const std::string& why) {
   return false;
 }
 
+// Returns true after giving the build's services a deployed image instead.
+bool ImageChoice::KeepBuild(const ComposeBuild& build) {
+  if (options_.builds == Builds::kAlways) return false;
+  const auto task_of = [this](const ComposeSlot& slot) -> const jobs::Task& {
+    return job_.groups(slot.group).tasks(slot.task);
+  };
+  std::map<std::string, cmd::Json> sources;  // By service.
+  for (const ComposeSlot& slot : build.uploads) {
+    const jobs::Task& task = task_of(slot);
+    const cmd::Json source =
+        TaskWithBuild(deployed_, task.name(), {task.image(), build.image});
+    if (source.IsNull() || (options_.builds == Builds::kIfNeeded &&
+                            HasNewerBuild(client_, deployed_, source, build)))
+      return false;
+    sources[task.name()] = source;
+  }
+  for (const auto& [service, source] : sources) {
+    built_[service] = BuildOfTask(source);
+    images_[service] = ImageOfConfig(source["Config"]);
+  }
+  return true;
+}
+
 bool ImageChoice::Build(const ComposedJob& first) {
-  ComposedJob builds{.job = first.job, .builds = first.builds};
+  ComposedJob builds{.job = first.job};
+  for (const ComposeBuild& build : first.builds) {
+    if (!KeepBuild(build)) builds.builds.push_back(build);
+  }
+  if (options_.builds == Builds::kNever && !builds.builds.empty()) {
+    client_.Fail(
+        ErrorCode::kValidationFailed,
+        absl::StrCat("--no-build: the stack has no image of service \"",
+                     builds.builds[0].service, "\" yet"));
+    return false;
+  }
   if (!options_.dry_run) {
     auto blobs = client_.Take(PrepareUploads(client_.session(), builds));
     if (!blobs) return false;
     blobs_ = *std::move(blobs);
   }
-  for (const ComposeBuild& build : first.builds) {
+  for (const ComposeBuild& build : builds.builds) {
     for (const ComposeSlot& slot : build.uploads) {
       const jobs::Task& task = builds.job.groups(slot.group).tasks(slot.task);
       const jobs::Upload& upload = built_[task.name()] =
@@ -236,7 +300,7 @@ bool ImageChoice::Build(const ComposedJob& first) {
 }
 
 bool ImageChoice::Deliver(ComposedJob& second) {
-  if (options_.dry_run) return true;
+  if (options_.dry_run && options_.builds == Builds::kAlways) return true;
   for (const ComposeBuild& build : std::exchange(second.builds, {})) {
     for (const ComposeSlot& slot : build.uploads) {
       jobs::Task& task =
@@ -244,6 +308,7 @@ bool ImageChoice::Deliver(ComposedJob& second) {
       *task.mutable_uploads(slot.index) = built_[task.name()];
     }
   }
+  if (options_.dry_run) return true;
   job_ = second.job;
   return Fetch() && SendUploads(client_, blobs_);
 }

@@ -19,10 +19,20 @@ namespace jaco::compose::cli {
 // Methods that return a bool return false after printing an error.
 class ImageChoice {
  public:
+  enum class Builds {
+    kAlways,
+    kIfNeeded,  // Keeps a deployed image, unless `compose build` has a newer.
+    kNever,
+  };
   struct Options {
     std::string pull;  // If not empty, it replaces each service's pull_policy.
     bool sends_logins = false;
     bool dry_run = false;  // If true, nothing is built or pulled.
+    // If true, an image that a node has pulled since a service got its image
+    // replaces that image.
+    bool takes_pulled = false;
+    bool quiet = false;
+    Builds builds = Builds::kAlways;
   };
 
   // `client` must outlive this object. `deployed` is the current job, or null.
@@ -58,11 +68,13 @@ class ImageChoice {
       const char* step, const std::vector<Service*>& services);
   bool Find();
   bool TakeFound(Service& service, const cmd::Json& result);
+  bool TakeNewer();
   bool Pull();
   bool TakePulled(Service& service, const cmd::Json& result);
   bool LeaveUnpinned(Service& service, const std::string& why);
   bool Fail(const Service& service, const std::string& why);
   bool Build(const ComposedJob& first);
+  bool KeepBuild(const ComposeBuild& build);
   bool Fetch();
 
   jobs::cli::JobClient& client_;

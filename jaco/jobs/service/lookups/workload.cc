@@ -10,6 +10,7 @@
 #include "jaco/base/time.h"
 #include "jaco/base/uuid.h"
 #include "jaco/hcl/go_text.h"
+#include "jaco/jobs/images/image_facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/template/template.h"
 
@@ -43,7 +44,7 @@ void AppendAudiences(const Identity& identity, std::string& json) {
 absl::string_view Workload::name_space() const { return NamespaceOf(job.id()); }
 
 absl::string_view Workload::job_id() const {
-  return JobIdOf(job.parent_id().empty() ? job.id() : job.parent_id());
+  return JobIdOf(images::OwnerOf(job));
 }
 
 // A name with a slash gets no path. Otherwise the job "a/b" could read the

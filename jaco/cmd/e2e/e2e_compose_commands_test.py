@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+"""Tests `jaco compose up`, `down`, `ps`, `run`, `stop` and their relatives.
+
+    e2e_compose_commands_test.py JACOD JACO [TEST...]
+"""
+
+import json
+import os
+import signal
+import subprocess
+from typing import Any
+
+from harness.cases import JACO
+from harness.containers import ContainersTest
+from harness.images import Image
+from harness.main import main
+from harness.probe import require_programs
+from harness.wait import expect, wait
+
+# Each start of `db` appends a letter to a file of its container and its volume.
+COMPOSE = '''
+name: shop
+x-service: &service
+  image: $REGISTRY/busybox:1
+  entrypoint: [sh, -ec]
+  stop_signal: SIGKILL
+  deploy: {update_config: {monitor: 100ms}}
+services:
+  db:
+    <<: *service
+    command: ["printf x >>/own; printf x >>/data/starts; echo up; sleep 600"]
+    volumes: [data:/data]
+    secrets: [key]
+  tool:
+    <<: *service
+    command: ["cat /run/secrets/key >>/data/ticks; exit $${CODE:-0}"]
+    environment: [CODE]
+    profiles: [tools]
+    depends_on: [db]
+    volumes: [data:/data]
+    secrets: [key]
+secrets: {key: {file: key}}
+volumes: {data: {}}
+'''
+
+
+class ComposeCommandsTest(ContainersTest):
+
+  def setUp(self) -> None:
+    require_programs('wg', 'dnsmasq')
+    super().setUp()
+    self.registry.image = Image({})
+    self.begin()
+    (self.files / 'compose.yaml').write_text(COMPOSE)
+    (self.files / 'key').write_text('k')
+    (self.files / '.env').write_text(f'REGISTRY={self.registry.address}')
+    self.addCleanup(os.chdir, os.getcwd())
+    os.chdir(self.files)
+
+  def compose(self, words: str, *more: str, **keys: Any) -> str:
+    return self.jaco('compose', *words.split(), *more, **keys)
+
+  def spawn(self, *words: str) -> 'subprocess.Popen[str]':
+    client = self.enterContext(subprocess.Popen(
+        [JACO, '--socket', self.node.socket, 'compose', *words], text=True,
+        stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+    self.addCleanup(client.kill)
+    return client
+
+  def states(self) -> list[str]:
+    return [f'{one["Service"]} {one["State"]}' for one in map(
+        json.loads, self.compose('ps -a --format json').splitlines())]
+
+  def expect_files(self, names: str, text: str) -> None:
+    expect(names, lambda: self.node.jaco(
+        'exec', '-n', 'shop/db', 'sh', '-c', f'cat {names}').stdout, text)
+
+  def test_services_keep_their_data(self) -> None:
+    attached = self.spawn('up')
+    assert attached.stdout is not None
+    self.assertIn('up', attached.stdout.readline())
+    attached.send_signal(signal.SIGINT)
+    self.assertEqual(attached.wait(60), 130)
+    self.assertEqual(self.states(), ['db exited'])
+    self.compose('start')
+    self.expect_files('/own', 'xx')
+    self.compose('restart db')
+    self.expect_files('/own', 'xxx')
+
+    self.compose('up --exit-code-from tool tool')
+    self.compose('start tool')
+    self.expect_files('/own /data/ticks', 'xxxkk')
+    os.environ['CODE'] = '7'
+    self.compose('up --exit-code-from tool tool', code=7)
+    del os.environ['CODE']
+    self.compose('stop db')
+    self.assertEqual(self.states(), ['db exited', 'tool exited'])
+    self.assertEqual(self.get('/v1/jobs/health')['jobs'][0]['problems'], [])
+    self.compose('up --wait')
+    self.expect_files('/own', 'xxxx')
+
+    os.environ['JACO_TOKEN'] = self.node.token('ci', '--role', 'jobs')
+    refused = subprocess.run(
+        [JACO, '--server', f'https://{self.node.api}', '--ca-cert',
+         f'{self.node.data}/node/ca.crt', 'compose', '-p', 'shop', 'down',
+         '-v'], capture_output=True, text=True, timeout=60, check=False)
+    del os.environ['JACO_TOKEN']
+    self.assertIn('nothing was stopped', refused.stderr)
+    self.assertIn('"tool" stays', self.compose('down -v'))
+    self.compose('up -d')
+    self.expect_files('/data/starts', 'xxxxx')
+    self.compose('-p shop down')
+    self.assertIn('Deleted volume: shop_data', self.compose('down -v'))
+
+  def test_runs_and_schedules(self) -> None:
+    self.assertIn('in k v /data', self.compose(
+        'run --rm -e A=v -w /data tool',
+        'echo $(cat) $(cat /run/secrets/key) $A $PWD; exit 3', given='in',
+        code=3))
+    self.assertIn('not found',
+                  self.compose('run --entrypoint nothing tool', code=1))
+    self.assertIn('--volume is not supported',
+                  self.compose('run -v a:/b tool', code=1))
+    self.assertEqual([job['ID'] for job in self.get('/v1/jobs')], ['shop'])
+
+    client = self.spawn('run', 'tool', 'cat /data/starts; echo; sleep 600')
+    assert client.stdout is not None
+    self.assertEqual(client.stdout.readline(), 'x\n')
+    self.assertEqual(self.states(), ['db running', 'tool running'])
+    client.kill()
+
+    (self.files / 'jaco.yaml').write_text(
+        "services: [{name: tool, schedule: '*/2 * * * * * *', "
+        'time_zone: Asia/Tokyo}]')
+    self.compose('up -d tool')
+    wait('a scheduled run', lambda: 'last: Exited (0)' in self.compose('ps'))
+    self.compose('stop tool')
+    expect('only the database', lambda: self.compose('ps --services'), 'db\n')
+    self.expect_files('/own /data/ticks | head -c 2', 'xk')
+    self.compose('--profile tools down')
+    self.assertEqual(self.get('/v1/jobs'), [])
+    self.assertEqual(self.get('/v1/vars'), [])
+
+  def test_a_job_acts_as_a_stack_only_with_permission(self) -> None:
+    self.compose('run -d --no-deps tool')
+    job = self.get('/v1/job/' + self.get('/v1/jobs')[0]['ID'])
+    del job['TaskGroups'][0]['Tasks'][0]['Config']['mount']
+    for pattern, status in ('shop/*', 403), ('shop*', 200):
+      self.jaco('acl', 'policy', 'apply', f'p{status}', '-', given=(
+          f'namespace "default" {{ job "{pattern}" {{ policy = "write" }} }}'))
+      token = self.node.token(f't{status}', '--policy', f'p{status}')
+      self.assertEqual(self.node.ask(
+          token, 'PUT', '/v1/jobs', {'Job': job}).status, status)
+
+
+if __name__ == '__main__':
+  main('mount', 'net')

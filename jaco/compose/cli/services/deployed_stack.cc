@@ -1,0 +1,223 @@
+#include "jaco/compose/cli/services/deployed_stack.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "jaco/compose/cli/compose_commands.h"
+#include "jaco/compose/cli/project_command.h"
+#include "jaco/compose/cli/services/service_jobs.h"
+#include "jaco/compose/cli/services/service_watch.h"
+#include "jaco/compose/cli/stack_update.h"
+#include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
+
+namespace jaco::compose::cli {
+
+DeployedStack::DeployedStack(jobs::cli::JobClient* client, std::string name)
+    : client_(client), name_(std::move(name)) {}
+
+std::optional<DeployedStack> DeployedStack::Find(jobs::cli::JobClient& client,
+                                                 const ComposeFiles& files) {
+  const auto name = ProjectName(client, files);
+  auto json =
+      name ? client.GetIfAny(jobs::cli::PathOf("job", *name)) : std::nullopt;
+  if (json && !json->IsNull() && !jobs::cli::IsComposed(*json))
+    json = FindComposed(client, *name);
+  return json ? Of(client, *name, *json) : std::nullopt;
+}
+
+std::optional<DeployedStack> DeployedStack::Of(jobs::cli::JobClient& client,
+                                               const std::string& name,
+                                               const cmd::Json& json) {
+  DeployedStack stack(&client, name);
+  if (!stack.Adopt(json)) return std::nullopt;
+  return stack;
+}
+
+bool DeployedStack::Adopt(const cmd::Json& json) {
+  auto job = client_->Take(StackOfJson(json));
+  if (!job) return false;
+  json_ = json;
+  job_ = *std::move(job);
+  return true;
+}
+
+bool DeployedStack::Reload() {
+  const cmd::Json was = json_;
+  const auto is = client_->Get(jobs::cli::PathOf("job", name_));
+  return is && Adopt(*is) && UpdateSchedules(*client_, was, *is);
+}
+
+bool DeployedStack::Submit(const jobs::Job& job) {
+  return client_->Put("/v1/jobs", absl::StrCat("{", JobMember(job),
+                                               EnforcingMembers(json_), "}")) &&
+         Reload();
+}
+
+std::optional<GroupNames> DeployedStack::Select(
+    ComposeFiles files, const std::vector<std::string>& services) const {
+  std::vector<std::string> deployed = services;
+  files.project.services = services;
+  std::erase_if(deployed, [&](const std::string& service) {
+    if (GroupOfService(job_, service) != nullptr) return false;
+    const auto config = ReadComposeConfig(files);
+    return config.ok() && !cmd::Json::Parse(config->json)
+                               .value_or(cmd::Json())["services"][service]
+                               .IsNull();
+  });
+  if (deployed.empty() && !services.empty()) return GroupNames();
+  return client_->Take(GroupsOfServices(job_, deployed));
+}
+
+bool DeployedStack::CheckWholeGroups(
+    const std::vector<std::string>& services) const {
+  for (const std::string& service : services) {
+    const jobs::Group* group = GroupOfService(job_, service);
+    if (group == nullptr || group->tasks_size() == 1) continue;
+    for (const jobs::Task& task : group->tasks()) {
+      if (absl::c_linear_search(services, task.name())) continue;
+      client_->Fail(
+          ErrorCode::kValidationFailed,
+          absl::StrCat("the services \"", service, "\" and \"", task.name(),
+                       "\" share a namespace, so they stop together; "
+                       "name both"));
+      return false;
+    }
+  }
+  return true;
+}
+
+std::optional<GroupNames> DeployedStack::Exited(
+    const GroupNames& groups) const {
+  // After a stop of the whole job, all groups run again anyway.
+  if (groups.empty() || !exists() || json_["Stop"].IsTrue())
+    return GroupNames();
+  const auto all =
+      client_->Get(jobs::cli::PathOf("job", name_, "/allocations"));
+  if (!all) return std::nullopt;
+  GroupNames exited, running;
+  for (const cmd::Json& one : jobs::cli::NewestOfEachName(*all)) {
+    const std::string name = one["TaskGroup"].Text();
+    if (groups.contains(name) && jobs::cli::IsWanted(one) &&
+        !jobs::cli::IsCanary(one))
+      (jobs::cli::HasEnded(one) ? exited : running).insert(name);
+  }
+  for (const std::string& name : running) exited.erase(name);
+  return exited;
+}
+
+bool DeployedStack::Stop(const GroupNames& groups, Timeout timeout) {
+  for (const std::string& name : groups) {
+    if (jobs::FindGroup(job_, name)->durable()) continue;
+    client_->Fail(
+        ErrorCode::kConfigMismatch,
+        absl::StrCat("a stop would discard the files of service \"", name,
+                     "\", because it uses the host's network or was applied "
+                     "below feature level 10; `jaco job stop ",
+                     name_, "` stops the stack anyway"));
+    return false;
+  }
+  return End(groups, timeout, /*removes=*/false);
+}
+
+bool DeployedStack::Remove(const GroupNames& groups, Timeout timeout) {
+  return End(groups, timeout, /*removes=*/true);
+}
+
+// An agent kills a task after its kill_timeout, which can change in place.
+bool DeployedStack::AllowTimeout(const GroupNames& groups, Timeout timeout) {
+  if (!timeout || json_["Stop"].IsTrue()) return true;
+  const int64_t max = jobs::kKillTimeoutMax.milliseconds() / 1000;
+  if (std::cmp_greater(*timeout, max)) {
+    client_->Fail(ErrorCode::kValidationFailed,
+                  absl::StrCat("--timeout can be at most ", max, " seconds"));
+    return false;
+  }
+  const int64_t wanted = Seconds(static_cast<int64_t>(*timeout)).nanoseconds();
+  jobs::Job job = job_;
+  bool changes = false;
+  for (jobs::Group& group : *job.mutable_groups()) {
+    if (!groups.contains(group.name())) continue;
+    for (jobs::Task& task : *group.mutable_tasks()) {
+      changes |= task.kill_timeout_ns() < wanted;
+      task.set_kill_timeout_ns(std::max(task.kill_timeout_ns(), wanted));
+    }
+  }
+  if (!changes) return true;
+  if (!Submit(job)) return false;
+  // The evaluation of that revision updates the replicas.
+  for (jobs::cli::PollBackoff pace(client_->world());; pace.Pause()) {
+    const auto view = ViewStack(*client_, name_);
+    if (!view || AssessServices(*view, {}) == ServiceProgress::kReached)
+      return view.has_value();
+  }
+}
+
+bool DeployedStack::End(const GroupNames& groups, Timeout timeout,
+                        bool removes) {
+  if (groups.empty()) return true;
+  const jobs::Job before = job_;
+  if (!AllowTimeout(groups, timeout)) return false;
+  GroupNames others;
+  jobs::Job job = before;
+  for (jobs::Group& group : *job.mutable_groups()) {
+    if (groups.contains(group.name())) {
+      MarkStopped(group);
+    } else {
+      others.insert(group.name());
+    }
+  }
+  bool ok = true;
+  if (others.empty()) {
+    // No replica is left to take over the requests, so none waits for that.
+    ok = client_->Read(client_->Repeat(
+             {"DELETE",
+              jobs::cli::PathOf("job", name_, "?no_shutdown_delay=true")})) &&
+         Reload();
+  } else if (removes) {
+    ok = Submit(CombineGroups(before, others, before, {}));
+  } else if (!json_["Stop"].IsTrue()) {
+    ok = Submit(job);
+  }
+  return ok && AwaitExits(*client_, json_, groups,
+                          timeout ? absl::Seconds(*timeout)
+                                  : absl::InfiniteDuration());
+}
+
+bool DeployedStack::Start(const GroupNames& groups, const GroupNames& exited) {
+  jobs::Job job = job_;
+  bool changes = !exited.empty();
+  for (jobs::Group& group : *job.mutable_groups()) {
+    if (!groups.contains(group.name())) continue;
+    changes |= IsStopped(group);
+    MarkStarted(group);
+  }
+  if (!changes && json_["Stop"].IsTrue()) {
+    client_->Fail(ErrorCode::kConflict,
+                  "these services cannot be started without their files; run "
+                  "`jaco compose up`");
+    return false;
+  }
+  return !changes || (ForgetRuns(exited) && Submit(job));
+}
+
+// The servers carry finished work over only to a group that may complete.
+bool DeployedStack::ForgetRuns(const GroupNames& exited) {
+  if (exited.empty()) return true;
+  jobs::Job job = job_;
+  for (jobs::Group& group : *job.mutable_groups()) {
+    if (!exited.contains(group.name())) continue;
+    MarkStopped(group);
+    group.clear_may_complete();
+    group.clear_rerun_for_dependents();
+  }
+  RepairDependencies(job);
+  return Submit(job);
+}
+
+}  // namespace jaco::compose::cli

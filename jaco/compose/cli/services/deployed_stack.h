@@ -1,0 +1,76 @@
+// Changes the services of a stack without its files.
+
+#ifndef JACO_COMPOSE_CLI_SERVICES_DEPLOYED_STACK_H_
+#define JACO_COMPOSE_CLI_SERVICES_DEPLOYED_STACK_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "jaco/cli/command_answer.h"
+#include "jaco/compose/cli/services/service_groups.h"
+#include "jaco/compose/compose.h"
+#include "jaco/jobs/client/command_client.h"
+
+namespace jaco::compose::cli {
+
+// Methods that return false or nullopt have printed an error. A change fails if
+// another client has changed the stack since this object has read it.
+class DeployedStack {
+ public:
+  // Seconds between the stop signal and SIGKILL, instead of stop_grace_period.
+  using Timeout = std::optional<uint64_t>;
+
+  // `client` must outlive the result. A project that is not deployed has a
+  // stack without groups.
+  static std::optional<DeployedStack> Find(jobs::cli::JobClient& client,
+                                           const ComposeFiles& files);
+  static std::optional<DeployedStack> Of(jobs::cli::JobClient& client,
+                                         const std::string& name,
+                                         const cmd::Json& json);
+
+  const std::string& name() const { return name_; }
+  const cmd::Json& json() const { return json_; }
+  const jobs::Job& job() const { return job_; }
+  bool exists() const { return !json_.IsNull(); }
+
+  // Returns the groups of `services`, or all groups if that is empty. Skips the
+  // services that are only in `files`.
+  std::optional<GroupNames> Select(
+      ComposeFiles files, const std::vector<std::string>& services) const;
+  // Fails if a group of `services` has another service, which would be
+  // affected.
+  bool CheckWholeGroups(const std::vector<std::string>& services) const;
+  // Returns those of `groups` whose replicas have all exited by themselves.
+  std::optional<GroupNames> Exited(const GroupNames& groups) const;
+
+  // These two wait until the replicas have exited. Only Stop keeps containers.
+  bool Stop(const GroupNames& groups, Timeout timeout);
+  // If `groups` are all groups, only stops the job.
+  bool Remove(const GroupNames& groups, Timeout timeout);
+
+  // Starts the stopped ones of `groups`, and runs the `exited` groups again.
+  bool Start(const GroupNames& groups, const GroupNames& exited);
+  // Makes the servers forget that these groups have run, so that the next
+  // revision starts them again in the same containers.
+  bool ForgetRuns(const GroupNames& exited);
+
+ private:
+  DeployedStack(jobs::cli::JobClient* client, std::string name);
+
+  bool Adopt(const cmd::Json& json);
+  bool Reload();
+  bool Submit(const jobs::Job& job);
+  bool AllowTimeout(const GroupNames& groups, Timeout timeout);
+  bool End(const GroupNames& groups, Timeout timeout, bool removes);
+
+  jobs::cli::JobClient* client_;
+  std::string name_;
+  cmd::Json json_;
+  jobs::Job job_;
+};
+
+}  // namespace jaco::compose::cli
+
+#endif  // JACO_COMPOSE_CLI_SERVICES_DEPLOYED_STACK_H_

@@ -1,0 +1,220 @@
+#include "jaco/compose/cli/services/service_jobs.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/compose/cli/binds/bind_mount.h"
+#include "jaco/compose/cli/deployed_job.h"
+#include "jaco/compose/cli/stack_update.h"
+#include "jaco/compose/mesh/bind_sources.h"
+#include "jaco/jobs/cli/output/command_monitor.h"
+#include "jaco/jobs/images/image_facts.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/net/api/query.h"
+
+namespace jaco::compose::cli {
+namespace {
+
+// Copies what a container of the service needs, but nothing that would make it
+// answer for the service.
+void CopyForOneRun(const jobs::Group& service, jobs::Group& group) {
+  group.set_name(service.name());
+  group.set_count(1);
+  group.set_disk_mb(service.disk_mb());
+  *group.mutable_constraints() = service.constraints();
+  *group.mutable_affinities() = service.affinities();
+  *group.mutable_volumes() = service.volumes();
+  if (service.has_network()) {
+    jobs::Network& network = *group.mutable_network() = service.network();
+    if (network.hostname() == service.name()) network.clear_hostname();
+    for (jobs::MeshNetwork& mesh : *network.mutable_meshes())
+      mesh.clear_aliases();
+  }
+  jobs::Task& task = *group.add_tasks() = service.tasks(0);
+  task.mutable_restart()->set_attempts(0);
+  task.mutable_restart()->set_waits(false);
+  *group.mutable_restart() = task.restart();
+  group.mutable_reschedule();  // A failed run is not repeated.
+  // A later revision may remove the secrets that this one names.
+  for (jobs::Template& file : *task.mutable_templates()) file.set_once(true);
+  task.clear_actions();
+  jobs::Container& container = *task.mutable_container();
+  container.clear_labels();
+  if (container.image_user().empty()) container.set_image_user("root");
+}
+
+jobs::Job BatchJobOfService(const jobs::Job& stack, const jobs::Group& service,
+                            const std::string& name) {
+  jobs::Job job;
+  job.set_id(absl::StrCat(stack.id(), "/", name));
+  job.set_name(job.id());
+  job.set_type(jobs::JOB_TYPE_BATCH);
+  job.set_priority(stack.priority());
+  job.set_node_pool(stack.node_pool());
+  *job.mutable_datacenters() = stack.datacenters();
+  jobs::SetValue(images::kStackMeta, stack.id(), job.mutable_meta());
+  jobs::SetValue(kServiceMeta, service.name(), job.mutable_meta());
+  CopyForOneRun(service, *job.add_groups());
+  return job;
+}
+
+void DropAnonymousVolumes(const std::string& stack, jobs::Task& task) {
+  const auto is_anonymous = [&](const jobs::Mount& mount) {
+    return mount.source() ==
+           absl::StrCat(VolumeNameFor(stack, task.name() + mount.target()), "-",
+                        kSlotVariable);
+  };
+  jobs::Container& container = *task.mutable_container();
+  const auto mounts = std::exchange(*container.mutable_mounts(), {});
+  std::vector<std::string> outer;
+  for (const jobs::VolumeMount& mount : task.volume_mounts())
+    outer.push_back(mount.destination() + "/");
+  for (const jobs::Mount& mount : mounts) {
+    if (!is_anonymous(mount)) outer.push_back(mount.target() + "/");
+  }
+  for (const jobs::Mount& mount : mounts) {
+    const auto encloses = [&mount](const std::string& directory) {
+      return mount.target().starts_with(directory);
+    };
+    if (!is_anonymous(mount) || absl::c_any_of(outer, encloses)) {
+      *container.add_mounts() = mount;
+      continue;
+    }
+    auto& inner = *container.mutable_inner_volumes();
+    inner.erase(std::remove(inner.begin(), inner.end(), mount.target()),
+                inner.end());
+    if (!container.read_only_root()) continue;
+    jobs::Mount& writable = *container.add_mounts();
+    writable.set_kind(jobs::Mount::KIND_TMPFS);
+    writable.set_target(mount.target());
+  }
+}
+
+bool MentionsSchedule(const cmd::Json& job) {
+  for (const cmd::Json& task : ServiceTasksOf(job)) {
+    for (const cmd::Json& labels : task["Config"]["labels"].Items()) {
+      if (!labels[kScheduleLabel].IsNull()) return true;
+    }
+  }
+  return false;
+}
+
+std::vector<jobs::Job> ScheduleJobsOf(const jobs::Job& stack) {
+  std::vector<jobs::Job> all;
+  for (const jobs::Group& group : stack.groups()) {
+    if (IsScheduled(group) && !IsStopped(group))
+      all.push_back(ScheduleJobOf(stack, group));
+  }
+  return all;
+}
+
+// Stops the listed jobs, and waits for their containers.
+bool EndListedJobs(jobs::cli::JobClient& client,
+                   const std::vector<cmd::Json>& entries, bool purges_runs) {
+  const auto send = [&](const cmd::Json& entry, absl::string_view query) {
+    const auto outcome = client.Repeat(
+        {"DELETE", jobs::cli::PathOf("job", entry["ID"].Text(), query)});
+    return client.Read(outcome).has_value();
+  };
+  const auto is_active = [](const cmd::Json& entry) {
+    return entry["Status"].Text() != "dead";
+  };
+  for (const cmd::Json& entry : entries) {
+    if (is_active(entry) && !send(entry, "")) return false;
+  }
+  return absl::c_all_of(entries, [&](const cmd::Json& entry) {
+    return (!is_active(entry) ||
+            jobs::cli::FollowStop(client, entry["ID"].Text()) == 0) &&
+           ((!purges_runs && !entry["Periodic"].IsTrue()) ||
+            send(entry, "?purge=true"));
+  });
+}
+
+}  // namespace
+
+jobs::Job RunJobOf(const jobs::Job& stack, const jobs::Group& group,
+                   const std::string& suffix) {
+  jobs::Job job = BatchJobOfService(
+      stack, group, absl::StrCat("run-", group.name(), "-", suffix));
+  DropAnonymousVolumes(stack.id(), *job.mutable_groups(0)->mutable_tasks(0));
+  return job;
+}
+
+jobs::Job ScheduleJobOf(const jobs::Job& stack, const jobs::Group& group) {
+  jobs::Job job = BatchJobOfService(stack, group, "schedule-" + group.name());
+  jobs::Periodic& periodic = *job.mutable_periodic();
+  periodic.add_crons(LabelOf(group, kScheduleLabel));
+  periodic.set_time_zone(LabelOf(group, kTimeZoneLabel));
+  periodic.set_prohibit_overlap(true);
+  return job;
+}
+
+std::vector<cmd::Json> ListServiceJobs(jobs::cli::JobClient& client,
+                                       const std::string& stack,
+                                       const GroupNames& groups) {
+  std::vector<cmd::Json> entries =
+      client
+          .GetIfAllowed("/v1/jobs?meta=true&prefix=" +
+                        net::PercentEncode(stack + "/"))
+          .Items();
+  std::erase_if(entries, [&](const cmd::Json& entry) {
+    const cmd::Json meta = entry["Meta"];
+    return meta[images::kStackMeta].Text() != stack ||
+           (!groups.empty() && !groups.contains(meta[kServiceMeta].Text()));
+  });
+  return entries;
+}
+
+bool RemoveServiceJobs(jobs::cli::JobClient& client, const std::string& stack,
+                       const GroupNames& groups) {
+  const std::vector<cmd::Json> entries = ListServiceJobs(client, stack, groups);
+  // A schedule may have launched another run before it was stopped.
+  return entries.empty() ||
+         (EndListedJobs(client, entries, /*purges_runs=*/true) &&
+          EndListedJobs(client, ListServiceJobs(client, stack, groups),
+                        /*purges_runs=*/true));
+}
+
+bool CheckSchedules(jobs::cli::JobClient& client, const jobs::Job& stack) {
+  return absl::c_all_of(ScheduleJobsOf(stack), [&](const jobs::Job& job) {
+    const auto answer =
+        client.Put("/v1/validate/job", absl::StrCat("{", JobMember(job), "}"));
+    const std::string error = answer.value_or(cmd::Json())["Error"].Text();
+    if (!error.empty()) {
+      client.Fail(ErrorCode::kValidationFailed,
+                  absl::StrCat("the schedule of service \"",
+                               job.groups(0).name(), "\": ", error));
+    }
+    return answer && error.empty();
+  });
+}
+
+bool UpdateSchedules(jobs::cli::JobClient& client, const cmd::Json& was,
+                     const cmd::Json& is) {
+  if (!MentionsSchedule(was) && !MentionsSchedule(is)) return true;
+  const auto stack = client.Take(StackOfJson(is));
+  if (!stack) return false;
+  std::set<std::string> active;
+  for (const jobs::Job& job : ScheduleJobsOf(*stack)) {
+    if (!client.Put("/v1/jobs", absl::StrCat("{", JobMember(job), "}")))
+      return false;
+    active.insert(job.id());
+  }
+  const auto list_ended = [&] {
+    std::vector<cmd::Json> entries = ListServiceJobs(client, stack->id(), {});
+    std::erase_if(entries, [&](const cmd::Json& entry) {
+      const std::string schedule =
+          entry[entry["Periodic"].IsTrue() ? "ID" : "ParentID"].Text();
+      return schedule.empty() || active.contains(schedule);
+    });
+    return entries;
+  };
+  // A schedule may launch another run before it is stopped.
+  return EndListedJobs(client, list_ended(), /*purges_runs=*/false) &&
+         EndListedJobs(client, list_ended(), /*purges_runs=*/false);
+}
+
+}  // namespace jaco::compose::cli
