@@ -24,6 +24,9 @@ void AddConnection(CommandParser parser, bool this_host,
   add("--socket", &api->socket_flag,
       "Unix socket of the local jacod ($JACO_SOCKET)");
   if (this_host) return;
+  add("--context", &api->context_flag,
+      "Cluster from `jaco context list`, instead of the current one "
+      "($JACO_CONTEXT)");
   add("--server", &api->server,
       "Remote jacod, as https://HOST:PORT; in a comma-separated list, the next "
       "is tried if one does not respond ($JACO_SERVER). Requires a token");
