@@ -82,8 +82,8 @@ void AddUpgradeCommand(CommandLine& line) {
            [options, seconds](CliSession& session) {
              return UpgradeOverSsh(session, *options, absl::Seconds(*seconds));
            })
-      .Words("hosts", &options->hosts,
-             "Servers as USER@HOST (default: all servers of the context)")
+      .Option("hosts", &options->hosts,
+              "Servers as USER@HOST (default: all servers of the context)")
       .Option("--package", &options->package, kPackageHelp)
       .Number("--timeout", seconds.get(), 1, kUpgradeTimeoutSecondsMax,
               "Seconds to wait for a healthy cluster at each host (default: "
@@ -104,8 +104,8 @@ void AddClusterCommands(CommandLine& line) {
            [name, hosts](CliSession& session) {
              return Init(session, *name, *hosts);
            })
-      .Words("hosts", &hosts->hosts,
-             "Debian hosts as USER@HOST (default: the jacod on this host)")
+      .Option("hosts", &hosts->hosts,
+              "Debian hosts as USER@HOST (default: the jacod on this host)")
       .Option("--name", name.get(),
               "Name of the cluster and its context (default: the cluster id; "
               "with hosts, \"default\")")

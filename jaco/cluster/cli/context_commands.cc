@@ -36,17 +36,6 @@ std::string ContextInUse(const CliWorld& world, const ContextFile& file) {
   return name.empty() ? std::string(kLocalContext) : name;
 }
 
-void WarnIfContextIsOverridden(CliSession& session, const std::string& name) {
-  for (const char* variable : {"JACO_SERVER", "JACO_SOCKET", "JACO_CONTEXT"}) {
-    const auto value = session.world().environment(variable);
-    if (!value || *value == name) continue;
-    session.Tell(Line("Warning: ", variable,
-                      " is set, and takes precedence over the current "
-                      "context."));
-    return;
-  }
-}
-
 // Leaves out the token.
 std::string PublicContextJson(const Context& context, bool is_current) {
   std::vector<std::string> servers;
@@ -295,8 +284,8 @@ void AddContextCommands(CommandLine& line) {
              return AddContext(session, *options);
            })
       .Required("name", &options->name, "Name of the context")
-      .Words("hosts", &options->hosts,
-             "Servers as USER@HOST, from which SSH fetches a token and the CA")
+      .Option("hosts", &options->hosts,
+              "Servers as USER@HOST, from which SSH fetches a token and the CA")
       .Flag("--allow-privileged", &options->privileged,
             "Issue a privileged token, which may also take backups")
       .Option("--server", &options->servers,

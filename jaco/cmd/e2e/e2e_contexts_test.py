@@ -5,6 +5,7 @@
 """
 
 import json
+import os
 import subprocess
 import tempfile
 from pathlib import Path
@@ -70,7 +71,8 @@ class ContextsTest(RegionsTest):
 
     written = self.cli('kv put a b')
     self.assertEqual((written.stdout, written.stderr),
-                     ('OK\n', f'Using context "one" ({one.api})\n'))
+                     ('Put a at revision 2\n',
+                      f'Using context "one" ({one.api})\n'))
     self.assertEqual(self.cli('kv get a').stderr, '')
     self.assertEqual(self.cli('kv put a b', JACO_SOCKET=one.socket).stderr, '')
 
@@ -100,6 +102,17 @@ class ContextsTest(RegionsTest):
     self.assertEqual(self.file.read_text(), text[:-20])
     self.assertEqual(self.chosen(JACO_SOCKET=one.socket), 'one')
     self.cli('version')
+
+  def test_an_unreadable_local_ca_leads_to_the_flag(self):
+    (self.home / 'node').mkdir()
+    (self.home / 'node/ca.crt').touch(0o000)
+    as_user = ['setpriv', '--bounding-set=-dac_override,-dac_read_search']
+    done = subprocess.run(
+        [*(as_user if os.geteuid() == 0 else []), JACO, 'token', 'list',
+         '--server=127.0.0.1:1'], text=True, capture_output=True,
+        env={'JACO_TOKEN': 't', 'JACO_DATA_DIR': str(self.home)})
+    self.assertRegex(done.stderr, r'cannot read .*ca\.crt; pass --ca-cert')
+    self.assertNotIn('root', done.stderr)
 
   def test_a_context_survives_the_removal_and_the_loss_of_a_server(self):
     servers = self.cluster(4)

@@ -100,9 +100,9 @@ class SshTest(unittest.TestCase):
     self.assertFalse((self.work / '.config').exists())
 
   def test_a_destination_that_is_no_name_never_reaches_ssh(self):
-    for text in '-v', 'a@b c', 'a@$(hostname)', "a@b'":
+    for text in 'a@-v', 'a@b c', 'a@$(hostname)', "a@b'":
       self.assertIn('is not an SSH destination',
-                    self.init({'good': debian('a')}, '--', text))
+                    self.init({'good': debian('a')}, text))
     self.assertEqual(self.calls(), [])
 
   def test_the_remote_command_is_fixed_and_values_are_quoted(self):

@@ -109,6 +109,17 @@ absl::Status MakeContextCurrent(const CliWorld& world,
   });
 }
 
+void WarnIfContextIsOverridden(CliSession& session, const std::string& name) {
+  for (const char* variable : {"JACO_SERVER", "JACO_SOCKET", "JACO_CONTEXT"}) {
+    const auto value = session.world().environment(variable);
+    if (!value || *value == name) continue;
+    session.Tell(Line("Warning: ", variable,
+                      " is set, and takes precedence over the current "
+                      "context."));
+    return;
+  }
+}
+
 absl::StatusOr<Json> CallContext(const CliWorld& world, const Context& context,
                                  const CliSession::Request& request) {
   ApiClientOptions options;

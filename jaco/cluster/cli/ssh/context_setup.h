@@ -23,6 +23,8 @@ absl::StatusOr<Context> SavedOrNewContext(const CliWorld& world,
 absl::StatusOr<Context> ContextOfSession(const CliSession& session);
 absl::Status SaveContext(const CliWorld& world, const Context& context);
 absl::Status MakeContextCurrent(const CliWorld& world, const std::string& name);
+// Warns if a variable keeps commands from using the current context `name`.
+void WarnIfContextIsOverridden(CliSession& session, const std::string& name);
 
 // Sends a request to the cluster of `context` and returns the response.
 absl::StatusOr<Json> CallContext(const CliWorld& world, const Context& context,

@@ -116,11 +116,12 @@ absl::StatusOr<std::string> PackageSource::FindInArchive(
                      " does not exist; run the `jaco` of an unpacked archive, "
                      "or pass --package FILE"));
   }
+  const std::string suffix = absl::StrCat("_", architecture, ".deb");
   std::vector<std::string> all, fitting;
   for (const std::string& name : env::NamesIn(opened.get())) {
     if (!name.starts_with("jaco_") || !name.ends_with(".deb")) continue;
     all.push_back(name);
-    if (name.ends_with("_" + architecture + ".deb")) fitting.push_back(name);
+    if (name.ends_with(suffix)) fitting.push_back(name);
   }
   if (fitting.size() == 1) return absl::StrCat(directory, "/", fitting[0]);
   std::sort(all.begin(), all.end());

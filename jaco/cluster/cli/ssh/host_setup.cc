@@ -51,7 +51,7 @@ class ClusterSetup {
     status = InstallAll();
     if (status.ok() && context_.cluster_id.empty()) status = Create();
     if (status.ok()) status = JoinAll();
-    if (status.ok()) status = MakeContextCurrent(world_, context_.name);
+    if (status.ok()) status = SwitchContext();
     return WithAdvice(status, kRepeatAdvice);
   }
 
@@ -67,7 +67,7 @@ class ClusterSetup {
     if (!status.ok()) return status;
     // Nothing is installed for a user who could not join the hosts afterwards.
     status = FindIssuer();
-    if (!status.ok()) return WithAdvice(status, "No host was changed.");
+    if (!status.ok()) return status;
     status = InstallAll();
     if (status.ok()) status = JoinAll();
     return WithAdvice(status, kRepeatAdvice);
@@ -171,7 +171,7 @@ class ClusterSetup {
     return WithAdvice(
         by_api, absl::StrCat("`jaco context add ", context_.name,
                              " USER@HOST` lets jaco log in to a member to "
-                             "issue join tokens."));
+                             "issue join tokens.\nNo host was changed."));
   }
 
   absl::StatusOr<Json> IssueJoinToken(const ManagedHost& host) const {
@@ -261,6 +261,18 @@ class ClusterSetup {
     AddHostToContext(session_, host, *health, context_);
     TellProgress(session_, host, "ready");
     return SaveContext(world_, context_);
+  }
+
+  absl::Status SwitchContext() {
+    const std::string previous =
+        ReadContextFile(world_).value_or(ContextFile()).current;
+    absl::Status status = MakeContextCurrent(world_, context_.name);
+    if (status.ok() && !previous.empty() && previous != context_.name) {
+      session_.Tell(Line("The current context is now \"", context_.name,
+                         "\" instead of \"", previous, "\"."));
+    }
+    WarnIfContextIsOverridden(session_, context_.name);
+    return status;
   }
 
   CliSession& session_;
