@@ -8,13 +8,21 @@ import ssl
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from typing import Iterator
+from pathlib import Path
+from typing import Iterator, Protocol, Sequence
 
-from stack.hosts import Host
 from stack.internet import DOMAIN
 
 PAUSE_SECONDS = 0.1
 TIMEOUT_SECONDS = 20
+
+
+class Host(Protocol):
+  """A node. The directory above `home` has the roots.pem to trust."""
+
+  name: str
+  address: str
+  home: Path
 
 
 class SiteConnection(http.client.HTTPConnection):
@@ -60,7 +68,7 @@ class Request:
 
 
 @contextlib.contextmanager
-def load(hosts: list[Host]) -> Iterator[list[Request]]:
+def load(hosts: Sequence[Host]) -> Iterator[list[Request]]:
   """Sends requests to each host in three ways, and records them."""
   requests: list[Request] = []
   done = threading.Event()

@@ -1,25 +1,25 @@
-"""Runs each command of docs/manual/compose/start.md on its prompt's host.
+"""Runs the commands of docs/manual/compose/start.md.
 
-The lines below a command must be in its output. There, `...` matches any text,
-and TOKEN matches a word that later commands use.
+The lines below a command must be in its output. There, `...` matches any text.
 """
 
+import json
 import re
 
-from harness.commands import run
 from harness.wait import Failure, expect
 from lab import REPOSITORY
 from stack.hosts import Host
 
 # A reader repeats these commands until they have the printed output.
-QUERIES = ('curl http', 'jaco node status', 'jaco logs')
+QUERIES = ('curl http', 'jaco logs')
 
 
-class Tutorial:
+class Reader:
+  """Types each command as it is printed, in one shell on `laptop`."""
 
-  def __init__(self, hosts: list[Host]) -> None:
-    self.hosts = {'all': hosts} | {host.name: [host] for host in hosts}
-    self.token = ''
+  def __init__(self, laptop: Host) -> None:
+    self.laptop = laptop
+    self.commands: list[str] = []
     text = (REPOSITORY / 'docs/manual/compose/start.md').read_text()
     parts = re.split(r'^## (.*)\n', text, flags=re.MULTILINE)
     self.sections_left = dict(zip(parts[1::2], parts[2::2]))
@@ -28,31 +28,61 @@ class Tutorial:
     for block in re.findall(r'^```\w*\n(.*?)^```',
                             self.sections_left.pop(heading),
                             re.MULTILINE | re.DOTALL):
-      parts = re.split(r'^([\w-]+)# (.*)\n', block, flags=re.MULTILINE)
+      parts = re.split(r'^laptop\$ (.*)\n', block, flags=re.MULTILINE)
       if parts[0]:
         raise Failure(f'this part of the tutorial has no prompt: {parts[0]}')
-      for prompt, command, output in zip(parts[1::3], parts[2::3], parts[3::3]):
-        for host in self.hosts[prompt]:
-          print(f'{host.name}# {command}', flush=True)
-          self.do(host, command, output.strip())
+      for command, output in zip(parts[1::2], parts[2::2]):
+        print(f'laptop$ {command}', flush=True)
+        self.commands.append(command)
+        self.do(command, output.strip())
 
-  def do(self, host: Host, command: str, output: str) -> None:
-    if command == 'apt install ./jaco_*.deb':
-      host.install()
-    elif command.startswith('apt install '):
-      run('dpkg', '--status', *command.split()[2:])
-    elif command.startswith('cd '):
-      host.directory = host.shell(f'{command}; pwd')
+  def do(self, command: str, output: str) -> None:
+    if command.startswith('cd '):
+      self.laptop.directory = self.shell(f'{command}; pwd')
     elif command.startswith(QUERIES):
-      expect(output, lambda: self.compare(host, command, output), None)
+      expect(output, lambda: self.compare(command, output), None)
     else:
-      self.compare(host, command, output)
+      self.compare(command, output)
 
-  def compare(self, host: Host, command: str, wanted: str) -> None:
-    output = host.shell(command.replace('TOKEN', self.token))
+  def shell(self, command: str) -> str:
+    return self.laptop.shell(command)
+
+  def compare(self, command: str, wanted: str) -> None:
+    output = self.shell(command)
     pattern = re.escape(wanted or '...').replace(r'\.\.\.', '.*')
-    pattern = pattern.replace('TOKEN', r'(?P<token>\S+)')
-    match = re.search(f'^ *{pattern}$', output, re.MULTILINE)
-    if match is None:
+    if not re.search(f'^ *{pattern}$', output, re.MULTILINE):
       raise Failure(f'{command} printed:\n{output}\ninstead of:\n{wanted}')
-    self.token = match.groupdict().get('token', self.token)
+
+
+class Tutorial(Reader):
+  """Follows the tutorial on the first of `hosts`, which have no sshd.
+
+  The archive and the installation are stand-ins. check_ssh.py runs the real
+  ones.
+  """
+
+  def __init__(self, hosts: list[Host]) -> None:
+    super().__init__(hosts[0])
+    self.hosts = hosts
+
+  def do(self, command: str, output: str) -> None:
+    if command.startswith('tar '):
+      for host in self.hosts:
+        host.install()
+    elif 'jaco cluster init ' in command:
+      self.form_cluster()
+    elif command.startswith('cd jaco-'):
+      self.shell('cp -r /usr/share/doc/jaco/examples/stack shop')
+      super().do('cd shop', output)
+    elif not command.startswith('PATH='):
+      super().do(command.removeprefix('../../bin/'), output)
+
+  def form_cluster(self) -> None:
+    self.shell('jaco cluster init --name demo')
+    for host in self.hosts[1:]:
+      issued = json.loads(self.shell('jaco node issue-join-token -o json'))
+      host.shell(f'jaco node join --peer {issued["peer"]} --token-file -',
+                 issued['join_token'])
+    expect('all nodes are ready',
+           lambda: self.shell('jaco node status | grep -c ready'),
+           str(len(self.hosts)))
