@@ -271,7 +271,8 @@ def parse() -> argparse.Namespace:
                       help='the jaco package of a release, for `upgrade`')
   parser.add_argument('--only', choices=SCENARIOS, action='append')
   parser.add_argument('--pause', action='store_true',
-                      help='keep the hosts running after a failure')
+                      help='keep the hosts running after a failure. Only the '
+                      'laptop, node-9, has an `enter` script.')
   options = parser.parse_args()
   options.only = options.only or list(SCENARIOS)
   if 'upgrade' in options.only and not options.old_package:
