@@ -78,6 +78,9 @@ class Laptop(Host):
         process.wait(seconds)
       check(process.poll() is None, f'{script} has already finished')
       os.killpg(process.pid, signal.SIGKILL)
+    # nsenter's child is now ours. Its zombie would keep the laptop running.
+    with contextlib.suppress(ChildProcessError):
+      os.waitpid(-process.pid, 0)
 
   def trust(self, host: 'DebianHost', name: str = '') -> None:
     """Records the host's key, as a first login does."""
