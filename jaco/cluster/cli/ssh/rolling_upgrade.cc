@@ -60,9 +60,11 @@ class RollingUpgrade {
       if (status.ok()) continue;
       return WithAdvice(
           status,
-          absl::StrCat("The upgrade has stopped at ", ShowBytes(host.name),
-                       ". Run `jaco doctor` and `journalctl -u jacod -u "
-                       "jaco-agent` there, and then repeat this command."));
+          absl::StrCat(
+              "The upgrade has stopped at ", ShowBytes(host.name),
+              ". Run `jaco doctor` and `journalctl -u jacod -u "
+              "jaco-agent` there, and then repeat this command. To go on "
+              "despite a broken job, name only the remaining hosts."));
     }
     return absl::OkStatus();
   }
@@ -92,6 +94,12 @@ class RollingUpgrade {
     if (IsHalfInstalled(host)) return 0;
     if (host.runs_package()) return 1;
     return IsLeaderHost(host, host.facts) ? 3 : 2;
+  }
+
+  // What is broken then may be the result of the earlier run.
+  bool IsResumed() const {
+    return std::ranges::any_of(hosts_, &ManagedHost::runs_package) &&
+           !std::ranges::all_of(hosts_, &ManagedHost::runs_package);
   }
 
   absl::Status ReadContext() {
@@ -156,7 +164,7 @@ class RollingUpgrade {
     const auto health =
         AwaitHost(session_, host, timeout_, WhyClusterIsUnhealthy);
     if (!health.ok()) return health.status();
-    if (!std::exchange(knows_broken_parts_, true)) {
+    if (!std::exchange(knows_broken_parts_, true) && !IsResumed()) {
       broken_before_ = BrokenParts(*health);
       for (const auto& part : broken_before_) {
         session_.Tell(Line("Warning: already broken: ", part.second));
@@ -176,6 +184,9 @@ class RollingUpgrade {
   std::string WhyUpgradeIsUnhealthy(const HostReport& health) const {
     std::string why = WhyClusterIsUnhealthy(health);
     if (!why.empty() || !knows_broken_parts_) return why;
+    if (health.Document("overview").IsNull()) {
+      return "its overview of the cluster cannot be read";
+    }
     for (const auto& [key, what] : BrokenParts(health)) {
       if (!broken_before_.contains(key)) return what;
     }
