@@ -33,6 +33,10 @@ absl::Status ApplyNamedContext(const CliWorld& world, std::string name,
 
 void ApplyContext(const Context& context, ApiClientOptions* options) {
   options->server = context.Addresses();
+  // These are meant for another cluster.
+  options->server_variable.reset();
+  options->token_variable.reset();
+  options->ca_cert_variable.reset();
   options->context_name = context.name;
   options->context_token = context.token;
   options->context_ca_cert = context.ca_cert;
@@ -51,12 +55,6 @@ absl::Status ChooseContext(const CliWorld& world, ApiClientOptions* options) {
   if (has_flag) {
     return MakeError(ErrorCode::kValidationFailed,
                      "--context cannot be combined with --server or --socket");
-  }
-  // These credentials belong to the server that the flag overrides.
-  if (options->server_variable) {
-    options->server_variable.reset();
-    options->token_variable.reset();
-    options->ca_cert_variable.reset();
   }
   return ApplyNamedContext(world, options->context_flag, options);
 }

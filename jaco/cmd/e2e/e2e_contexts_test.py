@@ -52,6 +52,7 @@ class ContextsTest(RegionsTest):
     self.assertEqual(self.file.stat().st_mode & 0o777, 0o600)
     self.assertEqual(self.chosen(), 'one')
     self.assertEqual(self.chosen(JACO_CONTEXT='two'), 'two')
+    self.assertEqual(self.chosen(JACO_TOKEN=self.operator), 'one')
     self.assertEqual(self.chosen('--context one', JACO_CONTEXT='two'), 'one')
     self.assertEqual(self.chosen(f'--socket {two.socket}'), 'two')
     self.assertEqual(
