@@ -105,6 +105,13 @@ CopyStage::~CopyStage() {
 }
 
 absl::StatusOr<std::string> CopyStage::Create() {
+  // An earlier copy from the container may have left the symlink.
+  struct stat info = {};
+  if (lstat(destination_.c_str(), &info) == 0 && S_ISLNK(info.st_mode)) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     absl::StrCat("cannot copy to ", destination_,
+                                  ": it is a symlink; name its target"));
+  }
   // Only the archive will tell whether it has a directory or a file.
   auto place = FindCopyTarget(destination_, ".", /*is_directory=*/true);
   if (!place.ok())

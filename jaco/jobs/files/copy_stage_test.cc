@@ -63,6 +63,12 @@ TEST_F(CopyStageTest, PathsFollowDockersRules) {
   EXPECT_EQ(NameOfCopy("/"), ".");
 }
 
+TEST_F(CopyStageTest, RefusesADestinationThatIsASymlink) {
+  EXPECT_THAT(CopyStage(root_ + "/link", false).Create().status().message(),
+              testing::HasSubstr("it is a symlink"));
+  EXPECT_TRUE(CopyStage(root_ + "/link/", false).Create().ok());
+}
+
 TEST_F(CopyStageTest, InstallsOnlyTheRequestedName) {
   {
     CopyStage stage(root_ + "/dir", /*keeps_owners=*/false);
