@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/base/error.h"
+#include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/binds/origin.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/dry_run_result.h"
@@ -112,6 +113,36 @@ void MarkStarted(jobs::Group& group) {
       absl::SimpleAtoi(LabelOf(group, kStoppedLabel), &count))
     group.set_count(count);
   SetLabel(kStoppedLabel, "", group);
+}
+
+bool StopsMoreServices(const cmd::Json& current, const cmd::Json& other) {
+  jobs::Job now;
+  if (!current["Stop"].IsTrue()) now = StackOfJson(current).value_or(now);
+  const jobs::Job then = StackOfJson(other).value_or(jobs::Job());
+  return absl::c_any_of(then.groups(), [&now](const jobs::Group& group) {
+    const jobs::Group* same = jobs::FindGroup(now, group.name());
+    return IsStopped(group) && (same == nullptr || !IsStopped(*same));
+  });
+}
+
+std::string FormatIdleServices(const cmd::Json& deployed,
+                               const std::string& service) {
+  if (deployed["Stop"].IsTrue()) return "";
+  const jobs::Job job = StackOfJson(deployed).value_or(jobs::Job());
+  cmd::Rows rows = {{"SERVICE", "STATE", "SCHEDULE"}};
+  for (const jobs::Group& group : job.groups()) {
+    if (!IsStopped(group) && !IsScheduled(group)) continue;
+    const std::string schedule =
+        IsScheduled(group) ? absl::StrCat(LabelOf(group, kScheduleLabel), " ",
+                                          LabelOf(group, kTimeZoneLabel))
+                           : "";
+    for (const jobs::Task& task : group.tasks()) {
+      if (service.empty() || service == task.name())
+        rows.push_back({task.name(), IsStopped(group) ? "stopped" : "scheduled",
+                        schedule});
+    }
+  }
+  return rows.size() == 1 ? "" : cmd::Columns(rows);
 }
 
 const jobs::Group* GroupOfService(const jobs::Job& job,

@@ -39,6 +39,14 @@ bool IsStopped(const jobs::Group& group);
 void MarkStopped(jobs::Group& group);
 void MarkStarted(jobs::Group& group);
 
+// These two take the servers' JSON of revisions.
+// Returns true if `other` has a stopped service that `current` does not.
+bool StopsMoreServices(const cmd::Json& current, const cmd::Json& other);
+// Returns a table of the stopped and scheduled services, which have no
+// replicas, or an empty string. `service` selects one, unless it is empty.
+std::string FormatIdleServices(const cmd::Json& deployed,
+                               const std::string& service);
+
 // Returns the group in which a service runs, or null.
 const jobs::Group* GroupOfService(const jobs::Job& job,
                                   absl::string_view service);

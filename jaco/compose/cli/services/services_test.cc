@@ -61,6 +61,10 @@ TEST(ServiceGroupsTest, AStopKeepsTheContainersAndTheCount) {
   EXPECT_TRUE(IsStopped(job.groups(2)));
   EXPECT_EQ(job.groups(2).count(), 0);
   EXPECT_FALSE(jobs::NeedsReplacing(running, job, "web"));
+  EXPECT_TRUE(StopsMoreServices(JsonOfStack(running), JsonOfStack(job)));
+  EXPECT_FALSE(StopsMoreServices(JsonOfStack(job), JsonOfStack(job)));
+  EXPECT_THAT(FormatIdleServices(JsonOfStack(job), ""),
+              testing::HasSubstr("web      stopped"));
   MarkStarted(*job.mutable_groups(2));
   EXPECT_EQ(JsonOfStack(job).Serialize(), JsonOfStack(running).Serialize());
 }
