@@ -72,8 +72,8 @@ class ComposeCommandsTest(ContainersTest):
         json.loads, self.compose('ps -a --format json').splitlines())]
 
   def expect_files(self, names: str, text: str) -> None:
-    expect(names, lambda: self.node.jaco(
-        'exec', '-n', 'shop/db', 'sh', '-c', f'cat {names}').stdout, text)
+    expect(names, lambda: self.spawn(
+        'exec', '-T', 'db', 'sh', '-c', f'cat {names}').communicate()[0], text)
 
   def test_services_keep_their_data(self) -> None:
     attached = self.spawn('up')
@@ -96,6 +96,7 @@ class ComposeCommandsTest(ContainersTest):
     self.compose('stop db')
     self.assertEqual(self.states(), ['db exited', 'tool exited'])
     self.assertEqual(self.get('/v1/jobs/health')['jobs'][0]['problems'], [])
+    self.assertIn('db       stopped', self.jaco('status', 'shop'))
     self.compose('up --wait')
     self.expect_files('/own', 'xxxx')
 

@@ -18,6 +18,7 @@
 #include "jaco/compose/cli/images/deployed_images.h"
 #include "jaco/compose/cli/other_jobs.h"
 #include "jaco/compose/cli/replica_selection.h"
+#include "jaco/compose/cli/services/service_groups.h"
 #include "jaco/compose/cli/stack_logs.h"
 #include "jaco/compose/cli/stack_namespace.h"
 #include "jaco/jobs/cli/output/command_problems.h"
@@ -105,7 +106,7 @@ void AddReplicaRows(const jobs::cli::JobStatusView& view,
 std::string FormatTables(const std::vector<jobs::cli::JobStatusView>& views,
                          const ViewOptions& options) {
   if (views.empty()) return "";
-  std::string digests;
+  std::string idle, digests;
   cmd::Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS", "HEALTH"}};
   cmd::Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
                          "HEALTH", "RESTARTS", "ADDRESS"}};
@@ -115,6 +116,9 @@ std::string FormatTables(const std::vector<jobs::cli::JobStatusView>& views,
          StateOf(view),
          jobs::cli::FormatJobHealth(view.health.OfJob(view.job))});
     AddReplicaRows(view, options, replicas);
+    idle += jobs::cli::Section(
+        "Stopped and scheduled services of " + view.job["ID"].Text(),
+        FormatIdleServices(view.job, options.service()));
     if (!options.target.empty())
       digests = FormatImages(view.job, options.service());
   }
@@ -129,7 +133,7 @@ std::string FormatTables(const std::vector<jobs::cli::JobStatusView>& views,
       "Deployments\n", cmd::Columns(deployments),
       jobs::cli::Section("Replicas",
                          replicas.size() == 1 ? "" : cmd::Columns(replicas)),
-      digests);
+      idle, digests);
 }
 
 // Returns the endpoints of each job, or nullopt after an error.

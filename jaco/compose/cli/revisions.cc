@@ -11,6 +11,7 @@
 #include "jaco/compose/cli/binds/bind_mount.h"
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/deployed_job.h"
+#include "jaco/compose/cli/services/service_groups.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/file/settings.h"
@@ -179,7 +180,7 @@ std::optional<cmd::Json> RollbackTarget(
   std::optional<cmd::Json> newest;
   for (const cmd::Json& one : versions) {
     // Stopping a job also creates a version, but it is not a rollback target.
-    if (one["Stop"].IsTrue() ||
+    if (one["Stop"].IsTrue() || StopsMoreServices(versions[0], one) ||
         jobs::cli::IsComposed(one) != jobs::cli::IsComposed(versions[0]))
       continue;
     if (!versions[0]["Stop"].IsTrue() &&

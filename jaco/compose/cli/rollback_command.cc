@@ -12,6 +12,7 @@
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/images/deployed_images.h"
 #include "jaco/compose/cli/revisions.h"
+#include "jaco/compose/cli/services/service_jobs.h"
 #include "jaco/compose/cli/stack_changes.h"
 #include "jaco/compose/cli/stack_namespace.h"
 #include "jaco/jobs/cli/output/command_problems.h"
@@ -126,7 +127,8 @@ int Revert(jobs::cli::JobClient& client, const RollbackOptions& options,
       jobs::cli::IsComposed(current)
           ? cmd::Line("Rolled back to revision: ", RevisionOf(version))
           : cmd::Line("Rolled back to version: ", version.Number());
-  if (client.Say(done) != 0) return 1;
+  if (client.Say(done) != 0 || !UpdateSchedules(client, current, previous))
+    return 1;
   return FollowChange(client, options.wait, id, *answer, *before);
 }
 

@@ -88,9 +88,9 @@ std::string FormatContainerTable(const std::vector<ListedContainer>& all,
             ? one.command.substr(0, kPsCommandBytesShown - 3) + "..."
             : one.command;
     rows.push_back({one.name, one.image,
-                    command.empty() ? "" : "\"" + command + "\"", one.service,
-                    AgeOfContainer(one), one.status, FormatContainerPorts(one),
-                    one.node});
+                    command.empty() ? "" : absl::StrCat("\"", command, "\""),
+                    one.service, AgeOfContainer(one), one.status,
+                    FormatContainerPorts(one), one.node});
   }
   return cmd::Columns(rows);
 }
