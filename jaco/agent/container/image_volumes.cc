@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/container/inherited_files.h"
@@ -73,18 +74,19 @@ absl::Status ImageVolumeMounts::Add(const std::vector<std::string>& volumes) {
         absl::StrCat("the image has more than ", kImageVolumesMax, " volumes"));
   }
   absl::Status status;
-  for (const std::string& volume : volumes) {
-    const std::string target = NormalTarget(volume);
+  std::set<std::string> targets;
+  for (const std::string& volume : volumes)
+    targets.insert(NormalTarget(volume));
+  for (const std::string& volume : isolation_.docker->inner_volumes())
+    targets.insert(NormalTarget(volume));
+  for (const std::string& target : targets) {
+    const bool has_mount =
+        std::ranges::any_of(mounts_, [&](const TaskMount& mount) {
+          return NormalTarget(mount.target) == target;
+        });
     DropInnerVolume(target);
-    if (IsSystemTarget(target) ||
-        std::ranges::count(isolation_.docker->inner_volumes(), target) > 0 ||
-        std::ranges::any_of(mounts_,
-                            [&](const TaskMount& mount) {
-                              return NormalTarget(mount.target) == target;
-                            }) ||
-        KeepInOuterMount(target)) {
+    if (IsSystemTarget(target) || has_mount || KeepInOuterMount(target))
       continue;
-    }
     const std::string path = ImageVolumePath(bundle_, target);
     status.Update(MakePrivateDirectory(bundle_ + "/volumes"));
     status.Update(InheritImageVolume(launch_spec_, target));

@@ -25,8 +25,9 @@ class ImageVolumeMounts {
         rootfs_(bundle + "/rootfs"),
         mounts_(mounts) {}
 
-  // Adds a mount for each of `volumes` that needs one. The task must be a
-  // Docker container. Blocks.
+  // Adds a mount for each of `volumes` that needs one. One of the job's
+  // `inner_volumes` that has no mount counts as a VOLUME too. The task must be
+  // a Docker container. Blocks.
   absl::Status Add(const std::vector<std::string>& volumes);
 
   // Creates the VOLUMEs that are left to an enclosing mount, once that is

@@ -1,6 +1,5 @@
 #include "jaco/compose/cli/services/service_jobs.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -61,35 +60,20 @@ jobs::Job BatchJobOfService(const jobs::Job& stack, const jobs::Group& service,
   return job;
 }
 
-void DropAnonymousVolumes(const std::string& stack, jobs::Task& task) {
-  const auto is_anonymous = [&](const jobs::Mount& mount) {
-    return mount.source() ==
-           absl::StrCat(VolumeNameFor(stack, task.name() + mount.target()), "-",
-                        kSlotVariable);
-  };
+// The agent treats an inner volume without a mount like a VOLUME of the image,
+// which lasts only as long as the allocation.
+void RenewAnonymousVolumes(const std::string& stack, jobs::Task& task) {
   jobs::Container& container = *task.mutable_container();
   const auto mounts = std::exchange(*container.mutable_mounts(), {});
-  std::vector<std::string> outer;
-  for (const jobs::VolumeMount& mount : task.volume_mounts())
-    outer.push_back(mount.destination() + "/");
   for (const jobs::Mount& mount : mounts) {
-    if (!is_anonymous(mount)) outer.push_back(mount.target() + "/");
-  }
-  for (const jobs::Mount& mount : mounts) {
-    const auto encloses = [&mount](const std::string& directory) {
-      return mount.target().starts_with(directory);
-    };
-    if (!is_anonymous(mount) || absl::c_any_of(outer, encloses)) {
+    const std::string& target = mount.target();
+    if (mount.source() !=
+        absl::StrCat(VolumeNameFor(stack, task.name() + target), "-",
+                     kSlotVariable)) {
       *container.add_mounts() = mount;
-      continue;
+    } else if (!absl::c_linear_search(container.inner_volumes(), target)) {
+      container.add_inner_volumes(target);
     }
-    auto& inner = *container.mutable_inner_volumes();
-    inner.erase(std::remove(inner.begin(), inner.end(), mount.target()),
-                inner.end());
-    if (!container.read_only_root()) continue;
-    jobs::Mount& writable = *container.add_mounts();
-    writable.set_kind(jobs::Mount::KIND_TMPFS);
-    writable.set_target(mount.target());
   }
 }
 
@@ -139,7 +123,7 @@ jobs::Job RunJobOf(const jobs::Job& stack, const jobs::Group& group,
                    const std::string& suffix) {
   jobs::Job job = BatchJobOfService(
       stack, group, absl::StrCat("run-", group.name(), "-", suffix));
-  DropAnonymousVolumes(stack.id(), *job.mutable_groups(0)->mutable_tasks(0));
+  RenewAnonymousVolumes(stack.id(), *job.mutable_groups(0)->mutable_tasks(0));
   return job;
 }
 

@@ -23,8 +23,7 @@ inline constexpr char kServiceMeta[] = "jaco.service";
 inline constexpr char kRemovedMeta[] = "jaco.remove";
 
 // Returns a job that runs the first service of `group` once. As in Docker, it
-// does not share the replicas' anonymous volumes, unless they lie inside
-// another mount.
+// does not share the replicas' anonymous volumes.
 jobs::Job RunJobOf(const jobs::Job& stack, const jobs::Group& group,
                    const std::string& suffix);
 // Returns the periodic job of a scheduled service.

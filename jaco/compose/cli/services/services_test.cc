@@ -105,8 +105,9 @@ TEST(ServiceJobsTest, ARunSharesNamedVolumesButTakesNoRequests) {
   std::vector<std::string> targets;
   for (const jobs::Mount& mount : db.groups(0).tasks(0).container().mounts())
     targets.push_back(mount.target());
-  EXPECT_THAT(targets,
-              testing::UnorderedElementsAre("/etc", "/rows", "/rows/inner"));
+  EXPECT_THAT(targets, testing::UnorderedElementsAre("/etc", "/rows"));
+  EXPECT_THAT(db.groups(0).tasks(0).container().inner_volumes(),
+              testing::UnorderedElementsAre("/rows/inner", "/scratch"));
   const jobs::Job web = RunJobOf(stack, stack.groups(2), "1");
   EXPECT_THAT(jobs::ValidationErrorsOf(web), testing::IsEmpty());
   EXPECT_EQ(web.groups(0).count(), 1);
