@@ -130,10 +130,12 @@ class ComposeCommandsTest(ContainersTest):
     self.assertEqual(self.states(), ['db running', 'tool running'])
     client.kill()
 
-    (self.files / 'jaco.yaml').write_text(
-        "services: [{name: tool, schedule: '*/2 * * * * * *', "
-        'time_zone: Asia/Tokyo}]')
-    self.compose('up -d tool')
+    for zone, code in ('Asia/Nowhere', 1), ('Asia/Tokyo', 0):
+      self.assertEqual(self.get('/v1/job/shop')['Version'], 0)
+      (self.files / 'jaco.yaml').write_text(
+          "services: [{name: tool, schedule: '*/2 * * * * * *', "
+          f'time_zone: {zone}}}]')
+      self.compose('up -d tool', code=code)
     wait('a scheduled run', lambda: 'last: Exited (0)' in self.compose('ps'))
     self.compose('stop tool')
     expect('only the database', lambda: self.compose('ps --services'), 'db\n')

@@ -63,8 +63,8 @@ int PrintPlanOfStack(jobs::cli::JobClient& client, const jobs::Job& job,
       jobs::cli::WhyUnplaced(unplaced, wanted, *hosts)));
 }
 
-// Finds problems such as a domain in use before anything is built or stored.
-// Returns true after printing an error.
+}  // namespace
+
 bool IsRefused(jobs::cli::JobClient& client, const jobs::Job& job) {
   const auto outcome =
       client.Repeat({"PUT", jobs::cli::PathOf("job", job.id(), "/plan"),
@@ -73,8 +73,6 @@ bool IsRefused(jobs::cli::JobClient& client, const jobs::Job& job) {
   return !jobs::cli::HasCode(outcome, ErrorCode::kPermissionDenied) &&
          !client.Read(outcome);
 }
-
-}  // namespace
 
 std::string JobMember(const jobs::Job& job) {
   return R"("Job":)" + boost::json::serialize(jobs::JobToJson(job));

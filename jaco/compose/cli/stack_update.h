@@ -22,6 +22,10 @@ namespace jaco::compose::cli {
 // Returns the member "Job" of a request's body.
 std::string JobMember(const jobs::Job& job);
 
+// Finds problems such as a domain in use before anything is built or stored.
+// Returns true after printing an error.
+bool IsRefused(jobs::cli::JobClient& client, const jobs::Job& job);
+
 // Returns true if the job needs files, images or secrets from the workstation.
 bool HasPlaceholders(const ComposedJob& composed);
 

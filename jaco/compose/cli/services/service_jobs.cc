@@ -163,16 +163,8 @@ bool RemoveServiceJobs(jobs::cli::JobClient& client, const std::string& stack,
 }
 
 bool CheckSchedules(jobs::cli::JobClient& client, const jobs::Job& stack) {
-  return absl::c_all_of(ScheduleJobsOf(stack), [&](const jobs::Job& job) {
-    const auto answer =
-        client.Put("/v1/validate/job", absl::StrCat("{", JobMember(job), "}"));
-    const std::string error = answer.value_or(cmd::Json())["Error"].Text();
-    if (!error.empty()) {
-      client.Fail(ErrorCode::kValidationFailed,
-                  absl::StrCat("the schedule of service \"",
-                               job.groups(0).name(), "\": ", error));
-    }
-    return answer && error.empty();
+  return absl::c_none_of(ScheduleJobsOf(stack), [&](const jobs::Job& job) {
+    return IsRefused(client, job);
   });
 }
 
