@@ -51,7 +51,8 @@ look() {
 QUICK = (
     '$C up -d --wait >&2 && look',
     "echo in | $C run --rm -T -e A=b -u 7:8 -w /own db sh -c "
-    "'cat - /run/secrets/key; echo $A $PWD $(id -u):$(id -g); exit 3'",
+    "'cat - /run/secrets/key; echo $A /anon* $PWD $(id -u):$(id -g); "
+    "exit 3'",
     "$C exec -T db sh -c 'echo row | tee /data/row /bound/row; exit 4'",
     '$C cp key web:/data/copied >&2 && $C cp db:/data/copied back >&2 && '
     'cat back',
