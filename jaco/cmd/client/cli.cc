@@ -21,6 +21,7 @@
 #include "jaco/cli/command_line.h"
 #include "jaco/cli/context_choice.h"
 #include "jaco/cmd/client/cli_completion.h"
+#include "jaco/cmd/client/cli_help.h"
 #include "jaco/cmd/client/cli_resources.h"
 
 namespace jaco::cmd {
@@ -54,6 +55,11 @@ constexpr std::pair<absl::string_view, absl::string_view> kOtherNames[] = {
     {"jaco kv lease ttl", "jaco kv lease timetolive"},
     {"jaco job list", "jaco job status"},
     {"jaco alloc list", "jaco alloc status"},
+    {"jaco volume list", "jaco volume status"},
+    {"jaco volume ls", "jaco volume status"},
+    {"jaco job restart", "jaco alloc restart"},
+    {"jaco deploy", "jaco compose up"},
+    {"jaco stack", "jaco compose"},
 };
 
 // This exit code is Nomad's, because 1 says that something would change.
@@ -282,7 +288,9 @@ int RunCli(std::vector<std::string> arguments, const CliWorld& world) {
     return UsageError(program, arguments, answer.status(), world);
   }
   if (!answer->empty()) {
-    *world.out << *answer;
+    const bool is_program_help =
+        answer->starts_with(program.help() + "\nUsage: jaco [");
+    *world.out << (is_program_help ? ProgramHelp(program) : *answer);
     return Finish(0, /*failure=*/1, "", world);
   }
   return RunChosen(line, std::move(api), world);
