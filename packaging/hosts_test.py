@@ -100,11 +100,12 @@ class HostsTest(unittest.TestCase):
   def test_the_doctor_and_a_restore_use_the_settings_of_the_unit(self) -> None:
     host = self.server(1)
     host.run('jaco cluster init; jaco kv put color blue')
-    host.run('echo a long passphrase >/run/passphrase; '
-             'jaco backup --output /run/backup --passphrase-file /run/passphrase')
+    host.run('echo a long passphrase >/run/passphrase; jaco backup '
+             '--output /run/backup --passphrase-file /run/passphrase')
     host.write('/etc/jaco/my drill.yaml', 'data_dir: /var/lib/jaco/drill\n')
     host.write('/etc/systemd/system/jacod.service.d/drill.conf',
-               '[Service]\nEnvironment="JACO_CONFIG=/etc/jaco/my drill.yaml"\n')
+               '[Service]\n'
+               'Environment="JACO_CONFIG=/etc/jaco/my drill.yaml"\n')
     host.run('systemctl daemon-reload; systemctl stop jacod; '
              'chown jaco /run/backup /run/passphrase')
     self.assertIn('the settings in /etc/jaco/my drill.yaml are valid',

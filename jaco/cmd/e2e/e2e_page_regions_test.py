@@ -7,7 +7,7 @@ Screenshots are written to $TEST_UNDECLARED_OUTPUTS_DIR.
 """
 
 from e2e_page_tools import ToolsTest, log_line
-from harness.jobs import job, task
+from harness.jobs import QUICK, job, task
 from harness.main import main
 from harness.regions import RegionsTest
 from harness.wait import expect
@@ -140,6 +140,22 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.confirm('Stop')
     for region in self.east, self.west:
       self.assertTrue(region.node.ask(root, 'GET', '/v1/job/web').body['Stop'])
+
+  def test_a_blocked_deployment_is_unblocked(self):
+    self.join_regions()
+    root = self.east.node.token('root', '--global', '--allow-privileged')
+    expect('the copy', lambda: self.node.ask(root, 'GET', '/v1/jobs')[0], 200)
+    self.open(self.east.node, root)
+    # Both regions start at once, and east has no node to finish on.
+    self.plan('jobs/run?region=west', job(
+        'web', f'update {{\n{QUICK}}}' + task('sleep 600')).replace(
+            '{', '{\nmultiregion {\nregion "east" {}\nregion "west" {}\n}', 1))
+    self.confirm('Run')
+    self.click('Unblock')
+    self.picture('unblock')
+    self.confirm('Unblock')
+    self.assertEqual(self.node.ask(
+        root, 'GET', '/v1/job/web/deployment').body['Status'], 'successful')
 
   def test_global_tokens_are_marked(self):
     self.join_regions()
