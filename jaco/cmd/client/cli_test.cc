@@ -401,6 +401,11 @@ TEST_F(CliTest, HelpListsEveryCommandInAGroup) {
 TEST_F(CliTest, SuggestsTheCommandsThatOtherProgramsNameDifferently) {
   EXPECT_EQ(Run({"volume", "list"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("Did you mean `jaco volume status`?"));
+  for (const char* command : {"ps", "up", "down", "cp", "run"}) {
+    EXPECT_EQ(Run({command}), 1);
+    EXPECT_THAT(err_.str(),
+                HasSubstr(absl::StrCat("`jaco compose ", command, "`?")));
+  }
   EXPECT_EQ(Run({"deploy"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("Did you mean `jaco compose up`?"));
 }

@@ -68,7 +68,10 @@ function deploymentButtons(job, deployment) {
           'PUT', `deployment/${route}/${deployment.ID}`, request,
           {namespace: job.Namespace}),
     };
-    return may(job, `${route}-deployment`) &&
+    // The server does not tell the web UI about `unblock-deployment`.
+    const capability =
+        verb === 'Unblock' ? 'submit-job' : `${route}-deployment`;
+    return may(job, capability) &&
         button(verb, () => confirmAction(action), attributes);
   };
   const fail = offer('Fail', {class: 'danger'});
