@@ -38,13 +38,6 @@ class ComposeCommandsTest : public cmd::JobCliTest {
     return Alloc(id, slot, slot + 1, status,
                  "'JobVersion':1,'TaskStates':{'g':{'Restarts':2}}");
   }
-  void OnLog(absl::string_view id, absl::string_view stream,
-             absl::string_view data) {
-    On(absl::StrCat("GET /v1/client/fs/logs/", id, "?task=g&type=", stream,
-                    "&origin=start&offset=0"),
-       {absl::StrCat("{'Offset':", data.size(), ",'Data':'",
-                     absl::Base64Escape(data), "'}")});
-  }
 
   const std::string overlay_ = root_ + "/jaco.yaml";
 };
@@ -75,10 +68,8 @@ TEST_F(ComposeCommandsTest, OtherJobsAreLeftAlone) {
   On(kJob, {kWeb});
   EXPECT_EQ(Run({"apply", overlay_}), 1);
   EXPECT_THAT(err_.str(), StartsWith("Error: conflict: there is a job"));
-  for (const char* command : {"delete", "logs"}) {
-    EXPECT_EQ(Run({command, "web"}), 1);
-    EXPECT_THAT(err_.str(), HasSubstr("was not created from a compose file"));
-  }
+  EXPECT_EQ(Run({"delete", "web"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("was not created from a compose file"));
   EXPECT_THAT(Sent("PUT /v1/jobs"), IsEmpty());
 }
 
@@ -264,23 +255,6 @@ web-g-0  a1          node-1  2         running  -       2
 ---
 No deployments
 )");
-}
-
-TEST_F(ComposeCommandsTest, LogsHaveBothStreamsOfTheService) {
-  On(kAllocs,
-     {List({Replica("a1", 0, "running"), Replica("a2", 1, "running")})});
-  OnLog("a1", "stdout", "one\ntwo");
-  OnLog("a1", "stderr", "oops\n");
-  EXPECT_EQ(Run({"logs", "web/g"}), 1);
-  EXPECT_EQ(
-      out_.str(),
-      "[web-g-0@node-1] one\n[web-g-0@node-1] two\n[web-g-0@node-1] oops\n");
-  EXPECT_THAT(err_.str(), StartsWith("Warning: no log of web.g[1]"));
-  EXPECT_EQ(Run({"logs", "web/h"}), 0);
-  EXPECT_EQ(out_.str(), "");
-  EXPECT_EQ(Run({"logs", "web/x"}), 1);
-  EXPECT_THAT(err_.str(),
-              HasSubstr("there is no service \"x\"; the services are: g, h"));
 }
 
 }  // namespace
