@@ -80,9 +80,15 @@ class MergedLog {
     };
     std::array ranks = {rank(0), rank(1)};
     for (; lines > 0 && starts != next_; --lines) {
-      const size_t i = ranks[0] > ranks[1] ? 0 : 1;
-      starts[i] = streams_[i].StartOfLine(next_[i], starts[i] - 1);
-      ranks[i] = rank(i);
+      // Where the order is unknown, either stream may have the last lines.
+      const bool is_unknown =
+          ranks[0] == ranks[1] && !times_.TimeOf(ranks[0] - 1);
+      const size_t newer = ranks[0] > ranks[1] ? 0 : 1;
+      for (const size_t i : {0, 1}) {
+        if (i != newer && !is_unknown) continue;
+        starts[i] = streams_[i].StartOfLine(next_[i], starts[i] - 1);
+        ranks[i] = rank(i);
+      }
     }
     next_ = starts;
   }

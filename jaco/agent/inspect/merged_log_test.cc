@@ -120,6 +120,13 @@ TEST_F(MergedLogTest, OutputOfOlderSupervisorsHasNoTime) {
   EXPECT_EQ(Since(10), "");
 }
 
+TEST_F(MergedLogTest, WithoutTimesTheTailHasTheEndOfEachStream) {
+  Start(std::nullopt);
+  Write(1, 1, "a\nb\n");
+  Write(2, 0, "c\nd\n");
+  EXPECT_EQ(Tail(1), "0>d\n0!b\n");
+}
+
 TEST_F(MergedLogTest, LogsAndTimesRotateIndependently) {
   Start(/*marks_max=*/2, /*file_bytes=*/6);
   for (int i = 1; i <= 9; ++i) Write(i, 0, absl::StrCat(i, "\n"));
