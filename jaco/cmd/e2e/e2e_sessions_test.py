@@ -65,11 +65,18 @@ class SessionsTest(ContainersTest):
     self.assertRegex(line, r'^Forwarding from 127\.0\.0\.1:')
     return process, ('127.0.0.1', int(line.split()[2].split(':')[1]))
 
-  def check_echo(self, address, size):
+  def connect(self, address):
+    """Returns a connection that nc, whose backlog is tiny, has accepted."""
+    client = self.enterContext(socket.create_connection(address, 60))
+    client.sendall(b'!')
+    self.assertEqual(client.recv(1), b'!')
+    return client
+
+  def check_echo(self, client, size):
     data = os.urandom(size)
-    with (socket.create_connection(address, 60) as client,
+    with (client.makefile('rb') as reader,
           concurrent.futures.ThreadPoolExecutor() as pool):
-      received = pool.submit(client.makefile('rb').read)
+      received = pool.submit(reader.read)
       client.sendall(data)
       client.shutdown(socket.SHUT_WR)
       self.assertTrue(received.result() == data)
@@ -111,17 +118,17 @@ class SessionsTest(ContainersTest):
       self.assertIn(b'submit the job',
                     self.raw('compose', *words, token=user).stderr)
     self.assertEqual(
-        self.raw('compose', 'exec', '-e', 'PIN=sesame', 'web', 'id', '-u',
-                 token=user).stdout, b'70\n')
+        self.raw('compose', 'exec', '-e', 'PIN=sesame', 'web', 'sh',
+                 given=b'id -u', token=user).stdout, b'70\n')
     owner = self.node.token('bob', '--role', 'exec', '--role', 'jobs')
-    self.assertEqual(self.raw('exec', '-u', '0', 'web', 'id', '-u',
+    self.assertEqual(self.raw('exec', '-u', '0', 'web', 'sh', given=b'id -u',
                               token=owner).stdout, b'0\n')
 
   def check_forward(self):
     process, address = self.forward('compose', 'port-forward', 'web', ':7000')
-    with concurrent.futures.ThreadPoolExecutor(40) as pool:
-      list(pool.map(lambda size: self.check_echo(address, size),
-                    [3 << 20] + [1000] * 39))
+    clients = [self.connect(address) for _ in range(20)]
+    with concurrent.futures.ThreadPoolExecutor(20) as pool:
+      list(pool.map(self.check_echo, clients, [1 << 20] + [1000] * 19))
     process.send_signal(signal.SIGINT)
     self.assertEqual(process.wait(60), 0)
     # The node's own ports are not in the task's network namespace.
@@ -131,7 +138,8 @@ class SessionsTest(ContainersTest):
           self.assertRaises(ConnectionResetError)):
       client.recv(1)
     self.assertIn('Connection refused', process.stderr.readline())
-    self.jaco('delete', 'shop', '--yes')
+    self.inside('exec sleep 600', '-d')
+    self.jaco('delete', 'shop', '--wait')
     self.assertEqual(process.wait(60), 1)
 
   def test_logs_exec_and_port_forward(self):
@@ -144,8 +152,8 @@ class SessionsTest(ContainersTest):
       self.assertIn(detail, audit)
     self.assertNotIn('sesame', audit)
 
-  def test_copy(self):
-    self.deploy()
+  def test_copy_with_a_user_namespace(self):
+    self.deploy(userns_mode='auto')
     tree = pathlib.Path('tree')
     (tree / 'sub').mkdir(parents=True)
     (tree / 'sub/big').write_bytes(os.urandom(1 << 20))
@@ -196,10 +204,9 @@ class SessionsTest(ContainersTest):
 
   def test_job_on_the_network_of_its_node(self):
     self.begin()
-    self.run_job(job('echo', task(
+    self.run_job(job('echo', 'network {\nport "echo" {}\n}\n' + task(
         'echo out; sleep 0.1; echo err >&2; '
-        'exec busybox nc -ll -p $NOMAD_PORT_echo -e cat'),
-        'network {\nport "echo" {}\n}'), '--detach')
+        'exec busybox nc -ll -p $NOMAD_PORT_echo -e cat')), '--detach')
     wait('the output', lambda: self.raw(
         'logs', 'echo', '--no-log-prefix').stdout == b'out\nerr\n')
     self.assertEqual(self.jaco('job', 'logs', 'echo', '--since', '1h'),
@@ -209,7 +216,8 @@ class SessionsTest(ContainersTest):
                   'echo $A $PWD'), 'b /\n')
     self.assertIn('only in a container',
                   self.jaco('exec', '-u', 'root', 'echo', 'id', code=1))
-    self.check_echo(self.forward('port-forward', 'echo', ':echo')[1], 1000)
+    _, address = self.forward('port-forward', 'echo', ':echo')
+    self.check_echo(self.connect(address), 1000)
     self.assertIn("not one of its allocation's ports", self.jaco(
         'port-forward', 'echo', f':{self.node.port}', code=1))
 
