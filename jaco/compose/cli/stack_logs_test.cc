@@ -1,0 +1,74 @@
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "jaco/cmd/client/testing/command_testing.h"
+
+namespace jaco::compose::cli {
+namespace {
+
+class StackLogsTest : public cmd::JobCliTest {
+ protected:
+  StackLogsTest() {
+    On("GET /v1/job/web",
+       {"{'ID':'web','Type':'service','Meta':{'jaco.compose':'true'},"
+        "'TaskGroups':[{'Name':'g'},{'Name':'h'}]}"});
+    On(kAllocs, {List({Replica("a1", 0), Replica("a2", 9)})});
+  }
+
+  static std::string Replica(absl::string_view id, int slot,
+                             absl::string_view status = "running",
+                             absl::string_view more = "") {
+    return Alloc(id, slot, 1, status,
+                 absl::StrCat("'TaskStates':{'g':{}}", more));
+  }
+  void OnLog(absl::string_view id, absl::string_view query,
+             const std::string& response) {
+    On(absl::StrCat("GET /v1/client/fs/logs/", id, "?task=g&type=", query),
+       {response});
+  }
+  void OnPage(absl::string_view id, int time, absl::string_view data) {
+    OnLog(id, "merged",
+          absl::StrCat("{'Cursor':'1','Chunks':[{'Time':", time, ",'Data':'",
+                       absl::Base64Escape(data), "'}]}"));
+  }
+  // Returns the output and the messages of a command that must succeed.
+  std::string ComposeLogs() {
+    EXPECT_EQ(Run({"compose", "logs", "--project-name", "web"}), 0);
+    return out_.str() + err_.str();
+  }
+};
+
+TEST_F(StackLogsTest, AnOlderServerSendsTheStreamsSeparately) {
+  OnLog("a1", "merged", "!validation_failed must provide log type");
+  OnLog("a1", "stdout&origin=start&offset=0",
+        "{'Offset':7,'Data':'" + absl::Base64Escape("one\ntwo") + "'}");
+  OnLog("a1", "stderr&origin=start&offset=0",
+        "{'Offset':5,'Data':'" + absl::Base64Escape("oops\n") + "'}");
+  EXPECT_EQ(Run({"logs", "web/g"}), 1);
+  EXPECT_EQ(
+      out_.str(),
+      "[web-g-0@node-1] one\n[web-g-0@node-1] two\n[web-g-0@node-1] oops\n");
+  EXPECT_THAT(err_.str(), testing::StartsWith("Warning: no log of web.g[9]"));
+  EXPECT_EQ(Run({"logs", "web/h"}), 0);
+  EXPECT_EQ(out_.str(), "");
+  EXPECT_EQ(Run({"logs", "web/x"}), 1);
+  EXPECT_THAT(
+      err_.str(),
+      testing::HasSubstr("there is no service \"x\"; the services are: g, h"));
+}
+
+TEST_F(StackLogsTest, ComposeAlignsNamesThatCountFromOne) {
+  OnPage("a1", 2, "second\n");
+  OnPage("a2", 1, "first\n");
+  EXPECT_EQ(ComposeLogs(), "g-10  | first\ng-1   | second\n");
+}
+
+TEST_F(StackLogsTest, AStoppedServiceShowsItsLastReplicas) {
+  On(kAllocs,
+     {List({Replica("a1", 0, "complete", ",'DesiredStatus':'stop'")})});
+  OnPage("a1", 1, "bye\n");
+  EXPECT_EQ(ComposeLogs(), "g-1  | bye\n");
+}
+
+}  // namespace
+}  // namespace jaco::compose::cli
