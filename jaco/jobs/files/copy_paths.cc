@@ -29,7 +29,8 @@ CopyPlace SplitCopyPath(std::string path) {
   const size_t start = path.rfind('/') + 1;
   const std::string name = path.substr(start);
   if (name.empty() || name == "." || name == "..") return {path, "."};
-  return {start == 0 ? "." : path.substr(0, start), name};
+  if (start == 0) return {".", name};
+  return {start == 1 ? "/" : path.substr(0, start - 1), name};
 }
 
 // Sets errno on failure.

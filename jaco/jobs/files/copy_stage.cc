@@ -125,7 +125,7 @@ absl::StatusOr<std::string> CopyStage::Create() {
   return path;
 }
 
-absl::StatusOr<size_t> CopyStage::Install(const std::string& name) {
+absl::StatusOr<size_t> CopyStage::Install(const std::string& name) const {
   const env::Descriptor stage = env::OpenDirectoryAt(AT_FDCWD, path_);
   const std::string staged =
       name == "." ? kUnpacked : absl::StrCat(kUnpacked, "/", name);

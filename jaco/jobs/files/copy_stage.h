@@ -27,7 +27,7 @@ class CopyStage {
   absl::StatusOr<std::string> Create();
   // Moves the unpacked file or directory `name`, which may be ".", to where
   // FindCopyTarget says. Returns the number of device files that it left out.
-  absl::StatusOr<size_t> Install(const std::string& name);
+  absl::StatusOr<size_t> Install(const std::string& name) const;
 
  private:
   const std::string destination_;
