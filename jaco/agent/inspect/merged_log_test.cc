@@ -26,7 +26,7 @@ class MergedLogTest : public testing::Test {
     std::filesystem::create_directories(place_.control_path);
   }
   ~MergedLogTest() override {
-    writers_ = {};
+    for (auto& writer : writers_) writer.reset();
     std::filesystem::remove_all(root_);
   }
 
