@@ -126,6 +126,9 @@ int RunJobLogs(JobClient& client, const LogOptions& options) {
   if (!job) return 1;
   if (!options.both_streams)
     view->filter.only = options.log.is_stderr ? "stderr" : "stdout";
+  // Scripts may rely on the order that the command had before it knew times.
+  view->by_allocation = !options.both_streams && !view->timestamps &&
+                        !view->filter.since && !view->filter.until;
   return PrintJobLogs(client, *job, options.task, *view);
 }
 

@@ -162,6 +162,15 @@ TEST_F(JobLogsTest, FollowingAJobTakesUpNewAllocations) {
   EXPECT_EQ(out_.str(), "[web.g[0]@node-1] half\n[web.g[1]@node-2] new\n");
 }
 
+TEST_F(JobLogsTest, WithoutOptionsForTimesOneLogFollowsTheOther) {
+  On(kAllocs,
+     {List({Alloc("a1", 0, 1, "running"), Alloc("b1", 1, 2, "running")})});
+  On(Merged("a1"), {Page("1", {{2, "a\n"}})});
+  On(Merged("b1"), {Page("1", {{1, "b\n"}})});
+  EXPECT_EQ(Run({"job", "logs", "web"}), 0);
+  EXPECT_EQ(out_.str(), "[web.g[0]@node-1] a\n[web.g[1]@node-2] b\n");
+}
+
 TEST_F(JobLogsTest, MergesThePagesOfAllAllocationsByTime) {
   On(kAllocs,
      {List({Alloc("a1", 0, 1, "running"), Alloc("b1", 1, 2, "running")})});

@@ -32,7 +32,7 @@ bool LogFollower::Round(const std::vector<cmd::Json>& current,
     has_all = true;
     for (const cmd::Json& one : InOrder(allocations)) has_all &= Open(one);
     UpdateSources(allocations, is_last);
-    Merge(is_last);
+    view_.by_allocation ? Concatenate() : Merge(is_last);
     sources_.remove_if([](Source& source) {
       return source.is_final && source.log.IsAtEnd() &&
              source.log.lines().empty();
@@ -90,6 +90,16 @@ void LogFollower::UpdateSources(const cmd::Json& allocations, bool is_last) {
     // The log of a purged allocation cannot be read any more.
     if (found != ended.end()) source.log.Extend();
   }
+}
+
+void LogFollower::Concatenate() {
+  for (Source& source : sources_) {
+    while (client_.world().out->good() && Fill(source)) {
+      PrintLine(source, source.log.lines().front());
+      source.log.lines().pop_front();
+    }
+  }
+  Flush();
 }
 
 // A line that was written during this round waits for the next, because a log

@@ -27,6 +27,8 @@ struct LogView {
   bool timestamps = false;
   bool prefix = true;
   bool color = true;  // Takes effect only at a terminal.
+  // If true, each round prints one log after the other, regardless of time.
+  bool by_allocation = false;
 };
 
 class LogFollower {
@@ -74,6 +76,7 @@ class LogFollower {
   bool Open(const cmd::Json& allocation);
   std::string Decorated(const std::string& label);
   void UpdateSources(const cmd::Json& allocations, bool is_last);
+  void Concatenate();
   void Merge(bool is_last);
   // Reads until the source has a line. Returns false if it has none for now.
   bool Fill(Source& source);
