@@ -125,7 +125,7 @@ def compare_commands(docker: Shell, jaco: Shell, images: Images,
       images.push(f'{PROJECT}/app:1', 2, [], [])
       continue
     with ThreadPoolExecutor() as pool:
-      wanted, seen = pool.map(lambda side: _attempt(*side, script), sides)
+      wanted, seen = pool.map(_attempt, *zip(*sides), [script] * len(sides))
     if wanted[0] == seen[0]:
       print(f'  {seen[0]}')
     else:
