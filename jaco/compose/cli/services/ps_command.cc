@@ -176,8 +176,7 @@ int ListProjectContainers(jobs::cli::JobClient& client,
 void AddPsCommand(cmd::CommandLine& line) {
   const auto options = std::make_shared<PsOptions>();
   AddProjectCommand(line, "ps", "List the containers, runs and schedules",
-                    "compose -p shop ps -a",
-                    InProject(options, ListProjectContainers))
+                    "compose ps -a", InProject(options, ListProjectContainers))
       .Option("names", &options->services, kServicesHelp)
       .Flag("-a,--all", &options->all, "Also list stopped and exited ones")
       .Flag("-q,--quiet", &options->quiet, "Print only the allocation IDs")

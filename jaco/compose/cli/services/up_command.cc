@@ -278,8 +278,7 @@ void AddUpCommand(cmd::CommandLine& line) {
   const auto options = std::make_shared<UpOptions>();
   AddAttachFlags(
       AddProjectCommand(line, "up", "Deploy or update services, and start them",
-                        "compose -f compose.yaml up -d",
-                        InProject(options, BringProjectUp))
+                        "compose up -d", InProject(options, BringProjectUp))
           .Option("services", &options->services, kServicesHelp)
           .Flag("-d,--detach", &options->detach,
                 "Return once the services have started, instead of following "
