@@ -60,7 +60,8 @@ void AddHealthCheck(const boost::json::object& check, jobs::Container& facts) {
 absl::string_view StackOf(const jobs::Job& job) {
   const absl::string_view key = job.id();
   const size_t slash = key.find('/');
-  if (slash == key.npos || job.groups().empty() ||
+  // A dispatch sets meta without the check of the submitter's access.
+  if (slash == key.npos || job.dispatched() || job.groups().empty() ||
       job.groups(0).tasks().empty() ||
       job.groups(0).tasks(0).container().image_user().empty())
     return "";

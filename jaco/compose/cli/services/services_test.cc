@@ -126,6 +126,9 @@ TEST(ServiceJobsTest, OnlyAMarkedJobActsAsItsStack) {
   jobs::Job job = schedule;
   job.set_id("other/schedule-db");
   EXPECT_EQ(images::OwnerOf(job), job.id());
+  job = schedule;
+  job.set_dispatched(true);
+  EXPECT_EQ(images::OwnerOf(job), job.id());
   // Servers of an earlier release would have accepted this one unchecked.
   job = schedule;
   job.mutable_groups(0)->mutable_tasks(0)->mutable_container()->Clear();
