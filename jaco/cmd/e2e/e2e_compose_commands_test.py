@@ -113,6 +113,21 @@ class ComposeCommandsTest(ContainersTest):
     self.compose('-p shop down')
     self.assertIn('Deleted volume: shop_data', self.compose('down -v'))
 
+  def test_a_failed_migration_keeps_its_dependents_waiting(self) -> None:
+    (self.files / 'compose.yaml').write_text(COMPOSE.replace(
+        '    profiles: [tools]\n    depends_on: [db]\n', '').replace(
+            'exit $${CODE:-0}', 'exit 1').replace('  db:\n', """  db:
+    depends_on: {tool: {condition: service_completed_successfully}}
+"""))
+    self.compose('up -d', code=1)
+    self.assertIn('"db" waits for "tool"', self.compose('stop tool', code=1))
+    self.compose('up -d tool')
+    self.assertEqual(self.compose(
+        'run --no-deps tool', 'until [ $(cat /data/ticks) = kk ]; do sleep .1; '
+        'done; ls /data').split()[-1], 'ticks')
+    self.assertNotIn('db', [
+        one['TaskGroup'] for one in self.get('/v1/job/shop/allocations')])
+
   def test_runs_and_schedules(self) -> None:
     self.assertIn('in k v /data', self.compose(
         'run --rm -e A=v -w /data tool',

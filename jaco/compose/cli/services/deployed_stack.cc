@@ -9,14 +9,31 @@
 #include "absl/time/time.h"
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/project_command.h"
+#include "jaco/compose/cli/revisions.h"
 #include "jaco/compose/cli/services/service_jobs.h"
 #include "jaco/compose/cli/services/service_watch.h"
 #include "jaco/compose/cli/stack_update.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/requirements.h"
 
 namespace jaco::compose::cli {
+namespace {
+
+// Returns a group outside `others` that waits for `name`, or an empty string.
+// A revision without replicas of `name` would let it start.
+std::string GroupAwaiting(const cmd::Json& job, const std::string& name,
+                          const GroupNames& others) {
+  for (const auto& [waiting, awaited] : job["WaitingGroups"].Members()) {
+    for (const cmd::Json& one : awaited.Items()) {
+      if (one.Text() == name && !others.contains(waiting)) return waiting;
+    }
+  }
+  return "";
+}
+
+}  // namespace
 
 DeployedStack::DeployedStack(jobs::cli::JobClient* client, std::string name)
     : client_(client), name_(std::move(name)) {}
@@ -161,6 +178,14 @@ bool DeployedStack::AllowTimeout(const GroupNames& groups, Timeout timeout) {
 bool DeployedStack::End(const GroupNames& groups, Timeout timeout,
                         bool removes) {
   if (groups.empty()) return true;
+  for (const std::string& name : groups) {
+    const std::string waiting = GroupAwaiting(json_, name, groups);
+    if (waiting.empty() || json_["Stop"].IsTrue()) continue;
+    client_->Fail(ErrorCode::kConflict,
+                  absl::StrCat("service \"", waiting, "\" waits for \"", name,
+                               "\", and would start without it; name both"));
+    return false;
+  }
   const jobs::Job before = job_;
   if (!AllowTimeout(groups, timeout)) return false;
   GroupNames others;
@@ -203,6 +228,8 @@ bool DeployedStack::Start(const GroupNames& groups, const GroupNames& exited) {
                   "`jaco compose up`");
     return false;
   }
+  if (!exited.empty() && jobs::IsContainer(job.groups(0).tasks(0)))
+    MarkRetried(*client_, json_, job);
   return !changes || (ForgetRuns(exited) && Submit(job));
 }
 
@@ -211,7 +238,10 @@ bool DeployedStack::ForgetRuns(const GroupNames& exited) {
   if (exited.empty()) return true;
   jobs::Job job = job_;
   for (jobs::Group& group : *job.mutable_groups()) {
-    if (!exited.contains(group.name())) continue;
+    // An awaited group has not completed, so the next revision retries it.
+    if (!exited.contains(group.name()) ||
+        !GroupAwaiting(json_, group.name(), exited).empty())
+      continue;
     MarkStopped(group);
     group.clear_may_complete();
     group.clear_rerun_for_dependents();
