@@ -111,6 +111,9 @@ class ComposeCommandsTest(ContainersTest):
     self.compose('up -d')
     self.expect_files('/data/starts', 'xxxxx')
     self.compose('-p shop down')
+    (self.files / 'compose.yaml').write_text(
+        COMPOSE.replace('{data: {}}', '{data: {name: shop_data}}'))
+    self.assertNotIn('Deleted', self.compose('-p other down -v'))
     self.assertIn('Deleted volume: shop_data', self.compose('down -v'))
 
   def test_a_failed_migration_keeps_its_dependents_waiting(self) -> None:

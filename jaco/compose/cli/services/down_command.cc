@@ -52,6 +52,7 @@ class ProjectDown {
   // As in Docker Compose, -p without -f stands for the whole stack.
   bool ReadFiles(ComposeFiles files) {
     files.project.services = options_.services;
+    is_by_name_ = files.project.files.empty() && !files.project.name.empty();
     const absl::Status read = ReadComposeConfig(files).status();
     if (files.project.files.empty() &&
         ((!files.project.name.empty() && stack_.exists()) ||
@@ -123,6 +124,12 @@ class ProjectDown {
     for (const std::string& used :
          NamedVolumesOf(PartOfStack(stack_.job(), doomed_, /*inside=*/false)))
       sources.erase(used);
+    // The files in this directory may be those of another stack.
+    if (is_by_name_ && !stack_.exists()) {
+      std::erase_if(sources, [this](const std::string& source) {
+        return !source.starts_with(stack_.name() + "_");
+      });
+    }
     return sources;
   }
 
@@ -132,6 +139,7 @@ class ProjectDown {
   const int groups_before_ = stack_.job().groups_size();
   std::optional<ComposedJob> project_;  // Unset without files.
   GroupNames doomed_;
+  bool is_by_name_ = false;
 };
 
 int TakeProjectDown(jobs::cli::JobClient& client, const ComposeFiles& files,
