@@ -97,7 +97,9 @@ class ContainerLister {
 
  private:
   bool AddRuns() {
-    for (const cmd::Json& entry : ListServiceJobs(client_, stack_.name(), {})) {
+    const auto entries = ListServiceJobs(client_, stack_.name(), {});
+    if (!entries) return false;
+    for (const cmd::Json& entry : *entries) {
       const std::string id = entry["ID"].Text();
       const std::string service = entry["Meta"][kServiceMeta].Text();
       if (entry["Status"].Text() == "dead" &&

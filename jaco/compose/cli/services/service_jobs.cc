@@ -136,14 +136,17 @@ jobs::Job ScheduleJobOf(const jobs::Job& stack, const jobs::Group& group) {
   return job;
 }
 
-std::vector<cmd::Json> ListServiceJobs(jobs::cli::JobClient& client,
-                                       const std::string& stack,
-                                       const GroupNames& groups) {
-  std::vector<cmd::Json> entries =
-      client
-          .GetIfAllowed("/v1/jobs?meta=true&prefix=" +
-                        net::PercentEncode(stack + "/"))
-          .Items();
+std::optional<std::vector<cmd::Json>> ListServiceJobs(
+    jobs::cli::JobClient& client, const std::string& stack,
+    const GroupNames& groups) {
+  const auto outcome = client.Repeat(
+      {"GET", "/v1/jobs?meta=true&prefix=" + net::PercentEncode(stack + "/")});
+  if (jobs::cli::HasCode(outcome, ErrorCode::kPermissionDenied) ||
+      jobs::cli::HasCode(outcome, ErrorCode::kNotFound))
+    return std::vector<cmd::Json>();
+  const auto list = client.Read(outcome);
+  if (!list) return std::nullopt;
+  std::vector<cmd::Json> entries = list->Items();
   std::erase_if(entries, [&](const cmd::Json& entry) {
     const cmd::Json meta = entry["Meta"];
     return meta[images::kStackMeta].Text() != stack ||
@@ -154,12 +157,14 @@ std::vector<cmd::Json> ListServiceJobs(jobs::cli::JobClient& client,
 
 bool RemoveServiceJobs(jobs::cli::JobClient& client, const std::string& stack,
                        const GroupNames& groups) {
-  const std::vector<cmd::Json> entries = ListServiceJobs(client, stack, groups);
   // A schedule may have launched another run before it was stopped.
-  return entries.empty() ||
-         (EndListedJobs(client, entries, /*purges_runs=*/true) &&
-          EndListedJobs(client, ListServiceJobs(client, stack, groups),
-                        /*purges_runs=*/true));
+  for (int round = 0; round < 2; ++round) {
+    const auto entries = ListServiceJobs(client, stack, groups);
+    if (!entries || !EndListedJobs(client, *entries, /*purges_runs=*/true))
+      return false;
+    if (entries->empty()) break;
+  }
+  return true;
 }
 
 bool CheckSchedules(jobs::cli::JobClient& client, const jobs::Job& stack) {
@@ -170,7 +175,12 @@ bool CheckSchedules(jobs::cli::JobClient& client, const jobs::Job& stack) {
 
 bool UpdateSchedules(jobs::cli::JobClient& client, const cmd::Json& was,
                      const cmd::Json& is) {
-  if (!MentionsSchedule(was) && !MentionsSchedule(is)) return true;
+  if (!MentionsSchedule(was) && !MentionsSchedule(is)) {
+    // A revert by the servers leaves the schedules of a later revision.
+    if (was["Version"].Number() < 2) return true;
+    const auto entries = ListServiceJobs(client, is["ID"].Text(), {});
+    if (!entries || entries->empty()) return entries.has_value();
+  }
   const auto stack = client.Take(StackOfJson(is));
   if (!stack) return false;
   std::set<std::string> active;
@@ -179,18 +189,19 @@ bool UpdateSchedules(jobs::cli::JobClient& client, const cmd::Json& was,
       return false;
     active.insert(job.id());
   }
-  const auto list_ended = [&] {
-    std::vector<cmd::Json> entries = ListServiceJobs(client, stack->id(), {});
-    std::erase_if(entries, [&](const cmd::Json& entry) {
+  const auto end_others = [&] {
+    auto entries = ListServiceJobs(client, stack->id(), {});
+    if (!entries) return false;
+    std::erase_if(*entries, [&](const cmd::Json& entry) {
       const std::string schedule =
           entry[entry["Periodic"].IsTrue() ? "ID" : "ParentID"].Text();
       return schedule.empty() || active.contains(schedule);
     });
-    return entries;
+    return EndListedJobs(client, *entries, /*purges_runs=*/false);
   };
   // A schedule may launch another run before it is stopped.
-  return EndListedJobs(client, list_ended(), /*purges_runs=*/false) &&
-         EndListedJobs(client, list_ended(), /*purges_runs=*/false);
+  if (!end_others()) return false;
+  return end_others();
 }
 
 }  // namespace jaco::compose::cli

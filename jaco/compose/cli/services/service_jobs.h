@@ -30,10 +30,11 @@ jobs::Job RunJobOf(const jobs::Job& stack, const jobs::Group& group,
 jobs::Job ScheduleJobOf(const jobs::Job& stack, const jobs::Group& group);
 
 // Returns the list entries of the stack's runs and schedules, and of the runs
-// of those schedules. `groups` selects services, unless it is empty.
-std::vector<cmd::Json> ListServiceJobs(jobs::cli::JobClient& client,
-                                       const std::string& stack,
-                                       const GroupNames& groups);
+// of those schedules. `groups` selects services, unless it is empty. Returns
+// nullopt after printing an error.
+std::optional<std::vector<cmd::Json>> ListServiceJobs(
+    jobs::cli::JobClient& client, const std::string& stack,
+    const GroupNames& groups);
 // Deletes those jobs, and waits until their containers have exited.
 bool RemoveServiceJobs(jobs::cli::JobClient& client, const std::string& stack,
                        const GroupNames& groups);
