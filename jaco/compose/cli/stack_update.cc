@@ -85,8 +85,9 @@ bool HasPlaceholders(const ComposedJob& composed) {
 
 bool StackUpdate::Translate() {
   auto chosen = ChooseForm(client_, files_);
-  if (chosen) chosen_ = *std::move(chosen);
-  return chosen && KnowsHosts(client_, chosen_.composed.hosts);
+  if (!chosen) return false;
+  chosen_ = *std::move(chosen);
+  return KnowsHosts(client_, chosen_.composed.hosts);
 }
 
 void StackUpdate::Restrict(std::set<std::string> groups, Finish finish) {

@@ -34,7 +34,7 @@ struct TarEnd {
         env::ReadRest(errors.get(), kTarMessageBytesMax)));
   }
   bool Failed(bool packs) const {
-    return code != 0 && !(packs && code == files::kTarFileChanged);
+    return code != 0 && (!packs || code != files::kTarFileChanged);
   }
 
   env::Descriptor errors{memfd_create("errors", MFD_CLOEXEC)};

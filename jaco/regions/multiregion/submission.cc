@@ -308,7 +308,7 @@ void RegisterEverywhere(SubmissionContext context, jobs::JobRegister request,
       ->CheckListed();
 }
 
-void StopEverywhere(SubmissionContext context, jobs::JobStop request,
+void StopEverywhere(const SubmissionContext& context, jobs::JobStop request,
                     SubmissionReply reply) {
   CopyCall call;
   *call.mutable_job_stop() = std::move(request);

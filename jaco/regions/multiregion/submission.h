@@ -28,7 +28,7 @@ using SubmissionReply = server::Reply<jobs::MultiregionJobs::Result>;
 // See MultiregionJobs. `rollout_id` must be random and not 0.
 void RegisterEverywhere(SubmissionContext context, jobs::JobRegister request,
                         uint64_t rollout_id, SubmissionReply reply);
-void StopEverywhere(SubmissionContext context, jobs::JobStop request,
+void StopEverywhere(const SubmissionContext& context, jobs::JobStop request,
                     SubmissionReply reply);
 
 }  // namespace jaco::regions

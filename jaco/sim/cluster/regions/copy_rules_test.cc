@@ -27,7 +27,7 @@ class CopyRulesTest : public testing::Test {
   }
 
   std::string found_;
-  CopyRules rules_{[this](absl::string_view invariant, auto) {
+  CopyRules rules_{[this](absl::string_view invariant, const auto&) {
     found_ = std::string(invariant);
   }};
   Instant now_;

@@ -12,7 +12,7 @@ class OutageRulesTest : public testing::Test {
   static Instant At(int seconds) { return Instant() + Seconds(seconds); }
 
   std::string found_;
-  OutageRules rules_{[this](absl::string_view invariant, auto) {
+  OutageRules rules_{[this](absl::string_view invariant, const auto&) {
     found_ = std::string(invariant);
   }};
 };

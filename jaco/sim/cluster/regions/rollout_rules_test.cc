@@ -15,8 +15,9 @@ class RolloutRulesTest : public testing::Test {
   }
 
   std::string found_;
-  RolloutRules rules_{
-      [this](absl::string_view, std::string detail) { found_ += detail; }};
+  RolloutRules rules_{[this](absl::string_view, const std::string& detail) {
+    found_ += detail;
+  }};
 };
 
 TEST_F(RolloutRulesTest, RegionsRunOneAfterTheOther) {

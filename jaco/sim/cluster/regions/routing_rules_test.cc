@@ -29,7 +29,8 @@ class RoutingRulesTest : public testing::Test {
   }
 
   std::string found_;
-  const ReportViolation report_ = [this](absl::string_view invariant, auto) {
+  const ReportViolation report_ = [this](absl::string_view invariant,
+                                         const auto&) {
     found_ = std::string(invariant);
   };
   RoutingRules rules_{report_};
