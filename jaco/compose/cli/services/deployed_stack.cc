@@ -120,7 +120,7 @@ std::optional<GroupNames> DeployedStack::Exited(
   GroupNames exited, running;
   for (const cmd::Json& one : jobs::cli::NewestOfEachName(*all)) {
     const std::string name = one["TaskGroup"].Text();
-    if (groups.contains(name) && jobs::cli::IsWanted(one) &&
+    if (groups.contains(name) && CountsAsReplica(one) &&
         !jobs::cli::IsCanary(one))
       (jobs::cli::HasEnded(one) ? exited : running).insert(name);
   }

@@ -37,8 +37,7 @@ class ServiceAssessor {
   explicit ServiceAssessor(const jobs::cli::JobStatusView& view) : view_(view) {
     for (const cmd::Json& one : jobs::cli::NewestOfEachName(view.allocations)) {
       // A global service does without a node that is down.
-      if (jobs::cli::IsWanted(one) &&
-          !(one["NodeDown"].IsTrue() && IsGlobal(one)))
+      if (CountsAsReplica(one) && !(one["NodeDown"].IsTrue() && IsGlobal(one)))
         replicas_[one["TaskGroup"].Text()].push_back(one);
     }
   }
@@ -147,7 +146,7 @@ class ServiceNews {
     }
     for (const cmd::Json& one : jobs::cli::NewestOfEachName(view.allocations)) {
       const auto goal = goals.find(one["TaskGroup"].Text());
-      if (goal == goals.end() || !jobs::cli::IsWanted(one) ||
+      if (goal == goals.end() || !CountsAsReplica(one) ||
           jobs::cli::IsCanary(one) || !assessor.Meets(one, goal->second) ||
           HasDueEvaluation(view.evaluations) ||
           !view.job["WaitingGroups"][goal->first].IsNull())
@@ -199,6 +198,18 @@ void KillOverdueTasks(jobs::cli::JobClient& client, const cmd::Json& one,
 }
 
 }  // namespace
+
+bool CountsAsReplica(const cmd::Json& allocation) {
+  if (jobs::cli::IsWanted(allocation)) return true;
+  const auto tasks = allocation["TaskStates"].Members();
+  return allocation["ClientStatus"].Text() == "complete" && !tasks.empty() &&
+         absl::c_all_of(tasks, [](const auto& task) {
+           const std::vector<cmd::Json> events = task.second["Events"].Items();
+           return !events.empty() &&
+                  events.back()["Type"].Text() == "Terminated" &&
+                  events.back()["ExitCode"].Number() == 0;
+         });
+}
 
 ServiceGoals GoalsFor(const GroupNames& groups, ServiceGoal goal) {
   ServiceGoals goals;

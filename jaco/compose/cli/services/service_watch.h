@@ -48,6 +48,10 @@ bool AwaitExits(jobs::cli::JobClient& client, const cmd::Json& job,
 // Returns the exit code of a task state's latest process, if one has exited.
 std::optional<int> ExitCodeOfTask(const cmd::Json& task);
 
+// Returns false for an allocation that a stop has ended or will end. One that
+// had just exited by itself still counts as the finished work of its slot.
+bool CountsAsReplica(const cmd::Json& allocation);
+
 }  // namespace jaco::compose::cli
 
 #endif  // JACO_COMPOSE_CLI_SERVICES_SERVICE_WATCH_H_

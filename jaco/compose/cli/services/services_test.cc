@@ -135,6 +135,17 @@ TEST(ServiceJobsTest, OnlyAMarkedJobActsAsItsStack) {
   EXPECT_EQ(images::OwnerOf(job), job.id());
 }
 
+TEST(ServiceWatchTest, AReplicaThatExitedJustBeforeItsStopStillCounts) {
+  const auto counts = [](const std::string& last_event) {
+    return CountsAsReplica(JsonWithSingleQuotes(
+        "{'DesiredStatus':'stop','ClientStatus':'complete','TaskStates':{'a':{"
+        "'Events':[{'Type':'" +
+        last_event + "'}]}}}"));
+  };
+  EXPECT_TRUE(counts("Terminated"));
+  EXPECT_FALSE(counts("Killed"));
+}
+
 // `replica` and `job` are JSON members, each with a leading comma.
 ServiceProgress ProgressOfReplica(ServiceGoal goal, const std::string& replica,
                                   const std::string& job = "") {
