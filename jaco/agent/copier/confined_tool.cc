@@ -26,6 +26,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "jaco/agent/copier/child.h"
+#include "jaco/agent/copier/snapshots.h"
 #include "jaco/agent/copier/tls_tunnel.h"
 #include "jaco/agent/copier/worker.h"
 #include "jaco/agent/host/host_tool.h"
@@ -304,8 +305,9 @@ absl::Status StatusOfExit(absl::string_view name,
         absl::StrCat(name, ": no space left on the disk that it writes to"));
   // The first line has the cause, and restic's "Fatal" line has the effect.
   std::string cause;
-  for (const absl::string_view line :
+  for (const absl::string_view raw :
        absl::StrSplit(exit->errors, '\n', absl::SkipWhitespace())) {
+    const std::string line = MessageOfLine(raw);
     if (cause.empty() || absl::StartsWith(line, "Fatal: "))
       cause = absl::StrCat(absl::StripPrefix(line, "Fatal: "),
                            cause.empty() ? "" : ": ", cause);

@@ -36,7 +36,9 @@ namespace {
 
 constexpr int kResticIncomplete = 3;
 constexpr int kLockAttemptsMax = 5;
+constexpr int kCommitAttemptsMax = 720;  // These take about six hours.
 constexpr Duration kLockRetryPause = Seconds(3);
+constexpr Duration kLockRetryPauseMax = Seconds(30);
 // restic renews its lock every 5 minutes, and others remove it after 30.
 constexpr absl::Duration kStallMax = absl::Minutes(20);
 constexpr uint64_t kCacheSpaceBytesMin = 256 << 20;
@@ -57,8 +59,11 @@ bool IsLockedOut(const absl::StatusOr<ToolExit>& exit) {
 bool HasLostLock(const absl::StatusOr<ToolExit>& exit) {
   if (!exit.ok()) return false;
   for (const absl::string_view line : absl::StrSplit(exit->errors, '\n')) {
+    // The last form is that of restic 0.17 and later.
     if ((absl::StrContains(line, "to refresh lock") ||
-         absl::StrContains(line, "while unlocking")) &&
+         absl::StrContains(line, "while unlocking") ||
+         (absl::StartsWith(line, "Remove(<lock/") &&
+          absl::StrContains(line, " failed: "))) &&
         (absl::StrContains(line, "no such file") ||
          absl::StrContains(line, "does not exist")))
       return true;
@@ -224,10 +229,12 @@ absl::StatusOr<ToolExit> Repository::RunOnce(Tool tool) const {
   return RunConfined(worker_, tool);
 }
 
-absl::StatusOr<ToolExit> Repository::RunWhenFree(const Tool& tool) const {
+absl::StatusOr<ToolExit> Repository::RunWhenFree(const Tool& tool,
+                                                 int attempts_max) const {
   auto exit = RunOnce(tool);
-  for (int i = 0; i < kLockAttemptsMax && IsLockedOut(exit); ++i) {
-    const absl::Status slept = worker_.Sleep(kLockRetryPause * i);
+  for (int i = 0; i < attempts_max && IsLockedOut(exit); ++i) {
+    const absl::Status slept =
+        worker_.Sleep(std::min(kLockRetryPause * i, kLockRetryPauseMax));
     if (!slept.ok()) return slept;
     RunOnce({{"unlock"}}).IgnoreError();
     exit = RunOnce(tool);
@@ -236,7 +243,7 @@ absl::StatusOr<ToolExit> Repository::RunWhenFree(const Tool& tool) const {
 }
 
 absl::Status Repository::Run(const Tool& tool) {
-  return Explain(RunWhenFree(tool));
+  return Explain(RunWhenFree(tool, kLockAttemptsMax));
 }
 
 absl::Status Repository::Explain(const absl::StatusOr<ToolExit>& exit) const {
@@ -275,18 +282,17 @@ absl::StatusOr<Backups> Repository::List() {
       {.arguments = {"snapshots", "--json", "--no-lock"},
        .on_line = [&](absl::string_view line) { json = std::string(line); }});
   if (const absl::Status status = Explain(exit); !status.ok()) return status;
-  // restic 0.14 exits with 0 after these errors. An OPEN must find every
-  // volume, or its service would start empty. Other steps can do without one
-  // snapshot.
-  const size_t error =
-      exit->errors.find(worker_.step().kind() == jobs::COPY_KIND_OPEN
-                            ? "could not load snapshot"
-                            : "could not load snapshots");
+  // restic exits with 0 after these errors, whose first words depend on its
+  // version. An OPEN must find every volume, or its service would start empty.
+  // Other steps can do without one snapshot.
+  const size_t error = exit->errors.find(
+      worker_.step().kind() == jobs::COPY_KIND_OPEN ? " load snapshot"
+                                                    : " load snapshots");
   if (error == std::string::npos) return ParseBackups(json);
   return absl::DataLossError(
       "cannot list all backups; try again, or move a corrupt file out of the "
       "repository's snapshots/: " +
-      exit->errors.substr(error));
+      exit->errors.substr(exit->errors.rfind('\n', error) + 1));
 }
 
 absl::Status Repository::WriteDraft(Tool tool, std::string& id) {
@@ -311,7 +317,7 @@ absl::Status Repository::WriteDraft(Tool tool, std::string& id) {
     const absl::Status status = watch ? watch() : absl::OkStatus();
     return status.ok() && !is_on_peer_ ? CheckFreeSpace() : status;
   };
-  const auto exit = RunWhenFree(tool);
+  const auto exit = RunWhenFree(tool, kLockAttemptsMax);
   if (has_stalled || HasLostLock(exit))
     return DiscardAfterLostLock(std::exchange(id, ""));
   const absl::Status status = Explain(exit);
@@ -353,11 +359,14 @@ absl::Status Repository::RepairIndex(const std::string& draft_id) {
 
 // The lock of `restic tag` would be exclusive, and so fail during any other
 // backup. The command stores the new snapshot before it removes the draft.
+// restic 0.17 and later take that lock anyway, so they wait for other backups.
 absl::Status Repository::Commit(const std::string& draft_id,
                                 const std::string& tags) {
   absl::Status status = Sync();
-  if (status.ok())
-    status = Run({{"tag", "--no-lock", "--set", tags, draft_id}});
+  if (status.ok()) {
+    status = Explain(RunWhenFree(
+        {{"tag", "--no-lock", "--set", tags, draft_id}}, kCommitAttemptsMax));
+  }
   if (status.ok()) status = Sync();
   if (!status.ok()) return status;
   const auto all = List();

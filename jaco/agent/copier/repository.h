@@ -58,7 +58,8 @@ class Repository {
   absl::Status CheckFreeSpace() const;
   void AddAccess(Tool& tool) const;
   absl::StatusOr<ToolExit> RunOnce(Tool tool) const;
-  absl::StatusOr<ToolExit> RunWhenFree(const Tool& tool) const;
+  absl::StatusOr<ToolExit> RunWhenFree(const Tool& tool,
+                                       int attempts_max) const;
   // Repairs the repository, and returns the backup's error.
   absl::Status DiscardAfterLostLock(const std::string& draft_id);
   // While this file exists, this node repairs the index before each backup.

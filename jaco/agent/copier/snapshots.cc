@@ -190,6 +190,14 @@ std::string JsonField(absl::string_view json, const char* key) {
   return TextOf(MemberOf(ParseOrNull(json), key));
 }
 
+std::string MessageOfLine(absl::string_view line) {
+  const auto json = ParseOrNull(line);
+  std::string text = TextOf(MemberOf(json, "message"));
+  if (const auto* const error = MemberOf(json, "error"))
+    text = TextOf(MemberOf(*error, "message"));
+  return text.empty() ? std::string(line) : text;
+}
+
 void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result) {
   // The newest of each series come first, then the second newest, and so on.

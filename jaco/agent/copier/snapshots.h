@@ -46,6 +46,9 @@ absl::StatusOr<Backups> ParseBackups(absl::string_view json);
 
 // Returns a string or an integer in a JSON object as text, or an empty string.
 std::string JsonField(absl::string_view json, const char* key);
+// Returns the text of an error that restic 0.17 or later has printed as JSON,
+// and any other line unchanged.
+std::string MessageOfLine(absl::string_view line);
 
 // Adds the backups that a LIST or an OPEN asks for to `result`. If some volume
 // gets no place at all, the last entry is empty.

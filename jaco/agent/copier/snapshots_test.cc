@@ -139,6 +139,12 @@ TEST_F(SnapshotsTest, KeepsTheDraftOfARunningBackup) {
               ElementsAre(Id('1'), Id('3')));
 }
 
+TEST(MessageOfLineTest, UnwrapsTheErrorsOfNewerVersions) {
+  EXPECT_EQ(MessageOfLine(R"({"code":1,"message":"Fatal: a"})"), "Fatal: a");
+  EXPECT_EQ(MessageOfLine(R"({"error":{"message":"b"},"item":"/c"})"), "b");
+  EXPECT_EQ(MessageOfLine("rsync: {d}"), "rsync: {d}");
+}
+
 }  // namespace
 
 }  // namespace jaco::agent::copier

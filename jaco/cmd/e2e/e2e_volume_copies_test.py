@@ -14,6 +14,7 @@ import signal
 import socket
 import sqlite3
 import stat
+import subprocess
 import threading
 import time
 from pathlib import Path
@@ -238,8 +239,10 @@ class VolumeCopiesTest(ContainersTest):
     os.setxattr(self.path() / 'link', 'trusted.a', b'1', follow_symlinks=False)
     self.assertIn('on a symlink', self.volume('backup', 'rows'))
     self.assertIn('on a symlink', self.node.jaco('doctor').stdout)
-    self.assertRegex(self.volume('restore', 'rows', '--accept-loss'),
-                     'are incomplete: 1 of . were not in the backup')
+    output = self.volume('restore', 'rows', '--accept-loss')
+    # restic 0.18 keeps this attribute, and 0.14 does not.
+    kept = os.listxattr(self.path() / 'link', follow_symlinks=False)
+    self.assertEqual('are incomplete: 1 of ' in output, not kept, output)
 
   def test_pauses(self):
     first, second = self.submit(
@@ -523,6 +526,21 @@ class VolumeCopiesTest(ContainersTest):
     self.assertIn('has lost all backups of volume default/',
                   self.volume('repository', 'check', 'main', code=1))
     self.assertIn('never', self.volume('status'))
+
+  def test_a_backup_outlasts_another_one(self):
+    repository = self.begin_with_repository()
+    other = self.enterContext(subprocess.Popen(
+        ['restic', '--no-cache', '-r', repository, '-p', self.key, 'backup',
+         '--stdin'], stdin=subprocess.PIPE))
+    wait('the lock', lambda: os.listdir(repository / 'locks'))
+    backup = self.operate('backup', 'rows')
+    # Only restic 0.17 and later wait, and other commands give up after 30 s.
+    end = time.monotonic() + 50
+    wait('the backup or the time', lambda: time.monotonic() > end or self.get(
+        f'/v1/volumes/operation/{backup}')['Phase'] in ('done', 'failed'),
+         seconds=90, pause=0.2)
+    other.communicate(b'other')
+    self.assertEqual(self.outcome(backup)['Phase'], 'done')
 
   def back_up_without_lock(self, repository):
     """Removes the lock once it is read-only; before, restic would rewrite it.
