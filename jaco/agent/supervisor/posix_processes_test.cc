@@ -97,6 +97,12 @@ TEST_F(PosixProcessesTest, StartsOnceAndKeepsExitStatusAcrossAgentRestart) {
   EXPECT_EQ(Output(), "once\n");
 }
 
+TEST_F(PosixProcessesTest, ATaskThatIsStoppedBeforeItsStartDoesNotSucceed) {
+  processes_->Start(id_, Shell("exit 7"), Observe());
+  processes_->Stop(id_, {"SIGTERM", Seconds(1)});
+  EXPECT_NE(AwaitEnd().exit_code, 0);
+}
+
 TEST_F(PosixProcessesTest, StopsByTheSignalAndThenByForce) {
   Begin(Shell("trap 'echo no' TERM; echo up; while :; do sleep 0.02; done"));
   processes_->Stop(id_, {"SIGTERM", Seconds(1)});

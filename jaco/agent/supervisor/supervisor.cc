@@ -402,7 +402,7 @@ class Supervisor {
     kill_at_ = std::min(
         kill_at_, clock_.Now() + std::min(policy.timeout, kStopTimeoutMax));
     if (std::exchange(stopping_, true)) return;
-    if (end_.kind != Kind::kNoStart) end_ = std::move(reason);
+    if (end_.kind != Kind::kNoStart) end_ = WithoutRun(std::move(reason));
     if (building_ && task_ != 0) kill(task_, SIGKILL);
     if (!policy.signal.empty()) stop_signal_ = SignalNumber(policy.signal);
     if (!running_ || docker() == nullptr || docker()->pre_stop().empty())

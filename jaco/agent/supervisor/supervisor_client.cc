@@ -161,7 +161,10 @@ void SupervisorClient::Settle(int control,
                "its supervisor was killed, or the host was restarted");
   }
   if (!spec_) return End(Kind::kUnknown, "");
-  if (stop_) return End(Kind::kStopped, "");
+  if (stop_) {
+    return End(WithoutRun(
+        {.kind = Kind::kStopped, .time = env::PosixClock().WallNow()}));
+  }
   const absl::Status spawned = Spawn(control);
   if (!spawned.ok()) End(Kind::kNoStart, spawned.message());
 }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <utility>
 #include <vector>
@@ -404,6 +405,12 @@ std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text) {
   }
   if (!reader.ok) return std::nullopt;
   return launch_spec;
+}
+
+ProcessEnd WithoutRun(ProcessEnd end) {
+  end.signal = SIGKILL;
+  end.exit_code = 128 + SIGKILL;
+  return end;
 }
 
 std::string EncodeEnd(const ProcessEnd& end) {

@@ -102,6 +102,10 @@ std::string HomeOf(const LaunchSpec& launch_spec);
 std::string EncodeLaunchSpec(LaunchSpec launch_spec);
 std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text);
 
+// Gives `end` the exit code of a killed process, which stays if the task's
+// program never starts. With code 0, a test that has not run would pass.
+ProcessEnd WithoutRun(ProcessEnd end);
+
 // Encodes `end`, truncating a long message so that the result fits in a socket
 // message and in a record.
 std::string EncodeEnd(const ProcessEnd& end);
