@@ -5,6 +5,7 @@
 #include <linux/capability.h>
 #include <sched.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -19,6 +20,7 @@
 #include "jaco/agent/supervisor/confined_tar.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/files/copy_paths.h"
+#include "jaco/jobs/files/tar_scanner.h"
 
 namespace jaco::agent {
 namespace {
@@ -26,6 +28,7 @@ namespace {
 struct TarRun {
   std::string directory;
   std::vector<std::string> command;
+  std::string unpacked_name = {};  // Empty if tar packs.
 };
 
 env::Descriptor OpenNamespaceOf(pid_t pid, const char* kind) {
@@ -53,7 +56,8 @@ absl::StatusOr<TarRun> PlanTarRun(const jobs::ExecSpec& spec) {
                                             ": the directory does not exist"));
   }
   TarRun run = {target->directory,
-                jobs::files::UnpackCommand(target->name, spec.keeps_owners)};
+                jobs::files::UnpackCommand(target->name, spec.keeps_owners),
+                target->name};
   // Otherwise a service could lose access to its own directory.
   run.command.emplace_back("--no-overwrite-dir");
   return run;
@@ -64,11 +68,64 @@ bool BecomeMappedRoot(const env::Descriptor& users) {
          setuid(0) == 0;
 }
 
+// Returns only on failure.
+absl::Status BecomeTar(const TarRun& run) {
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  execve(run.command[0].c_str(), env::PointersTo(run.command).data(),
+         env::PointersTo({}).data());
+  return env::ErrnoStatus("run", "the node's /bin/tar", errno);
+}
+
+// Passes standard input on to tar, until a member would destroy what is there.
+absl::Status FeedTar(const TarRun& run, int tar) {
+  constexpr size_t kChunkBytes = 128 * jobs::files::TarScanner::kBlockBytes;
+  const auto check = [&run](const std::string& member, bool is_directory) {
+    return jobs::files::CheckMemberFits(run.unpacked_name, member,
+                                        is_directory);
+  };
+  jobs::files::TarScanner scanner;
+  while (true) {
+    const std::string chunk = env::ReadRest(STDIN_FILENO, kChunkBytes);
+    // Tar must get the members before a refused one whole.
+    size_t valid = 0;
+    absl::Status status;
+    while (status.ok() && valid < chunk.size()) {
+      const absl::string_view block = absl::string_view(chunk).substr(
+          valid, jobs::files::TarScanner::kBlockBytes);
+      status = scanner.Scan(block, check);
+      if (status.ok()) valid += block.size();
+    }
+    if (!env::WriteAll(tar, absl::string_view(chunk).substr(0, valid)) ||
+        valid < kChunkBytes)
+      return status;
+  }
+}
+
+// Exits with tar's code, unless the archive is refused.
+absl::Status UnpackWithTar(const TarRun& run) {
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  int ends[2];
+  const pid_t tar = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+  if (tar < 0) return env::ErrnoStatus("start", "tar", errno);
+  if (tar == 0) {
+    dup2(ends[0], STDIN_FILENO);
+    return BecomeTar(run);
+  }
+  close(ends[0]);
+  signal(SIGPIPE, SIG_IGN);
+  absl::Status status = FeedTar(run, ends[1]);
+  close(ends[1]);
+  int result = -1;
+  while (waitpid(tar, &result, 0) < 0 && errno == EINTR) continue;
+  if (!status.ok() || result == 0) return status;
+  _exit(WIFEXITED(result) ? WEXITSTATUS(result) : 128 + WTERMSIG(result));
+}
+
 // The container can change its files at any time. The plan therefore decides
 // only what the user gets, while FindInRoot and the jail keep tar inside the
-// container. Returns only on failure.
-absl::Status BecomeTarInContainer(const LaunchSpec& launch_spec, pid_t task,
-                                  const jobs::ExecSpec& spec) {
+// container.
+absl::Status RunTarInContainer(const LaunchSpec& launch_spec, pid_t task,
+                               const jobs::ExecSpec& spec) {
   absl::Status status = EnterMountNamespace();
   if (!status.ok()) return status;
   const env::Descriptor own = OpenNamespaceOf(getpid(), "mnt");
@@ -87,10 +144,7 @@ absl::Status BecomeTarInContainer(const LaunchSpec& launch_spec, pid_t task,
       !KeepOnlyFileCapabilities() || prctl(PR_CAPBSET_DROP, CAP_MKNOD) != 0 ||
       prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
     return env::ErrnoStatus("confine tar to", run->directory, errno);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  execve(run->command[0].c_str(), env::PointersTo(run->command).data(),
-         env::PointersTo({}).data());
-  return env::ErrnoStatus("run", "the node's /bin/tar", errno);
+  return run->unpacked_name.empty() ? BecomeTar(*run) : UnpackWithTar(*run);
 }
 
 }  // namespace
@@ -101,7 +155,7 @@ absl::StatusOr<ExecProcess> StartContainerCopy(const LaunchSpec& launch_spec,
   if (!launch_spec.spec.isolation || !launch_spec.spec.isolation->docker)
     return absl::FailedPreconditionError("the task is not a container");
   return ForkWithPipes(
-      [&] { return BecomeTarInContainer(launch_spec, task, spec); },
+      [&] { return RunTarInContainer(launch_spec, task, spec); },
       /*failure_code=*/jobs::files::kTarFileChanged + 1);
 }
 

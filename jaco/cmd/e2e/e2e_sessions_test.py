@@ -179,6 +179,12 @@ class SessionsTest(ContainersTest):
         ('tree/hard', 'web:/data/missing/', 'does not exist'),
         ('web:/missing', '.', 'No such file'), ('a', 'b', 'SERVICE:PATH')]:
       self.assertIn(error, self.jaco(*copy, source, target, code=1))
+    for name in 'plain', 'link':
+      (tree / 'more' / name).mkdir(parents=True)
+      self.assertIn(f'{name}: a directory cannot replace', self.jaco(
+          *copy, 'tree/more/.', 'web:/data', code=1))
+      (tree / 'more' / name).rmdir()
+    self.inside('test -f /data/plain -a -L /data/link')
 
     # Links and ".." mean what they mean in the container, which has no shell.
     outside = self.enterContext(tempfile.TemporaryDirectory())

@@ -9,7 +9,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "jaco/base/error.h"
 #include "jaco/env/posix/descriptor.h"
 
@@ -133,6 +135,21 @@ std::vector<std::string> UnpackCommand(const std::string& name,
       keeps_owners ? "--same-owner" : "--no-same-owner"};
   if (name != ".") command.push_back(RenameOption(name));
   return command;
+}
+
+absl::Status CheckMemberFits(const std::string& name, absl::string_view member,
+                             bool is_directory) {
+  std::vector<absl::string_view> parts =
+      absl::StrSplit(member, '/', absl::SkipEmpty());
+  if (name != "." && !parts.empty()) parts[0] = name;
+  const std::string path = absl::StrJoin(parts, "/");
+  struct stat info = {};
+  if (lstat(path.c_str(), &info) != 0 || S_ISDIR(info.st_mode) == is_directory)
+    return absl::OkStatus();
+  return CannotCopy("to", path,
+                    is_directory
+                        ? "a directory cannot replace a file or a symlink"
+                        : "a file cannot replace a directory");
 }
 
 }  // namespace jaco::jobs::files

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 
 namespace jaco::jobs::files {
 
@@ -44,6 +45,12 @@ std::vector<std::string> PackCommand(const std::string& source,
 // Unless `name` is ".", it replaces the first component of every path.
 std::vector<std::string> UnpackCommand(const std::string& name,
                                        bool keeps_owners);
+
+// Fails if unpacking this member into the working directory would replace a
+// directory with something else, or the reverse. `name` is as for
+// UnpackCommand.
+absl::Status CheckMemberFits(const std::string& name, absl::string_view member,
+                             bool is_directory);
 
 // Tar's exit code if it has packed a file that was changing.
 inline constexpr int kTarFileChanged = 1;

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
@@ -27,7 +28,7 @@ absl::Status CannotInstall(const std::string& path) {
 
 // Opens a directory of the stage, whatever its mode is.
 env::Descriptor OpenStagedDirectory(int at, const std::string& name) {
-  fchmodat(at, name.c_str(), 0700, 0);
+  std::ignore = fchmodat(at, name.c_str(), 0700, 0);
   return env::OpenDirectoryAt(at, name);
 }
 

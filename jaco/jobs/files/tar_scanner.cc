@@ -1,0 +1,126 @@
+#include "jaco/jobs/files/tar_scanner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/error.h"
+
+namespace jaco::jobs::files {
+namespace {
+
+constexpr size_t kTarSizeAt = 124;
+constexpr size_t kTarChecksumAt = 148;
+constexpr size_t kTarTypeAt = 156;
+constexpr size_t kTarMagicAt = 257;
+constexpr size_t kTarPrefixAt = 345;
+// The flags that say that a GNU sparse map continues in the next block.
+constexpr size_t kTarHeaderContinuesAt = 482;
+constexpr size_t kTarMapContinuesAt = 504;
+
+absl::string_view UpToNull(absl::string_view field) {
+  return field.substr(0, field.find('\0'));
+}
+
+// Reads octal digits, or GNU's binary form.
+uint64_t TarNumber(absl::string_view field) {
+  uint64_t number = 0;
+  if (absl::ConsumePrefix(&field, "\x80")) {
+    for (const char c : field) number = number << 8 | static_cast<uint8_t>(c);
+    return number;
+  }
+  for (const char c : absl::StripAsciiWhitespace(UpToNull(field)))
+    number = number * 8 + (static_cast<uint8_t>(c) & 7U);
+  return number;
+}
+
+bool HasTarChecksum(absl::string_view header) {
+  uint64_t sum = 0;
+  for (size_t i = 0; i < header.size(); ++i) {
+    sum += static_cast<uint8_t>(
+        i >= kTarChecksumAt && i < kTarTypeAt ? ' ' : header[i]);
+  }
+  return sum == TarNumber(header.substr(kTarChecksumAt, 8));
+}
+
+std::string NameInTarHeader(absl::string_view header) {
+  // GNU's format has other fields in the place of the prefix.
+  const absl::string_view prefix =
+      UpToNull(header.substr(kTarMagicAt, 6)) == "ustar"
+          ? UpToNull(header.substr(kTarPrefixAt, 155))
+          : "";
+  return absl::StrCat(prefix, prefix.empty() ? "" : "/",
+                      UpToNull(header.substr(0, 100)));
+}
+
+}  // namespace
+
+absl::Status TarScanner::Scan(absl::string_view blocks, Visitor visit) {
+  for (; blocks.size() >= kBlockBytes; blocks.remove_prefix(kBlockBytes)) {
+    const absl::string_view block = blocks.substr(0, kBlockBytes);
+    if (has_sparse_map_) {
+      has_sparse_map_ = block[kTarMapContinuesAt] != 0;
+    } else if (bytes_left_ > 0) {
+      const size_t size = std::min<uint64_t>(bytes_left_, kBlockBytes);
+      if (extension_type_ != 0) extension_.append(block.data(), size);
+      bytes_left_ -= size;
+    } else if (block.find_first_not_of('\0') != absl::string_view::npos) {
+      if (absl::Status read = ReadHeader(block, visit); !read.ok()) return read;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TarScanner::ReadHeader(absl::string_view header, Visitor visit) {
+  if (!HasTarChecksum(header)) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "the input is corrupt, or is not an uncompressed tar "
+                     "archive");
+  }
+  if (extension_type_ == 'L') name_ = std::string(UpToNull(extension_));
+  if (extension_type_ == 'x') ReadPaxRecords();
+  extension_.clear();
+  const char type = header[kTarTypeAt];
+  bytes_left_ = TarNumber(header.substr(kTarSizeAt, 12));
+  extension_type_ = absl::StrContains("KLgx", type) ? type : '\0';
+  if (extension_type_ != 0) {
+    if (bytes_left_ <= kExtensionBytesMax) return absl::OkStatus();
+    return MakeError(ErrorCode::kValidationFailed,
+                     "the archive has a header of more than 1 MiB");
+  }
+  bytes_left_ = std::exchange(size_, std::nullopt).value_or(bytes_left_);
+  if (type == '1' || type == '5') bytes_left_ = 0;
+  has_sparse_map_ = type == 'S' && header[kTarHeaderContinuesAt] != 0;
+  const std::string name =
+      std::exchange(name_, std::nullopt).value_or(NameInTarHeader(header));
+  return visit(name, type == '5' || type == 'D' || name.ends_with('/'));
+}
+
+// Each record is "LENGTH KEY=VALUE\n".
+void TarScanner::ReadPaxRecords() {
+  absl::string_view rest = extension_;
+  bool is_sparse = false;
+  size_t length = 0;
+  while (absl::SimpleAtoi(rest.substr(0, rest.find(' ')), &length) &&
+         length > 0 && length <= rest.size()) {
+    absl::string_view record = rest.substr(0, length - 1);
+    rest.remove_prefix(length);
+    record.remove_prefix(record.find(' ') + 1);
+    uint64_t size = 0;
+    if (absl::ConsumePrefix(&record, "GNU.sparse.name=")) {
+      name_ = std::string(record);
+      is_sparse = true;
+    } else if (absl::ConsumePrefix(&record, "path=")) {
+      if (!is_sparse) name_ = std::string(record);
+    } else if (absl::ConsumePrefix(&record, "size=") &&
+               absl::SimpleAtoi(record, &size)) {
+      size_ = size;
+    }
+  }
+}
+
+}  // namespace jaco::jobs::files
