@@ -21,13 +21,6 @@ namespace jaco::compose {
 
 inline constexpr char kUsualOverlay[] = "jaco.yaml";
 
-// Labels of a group's first container, where a change replaces no replica. A
-// scheduled service has no replicas, and the first two labels. A stopped
-// service has no replicas either, and the third label has their former number.
-inline constexpr char kScheduleLabel[] = "jaco.schedule";
-inline constexpr char kTimeZoneLabel[] = "jaco.time_zone";
-inline constexpr char kStoppedLabel[] = "jaco.stopped";
-
 enum class ComposeForm {
   kHost,  // `exec` tasks on the node's network.
   kMesh,  // `docker` tasks on private networks, which need feature level 8.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/cron.h"
 #include "jaco/jobs/model/limits.h"
@@ -62,6 +63,24 @@ void AddBackupHook(const Document& document, const Value* script,
   action.add_args(document.Text(script));
 }
 
+// Returns the end of a message, or an empty string for a usable pattern.
+std::string FaultOfSchedule(const std::string& pattern) {
+  const std::vector<absl::string_view> fields =
+      absl::StrSplit(pattern, absl::ByAnyChar(" \t"), absl::SkipEmpty());
+  // The extra field is the second for ofelia, but the year for Nomad.
+  if (fields.size() == 6)
+    return " has six fields; write five, or seven with the second first and "
+           "the year last";
+  if (const std::string why = jobs::ValidateCron(pattern); !why.empty())
+    return " is not a cron pattern: " + why;
+  jobs::Periodic periodic;
+  periodic.add_crons(pattern);
+  const auto no_zones = [](absl::string_view, absl::Time) {
+    return std::optional<int32_t>();
+  };
+  return jobs::NextMatch(periodic, 0, no_zones) == 0 ? " matches no date" : "";
+}
+
 void ReadSchedule(const Document& document, Keys& keys, Overlay& overlay,
                   Override& service) {
   const Value* schedule = MeshKey(keys, "schedule", overlay);
@@ -72,10 +91,9 @@ void ReadSchedule(const Document& document, Keys& keys, Overlay& overlay,
       document.Refuse(service.line, "time_zone needs a schedule");
     return;
   }
-  if (const std::string why = jobs::ValidateCron(service.schedule);
-      !why.empty())
+  if (const std::string why = FaultOfSchedule(service.schedule); !why.empty())
     document.Refuse(schedule->line, "the schedule ", Quoted(service.schedule),
-                    " is not a cron pattern: ", why);
+                    why);
   if (service.replicas || service.placement == "global") {
     document.Refuse(schedule->line,
                     "a service with a schedule runs once each time; remove "

@@ -165,11 +165,11 @@ groups:
           next: 'Open the link or run jaco job status to see which replicas fail and why.'
           link: *problem
       - alert: JacoRunFailed
-        expr: max without (code, level) (jaco_job_problem{code=~"run_failed|run_stuck"})
+        expr: max without (code, level) (jaco_job_problem{code=~"run_failed|run_stuck|schedule_missing|time_zone_unknown"})
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'The latest run of job {{ $labels.namespace }}/{{ $labels.exported_job }} has failed or blocks the next ones.'
+          summary: 'The latest run of job {{ $labels.namespace }}/{{ $labels.exported_job }} has failed, or the next ones cannot start.'
           next: 'Open the link or run jaco job status to see which replicas fail and why.'
           link: *problem
       - alert: JacoJobQueued

@@ -63,6 +63,17 @@ class KindsTest(JobsTest):
     self.assertNotIn(first + '\n', said)
     self.assertEqual(len(self.running(forced)), 1)
 
+  def test_a_server_without_the_time_zone_says_so(self) -> None:
+    self.begin()
+    self.run_job(job('tick', task(IDLE), 'type = "batch"\nperiodic {\n'
+                     'crons = ["@daily"]\ntime_zone = "US/Eastern"\n}'))
+    self.assertEqual(self.get('/v1/jobs/health')['jobs'][0]['problems'], [])
+    self.node.stop()
+    self.node.prefix = ['env', 'TZDIR=/nowhere', *self.node.prefix]
+    self.node.start()
+    wait('the problem', lambda: 'does not know the time zone US/Eastern'
+         in self.node.jaco('doctor').stdout)
+
   def test_a_dispatch_brings_its_payload(self) -> None:
     self.begin()
     said = self.run_job(job(

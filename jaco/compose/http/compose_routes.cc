@@ -110,7 +110,8 @@ absl::StatusOr<std::string> TranslateComposeRequest(
         "with `jaco apply`");
   }
   for (const jobs::Group& group : composed->job.groups()) {
-    if (jobs::FindValue(group.tasks(0).container().labels(), kScheduleLabel))
+    if (jobs::FindValue(group.tasks(0).container().labels(),
+                        jobs::kScheduleLabel))
       return jobs::http::job_body::Invalid(
           "the project has a scheduled service; deploy it with `jaco apply`");
   }

@@ -95,8 +95,8 @@ class MeshTranslation {
                        "share its namespaces with another service");
     jobs::Pairs* labels =
         group.mutable_tasks(0)->mutable_container()->mutable_labels();
-    jobs::SetValue(kScheduleLabel, entry.schedule, labels);
-    jobs::SetValue(kTimeZoneLabel,
+    jobs::SetValue(jobs::kScheduleLabel, entry.schedule, labels);
+    jobs::SetValue(jobs::kTimeZoneLabel,
                    entry.time_zone.empty() ? "UTC" : entry.time_zone, labels);
   }
 

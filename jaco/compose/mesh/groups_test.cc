@@ -105,6 +105,8 @@ TEST_F(ComposeMeshTest, AScheduledServiceHasNoReplicas) {
             .message());
   };
   EXPECT_THAT(error("", "schedule: often"), HasSubstr("not a cron pattern"));
+  EXPECT_THAT(error("", "schedule: 0 0 3 * * *"), HasSubstr("six fields"));
+  EXPECT_THAT(error("", "schedule: 0 0 30 2 *"), HasSubstr("matches no date"));
   EXPECT_THAT(error("", "time_zone: UTC"), HasSubstr("needs a schedule"));
   EXPECT_THAT(error("", "schedule: '@daily', replicas: 2"),
               HasSubstr("remove replicas"));

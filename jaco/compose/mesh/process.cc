@@ -65,7 +65,8 @@ void FillLabels(MeshService& service) {
   for (const Value* given : {service.keys["annotations"],
                              service.deploy["labels"], service.keys["labels"]})
     AddPairs(service.document, given, labels);
-  for (const char* name : {kScheduleLabel, kTimeZoneLabel, kStoppedLabel}) {
+  for (const char* name :
+       {jobs::kScheduleLabel, jobs::kTimeZoneLabel, jobs::kStoppedLabel}) {
     if (labels.contains(name))
       service.Refuse(service.value, "the label " + Quoted(name),
                      "jaco sets it; a schedule belongs in jaco.yaml");

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "jaco/jobs/health/schedule_health.h"
+
 namespace jaco::jobs {
 namespace {
 
@@ -43,7 +45,8 @@ void HealthSweep::Add(const std::string& job_key, JobHealth health) {
 
 std::optional<HealthSummary> HealthSweep::Step(const JobTables& tables,
                                                JobHealthCache& cache,
-                                               int64_t now_unix_ms) {
+                                               const env::Clock& clock) {
+  const int64_t now_unix_ms = absl::ToUnixMillis(clock.WallNow());
   ++steps_;
   size_t cost = 0;
   for (auto it = tables.jobs().lower_bound(next_key_);
@@ -58,7 +61,9 @@ std::optional<HealthSummary> HealthSweep::Step(const JobTables& tables,
       continue;
     }
     cost += AssessmentCost(tables, key);
-    Add(key, cache.Assess(tables, job, now_unix_ms));
+    JobHealth health = cache.Assess(tables, job, now_unix_ms);
+    AddScheduleProblems(tables, job, clock, health);
+    Add(key, std::move(health));
   }
   return std::move(summary_);
 }
@@ -80,8 +85,7 @@ const HealthSummary* HealthMonitor::Read() {
 }
 
 bool HealthMonitor::Step() {
-  auto summary =
-      sweep_.Step(tables_(), cache_, absl::ToUnixMillis(clock_->WallNow()));
+  auto summary = sweep_.Step(tables_(), cache_, *clock_);
   if (!summary) {
     timer_ = loop_->After(Milliseconds(1), [this] { OnTimer(); });
     return false;

@@ -49,7 +49,8 @@ class HealthSweep {
  public:
   // Returns the summary once all jobs have been assessed, which ends the sweep.
   std::optional<HealthSummary> Step(const JobTables& tables,
-                                    JobHealthCache& cache, int64_t now_unix_ms);
+                                    JobHealthCache& cache,
+                                    const env::Clock& clock);
   int64_t steps() const { return steps_; }
 
  private:

@@ -5,13 +5,12 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/health/allocation_health.h"
 #include "jaco/jobs/health/group_data.h"
+#include "jaco/jobs/health/job_problem.h"
 #include "jaco/jobs/health/network_health.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
@@ -92,52 +91,6 @@ std::string WhyUnplaced(const JobIndex& job, const Group& group) {
     }
   }
   return "";
-}
-
-bool IsStackJob(const Job& job) {
-  return FindValue(job.meta(), kComposeMeta) != nullptr;
-}
-
-// Rewrites "job version N" in the description of a stack's deployment. The
-// revisions of a stack count from 1.
-std::string WithRevisionNumber(const std::string& description) {
-  const std::pair<std::string, std::string> around =
-      absl::StrSplit(description, absl::MaxSplits("job version ", 1));
-  const std::string digits = around.second.substr(0, around.second.find(' '));
-  uint64_t version = 0;
-  if (!absl::SimpleAtoi(digits, &version)) return description;
-  return absl::StrCat(around.first, "revision ", version + 1,
-                      around.second.substr(digits.size()));
-}
-
-Problem ProblemOfJob(const Job& job, Severity severity, const std::string& code,
-                     const std::string& what) {
-  const std::string& key = job.id();
-  const bool is_stack = IsStackJob(job);
-  const absl::string_view name_space = NamespaceOf(key);
-  return {.severity = severity,
-          .code = code,
-          .what = absl::StrCat(is_stack ? "stack " : "job ", JobLabel(key),
-                               ": ", what),
-          .next = absl::StrCat(is_stack ? "`jaco status " : "`jaco job status ",
-                               WordForShell(JobIdOf(key)),
-                               name_space == kDefaultNamespace
-                                   ? ""
-                                   : absl::StrCat(" --namespace ", name_space),
-                               "`"),
-          .link = JobLink(key),
-          .name_space = std::string(name_space),
-          .job = std::string(JobIdOf(key))};
-}
-
-// Sorts the problems and lets the worst one decide the job's health.
-void Conclude(JobHealth& job) {
-  if (job.problems.empty()) return;
-  std::ranges::stable_sort(job.problems, {}, &Problem::severity);
-  const Problem& worst = job.problems.front();
-  job.health = worst.severity == Severity::kBroken || worst.code == "run_failed"
-                   ? Health::kFailing
-                   : Health::kDegraded;
 }
 
 // Assesses a job that is neither stopped nor a parent.
@@ -486,7 +439,7 @@ bool IsReportedByParent(const JobTables& tables, const JobRecord& job) {
          parent->job_create_index() < job.create_index();
 }
 
-bool IsLatestFailedRun(const JobTables& tables, const JobRecord& job) {
+bool IsRunToKeep(const JobTables& tables, const JobRecord& job) {
   const JobRecord* const parent = tables.FindJob(job.parent_id());
   if (parent == nullptr || !parent->launches() ||
       !HasRunToEnd(tables, job.id()))
@@ -496,7 +449,9 @@ bool IsLatestFailedRun(const JobTables& tables, const JobRecord& job) {
     return tables.FindJob(key)->create_index() > job.create_index() &&
            HasRunToEnd(tables, key);
   };
-  return std::none_of(runs.rbegin(), runs.rend(), supersedes) &&
+  if (std::any_of(runs.rbegin(), runs.rend(), supersedes)) return false;
+  return FindValue(tables.FindCurrent(job.id())->job().meta(), kStackMeta) !=
+             nullptr ||
          absl::c_any_of(
              tables.AllocationsOf(job.id()), [](const Allocation* one) {
                return HasFailedOrIsLost(*one) && one->next_id().empty();

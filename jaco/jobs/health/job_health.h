@@ -25,8 +25,9 @@ JobHealth AssessJob(const JobTables& tables, const JobRecord& job,
 bool IsReportedByParent(const JobTables& tables, const JobRecord& job);
 
 // Returns true if the job is the latest finished run of a periodic job, and has
-// failed. Without this row, the periodic job would look healthy.
-bool IsLatestFailedRun(const JobTables& tables, const JobRecord& job);
+// failed or is a stack's. Without this row, the periodic job would look
+// healthy, or a daily backup as if it had never run.
+bool IsRunToKeep(const JobTables& tables, const JobRecord& job);
 
 // Remembers large healthy jobs until they change, so that a metrics scrape need
 // not visit their allocations.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/testing/job_rig.h"
 
@@ -222,14 +223,20 @@ TEST_F(JobHealthTest, APeriodicJobFailsUntilARunSucceeds) {
   EXPECT_EQ(Summary(), "failing 0/0, broken run_failed");
   EXPECT_EQ(Assess().problems.at(0).link, "/ui/jobs/web@default");
   EXPECT_TRUE(IsReportedByParent(tables, *tables.FindJob(first)));
-  EXPECT_TRUE(IsLatestFailedRun(tables, *tables.FindJob(first)));
+  EXPECT_TRUE(IsRunToKeep(tables, *tables.FindJob(first)));
 
   Succeeds(Newest(second));
   EXPECT_EQ(Summary(), "healthy 0/0");
   EXPECT_EQ(Summary(first), "failing 0/1, warning run_failed");
   EXPECT_EQ(Summary(second), "complete 1/1");
-  EXPECT_FALSE(IsLatestFailedRun(tables, *tables.FindJob(first)));
-  EXPECT_FALSE(IsLatestFailedRun(tables, *tables.FindJob(second)));
+  EXPECT_FALSE(IsRunToKeep(tables, *tables.FindJob(first)));
+  EXPECT_FALSE(IsRunToKeep(tables, *tables.FindJob(second)));
+
+  SetValue(kStackMeta, "shop", job.mutable_meta());
+  LaunchAs(JOB_TYPE_BATCH, job);
+  const std::string third = ForceRun();
+  Succeeds(Newest(third));
+  EXPECT_TRUE(IsRunToKeep(tables, *tables.FindJob(third)));
 }
 
 TEST_F(JobHealthTest, ReportsARunThatBlocksItsSchedule) {

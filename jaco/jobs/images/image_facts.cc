@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 
 namespace jaco::images {
@@ -67,7 +68,7 @@ absl::string_view StackOf(const jobs::Job& job) {
     return "";
   const absl::string_view stack = key.substr(0, slash);
   for (const jobs::Pair& pair : job.meta()) {
-    if (pair.key() == kStackMeta && pair.value() == jobs::JobIdOf(stack))
+    if (pair.key() == jobs::kStackMeta && pair.value() == jobs::JobIdOf(stack))
       return stack;
   }
   return "";

@@ -22,10 +22,6 @@ inline std::string PinnedName(absl::string_view job_key,
   return absl::StrCat(digest, " ", job_key);
 }
 
-// The meta key of a job that runs a service of a stack once or on a schedule.
-// Its value is the name of the stack.
-inline constexpr char kStackMeta[] = "jaco.stack";
-
 // Returns the key of the stack whose images, variables and volumes `job` may
 // use, or an empty string. The ID of such a job begins with the stack's name
 // and a slash, and its first container has an `image_user`. Servers below

@@ -23,6 +23,21 @@ void SetValue(absl::string_view key, absl::string_view value, Pairs* pairs);
 
 // The meta key that marks a job as generated from a compose file.
 inline constexpr absl::string_view kComposeMeta = "jaco.compose";
+// The meta key of a job that runs a service of a stack once or on a schedule.
+// Its value is the name of the stack.
+inline constexpr char kStackMeta[] = "jaco.stack";
+// The meta key of a batch job whose allocations are not replaced if their node
+// is lost or drained, because their work must not be done twice.
+inline constexpr char kAtMostOnceMeta[] = "jaco.at_most_once";
+// The ID of a scheduled service's periodic job is STACK, this text and SERVICE.
+inline constexpr char kScheduleInfix[] = "/schedule-";
+
+// Labels of a group's first container, where a change replaces no replica. A
+// scheduled service has no replicas, and the first two labels. A stopped
+// service has no replicas either, and the third label has their former number.
+inline constexpr char kScheduleLabel[] = "jaco.schedule";
+inline constexpr char kTimeZoneLabel[] = "jaco.time_zone";
+inline constexpr char kStoppedLabel[] = "jaco.stopped";
 
 // A node attribute that is "true" if the agent supports checks and templates.
 inline constexpr absl::string_view kKnowsServices = "nomad.service_discovery";

@@ -32,10 +32,9 @@ absl::string_view FamilyPrefixOf(absl::string_view address) {
   return absl::StrContains(address, ':') ? "NOMAD_IPv6_" : "NOMAD_IPv4_";
 }
 
-// The second key marks the runs of a stack's services; see images::kStackMeta.
 bool IsFromComposeFile(const Job& job) {
   return FindValue(job.meta(), kComposeMeta) != nullptr ||
-         FindValue(job.meta(), "jaco.stack") != nullptr;
+         FindValue(job.meta(), kStackMeta) != nullptr;
 }
 
 }  // namespace

@@ -219,9 +219,20 @@ class GroupScheduler {
            !allocation.node_down() && !IsDrained(*key.previous.host);
   }
 
+  // Returns true if the allocation is the only one that its slot may get.
+  bool IsFinalAttempt(const GroupIndex::Entry& entry) const {
+    return type_ == JOB_TYPE_BATCH && IsCurrent(*entry.allocation) &&
+           (!IsLive(*entry.allocation) || IsDrained(*entry.host)) &&
+           FindValue(version_.job().meta(), kAtMostOnceMeta) != nullptr;
+  }
+
   void Reconcile(Vacancy key, bool done) {
     if (MustStandIn(key.previous)) return;
     const Allocation& allocation = *key.previous.allocation;
+    if (IsFinalAttempt(key.previous)) {
+      if (IsLive(allocation)) builder_.Stop(allocation, STOP_REASON_MIGRATION);
+      return;
+    }
     const bool wanted = !done && IsWanted(key);
     if (!wanted && OutlastsFreeze(key)) return;
     if (IsOnEveryHost(type_)) key.host = key.previous.host;

@@ -6,6 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/testing/job_rig.h"
 
 namespace jaco::jobs {
@@ -73,6 +74,22 @@ TEST_F(KindsTest, ASystemJobComesToEveryHostAndRollsOverThem) {
   Launch(job);
   Launch(job);
   EXPECT_EQ(Layout("s"), "h1* h2 h3");
+}
+
+TEST_F(KindsTest, AJobThatRunsAtMostOnceIsNotReplaced) {
+  AddHosts(1);
+  for (const char* id : {"once", "plain"}) {
+    Job job = With(JobOf(id, 1), "type: JOB_TYPE_BATCH");
+    if (job.id() == "once")
+      SetValue(kAtMostOnceMeta, "true", job.mutable_meta());
+    Launch(job);
+  }
+  AddHosts(1);
+  Do("host_purge { host_id: '" + HostId(1) + "' }");
+  Settle();
+  EXPECT_EQ(tables.AllocationsOf("plain").size(), 2U);
+  EXPECT_EQ(tables.AllocationsOf("once").size(), 1U);
+  EXPECT_EQ(tables.StatusOf("once"), JobStatus::kDead);
 }
 
 TEST_F(KindsTest, ASystemJobLeavesADrainingHostLast) {

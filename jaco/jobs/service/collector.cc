@@ -24,8 +24,7 @@ int64_t ChangedAt(const JobTables& /*tables*/, const Row& row) {
 
 int64_t ChangedAt(const JobTables& tables, const JobRecord& job) {
   // Such a run does not age, so only a forced collection removes it.
-  if (IsLatestFailedRun(tables, job))
-    return std::numeric_limits<int64_t>::max() - 1;
+  if (IsRunToKeep(tables, job)) return std::numeric_limits<int64_t>::max() - 1;
   const JobVersion* current = tables.FindCurrent(job.id());
   int64_t last = current == nullptr ? 0 : current->submit_unix_ms();
   for (const Allocation* allocation : tables.AllocationsOf(job.id())) {

@@ -188,7 +188,8 @@ absl::Status JobService::CheckZone(const Job& job) const {
   return Invalid(absl::StrCat(
       "Invalid time zone \"", zone,
       "\": use a name such as \"Europe/Berlin\", and make sure that the "
-      "package tzdata is installed before the servers start"));
+      "package tzdata is installed before the servers start. On Debian 13, "
+      "names such as \"US/Eastern\" need tzdata-legacy"));
 }
 
 bool JobService::DropUnsupported(Job& job) const {

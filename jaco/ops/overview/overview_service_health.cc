@@ -14,6 +14,7 @@
 #include "jaco/fsm/feature.h"
 #include "jaco/jobs/certificates/ingress_state.h"
 #include "jaco/jobs/health/network_health.h"
+#include "jaco/jobs/health/schedule_health.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/service/jobs.h"
@@ -124,6 +125,7 @@ jobs::JobHealth OverviewService::HealthOf(
   jobs::JobHealth health = replicas == nullptr
                                ? job_health_.cache().Assess(tables, job, now)
                                : jobs::AssessJob(tables, job, now, replicas);
+  jobs::AddScheduleProblems(tables, job, *parts_.node->env().clock, health);
   if (!tables.index().publishing.contains(job.id())) return health;
   std::vector<Problem> problems;
   AddCertificateProblems(

@@ -177,10 +177,14 @@ void AddMembers(const ClusterView& view, Problems& problems) {
     levels.insert(member.node.feature_level);
   }
   if (voters == 1) {
-    problems.push_back({Severity::kNote, "one_voter",
-                        "there is one voter: the cluster stops if it fails",
-                        "three servers survive the loss of one: `jaco node "
-                        "issue-join-token`"});
+    problems.push_back(
+        {Severity::kNote, "one_voter",
+         "there is one voter: the cluster stops if it fails",
+         view.members.size() >= 3
+             ? "new servers vote once they have been healthy for a while; "
+               "`jaco node list` shows them"
+             : "three servers survive the loss of one: `jaco node add "
+               "USER@HOST`, or `jaco node issue-join-token`"});
   } else if (alive == voters / 2 + 1) {
     problems.push_back(
         {Severity::kWarning, "no_reserve",

@@ -41,7 +41,10 @@ std::optional<Problem> NodeProblem(const jobs::Host& host,
       Problem::Severity::kWarning,
       "host_down",
       absl::StrCat("node ", name, " is down: its agent missed heartbeats"),
-      absl::StrCat("`jaco node status ", jobs::WordForShell(name), "`"),
+      absl::StrCat(
+          "`jaco node status ", jobs::WordForShell(name),
+          "`; if the host is gone or was reinstalled, `jaco node purge ",
+          host.id().substr(0, 8), "`"),
       jobs::NodeLink(host.id()),
       name};
   if (restore_unix_ms != 0 &&
