@@ -66,8 +66,14 @@ class MergedLog {
       ends_[i] = std::max(ends_[i], std::min(marked[i], kept.end));
       next_[i] = std::min(std::max(wanted[i], kept.offset), ends_[i]);
     }
-    if (query.omits_stdout()) next_[0] = ends_[0];
-    if (query.omits_stderr()) next_[1] = ends_[1];
+    const std::array omits = {query.omits_stdout(), query.omits_stderr()};
+    for (const size_t i : {0, 1}) {
+      if (omits[i]) {
+        next_[i] = ends_[i];
+      } else if (next_[i] > wanted[i]) {
+        skipped_ += next_[i] - wanted[i];
+      }
+    }
   }
 
   // Skips all but the last `lines`. A line is as old as its last byte.
@@ -129,6 +135,7 @@ class MergedLog {
       unsent[i].remove_prefix(bytes.size());
       segments[i] = NextSegment(i);
     }
+    page.set_skipped_bytes(skipped_);
     page.set_stdout_offset(next_[0]);
     page.set_stderr_offset(next_[1]);
     page.set_remaining_bytes(ends_[0] - next_[0] + ends_[1] - next_[1]);
@@ -151,9 +158,10 @@ class MergedLog {
   std::string ReadAhead(size_t i) {
     if (next_[i] == ends_[i]) return "";
     LogPiece piece = streams_[i].Read(next_[i], kLogPageBytesMax);
-    next_[i] = piece.data.empty()
-                   ? ends_[i]
-                   : std::clamp(piece.offset, next_[i], ends_[i]);
+    const uint64_t start = piece.data.empty()
+                               ? ends_[i]
+                               : std::clamp(piece.offset, next_[i], ends_[i]);
+    skipped_ += start - std::exchange(next_[i], start);
     piece.data.resize(std::min(piece.data.size(), ends_[i] - next_[i]));
     return std::move(piece.data);
   }
@@ -172,6 +180,7 @@ class MergedLog {
   LogOffsets ends_;
   LogTimes times_;
   LogOffsets next_ = {};  // Never beyond ends_.
+  uint64_t skipped_ = 0;
 };
 
 }  // namespace

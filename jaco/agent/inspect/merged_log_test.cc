@@ -134,6 +134,9 @@ TEST_F(MergedLogTest, LogsAndTimesRotateIndependently) {
   EXPECT_EQ(LogTimes(place_.control_path).size(), 3U);
   EXPECT_EQ(Since(8), "8>8\n9>9\n");
   EXPECT_EQ(Tail(99), Read());
+  inspect::LogQuery behind;
+  behind.set_stdout_offset(2);
+  EXPECT_EQ(ReadMergedLog(place_, behind).skipped_bytes(), 4U);
 }
 
 TEST_F(MergedLogTest, AMarkThatCannotBeWrittenLosesNoOutput) {

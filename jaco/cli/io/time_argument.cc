@@ -20,12 +20,16 @@ std::string TimeForServer(const std::string& text) {
   for (const char c : text) {
     uint32_t number = 0;
     const uint32_t hours = c == 'd' ? 24 : c == 'w' ? 7 * 24 : 0;
-    if (absl::ascii_isdigit(static_cast<unsigned char>(c))) {
+    if (absl::ascii_isdigit(static_cast<unsigned char>(c)) || c == '.') {
       digits.push_back(c);
       continue;
     }
     if (hours > 0 && absl::SimpleAtoi(digits, &number)) {
       absl::StrAppend(&result, uint64_t{number} * hours, "h");
+    } else if (absl::Duration part; hours > 0 &&
+                                    absl::ParseDuration(digits + "h", &part) &&
+                                    part < absl::Hours(UINT32_MAX)) {
+      absl::StrAppend(&result, absl::ToInt64Seconds(part * hours), "s");
     } else {
       absl::StrAppend(&result, digits, std::string(1, c));
     }

@@ -8,6 +8,7 @@ namespace {
 TEST(TimeArgumentTest, DaysBecomeHours) {
   EXPECT_EQ(TimeForServer("1d"), "24h");
   EXPECT_EQ(TimeForServer("1w2d3h30m"), "168h48h3h30m");
+  EXPECT_EQ(TimeForServer("1.5d0.5h"), "129600s0.5h");
   EXPECT_EQ(TimeForServer("1h30m"), "1h30m");
   EXPECT_EQ(TimeForServer("2026-01-02"), "2026-01-02T00:00:00Z");
   EXPECT_EQ(TimeForServer("2026-01-02T15:04:05Z"), "2026-01-02T15:04:05Z");

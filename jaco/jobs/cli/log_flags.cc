@@ -44,7 +44,7 @@ absl::StatusOr<LogView> LogViewOf(const LogFlags& flags, absl::Time now) {
                   .prefix = !flags.no_prefix,
                   .color = !flags.no_color};
   LogFilter& filter = view.filter;
-  if (flags.tail && *flags.tail != "all" &&
+  if (flags.tail && *flags.tail != "all" && *flags.tail != "-1" &&
       !absl::SimpleAtoi(*flags.tail, &filter.tail.emplace())) {
     return MakeError(ErrorCode::kValidationFailed,
                      absl::StrCat("--tail: \"", *flags.tail,
@@ -68,9 +68,9 @@ std::optional<absl::Time> ParseLogTime(const std::string& text, absl::Time now,
     return absl::UnixEpoch() + duration;
   if (absl::ParseDuration(cmd::TimeForServer(text), &duration))
     return now - duration;
-  for (const char* format :
-       {"%Y-%m-%d%ET%H:%M:%E*S%Ez", "%Y-%m-%d%ET%H:%M%Ez",
-        "%Y-%m-%d%ET%H:%M:%E*S", "%Y-%m-%d%ET%H:%M", "%Y-%m-%d"}) {
+  for (const char* format : {"%Y-%m-%d%ET%H:%M:%E*S%Ez", "%Y-%m-%d%ET%H:%M%Ez",
+                             "%Y-%m-%d%ET%H:%M:%E*S", "%Y-%m-%d%ET%H:%M",
+                             "%Y-%m-%d%ET%H", "%Y-%m-%d"}) {
     absl::Time time;
     if (absl::ParseTime(format, text, zone, &time, nullptr)) return time;
   }

@@ -79,16 +79,19 @@ std::string LogFollower::Decorated(const std::string& label) {
 
 // The states are read before the logs, so a final read gets the complete log.
 void LogFollower::UpdateSources(const cmd::Json& allocations, bool is_last) {
-  std::map<std::string, bool> ended;
+  std::map<std::string, cmd::Json> by_id;
   for (const cmd::Json& one : allocations.Items())
-    ended[one["ID"].Text()] = HasEnded(one);
+    by_id[one["ID"].Text()] = one;
   for (Source& source : sources_) {
     source.is_fresh = false;
     if (source.is_final) continue;
-    const auto found = ended.find(source.allocation["ID"].Text());
-    source.is_final = is_last || found == ended.end() || found->second;
+    const auto found = by_id.find(source.allocation["ID"].Text());
+    source.is_final =
+        is_last || found == by_id.end() || HasEnded(found->second);
     // The log of a purged allocation cannot be read any more.
-    if (found != ended.end()) source.log.Extend();
+    if (found == by_id.end()) continue;
+    source.log.Extend();
+    source.log.NoteExits(found->second["TaskStates"][source.task]);
   }
 }
 
@@ -155,6 +158,12 @@ cmd::CliSession::Outcome LogFollower::Read(Source& source) {
     outcome = PrintUnordered(source);
   } else if (!outcome.error) {
     source.is_fresh = true;
+    if (const int64_t bytes = source.log.TakeSkippedBytes(); bytes > 0) {
+      client_.session().Tell(
+          cmd::Line("Warning: ", bytes, " bytes of the log of ",
+                    AllocationLabel(source.allocation),
+                    " were rotated out before they could be read"));
+    }
     if (!complete_until_) complete_until_ = source.log.node_time();
   }
   if (HasCode(outcome, ErrorCode::kPeerUnreachable)) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/net/api/query.h"
 
@@ -40,6 +41,10 @@ cmd::CliSession::Outcome OrderedLog::Read(JobClient& client) {
 bool OrderedLog::TakePage(absl::string_view body) {
   const cmd::Json page = cmd::Json::Parse(body).value_or(cmd::Json());
   if (page["Cursor"].Text().empty()) return false;
+  if (has_read() && page["Skipped"].Number() > 0) {
+    skipped_bytes_ = std::max(skipped_bytes_, page["Skipped"].Number());
+    Finish();
+  }
   cursor_ = page["Cursor"].Text();
   node_time_ = absl::FromUnixNanos(page["Now"].Nanoseconds());
   int64_t bytes = 0;
@@ -49,6 +54,7 @@ bool OrderedLog::TakePage(absl::string_view body) {
     bytes += static_cast<int64_t>(data.size());
     LogLine& line = incomplete_[chunk["Stream"].Text() == "stderr" ? 1 : 0];
     const int64_t unix_ns = chunk["Time"].Nanoseconds();
+    CompleteIfExited(line, absl::FromUnixNanos(unix_ns));
     line.has_time = unix_ns > 0;
     if (line.has_time) last_time_ = absl::FromUnixNanos(unix_ns);
     line.time = last_time_;
@@ -58,6 +64,9 @@ bool OrderedLog::TakePage(absl::string_view body) {
   const int64_t remaining = std::min(
       page["Remaining"].Number(), remaining_bytes_.value_or(INT64_MAX) - bytes);
   remaining_bytes_ = bytes == 0 ? 0 : std::max<int64_t>(remaining, 0);
+  if (page["Remaining"].Number() == 0) {
+    for (LogLine& line : incomplete_) CompleteIfExited(line, node_time_);
+  }
   return true;
 }
 
@@ -81,6 +90,22 @@ void OrderedLog::Complete(LogLine& line) {
              whole.time >= *filter_.since) {
     lines_.push_back(std::move(whole));
   }
+}
+
+void OrderedLog::NoteExits(const cmd::Json& task) {
+  exits_.clear();
+  for (const cmd::Json& event : task["Events"].Items()) {
+    // Events have whole milliseconds.
+    if (event["Type"].Text() == "Terminated")
+      exits_.insert(cmd::TimeOf(event["Time"]) + absl::Milliseconds(1));
+  }
+}
+
+void OrderedLog::CompleteIfExited(LogLine& line, absl::Time before) {
+  const auto exit = exits_.lower_bound(line.time);
+  if (!line.text.empty() && line.has_time && exit != exits_.end() &&
+      *exit < before)
+    Complete(line);
 }
 
 void OrderedLog::Finish() {

@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -51,6 +53,12 @@ class OrderedLog {
   // Adds the last lines if they did not end with a newline.
   void Finish();
 
+  // Takes the times at which the task has exited from its state. No line goes
+  // on across one.
+  void NoteExits(const cmd::Json& task);
+  // Returns the largest gap between two reads since the last call, in bytes.
+  int64_t TakeSkippedBytes() { return std::exchange(skipped_bytes_, 0); }
+
   std::deque<LogLine>& lines() { return lines_; }
   bool has_read() const { return !cursor_.empty(); }
   // Returns the node's time at the last read.
@@ -60,11 +68,14 @@ class OrderedLog {
   std::string NextTarget() const;
   void TakeChunk(absl::string_view data, LogLine& line);
   void Complete(LogLine& line);
+  void CompleteIfExited(LogLine& line, absl::Time before);
 
   const std::string target_;
   const LogFilter filter_;
   std::string cursor_;
   std::optional<int64_t> remaining_bytes_;
+  int64_t skipped_bytes_ = 0;
+  std::set<absl::Time> exits_;
   bool is_past_until_ = false;
   absl::Time node_time_, last_time_;
   std::array<LogLine, 2> incomplete_;  // Of stdout and of stderr.

@@ -70,10 +70,10 @@ absl::Status CheckLoggedTask(const JobTables& tables, const std::string& id,
 }
 
 std::string EncodeLogPage(const inspect::LogPage& page) {
-  std::string text = absl::StrCat(R"({"Cursor":")", page.stdout_offset(), ".",
-                                  page.stderr_offset(), R"(","Remaining":)",
-                                  page.remaining_bytes(), R"(,"Now":)",
-                                  page.unix_ns(), R"(,"Chunks":[)");
+  std::string text = absl::StrCat(
+      R"({"Cursor":")", page.stdout_offset(), ".", page.stderr_offset(),
+      R"(","Remaining":)", page.remaining_bytes(), R"(,"Skipped":)",
+      page.skipped_bytes(), R"(,"Now":)", page.unix_ns(), R"(,"Chunks":[)");
   for (const inspect::LogChunk& chunk : page.chunks()) {
     absl::StrAppend(&text, text.back() == '[' ? "" : ",", R"({"Time":)",
                     chunk.unix_ns(), R"(,"Stream":")",
