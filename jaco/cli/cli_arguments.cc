@@ -43,19 +43,46 @@ std::string LongProjectOption(absl::string_view option) {
   return absl::StrCat(name, value.empty() ? "" : "=", value);
 }
 
+// Returns true for an option of Docker Compose that only concerns its display
+// or its own operation.
+bool IsIgnoredProjectOption(absl::string_view option) {
+  const absl::string_view name = option.substr(0, option.find('='));
+  return name == "--ansi" || name == "--compatibility" ||
+         name == "--parallel" || name == "--progress";
+}
+
 // Moves the options that begin at `first` behind the subcommand that follows
 // them.
 void MoveProjectOptions(size_t first, Arguments& arguments) {
   Arguments moved;
   size_t i = first;
   while (i < arguments.size() && absl::StartsWith(arguments[i], "-")) {
+    const size_t before = moved.size();
+    const bool is_ignored = IsIgnoredProjectOption(arguments[i]);
     moved.push_back(LongProjectOption(arguments[i]));
     if (PrecedesValue(arguments[i++]) && i < arguments.size())
       moved.push_back(arguments[i++]);
+    if (is_ignored) moved.resize(before);
   }
   if (i == arguments.size()) return;
   moved.insert(moved.begin(), arguments[i]);
-  for (std::string& argument : moved) arguments[first++] = std::move(argument);
+  moved.insert(moved.end(), arguments.begin() + static_cast<ptrdiff_t>(i) + 1,
+               arguments.end());
+  arguments.resize(first);
+  arguments.insert(arguments.end(), moved.begin(), moved.end());
+}
+
+// Returns the arguments that certainly are jaco's. Those of a program that
+// `exec` or `compose run` starts may have empty values.
+Arguments OwnArguments(const Arguments& arguments) {
+  const auto compose = std::find(arguments.begin(), arguments.end(), "compose");
+  const auto run = std::find(compose, arguments.end(), "run");
+  const auto exec = std::find(arguments.begin(), run, "exec");
+  const auto program = std::adjacent_find(
+      exec, arguments.end(), [&](const std::string& a, const std::string& b) {
+        return &a != &*exec && !a.starts_with('-') && !b.starts_with('-');
+      });
+  return {arguments.begin(), program};
 }
 
 }  // namespace
@@ -74,7 +101,15 @@ absl::Status CheckValues(const Arguments& arguments) {
 
 absl::StatusOr<Arguments> ArrangeArguments(Arguments arguments,
                                            const Arguments& commands) {
-  const absl::Status valid = CheckValues(arguments);
+  // The parser takes an empty value only as an argument of its own.
+  const Arguments own = OwnArguments(arguments);
+  if (const auto empty = std::find(own.begin(), own.end(), "--entrypoint=");
+      empty != own.end()) {
+    const auto at = arguments.begin() + (empty - own.begin());
+    at->pop_back();
+    arguments.insert(at + 1, "");
+  }
+  const absl::Status valid = CheckValues(OwnArguments(arguments));
   if (!valid.ok()) return valid;
   const auto is_command = [&](const std::string& argument) {
     return std::find(commands.begin(), commands.end(), argument) !=

@@ -39,6 +39,9 @@ TEST(CliArgumentsTest, ProjectOptionsGoBehindTheSubcommand) {
   EXPECT_EQ(Arranged({"compose", "--dry-run", "-f", "-", "up"}),
             "compose up --dry-run --file -");
   EXPECT_EQ(Arranged({"compose", "config", "-f", "x"}), "compose config -f x");
+  EXPECT_EQ(Arranged({"compose", "--ansi", "never", "--compatibility",
+                      "--progress=plain", "-fx", "up", "-d"}),
+            "compose up --file=x -d");
   EXPECT_EQ(Arranged({"compose", "--help"}), "compose --help");
   EXPECT_EQ(Arranged({"compose", "-f"}), "compose -f");
 }
@@ -48,6 +51,12 @@ TEST(CliArgumentsTest, AnOptionNeedsItsValue) {
             "--token has no value");
   EXPECT_EQ(Arranged({"token", "--socket=a="}), "token --socket=a=");
   EXPECT_EQ(Arranged({"token", "--", "--token="}), "token -- --token=");
+  EXPECT_EQ(Arranged({"compose", "exec", "db", "mysql", "--password="}),
+            "compose exec db mysql --password=");
+  EXPECT_EQ(Arranged({"compose", "exec", "--user=", "db", "ls"}),
+            "--user has no value");
+  EXPECT_EQ(Arranged({"compose", "run", "--entrypoint=", "db", "ls"}),
+            "compose run --entrypoint  db ls");
 }
 
 }  // namespace

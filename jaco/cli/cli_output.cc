@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "jaco/base/check.h"
@@ -148,7 +149,14 @@ std::string FormatYaml(absl::string_view json) {
 }
 
 std::string FormatError(absl::string_view code, absl::string_view message) {
-  if (code.empty()) return absl::StrCat("Error: ", message, "\n");
+  if (code.empty()) {
+    return absl::StrCat("Error: ", message, "\n",
+                        absl::StartsWith(message, "no --server given")
+                            ? "Next: on a server, start jacod. Elsewhere, run "
+                              "`jaco cluster init USER@HOST` for a new "
+                              "cluster, or `jaco context add NAME USER@HOST`\n"
+                            : "");
+  }
   const absl::string_view next = NextStep(code, message);
   return absl::StrCat("Error: ", code, ": ", message, "\n",
                       next.empty() ? "" : absl::StrCat("Next: ", next, "\n"));

@@ -114,6 +114,11 @@ Command& Command::Program(const std::string& name, std::vector<std::string>* to,
   return Words(name, to, help);
 }
 
+Command& Command::OptionsComeFirst() {
+  traits_->options_end_early = true;
+  return *this;
+}
+
 Command& Command::Output() {
   return Choice("-o,--output", output_, {"table", "json", "yaml"},
                 "table, json or yaml");
@@ -184,21 +189,26 @@ void CommandLine::Finish() {
 // Inserts `--` before the name of a Command::Program.
 void CommandLine::MarkProgram(std::vector<std::string>* arguments) const {
   CommandParser parser = parser_;
-  const auto takes_program = [&parser](const Added& command) {
-    return command.traits.words_are_program &&
-           command.parser.path() == parser.path();
-  };
+  CommandTraits traits;
   bool is_value = false, has_positional = false;
-  for (auto word = arguments->begin();
-       word != arguments->end() && *word != "--"; ++word) {
+  for (auto word = arguments->begin(); word != arguments->end(); ++word) {
+    const bool is_mark = *word == "--";
+    if (is_mark && (!traits.options_end_early || has_positional)) return;
+    if (is_mark) {  // The positional argument follows.
+      if (word + 1 != arguments->end()) std::iter_swap(word, word + 1);
+      return;
+    }
     if (std::exchange(is_value, false)) continue;
-    if (word->starts_with('-')) {
+    if (word->starts_with('-') &&
+        !(has_positional && traits.options_end_early)) {
       is_value = parser.HasOptionWithValue(*word);
     } else if (const auto command = parser.Command(*word)) {
       parser = *command;
+      for (const Added& one : commands_) {
+        if (one.parser.path() == parser.path()) traits = one.traits;
+      }
     } else if (std::exchange(has_positional, true)) {
-      if (std::ranges::any_of(commands_, takes_program))
-        arguments->insert(word, "--");
+      if (traits.words_are_program) arguments->insert(word, "--");
       return;
     }
   }

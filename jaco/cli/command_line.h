@@ -44,6 +44,7 @@ struct CommandTraits {
   bool token_needed = true;
   std::vector<std::string>* words = nullptr;  // See Command::Words.
   bool words_are_program = false;             // See Command::Program.
+  bool options_end_early = false;             // See Command::OptionsComeFirst.
 };
 
 // A builder for the options and arguments of one command. `names` has the form
@@ -95,6 +96,8 @@ class Command {
   // after the program's name belong to the program, even without `--`.
   Command& Program(const std::string& name, std::vector<std::string>* to,
                    const std::string& help);
+  // Gives the program all arguments after the positional one, even options.
+  Command& OptionsComeFirst();
   // Adds -o table|json|yaml, which CliSession::Show and similar functions use.
   Command& Output();
 

@@ -269,6 +269,10 @@ TEST_F(ComposeTest, AnOverlayMustAskForTheShellsVariables) {
   files_["d/.env"] = "A=file";
   EXPECT_EQ(Environment("environment: [X=$A$B]"), "X=file;");
   EXPECT_THAT(Read()->warnings, ElementsAre(HasSubstr("shell_environment")));
+  for (const char* use : {"environment: ['X=${B:-old}']", "environment: [B]"}) {
+    Environment(use);
+    EXPECT_THAT(Read()->warnings, ElementsAre(HasSubstr("shell_environment")));
+  }
   files_["d/jaco.yaml"] = "shell_environment: true";
   EXPECT_EQ(Environment("environment: [X=$A$B]"), "X=shell!;");
   files_.erase("d/jaco.yaml");

@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
+#include "jaco/compose/loader/interpolation.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::compose {
@@ -44,7 +45,8 @@ void AddPairs(const Document& document, const Value* given,
   for (const Value& item : given->items) {
     if (item.kind == Value::kNull) {
       document.Warn(item.line, "the variable ", Quoted(item.name),
-                    " is not set, and is left out");
+                    " is not set, and is left out",
+                    HintForUnsetVariable(document, item.name));
     } else {
       pairs[item.name] = item.text;
     }

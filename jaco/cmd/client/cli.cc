@@ -58,6 +58,10 @@ constexpr std::pair<absl::string_view, absl::string_view> kOtherNames[] = {
     {"jaco volume list", "jaco volume status"},
     {"jaco volume ls", "jaco volume status"},
     {"jaco job restart", "jaco alloc restart"},
+    {"jaco compose rm", "jaco compose down"},
+    {"jaco compose port", "jaco compose ps"},
+    {"jaco compose version", "jaco version"},
+    {"jaco compose ls", "jaco status"},
     {"jaco deploy", "jaco compose up"},
     {"jaco stack", "jaco compose"},
 };

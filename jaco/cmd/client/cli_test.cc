@@ -302,9 +302,10 @@ TEST_F(CliTest, SucceedsWhenTheLeaderComes) {
 
 TEST_F(CliTest, WithoutADaemon) {
   EXPECT_EQ(Run({"cluster", "status"}), 1);
-  EXPECT_EQ(err_.str(), absl::StrCat("Error: no --server given and local "
-                                     "socket ",
-                                     *world_.socket, " is not available\n"));
+  EXPECT_THAT(err_.str(),
+              ::testing::StartsWith(absl::StrCat(
+                  "Error: no --server given and local socket ", *world_.socket,
+                  " is not available\nNext: on a server, start jacod.")));
   EXPECT_EQ(Run({"cluster", "status", "--socket", "/flag.sock"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("local socket /flag.sock"));
   EXPECT_EQ(Run({"--socket=/flag.sock", "token", "list"}), 1);

@@ -33,7 +33,7 @@ services:
     secrets: [key]
   tool:
     <<: *service
-    command: ["cat /run/secrets/key >>/data/ticks; exit $${CODE:-0}"]
+    command: ["cat /run/secrets/key >>/data/ticks; echo ran; exit $${CODE:-0}"]
     environment: [CODE]
     profiles: [tools]
     depends_on: [db]
@@ -131,13 +131,45 @@ class ComposeCommandsTest(ContainersTest):
     self.assertNotIn('db', [
         one['TaskGroup'] for one in self.get('/v1/job/shop/allocations')])
 
+  def test_a_completed_dependency_runs_again(self) -> None:
+    (self.files / 'compose.yaml').write_text(COMPOSE.replace(
+        'secrets: {key:', """  test:
+    <<: *service
+    command: ["wc -c </data/ticks"]
+    profiles: [tools]
+    volumes: [data:/data]
+    depends_on: {tool: {condition: service_completed_successfully}}
+secrets: {key:"""))
+    self.assertEqual(self.compose('config --services'), 'db\n')
+    self.assertIn('not deployed', self.compose('--ansi never logs'))
+    for count in 1, 2:
+      self.assertIn(f'| {count}\n',
+                    self.compose('up --exit-code-from test test'))
+    self.compose('up -d db')
+    version = self.get('/v1/job/shop')['Version']
+    self.assertIn('3', self.compose('run test').split())
+    self.assertEqual(self.get('/v1/job/shop')['Version'], version)
+    os.environ['CODE'] = '1'
+    self.addCleanup(os.environ.pop, 'CODE')
+    self.assertIn('dependency "tool" has failed',
+                  self.compose('run test', code=1))
+    self.assertEqual(self.compose('ps --format {{.Service}}={{.State}}'),
+                     'db=running\n')
+    (self.files / 'compose.yaml').write_text(COMPOSE.replace(
+        'exit $${CODE:-0}', 'sleep 600'))
+    self.compose('up -d --remove-orphans tool')
+    self.assertRegex(self.compose('-p shop down'),
+                     '(?s)tool-1 has stopped.*db-1 has stopped')
+
   def test_runs_and_schedules(self) -> None:
-    self.assertIn('in k v /data', self.compose(
-        'run --rm -e A=v -w /data tool',
+    self.assertIn('in k ${NOMAD_DC} /data', self.compose(
+        'run --rm -e A=${NOMAD_DC} -w /data tool',
         'echo $(cat) $(cat /run/secrets/key) $A $PWD; exit 3', given='in',
         code=3))
     self.assertIn('not found',
-                  self.compose('run --entrypoint nothing tool', code=1))
+                  self.compose('run --entrypoint nothing tool', code=127))
+    self.assertIn('\n-d --version', '\n' + self.compose(
+        'run --entrypoint sh -- tool -c', 'echo $0 $1', '-d', '--version'))
     self.assertIn('--volume is not supported',
                   self.compose('run -v a:/b tool', code=1))
     self.assertEqual([job['ID'] for job in self.get('/v1/jobs')], ['shop'])
@@ -155,8 +187,24 @@ class ComposeCommandsTest(ContainersTest):
           f'time_zone: {zone}}}]')
       self.compose('up -d tool', code=code)
     wait('a scheduled run', lambda: 'last: Exited (0)' in self.compose('ps'))
+    self.assertIn('tool-1  | ran\n', self.compose('logs tool'))
+    (self.files / '.env').write_text(
+        f'REGISTRY={self.registry.address}\nCODE=1')
+    self.compose('up -d tool')
+    wait('the failure', lambda: 'the runs of service tool fail' in self.jaco(
+        'status', 'shop'))
+    self.jaco('job', 'stop', '--purge', 'shop/schedule-tool')
+    self.assertIn('tool is not run at its times', self.jaco('status', 'shop'))
+    self.compose('start tool')
+    self.assertNotIn('at its times', self.jaco('status', 'shop'))
     self.compose('stop tool')
     expect('only the database', lambda: self.compose('ps --services'), 'db\n')
+    # A revert leaves the schedule to the next `up`.
+    self.compose('start tool')
+    self.jaco('job', 'revert', 'shop', '0', '--detach')
+    (self.files / 'jaco.yaml').unlink()
+    self.compose('up -d')
+    self.assertFalse([job for job in self.get('/v1/jobs') if job['Periodic']])
     self.expect_files('/own /data/ticks | head -c 2', 'xk')
     self.compose('--profile tools down')
     self.assertEqual(self.get('/v1/jobs'), [])

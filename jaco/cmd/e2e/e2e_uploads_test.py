@@ -27,6 +27,8 @@ services:
       network: host
       args: {GREETING: "hello, you"}
       secrets: [word]
+      # buildah 1.39 would raise these, which a test's host may forbid.
+      ulimits: {nofile: 1024, nproc: 4096}
     network_mode: none
     stop_signal: SIGKILL
     user: "1234"
@@ -115,6 +117,24 @@ class UploadsTest(ContainersTest):
     self.jaco('operator', 'snapshot', 'restore', snapshot)
     wait('new downloads', lambda: len(list(cache.glob('*'))) == 6)
     self.expect_output('v1 open')
+    self.jaco('delete', 'shop', '--wait')
+
+  def test_up_deploys_the_image_that_was_built(self) -> None:
+    self.begin()
+    self.create_project()
+    self.enterContext(mock.patch.dict(os.environ,
+                                      XDG_CACHE_HOME=f'{self.files}/cache'))
+    compose = 'compose', '-f', f'{self.files}/compose.yaml'
+    self.assertIn('there is no image',
+                  self.jaco(*compose, 'up', '-d', '--no-build', code=1))
+    for built, edited in ('v1', 'v2'), ('v2', 'v3'):
+      self.jaco(*compose, 'build')
+      self.write('app/version', edited + '\n')
+      self.jaco(*compose, 'up', '-d', '--no-build')
+      self.expect_output(built + ' open')
+    for flags in ['--build'], []:
+      self.assertIn('v3', self.jaco(*compose, 'run', *flags, '--entrypoint=',
+                                    'web', 'sh', '-c', 'echo $(cat /b)'))
     self.jaco('delete', 'shop', '--wait')
 
   def test_a_changed_bind_mount_is_built_again(self) -> None:

@@ -112,7 +112,9 @@ class MentionsTest(unittest.TestCase):
         """Checks that the mentioned subcommand and its options exist."""
         words = []
         for word in mention.split()[1:]:
-            if re.fullmatch('[a-z][a-z-]*', word) is None:
+            # After a service, --help would go to the container.
+            is_service = words in (['compose', 'run'], ['compose', 'exec'])
+            if is_service or re.fullmatch('[a-z][a-z-]*', word) is None:
                 break
             words.append(word)
         text = help_of(*words)

@@ -30,6 +30,9 @@ struct ComposeOptions {
   bool dry_run = false;
   bool wait = false;
   bool with_registry_auth = false;
+  bool quiet = false;
+  bool lists_services = false;
+  bool lists_volumes = false;
 };
 
 ComposeFiles ComposeFilesOf(jobs::cli::JobClient& client,
@@ -101,7 +104,17 @@ int Validate(jobs::cli::JobClient& client, const ComposeOptions& options) {
 int PrintProject(jobs::cli::JobClient& client, const ComposeOptions& options) {
   const auto config =
       ReportCompose(client, ReadComposeConfig(ComposeFilesOf(client, options)));
-  return config ? client.session().PrintBody(config->json) : 1;
+  if (!config || options.quiet) return config ? 0 : 1;
+  if (!options.lists_services && !options.lists_volumes)
+    return client.session().PrintBody(config->json);
+  std::string names;
+  for (const auto& [name, value] :
+       cmd::Json::Parse(config->json)
+           .value_or(
+               cmd::Json())[options.lists_services ? "services" : "volumes"]
+           .Members())
+    names += cmd::Line(name);
+  return client.Say(names);
 }
 
 cmd::Command WithProjectOptions(cmd::Command command, ComposeOptions& options) {
@@ -204,6 +217,11 @@ void AddComposeCommands(cmd::CommandLine& line) {
           "compose config --profile debug",
           jobs::cli::WithClient(options, PrintProject)),
       *options)
+      .Flag("-q,--quiet", &options->quiet, "Only check the files")
+      .Flag("--services", &options->lists_services,
+            "Print the names of the services")
+      .Flag("--volumes", &options->lists_volumes,
+            "Print the names of the volumes")
       .Output()
       .ThisHost();
   AddComposeViewCommands(line);

@@ -180,10 +180,10 @@ void AddComposeExecCommand(cmd::CommandLine& line) {
           jobs::cli::WithOptions(options, ExecInTarget), StackIn(&exec->id)),
       kTaskTargetHelp, kStackIndexHelp, exec);
   AddExecArguments(
-      AddProjectCommand(line, "exec",
-                        "Open a shell or run a command in a running service",
-                        "compose exec -u postgres db psql",
-                        InProject(options, ExecInProject)),
+      AddProjectCommand(
+          line, "exec", "Open a shell or run a command in a running service",
+          "compose exec -u postgres db psql", InProject(options, ExecInProject))
+          .OptionsComeFirst(),
       "Service name", kComposeIndexHelp, exec);
   AddForwardArguments(
       AddStackCommand(

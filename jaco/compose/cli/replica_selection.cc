@@ -1,5 +1,6 @@
 #include "jaco/compose/cli/replica_selection.h"
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
@@ -59,6 +60,17 @@ std::string ReplicaName(const cmd::Json& job, const std::string& service,
   return absl::StrCat(
       job["ID"].Text(), "-", service, "-",
       jobs::cli::ReplicaSuffix(allocation, jobs::cli::IsOnEveryHost(job)));
+}
+
+std::string ComposeReplicaName(const cmd::Json& job, const std::string& service,
+                               const cmd::Json& allocation) {
+  const bool is_global =
+      jobs::cli::IsOnEveryHost(job) || allocation["EveryNode"].IsTrue();
+  const std::string suffix = jobs::cli::ReplicaSuffix(allocation, is_global);
+  uint64_t slot = 0;
+  return is_global || !absl::SimpleAtoi(suffix, &slot)
+             ? absl::StrCat(service, "-", suffix)
+             : absl::StrCat(service, "-", slot + 1);
 }
 
 std::vector<cmd::Json> ReplicasOf(const cmd::Json& job,

@@ -36,6 +36,10 @@ std::optional<cmd::Json> FindTarget(jobs::cli::JobClient& client,
 // instead of the number.
 std::string ReplicaName(const cmd::Json& job, const std::string& service,
                         const cmd::Json& allocation);
+// Returns the name in `jaco compose`, such as "web-1". As in Docker Compose, it
+// counts from 1.
+std::string ComposeReplicaName(const cmd::Json& job, const std::string& service,
+                               const cmd::Json& allocation);
 
 // Returns the newest allocation of each replica, except those that were told to
 // stop and have finished.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
@@ -14,6 +15,8 @@
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/project_command.h"
 #include "jaco/compose/cli/replica_selection.h"
+#include "jaco/compose/cli/services/deployed_stack.h"
+#include "jaco/compose/cli/services/scheduled_runs.h"
 #include "jaco/compose/cli/stack_namespace.h"
 #include "jaco/compose/cli/task_target.h"
 #include "jaco/jobs/cli/log_commands.h"
@@ -38,6 +41,17 @@ std::vector<cmd::Json> LoggedReplicasOf(const cmd::Json& job,
   return replicas;
 }
 
+// Returns a JSON array with the items of `array`, followed by `more`.
+cmd::Json WithItems(const cmd::Json& array,
+                    const std::vector<cmd::Json>& more) {
+  if (more.empty()) return array;
+  std::vector<std::string> items;
+  for (const cmd::Json& one : array.Items()) items.push_back(one.Serialize());
+  for (const cmd::Json& one : more) items.push_back(one.Serialize());
+  return cmd::Json::Parse(absl::StrCat("[", absl::StrJoin(items, ","), "]"))
+      .value_or(array);
+}
+
 // Selects logs and gives them their prefixes.
 struct StackLogLabels {
   // Returns Compose's name for a replica, which counts from 1, or nullopt if it
@@ -51,9 +65,7 @@ struct StackLogLabels {
             absl::StripSuffix(name.substr(name.rfind('[') + 1), "]"), &slot) ||
         (index != 0 && index != slot + 1))
       return std::nullopt;
-    if (jobs::cli::IsOnEveryHost(job) || one["EveryNode"].IsTrue())
-      return absl::StrCat(service, "-", one["NodeName"].Text());
-    return absl::StrCat(service, "-", slot + 1);
+    return ComposeReplicaName(job, service, one);
   }
 
   void FitTo(const std::vector<cmd::Json>& replicas) {
@@ -90,19 +102,22 @@ int FollowStackLogs(jobs::cli::JobClient& client, StackLogLabels labels,
       &client, view, [&labels](const cmd::Json& one, const std::string& task) {
         return labels.LabelOf(one, task);
       });
+  ScheduledRuns schedules(&client, labels.job);
   for (;; absl::SleepFor(client.world().follow_every / 2)) {
     const auto all =
         client.GetIfAny(jobs::cli::PathOf("job", id, "/allocations"));
-    if (!all) return 1;
+    const auto runs = all ? schedules.Allocations() : std::nullopt;
+    if (!runs) return 1;
     bool is_last = should_stop && should_stop(*all);
     if (view.follow && std::ranges::all_of(all->Items(), jobs::cli::HasEnded)) {
       const auto job = client.GetIfAny(jobs::cli::PathOf("job", id));
       if (!job) return 1;
       is_last = is_last || job->IsNull();
     }
-    const std::vector<cmd::Json> replicas = LoggedReplicasOf(labels.job, *all);
+    std::vector<cmd::Json> replicas = LoggedReplicasOf(labels.job, *all);
+    replicas.insert(replicas.end(), runs->begin(), runs->end());
     labels.FitTo(replicas);
-    if (!logs.Round(replicas, *all, is_last)) break;
+    if (!logs.Round(replicas, WithItems(*all, *runs), is_last)) break;
   }
   if (!logs.found()) {
     client.session().Tell(
@@ -135,17 +150,21 @@ int RunLogs(jobs::cli::JobClient& client, const LogsArguments& arguments) {
 int RunProjectLogs(jobs::cli::JobClient& client, const ComposeFiles& files,
                    const LogsArguments& arguments) {
   const auto view = client.Take(LogViewOf(arguments.flags, absl::Now()));
-  const auto job = view ? FindProjectStack(client, files) : std::nullopt;
-  if (!job) return 1;
+  const auto stack = view ? DeployedStack::Find(client, files) : std::nullopt;
+  if (!stack || !stack->Select(files, arguments.services)) return 1;
   if (arguments.index != 0 && arguments.services.size() != 1) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "--index requires exactly one service");
   }
-  StackLogLabels labels = {.job = *job, .index = arguments.index};
-  for (const std::string& service : arguments.services) {
-    if (!CheckHasService(client, *job, service)) return 1;
-    labels.services.insert(service);
+  // Scripts print the logs while they clean up after a failed `up`.
+  if (!stack->exists()) {
+    return client.session().Tell(
+        cmd::Line("The project \"", stack->name(), "\" is not deployed."));
   }
+  StackLogLabels labels = {
+      .job = stack->json(),
+      .services = {arguments.services.begin(), arguments.services.end()},
+      .index = arguments.index};
   if (view->follow) cmd::EndWellWhenInterrupted();
   return FollowStackLogs(client, std::move(labels), *view, nullptr);
 }

@@ -63,6 +63,25 @@ TEST_F(StackLogsTest, ComposeAlignsNamesThatCountFromOne) {
   EXPECT_EQ(ComposeLogs(), "g-10  | first\ng-1   | second\n");
 }
 
+TEST_F(StackLogsTest, NoLineGoesOnAcrossAnExitOrAGap) {
+  On(kAllocs, {List({Alloc("a1", 0, 1, "running",
+                           "'TaskStates':{'g':{'Events':[{'Type':'Terminated','"
+                           "Time':2000000000}]}}")})});
+  const auto chunk = [](int64_t second, absl::string_view data) {
+    return absl::StrCat("{'Time':", second, "000000000,'Data':'",
+                        absl::Base64Escape(data), "'}");
+  };
+  OnLog("a1", "merged",
+        absl::StrCat("{'Cursor':'1','Remaining':2,'Chunks':[", chunk(1, "one"),
+                     ",", chunk(3, "two"), "]}"));
+  OnLog("a1", "merged&cursor=1",
+        absl::StrCat("{'Cursor':'2','Skipped':9,'Chunks':[", chunk(4, "3\n"),
+                     "]}"));
+  EXPECT_THAT(ComposeLogs(),
+              ::testing::StartsWith(
+                  "g-1  | one\ng-1  | two\ng-1  | 3\nWarning: 9 bytes"));
+}
+
 TEST_F(StackLogsTest, AStoppedServiceShowsItsLastReplicas) {
   On(kAllocs,
      {List({Replica("a1", 0, "complete", ",'DesiredStatus':'stop'")})});

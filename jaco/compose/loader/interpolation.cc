@@ -67,6 +67,9 @@ class Interpolation {
     std::string other = Text(depth + 1, used && set == (sign == "+"));
     if (!absl::ConsumePrefix(&rest_, "}")) return Malformed();
     if (!used) return "";
+    if (sign != "?" && *Hint(name) != '\0')
+      document_.Warn(line_, "the variable ", Quoted(name), " counts as not set",
+                     Hint(name));
     if (sign == "+") return set ? other : "";
     if (set) return Paid(*value);
     if (sign == "-") return other;
@@ -84,12 +87,7 @@ class Interpolation {
   }
 
   const char* Hint(const std::string& name) const {
-    const bool hidden =
-        Find(name) == nullptr &&
-        document_.reading().workstation().environment.contains(name);
-    return hidden ? " (to use the shell's value, set shell_environment: true "
-                    "in the overlay)"
-                  : "";
+    return Find(name) == nullptr ? HintForUnsetVariable(document_, name) : "";
   }
 
   std::string Malformed() {
@@ -130,6 +128,14 @@ std::string Interpolate(const Document& document, int line,
                         absl::string_view text,
                         std::initializer_list<const Environment*> scopes) {
   return Interpolation(document, line, text, scopes).Text(0, true);
+}
+
+const char* HintForUnsetVariable(const Document& document,
+                                 const std::string& name) {
+  return document.reading().workstation().environment.contains(name)
+             ? " (to use the shell's value, set shell_environment: true in the "
+               "overlay)"
+             : "";
 }
 
 }  // namespace jaco::compose

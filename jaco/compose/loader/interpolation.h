@@ -22,6 +22,10 @@ std::string Interpolate(const Document& document, int line,
 // Removes up to `bytes` from the start of `rest` and returns them.
 absl::string_view Take(absl::string_view& rest, size_t bytes);
 
+// Returns advice to append to a message, if an overlay hides the shell's value.
+const char* HintForUnsetVariable(const Document& document,
+                                 const std::string& name);
+
 }  // namespace jaco::compose
 
 #endif  // JACO_COMPOSE_LOADER_INTERPOLATION_H_

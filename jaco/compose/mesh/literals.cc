@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "jaco/compose/loader/values.h"
 #include "jaco/jobs/model/facts.h"
@@ -68,6 +69,12 @@ void EscapeForeignReferences(const Document& document, const Value& services,
                     "another job's service, write $${service.NAME|passing}");
     }
   }
+}
+
+std::string LiteralForTask(absl::string_view text, jobs::Task& task) {
+  if (absl::StrContains(text, "${"))
+    jobs::SetValue(kDollarMeta, "$", task.mutable_meta());
+  return absl::StrReplaceAll(text, {{"${", "${NOMAD_META_dollar}{"}});
 }
 
 }  // namespace jaco::compose

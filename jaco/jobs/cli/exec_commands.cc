@@ -135,17 +135,6 @@ std::unique_ptr<net::WebSocketClient> OpenExecUrl(JobClient& client,
   return nullptr;
 }
 
-// Returns a shell's exit code for the reason why a command did not start.
-int ExitCodeOfStartFailure(const std::string& message) {
-  if (!absl::StrContains(message, "exec: \"") &&
-      !absl::StrContains(message, "exec: \\\""))
-    return 1;
-  return absl::StrContains(message, "not found") ||
-                 absl::StrContains(message, "no such file")
-             ? 127
-             : 126;
-}
-
 int RunExecSession(JobClient& client, const RunningTask& task,
                    const ExecOptions& options) {
   const bool reads_stdin = options.interactive && !options.detach;
@@ -263,11 +252,22 @@ cmd::Command WithProcessFlags(cmd::Command command, ExecOptions* options) {
             "Run the command in the background and discard its output");
 }
 
+int ExitCodeOfStartFailure(const std::string& message) {
+  if (!absl::StrContains(message, "exec: \"") &&
+      !absl::StrContains(message, "exec: \\\""))
+    return 1;
+  return absl::StrContains(message, "not found") ||
+                 absl::StrContains(message, "no such file")
+             ? 127
+             : 126;
+}
+
 cmd::Command WithStreamFlags(cmd::Command command, ExecOptions* options) {
   return command
       .Flag("-t,--tty", &options->tty,
             "Allocate a terminal, which is the default at a terminal")
-      .Flag("-T,--no-tty", &options->no_tty, "Do not allocate a terminal")
+      .Flag("-T,--no-tty,--no-TTY", &options->no_tty,
+            "Do not allocate a terminal")
       .Flag("-i,--interactive,!-n,!--no-stdin", &options->interactive,
             "Pass on standard input, which is the default; -n does not");
 }

@@ -60,6 +60,9 @@ std::unique_ptr<net::WebSocketClient> OpenExecSession(JobClient& client,
 int ExecInJob(JobClient& client, const cmd::Json& job,
               const ExecOptions& options);
 
+// Returns a shell's exit code for the reason why a command did not start.
+int ExitCodeOfStartFailure(const std::string& message);
+
 // Adds the flags for the terminal and for standard input.
 cmd::Command WithStreamFlags(cmd::Command command, ExecOptions* options);
 

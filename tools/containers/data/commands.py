@@ -76,6 +76,13 @@ LONG = (
     "$C run --rm -T --entrypoint 'echo a' test b",
     '$C run --rm -T --no-deps test',
     'head -c 3000000 /dev/zero | $C run --rm -T db cat | (sleep 8; wc -c)',
+    '$C run --rm -T --entrypoint echo test -d --version -u x',
+    '$C --progress plain config -q && $C config --services | sort',
+    "$C ps --format '{{.Service}} {{.State}}' | sort",
+    "$C exec -T db sh -c 'mkdir /own/to; echo kept >/own/to/a'; "
+    'mkdir -p from/a; ! $C cp from/. db:/own/to && $C exec -T db cat /own/to/a',
+    '$C exec -d db sh -c "echo out; touch /own/detached"; sleep 2; '
+    '$C exec -T db ls /own/detached',
     '$C run -d test "touch /data/detached" >&2; sleep 2; look',
     'V=2 $C up -d --no-deps web >&2 && look',
     'V=2 $C up -d --no-recreate >&2 && look',

@@ -19,6 +19,7 @@
 #include "jaco/compose/cli/images/deployed_images.h"
 #include "jaco/compose/cli/images/image_history.h"
 #include "jaco/compose/cli/services/service_groups.h"
+#include "jaco/compose/cli/uploads/image_build.h"
 #include "jaco/compose/cli/uploads/project_uploads.h"
 #include "jaco/jobs/images/image_facts.h"
 
@@ -232,9 +233,10 @@ bool ImageChoice::LeaveUnpinned(Service& service, const std::string& why) {
 }
 
 bool ImageChoice::Fail(const Service& service, const std::string& why) {
-  const bool lacks_login =
-      !options_.sends_logins && (absl::StrContains(why, "unauthorized") ||
-                                 absl::StrContains(why, "denied"));
+  const bool lacks_login = !options_.sends_logins &&
+                           (absl::StrContains(why, "unauthorized") ||
+                            absl::StrContains(why, "authentication required") ||
+                            absl::StrContains(why, "denied"));
   client_.Fail(
       ErrorCode::kValidationFailed,
       absl::StrCat("cannot get the image ", service.image, " of service \"",
@@ -246,8 +248,9 @@ bool ImageChoice::Fail(const Service& service, const std::string& why) {
 }
 
 // Returns true after giving the build's services a deployed image instead.
-bool ImageChoice::KeepBuild(const ComposeBuild& build) {
-  if (options_.builds == Builds::kAlways) return false;
+bool ImageChoice::KeepBuild(const ComposeBuild& build,
+                            const std::optional<BuildRecord>& record) {
+  if (Rebuilds()) return false;
   const auto task_of = [this](const ComposeSlot& slot) -> const jobs::Task& {
     return job_.groups(slot.group).tasks(slot.task);
   };
@@ -256,8 +259,8 @@ bool ImageChoice::KeepBuild(const ComposeBuild& build) {
     const jobs::Task& task = task_of(slot);
     const cmd::Json source =
         TaskWithBuild(deployed_, task.name(), {task.image(), build.image});
-    if (source.IsNull() || (options_.builds == Builds::kIfNeeded &&
-                            HasNewerBuild(client_, deployed_, source, build)))
+    if (source.IsNull() ||
+        (record && IsNewerBuild(client_, deployed_, source, *record)))
       return false;
     sources[task.name()] = source;
   }
@@ -268,26 +271,59 @@ bool ImageChoice::KeepBuild(const ComposeBuild& build) {
   return true;
 }
 
+const std::string& ImageChoice::ClusterId() {
+  if (cluster_id_.empty()) {
+    cluster_id_ = absl::StrCat(
+        "cluster ",
+        client_.GetIfAllowed("/v1/cluster/status")["cluster_id"].Text());
+  }
+  return cluster_id_;
+}
+
+// Prefers the recorded image, because the files or variables may have changed.
+std::optional<std::vector<LocalBlob>> ImageChoice::MakeImage(
+    const ComposeBuild& build, const std::optional<BuildRecord>& record) {
+  const cmd::CliWorld& world = client_.world();
+  if (record) {
+    client_.session().Tell(
+        cmd::Line("Using the image of ", build.service, " that was built ",
+                  cmd::Roughly(absl::Now() - record->time), " ago"));
+    auto blobs = ReadBuiltImage(world, build, record->config);
+    if (blobs.ok()) return *std::move(blobs);
+  }
+  if (options_.builds == Builds::kNever) {
+    client_.Fail(ErrorCode::kValidationFailed,
+                 absl::StrCat("--no-build: there is no image of service \"",
+                              build.service, "\"; run `jaco compose build`"));
+    return std::nullopt;
+  }
+  client_.session().Tell(cmd::Line("Building ", build.service));
+  auto blobs = client_.Take(BuildImage(world, build));
+  // A record whose image is gone must not be tried again.
+  if (!blobs || (options_.builds != Builds::kAndRecord && !record))
+    return blobs;
+  const absl::Status recorded =
+      RecordBuild(world, build, ClusterId(),
+                  {(*blobs)[0].digest, (*blobs)[1].digest, absl::Now()});
+  if (!recorded.ok())
+    client_.session().Tell(cmd::Line("Warning: ", recorded.message()));
+  return blobs;
+}
+
 bool ImageChoice::Build(const ComposedJob& first) {
-  ComposedJob builds{.job = first.job};
+  jobs::Job job = first.job;
   for (const ComposeBuild& build : first.builds) {
-    if (!KeepBuild(build)) builds.builds.push_back(build);
-  }
-  if (options_.builds == Builds::kNever && !builds.builds.empty()) {
-    client_.Fail(
-        ErrorCode::kValidationFailed,
-        absl::StrCat("--no-build: the stack has no image of service \"",
-                     builds.builds[0].service, "\" yet"));
-    return false;
-  }
-  if (!options_.dry_run) {
-    auto blobs = client_.Take(PrepareUploads(client_.session(), builds));
-    if (!blobs) return false;
-    blobs_ = *std::move(blobs);
-  }
-  for (const ComposeBuild& build : builds.builds) {
+    const auto record = Rebuilds()
+                            ? std::nullopt
+                            : LatestBuild(client_.world(), build, ClusterId());
+    if (KeepBuild(build, record)) continue;
+    if (!options_.dry_run) {
+      auto made = MakeImage(build, record);
+      if (!made) return false;
+      AssignBlobs(*std::move(made), build.uploads, job, blobs_);
+    }
     for (const ComposeSlot& slot : build.uploads) {
-      const jobs::Task& task = builds.job.groups(slot.group).tasks(slot.task);
+      const jobs::Task& task = job.groups(slot.group).tasks(slot.task);
       const jobs::Upload& upload = built_[task.name()] =
           task.uploads(slot.index);
       images_[task.name()] =
@@ -300,7 +336,7 @@ bool ImageChoice::Build(const ComposedJob& first) {
 }
 
 bool ImageChoice::Deliver(ComposedJob& second) {
-  if (options_.dry_run && options_.builds == Builds::kAlways) return true;
+  if (options_.dry_run && Rebuilds()) return true;
   for (const ComposeBuild& build : std::exchange(second.builds, {})) {
     for (const ComposeSlot& slot : build.uploads) {
       jobs::Task& task =

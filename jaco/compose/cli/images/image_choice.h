@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/compose/cli/images/image_history.h"
 #include "jaco/compose/cli/images/image_requests.h"
 #include "jaco/compose/cli/uploads/local_blob.h"
 #include "jaco/compose/compose.h"
@@ -21,7 +22,8 @@ class ImageChoice {
  public:
   enum class Builds {
     kAlways,
-    kIfNeeded,  // Keeps a deployed image, unless `compose build` has a newer.
+    kAndRecord,  // Also remembers the images for later commands.
+    kIfNeeded,   // Keeps a deployed image, unless the user has built a newer.
     kNever,
   };
   struct Options {
@@ -74,7 +76,15 @@ class ImageChoice {
   bool LeaveUnpinned(Service& service, const std::string& why);
   bool Fail(const Service& service, const std::string& why);
   bool Build(const ComposedJob& first);
-  bool KeepBuild(const ComposeBuild& build);
+  bool Rebuilds() const {
+    return options_.builds == Builds::kAlways ||
+           options_.builds == Builds::kAndRecord;
+  }
+  bool KeepBuild(const ComposeBuild& build,
+                 const std::optional<BuildRecord>& record);
+  std::optional<std::vector<LocalBlob>> MakeImage(
+      const ComposeBuild& build, const std::optional<BuildRecord>& record);
+  const std::string& ClusterId();
   bool Fetch();
 
   jobs::cli::JobClient& client_;
@@ -85,6 +95,7 @@ class ImageChoice {
   std::map<std::string, jobs::Container> images_;
   std::map<std::string, jobs::Upload> built_;  // By service.
   std::vector<LocalBlob> blobs_;
+  std::string cluster_id_;
 };
 
 }  // namespace jaco::compose::cli

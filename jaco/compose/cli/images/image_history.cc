@@ -6,7 +6,6 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/deployed_job.h"
@@ -27,14 +26,27 @@ std::string ExactImageOf(const cmd::Json& job, const std::string& service) {
 
 // Returns an empty path if the user has no directory for caches.
 std::filesystem::path PathOfBuildRecord(const cmd::CliWorld& world,
-                                        const ComposeBuild& build) {
+                                        const ComposeBuild& build,
+                                        const std::string& cluster) {
   const auto home = world.environment("HOME");
   const std::string cache = world.environment("XDG_CACHE_HOME")
                                 .value_or(home ? *home + "/.cache" : "");
   if (cache.empty()) return {};
   return absl::StrCat(
       cache, "/jaco/builds/",
-      jobs::files::HashText(build.image + "\n" + build.recipe.context));
+      jobs::files::HashText(absl::StrCat(build.image, "\n",
+                                         build.recipe.context, "\n", cluster)));
+}
+
+std::optional<BuildRecord> ReadBuildRecord(const std::filesystem::path& path) {
+  std::ifstream file(path);
+  BuildRecord record;
+  int64_t unix_ms = 0;
+  if (!(file >> record.manifest >> record.config >> unix_ms) ||
+      !record.config.starts_with("sha256:"))
+    return std::nullopt;
+  record.time = absl::FromUnixMillis(unix_ms);
+  return record;
 }
 
 }  // namespace
@@ -77,29 +89,33 @@ jobs::Upload BuildOfTask(const cmd::Json& task) {
 }
 
 absl::Status RecordBuild(const cmd::CliWorld& world, const ComposeBuild& build,
-                         const std::string& digest) {
-  const std::filesystem::path path = PathOfBuildRecord(world, build);
+                         const std::string& cluster,
+                         const BuildRecord& record) {
+  const std::filesystem::path path = PathOfBuildRecord(world, build, cluster);
   std::error_code ignored;
   std::filesystem::create_directories(path.parent_path(), ignored);
   std::ofstream file(path);
-  file << digest << " " << absl::ToUnixMillis(absl::Now()) << "\n";
+  file << record.manifest << " " << record.config << " "
+       << absl::ToUnixMillis(record.time) << "\n";
   if (file.flush()) return absl::OkStatus();
   return MakeError(
       ErrorCode::kValidationFailed,
       absl::StrCat("cannot record the build in \"", path.string(),
-                   "\"; set $XDG_CACHE_HOME to a writable directory, or run "
-                   "`jaco compose up --build`"));
+                   "\"; set $XDG_CACHE_HOME to a writable directory"));
 }
 
-bool HasNewerBuild(jobs::cli::JobClient& client, const cmd::Json& deployed,
-                   const cmd::Json& task, const ComposeBuild& build) {
-  std::ifstream file(PathOfBuildRecord(client.world(), build));
-  std::string digest;
-  int64_t unix_ms = 0;
-  return (file >> digest >> unix_ms) &&
-         digest != BuildOfTask(task).digests(0) &&
-         absl::FromUnixMillis(unix_ms) >
-             DeployedSince(client, deployed, task["Name"].Text());
+std::optional<BuildRecord> LatestBuild(const cmd::CliWorld& world,
+                                       const ComposeBuild& build,
+                                       const std::string& cluster) {
+  const auto shared = ReadBuildRecord(PathOfBuildRecord(world, build, ""));
+  const auto own = ReadBuildRecord(PathOfBuildRecord(world, build, cluster));
+  return own && (!shared || own->time > shared->time) ? own : shared;
+}
+
+bool IsNewerBuild(jobs::cli::JobClient& client, const cmd::Json& deployed,
+                  const cmd::Json& task, const BuildRecord& record) {
+  return record.manifest != BuildOfTask(task).digests(0) &&
+         record.time > DeployedSince(client, deployed, task["Name"].Text());
 }
 
 }  // namespace jaco::compose::cli

@@ -2,11 +2,12 @@
 //
 // Docker keeps the result of a pull or a build under the image's name, where
 // the next `up` finds it. Nodes do that for pulls. For builds, the workstation
-// keeps a record, and buildah's cache has the layers.
+// keeps a record, and buildah has the image.
 
 #ifndef JACO_COMPOSE_CLI_IMAGES_IMAGE_HISTORY_H_
 #define JACO_COMPOSE_CLI_IMAGES_IMAGE_HISTORY_H_
 
+#include <optional>
 #include <set>
 #include <string>
 
@@ -32,12 +33,23 @@ cmd::Json TaskWithBuild(const cmd::Json& job, const std::string& service,
 // built.
 jobs::Upload BuildOfTask(const cmd::Json& task);
 
-// Records that `build` has just given an image with this manifest digest.
+// An image that the user has asked to build.
+struct BuildRecord {
+  std::string manifest;  // These two are digests.
+  std::string config;
+  absl::Time time;
+};
+// Records the result of `build`. Unless `cluster` is empty, only that cluster
+// gets it, so that a trial on one is not deployed to another.
 absl::Status RecordBuild(const cmd::CliWorld& world, const ComposeBuild& build,
-                         const std::string& digest);
-// Returns true if a record shows another, newer image than that of `task`.
-bool HasNewerBuild(jobs::cli::JobClient& client, const cmd::Json& deployed,
-                   const cmd::Json& task, const ComposeBuild& build);
+                         const std::string& cluster, const BuildRecord& record);
+// Returns the newest record that applies to `cluster`.
+std::optional<BuildRecord> LatestBuild(const cmd::CliWorld& world,
+                                       const ComposeBuild& build,
+                                       const std::string& cluster);
+// Returns true if `record` has another, newer image than `task`.
+bool IsNewerBuild(jobs::cli::JobClient& client, const cmd::Json& deployed,
+                  const cmd::Json& task, const BuildRecord& record);
 
 }  // namespace jaco::compose::cli
 

@@ -17,6 +17,7 @@ namespace jaco::compose::cli {
 namespace {
 
 constexpr int kExitInterrupted = 130;
+constexpr int kFailuresBeforeHint = 3;
 
 class ServiceAttachment {
  public:
@@ -72,7 +73,14 @@ class ServiceAttachment {
 
   // Ends the command once all services have exited, or some cannot start.
   void Look() {
-    const auto view = ViewStack(client_, job_["ID"].Text());
+    const auto job =
+        client_.GetIfAny(jobs::cli::PathOf("job", job_["ID"].Text()));
+    if (job && job->IsNull()) {  // Another client has run `down`.
+      result_ = FinalCode();
+      return;
+    }
+    const auto view =
+        job ? ViewStack(client_, job_["ID"].Text()) : std::nullopt;
     if (!view) {
       result_ = 1;
       return;
@@ -125,8 +133,14 @@ class ServiceAttachment {
       if (cmd::TimeOf(event["Time"]) <= known) continue;
       known = cmd::TimeOf(event["Time"]);
       const int code = static_cast<int>(event["ExitCode"].Number());
-      client_.session().Tell(cmd::Line(ReplicaName(job_, service, one),
+      client_.session().Tell(cmd::Line(ComposeReplicaName(job_, service, one),
                                        " exited with code ", code));
+      if (code != 0 && ++failures_[service] == kFailuresBeforeHint) {
+        client_.session().Tell(cmd::Line(
+            "Note: unlike Docker, jaco by default restarts a service that "
+            "fails; to run ",
+            service, " once, give it restart: \"no\""));
+      }
       if (service == options_.exit_code_from && !chosen_code_)
         chosen_code_ = code;
       const bool aborts =
@@ -171,6 +185,7 @@ class ServiceAttachment {
   absl::Time next_look_ = absl::InfinitePast();
   absl::Time stuck_since_ = absl::Now();
   std::map<std::string, absl::Time> last_exits_;  // By allocation and task.
+  std::map<std::string, int> failures_;           // By service.
   std::optional<int> abort_code_, chosen_code_, result_;
   bool has_started_ = false;
   bool had_exited_ = false;

@@ -74,14 +74,15 @@ bool IsStoppedReplica(const jobs::Group& group, const cmd::Json& allocation) {
   uint32_t slot = 0, count = 0;
   return IsStopped(group) && !jobs::cli::IsCanary(allocation) &&
          absl::SimpleAtoi(name.substr(open, name.size() - open - 1), &slot) &&
-         absl::SimpleAtoi(LabelOf(group, kStoppedLabel), &count) &&
+         absl::SimpleAtoi(LabelOf(group, jobs::kStoppedLabel), &count) &&
          slot < count;
 }
 
 class ContainerLister {
  public:
-  ContainerLister(jobs::cli::JobClient& client, const DeployedStack& stack)
-      : client_(client), stack_(stack) {}
+  ContainerLister(jobs::cli::JobClient& client, const DeployedStack& stack,
+                  bool with_old_runs)
+      : client_(client), stack_(stack), with_old_runs_(with_old_runs) {}
 
   std::optional<std::vector<ListedContainer>> Run() && {
     if (!AddRuns()) return std::nullopt;
@@ -99,11 +100,17 @@ class ContainerLister {
   bool AddRuns() {
     const auto entries = ListServiceJobs(client_, stack_.name(), {});
     if (!entries) return false;
+    std::map<std::string, std::string> latest;  // Finished run, by schedule.
+    for (const cmd::Json& entry : *entries) {
+      if (entry["Status"].Text() == "dead")
+        latest[entry["ParentID"].Text()] = entry["ID"].Text();
+    }
     for (const cmd::Json& entry : *entries) {
       const std::string id = entry["ID"].Text();
       const std::string service = entry["Meta"][kServiceMeta].Text();
       if (entry["Status"].Text() == "dead" &&
-          !entry["Meta"][kRemovedMeta].IsNull())
+          (!entry["Meta"][kRemovedMeta].IsNull() ||
+           (!with_old_runs_ && latest[entry["ParentID"].Text()] != id)))
         continue;
       const auto job = client_.GetIfAny(jobs::cli::PathOf("job", id));
       const auto all =
@@ -143,7 +150,9 @@ class ContainerLister {
           (!is_gone || IsStoppedReplica(group, one)))
         AddReplica(group, task.name(), one);
     }
-    const bool is_stopped = IsStopped(group) || view_.job["Stop"].IsTrue();
+    // `jaco job stop` leaves the schedules of a stack active.
+    const bool is_stopped = (IsStopped(group) || view_.job["Stop"].IsTrue()) &&
+                            !schedules_.contains(group.name());
     if (list_.size() > before ||
         (group.count() == 0 && !is_stopped && !IsScheduled(group)))
       return;
@@ -173,7 +182,7 @@ class ContainerLister {
                   const cmd::Json& allocation) {
     ListedContainer& one = list_.emplace_back(
         ContainerOfService(RevisionOfReplica(allocation), service));
-    one.name = ReplicaName(view_.job, service, allocation);
+    one.name = ComposeReplicaName(view_.job, service, allocation);
     DescribeContainer(allocation, one);
     if (one.state != "running") return;
     if (service == group.name())
@@ -210,6 +219,7 @@ class ContainerLister {
 
   jobs::cli::JobClient& client_;
   const DeployedStack& stack_;
+  const bool with_old_runs_;
   jobs::cli::JobStatusView view_;
   cmd::Json history_;
   // These two are keyed by service.
@@ -221,8 +231,9 @@ class ContainerLister {
 }  // namespace
 
 std::optional<std::vector<ListedContainer>> ListContainers(
-    jobs::cli::JobClient& client, const DeployedStack& stack) {
-  return ContainerLister(client, stack).Run();
+    jobs::cli::JobClient& client, const DeployedStack& stack,
+    bool with_old_runs) {
+  return ContainerLister(client, stack, with_old_runs).Run();
 }
 
 }  // namespace jaco::compose::cli

@@ -27,9 +27,11 @@ struct ListedContainer {
   std::vector<jobs::IngressPort> ports;
 };
 
-// Returns nullopt after printing an error.
+// Returns nullopt after printing an error. Each finished run costs two
+// requests, so only the latest are listed without `with_old_runs`.
 std::optional<std::vector<ListedContainer>> ListContainers(
-    jobs::cli::JobClient& client, const DeployedStack& stack);
+    jobs::cli::JobClient& client, const DeployedStack& stack,
+    bool with_old_runs);
 
 }  // namespace jaco::compose::cli
 

@@ -143,7 +143,13 @@ bool DeployedStack::Stop(const GroupNames& groups, Timeout timeout) {
 }
 
 bool DeployedStack::Remove(const GroupNames& groups, Timeout timeout) {
-  return End(groups, timeout, /*removes=*/true);
+  for (GroupNames left = groups; !left.empty();) {
+    const GroupNames next =
+        json_["Stop"].IsTrue() ? left : WithoutDependencies(job_, left);
+    if (!End(next, timeout, /*removes=*/true)) return false;
+    for (const std::string& name : next) left.erase(name);
+  }
+  return true;
 }
 
 // An agent kills a task after its kill_timeout, which can change in place.
@@ -230,7 +236,8 @@ bool DeployedStack::Start(const GroupNames& groups, const GroupNames& exited) {
   }
   if (!exited.empty() && jobs::IsContainer(job.groups(0).tasks(0)))
     MarkRetried(*client_, json_, job);
-  return !changes || (ForgetRuns(exited) && Submit(job));
+  return changes ? ForgetRuns(exited) && Submit(job)
+                 : !exists() || UpdateSchedules(*client_, json_, json_);
 }
 
 // The servers carry finished work over only to a group that may complete.

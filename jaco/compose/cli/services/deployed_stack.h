@@ -47,7 +47,7 @@ class DeployedStack {
 
   // These two wait until the replicas have exited. Only Stop keeps containers.
   bool Stop(const GroupNames& groups, Timeout timeout);
-  // If `groups` are all groups, only stops the job.
+  // Removes dependents first. For the last groups, it only stops the job.
   bool Remove(const GroupNames& groups, Timeout timeout);
 
   // Starts the stopped ones of `groups`, and runs the `exited` groups again.

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/form_choice.h"
 #include "jaco/compose/cli/images/image_choice.h"
@@ -29,6 +30,8 @@ struct ImageCommandOptions {
   bool quiet = false;
   bool no_cache = false;
   bool pulls_bases = false;
+  bool unused_flag = false;
+  std::string unused_text;
 };
 
 // Leaves only the images of the chosen services. Returns false after printing
@@ -89,11 +92,13 @@ int BuildServiceImages(jobs::cli::JobClient& client, const ComposeFiles& given,
   for (ComposeBuild& build : composed->builds) {
     build.recipe.no_cache |= options.no_cache;
     build.recipe.pull |= options.pulls_bases;
-    client.session().Tell(cmd::Line("Building ", build.service));
+    if (!options.quiet)
+      client.session().Tell(cmd::Line("Building ", build.service));
     const auto blobs = client.Take(BuildImage(client.world(), build));
     if (!blobs) return 1;
     if (const absl::Status recorded =
-            RecordBuild(client.world(), build, blobs->front().digest);
+            RecordBuild(client.world(), build, "",
+                        {(*blobs)[0].digest, (*blobs)[1].digest, absl::Now()});
         !recorded.ok())
       return client.Fail(CodeOf(recorded), recorded.message());
   }
@@ -126,6 +131,9 @@ void AddImageCommands(cmd::CommandLine& line) {
       .Option("services", &options->services, kServicesHelp)
       .Flag("--no-cache", &options->no_cache, "Do not use cached layers")
       .Flag("--pull", &options->pulls_bases, "Pull the base images again")
+      .Flag("-q,--quiet", &options->quiet, "Print only buildah's own output")
+      .Flag("--parallel", &options->unused_flag, kNoEffectHelp)
+      .Option("--progress", &options->unused_text, kNoEffectHelp)
       .Flag("--with-dependencies", &options->with_dependencies,
             "Also build the images of the services' dependencies");
   RefuseComposeOption(line, "build", "--build-arg",

@@ -7,14 +7,18 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "jaco/cli/command_text.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/project_command.h"
 #include "jaco/compose/cli/services/container_list.h"
@@ -96,8 +100,8 @@ std::string FormatContainerTable(const std::vector<ListedContainer>& all,
 }
 
 // Has the members of Docker Compose's output, and "Node".
-std::string FormatContainerJson(const std::string& project,
-                                const ListedContainer& one) {
+boost::json::object FieldsOfContainer(const std::string& project,
+                                      const ListedContainer& one) {
   boost::json::array publishers;
   for (const jobs::IngressPort& port : one.ports) {
     for (uint32_t i = 0; i < port.count(); ++i) {
@@ -112,23 +116,46 @@ std::string FormatContainerJson(const std::string& project,
       one.id.empty() ? ""
                      : absl::FormatTime("%Y-%m-%d %H:%M:%S +0000 UTC",
                                         one.created, absl::UTCTimeZone());
-  return boost::json::serialize(
-             boost::json::object{{"ID", one.id},
-                                 {"Name", one.name},
-                                 {"Project", project},
-                                 {"Service", one.service},
-                                 {"Image", one.image},
-                                 {"Command", one.command},
-                                 {"CreatedAt", created},
-                                 {"RunningFor", AgeOfContainer(one)},
-                                 {"State", one.state},
-                                 {"Status", one.status},
-                                 {"Health", one.health},
-                                 {"ExitCode", one.exit_code},
-                                 {"Ports", FormatContainerPorts(one)},
-                                 {"Publishers", std::move(publishers)},
-                                 {"Node", one.node}}) +
-         "\n";
+  return {{"ID", one.id},
+          {"Name", one.name},
+          {"Project", project},
+          {"Service", one.service},
+          {"Image", one.image},
+          {"Command", one.command},
+          {"CreatedAt", created},
+          {"RunningFor", AgeOfContainer(one)},
+          {"State", one.state},
+          {"Status", one.status},
+          {"Health", one.health},
+          {"ExitCode", one.exit_code},
+          {"Ports", FormatContainerPorts(one)},
+          {"Publishers", std::move(publishers)},
+          {"Node", one.node}};
+}
+
+// `format` is "json", or text with placeholders such as {{.Name}}.
+std::string FormatFields(const boost::json::object& fields,
+                         const std::string& format) {
+  if (format == "json") return boost::json::serialize(fields) + "\n";
+  std::vector<std::pair<std::string, std::string>> replacements = {
+      {"\\t", "\t"}};
+  for (const auto& [key, value] : fields) {
+    const std::string text = value.is_string()
+                                 ? cmd::ShowText(value.get_string().c_str())
+                                 : boost::json::serialize(value);
+    replacements.emplace_back(absl::StrCat("{{.", std::string(key), "}}"),
+                              text);
+    replacements.emplace_back(absl::StrCat("{{ .", std::string(key), " }}"),
+                              text);
+  }
+  return absl::StrReplaceAll(format, replacements) + "\n";
+}
+
+bool IsPsFormat(const std::string& format) {
+  return format == "table" || format == "json" ||
+         (absl::StrContains(format, "{{") && !format.starts_with("table") &&
+          !absl::StrContains(FormatFields(FieldsOfContainer("", {}), format),
+                             "{{"));
 }
 
 std::string FormatContainers(const std::string& project,
@@ -142,7 +169,7 @@ std::string FormatContainers(const std::string& project,
     if (options.quiet) {
       if (!one.id.empty()) text += cmd::Line(one.id);
     } else if (!options.lists_services) {
-      text += FormatContainerJson(project, one);
+      text += FormatFields(FieldsOfContainer(project, one), options.format);
     } else if (services.insert(one.service).second) {
       text += cmd::Line(one.service);
     }
@@ -152,11 +179,17 @@ std::string FormatContainers(const std::string& project,
 
 int ListProjectContainers(jobs::cli::JobClient& client,
                           const ComposeFiles& files, const PsOptions& options) {
+  if (!IsPsFormat(options.format)) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "--format must be table, json, or text with members of "
+                       "that JSON, such as '{{.Name}} {{.State}}'");
+  }
   const auto states = client.Take(ChosenStates(options));
   const auto stack = states ? DeployedStack::Find(client, files) : std::nullopt;
-  auto all = stack && stack->Select(files, options.services)
-                 ? ListContainers(client, *stack)
-                 : std::nullopt;
+  auto all =
+      stack && stack->Select(files, options.services)
+          ? ListContainers(client, *stack, options.all || !states->empty())
+          : std::nullopt;
   if (!all) return 1;
   std::erase_if(*all, [&](const ListedContainer& one) {
     return (!options.services.empty() &&
@@ -186,8 +219,9 @@ void AddPsCommand(cmd::CommandLine& line) {
             "List only this state: created, running, restarting, exited, "
             "scheduled or unknown; repeatable")
       .Each("--filter", &options->filters, "Like --status, as status=STATE")
-      .Choice("--format", &options->format, {"table", "json"},
-              "table, or json for one object per line")
+      .Option("--format", &options->format,
+              "table, json for one object per line, or text such as '{{.Name}} "
+              "{{.State}}'")
       .Flag("--no-trunc", &options->no_trunc, "Do not shorten the commands");
 }
 

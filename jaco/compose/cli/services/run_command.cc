@@ -22,6 +22,7 @@
 #include "jaco/compose/cli/services/service_watch.h"
 #include "jaco/compose/cli/stack_update.h"
 #include "jaco/compose/loader/short_syntax.h"
+#include "jaco/compose/mesh/literals.h"
 #include "jaco/jobs/cli/exec_commands.h"
 #include "jaco/jobs/model/facts.h"
 
@@ -50,6 +51,7 @@ struct ComposeRunOptions {
   bool no_tty = false;
   bool interactive = true;
   bool with_registry_auth = false;
+  bool unused_flag = false;
 };
 
 ServiceGoal GoalOfDependency(const jobs::Dependency& dependency) {
@@ -58,6 +60,20 @@ ServiceGoal GoalOfDependency(const jobs::Dependency& dependency) {
   return dependency.condition() == jobs::Dependency::CONDITION_HEALTHY
              ? ServiceGoal::kHealthy
              : ServiceGoal::kCompleted;
+}
+
+// Adds the groups whose completion `group` awaits through any chain, each after
+// those that it depends on.
+void AddAwaitedGroups(const jobs::Job& project, const jobs::Group& group,
+                      GroupNames& seen, std::vector<std::string>& awaited) {
+  for (const jobs::Dependency& one : group.dependencies()) {
+    if (seen.insert(one.group()).second)
+      AddAwaitedGroups(project, *jobs::FindGroup(project, one.group()), seen,
+                       awaited);
+    if (one.condition() == jobs::Dependency::CONDITION_COMPLETED &&
+        !absl::c_linear_search(awaited, one.group()))
+      awaited.push_back(one.group());
+  }
 }
 
 // Methods that return false have printed an error.
@@ -70,18 +86,13 @@ class ServiceRun {
   }
 
   int Run() {
-    if (!ParseEntrypoint() || !CheckAndStartDependencies()) return 1;
-    const auto job = Prepare();
-    if (!job) return 1;
-    id_ = job->id();
-    cmd::RememberInterruption();
-    if (!client_.Put("/v1/jobs", absl::StrCat("{", JobMember(*job), "}")))
+    if (!ParseEntrypoint() || !CheckAndStartDependencies() || !Submit())
       return 1;
     const auto started = AwaitStart();
     if (started && options_.detach) return client_.Say(cmd::Line(id_));
     const int code = started                    ? Attach(*started)
                      : cmd::Interruption() != 0 ? 128 + cmd::Interruption()
-                                                : 1;
+                                                : failure_code_;
     Remove();
     return code;
   }
@@ -90,6 +101,53 @@ class ServiceRun {
   bool Fail(ErrorCode code, const std::string& message) {
     client_.Fail(code, message);
     return false;
+  }
+
+  bool Submit() {
+    const auto job = Prepare();
+    if (!job) return false;
+    id_ = job->id();
+    cmd::RememberInterruption();
+    return client_.Put("/v1/jobs", absl::StrCat("{", JobMember(*job), "}"))
+        .has_value();
+  }
+
+  // Docker runs such a dependency each time. As a run of its own, it gets the
+  // current files and takes none of the stack's revisions.
+  bool RunAgain(const std::string& service) {
+    client_.session().Tell(cmd::Line("Running ", service, " again"));
+    ComposeRunOptions options;
+    options.service = service;
+    options.detach = true;
+    options.build = options_.build;
+    options.quiet_pull = options_.quiet_pull;
+    options.with_registry_auth = options_.with_registry_auth;
+    ServiceRun run(client_, files_, options);
+    return run.Submit() && run.AwaitSuccess();
+  }
+
+  // Keeps a failed run for its logs.
+  bool AwaitSuccess() {
+    const bool has_started = AwaitStart().has_value();
+    std::string status;
+    for (jobs::cli::PollBackoff pace(client_.world());
+         has_started && status.empty() && cmd::Interruption() == 0;
+         pace.Pause()) {
+      const auto all =
+          client_.Get(jobs::cli::PathOf("job", id_, "/allocations"));
+      if (!all) return false;
+      for (const cmd::Json& one : all->Items()) {
+        if (jobs::cli::HasEnded(one)) status = one["ClientStatus"].Text();
+      }
+    }
+    if (!status.empty() && status != "complete") {
+      return Fail(ErrorCode::kConflict,
+                  absl::StrCat("the dependency \"", options_.service,
+                               "\" has failed; `jaco job logs ", id_,
+                               "` has its output"));
+    }
+    Remove();
+    return !status.empty();
   }
 
   bool ParseEntrypoint() {
@@ -138,15 +196,25 @@ class ServiceRun {
     };
     auto exited = stack.Exited(needed);
     if (!exited) return false;
-    std::erase_if(*exited, [&project](const std::string& name) {
-      return jobs::FindGroup(project, name)->may_complete();
+    GroupNames seen;
+    std::vector<std::string> repeated;
+    AddAwaitedGroups(project, group, seen, repeated);
+    std::erase_if(repeated, [&](const std::string& name) {
+      return !exited->contains(name);
     });
+    for (const std::string& name : repeated) {
+      exited->erase(name);
+      goals.erase(name);
+    }
     const bool ok =
         absl::c_all_of(needed, is_deployed)
             ? stack.Start(needed, *exited)
             : CreateServices(client_, files_, {needed.begin(), needed.end()},
                              options_.with_registry_auth);
-    return ok && AwaitServices(client_, stack.name(), goals) == 0;
+    return ok && AwaitServices(client_, stack.name(), goals) == 0 &&
+           absl::c_all_of(repeated, [this](const std::string& name) {
+             return RunAgain(name);
+           });
   }
 
   std::optional<jobs::Job> Prepare() {
@@ -157,8 +225,8 @@ class ServiceRun {
                     .sends_logins = options_.with_registry_auth,
                     .takes_pulled = true,
                     .quiet = options_.quiet_pull,
-                    .builds =
-                        options_.build ? Builds::kAlways : Builds::kIfNeeded},
+                    .builds = options_.build ? Builds::kAndRecord
+                                             : Builds::kIfNeeded},
          .is_run = true});
     if (!update.Translate()) return std::nullopt;
     const std::string suffix =
@@ -180,9 +248,9 @@ class ServiceRun {
     if (!entrypoint_.empty())
       container.mutable_entrypoint()->Assign(entrypoint_.begin(),
                                              entrypoint_.end());
-    if (!entrypoint_.empty() || !options_.command.empty())
-      task.mutable_args()->Assign(options_.command.begin(),
-                                  options_.command.end());
+    if (!entrypoint_.empty() || !options_.command.empty()) task.clear_args();
+    for (const std::string& word : options_.command)
+      task.add_args(LiteralForTask(word, task));
     task.set_user(options_.user.value_or(task.user()));
     task.set_work_dir(options_.directory.value_or(task.work_dir()));
     for (const std::string& variable : options_.variables) {
@@ -190,9 +258,11 @@ class ServiceRun {
           absl::StrSplit(variable, absl::MaxSplits('=', 1));
       const Environment& own = files_.workstation.environment;
       if (parts.first != variable) {
-        jobs::SetValue(parts.first, parts.second, task.mutable_env());
+        jobs::SetValue(parts.first, LiteralForTask(parts.second, task),
+                       task.mutable_env());
       } else if (own.contains(variable)) {
-        jobs::SetValue(variable, own.at(variable), task.mutable_env());
+        jobs::SetValue(variable, LiteralForTask(own.at(variable), task),
+                       task.mutable_env());
       }
     }
     if (options_.detach) return;
@@ -225,6 +295,7 @@ class ServiceRun {
         why = ": no node can take it";
       }
       if (why.empty()) continue;
+      failure_code_ = jobs::cli::ExitCodeOfStartFailure(why);
       Fail(ErrorCode::kConflict,
            absl::StrCat("cannot run service \"", options_.service, "\"", why));
       break;
@@ -237,6 +308,7 @@ class ServiceRun {
     // The agent ignores these words, but the audit log has them.
     exec.command = options_.command;
     exec.command.insert(exec.command.begin(), "run");
+    exec.exits_like_docker = true;
     exec.tty = options_.tty;
     exec.no_tty = options_.no_tty;
     exec.interactive = options_.interactive;
@@ -264,6 +336,7 @@ class ServiceRun {
   const ComposeRunOptions& options_;
   std::vector<std::string> entrypoint_;  // Empty unless it is replaced.
   std::string id_;
+  int failure_code_ = 1;  // If the container does not start.
 };
 
 int RunServiceOnce(jobs::cli::JobClient& client, const ComposeFiles& files,
@@ -282,6 +355,7 @@ void AddRunCommand(cmd::CommandLine& line) {
       .Required("service", &options->service, "Name of the service")
       .Program("command", &options->command,
                "Command and its arguments (default: the service's)")
+      .OptionsComeFirst()
       .Flag("--rm", &options->removes,
             "Remove the container when it exits, as always without --detach")
       .Flag("-d,--detach", &options->detach,
@@ -303,6 +377,7 @@ void AddRunCommand(cmd::CommandLine& line) {
             "Build the image, even if the stack has it")
       .Choice("--pull", &options->pull, {"always", "missing", "never"},
               "Pull the image with this policy instead of pull_policy")
+      .Flag("--remove-orphans", &options->unused_flag, kNoEffectHelp)
       .Flag("--quiet-pull", &options->quiet_pull, "Do not report pulls")
       .Flag("--with-registry-auth", &options->with_registry_auth,
             kRegistryAuthHelp);
@@ -310,6 +385,8 @@ void AddRunCommand(cmd::CommandLine& line) {
       line, "run", "-v,--volume",
       "add the mount to a service with a profile, and run that");
   RefuseComposeOption(line, "run", "-p,--publish",
+                      "a run has no published ports; use `jaco compose up`");
+  RefuseComposeOption(line, "run", "-P,--service-ports",
                       "a run has no published ports; use `jaco compose up`");
   RefuseComposeOption(line, "run", "--name", "jaco names the run");
 }

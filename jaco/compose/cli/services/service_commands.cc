@@ -119,7 +119,7 @@ class InPlaceRestart {
   bool IsOver(const cmd::Json& one, const std::string& service,
               const std::string& start) {
     if (one.IsNull()) return true;
-    const std::string name = ReplicaName(job_, service, one);
+    const std::string name = ComposeReplicaName(job_, service, one);
     if (one["TaskStates"][service]["StartedAt"].Text() != start) {
       client_.session().Tell(cmd::Line(name, " has restarted"));
       return true;

@@ -12,6 +12,8 @@
 
 namespace jaco::compose::cli {
 
+inline constexpr char kNoEffectHelp[] =
+    "Accepted for scripts written for Docker Compose; has no effect";
 inline constexpr char kServicesHelp[] = "Names of services (default: all)";
 inline constexpr char kStopTimeoutHelp[] =
     "Kill containers this many seconds after their stop signal (default: "

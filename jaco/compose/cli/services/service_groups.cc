@@ -94,25 +94,25 @@ void SetLabel(absl::string_view name, absl::string_view value,
 }
 
 bool IsScheduled(const jobs::Group& group) {
-  return !LabelOf(group, kScheduleLabel).empty();
+  return !LabelOf(group, jobs::kScheduleLabel).empty();
 }
 
 bool IsStopped(const jobs::Group& group) {
-  return group.count() == 0 && !LabelOf(group, kStoppedLabel).empty();
+  return group.count() == 0 && !LabelOf(group, jobs::kStoppedLabel).empty();
 }
 
 void MarkStopped(jobs::Group& group) {
   if (group.count() == 0 && !IsScheduled(group)) return;
-  SetLabel(kStoppedLabel, absl::StrCat(group.count()), group);
+  SetLabel(jobs::kStoppedLabel, absl::StrCat(group.count()), group);
   group.set_count(0);
 }
 
 void MarkStarted(jobs::Group& group) {
   uint32_t count = 0;
   if (IsStopped(group) &&
-      absl::SimpleAtoi(LabelOf(group, kStoppedLabel), &count))
+      absl::SimpleAtoi(LabelOf(group, jobs::kStoppedLabel), &count))
     group.set_count(count);
-  SetLabel(kStoppedLabel, "", group);
+  SetLabel(jobs::kStoppedLabel, "", group);
 }
 
 bool StopsMoreServices(const cmd::Json& current, const cmd::Json& other) {
@@ -133,9 +133,10 @@ std::string FormatIdleServices(const cmd::Json& deployed,
   for (const jobs::Group& group : job.groups()) {
     if (!IsStopped(group) && !IsScheduled(group)) continue;
     const std::string schedule =
-        IsScheduled(group) ? absl::StrCat(LabelOf(group, kScheduleLabel), " ",
-                                          LabelOf(group, kTimeZoneLabel))
-                           : "";
+        IsScheduled(group)
+            ? absl::StrCat(LabelOf(group, jobs::kScheduleLabel), " ",
+                           LabelOf(group, jobs::kTimeZoneLabel))
+            : "";
     for (const jobs::Task& task : group.tasks()) {
       if (service.empty() || service == task.name())
         rows.push_back({task.name(), IsStopped(group) ? "stopped" : "scheduled",
@@ -186,6 +187,16 @@ GroupNames WithDependencies(const jobs::Job& job, GroupNames groups) {
     }
   }
   return groups;
+}
+
+GroupNames WithoutDependencies(const jobs::Job& job, const GroupNames& groups) {
+  GroupNames result = groups;
+  for (const jobs::Group& group : job.groups()) {
+    if (!groups.contains(group.name())) continue;
+    for (const jobs::Dependency& one : group.dependencies())
+      result.erase(one.group());
+  }
+  return result;
 }
 
 void KeepInputsOf(const GroupNames& groups, ComposedJob& composed) {

@@ -56,6 +56,8 @@ absl::StatusOr<GroupNames> GroupsOfServices(
     const jobs::Job& job, const std::vector<std::string>& services);
 // Returns `groups` and the groups on which they depend through any chain.
 GroupNames WithDependencies(const jobs::Job& job, GroupNames groups);
+// Returns those of `groups` on which none of the others depends.
+GroupNames WithoutDependencies(const jobs::Job& job, const GroupNames& groups);
 
 // Removes the files, builds, secrets and pulls that only other groups need.
 void KeepInputsOf(const GroupNames& groups, ComposedJob& composed);

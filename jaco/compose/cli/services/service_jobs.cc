@@ -5,12 +5,12 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/binds/bind_mount.h"
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/cli/stack_update.h"
 #include "jaco/compose/mesh/bind_sources.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
-#include "jaco/jobs/images/image_facts.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/net/api/query.h"
 
@@ -46,15 +46,15 @@ void CopyForOneRun(const jobs::Group& service, jobs::Group& group) {
 }
 
 jobs::Job BatchJobOfService(const jobs::Job& stack, const jobs::Group& service,
-                            const std::string& name) {
+                            const std::string& suffix) {
   jobs::Job job;
-  job.set_id(absl::StrCat(stack.id(), "/", name));
+  job.set_id(stack.id() + suffix);
   job.set_name(job.id());
   job.set_type(jobs::JOB_TYPE_BATCH);
   job.set_priority(stack.priority());
   job.set_node_pool(stack.node_pool());
   *job.mutable_datacenters() = stack.datacenters();
-  jobs::SetValue(images::kStackMeta, stack.id(), job.mutable_meta());
+  jobs::SetValue(jobs::kStackMeta, stack.id(), job.mutable_meta());
   jobs::SetValue(kServiceMeta, service.name(), job.mutable_meta());
   CopyForOneRun(service, *job.add_groups());
   return job;
@@ -75,15 +75,6 @@ void RenewAnonymousVolumes(const std::string& stack, jobs::Task& task) {
       container.add_inner_volumes(target);
     }
   }
-}
-
-bool MentionsSchedule(const cmd::Json& job) {
-  for (const cmd::Json& task : ServiceTasksOf(job)) {
-    for (const cmd::Json& labels : task["Config"]["labels"].Items()) {
-      if (!labels[kScheduleLabel].IsNull()) return true;
-    }
-  }
-  return false;
 }
 
 std::vector<jobs::Job> ScheduleJobsOf(const jobs::Job& stack) {
@@ -107,7 +98,10 @@ bool EndListedJobs(jobs::cli::JobClient& client,
     return entry["Status"].Text() != "dead";
   };
   for (const cmd::Json& entry : entries) {
-    if (is_active(entry) && !send(entry, "")) return false;
+    if (!is_active(entry)) continue;
+    if (!entry["Periodic"].IsTrue())
+      client.session().Tell(cmd::Line("Stopping the run ", entry["ID"].Text()));
+    if (!send(entry, "")) return false;
   }
   return absl::c_all_of(entries, [&](const cmd::Json& entry) {
     return (!is_active(entry) ||
@@ -119,19 +113,30 @@ bool EndListedJobs(jobs::cli::JobClient& client,
 
 }  // namespace
 
+bool MentionsSchedule(const cmd::Json& job) {
+  for (const cmd::Json& task : ServiceTasksOf(job)) {
+    for (const cmd::Json& labels : task["Config"]["labels"].Items()) {
+      if (!labels[jobs::kScheduleLabel].IsNull()) return true;
+    }
+  }
+  return false;
+}
+
 jobs::Job RunJobOf(const jobs::Job& stack, const jobs::Group& group,
                    const std::string& suffix) {
   jobs::Job job = BatchJobOfService(
-      stack, group, absl::StrCat("run-", group.name(), "-", suffix));
+      stack, group, absl::StrCat("/run-", group.name(), "-", suffix));
+  jobs::SetValue(jobs::kAtMostOnceMeta, "true", job.mutable_meta());
   RenewAnonymousVolumes(stack.id(), *job.mutable_groups(0)->mutable_tasks(0));
   return job;
 }
 
 jobs::Job ScheduleJobOf(const jobs::Job& stack, const jobs::Group& group) {
-  jobs::Job job = BatchJobOfService(stack, group, "schedule-" + group.name());
+  jobs::Job job =
+      BatchJobOfService(stack, group, jobs::kScheduleInfix + group.name());
   jobs::Periodic& periodic = *job.mutable_periodic();
-  periodic.add_crons(LabelOf(group, kScheduleLabel));
-  periodic.set_time_zone(LabelOf(group, kTimeZoneLabel));
+  periodic.add_crons(LabelOf(group, jobs::kScheduleLabel));
+  periodic.set_time_zone(LabelOf(group, jobs::kTimeZoneLabel));
   periodic.set_prohibit_overlap(true);
   return job;
 }
@@ -149,7 +154,7 @@ std::optional<std::vector<cmd::Json>> ListServiceJobs(
   std::vector<cmd::Json> entries = list->Items();
   std::erase_if(entries, [&](const cmd::Json& entry) {
     const cmd::Json meta = entry["Meta"];
-    return meta[images::kStackMeta].Text() != stack ||
+    return meta[jobs::kStackMeta].Text() != stack ||
            (!groups.empty() && !groups.contains(meta[kServiceMeta].Text()));
   });
   return entries;

@@ -22,6 +22,9 @@ namespace jaco::compose::cli {
 inline constexpr char kServiceMeta[] = "jaco.service";
 inline constexpr char kRemovedMeta[] = "jaco.remove";
 
+// Returns true if the JSON of a stack has a scheduled service.
+bool MentionsSchedule(const cmd::Json& job);
+
 // Returns a job that runs the first service of `group` once. As in Docker, it
 // does not share the replicas' anonymous volumes.
 jobs::Job RunJobOf(const jobs::Job& stack, const jobs::Group& group,

@@ -135,7 +135,7 @@ class ServiceNews {
 
   void Tell(const cmd::Json& job, const cmd::Json& one, const char* state) {
     for (const auto& [service, task] : one["TaskStates"].Members())
-      Tell(ReplicaName(job, service, one), state);
+      Tell(ComposeReplicaName(job, service, one), state);
   }
 
   void Tell(const jobs::cli::JobStatusView& view, const ServiceGoals& goals) {
@@ -154,7 +154,7 @@ class ServiceNews {
       Tell(view.job, one,
            jobs::cli::HasEnded(one)                ? "has exited"
            : goal->second == ServiceGoal::kHealthy ? "is healthy"
-                                                   : "has started");
+                                                   : "is running");
     }
   }
 
@@ -294,18 +294,21 @@ bool AwaitExits(jobs::cli::JobClient& client, const cmd::Json& job,
     if (!all) return false;
     // Replicas that appear later belong to the next start.
     std::set<std::string> left;
+    for (const cmd::Json& one : jobs::cli::NewestOfEachName(*all)) {
+      if (groups.contains(one["TaskGroup"].Text()) &&
+          one["ClientStatus"].Text() == "lost")
+        news.Tell(job, one, "stops when its node returns");
+    }
     for (const cmd::Json& one : jobs::cli::InOrder(*all)) {
       const std::string id = one["ID"].Text();
       if (!groups.contains(one["TaskGroup"].Text()) ||
           (awaited ? !awaited->contains(id) : jobs::cli::HasEnded(one)))
         continue;
-      if (one["ClientStatus"].Text() == "lost") {
-        news.Tell(job, one, "stops when its node returns");
-      } else if (jobs::cli::HasEnded(one)) {
-        news.Tell(job, one, "has stopped");
-      } else {
+      if (!jobs::cli::HasEnded(one)) {
         left.insert(id);
         KillOverdueTasks(client, one, timeout, deadlines);
+      } else if (one["ClientStatus"].Text() != "lost") {
+        news.Tell(job, one, "has stopped");
       }
     }
     if (left.empty()) return true;

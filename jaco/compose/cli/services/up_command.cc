@@ -42,6 +42,7 @@ struct UpOptions {
   bool no_deps = false;
   bool remove_orphans = false;
   bool dry_run = false;
+  bool unused_flag = false;
   bool with_registry_auth = false;
   // If true, the services are only the dependencies of a run.
   bool is_for_run = false;
@@ -57,10 +58,10 @@ std::string ConflictOfUpOptions(const UpOptions& options) {
   if (options.wait_timeout && !options.wait)
     return "--wait-timeout needs --wait";
   if ((options.detach || options.wait) &&
-      (attach.aborts_on_exit || attach.aborts_on_failure || attach.timeout ||
+      (attach.aborts_on_exit || attach.aborts_on_failure ||
        !attach.exit_code_from.empty()))
-    return "--abort-on-container-exit, --abort-on-container-failure, "
-           "--exit-code-from and --timeout cannot be used with --detach or "
+    return "--abort-on-container-exit, --abort-on-container-failure and "
+           "--exit-code-from cannot be used with --detach or "
            "--wait";
   return "";
 }
@@ -87,7 +88,7 @@ StackUpdate::Options UpdateOptionsOfUp(const UpOptions& options) {
                      .dry_run = options.dry_run,
                      .takes_pulled = true,
                      .quiet = options.quiet_pull,
-                     .builds = options.build      ? Builds::kAlways
+                     .builds = options.build      ? Builds::kAndRecord
                                : options.no_build ? Builds::kNever
                                                   : Builds::kIfNeeded},
           .warns = !options.is_for_run,
@@ -204,6 +205,11 @@ class ProjectUp {
     if (const jobs::Group* source =
             GroupOfService(job, options_.attach.exit_code_from))
       groups.insert(source->name());
+    // The extra revision is needed for these anyway.
+    if (!options_.no_deps) {
+      const GroupNames exited = stack_->Exited(groups).value_or(GroupNames());
+      groups.merge(WithDependencies(job, exited));
+    }
     // A failed group has been marked for a retry already.
     std::erase_if(groups, [&](const std::string& name) {
       const jobs::Group* group = jobs::FindGroup(deployed(), name);
@@ -226,6 +232,10 @@ int BringProjectUp(jobs::cli::JobClient& client, const ComposeFiles& given,
                    const UpOptions& options) {
   if (const std::string why = ConflictOfUpOptions(options); !why.empty())
     return client.Fail(ErrorCode::kValidationFailed, why);
+  if (options.attach.timeout && (options.detach || options.wait)) {
+    TellWarnings(client, {"--timeout has no effect on updates, which allow "
+                          "each service its stop_grace_period"});
+  }
   const auto files = client.Take(FilesForUp(given, options));
   if (!files) return 1;
   ProjectUp up(client, *files, options);
@@ -304,10 +314,16 @@ void AddUpCommand(cmd::CommandLine& line) {
                 "Do not deploy or start the services' dependencies")
           .Flag("--remove-orphans", &options->remove_orphans,
                 "Remove the services that the files no longer have")
+          .Flag("-y,--yes", &options->unused_flag, kNoEffectHelp)
           .Each("--scale", &options->scales,
                 "Run SERVICE=NUMBER replicas; repeatable")
           .Flag("--dry-run", &options->dry_run, "Only show what would change"),
       options->attach);
+  RefuseComposeOption(line, "up", "-V,--renew-anon-volumes",
+                      "run `jaco compose down -v SERVICE`, or delete the "
+                      "volume with `jaco volume delete`");
+  RefuseComposeOption(line, "up", "--no-start",
+                      "`jaco compose pull` and `build` prepare the images");
 }
 
 }  // namespace jaco::compose::cli

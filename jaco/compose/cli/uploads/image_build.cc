@@ -102,11 +102,15 @@ class ImageBuilder {
     arguments_.insert(arguments_.end(), {"--", recipe_.context});
     if (status_.ok()) status_ = RunBuildah(arguments_, variables_);
     if (!status_.ok()) return status_;
-    status_ = RunBuildah({"push", "--quiet", "--disable-compression=false",
-                          ReadBuildFile(scratch_ + "/id").value_or(""),
-                          absl::StrCat("dir:", scratch_, "/image")},
-                         {});
-    if (!status_.ok()) return status_;
+    return Export(ReadBuildFile(scratch_ + "/id").value_or(""));
+  }
+
+  absl::StatusOr<std::vector<LocalBlob>> Export(const std::string& id) const {
+    const absl::Status pushed =
+        RunBuildah({"push", "--quiet", "--disable-compression=false", id,
+                    absl::StrCat("dir:", scratch_, "/image")},
+                   {});
+    if (!pushed.ok()) return pushed;
     return OpenBlobs();
   }
 
@@ -252,6 +256,16 @@ absl::StatusOr<std::vector<LocalBlob>> BuildImage(const cmd::CliWorld& world,
   return MakeError(ErrorCode::kValidationFailed,
                    absl::StrCat("cannot build service \"", build.service,
                                 "\": ", blobs.status().message()));
+}
+
+absl::StatusOr<std::vector<LocalBlob>> ReadBuiltImage(
+    const cmd::CliWorld& world, const ComposeBuild& build,
+    const std::string& id) {
+  std::string scratch = ScratchPattern(world);
+  if (mkdtemp(scratch.data()) == nullptr) {
+    return env::ErrnoStatus("create", scratch, errno);
+  }
+  return ImageBuilder(build, std::move(scratch)).Export(id);
 }
 
 }  // namespace jaco::compose::cli

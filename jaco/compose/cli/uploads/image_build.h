@@ -1,6 +1,7 @@
 #ifndef JACO_COMPOSE_CLI_UPLOADS_IMAGE_BUILD_H_
 #define JACO_COMPOSE_CLI_UPLOADS_IMAGE_BUILD_H_
 
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -15,6 +16,12 @@ namespace jaco::compose::cli {
 // An unchanged build gives the same blobs as long as buildah has its cache.
 absl::StatusOr<std::vector<LocalBlob>> BuildImage(const cmd::CliWorld& world,
                                                   const ComposeBuild& build);
+
+// Returns the same for an earlier build, whose configuration has the digest
+// `id`. Fails if buildah no longer has it.
+absl::StatusOr<std::vector<LocalBlob>> ReadBuiltImage(
+    const cmd::CliWorld& world, const ComposeBuild& build,
+    const std::string& id);
 
 }  // namespace jaco::compose::cli
 

@@ -23,24 +23,6 @@ constexpr int kUploadRestartsMax = 3;
 // The cluster keeps a blob that no job names for an hour.
 constexpr absl::Duration kReopenUploadsAfter = absl::Minutes(10);
 
-// Writes the digests of `made` to `slots`, and moves new blobs to `all`.
-void AssignBlobs(std::vector<LocalBlob> made,
-                 const std::vector<ComposeSlot>& slots, jobs::Job& job,
-                 std::vector<LocalBlob>& all) {
-  for (const ComposeSlot& slot : slots) {
-    jobs::Upload& upload = *job.mutable_groups(slot.group)
-                                ->mutable_tasks(slot.task)
-                                ->mutable_uploads(slot.index);
-    upload.clear_digests();
-    for (const LocalBlob& blob : made) upload.add_digests(blob.digest);
-  }
-  for (LocalBlob& blob : made) {
-    if (std::ranges::count(all, blob.digest, &LocalBlob::digest) == 0) {
-      all.push_back(std::move(blob));
-    }
-  }
-}
-
 std::string UploadSizeText(uint64_t bytes) {
   return bytes < (10 << 20) ? absl::StrCat((bytes + 1023) >> 10, " KiB")
                             : absl::StrCat(bytes >> 20, " MiB");
@@ -128,6 +110,23 @@ class BlobSender {
 };
 
 }  // namespace
+
+void AssignBlobs(std::vector<LocalBlob> made,
+                 const std::vector<ComposeSlot>& slots, jobs::Job& job,
+                 std::vector<LocalBlob>& all) {
+  for (const ComposeSlot& slot : slots) {
+    jobs::Upload& upload = *job.mutable_groups(slot.group)
+                                ->mutable_tasks(slot.task)
+                                ->mutable_uploads(slot.index);
+    upload.clear_digests();
+    for (const LocalBlob& blob : made) upload.add_digests(blob.digest);
+  }
+  for (LocalBlob& blob : made) {
+    if (std::ranges::count(all, blob.digest, &LocalBlob::digest) == 0) {
+      all.push_back(std::move(blob));
+    }
+  }
+}
 
 absl::StatusOr<std::vector<LocalBlob>> PrepareUploads(cmd::CliSession& session,
                                                       ComposedJob& composed) {

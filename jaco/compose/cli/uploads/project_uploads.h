@@ -13,6 +13,11 @@
 
 namespace jaco::compose::cli {
 
+// Writes the digests of `made` to `slots`, and moves new blobs to `all`.
+void AssignBlobs(std::vector<LocalBlob> made,
+                 const std::vector<ComposeSlot>& slots, jobs::Job& job,
+                 std::vector<LocalBlob>& all);
+
 // Makes the blobs of the job's packs and builds, and writes their digests into
 // the job. Does not contact the cluster. Progress goes to standard error.
 absl::StatusOr<std::vector<LocalBlob>> PrepareUploads(cmd::CliSession& session,
