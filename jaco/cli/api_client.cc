@@ -161,7 +161,7 @@ absl::StatusOr<ApiClient> ApiClient::Create(const ApiClientOptions& options) {
 
 void ApiClient::KeepConnection() {
   if (remotes_.empty()) return;
-  Choose();
+  Choose().IgnoreError();
   kept_ = std::make_unique<net::HttpConversation>(remotes_[remote_]);
 }
 
@@ -227,7 +227,7 @@ absl::StatusOr<net::HttpAnswer> ApiClient::Send(absl::string_view method,
     return net::CallUnixSocket(name_, method, target, body, timeout, take,
                                socket_token_);
   }
-  Choose();
+  if (absl::Status chosen = Choose(); !chosen.ok()) return chosen;
   auto answer =
       net::CallRemote(remotes_[remote_], method, target, body, timeout, take);
   // The next call may find another one.
@@ -237,8 +237,9 @@ absl::StatusOr<net::HttpAnswer> ApiClient::Send(absl::string_view method,
 
 // Asks before the call, which may be a write: one that got lost midway must not
 // be sent to another server.
-void ApiClient::Choose() {
-  if (chosen_ || remotes_.size() < 2) return;
+absl::Status ApiClient::Choose() {
+  if (chosen_ || remotes_.size() < 2) return absl::OkStatus();
+  bool are_silent = !context_name_.empty();
   for (size_t i = 0; i < remotes_.size() && !chosen_; ++i) {
     const size_t candidate = (remote_ + i) % remotes_.size();
     const auto health = net::CallRemote(remotes_[candidate], "GET",
@@ -247,7 +248,13 @@ void ApiClient::Choose() {
     chosen_ = health.ok() && (context_name_.empty() ||
                               !absl::StrContains(health->body, "\"removed\""));
     if (chosen_) remote_ = candidate;
+    are_silent = are_silent && !health.ok() &&
+                 CodeOf(health.status()) == ErrorCode::kTimeout;
   }
+  if (!are_silent) return absl::OkStatus();
+  return absl::UnavailableError(
+      "no server responds; check that they run, and that the firewall lets "
+      "this machine reach their API port");
 }
 
 absl::StatusOr<net::UpgradedConnection> ApiClient::Upgrade(

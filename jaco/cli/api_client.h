@@ -83,8 +83,9 @@ class ApiClient {
 
  private:
   ApiClient() = default;
-  // Makes sure that `remote_` answers, if another one might instead.
-  void Choose();
+  // Makes sure that `remote_` answers, if another one might instead. Fails if
+  // all servers of a context are silent.
+  absl::Status Choose();
   absl::StatusOr<net::HttpAnswer> Send(absl::string_view method,
                                        absl::string_view target,
                                        absl::string_view body,

@@ -58,6 +58,11 @@ CliSession::Outcome CliSession::Call(const Request& request) {
   } else if (outcome.error && IsAboutCredentials(*outcome.error)) {
     absl::StrAppend(&outcome.error->message, "\n  `jaco context add ", context,
                     " USER@HOST` renews the credentials of this context.");
+  } else if (outcome.error &&
+             absl::StrContains(outcome.error->message, "privileged token")) {
+    absl::StrAppend(
+        &outcome.error->message, "\n  `jaco context add ", context,
+        " USER@HOST --allow-privileged` gives this context such a token.");
   }
   return outcome;
 }

@@ -56,18 +56,11 @@ Context ContextFromJson(const std::string& name, const Json& json) {
 }
 
 std::string ContextToJson(const Context& context) {
-  std::vector<std::string> servers;
-  servers.reserve(context.servers.size());
-  for (const ContextServer& server : context.servers) {
-    servers.push_back(absl::StrCat(R"({"name":)", JsonString(server.name),
-                                   R"(,"address":)", JsonString(server.address),
-                                   R"(,"ssh":)", JsonString(server.ssh), "}"));
-  }
   return absl::StrCat(R"({"cluster_id":)", JsonString(context.cluster_id),
                       R"(,"ca_cert":)", JsonString(context.ca_cert),
                       R"(,"identity":)", JsonString(context.identity),
                       R"(,"token":)", JsonString(context.token),
-                      R"(,"servers":[)", absl::StrJoin(servers, ","), "]}");
+                      R"(,"servers":)", context.ServersAsJson(), "}");
 }
 
 // Creates the directory if it is missing. The lock lasts until the result is
@@ -95,6 +88,17 @@ ContextServer& Context::Server(const std::string& server_name) {
     if (server.name == server_name) return server;
   }
   return servers.emplace_back(ContextServer{.name = server_name});
+}
+
+std::string Context::ServersAsJson() const {
+  std::vector<std::string> objects;
+  objects.reserve(servers.size());
+  for (const ContextServer& server : servers) {
+    objects.push_back(absl::StrCat(R"({"name":)", JsonString(server.name),
+                                   R"(,"address":)", JsonString(server.address),
+                                   R"(,"ssh":)", JsonString(server.ssh), "}"));
+  }
+  return absl::StrCat("[", absl::StrJoin(objects, ","), "]");
 }
 
 std::string Context::Addresses() const {

@@ -41,6 +41,7 @@ struct Context {
   ContextServer& Server(const std::string& server_name);
   // Returns the known API addresses, separated by commas.
   std::string Addresses() const;
+  std::string ServersAsJson() const;
   bool IsUsable() const { return !token.empty() && !Addresses().empty(); }
 };
 

@@ -116,6 +116,11 @@ class LaptopReader(Reader):
 
 def check_tutorial(scene: Scenario) -> None:
   hosts = [scene.host(1, 12), scene.host(2, 13), scene.host(3, 13)]
+  # As under Vagrant, two hosts have the same private address.
+  for host in hosts[:2]:
+    host.run('ip link add name nat0 type veth peer name nat1\n'
+             'ip address add 10.0.2.15/24 dev nat0\n'
+             'ip link set nat0 up; ip link set nat1 up')
   reader = LaptopReader(scene.laptop)
   with command_lines() as lines:
     reader.follow('Create the cluster')

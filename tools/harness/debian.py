@@ -42,6 +42,8 @@ def _wanted_packages(release: int) -> str:
   jaco = _CONTROL.read_text().split('\nPackage: jaco\n')[1].split('\n\n')[0]
   fields = re.findall(r'^(?:Depends|Recommends):(.*(?:\n .*)*)', jaco, re.M)
   names = re.findall(r'(?:^|,)\s*([a-z][\w.+-]*)', ','.join(fields))
+  if release == 12:
+    names.remove('tzdata-legacy')  # It is still part of tzdata.
   return ' '.join([*names, _LIBRARIES, _OLD_LIBRARIES * (release == 12)])
 
 

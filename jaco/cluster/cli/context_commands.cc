@@ -38,19 +38,12 @@ std::string ContextInUse(const CliWorld& world, const ContextFile& file) {
 
 // Leaves out the token.
 std::string PublicContextJson(const Context& context, bool is_current) {
-  std::vector<std::string> servers;
-  servers.reserve(context.servers.size());
-  for (const ContextServer& server : context.servers) {
-    servers.push_back(absl::StrCat(R"({"name":)", JsonString(server.name),
-                                   R"(,"address":)", JsonString(server.address),
-                                   R"(,"ssh":)", JsonString(server.ssh), "}"));
-  }
   return absl::StrCat(R"({"name":)", JsonString(context.name), R"(,"current":)",
                       is_current ? "true" : "false", R"(,"cluster_id":)",
                       JsonString(context.cluster_id), R"(,"identity":)",
                       JsonString(context.identity), R"(,"ca_cert":)",
-                      JsonString(context.ca_cert), R"(,"servers":[)",
-                      absl::StrJoin(servers, ","), "]}");
+                      JsonString(context.ca_cert), R"(,"servers":)",
+                      context.ServersAsJson(), "}");
 }
 
 int ListContexts(CliSession& session) {
@@ -135,7 +128,9 @@ absl::Status ClaimCluster(const std::string& cluster_id, Context& context) {
       ErrorCode::kConflict,
       absl::StrCat("it belongs to the cluster ", ShowBytes(cluster_id),
                    ", but the context \"", context.name, "\" is for ",
-                   ShowBytes(context.cluster_id), "; choose another name"));
+                   ShowBytes(context.cluster_id),
+                   "; choose another name, or run `jaco context remove ",
+                   context.name, "`"));
 }
 
 absl::Status FillContextOverSsh(CliSession& session,

@@ -23,6 +23,8 @@ import json, os, sys
 work = os.path.dirname(sys.argv[0])
 host = sys.argv[sys.argv.index('--') + 1]
 if '-G' in sys.argv or '-O' in sys.argv:
+  print({'far': 'proxyjump near', 'slow': 'connecttimeout 99'}.get(
+      host, 'connecttimeout none\\nproxyusefdpass no'))
   sys.exit(0)
 script = sys.stdin.buffer.read().decode('latin-1')
 action = script.splitlines()[2].removeprefix('# ')
@@ -44,6 +46,17 @@ def debian(name, facts='', login='sudo', package=''):
                               f'architecture=amd64\nname={name}\n{facts}',
           'read the package': 'name=jaco\nversion=1\narchitecture=amd64\n' +
                               package}
+
+
+def server(name, overview, package=''):
+  """Returns a healthy member of a cluster whose leader is another server."""
+  status = 'status=' + json.dumps({
+      'lifecycle': 'member', 'cluster_id': 'c1', 'leader': 'z',
+      'node_name': name, 'nodes': [{'hostname': name, 'status': 'ready'}]})
+  return debian(name, status, package=package) | {
+      'install jaco': '',
+      'check its health': f'{status}\nagent=inactive\nprocesses=1 0\n'
+                          f'autopilot={{"Healthy":true}}\noverview={overview}'}
 
 
 class SshTest(unittest.TestCase):
@@ -118,6 +131,26 @@ class SshTest(unittest.TestCase):
     self.assertIn("\nname='demo'\n", calls[-1][2])
     self.assertIn('is unfinished', self.fails({}, '--context=demo', 'status'))
 
+  def test_a_host_advertises_an_address_that_another_can_reach(self):
+    def host(name, reachable):
+      return debian(name, 'addresses=10.0.2.15 192.0.2.1') | {
+          'install jaco': '', "try the other host's ports": reachable,
+          'start jacod': 'overview={"api_address":"10.0.2.15:7000"}'}
+
+    errors = self.init({'a': host('a', 'reachable='),
+                        'b': host('b', 'reachable= 192.0.2.1')})
+    self.assertIn('a: advertising 192.0.2.1, because b cannot reach', errors)
+    self.assertIn('a cannot reach TCP ports 7000 and 7001 of b', errors)
+    self.assertEqual(
+        ["advertise='192.0.2.1'" in call[2] for call in self.calls()
+         if call[0] in ('start jacod', 'create the cluster')],
+        [False, True, False])
+
+  def test_the_timeout_yields_to_the_configuration(self):
+    self.init({'plain': None, 'far': None, 'slow': None})
+    self.assertEqual([call[1][-2] for call in self.calls()
+                      if '-oConnectTimeout=20' in call[1]], ['plain'])
+
   def test_the_package_must_match_its_checksum(self):
     hosts = {'a': debian('a')}
     sums = self.work / 'SHA256SUMS'
@@ -128,6 +161,27 @@ class SshTest(unittest.TestCase):
     self.assertLessEqual({call[0] for call in self.calls()}, READS)
     sums.write_text(f'{hashlib.sha256(PACKAGE).hexdigest()} *./jaco.deb\n')
     self.assertIn('cannot install jaco', self.init(hosts))
+
+  def upgrade(self, hosts):
+    """Returns the errors, and the hosts on which jaco was installed."""
+    errors = self.fails(hosts, 'cluster', 'upgrade', '--package=jaco.deb',
+                        '--timeout=1', *hosts)
+    return errors, [call[1][-2] for call in self.calls()
+                    if call[0] == 'install jaco']
+
+  def test_a_repeated_upgrade_stops_at_the_damage_of_the_first(self):
+    broken = json.dumps({'problems': [
+        {'severity': 'broken', 'job': 'shop', 'what': 'shop is down'}]})
+    errors, installed = self.upgrade({
+        'b': server('b', broken), 'a': server('a', broken, 'running=yes')})
+    self.assertIn('shop is down\nThe upgrade has stopped at a.', errors)
+    self.assertEqual(installed, [])
+
+  def test_an_upgrade_stops_if_it_cannot_see_the_problems(self):
+    errors, installed = self.upgrade({'a': server('a', ''),
+                                      'b': server('b', '')})
+    self.assertIn('its overview of the cluster cannot be read', errors)
+    self.assertEqual(installed, ['a'])
 
   def test_what_is_missing_on_this_machine_is_named(self):
     for command in ('node', 'add', 'a'), ('cluster', 'upgrade'):

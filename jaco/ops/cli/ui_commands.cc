@@ -22,11 +22,15 @@ struct UiOptions {
 
 // Returns the address of the server that the client is connected to.
 std::optional<std::string> UiAddress(jobs::cli::JobClient& client) {
-  std::string address = client.session().client().remote_address();
-  if (!address.empty()) return address;
+  if (!client.session().client().remote_address().empty()) {
+    // A request finds a server of the context that responds.
+    if (!client.session().client().context_name().empty())
+      client.session().Call({"GET", "/v1/health"});
+    return client.session().client().remote_address();
+  }
   const auto overview = client.Get("/v1/cluster/overview");
   if (!overview) return std::nullopt;
-  address = (*overview)["api_address"].Text();
+  std::string address = (*overview)["api_address"].Text();
   if (!address.empty()) return address;
   client.Fail(
       ErrorCode::kConfigMismatch,

@@ -30,6 +30,11 @@ report_json() {
 }
 package_state() { dpkg-query -W -f '${db:Status-Status}' jaco 2>/dev/null || :; }
 main_pid() { systemctl show --value --property MainPID "$1"; }
+start_unit() {
+  systemctl "$@" && return
+  journalctl --unit "$2" --lines 8 --output cat --no-pager >&2
+  return 1
+}
 runs_old_program() {
   readlink "/proc/$(main_pid "$1")/exe" | grep -q '(deleted)$'
 }
@@ -113,7 +118,13 @@ flock 9
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 install_package() {
   [ -z "$(ls /var/lib/dpkg/updates)" ] || dpkg --force-confold --configure -a
-  apt-get -q update
+  # apt does not wait for this lock, which a new host's first boot often holds.
+  for attempt in $(seq 120); do
+    apt-get -q update >"$work/update" 2>&1 && break
+    grep -q 'Could not get lock' "$work/update" || break
+    sleep 5
+  done
+  cat "$work/update"
   apt-get -q -y -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0 \
     -o Dpkg::Options::=--force-confold --no-remove --install-recommends \
     --reinstall --allow-downgrades install "$work/jaco.deb" || return
@@ -121,9 +132,9 @@ install_package() {
   systemctl daemon-reload
   for unit in jacod jaco-agent; do
     if runs_old_program $unit; then
-      systemctl restart $unit || return
+      start_unit restart $unit || return
     elif systemctl --quiet is-enabled $unit; then
-      systemctl start $unit || return
+      start_unit start $unit || return
     fi
   done
 }
@@ -133,20 +144,39 @@ exit 1
 )sh";
 
 // Restarts the jacod of a host that is not a member yet, so that it reads its
-// settings. If $tls_name is set, it is added to them unless they have
-// tls_names.
+// settings, and reports the addresses that it has and advertises. $tls_name and
+// $advertise are added to the settings, unless they are empty or set there.
 inline constexpr absl::string_view kStartScript = R"sh(
-if [ "$tls_name" ] && ! grep -q '^tls_names:' $settings; then
+add_setting() {
+  ! grep -q "^$1:" $settings || return 0
   cp -p $settings $settings.new
-  printf '\n# The name by which clients reach this host.\ntls_names: ["%s"]\n' \
-    "$tls_name" >>$settings.new
+  printf '\n# %s\n%s: %s\n' "$3" "$1" "$2" >>$settings.new
   if jacod --check --config $settings.new >/dev/null 2>&1; then
     mv $settings.new $settings
   else
     rm $settings.new
   fi
-fi
-systemctl restart jacod
+}
+[ -z "$tls_name" ] || add_setting tls_names "[\"$tls_name\"]" \
+  'The name by which clients reach this host.'
+[ -z "$advertise" ] || add_setting advertise "\"$advertise\"" \
+  'The address at which the other servers reach this host.'
+start_unit restart jacod
+! grep -Eq '^(advertise|advertise_api|advertise_peers|cluster_addr|listen_addr):' \
+  $settings || echo chosen=yes
+report_json overview api GET /v1/cluster/overview
+)sh";
+
+// Reports those of $addresses at which another host accepts connections to the
+// default ports of the API and of the servers.
+inline constexpr absl::string_view kProbeScript = R"sh(
+own=" $(hostname -I) "
+for address in $addresses; do
+  case "$own" in *" $address "*) continue ;; esac
+  timeout 5 bash -c ': <>"/dev/tcp/$0/7000" && : <>"/dev/tcp/$0/7001"' \
+    "$address" 2>/dev/null && reachable="$reachable $address"
+done
+echo "reachable=$reachable"
 )sh";
 
 // Creates the cluster $name. As after an automatic bootstrap, the first token

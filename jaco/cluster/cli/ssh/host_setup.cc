@@ -12,6 +12,7 @@
 #include "jaco/cluster/cli/ssh/context_setup.h"
 #include "jaco/cluster/cli/ssh/host_scripts.h"
 #include "jaco/cluster/cli/ssh/managed_host.h"
+#include "jaco/cluster/cli/ssh/new_server.h"
 #include "jaco/cluster/http/cluster_json.h"
 
 namespace jaco::cmd {
@@ -24,15 +25,6 @@ constexpr absl::string_view kRepeatAdvice =
 
 bool IsMemberHost(const ManagedHost& host) {
   return !MemberClusterId(host.facts).empty();
-}
-
-// Returns the name by which ssh reaches the host if the server's certificate
-// would not have it, as behind NAT. Otherwise returns an empty string.
-std::string MissingTlsName(const ManagedHost& host) {
-  const std::string& name = host.ssh->host_name();
-  const std::string known =
-      absl::StrCat(" ", host.name, " ", host.facts.Text("addresses"), " ");
-  return absl::StrContains(known, " " + name + " ") ? "" : name;
 }
 
 class ClusterSetup {
@@ -195,15 +187,20 @@ class ClusterSetup {
     for (const ManagedHost& host : hosts_) {
       if (IsMemberHost(host)) continue;
       absl::Status status = InstallPackage(session_, host);
-      if (!status.ok()) return status;
-      status = host.ssh
-                   ->Run({.action = "start jacod",
-                          .text = kStartScript,
-                          .variables = {{"tls_name", MissingTlsName(host)}}})
-                   .status();
+      if (status.ok()) status = StartNewServer(session_, host, PeerOf(host));
       if (!status.ok()) return status;
     }
     return absl::OkStatus();
+  }
+
+  // Returns another host of the cluster, preferably a member, or null.
+  const SshHost* PeerOf(const ManagedHost& host) const {
+    const SshHost* peer = other_member_.get();
+    for (const ManagedHost& other : hosts_) {
+      if (&other != &host && (peer == nullptr || IsMemberHost(other)))
+        peer = other.ssh.get();
+    }
+    return peer;
   }
 
   absl::Status Create() {

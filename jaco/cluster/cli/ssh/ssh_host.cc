@@ -1,5 +1,7 @@
 #include "jaco/cluster/cli/ssh/ssh_host.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -52,7 +54,8 @@ std::string QuoteLastLines(absl::string_view text) {
 }
 
 absl::StatusOr<env::ProgramResult> RunSsh(std::vector<std::string> arguments,
-                                          std::string input = "") {
+                                          std::string input = "",
+                                          bool shows_errors = false) {
   const absl::Time give_up = absl::Now() + kSshTimeout;
   const auto watch = [give_up] {
     if (absl::Now() < give_up) return absl::OkStatus();
@@ -62,12 +65,15 @@ absl::StatusOr<env::ProgramResult> RunSsh(std::vector<std::string> arguments,
                      absl::FormatDuration(kSshTimeout),
                      ", and may still be running"));
   };
-  auto result = env::RunProgram({.path = "ssh",
-                                 .arguments = std::move(arguments),
-                                 .input = std::move(input),
-                                 .output_bytes_max = kSshOutputBytesMax,
-                                 .watch = watch,
-                                 .in_foreground = true});
+  auto result = env::RunProgram(
+      {.path = "ssh",
+       .arguments = std::move(arguments),
+       .input = std::move(input),
+       .streams = {env::Program::kInMemory, env::Program::kInMemory,
+                   shows_errors ? STDERR_FILENO : env::Program::kInMemory},
+       .output_bytes_max = kSshOutputBytesMax,
+       .watch = watch,
+       .in_foreground = true});
   if (!absl::IsNotFound(result.status())) return result;
   return MakeError(ErrorCode::kNotFound,
                    "ssh is not installed; install OpenSSH's client, such as "
@@ -152,6 +158,12 @@ absl::Status SshHost::ReadConfiguration() {
   bool shares_connections = false;
   for (absl::string_view line : absl::StrSplit(result->output, '\n')) {
     if (absl::StartsWith(line, "controlpath ")) shares_connections = true;
+    // The timeout would include the prompts of a jump host.
+    if (absl::StartsWith(line, "proxy") && !absl::StartsWith(line, "proxyuse"))
+      limits_connecting_ = false;
+    if (absl::StartsWith(line, "connecttimeout ") &&
+        line != "connecttimeout none")
+      limits_connecting_ = false;
     if (absl::ConsumePrefix(&line, "hostname ") && IsSshName(line, "._-:")) {
       host_name_ = std::string(line);
     }
@@ -165,7 +177,10 @@ absl::Status SshHost::ReadConfiguration() {
 }
 
 absl::Status SshHost::FindWayToRoot() {
-  const auto output = Run({.action = "log in", .text = kLoginScript});
+  // A login may ask the user to open a link or to touch a key.
+  const auto output = Run({.action = "log in",
+                           .text = kLoginScript,
+                           .shows_errors = isatty(STDERR_FILENO) == 1});
   if (!output.ok()) return output.status();
   uses_sudo_ = absl::StartsWith(*output, "sudo\n");
   if (uses_sudo_ || absl::StartsWith(*output, "root\n")) {
@@ -182,10 +197,11 @@ absl::Status SshHost::FindWayToRoot() {
 // None of these options affects authentication or the check of host keys.
 std::vector<std::string> SshHost::Command(
     std::vector<std::string> options) const {
-  options.insert(options.begin(),
-                 {"ssh", "-T", "-oRemoteCommand=none",
-                  "-oClearAllForwardings=yes", "-oConnectTimeout=20",
-                  "-oServerAliveInterval=15", "-oServerAliveCountMax=4"});
+  options.insert(
+      options.begin(),
+      {"ssh", "-T", "-oRemoteCommand=none", "-oClearAllForwardings=yes",
+       "-oServerAliveInterval=15", "-oServerAliveCountMax=4"});
+  if (limits_connecting_) options.emplace_back("-oConnectTimeout=20");
   if (!control_directory_.empty()) {
     options.insert(options.end(),
                    {"-oControlMaster=auto", "-oControlPersist=300",
@@ -198,14 +214,15 @@ std::vector<std::string> SshHost::Command(
 absl::StatusOr<std::string> SshHost::Run(const HostScript& script) const {
   std::vector<std::string> command = Command({});
   command.push_back(absl::StrCat(uses_sudo_ ? "sudo -n " : "", kRemoteShell));
-  const auto result = RunSsh(std::move(command), InputOfScript(script));
+  const auto result =
+      RunSsh(std::move(command), InputOfScript(script), script.shows_errors);
   if (!result.ok()) return result.status();
   const std::string mark = absl::StrCat(kOutputMark, "\n");
   const size_t start = result->output.find(mark);
   if (start == std::string::npos) {
     return absl::UnknownError(absl::StrCat(
         destination_, ": cannot connect with ssh; check that `ssh ", argument_,
-        "` works", QuoteLastLines(result->errors)));
+        "` works", QuoteLastLines(result->output + result->errors)));
   }
   if (result->succeeded) return result->output.substr(start + mark.size());
   return absl::UnknownError(absl::StrCat(destination_, ": cannot ",

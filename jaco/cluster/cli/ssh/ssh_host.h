@@ -27,6 +27,7 @@ struct HostScript {
   absl::string_view text;    // Runs with `set -e`, after kScriptPrelude.
   std::vector<std::pair<std::string, std::string>> variables = {};
   absl::string_view input = {};  // The script's standard input.
+  bool shows_errors = false;     // Passes standard error through at once.
 };
 
 // The remote command line is always the same. Scripts, their variables and
@@ -64,6 +65,7 @@ class SshHost {
   // The private directory with the socket of the shared connection. Empty if
   // the user's configuration shares connections itself.
   std::string control_directory_;
+  bool limits_connecting_ = true;
   bool uses_sudo_ = false;
 };
 
