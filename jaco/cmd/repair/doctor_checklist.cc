@@ -136,9 +136,10 @@ class ProductionChecklist {
           !token["agent"].IsTrue())
         names.push_back(token["identity"].Text());
     }
-    NoteNames("token_without_expiry", "these tokens never expire", names,
-              "issue others with `jaco token issue --name NAME --expires 90d`, "
-              "and revoke these");
+    NoteNames(
+        "token_without_expiry", "these tokens never expire", names,
+        "issue others with `jaco token issue --name NAME --expires 90d`, "
+        "and revoke these, except for those that `jaco context show` names");
   }
 
   void CheckBackups() {

@@ -40,10 +40,14 @@ std::vector<std::string> UnquotedWords(absl::string_view text, char separator) {
   return words;
 }
 
-void AddEnvironmentFile(const std::string& path, UnitVariables& variables) {
+// Returns an empty string if this user cannot read the file.
+std::string ReadEnvironmentFile(const std::string& path) {
   const auto text = LocalHost().ReadFile(path, kEnvironmentFileBytesMax);
-  if (!text.ok() || !text->has_value()) return;
-  for (const absl::string_view line : absl::StrSplit(**text, '\n')) {
+  return text.ok() ? text->value_or("") : "";
+}
+
+void AddEnvironmentFile(absl::string_view text, UnitVariables& variables) {
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     const std::pair<absl::string_view, absl::string_view> parts =
         absl::StrSplit(line, absl::MaxSplits('=', 1));
     variables[std::string(absl::StripAsciiWhitespace(parts.first))] =
@@ -64,7 +68,9 @@ std::string ShowServerUnit() {
 
 }  // namespace
 
-UnitVariables VariablesOfUnit(absl::string_view shown) {
+UnitVariables VariablesOfUnit(
+    absl::string_view shown,
+    absl::FunctionRef<std::string(const std::string& path)> read_file) {
   UnitVariables variables;
   std::vector<std::string> files;
   for (absl::string_view line : absl::StrSplit(shown, '\n')) {
@@ -79,14 +85,16 @@ UnitVariables VariablesOfUnit(absl::string_view shown) {
     }
   }
   // As in systemd, the files take precedence.
-  for (const std::string& path : files) AddEnvironmentFile(path, variables);
+  for (const std::string& path : files)
+    AddEnvironmentFile(read_file(path), variables);
   std::erase_if(variables, [](const auto& one) { return one.second.empty(); });
   return variables;
 }
 
 ReadVariable WithUnitVariables(ReadVariable environment, bool has_config_flag) {
   if (has_config_flag || environment("JACO_CONFIG")) return environment;
-  UnitVariables of_unit = VariablesOfUnit(ShowServerUnit());
+  UnitVariables of_unit =
+      VariablesOfUnit(ShowServerUnit(), ReadEnvironmentFile);
   // Other variables can name credentials, which only the service can read.
   std::erase_if(of_unit, [](const auto& one) {
     return one.first != "JACO_CONFIG" && one.first != "JACO_DATA_DIR";

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 
 namespace jaco::cmd {
@@ -20,8 +21,10 @@ using ReadVariable = std::function<std::optional<std::string>(const char*)>;
 ReadVariable WithUnitVariables(ReadVariable environment, bool has_config_flag);
 
 // Returns the variables in the output of `systemctl show`, including those in
-// the environment files that it names and that this user can read.
-std::map<std::string, std::string> VariablesOfUnit(absl::string_view shown);
+// the environment files that it names. `read_file` returns the text of one.
+std::map<std::string, std::string> VariablesOfUnit(
+    absl::string_view shown,
+    absl::FunctionRef<std::string(const std::string& path)> read_file);
 
 }  // namespace jaco::cmd
 

@@ -3,31 +3,31 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <string>
-
-#include "jaco/cmd/daemon/data_dir.h"
 
 namespace jaco::cmd {
 namespace {
 
+std::string TextOfUnitFile(const std::string& path) {
+  return path == "/a b" ? "JACO_CONFIG = '/b c'\r\n# JACO_CONFIG=/old\n" : "";
+}
+
 TEST(UnitEnvironmentTest, ReadsQuotedVariables) {
   EXPECT_THAT(
-      VariablesOfUnit("Environment=A=b=c \"JACO_CONFIG=/my \\\"x\\\"\" C=\n"),
+      VariablesOfUnit("Environment=A=b=c \"JACO_CONFIG=/my \\\"x\\\"\" C=\n",
+                      TextOfUnitFile),
       ::testing::ElementsAre(::testing::Pair("A", "b=c"),
                              ::testing::Pair("JACO_CONFIG", "/my \"x\"")));
-  EXPECT_THAT(VariablesOfUnit("Environment=\n"), ::testing::IsEmpty());
+  EXPECT_THAT(VariablesOfUnit("Environment=\n", TextOfUnitFile),
+              ::testing::IsEmpty());
 }
 
 TEST(UnitEnvironmentTest, EnvironmentFilesTakePrecedence) {
-  const TemporaryDir directory = TemporaryDir::Create().value();
-  const std::string file = directory.path() + "/default";
-  std::ofstream(file) << "JACO_CONFIG = '/b c'\r\n# JACO_CONFIG=/old\n";
   EXPECT_THAT(
-      VariablesOfUnit("EnvironmentFiles=" + file +
-                      " (ignore_errors=no)\n"
+      VariablesOfUnit("EnvironmentFiles=/a b (ignore_errors=no)\n"
                       "EnvironmentFiles=/no/such/file (ignore_errors=yes)\n"
-                      "Environment=JACO_CONFIG=/a\n"),
+                      "Environment=JACO_CONFIG=/a\n",
+                      TextOfUnitFile),
       ::testing::Contains(::testing::Pair("JACO_CONFIG", "/b c")));
 }
 
