@@ -38,7 +38,7 @@ uint64_t DigestOfAllRows(const AuthorityState& own) {
 }
 
 void AddToResponse(const AuthorityState& own, const std::string& key,
-                   CopyResponse& response) {
+                   bool only_revocations, CopyResponse& response) {
   constexpr absl::string_view kPrefix = fsm::RowTraits<Revocation>::kPrefix;
   if (absl::StartsWith(key, kPrefix)) {
     const Revocation* const row =
@@ -46,6 +46,7 @@ void AddToResponse(const AuthorityState& own, const std::string& key,
     if (row != nullptr) *response.add_revocations() = *row;
     return;
   }
+  if (only_revocations) return;
   CopyResponse::Item& item = *response.add_items();
   item.set_key(key);
   const std::optional<CopiedRow> row = own.FindRow(key);
@@ -156,8 +157,8 @@ CopyResponse ChangeFeed::Respond(const fsm::ClusterState& state,
        !response.full();
        ++change)
     keys.insert(change->key);
-  for (const std::string& key : keys) AddToResponse(own, key, response);
-  if (request.only_revocations()) response.clear_items();
+  for (const std::string& key : keys)
+    AddToResponse(own, key, request.only_revocations(), response);
   return response;
 }
 
