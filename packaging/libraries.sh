@@ -11,7 +11,8 @@ readonly c_library='^(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so'
 loaded_libraries() {
   local program listing
   for program in "$@"; do
-    listing="$(ldd "$program")" || return
+    # Unlike ldd, this also works for the programs of an emulated architecture.
+    listing="$(LD_TRACE_LOADED_OBJECTS=1 "$program")" || return
     if grep 'not found' <<<"$listing" >&2; then return 1; fi
     sed -n 's#^\t.* => \(/[^ ]*\) .*#\1#p' <<<"$listing"
   done | sort --unique

@@ -94,7 +94,7 @@ class PackagesTest(unittest.TestCase):
   def test_needs_libraries_but_nothing_to_build(self) -> None:
     for name in 'jaco', 'jaco-sim':
       depends = _output('dpkg-deb', '-f', self.packages[name], 'Depends')
-      self.assertIn('libprotobuf32 (>= ', depends)
+      self.assertRegex(depends, r'libprotobuf32(t64)? \(>= ')
       self.assertNotIn('-dev', depends)
       # Debian 13 does not have these.
       self.assertNotRegex(depends, 'absl|fmt|re2|rocksdb|spdlog|yaml|zydis')

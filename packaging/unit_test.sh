@@ -10,8 +10,6 @@ grep -qx 'ProtectSystem=strict' "$unit"
 # Tasks outlive a stop of the agent, and the agent one of the server.
 grep -qx 'KillMode=process' "$agent_unit"
 if grep -E '^(Requires|Requisite|BindsTo|PartOf)=' "$agent_unit"; then exit 1; fi
-# A restart of the server applies changed settings to the agent too.
-grep -q '^ExecStartPost=.*jacod --check-agent.*try-restart jaco-agent' "$unit"
 grep -q '^WantedBy=.*jacod.service' "$agent_unit"
 # The next agent must see the mounts of this one, and the files in /run.
 if grep -E '^(Private|Protect|Read(Only|Write)Paths|RuntimeDirectory)' "$agent_unit"; then exit 1; fi
@@ -27,6 +25,19 @@ sed -n 's/.*see "\([^"]*\)" in docs\/manual\/operate\/security.md.*/\1/p' "$unit
   done
 directory="$(mktemp -d)"
 trap 'rm -rf "$directory"' EXIT
+
+# after_start CURRENT VALID runs the server's ExecStartPost, and prints what it asks
+# of systemd. The arguments are the exit codes of jacod's checks of the agent.
+after_start() {
+  printf '#!/bin/sh\ncase "$*" in --check-agent) exit %s ;; *) exit %s ;; esac\n' \
+    "$@" >"$directory/jacod"
+  printf '#!/bin/sh\necho "$@"\n' >"$directory/systemctl"
+  chmod +x "$directory"/{jacod,systemctl}
+  PATH="$directory:$PATH" sh -c "$(sed -n 's/^ExecStartPost=-+//p' "$unit")" || true
+}
+# A restart of the server applies changed settings to the agent, if they are valid.
+[[ "$(after_start 1 0)" == 'try-restart jaco-agent.service' ]] || exit 1
+[[ -z "$(after_start 1 1)$(after_start 0 0)" ]] || exit 1
 
 # after_stop STATE CGROUP runs the agent's ExecStopPost on a host in STATE. The
 # unit's cgroup matches CGROUP, and supervisors have a name of this test's own.

@@ -36,6 +36,13 @@ def _strictness():
     # In a repository that uses this one, other flags may bring other warnings.
     return [] if Label("//tools:jaco.bzl").workspace_name else ["-Werror"]
 
+# Servers of both architectures must compute the same state from the same log. By
+# default, arm64 has an unsigned `char` and rounds a product and a sum only once.
+_LIKE_X86_64 = select({
+    str(Label("//tools:aarch64")): ["-fsigned-char", "-ffp-contract=off"],
+    "//conditions:default": [],
+})
+
 # System headers are exempt: the compiler finds them in /usr/include.
 JACO_COPTS = [
     "-std=c++20",
@@ -46,7 +53,7 @@ JACO_COPTS = [
     "-Wimplicit-fallthrough",
     # Designated initialisers leave the other fields at their defaults.
     "-Wno-missing-field-initializers",
-] + _strictness()
+] + _strictness() + _LIKE_X86_64
 
 _PRIVATE = ["//visibility:private"]
 
@@ -203,7 +210,7 @@ def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
         name = name + "_cc",
         srcs = sources,
         hdrs = headers,
-        copts = ["-std=c++20"] + prelude.copts,
+        copts = ["-std=c++20"] + _LIKE_X86_64 + prelude.copts,
         visibility = visibility,
         deps = [_cc_label(dep) for dep in deps] + prelude.deps + [Label("//third_party:protobuf")],
         **kwargs

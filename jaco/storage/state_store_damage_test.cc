@@ -62,7 +62,9 @@ class StateStoreDamageTest : public ::testing::Test {
     RocksDbEnv env(fs_);
     rocksdb::DB* opened = nullptr;
     rocksdb::Options options = RepeatableOptions(env.get());
-    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory());
+    rocksdb::BlockBasedTableOptions tables;
+    tables.format_version = 5;  // The default of RocksDB 7.8.
+    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(tables));
     options.disable_auto_compactions = true;
     ASSERT_TRUE(rocksdb::DB::Open(options, kDirectory, &opened).ok());
     const std::unique_ptr<rocksdb::DB> db(opened);

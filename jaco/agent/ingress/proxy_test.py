@@ -230,7 +230,8 @@ class ProxyTest(unittest.TestCase):
         self.assertEqual(got['x-forwarded-proto'], 'http')
         self.assertNotIn('x-forwarded-prefix', got)
         self.assertEqual(ask(connect(), Host='other.test')['at'], 404)
-        self.assertEqual(ask(connect(), Host='plain.test/a.~')['at'], 404)
+        # HAProxy 3.0 refuses this name before jaco's rules see it.
+        self.assertIn(ask(connect(), Host='plain.test/a.~')['at'], (400, 404))
         self.assertEqual(ask(connect(), Host='empty.test')['at'], 503)
         self.assertEqual(ask(connect(), '/x?y', Host='own.test'),
                          {'at': 308, 'location': 'https://own.test/x?y'})

@@ -131,4 +131,6 @@ class BrowserTest(JobsTest):
   def assert_no_script_errors(self) -> None:
     self.assertEqual([line for line in self.browser.get_log('browser')
                       if line['source'] not in _HARMLESS and
-                      not line['message'].startswith('chrome')], [])
+                      not line['message'].startswith('chrome') and
+                      # xterm.js 5 reports this on a busy machine.
+                      'exceeded allotted deadline' not in line['message']], [])

@@ -53,6 +53,8 @@ class BrowserTlsTest(PageTest):
   def serial(self, host: Host, name: str, root: str) -> int:
     """Returns the certificate's serial number for a client with Ed25519."""
     context = ssl.create_default_context(cafile=os.path.join(self.desk, root))
+    if root != 'ca.crt':  # Python 3.13 would want a key usage in the test's CA.
+      context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     with socket.create_connection(host.api.split(':')) as plain:
       with context.wrap_socket(plain, server_hostname=name) as tls:
         return int(tls.getpeercert()['serialNumber'], 16)

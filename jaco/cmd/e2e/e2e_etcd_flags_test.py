@@ -237,6 +237,8 @@ class TlsTest(MemberTest):
   def handshake(self, version=ssl.TLSVersion.TLSv1_3, ciphers='DEFAULT'):
     """Returns the negotiated version, or None if the handshake fails."""
     context = ssl.create_default_context(cafile='ca.crt')
+    # Python 3.13 would want a key usage in this test's CA.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.maximum_version = version
     context.set_ciphers(ciphers)
     try:

@@ -56,6 +56,8 @@ def id_of(member):
 def is_accepted(member, certificate):
   """Returns whether `certificate` authenticates a server to `member`."""
   context = ssl.create_default_context(cafile='ca.crt')
+  # Python 3.13 would want a key usage in this test's CA.
+  context.verify_flags &= ~ssl.VERIFY_X509_STRICT
   context.set_alpn_protocols(['jaco-peer/1'])
   if certificate:
     context.load_cert_chain(certificate + '.crt', certificate + '.key')

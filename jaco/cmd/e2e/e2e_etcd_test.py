@@ -102,7 +102,9 @@ class EtcdctlTest(ServerTest):
       self.assertEqual(self.client.get('k%d' % number), 'v%d' % number)
 
   def test_the_cluster_as_operators_see_it(self) -> None:
-    self.assertIn('is healthy', self.client.run('endpoint', 'health').stderr)
+    # etcdctl 3.4 prints this as an error, and 3.5 as output.
+    health = self.client.run('endpoint', 'health')
+    self.assertIn('is healthy', health.stdout + health.stderr)
     self.assertIn('node-1', self.client.do('member', 'list'))
     self.assertIn(self.client.urls[0], self.client.do('endpoint', 'status'))
 

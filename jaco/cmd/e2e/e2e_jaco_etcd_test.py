@@ -147,7 +147,8 @@ class JacoEtcdTest(unittest.TestCase):
     wait('all have said so', lambda: urls == {
         name: each['clientURLs'] + each['peerURLs']
         for name, each in self.listed(client).items()})
-    health = client.run('endpoint', 'health', '--cluster').stderr
+    done = client.run('endpoint', 'health', '--cluster')
+    health = done.stdout + done.stderr
     self.assertEqual(health.count('is healthy'), 3, health)
 
   def test_a_server_is_added(self) -> None:

@@ -195,8 +195,10 @@ absl::StatusCode ErrorStatusCode(Error error) { return RowOf(error).code; }
 absl::Status MakeError(Error error) {
   const ErrorRow& row = RowOf(error);
   absl::Status status(row.code, row.text);
-  status.SetPayload(kPayloadUrl,
-                    absl::Cord(absl::StrCat(static_cast<int>(error))));
+  // clang 19 cannot link Debian's constructor of a Cord from a temporary
+  // string.
+  const std::string payload = absl::StrCat(static_cast<int>(error));
+  status.SetPayload(kPayloadUrl, absl::Cord(payload));
   return status;
 }
 

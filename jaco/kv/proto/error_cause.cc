@@ -20,9 +20,9 @@ constexpr absl::string_view kCausePayloadUrl = "jaco/cause";
 
 absl::Status MakeError(Error error, const absl::Status& cause) {
   absl::Status status = MakeError(error);
-  status.SetPayload(kCausePayloadUrl,
-                    absl::Cord(absl::StrCat(ErrorCodeName(CodeOf(cause)), " ",
-                                            cause.message())));
+  const std::string payload =
+      absl::StrCat(ErrorCodeName(CodeOf(cause)), " ", cause.message());
+  status.SetPayload(kCausePayloadUrl, absl::Cord(payload));
   return status;
 }
 

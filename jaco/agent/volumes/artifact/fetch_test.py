@@ -86,8 +86,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif '.git/' in path:
             self.serve_git(path, query)
         elif path in self.server.files:
-            self.wfile.write(
-                b'HTTP/1.0 200 OK\r\n\r\n' + self.server.files[path])
+            body = self.server.files[path]
+            # Python ends TLS abruptly, which newer curl takes for a cut.
+            length = b'Content-Length: %d\r\n' % len(body) * isinstance(
+                self.connection, ssl.SSLSocket)
+            self.wfile.write(b'HTTP/1.0 200 OK\r\n' + length + b'\r\n' + body)
         else:
             self.send_error(404)
 

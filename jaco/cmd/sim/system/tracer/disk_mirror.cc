@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -82,7 +83,7 @@ void DiskMirror::RestoreDirectory(const std::string& directory) {
     } else {
       RestoreFile(path, mode);
     }
-    fchmodat(root_, BelowRoot(path), mode & ALLPERMS, 0);
+    std::ignore = fchmodat(root_, BelowRoot(path), mode & ALLPERMS, 0);
   }
 }
 
