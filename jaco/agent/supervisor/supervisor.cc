@@ -399,6 +399,7 @@ class Supervisor {
   // Starts stopping the task. If called repeatedly, the first reason and the
   // earliest kill deadline apply.
   void Stop(ProcessEnd reason, const StopPolicy& policy) {
+    if (has_exited_) return;
     kill_at_ = std::min(
         kill_at_, clock_.Now() + std::min(policy.timeout, kStopTimeoutMax));
     if (std::exchange(stopping_, true)) return;
@@ -457,6 +458,7 @@ class Supervisor {
     if (end_.kind == Kind::kNoStart || building_) return;
     // The client has got the exit code of the command.
     if (is_attached() && running_) return;
+    has_exited_ = true;
     end_.signal = child.si_code == CLD_EXITED ? 0 : child.si_status;
     end_.exit_code = end_.signal == 0 ? child.si_status : 128 + end_.signal;
     end_.oom_killed =
@@ -496,6 +498,7 @@ class Supervisor {
   // True while task_ is the process that runs Sandbox::Build.
   bool building_ = false;
   bool running_ = false;
+  bool has_exited_ = false;  // True once end_ has the task's own exit code.
   bool stopping_ = false;
   bool told_to_stop_ = false;
   Instant lease_;
