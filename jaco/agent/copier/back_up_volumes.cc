@@ -167,8 +167,9 @@ class VolumeBackup {
   absl::Status LivePass() {
     absl::Status status = FindSettled();
     if (status.ok()) status = repository_.WriteDraft(BackupTool(), draft_);
+    // restic 0.17 and later abbreviate the ID.
     if (absl::IsUnknown(status) && !parent_.empty() &&
-        absl::StrContains(status.message(), parent_)) {
+        absl::StrContains(status.message(), parent_.substr(0, 8))) {
       parent_.clear();  // It has been pruned.
       status = repository_.WriteDraft(BackupTool(), draft_);
     }
