@@ -1,6 +1,7 @@
 #include "jaco/compose/cli/stack_logs.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -50,6 +51,27 @@ cmd::Json WithItems(const cmd::Json& array,
   for (const cmd::Json& one : more) items.push_back(one.Serialize());
   return cmd::Json::Parse(absl::StrCat("[", absl::StrJoin(items, ","), "]"))
       .value_or(array);
+}
+
+// Adds the allocations in which the replicas' containers ran before a stop.
+bool AddEarlierRuns(jobs::cli::JobClient& client,
+                    const std::vector<cmd::Json>& replicas,
+                    const cmd::Json& allocations,
+                    jobs::cli::LogFollower& logs) {
+  const auto place_of = [](const cmd::Json& one) {
+    return std::pair(one["Name"].Text(), one["NodeID"].Text());
+  };
+  std::map<std::pair<std::string, std::string>, int> counts;
+  for (const cmd::Json& one : allocations.Items()) ++counts[place_of(one)];
+  for (const cmd::Json& one : replicas) {
+    if (counts[place_of(one)] < 2) continue;
+    const auto whole =
+        client.GetIfAny(jobs::cli::PathOf("allocation", one["ID"].Text()));
+    if (!whole) return false;
+    for (const cmd::Json& id : (*whole)["EarlierRuns"].Items())
+      logs.AddOptional(id.Text());
+  }
+  return true;
 }
 
 // Selects logs and gives them their prefixes.
@@ -103,6 +125,8 @@ int FollowStackLogs(jobs::cli::JobClient& client, StackLogLabels labels,
         return labels.LabelOf(one, task);
       });
   ScheduledRuns schedules(&client, labels.job);
+  // `up` shows only the new run, and --tail would count in each run.
+  bool lacks_earlier = !should_stop && !view.filter.tail;
   for (;; absl::SleepFor(client.world().follow_every / 2)) {
     const auto all =
         client.GetIfAny(jobs::cli::PathOf("job", id, "/allocations"));
@@ -115,7 +139,14 @@ int FollowStackLogs(jobs::cli::JobClient& client, StackLogLabels labels,
       is_last = is_last || job->IsNull();
     }
     std::vector<cmd::Json> replicas = LoggedReplicasOf(labels.job, *all);
-    replicas.insert(replicas.end(), runs->begin(), runs->end());
+    if (std::exchange(lacks_earlier, false) &&
+        !AddEarlierRuns(client, replicas, *all, logs))
+      return 1;
+    for (const cmd::Json& run : *runs) {
+      if (labels.services.empty() && jobs::cli::HasEnded(run))
+        logs.AddOptional(run["ID"].Text());
+      replicas.push_back(run);
+    }
     labels.FitTo(replicas);
     if (!logs.Round(replicas, WithItems(*all, *runs), is_last)) break;
   }

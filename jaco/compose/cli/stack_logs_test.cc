@@ -82,6 +82,20 @@ TEST_F(StackLogsTest, NoLineGoesOnAcrossAnExitOrAGap) {
                   "g-1  | one\ng-1  | two\ng-1  | 3\nWarning: 9 bytes"));
 }
 
+TEST_F(StackLogsTest, IncludesEarlierRunsThatTheNodeStillHas) {
+  const auto stopped = [](absl::string_view id) {
+    return Replica(id, 0, "complete", ",'DesiredStatus':'stop'");
+  };
+  On(kAllocs, {List({Replica("a1", 0, "running", ",'CreateIndex':99"),
+                     stopped("a2"), stopped("a3"), stopped("a4")})});
+  On("GET /v1/allocation/a1", {"{'EarlierRuns':['a2','a3']}"});
+  OnPage("a1", 3, "after\n");
+  OnPage("a2", 2, "before\n");
+  OnLog("a3", "merged", "!not_found Unknown allocation");
+  OnPage("a4", 1, "another container\n");
+  EXPECT_EQ(ComposeLogs(), "g-1  | before\ng-1  | after\n");
+}
+
 TEST_F(StackLogsTest, AStoppedServiceShowsItsLastReplicas) {
   On(kAllocs,
      {List({Replica("a1", 0, "complete", ",'DesiredStatus':'stop'")})});

@@ -8,6 +8,7 @@
 #include "jaco/jobs/http/device_json.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/model/devices.h"
+#include "jaco/jobs/state/replicas.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -383,6 +384,10 @@ std::string EncodeAllocation(const JobTables& tables,
   AddVolumes(allocation, object);
   object["Metrics"] = PlacementValue(tables, allocation);
   object["PreviousAllocation"] = allocation.previous_id();
+  if (const auto runs = EarlierRunsOf(tables, allocation); !runs.empty()) {
+    json::array& ids = object["EarlierRuns"].emplace_array();
+    for (const Allocation* run : runs) ids.emplace_back(run->id());
+  }
   object["AllocModifyIndex"] = allocation.order_index();
   return json::serialize(object);
 }

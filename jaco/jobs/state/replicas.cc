@@ -112,6 +112,23 @@ std::vector<const Allocation*> StandInsOf(const JobTables& tables,
   return found;
 }
 
+std::vector<const Allocation*> EarlierRunsOf(const JobTables& tables,
+                                             const Allocation& allocation) {
+  std::vector<const Allocation*> runs;
+  if (!tables.GroupOf(allocation).durable()) return runs;
+  const JobVersion& version = tables.VersionOf(allocation);
+  for (const Allocation* one = &allocation; !one->disk_sources().empty();) {
+    one = tables.FindAllocation(one->disk_sources(0).allocation_id());
+    if (one == nullptr || one->host_id() != allocation.host_id()) break;
+    const JobVersion& earlier = tables.VersionOf(*one);
+    if (earlier.job_create_index() != version.job_create_index() ||
+        !HasSameContainers(earlier.job(), version.job(), allocation.group()))
+      break;
+    runs.push_back(one);
+  }
+  return runs;
+}
+
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,
                       Assignment& assignment) {
   for (const DiskSource& source : allocation.disk_sources()) {

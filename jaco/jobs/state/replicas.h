@@ -34,6 +34,11 @@ std::vector<const Allocation*> StandInsOf(const JobTables& tables,
                                           const std::string& job_id,
                                           const std::string& group);
 
+// Returns the earlier allocations whose containers `allocation` has taken over,
+// newest first.
+std::vector<const Allocation*> EarlierRunsOf(const JobTables& tables,
+                                             const Allocation& allocation);
+
 // Tells the agent of a durable allocation which files it may take over.
 void ListPredecessors(const JobTables& tables, const Allocation& allocation,
                       Assignment& assignment);

@@ -26,6 +26,7 @@ bool LogFollower::Round(const std::vector<cmd::Json>& current,
       if (HasEnded(one)) omitted_.insert(one["ID"].Text());
     }
     for (const cmd::Json& one : current) omitted_.erase(one["ID"].Text());
+    for (const std::string& id : optional_) omitted_.erase(id);
   }
   bool has_all = false;
   do {
@@ -133,8 +134,11 @@ bool LogFollower::Fill(Source& source) {
     const auto outcome = Read(source);
     if (!outcome.error && source.unordered.empty()) continue;
     log.Pause();
-    if (!outcome.error) break;
-    failed_ = failed_ || source.is_final;
+    const bool is_optional = optional_.contains(source.allocation["ID"].Text());
+    if (!outcome.error ||
+        (is_optional && HasCode(outcome, ErrorCode::kNotFound)))
+      break;
+    failed_ = failed_ || (source.is_final && !is_optional);
     Warn(source.allocation["ID"].Text(),
          absl::StrCat("no log of ", AllocationLabel(source.allocation), ": ",
                       outcome.error->message,

@@ -52,6 +52,10 @@ class LogFollower {
   bool Round(const std::vector<cmd::Json>& current,
              const cmd::Json& allocations, bool is_last = false);
 
+  // Makes the first round include a finished allocation. It is no failure if
+  // its log cannot be read.
+  void AddOptional(const std::string& id) { optional_.insert(id); }
+
   bool found() const { return found_; }
   bool failed() const { return failed_; }
 
@@ -94,6 +98,7 @@ class LogFollower {
   // The allocations that are left out, and the tasks whose logs were opened.
   std::set<std::string> omitted_;
   std::set<std::pair<std::string, std::string>> opened_;
+  std::set<std::string> optional_;
   std::set<std::string> warned_;
   std::map<std::string, Silence> silences_;  // By the ID of the node.
   // The time of the first read in this round. All older lines are known.
