@@ -137,6 +137,27 @@ class UploadsTest(ContainersTest):
                                     'web', 'sh', '-c', 'echo $(cat /b)'))
     self.jaco('delete', 'shop', '--wait')
 
+  def test_up_deploys_no_other_or_older_build(self) -> None:
+    self.begin()
+    self.create_project()
+    self.enterContext(mock.patch.dict(os.environ,
+                                      XDG_CACHE_HOME=f'{self.files}/cache'))
+    compose = 'compose', '-f', f'{self.files}/compose.yaml'
+    self.write('dev.yaml', 'services: {web: {build: {dockerfile: Dev}}}')
+    self.write('app/Dev', (self.files / 'app/Dockerfile').read_text())
+    self.jaco(*compose, '-f', f'{self.files}/dev.yaml', 'build')
+    self.assertIn('there is no image',
+                  self.jaco(*compose, 'up', '-d', '--no-build', code=1))
+    self.write('dev.yaml', 'services: {web: {build: {args: {GREETING: hi}}}}')
+    self.jaco(*compose, '-f', f'{self.files}/dev.yaml', 'build')
+    self.assertIn('other arguments', self.jaco(*compose, 'up', '-d'))
+    self.write('app/version', 'v2\n')
+    self.jaco('apply', '--wait', *compose[1:])
+    self.jaco(*compose, 'down')
+    self.jaco(*compose, 'up', '-d')
+    self.expect_output('v2 open')
+    self.jaco('delete', 'shop', '--wait')
+
   def test_a_changed_bind_mount_is_built_again(self) -> None:
     self.begin()
     self.create_project()

@@ -288,6 +288,11 @@ std::optional<std::vector<LocalBlob>> ImageChoice::MakeImage(
     client_.session().Tell(
         cmd::Line("Using the image of ", build.service, " that was built ",
                   cmd::Roughly(absl::Now() - record->time), " ago"));
+    if (record->arguments != HashOfArguments(build)) {
+      client_.session().Tell(
+          "Warning: it was built with other arguments than the files give "
+          "now; add --build to use those\n");
+    }
     auto blobs = ReadBuiltImage(world, build, record->config);
     if (blobs.ok()) return *std::move(blobs);
   }
@@ -299,8 +304,9 @@ std::optional<std::vector<LocalBlob>> ImageChoice::MakeImage(
   }
   client_.session().Tell(cmd::Line("Building ", build.service));
   auto blobs = client_.Take(BuildImage(world, build));
-  // A record whose image is gone must not be tried again.
-  if (!blobs || (options_.builds != Builds::kAndRecord && !record))
+  // An older record must not be used again.
+  if (!blobs || (options_.builds != Builds::kAndRecord &&
+                 !LatestBuild(world, build, ClusterId())))
     return blobs;
   const absl::Status recorded =
       RecordBuild(world, build, ClusterId(),

@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/deployed_job.h"
@@ -32,17 +33,21 @@ std::filesystem::path PathOfBuildRecord(const cmd::CliWorld& world,
   const std::string cache = world.environment("XDG_CACHE_HOME")
                                 .value_or(home ? *home + "/.cache" : "");
   if (cache.empty()) return {};
+  const ComposeRecipe& recipe = build.recipe;
   return absl::StrCat(
       cache, "/jaco/builds/",
-      jobs::files::HashText(absl::StrCat(build.image, "\n",
-                                         build.recipe.context, "\n", cluster)));
+      jobs::files::HashText(absl::StrJoin(
+          {build.image, recipe.context, recipe.dockerfile, recipe.target,
+           recipe.platform, cluster, recipe.dockerfile_inline},
+          "\n")));
 }
 
 std::optional<BuildRecord> ReadBuildRecord(const std::filesystem::path& path) {
   std::ifstream file(path);
   BuildRecord record;
   int64_t unix_ms = 0;
-  if (!(file >> record.manifest >> record.config >> unix_ms) ||
+  if (!(file >> record.manifest >> record.config >> unix_ms >>
+        record.arguments) ||
       !record.config.starts_with("sha256:"))
     return std::nullopt;
   record.time = absl::FromUnixMillis(unix_ms);
@@ -88,6 +93,11 @@ jobs::Upload BuildOfTask(const cmd::Json& task) {
   return image;
 }
 
+std::string HashOfArguments(const ComposeBuild& build) {
+  return jobs::files::HashText(
+      absl::StrJoin(build.recipe.args, "\n", absl::PairFormatter("=")));
+}
+
 absl::Status RecordBuild(const cmd::CliWorld& world, const ComposeBuild& build,
                          const std::string& cluster,
                          const BuildRecord& record) {
@@ -96,7 +106,8 @@ absl::Status RecordBuild(const cmd::CliWorld& world, const ComposeBuild& build,
   std::filesystem::create_directories(path.parent_path(), ignored);
   std::ofstream file(path);
   file << record.manifest << " " << record.config << " "
-       << absl::ToUnixMillis(record.time) << "\n";
+       << absl::ToUnixMillis(record.time) << " " << HashOfArguments(build)
+       << "\n";
   if (file.flush()) return absl::OkStatus();
   return MakeError(
       ErrorCode::kValidationFailed,

@@ -38,7 +38,9 @@ struct BuildRecord {
   std::string manifest;  // These two are digests.
   std::string config;
   absl::Time time;
+  std::string arguments = {};  // The HashOfArguments of a stored record.
 };
+std::string HashOfArguments(const ComposeBuild& build);
 // Records the result of `build`. Unless `cluster` is empty, only that cluster
 // gets it, so that a trial on one is not deployed to another.
 absl::Status RecordBuild(const cmd::CliWorld& world, const ComposeBuild& build,
