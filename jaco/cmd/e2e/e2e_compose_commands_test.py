@@ -9,6 +9,7 @@ import os
 import signal
 import subprocess
 from typing import Any
+from unittest import mock
 
 from harness.cases import JACO
 from harness.containers import ContainersTest
@@ -42,6 +43,13 @@ services:
 secrets: {key: {file: key}}
 volumes: {data: {}}
 '''
+WITH_TEST = COMPOSE.replace('secrets: {key:', """  test:
+    <<: *service
+    command: ["wc -c </data/ticks"]
+    profiles: [tools]
+    volumes: [data:/data]
+    depends_on: {tool: {condition: service_completed_successfully}}
+secrets: {key:""")
 
 
 class ComposeCommandsTest(ContainersTest):
@@ -84,6 +92,7 @@ class ComposeCommandsTest(ContainersTest):
     self.assertEqual(self.states(), ['db exited'])
     self.compose('start')
     self.expect_files('/own', 'xx')
+    expect('both runs', lambda: self.compose('logs db'), 'db-1  | up\n' * 2)
     self.compose('restart db')
     self.expect_files('/own', 'xxx')
 
@@ -132,14 +141,7 @@ class ComposeCommandsTest(ContainersTest):
         one['TaskGroup'] for one in self.get('/v1/job/shop/allocations')])
 
   def test_a_completed_dependency_runs_again(self) -> None:
-    (self.files / 'compose.yaml').write_text(COMPOSE.replace(
-        'secrets: {key:', """  test:
-    <<: *service
-    command: ["wc -c </data/ticks"]
-    profiles: [tools]
-    volumes: [data:/data]
-    depends_on: {tool: {condition: service_completed_successfully}}
-secrets: {key:"""))
+    (self.files / 'compose.yaml').write_text(WITH_TEST)
     self.assertEqual(self.compose('config --services'), 'db\n')
     self.assertIn('not deployed', self.compose('--ansi never logs'))
     for count in 1, 2:
@@ -160,6 +162,23 @@ secrets: {key:"""))
     self.compose('up -d --remove-orphans tool')
     self.assertRegex(self.compose('-p shop down'),
                      '(?s)tool-1 has stopped.*db-1 has stopped')
+
+  def test_a_stopped_dependency_has_not_completed(self) -> None:
+    (self.files / 'compose.yaml').write_text(WITH_TEST.replace(
+        'exit $${CODE:-0}', 'sleep $${CODE:-0}'))
+    self.compose('run test')
+    self.enterContext(mock.patch.dict(os.environ, CODE='600'))
+    run = self.spawn('run', 'test')
+    self.expect_files('/data/ticks', 'kk')
+    self.jaco('job', 'stop', self.get('/v1/jobs?prefix=shop/run-tool')[0]['ID'])
+    self.assertEqual((run.communicate(timeout=60)[0], run.returncode), ('', 1))
+
+  def test_down_retries_no_failed_migration(self) -> None:
+    (self.files / 'compose.yaml').write_text(WITH_TEST.replace(
+        'exit $${CODE:-0}', 'exit 1'))
+    self.compose('--profile tools up -d', code=1)
+    self.assertNotIn('tool-1', self.compose('-p shop down'))
+    self.assertEqual(self.compose('run --no-deps test').split()[-1], '1')
 
   def test_runs_and_schedules(self) -> None:
     self.assertIn('in k ${NOMAD_DC} /data', self.compose(

@@ -109,22 +109,25 @@ bool DeployedStack::CheckWholeGroups(
   return true;
 }
 
-std::optional<GroupNames> DeployedStack::Exited(
-    const GroupNames& groups) const {
+std::optional<GroupNames> DeployedStack::Exited(const GroupNames& groups,
+                                                bool only_successes) const {
   // After a stop of the whole job, all groups run again anyway.
   if (groups.empty() || !exists() || json_["Stop"].IsTrue())
     return GroupNames();
   const auto all =
       client_->Get(jobs::cli::PathOf("job", name_, "/allocations"));
   if (!all) return std::nullopt;
-  GroupNames exited, running;
+  GroupNames exited, others;
   for (const cmd::Json& one : jobs::cli::NewestOfEachName(*all)) {
     const std::string name = one["TaskGroup"].Text();
-    if (groups.contains(name) && CountsAsReplica(one) &&
-        !jobs::cli::IsCanary(one))
-      (jobs::cli::HasEnded(one) ? exited : running).insert(name);
+    if (!groups.contains(name) || !CountsAsReplica(one) ||
+        jobs::cli::IsCanary(one))
+      continue;
+    const bool counts =
+        only_successes ? HasSucceeded(one) : jobs::cli::HasEnded(one);
+    (counts ? exited : others).insert(name);
   }
-  for (const std::string& name : running) exited.erase(name);
+  for (const std::string& name : others) exited.erase(name);
   return exited;
 }
 
@@ -142,14 +145,29 @@ bool DeployedStack::Stop(const GroupNames& groups, Timeout timeout) {
   return End(groups, timeout, /*removes=*/false);
 }
 
+// The groups stay in the job until the end, so that a repeated command still
+// finds their volumes.
 bool DeployedStack::Remove(const GroupNames& groups, Timeout timeout) {
-  for (GroupNames left = groups; !left.empty();) {
-    const GroupNames next =
-        json_["Stop"].IsTrue() ? left : WithoutDependencies(job_, left);
-    if (!End(next, timeout, /*removes=*/true)) return false;
-    for (const std::string& name : next) left.erase(name);
+  // A revision would retry the groups that have failed.
+  auto stopped = Exited(groups);
+  if (!stopped) return false;
+  for (const std::string& name : groups) {
+    if (!json_["WaitingGroups"][name].IsNull()) stopped->insert(name);
   }
-  return true;
+  for (GroupNames left = groups; !left.empty() && !json_["Stop"].IsTrue();) {
+    bool has_more = false;
+    for (const std::string& name : WithoutDependencies(job_, left)) {
+      left.erase(name);
+      has_more |= stopped->insert(name).second;
+    }
+    if (*stopped == groups) break;
+    if (!has_more || End(*stopped, timeout, /*removes=*/false)) continue;
+    if (std::cmp_less(groups.size(), job_.groups_size())) return false;
+    // Servers that refuse a revision, as with a full disk, still stop a job.
+    client_->session().Tell("Stopping the remaining services at once\n");
+    break;
+  }
+  return End(groups, timeout, /*removes=*/true);
 }
 
 // An agent kills a task after its kill_timeout, which can change in place.

@@ -42,8 +42,10 @@ class DeployedStack {
   // Fails if a group of `services` has another service, which would be
   // affected.
   bool CheckWholeGroups(const std::vector<std::string>& services) const;
-  // Returns those of `groups` whose replicas have all exited by themselves.
-  std::optional<GroupNames> Exited(const GroupNames& groups) const;
+  // Returns those of `groups` whose replicas have all exited by themselves, and
+  // with `only_successes` all with code 0.
+  std::optional<GroupNames> Exited(const GroupNames& groups,
+                                   bool only_successes = false) const;
 
   // These two wait until the replicas have exited. Only Stop keeps containers.
   bool Stop(const GroupNames& groups, Timeout timeout);

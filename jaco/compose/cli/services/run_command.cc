@@ -54,12 +54,16 @@ struct ComposeRunOptions {
   bool unused_flag = false;
 };
 
-ServiceGoal GoalOfDependency(const jobs::Dependency& dependency) {
-  if (dependency.condition() == jobs::Dependency::CONDITION_STARTED)
-    return ServiceGoal::kStarted;
-  return dependency.condition() == jobs::Dependency::CONDITION_HEALTHY
-             ? ServiceGoal::kHealthy
-             : ServiceGoal::kCompleted;
+// Adds what `group` requires of its dependencies besides their start.
+void AddGoalsOf(const jobs::Group& group, ServiceGoals& goals) {
+  for (const jobs::Dependency& one : group.dependencies()) {
+    if (one.is_optional() ||
+        one.condition() == jobs::Dependency::CONDITION_STARTED)
+      continue;
+    goals[one.group()] = one.condition() == jobs::Dependency::CONDITION_HEALTHY
+                             ? ServiceGoal::kHealthy
+                             : ServiceGoal::kCompleted;
+  }
 }
 
 // Adds the groups whose completion `group` awaits through any chain, each after
@@ -129,25 +133,24 @@ class ServiceRun {
   // Keeps a failed run for its logs.
   bool AwaitSuccess() {
     const bool has_started = AwaitStart().has_value();
-    std::string status;
+    std::optional<bool> succeeded;
     for (jobs::cli::PollBackoff pace(client_.world());
-         has_started && status.empty() && cmd::Interruption() == 0;
-         pace.Pause()) {
+         has_started && !succeeded && cmd::Interruption() == 0; pace.Pause()) {
       const auto all =
           client_.Get(jobs::cli::PathOf("job", id_, "/allocations"));
       if (!all) return false;
       for (const cmd::Json& one : all->Items()) {
-        if (jobs::cli::HasEnded(one)) status = one["ClientStatus"].Text();
+        if (jobs::cli::HasEnded(one)) succeeded = HasSucceeded(one);
       }
     }
-    if (!status.empty() && status != "complete") {
+    if (!succeeded.value_or(true)) {
       return Fail(ErrorCode::kConflict,
                   absl::StrCat("the dependency \"", options_.service,
                                "\" has failed; `jaco job logs ", id_,
                                "` has its output"));
     }
     Remove();
-    return !status.empty();
+    return succeeded.has_value();
   }
 
   bool ParseEntrypoint() {
@@ -188,20 +191,22 @@ class ServiceRun {
     GroupNames needed = WithDependencies(project, {group.name()});
     needed.erase(group.name());
     ServiceGoals goals = GoalsFor(needed, ServiceGoal::kStarted);
-    for (const jobs::Dependency& one : group.dependencies()) {
-      if (!one.is_optional()) goals[one.group()] = GoalOfDependency(one);
-    }
+    AddGoalsOf(group, goals);
     const auto is_deployed = [&stack](const std::string& name) {
       return jobs::FindGroup(stack.job(), name) != nullptr;
     };
     auto exited = stack.Exited(needed);
-    if (!exited) return false;
+    const auto completed =
+        exited ? stack.Exited(*exited, /*only_successes=*/true) : std::nullopt;
+    if (!completed) return false;
     GroupNames seen;
     std::vector<std::string> repeated;
     AddAwaitedGroups(project, group, seen, repeated);
     std::erase_if(repeated, [&](const std::string& name) {
-      return !exited->contains(name);
+      return !completed->contains(name);
     });
+    for (const std::string& name : repeated)
+      AddGoalsOf(*jobs::FindGroup(project, name), goals);
     for (const std::string& name : repeated) {
       exited->erase(name);
       goals.erase(name);

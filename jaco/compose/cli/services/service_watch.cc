@@ -199,6 +199,11 @@ void KillOverdueTasks(jobs::cli::JobClient& client, const cmd::Json& one,
 
 }  // namespace
 
+bool HasSucceeded(const cmd::Json& allocation) {
+  return allocation["ClientStatus"].Text() == "complete" &&
+         CountsAsReplica(allocation);
+}
+
 bool CountsAsReplica(const cmd::Json& allocation) {
   if (jobs::cli::IsWanted(allocation)) return true;
   const auto tasks = allocation["TaskStates"].Members();

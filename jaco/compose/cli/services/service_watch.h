@@ -51,6 +51,8 @@ std::optional<int> ExitCodeOfTask(const cmd::Json& task);
 // Returns false for an allocation that a stop has ended or will end. One that
 // had just exited by itself still counts as the finished work of its slot.
 bool CountsAsReplica(const cmd::Json& allocation);
+// Returns true if the allocation has completed, and not because of a stop.
+bool HasSucceeded(const cmd::Json& allocation);
 
 }  // namespace jaco::compose::cli
 
