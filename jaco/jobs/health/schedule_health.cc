@@ -57,9 +57,9 @@ std::vector<Problem> ScheduleProblemsOf(const JobTables& tables,
                     .problems.empty()) {
       problems.push_back(ProblemOfJob(
           version.job(), Problem::Severity::kWarning, "schedule_failing",
-          absl::StrCat("the runs of service ", group.name(),
-                       " fail; `jaco job status ", WordForShell(JobIdOf(key)),
-                       "` says why")));
+          absl::StrCat("the runs of service ", group.name(), " fail")));
+      problems.back().next =
+          ProblemOfJob(tables.FindCurrent(key)->job(), {}, "", "").next;
     } else {
       continue;
     }

@@ -36,6 +36,11 @@ TEST(ProblemsTest, HealthyServersHaveNoProblems) {
   EXPECT_EQ(After([](auto&) {}), "");
 }
 
+TEST(ProblemsTest, NotesDifferentVersionsOfOneFeatureLevel) {
+  EXPECT_EQ(After([](auto& view) { view.members[1].node.version = "0.4.1"; }),
+            "note versions;");
+}
+
 TEST(ProblemsTest, CountsWhatItDoesNotList) {
   ClusterView view{.status = {.lifecycle = Lifecycle::kMember, .leader = "a"}};
   view.workload_problems.assign(
