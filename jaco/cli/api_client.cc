@@ -252,6 +252,11 @@ absl::Status ApiClient::Choose() {
                  CodeOf(health.status()) == ErrorCode::kTimeout;
   }
   if (!are_silent) return absl::OkStatus();
+  // The link or the name server may be slow.
+  chosen_ = net::CallRemote(remotes_[remote_], "GET", "/v1/health", "",
+                            4 * kChoiceTimeout)
+                .ok();
+  if (chosen_) return absl::OkStatus();
   return absl::UnavailableError(
       "no server responds; check that they run, and that the firewall lets "
       "this machine reach their API port");

@@ -46,7 +46,8 @@ Context ContextFromJson(const std::string& name, const Json& json) {
                   .cluster_id = json["cluster_id"].Text(),
                   .ca_cert = json["ca_cert"].Text(),
                   .identity = json["identity"].Text(),
-                  .token = json["token"].Text()};
+                  .token = json["token"].Text(),
+                  .privileged = json["privileged"].IsTrue()};
   for (const Json& server : json["servers"].Items()) {
     context.servers.push_back({.name = server["name"].Text(),
                                .address = server["address"].Text(),
@@ -60,6 +61,7 @@ std::string ContextToJson(const Context& context) {
                       R"(,"ca_cert":)", JsonString(context.ca_cert),
                       R"(,"identity":)", JsonString(context.identity),
                       R"(,"token":)", JsonString(context.token),
+                      context.privileged ? R"(,"privileged":true)" : "",
                       R"(,"servers":)", context.ServersAsJson(), "}");
 }
 

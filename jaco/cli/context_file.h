@@ -30,9 +30,10 @@ struct ContextServer {
 struct Context {
   std::string name;
   std::string cluster_id;
-  std::string ca_cert;   // PEM
-  std::string identity;  // The name of `token` in the cluster.
-  std::string token;     // secret
+  std::string ca_cert;      // PEM
+  std::string identity;     // The name of `token` in the cluster.
+  std::string token;        // secret
+  bool privileged = false;  // True if a new token is to be privileged.
   std::vector<ContextServer> servers;
 
   bool operator==(const Context&) const = default;

@@ -163,8 +163,9 @@ absl::Status FillContextOverSsh(CliSession& session,
     }
     context.identity.clear();
     context.token.clear();
+    context.privileged = true;
   }
-  return FinishContext(session, hosts->front(), options.privileged, context);
+  return FinishContext(session, hosts->front(), context);
 }
 
 absl::Status ReadContextCredentials(const CliWorld& world,
@@ -186,6 +187,7 @@ absl::Status ReadContextCredentials(const CliWorld& world,
   if (certificate.ok()) certificate = ReadText(*certificate);
   if (!certificate.ok()) return certificate.status();
   context.identity.clear();
+  context.privileged = false;
   context.token = *std::move(token);
   context.ca_cert = *std::move(certificate);
   return absl::OkStatus();

@@ -183,6 +183,16 @@ class SshTest(unittest.TestCase):
     self.assertIn('its overview of the cluster cannot be read', errors)
     self.assertEqual(installed, ['a'])
 
+  def test_a_privileged_context_is_renewed_as_one(self):
+    hosts = {'a': server('a', '{}') | {'read the CA certificate': 'PEM'}}
+    for flags in (['--allow-privileged'], []):
+      self.fails(hosts, 'context', 'add', 'prod', 'a', *flags)
+    scripts = [script for action, _, script in self.calls()
+               if action == 'issue a token']
+    self.assertEqual(
+        [script.count("flag='--allow-privileged'") for script in scripts],
+        [1, 1])
+
   def test_what_is_missing_on_this_machine_is_named(self):
     for command in ('node', 'add', 'a'), ('cluster', 'upgrade'):
       self.assertIn('no context is in use', self.fails({}, *command))

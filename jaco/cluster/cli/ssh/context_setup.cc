@@ -45,7 +45,7 @@ std::string NewContextIdentity(const CliWorld& world) {
 // The identity is saved first, so that a repeated command replaces a token that
 // was lost on the way instead of leaving it valid.
 absl::Status IssueContextToken(const CliWorld& world, const ManagedHost& host,
-                               bool privileged, Context& context) {
+                               Context& context) {
   if (context.identity.empty()) context.identity = NewContextIdentity(world);
   if (absl::Status saved = SaveContext(world, context); !saved.ok()) {
     return saved;
@@ -53,8 +53,9 @@ absl::Status IssueContextToken(const CliWorld& world, const ManagedHost& host,
   const auto output = host.ssh->Run(
       {.action = "issue a token",
        .text = kIssueTokenScript,
-       .variables = {{"identity", context.identity},
-                     {"flag", privileged ? "--allow-privileged" : ""}}});
+       .variables = {
+           {"identity", context.identity},
+           {"flag", context.privileged ? "--allow-privileged" : ""}}});
   if (!output.ok()) return output.status();
   context.token = Json::Parse(*output).value_or(Json())["token"].Text();
   if (context.token.empty()) {
@@ -191,13 +192,13 @@ absl::Status FetchCaCert(const ManagedHost& host, Context& context) {
 }
 
 absl::Status FinishContext(CliSession& session, const ManagedHost& host,
-                           bool privileged, Context& context) {
+                           Context& context) {
   const CliWorld& world = session.world();
   const CliSession::Request request{"GET", "/v1/cluster/status"};
   absl::StatusOr<Json> status = MakeError(ErrorCode::kTokenInvalid, "");
   if (!context.token.empty()) status = CallContext(world, context, request);
   if (RejectsToken(status.status())) {
-    absl::Status issued = IssueContextToken(world, host, privileged, context);
+    absl::Status issued = IssueContextToken(world, host, context);
     if (!issued.ok()) return issued;
     status = CallContext(world, context, request);
   }

@@ -45,7 +45,7 @@ absl::Status FetchCaCert(const ManagedHost& host, Context& context);
 // on `host`. Then updates the servers and saves the context. Fails if this
 // machine reaches no server.
 absl::Status FinishContext(CliSession& session, const ManagedHost& host,
-                           bool privileged, Context& context);
+                           Context& context);
 
 }  // namespace jaco::cmd
 

@@ -161,9 +161,14 @@ add_setting() {
   'The name by which clients reach this host.'
 [ -z "$advertise" ] || add_setting advertise "\"$advertise\"" \
   'The address at which the other servers reach this host.'
+if [ -n "$advertise" ] && ! grep -q '^advertise:' $settings; then
+  echo "cannot add \`advertise: $advertise\` to $settings; add it yourself" >&2
+  exit 1
+fi
 start_unit restart jacod
-! grep -Eq '^(advertise|advertise_api|advertise_peers|cluster_addr|listen_addr):' \
-  $settings || echo chosen=yes
+! grep -E '^(advertise|advertise_api|advertise_peers|cluster_addr|listen_addr):' \
+  $settings | grep -Eqv '^(listen.*[^0-9]0.0.0.0:7000|cluster.*[^0-9]0.0.0.0:7001)\b' ||
+  echo chosen=yes
 report_json overview api GET /v1/cluster/overview
 )sh";
 

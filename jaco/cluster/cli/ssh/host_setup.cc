@@ -245,7 +245,7 @@ class ClusterSetup {
       if (status.ok()) status = Record(host);
       if (!status.ok()) return status;
     }
-    return FinishContext(session_, hosts_[0], /*privileged=*/false, context_);
+    return FinishContext(session_, hosts_[0], context_);
   }
 
   // Waits until the host is ready, and adds it to the context.
