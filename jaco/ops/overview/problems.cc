@@ -169,12 +169,15 @@ void AddMember(const MemberView& member, absl::Time now, Problems& problems) {
 void AddMembers(const ClusterView& view, Problems& problems) {
   size_t voters = 0;
   size_t alive = 0;
-  std::set<std::pair<uint32_t, std::string>> versions;
+  std::set<uint32_t> levels;
+  std::set<std::string> versions;
   for (const MemberView& member : view.members) {
     AddMember(member, view.time, problems);
     voters += member.voter ? 1 : 0;
     alive += member.voter && member.health && member.health->alive ? 1 : 0;
-    versions.emplace(member.node.feature_level, member.node.version);
+    levels.insert(member.node.feature_level);
+    // A new member may not have announced its version yet.
+    if (!member.node.version.empty()) versions.insert(member.node.version);
   }
   if (voters == 1) {
     problems.push_back(
@@ -193,7 +196,7 @@ void AddMembers(const ClusterView& view, Problems& problems) {
              " voters are running: the cluster stops if one more fails"),
          "bring the others back before any restart"});
   }
-  if (versions.size() > 1) {
+  if (levels.size() > 1 || versions.size() > 1) {
     problems.push_back({Severity::kNote, "versions",
                         "the servers run different versions, and new features "
                         "wait for the oldest",

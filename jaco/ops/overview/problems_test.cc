@@ -38,6 +38,11 @@ TEST(ProblemsTest, HealthyServersHaveNoProblems) {
 
 TEST(ProblemsTest, NotesDifferentVersionsOfOneFeatureLevel) {
   EXPECT_EQ(After([](auto& view) { view.members[1].node.version = "0.4.1"; }),
+            "");
+  EXPECT_EQ(After([](auto& view) {
+              view.members[0].node.version = "0.4.0";
+              view.members[1].node.version = "0.4.1";
+            }),
             "note versions;");
 }
 
