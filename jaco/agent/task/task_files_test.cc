@@ -1,12 +1,15 @@
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/agent/env/testing/docker_options.h"
@@ -57,6 +60,36 @@ TEST_F(TaskFilesTest, OffsetsCountOnAcrossRotationAndAttempts) {
   EXPECT_THAT(Read(3, 100, true), FieldsAre("lmn", 11, 14));
   EXPECT_THAT(Read(99, 100, true), FieldsAre("ijklmn", 8, 14));
   EXPECT_THAT(Read(99, 100), FieldsAre("", 14, 14));
+}
+
+TEST_F(TaskFilesTest, ANoteReplacesTheOutputThatDidNotFit) {
+  const std::string kept(100, 'a');
+  const std::string with_note = absl::StrCat(kept, kGapNote);
+  const auto append_within = [&](rlim_t bytes, const std::string& text) {
+    rlimit usual = {};
+    ASSERT_EQ(getrlimit(RLIMIT_FSIZE, &usual), 0);
+    const rlimit small = {bytes, usual.rlim_max};
+    const auto handler = signal(SIGXFSZ, SIG_IGN);
+    setrlimit(RLIMIT_FSIZE, &small);
+    LogWriter(place_, 9, 1000).Append(text);
+    setrlimit(RLIMIT_FSIZE, &usual);
+    signal(SIGXFSZ, handler);
+  };
+  append_within(100, kept + "lost");
+  EXPECT_THAT(Read(0, 1000), FieldsAre(with_note, 0, with_note.size()));
+  append_within(110, "lost too");
+  EXPECT_EQ(Read(0, 1000).data, with_note);
+  EXPECT_EQ(Read(105, 10).data, with_note.substr(105, 10));
+  append_within(1000, "more");
+  EXPECT_EQ(Read(0, 1000).data, with_note + "more");
+  EXPECT_EQ(ReadOrEmpty(logs_ + "/web.stdout.0"), with_note + "more");
+}
+
+TEST_F(TaskFilesTest, ANoteBeyondATruncatedLogMovesToItsEnd) {
+  LogWriter(place_, 9, 1000).Append("abc");
+  fs::create_symlink("10", place_.control_path + "/stdout.gap");
+  LogWriter(place_, 9, 1000).Append("more");
+  EXPECT_EQ(Read(0, 1000).data, absl::StrCat("abc", kGapNote, "more"));
 }
 
 TEST_F(TaskFilesTest, AHardLinkIsNotTakenForALog) {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -85,6 +86,33 @@ bool WriteLogList(int control, const char* name,
          renameat(control, draft.c_str(), control, name) == 0;
 }
 
+// The offset of the last gap is the target of a symlink, which takes no block.
+std::string GapLinkPath(const LogLocation& place) {
+  return absl::StrCat(place.control_path, "/", StreamName(place), ".gap");
+}
+
+std::optional<uint64_t> ReadGap(const LogLocation& place) {
+  char text[32] = {};
+  uint64_t offset = 0;
+  if (readlink(GapLinkPath(place).c_str(), text, sizeof(text) - 1) <= 0 ||
+      !absl::SimpleAtoi(text, &offset))
+    return std::nullopt;
+  return offset;
+}
+
+void WriteGap(const LogLocation& place, uint64_t offset) {
+  const std::string path = GapLinkPath(place), draft = path + ".new";
+  unlink(draft.c_str());
+  if (symlink(absl::StrCat(offset).c_str(), draft.c_str()) == 0)
+    rename(draft.c_str(), path.c_str());
+}
+
+// Returns the part of the note at `gap` that files which stop at `end` lack.
+absl::string_view UnwrittenNote(std::optional<uint64_t> gap, uint64_t end) {
+  if (!gap || end < *gap) return "";
+  return absl::ClippedSubstr(kGapNote, end - *gap);
+}
+
 uint64_t SizeOfLog(const env::Descriptor& file) {
   struct stat info = {};
   return fstat(file.get(), &info) == 0 ? static_cast<uint64_t>(info.st_size)
@@ -99,7 +127,8 @@ LogWriter::LogWriter(LogLocation place, uint32_t files_max,
       files_max_(std::min(files_max, kLogFilesMax)),
       file_bytes_max_(file_bytes_max),
       logs_(OpenLogs(place_)),
-      control_(env::OpenDirectoryAt(AT_FDCWD, place_.control_path)) {
+      control_(env::OpenDirectoryAt(AT_FDCWD, place_.control_path)),
+      gap_(ReadGap(place_)) {
   LogList list = ReadLogList(place_);
   files_ = std::move(list.files);
   if (!files_.empty()) {
@@ -108,11 +137,17 @@ LogWriter::LogWriter(LogLocation place, uint32_t files_max,
     size_ = std::max(SizeOfLog(file_), list.end - files_.back().offset);
   }
   if (!file_.ok()) Rotate();
+  // The file was truncated, and the full disk had no space for its end offset.
+  if (gap_ > written_end()) {
+    gap_ = written_end();
+    WriteGap(place_, *gap_);
+  }
 }
 
 // Records the end offset, so that the next attempt continues from it even if
 // the file is lost.
 LogWriter::~LogWriter() {
+  if (gap_ && gap_ != ReadGap(place_)) WriteGap(place_, *gap_);
   if (size_ == 0) return;
   WriteLogList(control_.get(), StreamName(place_), files_,
                files_.back().offset + size_);
@@ -128,16 +163,27 @@ bool LogWriter::IsIntact() const {
          static_cast<uint64_t>(own.st_size) >= size_;
 }
 
+uint64_t LogWriter::end() const {
+  return written_end() + UnwrittenNote(gap_, written_end()).size();
+}
+
 void LogWriter::Append(absl::string_view bytes) {
+  if (!Write(UnwrittenNote(gap_, written_end())) || Write(bytes)) return;
+  gap_ = written_end();
+  WriteGap(place_, *gap_);
+}
+
+bool LogWriter::Write(absl::string_view bytes) {
   while (!bytes.empty()) {
-    if ((size_ >= file_bytes_max_ || !IsIntact()) && !Rotate()) return;
+    if ((size_ >= file_bytes_max_ || !IsIntact()) && !Rotate()) return false;
     const ssize_t written =
         write(file_.get(), bytes.data(),
               std::min<uint64_t>(bytes.size(), file_bytes_max_ - size_));
-    if (written <= 0) return;
+    if (written <= 0) return false;
     size_ += static_cast<uint64_t>(written);
     bytes.remove_prefix(static_cast<size_t>(written));
   }
+  return true;
 }
 
 // Starts a new file. Deletes the oldest files first, to free space on a full
@@ -168,22 +214,25 @@ bool LogWriter::Rotate() {
 }
 
 LogPiece ReadTaskLog(const LogLocation& place, const LogRange& range) {
-  const LogList list = ReadLogList(place);
-  const std::vector<LogFileStart>& files = list.files;
-  if (files.empty()) return {};
+  const std::optional<uint64_t> gap = ReadGap(place);
+  LogList list = ReadLogList(place);
+  std::vector<LogFileStart>& files = list.files;
+  if (files.empty() && !gap) return {};
+  if (files.empty()) files.emplace_back();
   const env::Descriptor logs = OpenLogs(place);
   const auto open = [&](const LogFileStart& file) {
     return OpenLogFile(logs.get(), LogFileName(place, file.number), O_RDONLY);
   };
-  LogPiece piece = {.end =
-                        std::max(list.end, files.back().offset +
-                                               SizeOfLog(open(files.back())))};
+  const uint64_t written =
+      std::max(list.end, files.back().offset + SizeOfLog(open(files.back())));
+  const absl::string_view note = UnwrittenNote(gap, written);
+  LogPiece piece = {.end = written + note.size()};
   const uint64_t distance = std::min(range.offset, piece.end);
   piece.offset = std::max(range.from_end ? piece.end - distance : distance,
                           files.front().offset);
   for (size_t i = 0; i < files.size(); ++i) {
     const uint64_t at = piece.offset + piece.data.size();
-    const uint64_t end = i + 1 < files.size() ? files[i + 1].offset : piece.end;
+    const uint64_t end = i + 1 < files.size() ? files[i + 1].offset : written;
     if (at >= end || at < files[i].offset) continue;
     const uint64_t wanted =
         std::min<uint64_t>(end - at, range.bytes_max - piece.data.size());
@@ -193,6 +242,11 @@ LogPiece ReadTaskLog(const LogLocation& place, const LogRange& range) {
     piece.data += env::ReadRest(file.get(), wanted);
     // The file was deleted or truncated.
     if (piece.data.empty()) piece.offset = end;
+  }
+  if (const uint64_t at = piece.offset + piece.data.size(); at >= written) {
+    absl::StrAppend(
+        &piece.data,
+        note.substr(at - written, range.bytes_max - piece.data.size()));
   }
   return piece;
 }

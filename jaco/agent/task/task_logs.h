@@ -7,6 +7,7 @@
 #define JACO_AGENT_TASK_TASK_LOGS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,11 @@ struct LogFileStart {
   uint64_t offset = 0;
 };
 
+// Readers get this line even while the disk has no space for it.
+inline constexpr absl::string_view kGapNote =
+    "\n[jaco: output was dropped here, because the node's disk was full or "
+    "failing]\n";
+
 // Appends to a log stream, after the output of earlier attempts.
 class LogWriter {
  public:
@@ -35,16 +41,18 @@ class LogWriter {
   LogWriter(LogLocation place, uint32_t files_max, uint64_t file_bytes_max);
   ~LogWriter();
 
-  // Appends `bytes`. Bytes that cannot be written are dropped and do not
-  // advance the offset. Starts a new file if the current one was deleted, moved
+  // Appends `bytes`. Bytes that cannot be written are dropped, and kGapNote
+  // takes their place. Starts a new file if the current one was deleted, moved
   // or truncated.
   void Append(absl::string_view bytes);
   // Returns the offset that the next byte will have.
-  uint64_t end() const {
-    return files_.empty() ? 0 : files_.back().offset + size_;
-  }
+  uint64_t end() const;
 
  private:
+  uint64_t written_end() const {
+    return files_.empty() ? 0 : files_.back().offset + size_;
+  }
+  bool Write(absl::string_view bytes);
   bool IsIntact() const;
   bool Rotate();
 
@@ -55,6 +63,7 @@ class LogWriter {
   std::vector<LogFileStart> files_;  // In ascending order.
   env::Descriptor file_;             // The last file in files_.
   uint64_t size_ = 0;                // Size of file_.
+  std::optional<uint64_t> gap_;      // The offset of the last kGapNote.
 };
 
 // Implements Processes::ReadLog. Blocks.
