@@ -1,8 +1,11 @@
 #include "jaco/jobs/scheduler/placement_hints.h"
 
+#include <algorithm>
 #include <string>
 
+#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/volumes.h"
@@ -43,6 +46,49 @@ bool AwaitsRejoin(const Job& job, const Group& group, const Vacancy& vacancy) {
          IsSchedulable(host) && FirstUnmet(job, group, host) == kMissingDrivers;
 }
 
+bool HasRun(const Allocation& allocation) {
+  return std::ranges::any_of(allocation.tasks(), [](const TaskState& task) {
+    return task.start_unix_ms() != 0;
+  });
+}
+
+// Returns true if the replica has failed, as on a full disk, and would lose its
+// files on another node. It still follows a volume that has moved.
+bool RetriesOnItsNode(const JobTables& tables, const Job& job,
+                      const Group& group, const Vacancy& vacancy) {
+  const Allocation& previous = *vacancy.previous.allocation;
+  const Host& host = *vacancy.previous.host->host;
+  // A drain does not wait for a failed replica.
+  const bool is_drained =
+      host.has_drain() ||
+      (host.ineligible() &&
+       host.last_drain().update_unix_ms() >= previous.create_unix_ms());
+  const auto has_files = [&](const Allocation* one) {
+    return one != nullptr && HasRun(*one) &&
+           HasSameContainers(tables.VersionOf(*one).job(), job, group.name());
+  };
+  const auto is_in_place = [&](const VolumeBinding& binding) {
+    const Volume* volume = tables.FindVolume(binding.id());
+    return volume != nullptr && IsCurrent(*volume);
+  };
+  const auto is_source = [&](const DiskSource& source) {
+    return has_files(tables.FindAllocation(source.allocation_id()));
+  };
+  return group.waits_for_node() && previous.status() == CLIENT_STATUS_FAILED &&
+         vacancy.host == nullptr &&
+         std::ranges::all_of(previous.volumes(), is_in_place) && !is_drained &&
+         MayKeep(job, group, host) &&
+         (has_files(&previous) ||
+          std::ranges::any_of(previous.disk_sources(), is_source));
+}
+
+// Returns true if an operator has stopped such a replica, to move it.
+bool IsGivenUp(const Group& group, const Allocation& previous) {
+  return group.waits_for_node() && previous.stop() == STOP_REASON_OPERATOR &&
+         (previous.status() == CLIENT_STATUS_FAILED ||
+          (previous.cause() == CAUSE_RESCHEDULE && !HasRun(previous)));
+}
+
 }  // namespace
 
 Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
@@ -50,7 +96,8 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   const Allocation* previous = vacancy.previous.allocation;
   Placer::Hints hints{.only = vacancy.host, .slot = vacancy.slot};
   if (vacancy.cause == CAUSE_RESCHEDULE ||
-      (previous != nullptr && previous->stop() == STOP_REASON_REBALANCED)) {
+      (previous != nullptr && (previous->stop() == STOP_REASON_REBALANCED ||
+                               IsGivenUp(group, *previous)))) {
     hints.avoided = vacancy.previous.host;
   } else if (vacancy.cause == CAUSE_UPDATE ||
              (vacancy.cause == CAUSE_MISSING && group.durable())) {
@@ -62,7 +109,9 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   if (NeedsItsFiles(placed, vacancy)) {
     hints.inherited = InheritedPath(tables, *previous,
                                     *FindGroup(placed.job(), group.name()));
-    if (hints.inherited.empty() && AwaitsRejoin(placed.job(), group, vacancy))
+    if (hints.inherited.empty() &&
+        (AwaitsRejoin(placed.job(), group, vacancy) ||
+         RetriesOnItsNode(tables, placed.job(), group, vacancy)))
       hints.inherited = "/";
   }
   return hints;

@@ -227,6 +227,62 @@ TEST_F(ReplicasTest, WaitForNodeYieldsToAnUpdate) {
   EXPECT_EQ(Layout("a"), "h2 h2");
 }
 
+// A replica with wait_for_node that has run on node 1, and has failed there.
+class FailedReplicaTest : public ReplicasTest {
+ protected:
+  FailedReplicaTest() {
+    Start(job_);
+    Fail("start_unix_ms: 1");
+  }
+  void Fail(const std::string& task = "") {
+    Report(Newest("a"),
+           "status: CLIENT_STATUS_FAILED tasks { name: 't' "
+           "phase: TASK_PHASE_DEAD " +
+               task + " }");
+    Settle();
+  }
+  std::string NextAttempt() {
+    now_ms += 60'000;
+    Settle();
+    return Layout("a");
+  }
+
+  const Job job_ = Stack(
+      "waits_for_node: true reschedule { unlimited: true "
+      "delay_ns: 5000000000 max_delay_ns: 5000000000 }");
+};
+
+TEST_F(FailedReplicaTest, IsTriedAgainWhereItsFilesAre) {
+  const std::string first = Newest("a").id();
+  for (int attempt = 0; attempt < 6; ++attempt) {
+    ASSERT_EQ(NextAttempt(), "h1");
+    EXPECT_EQ(Newest("a").disk_sources().rbegin()->allocation_id(), first);
+    Fail();
+  }
+  Down(1);
+  Job other = job_;
+  other.set_priority(51);
+  Launch(other);
+  EXPECT_EQ(NextAttempt(), "");
+  EXPECT_THAT(WhyBlocked("a"), HasSubstr("jaco alloc stop"));
+}
+
+TEST_F(FailedReplicaTest, MovesAfterADrain) {
+  Order("host_drain { enable: true host_id: '" + HostId(1) + "' }");
+  EXPECT_EQ(NextAttempt(), "h2");
+}
+
+TEST_F(FailedReplicaTest, MovesWhenAnOperatorStopsIt) {
+  Order("allocation_stop { id: '" + Newest("a").id() + "' }");
+  EXPECT_EQ(NextAttempt(), "h2");
+}
+
+TEST_F(FailedReplicaTest, MovesIfAnUpdateFailsThereToo) {
+  Launch(WithTask(job_, "image: 'new'"));
+  Fail();
+  EXPECT_EQ(NextAttempt(), "h2");
+}
+
 TEST_F(ReplicasTest, AnUpdateOnEveryNodeSkipsTheNodeThatIsDown) {
   const Job job = Stack("every_node: true update { max_parallel: 1 }");
   Start(job);

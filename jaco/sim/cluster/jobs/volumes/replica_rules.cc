@@ -63,6 +63,26 @@ void ReplicaRules::CheckAdoptions(const jobs::Plan& plan) {
   }
 }
 
+void ReplicaRules::CheckReschedules(const jobs::Plan& plan) {
+  for (const jobs::Placement& placement : plan.placements()) {
+    const jobs::Allocation* one = tables_.FindAllocation(placement.id());
+    const jobs::Allocation* old =
+        tables_.FindAllocation(placement.previous_id());
+    if (one == nullptr || old == nullptr || old->host_id() == one->host_id() ||
+        one->cause() != jobs::CAUSE_RESCHEDULE ||
+        !tables_.GroupOf(*old).waits_for_node())
+      continue;
+    const auto has_run = [](const jobs::TaskState& task) {
+      return task.start_unix_ms() != 0;
+    };
+    if (MustWait(*old) &&
+        tables_.FindHost(old->host_id())->last_drain().update_unix_ms() <
+            old->create_unix_ms() &&
+        absl::c_any_of(old->tasks(), has_run))
+      Fail(one->id(), "is rescheduled away from the files of its replica");
+  }
+}
+
 // Time alone never erases a copy that may be the last usable one.
 void ReplicaRules::CheckExpiry(const std::string& id) {
   const jobs::Volume* copy = tables_.FindVolume(id);
@@ -83,7 +103,10 @@ void ReplicaRules::CheckExpiry(const std::string& id) {
 
 void ReplicaRules::AfterEntry(const jobs::Command& command) {
   CheckExpiry(command.volume().expire());
-  for (const jobs::Plan& plan : command.plans().plans()) CheckAdoptions(plan);
+  for (const jobs::Plan& plan : command.plans().plans()) {
+    CheckAdoptions(plan);
+    CheckReschedules(plan);
+  }
   if (command.job_stop().purge()) hostnames_.erase(command.job_stop().job_id());
   for (const auto& [id, one] : tables_.allocations()) {
     const jobs::Host* host = tables_.FindHost(one.host_id());

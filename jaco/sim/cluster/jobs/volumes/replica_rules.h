@@ -30,6 +30,7 @@ class ReplicaRules {
 
  private:
   void CheckAdoptions(const jobs::Plan& plan);
+  void CheckReschedules(const jobs::Plan& plan);
   void CheckExpiry(const std::string& id);
   bool MustWait(const jobs::Allocation& one) const;
   void Fail(const std::string& allocation, absl::string_view what);
