@@ -178,14 +178,16 @@ absl::Status MergeSeed(const TaskDirectory& home, const Account& owner,
   if (!volume.ok() || volume->layout() == VolumeFiles::kPlain ||
       volume->layout() == VolumeFiles::kUntracked)
     return volume.status();
-  if (has_log && volume->NeedsMerge(ScopeOfMount(mount), *changes))
+  const jobs::files::Changes wanted = volume->WithLaterEdits(
+      jobs::files::SeedUser(home.task(), mount.seed_digest), *changes);
+  if (has_log && volume->NeedsMerge(ScopeOfMount(mount), wanted))
     return absl::FailedPreconditionError(
         "this revision edits a database whose latest writes are in a log in "
         "the container; undo the edit, or replace the data with `jaco volume "
         "import --accept-loss`");
   // A full disk must not keep the task from starting.
   volume->Claim(mount.project, *changes).IgnoreError();
-  return volume->Merge(ScopeOfMount(mount), *changes, seed->get(),
+  return volume->Merge(ScopeOfMount(mount), wanted, seed->get(),
                        {owner.uid, owner.gid});
 }
 

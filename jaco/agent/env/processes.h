@@ -83,6 +83,7 @@ struct TaskMount {
   std::string former_seed = {};
   bool fills_read_only = false;
   bool time_zone = false;
+  std::string seed_digest = {};  // Of the upload in `seed`, with a `project`.
 };
 
 // The settings of a sandbox that behaves like a Docker container, with their

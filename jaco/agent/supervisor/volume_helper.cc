@@ -125,6 +125,13 @@ absl::StatusOr<std::string> AskProjectVolume(const std::string& path,
     return absl::FailedPreconditionError("the volume takes no changes");
   if (action == jobs::kUnwrittenAction)
     return volume->IsUnwritten(kUnwrittenBytesMax) ? "true" : "false";
+  if (action == jobs::kRecordAction) {
+    const auto later = jobs::files::DecodeLaterEdits(input);
+    const absl::Status status =
+        later.ok() ? volume->Record(*later) : later.status();
+    if (!status.ok()) return status;
+    return "";
+  }
   const auto entries = jobs::files::DecodeManifest(input);
   if (!entries.ok()) return entries.status();
   return EncodeIfOk(volume->Check(*entries, action == jobs::kAcceptAction));

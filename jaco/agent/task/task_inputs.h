@@ -29,6 +29,8 @@ class TaskDirectory {
   TaskDirectory(const std::string& allocation_path, std::string task,
                 int secrets = -1);
 
+  const std::string& task() const { return task_; }
+
   // Replaces each of `files`, creating parent directories as needed. An
   // executable file stays executable.
   absl::Status Write(const std::vector<TaskFile>& files) const;

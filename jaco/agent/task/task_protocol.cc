@@ -167,7 +167,8 @@ void VisitIsolation(auto& sandbox, auto& lines, const auto& values) {
            mount.propagation, mount.creates_source, mount.fills_from_image,
            mount.tmpfs_bytes, mount.tmpfs_mode, mount.file_system,
            mount.subpath, mount.seed, mount.owned_by_user, mount.project,
-           mount.former_seed, mount.fills_read_only, mount.time_zone);
+           mount.former_seed, mount.fills_read_only, mount.time_zone,
+           mount.seed_digest);
     lines.List(mount.options, values);
   });
   if (lines.Has(sandbox.docker)) VisitDocker(*sandbox.docker, lines);

@@ -83,6 +83,23 @@ class ComposeCommandsTest(ContainersTest):
     expect(names, lambda: self.spawn(
         'exec', '-T', 'db', 'sh', '-c', f'cat {names}').communicate()[0], text)
 
+  def test_the_edits_of_a_run_survive_a_restart(self) -> None:
+    (self.files / 'compose.yaml').write_text(
+        COMPOSE.replace('[data:/data]', '[data:/data, ./app:/app]'))
+    (self.files / 'app').mkdir()
+    page = self.files / 'app/page'
+    page.write_text('old')
+    self.compose('up --wait')
+    page.write_text('edited')
+    self.compose('run --rm tool')
+    self.compose('restart db')
+    self.expect_files('/own /app/page', 'xxedited')
+    page.write_text('old')
+    self.compose('up --wait')
+    self.expect_files('/own /app/page', 'xxxold')
+    self.compose('up --wait')
+    self.expect_files('/own /app/page', 'xxxold')
+
   def test_services_keep_their_data(self) -> None:
     attached = self.spawn('up')
     assert attached.stdout is not None

@@ -8,6 +8,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/binds/deploy.h"
 #include "jaco/compose/cli/compose_commands.h"
+#include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/cli/images/deployed_images.h"
 #include "jaco/compose/cli/job_inputs.h"
 #include "jaco/compose/cli/registry_auth.h"
@@ -180,6 +181,21 @@ void StackUpdate::AddImagesOfOthers(ComposeFiles& files) const {
   }
 }
 
+std::set<std::string> StackUpdate::ServicesLeftAlone() const {
+  std::set<std::string> names;
+  if (options_.is_run) {
+    for (const cmd::Json& task : ServiceTasksOf(deployed()))
+      names.insert(task["Name"].Text());
+  } else if (groups_) {
+    const jobs::Job job = Finished();
+    for (const jobs::Group& group : job.groups()) {
+      if (groups_->contains(group.name())) continue;
+      for (const jobs::Task& task : group.tasks()) names.insert(task.name());
+    }
+  }
+  return names;
+}
+
 // Completes a job that may have secrets and uploads, and stores those.
 bool StackUpdate::PrepareContainers() {
   ComposedJob& composed = chosen_.composed;
@@ -195,7 +211,8 @@ bool StackUpdate::PrepareContainers() {
   }
   if (!options_.is_run && !CheckSchedules(client_, Finished())) return false;
   const auto blobs = client_.Take(PrepareUploads(client_.session(), composed));
-  if (!blobs || !DeployBinds(client_, deployed(), dry_run, composed))
+  if (!blobs ||
+      !DeployBinds(client_, deployed(), dry_run, ServicesLeftAlone(), composed))
     return false;
   job_ = Finished();
   if (!options_.is_run) MarkRetried(client_, deployed(), job_);

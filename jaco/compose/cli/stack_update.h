@@ -80,6 +80,7 @@ class StackUpdate {
   bool CompareWithDeployed();
   bool PinImages();
   void AddImagesOfOthers(ComposeFiles& files) const;
+  std::set<std::string> ServicesLeftAlone() const;
   bool PrepareContainers();
   bool AddLogins(SecretStore& secrets);
 

@@ -17,10 +17,12 @@ inline constexpr char kExportAction[] = "export";
 inline constexpr char kDescribeAction[] = "describe";
 inline constexpr char kCheckAction[] = "check";
 inline constexpr char kAcceptAction[] = "accept";
+inline constexpr char kRecordAction[] = "record";
 inline constexpr char kUnwrittenAction[] = "unwritten";
 
 inline bool ChangesVolume(absl::string_view action) {
-  return action == kImportAction || action == kAcceptAction;
+  return action == kImportAction || action == kAcceptAction ||
+         action == kRecordAction;
 }
 inline bool IsVolumeAction(absl::string_view action) {
   return ChangesVolume(action) || action == kExportAction ||

@@ -31,6 +31,12 @@ class ManifestReader {
   explicit ManifestReader(absl::string_view text) : rest_(text) {}
 
   std::string Text() { return Unescaped(Line()); }
+  uint32_t Number() {
+    uint32_t number = 0;
+    const absl::string_view line = Line();
+    ok_ = ok_ && absl::SimpleAtoi(line, &number);
+    return number;
+  }
   char Letter(absl::string_view text, absl::string_view choices) {
     ok_ = ok_ && text.size() == 1 && absl::StrContains(choices, text);
     return ok_ ? text[0] : choices[0];
@@ -40,6 +46,14 @@ class ManifestReader {
     for (auto line = Line(); !line.empty(); line = Line()) Add(line, manifest);
     return manifest;
   }
+  LaterEdits Later() {
+    LaterEdits later{Number()};
+    for (auto line = Line(); !line.empty(); line = Line())
+      later.outdated.insert(Unescaped(line));
+    later.entries = List();
+    return later;
+  }
+  bool has_more() const { return !rest_.empty(); }
 
   template <typename T>
   absl::StatusOr<T> Checked(T value) const {
@@ -104,6 +118,10 @@ Manifest PartOf(const Manifest& manifest, absl::string_view scope) {
   return part;
 }
 
+std::string SeedUser(absl::string_view task, absl::string_view digest) {
+  return absl::StrCat(task, " ", digest);
+}
+
 std::string Encode(const Manifest& manifest) {
   std::string text;
   for (const auto& [path, entry] : manifest) {
@@ -117,14 +135,23 @@ std::string Encode(const Manifest& manifest) {
 }
 
 std::string Encode(const Changes& changes) {
-  return EscapedLine(changes.import_id) + Encode(changes.entries);
+  std::string text = EscapedLine(changes.import_id) + Encode(changes.entries);
+  if (changes.round != 0) absl::StrAppend(&text, changes.round, "\n");
+  return text;
+}
+
+std::string Encode(const LaterEdits& later) {
+  std::string text = absl::StrCat(later.round, "\n");
+  for (const std::string& user : later.outdated) text += EscapedLine(user);
+  return absl::StrCat(text, "\n", Encode(later.entries));
 }
 
 std::string Encode(const VolumeFiles& files) {
   return absl::StrCat(std::string(1, files.layout), "\n",
                       EscapedLine(files.project), EscapedLine(files.import_id),
                       EscapedLine(files.set_aside), Encode(files.imported),
-                      Encode(files.applied), Encode(files.lost));
+                      Encode(files.applied), Encode(files.lost),
+                      Encode(files.later));
 }
 
 std::string Encode(const Verdict& verdict) {
@@ -138,14 +165,20 @@ absl::StatusOr<Manifest> DecodeManifest(absl::string_view text) {
 
 absl::StatusOr<Changes> DecodeChanges(absl::string_view text) {
   ManifestReader in(text);
-  return in.Checked(Changes{in.Text(), in.List()});
+  return in.Checked(
+      Changes{in.Text(), in.List(), in.has_more() ? in.Number() : 0});
+}
+
+absl::StatusOr<LaterEdits> DecodeLaterEdits(absl::string_view text) {
+  ManifestReader in(text);
+  return in.Checked(in.Later());
 }
 
 absl::StatusOr<VolumeFiles> DecodeVolumeFiles(absl::string_view text) {
   ManifestReader in(text);
   return in.Checked(VolumeFiles{
       static_cast<VolumeFiles::Layout>(in.Letter(in.Text(), "eput")), in.Text(),
-      in.Text(), in.Text(), in.List(), in.List(), in.List()});
+      in.Text(), in.Text(), in.List(), in.List(), in.List(), in.Later()});
 }
 
 absl::StatusOr<Verdict> DecodeVerdict(absl::string_view text) {

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -68,7 +69,23 @@ inline constexpr char kNoChanges[] = "-";
 struct Changes {
   std::string import_id;  // Empty if nothing was imported.
   Manifest entries;
+  uint32_t round = 0;  // See LaterEdits.
 };
+
+// The edits that `jaco compose run`, or an update of only some services, has
+// deployed. The seeds of the other services lack them, and must not undo them.
+struct LaterEdits {
+  bool operator==(const LaterEdits&) const = default;
+
+  // Is part of each new seed. It rises when a service must merge the changes
+  // that it already has, because the later edits were undone in the project.
+  uint32_t round = 0;
+  std::set<std::string> outdated;  // Values of SeedUser.
+  Manifest entries;                // As in Changes.
+};
+
+// Identifies a task that has the seed with this digest.
+std::string SeedUser(absl::string_view task, absl::string_view digest);
 
 // What a node reports about a volume.
 struct VolumeFiles {
@@ -86,6 +103,7 @@ struct VolumeFiles {
   Manifest imported;
   Manifest applied;  // The changes that were merged last.
   Manifest lost;     // The changed files whose imported content is gone.
+  LaterEdits later;
 };
 
 // The result of a trial merge.
@@ -96,11 +114,13 @@ struct Verdict {
 
 std::string Encode(const Manifest& manifest);
 std::string Encode(const Changes& changes);
+std::string Encode(const LaterEdits& later);
 std::string Encode(const VolumeFiles& files);
 std::string Encode(const Verdict& verdict);
 // These fail with kDataLoss, also for a path that leads out of kContent.
 absl::StatusOr<Manifest> DecodeManifest(absl::string_view text);
 absl::StatusOr<Changes> DecodeChanges(absl::string_view text);
+absl::StatusOr<LaterEdits> DecodeLaterEdits(absl::string_view text);
 absl::StatusOr<VolumeFiles> DecodeVolumeFiles(absl::string_view text);
 absl::StatusOr<Verdict> DecodeVerdict(absl::string_view text);
 

@@ -24,6 +24,7 @@ constexpr char kAppliedFile[] = "applied";
 constexpr char kPendingFile[] = "pending";
 // The imported files that a merge has replaced or removed, by hash.
 constexpr char kOriginals[] = "originals";
+constexpr char kLaterEditsFile[] = "later-edits";
 constexpr char kSetAsidePrefix[] = "copy-";
 constexpr size_t kStateTextBytesMax = 64 << 10;
 
@@ -160,6 +161,13 @@ absl::Status ProjectVolume::LoadState() {
   files_.import_id = id.value_or("");
   files_.project =
       env::ReadAt(state_.get(), kProjectFile, kStateTextBytesMax).value_or("");
+  if (Has(kLaterEditsFile)) {
+    auto later = DecodeLaterEdits(
+        env::ReadAt(state_.get(), kLaterEditsFile, kManifestBytesMax)
+            .value_or(""));
+    if (!later.ok()) return later.status();
+    files_.later = *std::move(later);
+  }
   Manifest pending;
   absl::Status status = Load(kAppliedFile, files_.applied);
   status.Update(Load(kPendingFile, pending));
@@ -372,6 +380,29 @@ absl::Status ProjectVolume::Merge(const std::string& scope,
     return env::OpenRegularAt(seed, entry.content, O_RDONLY);
   };
   return MergeFrom(scope, PartOf(changes.entries, scope), open, owner);
+}
+
+absl::Status ProjectVolume::Record(const LaterEdits& later) {
+  files_.later = later;
+  return Store(kLaterEditsFile, Encode(later));
+}
+
+Changes ProjectVolume::WithLaterEdits(const std::string& user,
+                                      Changes changes) const {
+  if (!files_.later.outdated.contains(user)) return changes;
+  const Manifest& later = files_.later.entries;
+  const Manifest& applied = files_.applied;
+  const Manifest own = changes.entries;
+  // Without an entry, a path has what was imported.
+  std::erase_if(changes.entries, [&](const auto& one) {
+    return !later.contains(one.first) && !applied.contains(one.first);
+  });
+  for (const auto& [path, entry] : applied) {
+    if (own.contains(path) != later.contains(path) ||
+        EntryAt(own, path) != EntryAt(later, path))
+      changes.entries[path] = entry;
+  }
+  return changes;
 }
 
 absl::Status ProjectVolume::Claim(const std::string& project,

@@ -39,6 +39,10 @@ class ProjectVolume {
   // conflict, and changes nothing, if a task has changed one of the files too.
   absl::Status Merge(const std::string& scope, const Changes& changes, int seed,
                      Owner owner);
+  absl::Status Record(const LaterEdits& later);
+  // Returns `changes`. If `user` is outdated, the files that have been edited
+  // since stay as they are.
+  Changes WithLaterEdits(const std::string& user, Changes changes) const;
   // Names the project of a volume that was imported without one, once a
   // revision has been made for that import.
   absl::Status Claim(const std::string& project, const Changes& changes);

@@ -131,6 +131,41 @@ TEST_F(ProjectVolumeTest, AMountMergesOnlyItsOwnPartOfItsOwnImport) {
   EXPECT_THAT(Merge({"id"}), HasSubstr("lacks the imported files"));
 }
 
+TEST_F(ProjectVolumeTest, AnOutdatedSeedKeepsLaterEdits) {
+  const Changes first = After("echo first | tee local/a >local/gone");
+  const Changes second =
+      After("echo second >local/a; rm -r local/d local/gone");
+  const auto start = [&](const std::string& user, const Changes& changes) {
+    const Changes wanted = Open().WithLaterEdits(user, changes);
+    EXPECT_EQ(Merge(wanted), "OK") << user;
+  };
+  start("web 1", first);
+  ASSERT_TRUE(Open().Record({0, {"web 1"}, second.entries}).ok());
+  start("worker 2", second);
+  start("web 1", first);
+  EXPECT_TRUE(Sh("diff -r local v"));
+  const Changes never_merged = After("echo third >local/a");
+  ASSERT_TRUE(Open().Record({0, {"web 1"}, never_merged.entries}).ok());
+  start("web 1", first);
+  EXPECT_TRUE(Sh("grep -q second v/a"));
+  start("worker 1", first);  // A rollback.
+  start("web 1", first);
+  EXPECT_TRUE(Sh("grep -q first v/a; test -e v/gone; test -e v/d/b"));
+}
+
+TEST_F(ProjectVolumeTest, AnOutdatedSeedMergesWhatTheVolumeLacks) {
+  const Changes first = After("echo first | tee local/a >local/d/b");
+  const Changes second = After("echo second >local/a");
+  const LaterEdits later{7, {"cron 1"}, second.entries};
+  ASSERT_TRUE(Open().Record(later).ok());
+  ASSERT_EQ(Merge(second, "content/a"), "OK");
+  const Changes wanted = Open().WithLaterEdits("cron 1", first);
+  ASSERT_EQ(Merge(wanted), "OK");
+  EXPECT_TRUE(Sh("diff -r local v"));
+  EXPECT_TRUE(DecodeVolumeFiles(Encode(Open().Describe().value()))->later ==
+              later);
+}
+
 TEST_F(ProjectVolumeTest, UndoesAnInterruptedMerge) {
   WriteState("pending",
              Encode(After("echo 3 | tee local/x local/y >v/x").entries));

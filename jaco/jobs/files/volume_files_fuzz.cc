@@ -9,6 +9,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace files = jaco::jobs::files;
   const absl::string_view text(reinterpret_cast<const char*>(data), size);
   files::DecodeVolumeFiles(text).IgnoreError();
+  files::DecodeLaterEdits(text).IgnoreError();
   files::DecodeVerdict(text).IgnoreError();
   const auto changes = files::DecodeChanges(text);
   if (!changes.ok()) return 0;

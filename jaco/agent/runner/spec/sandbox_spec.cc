@@ -115,6 +115,10 @@ absl::Status AddMounts(const TaskContext& context,
       mount.subpath = one.subpath();
       mount.seed = one.seed();
       mount.project = one.project();
+      for (const jobs::Upload& upload : context.task.uploads()) {
+        if (upload.destination() == one.seed() && upload.digests_size() == 1)
+          mount.seed_digest = upload.digests(0);
+      }
       mount.former_seed = one.former_seed();
       mount.fills_read_only = one.fills_read_only();
       mount.owned_by_user = one.owned_by_user();

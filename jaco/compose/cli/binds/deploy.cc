@@ -129,13 +129,15 @@ class PathDeployment {
 }  // namespace
 
 bool DeployBinds(jobs::cli::JobClient& client, const cmd::Json& deployed,
-                 bool dry_run, ComposedJob& composed) {
+                 bool dry_run, const std::set<std::string>& left_alone,
+                 ComposedJob& composed) {
   BindContext context{client,
                       composed.job,
                       WorkstationOf(client.world()),
                       ProjectOrigin(composed, deployed),
                       DeployedMountsOf(deployed),
-                      dry_run};
+                      dry_run,
+                      left_alone};
   // Below feature level 10, the job stays what older clients make of the files.
   if (composed.job.groups(0).durable()) context.origin.RecordIn(composed.job);
   if (composed.binds.empty()) return true;

@@ -32,6 +32,11 @@ std::string FormerDigestOf(const BindMount& one) {
   return one.before.DigestOf(one.before.Option("former_seed").Text());
 }
 
+std::string SeedUserOf(const DeployedMount& one) {
+  return jobs::files::SeedUser(one.task["Name"].Text(),
+                               one.DigestOf(one.Option("seed").Text()));
+}
+
 bool IsCopyReady(const cmd::Json& copy) { return copy["Ready"].IsTrue(); }
 
 }  // namespace
@@ -432,7 +437,7 @@ std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one) {
         PackChanges(world, tree.path, {jobs::files::kNoChanges}, {}));
   }
   const jobs::files::Changes changes{import_id_,
-                                     PartOf(changes_->entries, scope)};
+                                     PartOf(changes_->entries, scope), round_};
   const bool lacks_files =
       std::ranges::any_of(changes.entries, [&](const auto& entry) {
         return entry.second.kind == jobs::files::Entry::kFile &&
@@ -454,6 +459,64 @@ std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one) {
   return context_.Keep(std::move(blob));
 }
 
+// A service whose seed stays the same would not restart, and so would not undo
+// later edits that the project no longer has.
+bool VolumeUpdate::ChooseRound() {
+  for (const Copy& copy : copies_)
+    round_ = std::max(round_, copy.files.later.round);
+  if (!changes_) return true;
+  for (const BindMount& one : mounts()) {
+    const std::string user = SeedUserOf(one.before);
+    const std::string scope = ScopeOf(one.mount->subpath());
+    const auto has_other_edits = [&](const Copy& copy) {
+      return copy.files.later.outdated.contains(user) &&
+             PartOf(copy.files.applied, scope) !=
+                 PartOf(changes_->entries, scope);
+    };
+    if (context_.left_alone.contains(one.task->name()) ||
+        !Tree().scopes.at(scope) ||
+        std::ranges::none_of(copies_, has_other_edits))
+      continue;
+    const auto seed = SeedFor(one);
+    if (!seed) return false;
+    if (jobs::files::SeedUser(one.task->name(), *seed) != user) continue;
+    ++round_;
+    break;
+  }
+  return true;
+}
+
+// `unchanged` has the SeedUser of each mount whose seed is the deployed one.
+bool VolumeUpdate::RecordLaterEdits(
+    const std::set<std::string>& unchanged) const {
+  if (!changes_ || context_.dry_run) return true;
+  for (const Copy& copy : copies_) {
+    const VolumeFiles& files = copy.files;
+    const bool has_edits = files.applied != changes_->entries;
+    jobs::files::LaterEdits later{round_};
+    for (const DeployedMount& one : context_.deployed) {
+      if (one.source() != source_) continue;
+      const std::string user = SeedUserOf(one);
+      const bool stays = context_.left_alone.contains(one.task["Name"].Text());
+      if (unchanged.contains(user)
+              ? files.later.outdated.contains(user) || (stays && has_edits)
+              : stays)
+        later.outdated.insert(user);
+    }
+    if (!later.outdated.empty()) later.entries = changes_->entries;
+    if (files.layout != VolumeFiles::kTracked || files.later == later) continue;
+    const absl::Status status =
+        AskVolume(context_.client, copy.id, jobs::kRecordAction, Encode(later))
+            .status();
+    if (status.ok()) continue;
+    // Without edits, a command must also work on a full disk.
+    if (has_edits) return Report(status);
+    Warn(absl::StrCat("cannot record which services have its latest edits: ",
+                      status.message()));
+  }
+  return true;
+}
+
 void VolumeUpdate::WarnOfLoneDatabase() const {
   const bool has_one = std::ranges::any_of(mounts(), [&](const BindMount& one) {
     const std::string path = LocalPathOf(one);
@@ -472,7 +535,8 @@ void VolumeUpdate::WarnOfLoneDatabase() const {
 bool VolumeUpdate::Complete() {
   if (mounts().empty()) return true;
   WarnOfLoneDatabase();
-  if (!ImportIfNew() || !FindChanges()) return false;
+  if (!ImportIfNew() || !FindChanges() || !ChooseRound()) return false;
+  std::set<std::string> unchanged;
   for (const BindMount& one : mounts()) {
     if (is_deployed_plain_ && IsPlain()) {
       // A global service still fills its volume on each new node.
@@ -486,6 +550,9 @@ bool VolumeUpdate::Complete() {
     }
     const auto seed = SeedFor(one);
     if (!seed) return false;
+    if (const std::string user = SeedUserOf(one.before);
+        user == jobs::files::SeedUser(one.task->name(), *seed))
+      unchanged.insert(user);
     one.mount->set_project(context_.origin.text());
     if (!seed->empty()) one.mount->set_seed(one.AddUpload("changes", *seed));
     if (const std::string former = FormerDigestOf(one);
@@ -493,7 +560,7 @@ bool VolumeUpdate::Complete() {
       one.mount->set_former_seed(absl::StrCat(one.AddUpload("former", former),
                                               "/", kComposePackEntry));
   }
-  return true;
+  return RecordLaterEdits(unchanged);
 }
 
 }  // namespace jaco::compose::cli

@@ -3,7 +3,9 @@
 #ifndef JACO_COMPOSE_CLI_BINDS_VOLUME_UPDATE_H_
 #define JACO_COMPOSE_CLI_BINDS_VOLUME_UPDATE_H_
 
+#include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +37,7 @@ struct BindContext {
   const ProjectOrigin origin;
   const std::vector<DeployedMount> deployed;
   const bool dry_run;
+  const std::set<std::string> left_alone;  // See DeployBinds.
   std::vector<LocalBlob> blobs = {};
 };
 
@@ -89,6 +92,8 @@ class VolumeUpdate {
   bool FindChanges();
   DeployedMount DeployedLike(const BindMount& one) const;
   std::optional<std::string> SeedFor(const BindMount& one);
+  bool ChooseRound();
+  bool RecordLaterEdits(const std::set<std::string>& unchanged) const;
 
   BindContext& context_;
   const ComposeBind& bind_;
@@ -101,6 +106,7 @@ class VolumeUpdate {
   std::vector<Copy> copies_;
   std::string import_id_;
   std::optional<LocalChanges> changes_;
+  uint32_t round_ = 0;
 };
 
 }  // namespace jaco::compose::cli
