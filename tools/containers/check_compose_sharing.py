@@ -45,9 +45,9 @@ def check_addresses(hosts: list[Host]) -> None:
           source in ('172.20.0.2', '172.20.0.3'), True)
   require('its name resolves to that', server.resolve('agent'), {source})
   require('which leads to a replica', server.reaches(source, 7000), True)
-  require('the ingress appears as the gateway',
+  require('a published port keeps the address of its client',
           {fetch(port_connection(host), '/cgi-bin/who') for host in hosts},
-          {'a 172.20.0.1'})
+          {f'a {internet.GATEWAY}'})
 
 
 def check_hooks_and_namespaces(hosts: list[Host]) -> None:

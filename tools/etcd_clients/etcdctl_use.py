@@ -84,7 +84,7 @@ def keys(ctl: Etcdctl) -> None:
 
 def leases(ctl: Etcdctl) -> None:
   """Tests lease grant, list, timetolive, keep-alive and revoke."""
-  lease = '%x' % ctl.json('lease', 'grant', '100')['ID']
+  lease = '%016x' % ctl.json('lease', 'grant', '100')['ID']
   ctl.do('put', 'leased', 'v', '--lease=' + lease)
   ctl.expect('lease %s granted with TTL\\(100s\\), remaining\\(\\d+s\\), '
              'attached keys\\(\\[leased\\]\\)\n' % lease,

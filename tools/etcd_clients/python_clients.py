@@ -8,6 +8,7 @@ servers of a three-server cluster.
 
 import importlib
 import importlib.util
+import os
 import sys
 import time
 from typing import Any, Callable, List, Tuple
@@ -135,4 +136,7 @@ def main() -> int:
 
 
 if __name__ == '__main__':
-  sys.exit(main())
+  code = main()
+  sys.stdout.flush()
+  # etcd3's watch thread never ends, and can crash gRPC when Python shuts down.
+  os._exit(code)
