@@ -90,9 +90,11 @@ class ExecCommandTest(unittest.TestCase):
     self.sim(0, 'hunt --seeds 1..12 --seconds 4 --exec', REGISTER)
 
   def test_example_mistakes_are_found(self):
-    for option, text in (('skip_write_back', 'explains 3 responses'),
-                         ('skip_fsync', 'the register file is corrupt')):
-      output = self.sim(3, f'hunt --seeds 3..200 --set {option}=1 --exec',
+    # docs/manual/simulator/start.md relies on seed 86.
+    for option, seeds, text in (
+        ('skip_write_back', '86..86', 'explains 3 responses'),
+        ('skip_fsync', '3..200', 'the register file is corrupt')):
+      output = self.sim(3, f'hunt --seeds {seeds} --set {option}=1 --exec',
                         REGISTER)
       self.assertIn(text, self.replay(output))
 
