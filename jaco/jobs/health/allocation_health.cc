@@ -36,6 +36,10 @@ struct Crash {
   const TaskEvent* event;
 
   int64_t unix_ms() const { return PlausibleTime(event->unix_ms()); }
+  // Returns true if the task has ended with its node or its supervisor.
+  bool is_interruption() const {
+    return event->type() == "Failed Restoring Task";
+  }
 };
 
 // Returns true for a failure other than the exit of the task's process.
@@ -110,6 +114,19 @@ bool IsCrashLoop(std::vector<Crash> crashes, bool is_down, int64_t now_ms) {
                         std::clamp(2 * gap_ms, kRecoveryMsMin, kRecoveryMsMax);
 }
 
+bool HasExited(const Allocation& allocation, const std::string& name) {
+  return absl::c_any_of(allocation.tasks(), [&name](const TaskState& task) {
+    return task.name() == name && task.phase() == TASK_PHASE_DEAD;
+  });
+}
+
+// Returns true if a task that runs again is in a loop of these crashes.
+bool RunsInLoop(const Allocation& allocation, const std::vector<Crash>& crashes,
+                int64_t now_ms) {
+  return !crashes.empty() && !HasExited(allocation, crashes[0].task->name()) &&
+         IsCrashLoop(crashes, false, now_ms);
+}
+
 AllocationHealth FailingBy(const Crash& crash, bool loops) {
   const TaskEvent& event = *crash.event;
   const char* const verb = event.oom_killed()             ? "ran out of memory"
@@ -127,12 +144,6 @@ int64_t LastStartOf(const Allocation& allocation) {
   for (const TaskState& task : allocation.tasks())
     last = std::max({last, task.start_unix_ms(), task.last_restart_unix_ms()});
   return PlausibleTime(last);
-}
-
-bool HasExited(const Allocation& allocation, const std::string& name) {
-  return absl::c_any_of(allocation.tasks(), [&name](const TaskState& task) {
-    return task.name() == name && task.phase() == TASK_PHASE_DEAD;
-  });
 }
 
 // Returns the result for the worst failing check, or nullopt if none fails.
@@ -242,21 +253,24 @@ AllocationHealth AssessAllocation(const JobTables& tables,
     return FailingBy(crash, IsCrashLoop(crashes, true, now_unix_ms));
   }
   if (IsFinished(allocation)) return {Health::kFailing, "", "has failed"};
-  if (!crashes.empty() && !HasExited(allocation, crashes[0].task->name()) &&
-      IsCrashLoop(crashes, false, now_unix_ms))
-    return FailingBy(crashes[0], true);
-  if (serves) return {};
+  std::vector<Crash> own_crashes = crashes;
+  std::erase_if(own_crashes, std::mem_fn(&Crash::is_interruption));
+  if (RunsInLoop(allocation, own_crashes, now_unix_ms))
+    return FailingBy(own_crashes[0], true);
+  const AllocationHealth working{
+      .is_often_interrupted = RunsInLoop(allocation, crashes, now_unix_ms)};
+  if (serves) return working;
 
   const auto checks = AssessChecks(allocation, group, now_unix_ms);
   if (!checks &&
       IsWorkInProgress(allocation, tables.VersionOf(allocation).job(), group))
-    return {};
+    return working;
   AllocationHealth result =
       checks ? *checks : AssessStart(allocation, group, now_unix_ms);
   // A start after a crash gets no grace, or alerts would reset at each restart.
   if (result.health == Health::kStarting && !crashes.empty() &&
       now_unix_ms - crashes[0].unix_ms() < kRecoveryMsMax)
-    return FailingBy(crashes[0], false);
+    return FailingBy(crashes[0], working.is_often_interrupted);
   return result;
 }
 

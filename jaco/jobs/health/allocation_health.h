@@ -17,6 +17,9 @@ struct AllocationHealth {
   std::string task = {};  // The task that `why` is about, if any.
   std::string why = {};   // Never empty if the allocation is failing.
   bool crash_loops = false;
+  // The allocation works, but would be in a crash loop if the reboots of its
+  // node and the losses of its supervisors counted as crashes.
+  bool is_often_interrupted = false;
 };
 
 // REQUIRES: the allocation is live, or has succeeded, failed or been lost.

@@ -10,6 +10,7 @@
 #include "jaco/base/time.h"
 #include "jaco/jobs/health/allocation_health.h"
 #include "jaco/jobs/health/group_data.h"
+#include "jaco/jobs/health/group_replicas.h"
 #include "jaco/jobs/health/job_problem.h"
 #include "jaco/jobs/health/network_health.h"
 #include "jaco/jobs/model/facts.h"
@@ -25,57 +26,6 @@ constexpr int64_t kStuckAfterMs = 900'000;
 constexpr int64_t kRunStuckAfterMs = 3'600'000;
 constexpr size_t kNamedServicesMax = 32;
 constexpr uint32_t kCachedAllocationsMin = 100;
-
-bool HasFailedOrIsLost(const Allocation& allocation) {
-  return allocation.status() == CLIENT_STATUS_FAILED ||
-         allocation.status() == CLIENT_STATUS_LOST;
-}
-
-// Returns true if the allocation, the newest in its slot, is one that `version`
-// relies on.
-bool IsReplica(const JobTables& tables, const JobVersion& version,
-               const Group& group, const Allocation& one) {
-  if (one.version_index() < version.job_create_index() ||
-      (one.host_seat() != 0) != IsOnEveryHost(version.job(), group))
-    return false;
-  const bool is_current = one.version_index() == version.index();
-  if (IsServiceCanary(one))
-    return IsLive(one) || (is_current && one.stop() == STOP_REASON_NONE &&
-                           one.next_id().empty() && HasFailedOrIsLost(one));
-  if (one.slot() >= group.count()) return false;
-  if (IsLive(one) || HasDoneWorkOf(one, version)) return true;
-  return HasFailedOrIsLost(one) &&
-         (one.host_seat() == 0 ||
-          (is_current && tables.FindHost(one.host_id()) != nullptr));
-}
-
-std::vector<const Allocation*> ReplicasOf(const JobTables& tables,
-                                          const JobVersion& version,
-                                          const Group& group) {
-  std::vector<const Allocation*> replicas;
-  for (const auto& [key, entry] :
-       tables.IndexOfGroup(version.job().id(), group.name()).slots) {
-    if (replicas.empty() || PlacementKeyOf(*replicas.back()) != key.first) {
-      replicas.push_back(entry.allocation);
-    } else if (IsLive(*entry.allocation) ||
-               !(IsLive(*replicas.back()) ||
-                 HasDoneWorkOf(*replicas.back(), version))) {
-      replicas.back() = entry.allocation;
-    }
-  }
-  std::erase_if(replicas, [&](const Allocation* one) {
-    return !IsReplica(tables, version, group, *one);
-  });
-  // A node that is down needs no replica of a system job, unless it was the
-  // last node.
-  const auto left_with_node = [](const Allocation* one) {
-    return one->host_seat() != 0 &&
-           (one->status() == CLIENT_STATUS_LOST || one->node_down());
-  };
-  if (!absl::c_all_of(replicas, left_with_node))
-    std::erase_if(replicas, left_with_node);
-  return replicas;
-}
 
 // Returns why replicas of the group wait for a node, or an empty string.
 std::string WhyUnplaced(const JobIndex& job, const Group& group) {
@@ -135,6 +85,7 @@ class JobAssessor {
     bool has_healthy = false;  // Includes canaries.
     bool crash_loops = false;
     std::vector<ReplicaHealth> examples;
+    std::string unstable_node;  // Has a replica that is often interrupted.
     std::string why_unplaced;
     GroupData data;
     // The services that lack an instance because it fails or has no node.
@@ -179,6 +130,8 @@ class JobAssessor {
     }
     tally.has_healthy |= works;
     tally.crash_loops |= state.crash_loops;
+    if (state.is_often_interrupted)
+      tally.unstable_node = Describe(one, state).node;
     if (fails && ++tally.failing <= Problem::kReplicasMax)
       tally.examples.push_back(Describe(one, state));
     if (replicas_ != nullptr) replicas_->push_back(Describe(one, state));
@@ -271,6 +224,12 @@ class JobAssessor {
                               ? absl::StrCat(", because it waits for other ",
                                              is_stack_ ? "services" : "groups")
                               : ", and no more are being placed"));
+    }
+    if (!group.unstable_node.empty() && !group.crash_loops) {
+      Report(Severity::kWarning, "crash_loop",
+             absl::StrCat(NameGroup(group), " runs, but keeps restarting on ",
+                          group.unstable_node,
+                          ", which has rebooted or killed its supervisor"));
     }
     if (group.failing == 0 || (is_service_down && !group.crash_loops)) return;
     const bool gave_up =

@@ -162,6 +162,21 @@ TEST_F(JobHealthTest, RareCrashesAndRequestedRestartsAreNoLoop) {
   EXPECT_EQ(Summary(), "failing 0/1, broken crash_loop");
 }
 
+TEST_F(JobHealthTest, RepeatedRebootsWarnButDoNotFailAWorkingReplica) {
+  Launch(JobOf("web", 1));
+  std::string task = "restarts: 3" + Event("Started");
+  for (int i = 0; i < 3; ++i) {
+    now_ms += 60'000;
+    absl::StrAppend(&task, Event("Failed Restoring Task"), Event("Restarting"),
+                    Event("Started"));
+  }
+  Runs(Newest("web"), "", task);
+  EXPECT_EQ(Summary(), "degraded 1/1, warning crash_loop");
+  EXPECT_THAT(Assess().problems.at(0).what, HasSubstr("has rebooted"));
+  now_ms += 120'000;
+  EXPECT_EQ(Summary(), "healthy 1/1");
+}
+
 TEST_F(JobHealthTest, ACrashLoopContinuesAcrossReschedules) {
   Launch(
       JobOf("web", 1, "reschedule { unlimited: true delay_ns: 5000000000 }"));

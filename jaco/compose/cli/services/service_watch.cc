@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
@@ -23,6 +24,17 @@ bool HasStartedItsTasks(const cmd::Json& replica) {
   return !tasks.empty() && absl::c_all_of(tasks, [](const auto& task) {
     return cmd::TimeOf(task.second["StartedAt"]) != absl::InfinitePast();
   });
+}
+
+// Returns true if the task's latest run has ended with its node or supervisor.
+bool WasInterrupted(const cmd::Json& task) {
+  bool result = false;
+  for (const cmd::Json& event : task["Events"].Items()) {
+    const std::string type = event["Type"].Text();
+    if (type == "Terminated" || absl::StrContains(type, "Fail"))
+      result = type == "Failed Restoring Task";
+  }
+  return result;
 }
 
 bool HasDueEvaluation(const cmd::Json& evaluations) {
@@ -104,10 +116,16 @@ class ServiceAssessor {
     if (!IsCurrent(one)) return false;
     if (one["ClientStatus"].Text() == "failed") return true;
     int64_t restarts = 0;
-    for (const auto& [name, task] : one["TaskStates"].Members())
-      restarts += task["Restarts"].Number();
+    bool is_recovering = false;
+    for (const auto& [name, task] : one["TaskStates"].Members()) {
+      if (WasInterrupted(task)) {
+        is_recovering = true;
+      } else {
+        restarts += task["Restarts"].Number();
+      }
+    }
     return (HealthOf(one) == "failing" || jobs::cli::IsUnhealthy(one)) &&
-           (restarts == 0 || restarts > kCrashesTolerated);
+           ((restarts == 0 && !is_recovering) || restarts > kCrashesTolerated);
   }
 
   bool WaitsInVain(const std::string& name) {

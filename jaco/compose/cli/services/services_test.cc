@@ -162,6 +162,19 @@ ServiceProgress ProgressOfReplica(ServiceGoal goal, const std::string& replica,
   return AssessServices(view, {{job.empty() ? "a" : "b", goal}});
 }
 
+TEST(ServiceWatchTest, WaitsForAReplicaThatStartsAfterAReboot) {
+  const auto after = [](const std::string& event) {
+    return ProgressOfReplica(
+        ServiceGoal::kHealthy,
+        ",'DeploymentStatus':{'Healthy':false},'TaskStates':{'a':{'Restarts':5,"
+        "'Events':[{'Type':'Failed Restoring Task'},{'Type':'" +
+            event + "'}]}}");
+  };
+  EXPECT_EQ(after("Restarting"), ServiceProgress::kPending);
+  EXPECT_EQ(after("Terminated"), ServiceProgress::kStuck);
+  EXPECT_EQ(after("Driver Failure"), ServiceProgress::kStuck);
+}
+
 TEST(ServiceWatchTest, TellsAStartFromAFailure) {
   using enum ServiceGoal;
   using enum ServiceProgress;
