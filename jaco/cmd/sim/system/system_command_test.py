@@ -178,8 +178,13 @@ class SystemCommandTest(unittest.TestCase):
     self.build_probe()
     self.describe(['missing'])
     self.fails('server_failed.*cannot run missing')
-    self.describe(shell('sleep 1; exit 1'), keys={'restart': 'always'})
-    self.fails('passed', 0)
+    for script in ('echo >>starts; [ $(wc -l <starts) = 6 ] && sleep 999',
+                   'sleep 1'):
+      self.describe(shell(script), keys={'restart': 'always'})
+      self.fails('passed', 0)
+    self.describe(shell('sleep 7; echo fatal: bad log; exit 1'),
+                  keys={'restart': 'always'})
+    self.fails('server_failed.*keeps exiting.*bad log')
     for script in 'kill -ABRT $$', 'echo panic: oh; exit 2':
       self.describe(shell(script), keys={'restart': 'always'})
       self.fails('server_failed')

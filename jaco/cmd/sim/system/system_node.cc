@@ -220,6 +220,11 @@ void SystemNode::OnExit(const GuestProcess& process, bool is_first,
   if (!is_excused || IsProgramError(status, reason)) {
     ReportExit("server_failed", process.name, status);
   }
+  if (service_.may_exit) {
+    state_.exits[number_] = {
+        status == 0,
+        absl::StrCat(process.name, " ", ExitText(status), LastWords())};
+  }
   RestartLater();
 }
 

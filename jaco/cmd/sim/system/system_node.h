@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -22,6 +23,11 @@
 
 namespace jaco::sim {
 
+struct ServerExit {
+  bool has_succeeded = false;
+  std::string description;
+};
+
 // What the nodes of a run share. All of it outlives them.
 struct SystemState {
   const SystemDescription& system;
@@ -32,6 +38,8 @@ struct SystemState {
   RaftChecker raft;
   std::set<NodeNumber> ready_clients = {};
   std::set<NodeNumber> finished_clients = {};
+  // The latest exit of each server that has a restart policy.
+  std::map<NodeNumber, ServerExit> exits = {};
   std::string last_lines = {};          // Of the node that has failed.
   std::vector<std::string> notes = {};  // For the user, about core files.
 };
@@ -41,6 +49,7 @@ class SystemNode final : public Process, private GuestObserver {
   SystemNode(NodeNumber number, SystemState& state);
 
   Standing standing() const override { return standing_; }
+  Duration uptime() const { return state_.world.now() - started_at_; }
 
   // Makes all files durable, as the kernel would have done before long.
   void SyncDisk();
@@ -70,6 +79,7 @@ class SystemNode final : public Process, private GuestObserver {
   const NodeNumber number_;
   SystemState& state_;
   const SystemService& service_;
+  const Instant started_at_ = state_.world.now();
   Standing standing_{.role = "running", .has_log = false};
   std::array<std::string, 2> partial_lines_;  // Of stdout and stderr.
   std::string recent_output_;

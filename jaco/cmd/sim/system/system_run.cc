@@ -72,6 +72,7 @@ class SystemRun {
                     absl::string_view complaint);
   bool InjectFaults();
   bool Recover();
+  bool AwaitStableServers();
 
   void ForRunningNodes(absl::FunctionRef<void(SystemNode&)> visit);
   std::string DescribeNodes();
@@ -151,6 +152,36 @@ bool SystemRun::Recover() {
                       "did not finish within recovery_time");
 }
 
+// A restart policy excuses exits, but not a server that can no longer start.
+// Clients do not notice that while the other servers have a quorum.
+bool SystemRun::AwaitStableServers() {
+  constexpr Duration kStableUptime = Seconds(10);
+  const auto servers = static_cast<NodeNumber>(state_.system.servers());
+  const auto find_unstable = [&]() -> NodeNumber {
+    for (NodeNumber number = 1; number <= servers; ++number) {
+      const auto* node = static_cast<SystemNode*>(world_.process(number));
+      if (state_.system.services[number - 1].may_exit &&
+          !state_.exits[number].has_succeeded &&
+          (node == nullptr || node->uptime() < kStableUptime))
+        return number;
+    }
+    return 0;
+  };
+  const auto are_stable = [&] { return find_unstable() == 0; };
+  if (are_stable()) return true;
+  if (!RunUntil(world_.now() + scenario_.options.liveness_time + kStableUptime,
+                are_stable))
+    return false;
+  const NodeNumber unstable = find_unstable();
+  if (unstable == 0) return true;
+  world_.findings().Report(
+      "server_failed",
+      absl::StrCat("a server keeps exiting after the faults; on node ",
+                   unstable, " (", state_.system.services[unstable - 1].name,
+                   "), ", state_.exits[unstable].description));
+  return false;
+}
+
 SystemRunResult SystemRun::Finish() {
   Findings& findings = world_.findings();
   const bool ended =
@@ -162,7 +193,8 @@ SystemRunResult SystemRun::Finish() {
   const bool is_judged_elsewhere =
       options_.wants_history && state_.system.checker == "none";
   if (ended && !is_judged_elsewhere) state_.history.RequireEvidence();
-  const bool passed = ended && !findings.first().has_value();
+  const bool passed =
+      ended && !findings.first().has_value() && AwaitStableServers();
   if (!passed) ForRunningNodes([](SystemNode& node) { node.WriteCoreFiles(); });
   // The observer must not see the final shutdown as crashes.
   trace_.SetObserver(nullptr);
