@@ -14,6 +14,8 @@ namespace {
 
 // etcd does not limit responses, and its own client accepts this size.
 constexpr size_t kAnswerBytesMax = INT32_MAX;
+// For the headers and the trailers together.
+constexpr size_t kResponseFieldBytesMax = 2 * kHttp2HeaderBytesMax;
 
 absl::string_view ValueOf(const GrpcMetadata& fields, absl::string_view name) {
   for (const auto& field : fields) {
@@ -28,6 +30,7 @@ struct GrpcClientSession::Stream {
   int32_t id = 0;
   GrpcMessageReader reader{kAnswerBytesMax};
   GrpcMetadata fields;
+  size_t field_bytes = 0;  // As SETTINGS_MAX_HEADER_LIST_SIZE counts them.
   GrpcOutbox outbox;
   bool half_closed = false;
   bool paused = false;
@@ -45,6 +48,12 @@ struct GrpcClientSession::Callbacks {
                       uint8_t /*flags*/, void* owner) {
     Stream* stream = Self(owner)->Find(frame->hd.stream_id);
     if (stream == nullptr) return 0;
+    stream->field_bytes += name_size + value_size + kFieldBytes;
+    if (stream->field_bytes > kResponseFieldBytesMax) {
+      stream->invalid = absl::ResourceExhaustedError(
+          "the headers of the response are too large");
+      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    }
     stream->fields.emplace_back(BytesText(name, name_size),
                                 BytesText(value, value_size));
     return 0;
@@ -124,7 +133,7 @@ void GrpcClientSession::OnClose(Stream* stream, uint32_t error) {
   end.stream = stream->id;
   const absl::string_view code = ValueOf(stream->fields, "grpc-status");
   if (error != NGHTTP2_NO_ERROR) end.reset = error;
-  if (code.empty()) {
+  if (code.empty() && stream->field_bytes <= kResponseFieldBytesMax) {
     end.status = absl::UnknownError(
         absl::StrCat("HTTP status \"", ValueOf(stream->fields, ":status"),
                      "\", error ", error, ", no grpc-status"));

@@ -7,14 +7,12 @@
 #include "absl/strings/strip.h"
 #include "jaco/net/grpc/grpc_timeout.h"
 #include "jaco/net/grpc/http2_connection.h"
+#include "jaco/net/grpc/http2_fields.h"
 
 namespace jaco::net {
 namespace {
 
 enum Pseudo : unsigned { kMethod = 1, kPath = 2, kScheme = 4, kAuthority = 8 };
-
-// HTTP/2 adds this overhead to the size of each field's name and value.
-constexpr size_t kFieldBytes = 32;
 
 // Returns true for "application/grpc", optionally followed by "+proto" or
 // parameters.

@@ -487,6 +487,22 @@ TEST(GrpcSessionTest, BytesThatAreNotHttp2AreAnError) {
   EXPECT_FALSE(server.Feed("x").ok());
 }
 
+TEST(GrpcSessionTest, TheClientRefusesHeadersThatExpandTooMuch) {
+  GrpcPair pair;
+  ASSERT_EQ(pair.client.Call("/test.Service/Unary", ""), 1);
+  pair.ToServer();
+  pair.ToClient();
+  // A HEADERS frame with ":status: 200" and 4,095 times "accept-encoding".
+  const std::string frame =
+      std::string("\0\x10\0\1\4\0\0\0\1\x88", 10) + std::string(4095, '\x90');
+  ASSERT_TRUE(pair.client.Feed(frame).ok());
+  pair.ToServer();
+  const auto events = pair.ToClient();
+  ASSERT_THAT(events, SizeIs(1));
+  EXPECT_EQ(events[0].status.message(),
+            "the headers of the response are too large");
+}
+
 TEST(GrpcSessionTest, MayBeDestroyedWithOpenCalls) {
   GrpcPair pair;
   pair.client.Call("/test.Service/Unary", "x");

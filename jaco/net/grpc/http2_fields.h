@@ -12,6 +12,9 @@
 
 namespace jaco::net {
 
+// HTTP/2 adds this overhead to the size of each field's name and value.
+inline constexpr size_t kFieldBytes = 32;
+
 inline absl::string_view BytesText(const uint8_t* bytes, size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
