@@ -149,6 +149,8 @@ class ManualTest(unittest.TestCase):
     host.configure('dns_listen: [127.0.0.1:8600]')
     self.follow(host, 'jobs/services.md', 'Configure the system resolver')
     host.reboot()
+    # udev does this to a new interface, but test hosts have no udev.
+    host.run('ip link set jaco-dns address 02:00:00:00:00:53')
     for _ in range(2):
       host.expect('getent hosts 0a000005.addr.jaco', '10.0.0.5')
       # jaco, the only DNS server here, would respond with REFUSED.
