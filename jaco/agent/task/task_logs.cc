@@ -149,8 +149,7 @@ LogWriter::LogWriter(LogLocation place, uint32_t files_max,
 LogWriter::~LogWriter() {
   if (gap_ && gap_ != ReadGap(place_)) WriteGap(place_, *gap_);
   if (size_ == 0) return;
-  WriteLogList(control_.get(), StreamName(place_), files_,
-               files_.back().offset + size_);
+  WriteLogList(control_.get(), StreamName(place_), files_, written_end());
 }
 
 bool LogWriter::IsIntact() const {
