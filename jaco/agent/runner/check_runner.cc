@@ -272,6 +272,9 @@ void CheckRunner::OnTaskExited(int task) {
 
 Instant CheckRunner::SteadySince() const {
   if (jobs::IsBatch(alloc_.assignment().job().type())) return Instant::Never();
+  // The checks of a restarting task are paused, so their states are outdated.
+  if (std::ranges::any_of(tasks_, &TaskRunner::is_restarting))
+    return Instant::Never();
   std::optional<Instant> since;
   for (int i = 0; i < record_.tasks_size(); ++i) {
     if (IsPoststop(alloc_.group().tasks(i)) || record_.tasks(i).succeeded())

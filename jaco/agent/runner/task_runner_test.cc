@@ -70,7 +70,7 @@ class TaskRunnerTest : public ::testing::Test,
   TaskRunState state() const { return runner_.StateOf(0); }
 
   // The restart policy allows no restarts.
-  const jobs::Assignment assignment_ = jobs::testing::Parsed<jobs::Assignment>(
+  jobs::Assignment assignment_ = jobs::testing::Parsed<jobs::Assignment>(
       "id: 'a' job { groups { shutdown_delay_ns: 5000000000 "
       "services { checks { interval_ns: 1000000000 restart_limit: 1 } } "
       "tasks { name: 't' driver: 'raw_exec' command: 'true' } } }");
@@ -128,6 +128,17 @@ TEST_F(TaskRunnerTest, AFailingCheckRestartsAtOnceAndCountsAgainstThePolicy) {
   EXPECT_EQ(state(), kRestarting);
   Exit(Kind::kStopped);
   EXPECT_EQ(runner_.MakeReport().status(), jobs::CLIENT_STATUS_FAILED);
+}
+
+TEST_F(TaskRunnerTest, ADrainingTaskDoesNotBecomeHealthy) {
+  assignment_.set_min_healthy_time_ns(Seconds(2).nanoseconds());
+  Launch();
+  observer_.running();
+  std::exchange(probe_, nullptr)({.passed = true});
+  ASSERT_TRUE(runner_.Restart("t").ok());
+  loop_.Advance(Seconds(3));
+  EXPECT_EQ(state(), kDraining);
+  EXPECT_FALSE(runner_.MakeReport().healthy());
 }
 
 TEST_F(TaskRunnerTest, AFailedSaveStartsNoProcess) {

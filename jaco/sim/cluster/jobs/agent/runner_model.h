@@ -200,6 +200,8 @@ class RunnerModel {
   bool lost_ = false;
   Instant version_since_;
   bool met_deadline_ = false;
+  // True if it was met unless a template had begun its restart by then.
+  bool may_have_met_deadline_ = false;
   bool overdue_ = false;
   std::optional<jobs::Report> last_report_;
   std::optional<Instant> unreported_since_;
