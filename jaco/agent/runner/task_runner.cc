@@ -249,26 +249,36 @@ void TaskRunner::ScheduleRestart(RestartCause cause) {
       cause != RestartCause::kCheck &&
       (!alloc_.group().services().empty() || jobs::UsesMesh(alloc_.group()));
   const Duration delay = waits ? alloc_.ShutdownDelayOf(index_) : Duration();
-  restart_ = PlannedRestart{cause, alloc_.Now() + delay};
+  restart_ =
+      PlannedRestart{cause, alloc_.Now() + delay,
+                     cause == RestartCause::kTemplate ? alloc_.MarkDirty() : 0};
   TransitionTo(TaskRunState::kDraining);
 }
 
+// A template change does not stop a task that could not start again, for lack
+// of its inputs or of a disk that takes the record of the next attempt.
 Instant TaskRunner::Drain() {
+  const bool may_cancel =
+      restart_->cause == RestartCause::kTemplate && !record_.restart_asked();
+  if (may_cancel && alloc_.AwaitsSave(restart_->change))
+    return Instant::Never();
+  if (may_cancel && alloc_.is_unsaved()) return CancelRestart();
   if (alloc_.Now() < restart_->stop_at) return restart_->stop_at;
   if (!alloc_.is_confirmed()) return Instant::Never();
-  // Do not stop a task for a template change if it could not start again.
-  if (restart_->cause == RestartCause::kTemplate && !record_.restart_asked() &&
-      !templates_.Render(/*starts=*/true).ok()) {
-    JACO_RARE("agent: a template restart is called off");
-    restart_.reset();
-    TransitionTo(TaskRunState::kRunning);
-    templates_.Invalidate();
-    alloc_.NotifyChanged();
-    return alloc_.Now();
-  }
+  if (may_cancel && !templates_.Render(/*starts=*/true).ok())
+    return CancelRestart();
   TransitionTo(TaskRunState::kRestarting);
   alloc_.processes().Stop(alloc_.IdOf(index_), StopPolicyOf(config()));
   return Instant::Never();
+}
+
+Instant TaskRunner::CancelRestart() {
+  JACO_RARE("agent: a template restart is called off");
+  restart_.reset();
+  TransitionTo(TaskRunState::kRunning);
+  templates_.Invalidate();
+  alloc_.NotifyChanged();
+  return alloc_.Now();
 }
 
 // A poststop task that was retried forever would block the replacement.

@@ -103,6 +103,7 @@ class TaskRunner final : TemplateRunner::Task {
   struct PlannedRestart {
     RestartCause cause;
     Instant stop_at;
+    uint64_t change;  // For a template, the change of the record that notes it.
   };
 
   const jobs::Task& config() const { return alloc_.group().tasks(index_); }
@@ -113,6 +114,7 @@ class TaskRunner final : TemplateRunner::Task {
   Instant Prepare();
   Instant AwaitInputs();
   Instant Drain();
+  Instant CancelRestart();
   Instant Stop();
   void Start();
   void RestartForTemplate() override;

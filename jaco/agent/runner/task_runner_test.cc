@@ -67,6 +67,7 @@ class TaskRunnerTest : public ::testing::Test,
   }
   void Exit(Kind kind) { std::exchange(observer_, {}).ended({.kind = kind}); }
   void FailProbe() { std::exchange(probe_, nullptr)({}); }
+  jobs::Group& group() { return *assignment_.mutable_job()->mutable_groups(0); }
   TaskRunState state() const { return runner_.StateOf(0); }
 
   // The restart policy allows no restarts.
@@ -139,6 +140,34 @@ TEST_F(TaskRunnerTest, ADrainingTaskDoesNotBecomeHealthy) {
   loop_.Advance(Seconds(3));
   EXPECT_EQ(state(), kDraining);
   EXPECT_FALSE(runner_.MakeReport().healthy());
+}
+
+TEST_F(TaskRunnerTest, ATemplateRestartWaitsForAFullDisk) {
+  group().clear_shutdown_delay_ns();
+  *group().mutable_tasks(0)->add_templates() =
+      jobs::testing::Parsed<jobs::Template>(
+          "destination: 'local/n' text: '{{ key `n` }}'");
+  jobs::Input& key = inputs_[{jobs::Input::KIND_KEY, "n"}];
+  key = jobs::testing::Parsed<jobs::Input>("name: 'n' mark: 1 value: '1'");
+  Launch();
+  observer_.running();
+  loop_.Run();
+  const auto wait = [this] {
+    for (int i = 0; i < 10; ++i) loop_.Advance(Seconds(1));
+  };
+
+  disk_status_ = absl::InternalError("disk full");
+  key = jobs::testing::Parsed<jobs::Input>("name: 'n' mark: 2 value: '2'");
+  runner_.OnInputs();
+  wait();
+  EXPECT_EQ(state(), kRunning);
+  EXPECT_TRUE(runner_.FindTask("t")->events().rbegin()->message().ends_with(
+      "can write to its disk"));
+
+  disk_status_ = absl::OkStatus();
+  runner_.SaveAgain();
+  wait();
+  EXPECT_EQ(state(), kRestarting);
 }
 
 TEST_F(TaskRunnerTest, AFailedSaveStartsNoProcess) {

@@ -217,11 +217,18 @@ void TemplateRunner::HandleChanges(bool rewrite_due, bool restart_due) {
     return alloc_.Now() +
            alloc_.context().prng.Between(Duration(), Nanoseconds(splay_ns));
   };
-  if (changes.needs_restart && restart_due && Render(/*starts=*/true).ok()) {
+  if (changes.needs_restart && alloc_.is_unsaved()) {
+    RecordError(absl::InternalError(
+        "the restart waits until the node can write to its disk"));
+    restart_at_.reset();
+    render_at_ = std::min(render_at_.value_or(Instant::Never()),
+                          alloc_.Now() + kWritePause);
+  } else if (changes.needs_restart && restart_due &&
+             Render(/*starts=*/true).ok()) {
     damper_.OnRestart(changes.hashes);
     return task_.RestartForTemplate();
-  }
-  if (changes.needs_restart && !restart_due && !restart_at_.has_value()) {
+  } else if (changes.needs_restart && !restart_due &&
+             !restart_at_.has_value()) {
     const Duration damping = DampingOf(changes);
     restart_at_ =
         splayed(changes.restart_splay_ns) + damping + WaitForWave(damping);
