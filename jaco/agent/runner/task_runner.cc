@@ -9,7 +9,6 @@
 #include "jaco/agent/runner/task_spec.h"
 #include "jaco/base/check.h"
 #include "jaco/base/rare.h"
-#include "jaco/jobs/model/mesh.h"
 
 namespace jaco::agent {
 namespace {
@@ -245,10 +244,9 @@ void TaskRunner::RestartForTemplate() {
 void TaskRunner::ScheduleRestart(RestartCause cause) {
   if (state_ != TaskRunState::kStarting && state_ != TaskRunState::kRunning)
     return;
-  const bool waits =
-      cause != RestartCause::kCheck &&
-      (!alloc_.group().services().empty() || jobs::UsesMesh(alloc_.group()));
-  const Duration delay = waits ? alloc_.ShutdownDelayOf(index_) : Duration();
+  const Duration delay = cause == RestartCause::kCheck
+                             ? Duration()
+                             : alloc_.ShutdownDelayOf(index_);
   restart_ =
       PlannedRestart{cause, alloc_.Now() + delay,
                      cause == RestartCause::kTemplate ? alloc_.MarkDirty() : 0};

@@ -170,6 +170,17 @@ TEST_F(TaskRunnerTest, ATemplateRestartWaitsForAFullDisk) {
   EXPECT_EQ(state(), kRestarting);
 }
 
+TEST_F(TaskRunnerTest, ARestartWithoutServicesWaitsForTheShutdownDelay) {
+  group().clear_services();
+  Launch();
+  observer_.running();
+  ASSERT_TRUE(runner_.Restart("t").ok());
+  loop_.Advance(Seconds(4));
+  EXPECT_EQ(stops_, 0);
+  loop_.Advance(Seconds(1));
+  EXPECT_EQ(stops_, 1);
+}
+
 TEST_F(TaskRunnerTest, AFailedSaveStartsNoProcess) {
   disk_status_ = absl::InternalError("disk full");
   Launch();

@@ -67,11 +67,6 @@ Duration RunnerModel::ShutdownDelay(const Task& task) const {
                      SpecOf(task).shutdown_delay_ns());
 }
 
-// Returns how long a task is deregistered before a planned restart.
-Duration RunnerModel::RestartNotice(const Task& task) const {
-  return group().services().empty() ? Duration() : ShutdownDelay(task);
-}
-
 Instant RunnerModel::StopTime(const Task& task) const {
   return *stopping_since_ +
          (abandoned_ || lost_ ? Duration() : ShutdownDelay(task));
@@ -198,7 +193,7 @@ std::optional<std::string> RunnerModel::OnRequest(
     if (request.has_signal()) {
       task.signals_due.insert(request.signal());
     } else if (!task.attempt.restart_at.has_value()) {
-      task.attempt.restart_at = view_.now + RestartNotice(task);
+      task.attempt.restart_at = view_.now + ShutdownDelay(task);
     }
   }
   Settle();
@@ -407,7 +402,7 @@ void RunnerModel::OnAgentStart() {
     restore(attempt.running_since);
     attempt.stop_signaled = attempt.restart_signaled = false;
     if (attempt.restart_at.has_value())
-      attempt.restart_at = view_.now + RestartNotice(task);
+      attempt.restart_at = view_.now + ShutdownDelay(task);
     if (task.earliest_start.has_value())
       task.earliest_start = std::min(
           *task.earliest_start - jump,

@@ -156,7 +156,6 @@ class RunnerModel {
                   absl::string_view what) const;
   bool IsOver() const;
   Duration ShutdownDelay(const Task& task) const;
-  Duration RestartNotice(const Task& task) const;
   Instant StopTime(const Task& task) const;
   void UpdateStopping();
   void Settle();

@@ -85,7 +85,7 @@ std::pair<Duration, int64_t> RunnerModel::Waves() const {
   Duration notice;
   int64_t splay_ns = 0;
   for (const Task& task : tasks_) {
-    notice = std::max(notice, RestartNotice(task));
+    notice = std::max(notice, ShutdownDelay(task));
     for (const jobs::Template& one : SpecOf(task).templates()) {
       if (one.change_mode() == jobs::CHANGE_MODE_RESTART)
         splay_ns = std::max(splay_ns, one.splay_ns());
@@ -96,7 +96,7 @@ std::pair<Duration, int64_t> RunnerModel::Waves() const {
                             : std::clamp<int64_t>(group().count(), 1, 4);
   return {notice + Seconds(1) +
               Nanoseconds(splay_ns + group().update().min_healthy_time_ns()),
-          notice == Duration() ? 1 : waves};
+          notice == Duration() || group().services().empty() ? 1 : waves};
 }
 
 void RunnerModel::UpdateTemplateDeadlines(Task& task) {
@@ -142,7 +142,7 @@ void RunnerModel::CheckTemplateRestart(const Task& task) {
   const Instant outdated = *task.attempt.outdated_since;
   if (assigned_at_ >= outdated) return;
   const auto [length, waves] = Waves();
-  Duration least = RestartNotice(task);
+  Duration least = ShutdownDelay(task);
   Duration splay = length;
   for (const jobs::Template& one : SpecOf(task).templates()) {
     if (one.change_mode() == jobs::CHANGE_MODE_RESTART)
