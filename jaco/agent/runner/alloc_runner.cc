@@ -262,7 +262,7 @@ void AllocRunner::OnSaveFailed(uint64_t first, uint64_t last,
 // ---- Requests from clients.
 
 absl::StatusOr<std::vector<int>> AllocRunner::Running(
-    const std::string& task) const {
+    const std::string& task, bool with_stopping) const {
   if (!task.empty() && FindTask(task) == nullptr) {
     return MakeError(ErrorCode::kNotFound,
                      absl::StrCat("unknown task name \"", task, "\""));
@@ -270,7 +270,8 @@ absl::StatusOr<std::vector<int>> AllocRunner::Running(
   std::vector<int> running;
   for (int i = 0; i < record_.tasks_size(); ++i) {
     if (!task.empty() && group().tasks(i).name() != task) continue;
-    if (tasks_[i].is_running() && !alloc_.IsStopping(i)) running.push_back(i);
+    if (tasks_[i].is_running() && (with_stopping || !alloc_.IsStopping(i)))
+      running.push_back(i);
   }
   if (!running.empty()) return running;
   return MakeError(ErrorCode::kConflict, "Task not running");
@@ -306,7 +307,7 @@ std::unique_ptr<env::ByteStream> AllocRunner::Exec(
 
 absl::Status AllocRunner::Signal(const std::string& task,
                                  const std::string& signal) {
-  const auto running = Running(task);
+  const auto running = Running(task, /*with_stopping=*/true);
   if (!running.ok()) return running.status();
   for (const int i : *running) tasks_[i].Signal(signal);
   Step();

@@ -69,7 +69,7 @@ class AllocRunner final : AllocSetup::Listener,
 
   // These act on one task, or on all running tasks if `task` is empty. They
   // return not_found for an unknown task, and conflict if no such task is
-  // running.
+  // running. Only a signal reaches a task that is stopping.
   absl::Status Restart(const std::string& task);
   absl::Status Signal(const std::string& task, const std::string& signal);
   // Stops all tasks, and starts them again in order, including the completed
@@ -121,7 +121,8 @@ class AllocRunner final : AllocSetup::Listener,
   bool StopAllForRestart(absl::string_view why);
   void StepRestartAll();
   void StepAddresses();
-  absl::StatusOr<std::vector<int>> Running(const std::string& task) const;
+  absl::StatusOr<std::vector<int>> Running(const std::string& task,
+                                           bool with_stopping = false) const;
 
   // AllocState::Listener.
   void Step() override;

@@ -32,7 +32,7 @@ class TaskRunnerTest : public ::testing::Test,
     observer_ = std::move(observer);
   }
   void Stop(const ProcessId&, const StopPolicy&) override { ++stops_; }
-  void Signal(const ProcessId&, absl::string_view) override {}
+  void Signal(const ProcessId&, absl::string_view) override { ++signals_; }
   void Renew(const ProcessId&, Instant) override {}
   void Write(const ProcessId&, std::vector<TaskFile>, Done) override {}
   void Ask(const ProcessId&, Probe,
@@ -92,6 +92,7 @@ class TaskRunnerTest : public ::testing::Test,
   Observer observer_;
   absl::AnyInvocable<void(ProbeResult)> probe_;
   int stops_ = 0;
+  int signals_ = 0;
 };
 
 TEST(TaskRunStateTest, NoTransitionSkipsTheSaveOrUndoesAStop) {
@@ -179,6 +180,17 @@ TEST_F(TaskRunnerTest, ARestartWithoutServicesWaitsForTheShutdownDelay) {
   EXPECT_EQ(stops_, 0);
   loop_.Advance(Seconds(1));
   EXPECT_EQ(stops_, 1);
+}
+
+TEST_F(TaskRunnerTest, AStoppingTaskTakesASignalButNoRestart) {
+  Launch();
+  observer_.running();
+  runner_.Abandon();
+  EXPECT_FALSE(runner_.Restart("t").ok());
+  EXPECT_TRUE(runner_.Signal("t", "SIGKILL").ok());
+  Exit(Kind::kStopped);
+  EXPECT_FALSE(runner_.Signal("t", "SIGKILL").ok());
+  EXPECT_EQ(signals_, 1);
 }
 
 TEST_F(TaskRunnerTest, AFailedSaveStartsNoProcess) {

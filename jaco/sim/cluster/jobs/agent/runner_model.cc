@@ -188,7 +188,9 @@ std::optional<std::string> RunnerModel::OnRequest(
       return task.phase == Phase::kDead ? kLogIsComplete : "";
     }
     if (!error.empty()) error = "conflict";
-    if (task.phase != Phase::kRunning || stopping_since_.has_value()) continue;
+    if (task.phase != Phase::kRunning ||
+        (stopping_since_.has_value() && !request.has_signal()))
+      continue;
     error.clear();
     if (request.has_signal()) {
       task.signals_due.insert(request.signal());
