@@ -21,9 +21,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/agent/container/task_hooks.h"
 #include "jaco/agent/container/user_namespace.h"
@@ -33,10 +31,9 @@
 #include "jaco/agent/supervisor/oom_watch.h"
 #include "jaco/agent/supervisor/port_forward.h"
 #include "jaco/agent/supervisor/sandbox.h"
-#include "jaco/agent/supervisor/secrets_directory.h"
+#include "jaco/agent/supervisor/task_home.h"
 #include "jaco/agent/supervisor/task_script.h"
 #include "jaco/agent/supervisor/volume_helper.h"
-#include "jaco/agent/task/task_inputs.h"
 #include "jaco/agent/task/task_launch.h"
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/agent/task/task_remains.h"
@@ -96,55 +93,18 @@ class Supervisor {
     if (!record.ok()) return record.status();
     record_ = *std::move(record);
     if (launch_spec_.spec.isolation) sandbox_.emplace(launch_spec_, brand_);
-    absl::Status status = MakeHome();
-    if (status.ok()) status = HearSignals();
+    auto home = MakeTaskHome(launch_spec_);
+    if (!home.ok()) return home.status();
+    home_ = *std::move(home);
+    Accept();
+    if (!home_.warning.empty()) Tell(kNoteWord, home_.warning);
+    absl::Status status = HearSignals();
     if (status.ok() && sandbox_) status = sandbox_->Begin();
     if (!status.ok()) return status;
     // Do not start the task if its agent has already stopped it.
     HearAgents();
     CheckTimes();
     return stopping_ ? absl::OkStatus() : Fork();
-  }
-
-  // Creates the task's directories. The user of an isolated task is unknown
-  // until its image is unpacked, so its files are written later.
-  absl::Status MakeHome() {
-    const auto user = FindTaskUser(sandbox_ ? "" : launch_spec_.spec.user);
-    if (!user.ok()) return user.status();
-    user_ = *user;
-    absl::Status status = MakeTaskDirectories(launch_spec_, user_);
-    if (status.ok()) status = MakeSecrets();
-    // A durable container does not have the directory.
-    if (status.ok() && !(sandbox_ && launch_spec_.spec.isolation->durable))
-      api_ = ListenForTaskApi(HomeOf(launch_spec_));
-    if (!status.ok() || sandbox_) return status;
-    const TaskDirectory home(
-        AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
-        launch_spec_.id.task);
-    status = home.GiveToUser(launch_spec_.spec.chown_paths);
-    return status.ok() ? home.Write(launch_spec_.spec.files) : status;
-  }
-
-  absl::Status MakeSecrets() {
-    const env::Descriptor previous =
-        env::OpenDirectoryAt(kPreviousSecretsFd, ".");
-    close(kPreviousSecretsFd);
-    if (launch_spec_.host.secrets_on_disk) return absl::OkStatus();
-    auto secrets = MountSecrets(HomeOf(launch_spec_),
-                                {.size_mb = launch_spec_.spec.secrets_mb,
-                                 .previous = previous.get(),
-                                 .shares_mounts = !sandbox_ && user_.uid == 0});
-    if (secrets.ok()) secrets_ = std::move(*secrets);
-    if (!absl::IsUnimplemented(secrets.status())) return secrets.status();
-    if (std::ranges::any_of(launch_spec_.spec.files, [](const TaskFile& file) {
-          return absl::StartsWith(file.path, "secrets/");
-        })) {
-      Accept();
-      Tell(kNoteWord, absl::StrCat("the secrets/ directories of tasks are on "
-                                   "disk, because the agent cannot ",
-                                   secrets.status().message()));
-    }
-    return absl::OkStatus();
   }
 
   absl::Status HearSignals() {
@@ -176,13 +136,13 @@ class Supervisor {
       fcntl(fd, F_SETFL, O_NONBLOCK);
       // Give the pipe to the task's user, because only the owner of a pipe can
       // open it as /dev/stdout.
-      std::ignore = fchown(fd, first + user_.uid, first + user_.gid);
+      std::ignore = fchown(fd, first + home_.user.uid, first + home_.user.gid);
     }
     const TaskLaunch launch = {getpid(), brand_, out[1], err[1], report[1]};
     const pid_t pid = fork();
     if (pid < 0) return env::ErrnoStatus("fork", "the task", errno);
     if (pid == 0 && sandbox_) sandbox_->Build(launch);
-    if (pid == 0) BecomeTask(launch_spec_, user_, launch);
+    if (pid == 0) BecomeTask(launch_spec_, home_.user, launch);
     task_ = pid;
     building_ = sandbox_.has_value();
     launch_spec_.spec.files.clear();
@@ -229,8 +189,9 @@ class Supervisor {
           accept4(kListenerFd, nullptr, nullptr, SOCK_CLOEXEC));
       if (!agent.ok()) return;
       if (running_) {
-        SendTaskMessage(agent.get(), kRunningWord, "", secrets_.get());
-        if (api_.ok()) SendTaskMessage(agent.get(), kApiWord, "", api_.get());
+        SendTaskMessage(agent.get(), kRunningWord, "", home_.secrets.get());
+        if (home_.api.ok())
+          SendTaskMessage(agent.get(), kApiWord, "", home_.api.get());
       }
       if (agents_.size() == kAgentsMax) agents_.erase(agents_.begin());
       agents_.push_back(std::move(agent));
@@ -277,8 +238,8 @@ class Supervisor {
   void StartScript(int channel) {
     if (sandbox_) return sandbox_->ForkScriptWithin(channel);
     ForkScript(channel, {[this](const ProcessSpec& script, int out) {
-                           return StartLikeTask(launch_spec_, user_, brand_,
-                                                script, {-1, out, out});
+                           return StartLikeTask(launch_spec_, home_.user,
+                                                brand_, script, {-1, out, out});
                          },
                          [] {}});
   }
@@ -292,7 +253,7 @@ class Supervisor {
     if (sandbox_) return sandbox_->ForkExecWithin(channel, task_);
     const auto start = [this](const ExecCommand& command) {
       return command.ports.empty()
-                 ? StartExecOnHost(launch_spec_, user_, brand_, command)
+                 ? StartExecOnHost(launch_spec_, home_.user, brand_, command)
                  : StartPortForward(launch_spec_, command.ports);
     };
     ForkExec(channel, {start, [] {}});
@@ -335,8 +296,8 @@ class Supervisor {
   void ReportRunning() {
     running_ = true;
     if (is_attached()) KillWithin(kAttachTimeout);
-    Tell(kRunningWord, "", secrets_.get());
-    if (api_.ok()) Tell(kApiWord, "", api_.get());
+    Tell(kRunningWord, "", home_.secrets.get());
+    if (home_.api.ok()) Tell(kApiWord, "", home_.api.get());
   }
 
   bool is_attached() const { return sandbox_ && sandbox_->is_attached(); }
@@ -479,13 +440,11 @@ class Supervisor {
   }
 
   LaunchSpec launch_spec_;
-  TaskUser user_;
+  TaskHome home_;
   const env::PosixClock clock_;
   const uint64_t brand_ = NewBrand();
   env::Descriptor record_, signals_, timer_;
   env::Descriptor report_;     // See TaskLaunch.
-  env::Descriptor secrets_;    // Open if secrets/ is a tmpfs.
-  env::Descriptor api_;        // Connections wait here while no agent runs.
   int stop_signal_ = SIGTERM;  // For a StopPolicy without a signal.
   std::vector<env::Descriptor> agents_;
   std::optional<Sandbox> sandbox_;
