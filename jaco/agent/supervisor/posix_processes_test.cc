@@ -5,6 +5,8 @@
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -110,6 +112,23 @@ TEST_F(PosixProcessesTest, StopsByTheSignalAndThenByForce) {
   EXPECT_EQ(end.kind, Kind::kStopped);
   EXPECT_EQ(end.signal, SIGKILL);
   EXPECT_EQ(Output(), "up\nno\n");
+}
+
+// The supervisor cannot reap a traced descendant before its tracer has, so it
+// is still running when the stop arrives.
+TEST_F(PosixProcessesTest, AStopJustAfterTheExitKeepsTheExitCode) {
+  const int runaway = std::stoi(Begin(Shell(absl::StrCat(
+      "trap 'exit 7' HUP;", kRunaway, "while :; do sleep 0.02; done"))));
+  if (ptrace(PTRACE_SEIZE, runaway, nullptr, nullptr) != 0)
+    GTEST_SKIP() << "needs ptrace";
+  processes_->Signal(id_, "SIGHUP");
+  ASSERT_TRUE(Until([runaway] { return !Lives(runaway); }));
+  processes_->Stop(id_, {"SIGTERM", Seconds(1)});
+  // The supervisor refuses this script after it has read the stop.
+  EXPECT_FALSE(Ask(Script("true")).passed);
+  EXPECT_FALSE(end_.has_value());
+  waitpid(runaway, nullptr, __WALL);
+  EXPECT_EQ(AwaitEnd().exit_code, 7);
 }
 
 TEST_F(PosixProcessesTest, LeavesNoDescendant) {
