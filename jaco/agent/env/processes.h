@@ -167,6 +167,9 @@ struct ProcessSpec {
   // Paths like those of `files`. Root's files at and below them are given to
   // the task's user before the process starts.
   std::vector<std::string> chown_paths = {};
+  // The tasks of the allocation that stop first when the host shuts down, with
+  // their stop timeouts.
+  std::vector<std::pair<std::string, Duration>> stops_after = {};
 };
 
 // As the command of a script in a sandbox, this stands for the HEALTHCHECK of

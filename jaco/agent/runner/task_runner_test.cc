@@ -25,7 +25,9 @@ class TaskRunnerTest : public ::testing::Test,
   using Kind = ProcessEnd::Kind;
 
   std::string DirectoryOf(absl::string_view) const override { return "/a"; }
-  void Start(const ProcessId& id, ProcessSpec, Observer observer) override {
+  void Start(const ProcessId& id, ProcessSpec spec,
+             Observer observer) override {
+    spec_ = std::move(spec);
     Attach(id, std::move(observer));
   }
   void Attach(const ProcessId&, Observer observer) override {
@@ -89,6 +91,7 @@ class TaskRunnerTest : public ::testing::Test,
   AllocRunner runner_{context_, [] {}};
   std::set<std::string> downloads_;
   absl::Status disk_status_;
+  ProcessSpec spec_;
   Observer observer_;
   absl::AnyInvocable<void(ProbeResult)> probe_;
   int stops_ = 0;
@@ -191,6 +194,18 @@ TEST_F(TaskRunnerTest, AStoppingTaskTakesASignalButNoRestart) {
   Exit(Kind::kStopped);
   EXPECT_FALSE(runner_.Signal("t", "SIGKILL").ok());
   EXPECT_EQ(signals_, 1);
+}
+
+TEST_F(TaskRunnerTest, OnlyASidecarWaitsForOtherTasksInAShutdown) {
+  *group().add_tasks() = jobs::testing::Parsed<jobs::Task>(
+      "name: 's' driver: 'raw_exec' command: 'true' "
+      "lifecycle { hook: HOOK_POSTSTART sidecar: true }");
+  Launch();
+  EXPECT_TRUE(spec_.stops_after.empty());
+  observer_.running();
+  loop_.Run();
+  ASSERT_EQ(spec_.stops_after.size(), 1);
+  EXPECT_EQ(spec_.stops_after[0].first, "t");
 }
 
 TEST_F(TaskRunnerTest, AFailedSaveStartsNoProcess) {

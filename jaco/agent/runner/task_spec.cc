@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/agent/runner/lifecycle.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/requirements.h"
 
@@ -89,6 +90,10 @@ absl::StatusOr<ProcessSpec> SpecOf(const TaskContext& context,
   spec.log_files = task.logs_disabled() ? 0 : task.log_files();
   spec.log_file_bytes = uint64_t{task.log_file_mb()} << 20;
   spec.stop = StopPolicyOf(task);
+  for (const jobs::Task& other : context.group().tasks()) {
+    if (IsSidecar(task) && !IsSidecar(other))
+      spec.stops_after.emplace_back(other.name(), StopPolicyOf(other).timeout);
+  }
   spec.network_namespace = resources.network.namespace_path;
   spec.secrets_mb = task.secrets_mb();
   if (!context.IsIsolated()) return spec;

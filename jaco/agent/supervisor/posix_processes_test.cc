@@ -131,6 +131,26 @@ TEST_F(PosixProcessesTest, AStopJustAfterTheExitKeepsTheExitCode) {
   EXPECT_EQ(AwaitEnd().exit_code, 7);
 }
 
+TEST_F(PosixProcessesTest, AShutdownStopsASidecarAfterTheMainTask) {
+  const auto until_stopped = [](absl::string_view last_command) {
+    ProcessSpec spec = Shell(
+        absl::StrCat("trap '", last_command,
+                     "; exit' INT; echo $PPID; while :; do sleep 0.02; done"));
+    spec.stop.timeout = Seconds(60);
+    return spec;
+  };
+  const int first =
+      std::stoi(Begin(until_stopped("sleep 0.3; echo done >../alloc/x")));
+  Reopen();
+  id_.task = "sidecar";
+  ProcessSpec sidecar = until_stopped("cat ../alloc/x");
+  sidecar.stops_after = {{"never started", Seconds(60)}, {"web", Seconds(60)}};
+  kill(std::stoi(Begin(sidecar)), SIGTERM);
+  kill(first, SIGTERM);
+  EXPECT_EQ(AwaitEnd().kind, Kind::kVanished);
+  EXPECT_THAT(Output(), HasSubstr("done"));
+}
+
 TEST_F(PosixProcessesTest, LeavesNoDescendant) {
   EXPECT_EQ(Run(Shell(kRunaway)).exit_code, 0);
   EXPECT_FALSE(Lives(std::stoi(Output())));

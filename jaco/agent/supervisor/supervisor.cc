@@ -31,6 +31,7 @@
 #include "jaco/agent/supervisor/oom_watch.h"
 #include "jaco/agent/supervisor/port_forward.h"
 #include "jaco/agent/supervisor/sandbox.h"
+#include "jaco/agent/supervisor/shutdown_order.h"
 #include "jaco/agent/supervisor/task_home.h"
 #include "jaco/agent/supervisor/task_script.h"
 #include "jaco/agent/supervisor/volume_helper.h"
@@ -155,7 +156,8 @@ class Supervisor {
   }
 
   void Step() {
-    Wait(std::min({signal_at_, kill_at_, lease_, oom_.next_look()}));
+    Wait(std::min({signal_at_, kill_at_, lease_, oom_.next_look(),
+                   shutdown_.next_poll()}));
     HearAgents();
     HearLaunch();
     TakeSignals();
@@ -217,7 +219,7 @@ class Supervisor {
 
   void Obey(const TaskMessage& message) {
     const std::pair<std::string, std::string> rest =
-        absl::StrSplit(message.rest, ' ');
+        absl::StrSplit(message.rest, absl::MaxSplits(' ', 1));
     int64_t number = 0;
     if (message.word == kSignalWord) {
       Signal(SignalNumber(rest.first));
@@ -228,6 +230,11 @@ class Supervisor {
     } else if (message.word == kLeaseWord &&
                absl::SimpleAtoi(rest.first, &number)) {
       lease_ = Instant::FromNanoseconds(number);
+    } else if (message.word == kAfterWord &&
+               absl::SimpleAtoi(rest.first, &number)) {
+      shutdown_.WaitFor(ControlPath(launch_spec_.root,
+                                    launch_spec_.id.allocation, rest.second),
+                        Nanoseconds(number));
     } else if (message.word == kStopWord && !told_to_stop_ &&
                absl::SimpleAtoi(rest.second, &number)) {
       told_to_stop_ = true;
@@ -342,15 +349,16 @@ class Supervisor {
     while (read(signals_.get(), &info, sizeof(info)) == sizeof(info)) {
       if (task_ == 0) continue;
       if (info.ssi_signo == SIGTERM) {
-        Stop({.kind = Kind::kVanished,
-              .message = "its supervisor was told to end"},
-             launch_spec_.spec.stop);
+        shutdown_.Begin(clock_.Now());
       } else if (info.ssi_signo == kDirectoryDeletedSignal &&
                  static_cast<pid_t>(info.ssi_pid) == getpid()) {
         Stop({.kind = Kind::kVanished, .message = "its directory was deleted"},
              {launch_spec_.spec.stop.signal, kDirectoryDeletedTimeout});
       }
     }
+    if (task_ == 0 || !shutdown_.TakeTurn(clock_.Now())) return;
+    Stop({.kind = Kind::kVanished, .message = "its supervisor was told to end"},
+         launch_spec_.spec.stop);
   }
 
   void Signal(int number) const {
@@ -464,6 +472,7 @@ class Supervisor {
   Instant signal_at_ = Instant::Never();  // The deadline of pre_stop.
   Instant kill_at_ = Instant::Never();
   OomWatch oom_;
+  ShutdownOrder shutdown_;
   ProcessEnd end_;
 };
 

@@ -177,6 +177,10 @@ absl::Status SupervisorClient::Spawn(int control) {
   if (!connection.ok()) {
     return env::ErrnoStatus("create a socket in", control_path_, errno);
   }
+  for (const auto& [task, timeout] : spec_->stops_after) {
+    SendTaskMessage(connection.get(), kAfterWord,
+                    absl::StrCat(timeout.nanoseconds(), " ", task));
+  }
   const env::Descriptor launch_spec(memfd_create("order", MFD_CLOEXEC));
   if (!launch_spec.ok() ||
       !env::WriteAll(

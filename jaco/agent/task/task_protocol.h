@@ -45,6 +45,8 @@ inline constexpr int kPreviousSecretsFd = 5;
 
 // Payload: a signal name and a timeout in nanoseconds.
 inline constexpr absl::string_view kStopWord = "stop";
+// Payload: a timeout in nanoseconds and a task; see ProcessSpec::stops_after.
+inline constexpr absl::string_view kAfterWord = "after";
 // Payload: a signal name.
 inline constexpr absl::string_view kSignalWord = "signal";
 // Payload: the expiry time on CLOCK_BOOTTIME.
