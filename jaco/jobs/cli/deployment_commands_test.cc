@@ -259,6 +259,17 @@ TEST_F(DeploymentCommandsTest, StatusNamesTheTrueCause) {
                 "because its deployment has failed.\n"));
 }
 
+TEST_F(DeploymentCommandsTest, JobStatusCountsAFailingAllocationAsUnhealthy) {
+  On("GET /v1/job/web/summary", {"{}"});
+  On("GET /v1/service/www", {"[]"});
+  On(kLatest, {Deployment("successful", "'PlacedAllocs':2,'HealthyAllocs':2")});
+  On(kAllocs, {List({Alloc("a1", 0, 1, "running", "'JobVersion':1")})});
+  On("GET /v1/jobs/health?job=web",
+     {"{'jobs':[{'replicas':[{'allocation':'a1','health':'failing'}]}]}"});
+  EXPECT_EQ(Run({"job", "status", "web"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), testing::ContainsRegex("g +2 +- +2 +1 +1 +no"));
+}
+
 TEST_F(DeploymentCommandsTest, AnUpdateWithoutCapacityIsNotToBeStopped) {
   On("GET /v1/evaluation/e1", {"{'FailedTGAllocs':{'g':{'NodesEvaluated':1,'"
                                "NodesAvailable':{'dc1':1}}}}"});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -159,11 +160,22 @@ int ShowParent(JobClient& client, const cmd::Json& job) {
            : "\nIt has no children.\n" + NextChildOf(job, now)));
 }
 
-std::string FormatLatest(const cmd::Json& deployment) {
+// A deployment judges an allocation only once, so its counts alone would hide
+// the allocations that fail before or after that.
+std::string FormatLatest(const JobStatusView& view,
+                         const HealthReport& report) {
+  const cmd::Json& deployment = view.deployment;
   if (deployment.IsNull()) return "";
+  std::map<std::string, int64_t> failing;
+  for (const cmd::Json& one : view.allocations.Items()) {
+    if (one["JobVersion"].Number() >= deployment["JobVersion"].Number() &&
+        !IsUnhealthy(one) &&
+        report.OfAllocation(one)["health"].Text() == "failing")
+      ++failing[one["TaskGroup"].Text()];
+  }
   return Section(
       absl::StrCat(TitleOf(deployment), ": ", deployment["Status"].Text()),
-      FormatProgress(deployment));
+      FormatProgress(deployment, failing));
 }
 
 int ListAllocations(JobClient& client) {
@@ -326,7 +338,7 @@ int ShowJobStatus(JobClient& client, const std::string& id) {
   return client.Say(absl::StrCat(
       troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, health, now),
       Section("Groups", FormatGroups(*job, *summary)),
-      FormatLatest(view->deployment),
+      FormatLatest(*view, report),
       Section("Regions",
               FormatRegions(client, (*job)["ID"].Text(), RegionsOf(*job))),
       Section("Allocations",

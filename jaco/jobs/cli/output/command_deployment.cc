@@ -114,16 +114,22 @@ std::string DescribeDeploymentStatus(const cmd::Json& deployment,
   return cmd::Line(title, " is ", status, note, ".");
 }
 
-std::string FormatProgress(const cmd::Json& deployment) {
+std::string FormatProgress(const cmd::Json& deployment,
+                           const std::map<std::string, int64_t>& failing) {
   cmd::Rows rows = {{"GROUP", "DESIRED", "CANARIES", "PLACED", "HEALTHY",
                      "UNHEALTHY", "AUTO REVERT", "PROGRESS DEADLINE"}};
   const bool runs = deployment["Status"].Text() == "running";
   for (const auto& [name, group] : deployment["TaskGroups"].Members()) {
+    const int64_t fails = failing.contains(name) ? failing.at(name) : 0;
+    int64_t healthy = group["HealthyAllocs"].Number();
+    if (fails > 0) {
+      healthy = std::min(
+          healthy, std::max(group["DesiredTotal"].Number(), fails) - fails);
+    }
     rows.push_back(
         {name, absl::StrCat(group["DesiredTotal"].Number()), CanariesOf(group),
-         absl::StrCat(group["PlacedAllocs"].Number()),
-         absl::StrCat(group["HealthyAllocs"].Number()),
-         absl::StrCat(group["UnhealthyAllocs"].Number()),
+         absl::StrCat(group["PlacedAllocs"].Number()), absl::StrCat(healthy),
+         absl::StrCat(group["UnhealthyAllocs"].Number() + fails),
          group["AutoRevert"].IsTrue() ? "yes" : "no",
          runs && NeedsProgress(group) ? cmd::Moment(group["RequireProgressBy"])
                                       : ""});

@@ -3,6 +3,8 @@
 #ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_DEPLOYMENT_H_
 #define JACO_JOBS_CLI_OUTPUT_COMMAND_DEPLOYMENT_H_
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -28,8 +30,10 @@ std::string ProgressOf(const std::string& name, const cmd::Json& group,
 // Returns lines that describe the deployment's status and what to do next.
 std::string DescribeDeploymentStatus(const cmd::Json& deployment,
                                      const JobTerms& terms = {});
-// Returns a table of the deployment's groups.
-std::string FormatProgress(const cmd::Json& deployment);
+// Returns a table of the deployment's groups. `failing` has the number of each
+// group's allocations that fail without having been marked as unhealthy.
+std::string FormatProgress(const cmd::Json& deployment,
+                           const std::map<std::string, int64_t>& failing = {});
 
 // Returns the individual checks from an allocation's response, which is an
 // object, or from a service entry, which is an array.
