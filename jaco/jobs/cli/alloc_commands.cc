@@ -59,11 +59,9 @@ int SendAgentRequest(JobClient& client, const AllocOptions& options,
 }
 
 int RestartAllocation(JobClient& client, const AllocOptions& options) {
-  return SendAgentRequest(
-      client, options, "/restart",
-      absl::StrCat(R"({"TaskName":)", cmd::JsonString(options.task),
-                   options.all_tasks ? R"(,"AllTasks":true})" : "}"),
-      "Restarting ");
+  return SendAgentRequest(client, options, "/restart",
+                          RestartRequestBody(options.task, options.all_tasks),
+                          "Restarting ");
 }
 
 int SignalAllocation(JobClient& client, const AllocOptions& options) {
@@ -77,6 +75,11 @@ int SignalAllocation(JobClient& client, const AllocOptions& options) {
 }
 
 }  // namespace
+
+std::string RestartRequestBody(const std::string& task, bool all_tasks) {
+  return absl::StrCat(R"({"TaskName":)", cmd::JsonString(task),
+                      all_tasks ? R"(,"AllTasks":true})" : "}");
+}
 
 void AddAllocCommands(cmd::CommandLine& line) {
   const auto options = std::make_shared<AllocOptions>();

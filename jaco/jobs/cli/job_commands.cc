@@ -11,6 +11,7 @@
 #include "jaco/jobs/cli/inspect_commands.h"
 #include "jaco/jobs/cli/log_commands.h"
 #include "jaco/jobs/cli/namespace_commands.h"
+#include "jaco/jobs/cli/restart_command.h"
 #include "jaco/jobs/cli/run_commands.h"
 #include "jaco/jobs/cli/scheduler_commands.h"
 #include "jaco/jobs/cli/status_commands.h"
@@ -41,6 +42,7 @@ void AddJobCommands(cmd::CommandLine& line) {
   AddRunCommands(line);
   AddStatusCommands(line);
   AddLogCommands(line);
+  AddRestartCommand(line);
   AddVersionCommands(line);
   AddDeploymentCommands(line);
   AddChildCommands(line);

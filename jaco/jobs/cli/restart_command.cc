@@ -1,0 +1,317 @@
+#include "jaco/jobs/cli/restart_command.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "absl/time/clock.h"
+#include "absl/types/span.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/cli/io/time_argument.h"
+#include "jaco/jobs/cli/alloc_commands.h"
+#include "jaco/jobs/cli/output/command_deployment.h"
+#include "jaco/jobs/cli/output/command_health.h"
+#include "jaco/jobs/cli/output/command_problems.h"
+#include "jaco/jobs/client/command_client.h"
+
+namespace jaco::jobs::cli {
+namespace {
+
+struct RestartOptions {
+  std::string job;
+  std::vector<std::string> groups;
+  std::vector<std::string> tasks;
+  std::string batch_size = "1";
+  std::string batch_wait = "0s";
+  std::string batch_timeout = "5m";
+  bool all_tasks = false;
+  bool reschedule = false;
+  bool no_shutdown_delay = false;
+  // Scripts for Nomad pass these two to turn off its questions.
+  std::string on_error;
+  bool yes = false;
+};
+
+struct RestartPace {
+  size_t BatchSizeFor(size_t total) const {
+    return is_percentage ? (total * size + 99) / 100 : size;
+  }
+
+  uint32_t size = 0;
+  bool is_percentage = false;
+  absl::Duration wait;
+  absl::Duration timeout;
+};
+
+template <typename... Parts>
+absl::Status InvalidRestart(const Parts&... parts) {
+  return MakeError(ErrorCode::kValidationFailed, absl::StrCat(parts...));
+}
+
+absl::Status ReadBatchTime(absl::string_view flag, const std::string& text,
+                           absl::Duration& time) {
+  if (absl::ParseDuration(cmd::TimeForServer(text), &time) &&
+      time >= absl::ZeroDuration())
+    return absl::OkStatus();
+  return InvalidRestart(flag, " must be a duration such as 30s, not \"", text,
+                        "\"");
+}
+
+absl::StatusOr<RestartPace> CheckRestartOptions(const RestartOptions& options) {
+  if (!options.tasks.empty() && (options.all_tasks || options.reschedule))
+    return InvalidRestart("--task excludes --all-tasks and --reschedule");
+  if (options.no_shutdown_delay && !options.reschedule)
+    return InvalidRestart("--no-shutdown-delay needs --reschedule");
+  RestartPace pace;
+  absl::string_view size = options.batch_size;
+  pace.is_percentage = absl::ConsumeSuffix(&size, "%");
+  if (!absl::SimpleAtoi(size, &pace.size) || pace.size == 0) {
+    return InvalidRestart(
+        "--batch-size must be a positive number or percentage, not \"",
+        options.batch_size, "\"");
+  }
+  absl::Status status =
+      ReadBatchTime("--batch-wait", options.batch_wait, pace.wait);
+  status.Update(
+      ReadBatchTime("--batch-timeout", options.batch_timeout, pace.timeout));
+  if (!status.ok()) return status;
+  return pace;
+}
+
+bool IsSelectedBy(const std::vector<std::string>& names,
+                  const std::string& name) {
+  return names.empty() || absl::c_linear_search(names, name);
+}
+
+// Returns why the options do not fit the job, or an empty string.
+std::string WhyNotRestartable(const cmd::Json& job,
+                              const RestartOptions& options) {
+  if (options.reschedule && job["Type"].Text() == "sysbatch")
+    return "a sysbatch job cannot be rescheduled";
+  for (const std::string& name : options.groups) {
+    if (GroupOf(job, name).IsNull())
+      return absl::StrCat("the job has no group \"", name, "\"");
+  }
+  std::set<std::string> unknown(options.tasks.begin(), options.tasks.end());
+  for (const cmd::Json& group : job["TaskGroups"].Items()) {
+    if (!IsSelectedBy(options.groups, group["Name"].Text())) continue;
+    for (const cmd::Json& task : group["Tasks"].Items())
+      unknown.erase(task["Name"].Text());
+  }
+  if (unknown.empty()) return "";
+  return absl::StrCat("no selected group has a task \"", *unknown.begin(),
+                      "\"");
+}
+
+// Restarts a job's allocations in batches. Methods that return false have
+// printed an error.
+class BatchedRestart {
+ public:
+  BatchedRestart(JobClient& client, std::string job_id,
+                 const RestartOptions& options, const RestartPace& pace)
+      : client_(client),
+        job_id_(std::move(job_id)),
+        options_(options),
+        pace_(pace) {}
+
+  bool Run() {
+    if (!Refresh()) return false;
+    std::vector<std::string> ids;
+    for (const cmd::Json& one : InOrder(allocations_)) {
+      if (!SelectedTasksOf(one).empty()) ids.push_back(one["ID"].Text());
+    }
+    if (ids.empty()) return Fail("no selected task is running");
+    const size_t size = pace_.BatchSizeFor(ids.size());
+    for (size_t first = 0; first < ids.size(); first += size) {
+      if (first > 0) absl::SleepFor(pace_.wait);
+      if (!RunBatch(absl::MakeConstSpan(ids).subspan(first, size)))
+        return false;
+    }
+    return client_.Say(cmd::Line("Restarted ",
+                                 cmd::Counted(restarted_, "allocation"),
+                                 " of job \"", job_id_, "\".")) == 0;
+  }
+
+ private:
+  // An allocation as it was before its restart.
+  struct Target {
+    cmd::Json before;
+    bool was_healthy = false;
+  };
+
+  // The health is read last, so that it is not that of an earlier process.
+  bool Refresh() {
+    const auto all = client_.Get(PathOf("job", job_id_, "/allocations"));
+    if (!all) return false;
+    allocations_ = *all;
+    by_id_.clear();
+    for (const cmd::Json& one : all->Items()) by_id_[one["ID"].Text()] = one;
+    health_ = HealthReport::FetchJob(client_, job_id_);
+    return true;
+  }
+
+  static bool IsLive(const cmd::Json& one) {
+    return IsWanted(one) && !HasEnded(one) && !one["NodeDown"].IsTrue();
+  }
+
+  bool IsHealthyNow(const cmd::Json& one) const {
+    return health_.OfAllocation(one)["health"].Text() == "healthy";
+  }
+
+  std::vector<std::string> SelectedTasksOf(const cmd::Json& one) const {
+    std::vector<std::string> names;
+    if (!IsLive(one) || !IsSelectedBy(options_.groups, one["TaskGroup"].Text()))
+      return names;
+    for (const auto& [name, task] : one["TaskStates"].Members()) {
+      if (task["State"].Text() == "running" &&
+          IsSelectedBy(options_.tasks, name))
+        names.push_back(name);
+    }
+    return names;
+  }
+
+  bool RunBatch(absl::Span<const std::string> ids) {
+    const auto deployment = client_.Get(PathOf("job", job_id_, "/deployment"));
+    if (!deployment || !Refresh()) return false;
+    if (IsActive(*deployment))
+      return Fail("the job has a deployment in progress");
+    std::vector<Target> targets;
+    for (const std::string& id : ids) {
+      const cmd::Json& one = by_id_[id];
+      if (SelectedTasksOf(one).empty()) continue;
+      if (!Request(one)) return false;
+      targets.push_back({one, IsHealthyNow(one)});
+    }
+    return Await(std::move(targets));
+  }
+
+  bool Request(const cmd::Json& one) {
+    const std::string id = one["ID"].Text();
+    client_.Say(cmd::Line(options_.reschedule ? "Replacing " : "Restarting ",
+                          AllocationLabel(one)));
+    if (options_.reschedule) {
+      const char* const stop =
+          options_.no_shutdown_delay ? "/stop?no_shutdown_delay=true" : "/stop";
+      return client_.Put(PathOf("allocation", id, stop), "").has_value();
+    }
+    const auto restart = [&](const std::string& task) {
+      return client_
+          .PutOnce(PathOf("client/allocation", id, "/restart"),
+                   RestartRequestBody(task, options_.all_tasks))
+          .has_value();
+    };
+    return options_.tasks.empty()
+               ? restart("")
+               : absl::c_all_of(SelectedTasksOf(one), restart);
+  }
+
+  bool Await(std::vector<Target> targets) {
+    for (PollBackoff backoff(client_.world()); Refresh(); backoff.Pause()) {
+      restarted_ += static_cast<int64_t>(std::erase_if(
+          targets, [this](const Target& one) { return IsBack(one); }));
+      if (targets.empty()) return true;
+      for (const Target& target : targets) {
+        const cmd::Json now = SuccessorOf(target);
+        if (!now.IsNull() && !IsLive(now))
+          return Fail(AllocationLabel(now) + " is no longer running");
+      }
+      if (backoff.waited() > pace_.timeout) {
+        return Fail(
+            absl::StrCat(AllocationLabel(targets.front().before),
+                         " has not recovered within the --batch-timeout of ",
+                         options_.batch_timeout));
+      }
+    }
+    return false;
+  }
+
+  // Returns the restarted allocation or its replacement, or a null value.
+  cmd::Json SuccessorOf(const Target& target) {
+    const cmd::Json& same = by_id_[target.before["ID"].Text()];
+    return options_.reschedule ? by_id_[same["NextAllocation"].Text()] : same;
+  }
+
+  bool IsBack(const Target& target) {
+    const cmd::Json now = SuccessorOf(target);
+    if (IsWanted(now) && now["ClientStatus"].Text() == "complete") return true;
+    if (now.IsNull() || !IsLive(now) ||
+        (target.was_healthy && !IsHealthyNow(now)))
+      return false;
+    if (options_.reschedule) return now["ClientStatus"].Text() == "running";
+    return absl::c_all_of(
+        SelectedTasksOf(target.before), [&](const std::string& name) {
+          return now["TaskStates"][name]["StartedAt"].Text() !=
+                 target.before["TaskStates"][name]["StartedAt"].Text();
+        });
+  }
+
+  bool Fail(absl::string_view why) {
+    client_.Fail(ErrorCode::kConflict,
+                 absl::StrCat(why, ", so the restart ends after ",
+                              cmd::Counted(restarted_, "allocation"),
+                              "; see `jaco job status ", job_id_, "`"));
+    return false;
+  }
+
+  JobClient& client_;
+  const std::string job_id_;
+  const RestartOptions& options_;
+  const RestartPace pace_;
+  cmd::Json allocations_;
+  std::map<std::string, cmd::Json> by_id_;
+  HealthReport health_;
+  int64_t restarted_ = 0;
+};
+
+int RestartJob(JobClient& client, const RestartOptions& options) {
+  const auto pace = client.Take(CheckRestartOptions(options));
+  if (!pace) return 1;
+  const auto job = client.FindJob(options.job, /*by_prefix=*/false);
+  if (!job) return 1;
+  if (const std::string why = WhyNotRestartable(*job, options); !why.empty())
+    return client.Fail(ErrorCode::kValidationFailed, why);
+  BatchedRestart restart(client, (*job)["ID"].Text(), options, *pace);
+  return restart.Run() ? 0 : 1;
+}
+
+}  // namespace
+
+void AddRestartCommand(cmd::CommandLine& line) {
+  const auto options = std::make_shared<RestartOptions>();
+  AddNamespaced(line, "job restart",
+                "Restart or reschedule the allocations of a job in batches",
+                "job restart web --batch-size 25%",
+                WithOptions(options, RestartJob))
+      .Required("job", &options->job, "Job ID")
+      .Each("--group", &options->groups, "Restart only this group (repeatable)")
+      .Each("--task", &options->tasks, "Restart only this task (repeatable)")
+      .Flag("--all-tasks", &options->all_tasks,
+            "Also repeat the completed prestart and poststart tasks")
+      .Option("--batch-size", &options->batch_size,
+              "Number or percentage of allocations per batch (default: 1)")
+      .Option("--batch-wait", &options->batch_wait,
+              "Time to wait between batches (default: 0s)")
+      .Option("--batch-timeout", &options->batch_timeout,
+              "Time for a batch to run and be healthy again (default: 5m)")
+      .Flag("--reschedule", &options->reschedule,
+            "Replace the allocations instead of restarting them in place")
+      .Flag("--no-shutdown-delay", &options->no_shutdown_delay,
+            "Skip shutdown_delay; needs --reschedule")
+      .Choice("--on-error", &options->on_error, {"fail"},
+              "Stop at the first error, as the command always does")
+      .Flag("-y,--yes", &options->yes,
+            "Ask no questions, which is the default");
+}
+
+}  // namespace jaco::jobs::cli
