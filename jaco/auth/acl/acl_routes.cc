@@ -184,6 +184,8 @@ void ShowPolicy(RouteCall call) {
 void ChangePolicy(RouteCall call, const fsm::PolicyChange& change) {
   Acl* const acl = AclOf(call);
   if (acl == nullptr) return;
+  if (!change.has_put() && call.query.First("cas").has_value())
+    return call.answer.Fail(NotSupportedYet("`cas` on this deletion"));
   acl->ChangePolicy(call.caller, change,
                     AnswerWithIndex(std::move(call.answer)));
 }

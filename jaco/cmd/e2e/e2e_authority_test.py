@@ -153,6 +153,10 @@ class CopyTest(AuthorityCase):
       shown = west.node.ask(self.root, 'GET', f'/v1/{read}?authoritative').body
       role['ID'] = shown.get('ID', '')
       self.assertIn('cas is 0', put(0).body)
+      self.assertEqual(put(0).status, 409, write)
+      target = f'{write}/{role["ID"]}'.rstrip('/')
+      self.assertIn('`cas` on this deletion', west.node.ask(
+          self.root, 'DELETE', f'/v1/{target}?cas=1').body)
       self.assertEqual(put(shown['ModifyIndex']).status, 200, write)
       self.assertIn('but the modify index is', put(shown['ModifyIndex']).body)
       if role['ID']:

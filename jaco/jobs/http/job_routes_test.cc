@@ -6,6 +6,7 @@
 #include "jaco/app/testing/route_fixture.h"
 #include "jaco/base/error.h"
 #include "jaco/cluster/cluster_api.h"
+#include "jaco/fsm/validate.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -66,6 +67,13 @@ TEST_F(JobRoutesTest, ParsingLeavesTheNamespaceOpenIfAsked) {
   EXPECT_EQ(parse("", "null"), R"("default" "global")");
   EXPECT_EQ(parse(R"(namespace = \"default\")", "false"), R"("default" null)");
   EXPECT_EQ(parse(R"(region = \"east\")", "false"), R"(null "east")");
+}
+
+TEST_F(JobRoutesTest, AFailedCasIsAConflictAndADeletionRefusesIt) {
+  EXPECT_EQ(Ask({"DELETE", "/v1/node/pool/p?cas=1", ""}).status, 400);
+  EXPECT_TRUE(jobs_.commands.empty());
+  jobs_.failure = fsm::CheckModifyIndex(1, 2);
+  EXPECT_EQ(Put("/v1/node/pools?cas=1", R"({"Name":"p"})").status, 409);
 }
 
 TEST_F(JobRoutesTest, APoolKeepsItsNodeIdentityTtl) {

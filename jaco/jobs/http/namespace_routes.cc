@@ -84,6 +84,8 @@ template <std::string* (Command::*kField)()>
 void DeleteNamed(net::RouteCall call) {
   const absl::Status status = net::CheckText(call.argument);
   if (!status.ok()) return call.answer.Fail(status);
+  if (call.query.First("cas").has_value())
+    return call.answer.Fail(net::NotSupportedYet("`cas` on this deletion"));
   Command command;
   *(command.*kField)() = call.argument;
   if (server::SharedWrites* const writes = net::SharedWritesOf(call))

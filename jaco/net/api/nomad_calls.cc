@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
@@ -32,6 +33,11 @@ HttpResponse JobError(const absl::Status& status, const ClientTraits& asker) {
   // exist.
   if (CodeOf(status) == ErrorCode::kNotFound) {
     response.status = 404;
+  }
+  // See fsm::CheckModifyIndex. Other conflicts keep Nomad's status.
+  if (CodeOf(status) == ErrorCode::kConflict &&
+      absl::StartsWith(status.message(), "cas is ")) {
+    response.status = 409;
   }
   return response;
 }
