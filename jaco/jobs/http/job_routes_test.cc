@@ -76,6 +76,18 @@ TEST_F(JobRoutesTest, AFailedCasIsAConflictAndADeletionRefusesIt) {
   EXPECT_EQ(Put("/v1/node/pools?cas=1", R"({"Name":"p"})").status, 409);
 }
 
+TEST_F(JobRoutesTest, ParsingKeepsAnUnknownRegionInTheNameOfAService) {
+  const auto name_with = [this](const char* line) {
+    return Put("/v1/jobs/parse",
+               absl::StrCat(R"({"JobHCL":"job \"x\" {\n)", line,
+                            R"(\ngroup \"g\" {\nservice {\n)",
+                            R"(name = \"a-${NOMAD_REGION}\"\n}\n}\n}"})"))
+        .At("/TaskGroups/0/Services/0/Name");
+  };
+  EXPECT_EQ(name_with(""), R"("a-${NOMAD_REGION}")");
+  EXPECT_EQ(name_with(R"(region = \"east\")"), R"("a-east")");
+}
+
 TEST_F(JobRoutesTest, APoolKeepsItsNodeIdentityTtl) {
   const auto put = [this](const char* ttl) {
     return Put("/v1/node/pools",

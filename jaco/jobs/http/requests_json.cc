@@ -99,7 +99,13 @@ absl::StatusOr<ParsedJob> ReadParseRequest(const Members& members) {
   if (std::string text = members.String("Variables"); !text.empty()) {
     variables.files.push_back({"variables.hcl", std::move(text)});
   }
+  // Unless the file names its region, only the registration decides it.
+  variables.region = "${NOMAD_REGION}";
   auto read = ReadJobFile("input.hcl", source, variables);
+  if (read.ok() && !read->job.region().empty()) {
+    variables.region = {};
+    read = ReadJobFile("input.hcl", source, variables);
+  }
   if (read.ok()) {
     const bool canonical =
         members.Find("Canonicalize") == nullptr || members.Bool("Canonicalize");
