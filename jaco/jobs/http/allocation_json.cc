@@ -357,10 +357,8 @@ json::object PlacementValue(const JobTables& tables,
   return metric;
 }
 
-}  // namespace
-
-std::string EncodeAllocation(const JobTables& tables,
-                             const Allocation& allocation) {
+json::object WholeAllocationValue(const JobTables& tables,
+                                  const Allocation& allocation) {
   json::object object = CommonValue(tables, allocation);
   object["Job"] = JobValue(tables, tables.VersionOf(allocation));
   object["TaskStates"] = TaskStatesValue(allocation);
@@ -384,11 +382,24 @@ std::string EncodeAllocation(const JobTables& tables,
   AddVolumes(allocation, object);
   object["Metrics"] = PlacementValue(tables, allocation);
   object["PreviousAllocation"] = allocation.previous_id();
+  object["AllocModifyIndex"] = allocation.order_index();
+  return object;
+}
+
+}  // namespace
+
+std::string EncodeAllocation(const JobTables& tables,
+                             const Allocation& allocation) {
+  return json::serialize(WholeAllocationValue(tables, allocation));
+}
+
+std::string EncodeAllocationWithRuns(const JobTables& tables,
+                                     const Allocation& allocation) {
+  json::object object = WholeAllocationValue(tables, allocation);
   if (const auto runs = EarlierRunsOf(tables, allocation); !runs.empty()) {
     json::array& ids = object["EarlierRuns"].emplace_array();
     for (const Allocation* run : runs) ids.emplace_back(run->id());
   }
-  object["AllocModifyIndex"] = allocation.order_index();
   return json::serialize(object);
 }
 

@@ -13,6 +13,10 @@ namespace jaco::jobs::http {
 
 std::string EncodeAllocation(const JobTables& tables,
                              const Allocation& allocation);
+// Also adds "EarlierRuns", which compares job versions and is too costly for
+// lists.
+std::string EncodeAllocationWithRuns(const JobTables& tables,
+                                     const Allocation& allocation);
 
 // Selects the optional members of an entry in an allocation list. The
 // allocation may be an outdated copy; if its version has been

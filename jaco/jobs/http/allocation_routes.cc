@@ -114,7 +114,8 @@ void SignalTasks(net::RouteCall call) {
 
 constexpr net::Route kAllocationRoutes[] = {
     net::ReadRoute("/v1/allocations", ListAllocations),
-    net::ReadRoute("/v1/allocation/{id}", ShowOfAllocation<EncodeAllocation>),
+    net::ReadRoute("/v1/allocation/{id}",
+                   ShowOfAllocation<EncodeAllocationWithRuns>),
     net::PutRoute("/v1/allocation/{id}/stop",
                   OfRow<Topic::kAllocation, StopAllocation>,
                   net::Access::kSteerTasks),
