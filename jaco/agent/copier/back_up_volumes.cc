@@ -74,8 +74,9 @@ class VolumeBackup {
     std::string tags = kVolumeTag;
     size_t i = 0;
     for (const auto& item : worker_.step().items()) {
-      absl::StrAppend(&tags, ",",
-                      TagsOf(item.volume(), sizes_[i], attributes_[i]));
+      absl::StrAppend(
+          &tags, ",",
+          TagsOf(item.volume(), sizes_[i], attributes_[i], holes_[i]));
       ++i;
     }
     return tags;
@@ -109,11 +110,15 @@ class VolumeBackup {
   absl::Status Scan(int64_t settled_ns,
                     absl::FunctionRef<void(const ListedFile&)> visit) {
     sizes_.clear();
+    holes_.clear();
     absl::Status status;
     for (const std::string& path : paths_) {
       uint64_t& size = sizes_.emplace_back();
+      uint64_t& holes = holes_.emplace_back();
       status.Update(ListFiles(path, settled_ns, [&](const ListedFile& file) {
         size += file.entry.bytes();
+        if (file.entry.bytes() > file.entry.disk_bytes())
+          holes += file.entry.bytes() - file.entry.disk_bytes();
         visit(file);
         return absl::OkStatus();
       }));
@@ -283,7 +288,7 @@ class VolumeBackup {
   Worker& worker_;
   Repository& repository_;
   std::vector<std::string> names_, paths_;
-  std::vector<uint64_t> sizes_;
+  std::vector<uint64_t> sizes_, holes_;
   std::vector<AttributeDigest> attributes_;  // As of the last draft.
   std::string parent_, draft_;
   VersionSet settled_;  // At the start of the last live pass.

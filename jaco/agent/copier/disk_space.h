@@ -23,6 +23,10 @@ absl::Status CheckSpace(const Worker& worker, const std::string& path,
 // Makes all writes to the file system of the directory `path` durable.
 absl::Status SyncDisk(const std::string& path);
 
+// Frees the blocks of zeros in the files of a directory that nothing else uses.
+// Skips the files for which that is impossible. Fails only with kCancelled.
+absl::Status PunchHoles(const Worker& worker, const std::string& path);
+
 // Moves the directory `from` over `to`, which exists throughout.
 absl::Status ReplaceDirectory(const std::string& from, const std::string& to);
 

@@ -11,7 +11,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "jaco/agent/copier/attribute_digest.h"
 #include "jaco/agent/copier/confined_tool.h"
@@ -86,23 +88,41 @@ void CompareAttributes(Worker& worker, const Backup& backup,
                            backup.snapshot.volume().name(), " ", what));
 }
 
+// Returns true if the backup has holes, and restic can leave them unwritten.
+// restic 0.14 cannot.
+bool SkipsHoles(const Worker& worker, const Backup& backup) {
+  if (backup.hole_bytes == 0) return false;
+  bool has_option = false;
+  const auto look = [&](absl::string_view line) {
+    has_option |= absl::StrContains(line, "--sparse");
+  };
+  const auto exit = RunConfined(
+      worker, {.arguments = {"restic", "restore", "--help"}, .on_line = look});
+  return exit.ok() && has_option;
+}
+
 // restic 0.14 reports no progress, so the disk's free space stands in for it.
 absl::Status RestoreOne(Worker& worker, Repository& repository,
                         const Backup& backup, const std::string& target,
                         uint64_t free_before) {
   const std::string& disk = worker.order().volume_dir();
   const std::string top = "/" + backup.snapshot.volume().directory();
-  const absl::Status status = repository.Run(
-      {.arguments = {"restore", backup.snapshot.id(), "--no-lock", "--verify",
-                     "--include", top, "--target", worker.Scratch()},
-       .writable = {worker.Scratch()},
-       .watch = [&] {
-         worker.SetProgress(free_before -
-                            std::min(free_before, FreeBytes(disk)));
-         return CheckSpace(worker, disk);
-       }});
-  return status.ok() ? ReplaceDirectory(worker.Scratch() + top, target)
-                     : status;
+  Tool tool = {
+      .arguments = {"restore", backup.snapshot.id(), "--no-lock", "--verify",
+                    "--include", top, "--target", worker.Scratch()},
+      .writable = {worker.Scratch()},
+      .watch = [&] {
+        worker.SetProgress(free_before -
+                           std::min(free_before, FreeBytes(disk)));
+        return CheckSpace(worker, disk);
+      }};
+  if (SkipsHoles(worker, backup)) tool.arguments.emplace_back("--sparse");
+  absl::Status status = repository.Run(tool);
+  if (status.ok()) status = ReplaceDirectory(worker.Scratch() + top, target);
+  // Even --sparse fills the holes that follow data within one of restic's
+  // chunks.
+  return status.ok() && backup.hole_bytes > 0 ? PunchHoles(worker, target)
+                                              : status;
 }
 
 int64_t WallClockMs() {
@@ -183,11 +203,13 @@ absl::Status RestoreVolumes(Worker& worker, Repository& repository) {
   if (!all.ok()) return all.status();
   jobs::VolumeResult& result = worker.result();
   std::map<std::string, Backup> targets;
+  uint64_t skipped_bytes = 0;
   for (const auto& item : worker.step().items()) {
     const auto backup = ChooseBackup(*all, worker.step(), item);
     if (!backup.ok()) return backup.status();
     targets[worker.PathOf(item.volume().directory())] = *backup;
     result.set_bytes_total(result.bytes_total() + backup->snapshot.bytes());
+    if (SkipsHoles(worker, *backup)) skipped_bytes += backup->hole_bytes;
     *result.add_snapshots() = backup->snapshot;
   }
   absl::c_stable_sort(
@@ -195,7 +217,8 @@ absl::Status RestoreVolumes(Worker& worker, Repository& repository) {
       [](const auto& a, const auto& b) { return a.unix_ms() > b.unix_ms(); });
   const std::string& disk = worker.order().volume_dir();
   const uint64_t free_before = FreeBytes(disk);
-  absl::Status status = CheckSpace(worker, disk, result.bytes_total());
+  absl::Status status =
+      CheckSpace(worker, disk, result.bytes_total() - skipped_bytes);
   for (const auto& [target, backup] : targets) {
     if (status.ok())
       status = RestoreOne(worker, repository, backup, target, free_before);

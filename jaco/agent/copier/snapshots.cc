@@ -32,6 +32,9 @@ namespace {
 
 constexpr char kLabelTag[] = "label=";
 constexpr char kAttributesTag[] = "attributes=";
+constexpr char kHolesTag[] = "holes=";
+// Less is not worth another pass over the restored files.
+constexpr uint64_t kHoleBytesMin = 1 << 20;
 constexpr size_t kSnapshotIdBytes = 64;
 constexpr size_t kHostNameBytesMax = 128;
 // A younger draft may belong to a backup that is still running.
@@ -93,6 +96,19 @@ std::optional<AttributeDigest> AttributesIn(
   return std::nullopt;
 }
 
+uint64_t HoleBytesIn(const std::vector<std::string>& tags,
+                     const jobs::VolumeSnapshot& snapshot) {
+  const std::string prefix =
+      absl::StrCat(kHolesTag, snapshot.volume().directory(), ":");
+  for (absl::string_view tag : tags) {
+    uint64_t bytes = 0;
+    if (absl::ConsumePrefix(&tag, prefix) && absl::SimpleAtoi(tag, &bytes) &&
+        bytes <= snapshot.bytes())
+      return bytes;
+  }
+  return 0;
+}
+
 void AddBackupsOf(const boost::json::value& snapshot, Backups& all) {
   const std::string id = TextOf(MemberOf(snapshot, "id"));
   absl::Time time;
@@ -120,6 +136,7 @@ void AddBackupsOf(const boost::json::value& snapshot, Backups& all) {
                   absl::c_linear_search(tags, kVolumeTag)) {
       backup.attributes =
           AttributesIn(tags, backup.snapshot.volume().directory());
+      backup.hole_bytes = HoleBytesIn(tags, backup.snapshot);
       all.push_back(std::move(backup));
     }
   }
@@ -159,7 +176,7 @@ void KeepPeriods(const Backups& all, uint32_t count, absl::string_view format,
 }  // namespace
 
 std::string TagsOf(jobs::Volume label, uint64_t bytes,
-                   const AttributeDigest& attributes) {
+                   const AttributeDigest& attributes, uint64_t hole_bytes) {
   label.clear_history();
   // The first tag is for people, and must not be able to add other tags.
   std::string name = jobs::FullNameOf(label);
@@ -171,6 +188,8 @@ std::string TagsOf(jobs::Volume label, uint64_t bytes,
   if (attributes.count > 0)
     absl::StrAppend(&tags, ",", kAttributesTag, label.directory(), ":",
                     attributes.count, ":", attributes.hash);
+  if (hole_bytes >= kHoleBytesMin)
+    absl::StrAppend(&tags, ",", kHolesTag, label.directory(), ":", hole_bytes);
   return tags;
 }
 

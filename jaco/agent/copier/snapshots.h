@@ -33,12 +33,14 @@ struct Backup {
   std::string draft_id;  // The ID that the snapshot had as a draft.
   std::string paths;
   std::optional<AttributeDigest> attributes = {};  // Absent if there were none.
+  uint64_t hole_bytes = 0;  // The part of its size that took no disk space.
 };
 using Backups = std::vector<Backup>;
 
 // Returns the tags that describe a volume, separated by commas.
 std::string TagsOf(jobs::Volume label, uint64_t bytes,
-                   const AttributeDigest& attributes = {});
+                   const AttributeDigest& attributes = {},
+                   uint64_t hole_bytes = 0);
 
 // Parses the output of `restic snapshots --json`. Returns the newest first, and
 // leaves out the snapshots that jaco has not made.

@@ -54,7 +54,7 @@ FILES = '''
   head -c 300000 /dev/urandom >mapped; cp mapped sparse; truncate -s 9M sparse
   echo odd >"$(printf 'a\\n\\377*')"; mknod null c 1 3
   chown -h 999:998 . one link mode; chmod 2750 . one; chmod 4755 mode
-  setcap cap_net_raw+p linked'''
+  truncate -s 64K linked; setcap cap_net_raw+p linked'''
 
 
 def describe(root):
@@ -228,6 +228,7 @@ class VolumeCopiesTest(ContainersTest):
     self.assertNotEqual(self.path(), rows)
     os.removexattr(rows.parent, 'system.posix_acl_default')
     self.assertEqual(describe(self.path()), describe(rows))
+    self.assertLess((self.path() / 'sparse').stat().st_blocks, 2048)
     self.volume('adopt', rows.name, '--accept-loss')
     self.assertEqual((self.path(), self.path('wal')), (rows, wal))
 
