@@ -214,7 +214,7 @@ schemas:
   CopyStatus: {Kind: text, Repository: text, SuccessTime: int, FailureTime: int, Error: text}
   VolumeCopy:
     {ID: text, Name: text, Namespace: text, NodeID: text, HostPath: text, Copy: text, OriginID: text,
-     Missing: bool, DataTime: int, ExpireTime: int, Standby: 'any?', Statuses: [CopyStatus],
+     Missing: bool, DataTime: int, UseTime: int, ExpireTime: int, Standby: 'any?', Statuses: [CopyStatus],
      History: [{Time: int, Message: text}]}
   VolumeOperationRequest:
     {Kind: text, Volume: 'text?', Node: 'text?', Repository: 'text?', Listing: 'text?', Backup: 'text?',

@@ -8,6 +8,7 @@
 #include "jaco/jobs/health/health.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/state/copies/copy_change.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/volumes.h"
 #include "jaco/net/api/query.h"
@@ -129,6 +130,26 @@ const Volume* NewestStandbyOf(const JobTables& tables, const Volume& volume) {
   return newest;
 }
 
+const Volume* RetiredAfter(const JobTables& tables, const Volume& volume,
+                           int64_t unix_ms) {
+  const Volume* newest = nullptr;
+  for (const Volume* copy : CopiesOf(tables, volume, VOLUME_STATE_RETIRED)) {
+    if (copy->missing() || !IsHostReady(tables, copy->host_id()) ||
+        copy->data_unix_ms() <= unix_ms)
+      continue;
+    newest = copy;
+    unix_ms = copy->data_unix_ms();
+  }
+  return newest;
+}
+
+int64_t UseTimeOf(const Volume& copy) {
+  if (copy.state() != VOLUME_STATE_FOUND || copy.data_unix_ms() != 0 ||
+      copy.name().empty())
+    return 0;
+  return std::max(ChangeTimeOf(copy), copy.create_unix_ms());
+}
+
 std::string RecoveryAdvice(const JobTables& tables, const Volume& volume,
                            int64_t now_ms) {
   std::string text;
@@ -151,6 +172,12 @@ std::string RecoveryAdvice(const JobTables& tables, const Volume& volume,
         backup_ms,
         StatusOf(volume.statuses(), COPY_KIND_BACKUP, name).success_unix_ms());
   }
+  if (const Volume* retired = RetiredAfter(tables, volume, backup_ms))
+    absl::StrAppend(&text, ", or run ",
+                    VolumeCommandText("adopt", volume.name_space(),
+                                      retired->id().substr(0, 8)),
+                    " for a retired copy that is ",
+                    CopyAgeText(retired->data_unix_ms(), now_ms), " old");
   if (backup_ms != 0)
     offer("restore", "a backup that is ", CopyAgeText(backup_ms, now_ms),
           " old");

@@ -31,6 +31,13 @@ bool IsStrayCopy(const JobTables& tables, const Volume& copy);
 const Volume* RivalOf(const JobTables& tables, const Volume& volume);
 // Returns the volume's newest standby copy on another node, or null.
 const Volume* NewestStandbyOf(const JobTables& tables, const Volume& volume);
+// Returns the volume's newest retired copy that can be adopted now and has data
+// from after `unix_ms`, or null.
+const Volume* RetiredAfter(const JobTables& tables, const Volume& volume,
+                           int64_t unix_ms);
+// Returns when a found copy was last put into use. Returns 0 for other copies,
+// and for those whose data has a known time.
+int64_t UseTimeOf(const Volume& copy);
 
 // Returns how to get a current volume back from a copy, as a clause that begins
 // with ", or", or an empty string if no copy is known.

@@ -16,6 +16,7 @@ namespace jaco::server {
 namespace {
 
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 // Two nodes, and a healthy job "db" whose volume "data" is on the first.
 class VolumeSafetyTest : public ::testing::Test, public jobs::testing::JobRig {
@@ -205,6 +206,18 @@ TEST_F(VolumeSafetyTest, AMissingDirectoryFailsARunningJob) {
             "failing volume_missing job db: volume \"data\" is missing from "
             "the disk of node h1; mount that disk, or run `jaco volume restore "
             "data` for a backup that is 1h old");
+  const auto retire = [this](int64_t age_ms, const char* is_missing) {
+    jobs::Volume copy = jobs::LabelOf(*tables.FindVolume(id_));
+    copy.MergeFrom(jobs::testing::Parsed<jobs::Volume>(absl::StrCat(
+        "id: 'copy' directory: 'copy' state: VOLUME_STATE_RETIRED missing: ",
+        is_missing, " data_unix_ms: ", now_ms - age_ms)));
+    tables.Put(copy);
+    return JobText();
+  };
+  EXPECT_THAT(retire(kHourMs / 2, "false"),
+              HasSubstr("adopt copy` for a retired copy that is 30m old"));
+  EXPECT_THAT(retire(kHourMs / 2, "true"), Not(HasSubstr("adopt")));
+  EXPECT_THAT(retire(2 * kHourMs, "false"), Not(HasSubstr("adopt")));
 }
 
 TEST_F(VolumeSafetyTest, AJobThatWaitsSaysWhatToRun) {

@@ -30,6 +30,12 @@ std::string StateOfCopy(const cmd::Json& copy) {
          (copy["State"].Text() == "ready" ? "" : " (node down)");
 }
 
+std::string DataTimeOfCopy(const cmd::Json& copy) {
+  return copy["UseTime"].Nanoseconds() == 0
+             ? cmd::Ago(copy["DataTime"], absl::Now())
+             : cmd::Moment(copy["UseTime"]) + " or later";
+}
+
 }  // namespace
 
 std::string NodeOfCopy(const cmd::Json& copy) {
@@ -67,7 +73,7 @@ std::string FormatCopies(const std::vector<cmd::Json>& copies) {
   for (const cmd::Json& one : copies) {
     rows.push_back(
         {one["Name"].Text(), cmd::ShortId(one["ID"]), NodeOfCopy(one),
-         StateOfCopy(one), cmd::Ago(one["DataTime"], absl::Now()),
+         StateOfCopy(one), DataTimeOfCopy(one),
          one["Deleting"].IsTrue() ? "" : cmd::Moment(one["ExpireTime"])});
   }
   AddNamespaceColumn(copies, rows);

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "jaco/jobs/health/volume_health.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/http/volumes/copy_planner.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
@@ -89,6 +90,11 @@ void CopyPlanner::NoteNewer(const Volume& volume, int64_t data_ms) {
                                    " may be newer: `jaco volume adopt ",
                                    id.substr(0, 8), "` uses it."));
   }
+  const Volume* retired = RetiredAfter(tables_, volume, data_ms);
+  if (retired != nullptr && IsLost(ReplacedBy(tables_, *retired)))
+    Note(absl::StrCat("A retired copy is newer, ",
+                      Dated(retired->data_unix_ms()), ": `jaco volume adopt ",
+                      retired->id().substr(0, 8), "` uses it."));
   for (const CopyStatus& status : volume.statuses()) {
     if (status.kind() != COPY_KIND_BACKUP ||
         status.repository() == repository_ ||

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/unicode.h"
+#include "jaco/jobs/health/volume_health.h"
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
@@ -218,6 +219,7 @@ std::string EncodeCopy(const JobTables& tables, const Volume& copy) {
   object["OriginID"] = OriginOf(copy);
   object["Missing"] = copy.missing();
   object["DataTime"] = UnixNanos(copy.data_unix_ms());
+  object["UseTime"] = UnixNanos(UseTimeOf(copy));
   object["ExpireTime"] = UnixNanos(copy.expire_unix_ms());
   object["Statuses"] = CopyStatusesValue(copy.statuses());
   object["Standby"] = nullptr;

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/jobs/health/volume_health.h"
 #include "jaco/jobs/http/volumes/copy_planner.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
@@ -206,6 +207,9 @@ absl::Status CopyPlanner::Ambiguous(const Volumes& copies) const {
   for (const Volume* one : copies) {
     absl::StrAppend(&text, "\n  ", one->id(), "  ", StateName(one->state()),
                     " on node ", HostNameOf(tables_, one->host_id()));
+    if (const int64_t unix_ms = UseTimeOf(*one); unix_ms != 0)
+      absl::StrAppend(&text, ", put into use ", CopyAgeText(unix_ms, now_ms_),
+                      " ago");
   }
   return MakeError(ErrorCode::kValidationFailed, text);
 }

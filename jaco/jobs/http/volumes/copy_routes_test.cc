@@ -260,6 +260,31 @@ TEST_F(CopyRoutesTest, ARefusalNamesTheAgeAndANewerCopy) {
             HasSubstr("must really be off"), HasSubstr("A backup is newer")));
 }
 
+TEST_F(CopyRoutesTest, FoundCopiesSayWhenTheyWerePutIntoUse) {
+  AddCopy("db-current", "state: VOLUME_STATE_FOUND create_unix_ms: 1");
+  AddCopy("db-another",
+          "state: VOLUME_STATE_FOUND host_id: 'b' history { unix_ms: 2 } "
+          "history { unix_ms: 3 message: 'Deleted' }");
+  EXPECT_THAT(Get("/v1/volumes/copies").body,
+              AllOf(HasSubstr(R"("UseTime":1000000)"),
+                    HasSubstr(R"("UseTime":2000000)")));
+  EXPECT_THAT(Start("adopt", "db"), HasSubstr("on node b, put into use "));
+}
+
+TEST_F(CopyRoutesTest, ARestoreOfALostVolumeNamesANewerRetiredCopy) {
+  AddListing(Saved("1", "db", "a"));
+  AddCopy("db-retired", "state: VOLUME_STATE_RETIRED data_unix_ms: 5");
+  const auto refusal = [this] {
+    jobs_.failure = MakeError(ErrorCode::kDataLoss, "give --accept-loss");
+    return Put(kOperations,
+               R"({"Kind":"restore","Volume":"db","Listing":"list"})")
+        .Said();
+  };
+  EXPECT_THAT(refusal(), Not(HasSubstr("retired")));
+  AddCopy("db-current", "missing: true");
+  EXPECT_THAT(refusal(), HasSubstr("A retired copy is newer"));
+}
+
 TEST_F(CopyRoutesTest, ARestoreStaysOnItsNodeUnlessThatIsDown) {
   AddListing(Saved("22", "db", "a") + Saved("21", "db", "a"));
   EXPECT_THAT(Start("restore", "db"),

@@ -252,7 +252,10 @@ function otherCopiesCard(copies) {
     const verb = ADOPTION_VERBS[stateOf(one)];
     return [
       h('span', {class: 'mono', title: one.HostPath}, one.ID.slice(0, 8)),
-      stateBadge(one), nodeLink(one), age(one.DataTime), age(one.ExpireTime),
+      stateBadge(one), nodeLink(one),
+      one.UseTime ? h('span', {}, age(one.UseTime), ' or later') :
+                    age(one.DataTime),
+      age(one.ExpireTime),
       verb && actionButton(verb, one, () => adopt(one, copies))
     ];
   });
