@@ -294,6 +294,7 @@ Machine Remeasured(const Machine& known, Machine measured) {
   measured.devices = known.devices;
   measured.device_errors = known.device_errors;
   measured.rack_id = known.rack_id;
+  measured.has_volumes_in_data_dir = known.has_volumes_in_data_dir;
   return measured;
 }
 
@@ -330,8 +331,7 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
                &facts);
   const std::string volume_dir = VolumeDirectoryOf(config);
   SetAttribute("unique.storage.volume_dir", volume_dir, &facts);
-  if (volume_dir.starts_with(
-          absl::StrCat(absl::StripSuffix(config.data_dir, "/"), "/")))
+  if (machine.has_volumes_in_data_dir)
     SetAttribute("unique.storage.volumes_in_data_dir", "true", &facts);
   AddStaticVolumes(agent, &facts);
   *facts.mutable_devices() = machine.devices;

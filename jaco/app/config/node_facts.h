@@ -41,6 +41,7 @@ struct Machine {
   // The zone that a server on this host got through the bootstrap API.
   // MeasureMachine does not set it.
   std::string rack_id = {};
+  bool has_volumes_in_data_dir = false;  // MeasureMachine does not set it.
 };
 
 // Returns the node attributes and capacity that the agent reports to the

@@ -98,6 +98,16 @@ std::string PlaceVolumes(const Config& config) {
   return outside;
 }
 
+bool HasVolumesInDataDirectory(const Config& config) {
+  const auto resolve = [](const std::string& path) {
+    std::error_code error;
+    const std::string real = std::filesystem::weakly_canonical(path, error);
+    return WithoutLastSlashes(error ? path : real) + "/";
+  };
+  return resolve(VolumeDirectoryOf(config))
+      .starts_with(resolve(config.data_dir));
+}
+
 absl::StatusOr<AgentLock> AgentLock::Take(const std::string& directory) {
   std::string path = directory + "/LOCK";
   env::Descriptor file = env::OpenRegularAt(AT_FDCWD, path, O_RDWR | O_CREAT);

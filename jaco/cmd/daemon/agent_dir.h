@@ -36,6 +36,9 @@ absl::Status MakeAgentDirectory(const Config& config);
 // caller must hold the AgentLock.
 std::string PlaceVolumes(const Config& config);
 
+// Returns true if the volumes are inside data_dir once symlinks are resolved.
+bool HasVolumesInDataDirectory(const Config& config);
+
 // An exclusive lock on the agent directory. The lock belongs to the process,
 // and child processes do not inherit it.
 class AgentLock {

@@ -32,5 +32,21 @@ TEST(PlaceVolumesTest, MovesOldVolumesOutOfTheDataDirectory) {
   fs::remove_all(root);
 }
 
+TEST(PlaceVolumesTest, SymlinksDoNotHideWhereTheVolumesAre) {
+  std::string root = ::testing::TempDir() + "/linksXXXXXX";
+  ASSERT_NE(mkdtemp(root.data()), nullptr);
+  std::filesystem::create_directories(root + "/real/agent");
+  std::filesystem::create_directory(root + "/real-volumes");
+  std::filesystem::create_symlink("real", root + "/link");
+  Config config;
+  config.data_dir = root + "/link/";
+  config.agent.directory = root + "/real/agent";
+  EXPECT_TRUE(HasVolumesInDataDirectory(config));
+  std::filesystem::create_symlink(root + "/real-volumes",
+                                  root + "/real/agent/volumes");
+  EXPECT_FALSE(HasVolumesInDataDirectory(config));
+  std::filesystem::remove_all(root);
+}
+
 }  // namespace
 }  // namespace jaco::cmd

@@ -11,6 +11,7 @@
 #include "jaco/agent/network/posix_task_networks.h"
 #include "jaco/agent/supervisor/isolation_trial.h"
 #include "jaco/cluster/membership/own_zone.h"
+#include "jaco/cmd/daemon/agent_dir.h"
 #include "jaco/cmd/daemon/agent_facts.h"
 #include "jaco/cmd/daemon/node_devices.h"
 #include "jaco/env/posix/posix_file_system.h"
@@ -79,6 +80,7 @@ FactsMonitor::FactsMonitor(
   env::PosixFileSystem files;
   ReadRackId(files, *parts_.config, &machine_);
   LogDeviceErrors(machine_, parts_.logger);
+  machine_.has_volumes_in_data_dir = HasVolumesInDataDirectory(*parts_.config);
   facts_ = FactsOf(*parts_.config, machine_);
   LogLimitations();
   parts_.loop->After(kFactsInterval, [this] { Refresh(); });
