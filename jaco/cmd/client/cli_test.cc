@@ -400,8 +400,8 @@ TEST_F(CliTest, HelpListsEveryCommandInAGroup) {
 }
 
 TEST_F(CliTest, SuggestsTheCommandsThatOtherProgramsNameDifferently) {
-  EXPECT_EQ(Run({"volume", "list"}), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("Did you mean `jaco volume status`?"));
+  EXPECT_EQ(Run({"volume", "ls"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("Did you mean `jaco volume list`?"));
   for (const char* command : {"ps", "up", "down", "cp", "run"}) {
     EXPECT_EQ(Run({command}), 1);
     EXPECT_THAT(err_.str(),

@@ -323,6 +323,8 @@ int DeleteClaim(JobClient& client, const VolumeOptions& options) {
 
 void AddVolumeCommands(cmd::CommandLine& line) {
   constexpr char kHelp[] = "Volume name, or at least 8 characters of its ID";
+  constexpr char kCopiesHelp[] =
+      "List the copies of all volumes, also with -o json";
   const auto options = std::make_shared<VolumeOptions>();
   line.Group("volume", "Manage, back up and move volumes");
   AddNamespaced(line, "volume create", "Create or update a dynamic host volume",
@@ -330,13 +332,16 @@ void AddVolumeCommands(cmd::CommandLine& line) {
       .Required("file", &options->argument,
                 "Volume specification in HCL, or - for standard input")
       .Output();
+  AddNamespaced(line, "volume list", "List the volumes and their copies",
+                "volume list", WithOptions(options, ShowVolumes))
+      .Flag("--copies", &options->copies, kCopiesHelp)
+      .Output();
   AddNamespaced(
       line, "volume status",
       "List the volumes, or show one with its copies, backups and history",
       "volume status data", WithOptions(options, ShowVolumes))
       .Option("volume", &options->argument, kHelp)
-      .Flag("--copies", &options->copies,
-            "List the copies of all volumes, also with -o json")
+      .Flag("--copies", &options->copies, kCopiesHelp)
       .Output();
   AddNamespaced(
       line, "volume delete",

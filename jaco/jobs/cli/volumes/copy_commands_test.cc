@@ -35,6 +35,13 @@ TEST_F(CopyCommandsTest, ARestoreListsAgainIfTheNodeGoesDown) {
   EXPECT_THAT(Sent(kStart).back(), HasSubstr(R"("Listing":"second")"));
 }
 
+TEST_F(CopyCommandsTest, TheListDatesFoundCopies) {
+  On("GET /v1/volumes/copies",
+     {"[{'Name':'db','Copy':'found','UseTime':1750000000000000000}]"});
+  EXPECT_EQ(Run({"volume", "list"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), testing::ContainsRegex("db .*2025-06.* or later"));
+}
+
 TEST_F(CopyCommandsTest, APartialResultIsAFailure) {
   On(kStart, {"{'Operations':[{'Phase':'done'}],'Errors':['b is busy']}"});
   EXPECT_EQ(Run({"volume", "adopt", "--all"}), 1);
