@@ -67,6 +67,8 @@ class VolumesPageTest(BrowserTest):
     self.file().write_text('22')
     self.click('Restore')
     self.click('List backups', 'dialog')
+    backup = self.node.command('volume', 'backups').splitlines()[1].split()[0]
+    self.see(backup, within='dialog')
     self.replace('Restore', '1')
     self.click('Adopt')
     self.replace('Adopt', '22')

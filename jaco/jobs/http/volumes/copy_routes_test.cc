@@ -272,7 +272,9 @@ TEST_F(CopyRoutesTest, FoundCopiesSayWhenTheyWerePutIntoUse) {
 }
 
 TEST_F(CopyRoutesTest, ARestoreOfALostVolumeNamesANewerRetiredCopy) {
-  AddListing(Saved("1", "db", "a"));
+  AddListing(
+      "snapshots { id: '1' bytes: 31457280 volume { name: 'db' name_space: "
+      "'default' } }");
   AddCopy("db-retired", "state: VOLUME_STATE_RETIRED data_unix_ms: 5");
   const auto refusal = [this] {
     jobs_.failure = MakeError(ErrorCode::kDataLoss, "give --accept-loss");
@@ -280,7 +282,8 @@ TEST_F(CopyRoutesTest, ARestoreOfALostVolumeNamesANewerRetiredCopy) {
                R"({"Kind":"restore","Volume":"db","Listing":"list"})")
         .Said();
   };
-  EXPECT_THAT(refusal(), Not(HasSubstr("retired")));
+  EXPECT_THAT(refusal(),
+              AllOf(HasSubstr("has 30 MiB."), Not(HasSubstr("retired"))));
   AddCopy("db-current", "missing: true");
   EXPECT_THAT(refusal(), HasSubstr("A retired copy is newer"));
 }

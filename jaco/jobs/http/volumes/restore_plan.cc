@@ -1,5 +1,6 @@
 // Chooses the backups to restore, and their nodes.
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -21,6 +22,16 @@ namespace {
 bool AreFromOneBackup(const VolumeSnapshot& a, const VolumeSnapshot& b) {
   return a.id() == b.id() || (a.unix_ms() == b.unix_ms() &&
                               a.volume().host_id() == b.volume().host_id());
+}
+
+std::string SizeOfBackup(const VolumeSnapshot& backup) {
+  constexpr uint64_t kNumberMax = 9999;
+  uint64_t size = backup.bytes();
+  for (const char* unit : {" B", " KiB", " MiB"}) {
+    if (size <= kNumberMax) return absl::StrCat(size, unit);
+    size /= 1024;
+  }
+  return absl::StrCat(size, " GiB");
 }
 
 // Returns the stack that deploys its project's files to the volume, or "".
@@ -321,7 +332,8 @@ absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
     }
     Note(absl::StrCat("Backup ", backup->id().substr(0, 8), " of \"",
                       backup->volume().name(), "\" is ",
-                      Dated(backup->unix_ms()), "."));
+                      Dated(backup->unix_ms()), " and has ",
+                      SizeOfBackup(*backup), "."));
     if (IsFuture(backups_.back()->unix_ms()))
       Note(
           "Some backups are dated in the future, and count as the oldest. "

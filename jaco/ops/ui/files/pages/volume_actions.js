@@ -226,7 +226,8 @@ export async function restore(volume) {
   if (!listed) return;
   const options = listing.backups.map(
       (/** @type {any} */ {ID, Time, NodeName, Bytes}) => [ID, [
-        age(Time).textContent, moment(Time).textContent, NodeName, size(Bytes)
+        ID.slice(0, 8), age(Time).textContent, moment(Time).textContent,
+        NodeName, size(Bytes)
       ].join(', ')]);
   const body = [
     'Its services restart without the writes since the backup. ' +
