@@ -1,7 +1,11 @@
 #include "jaco/agent/volumes/volume_dirs.h"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <linux/openat2.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -18,6 +22,10 @@ namespace {
 
 // Holds an empty directory for each volume that this node has had.
 constexpr char kKnownVolumes[] = "/known-volumes";
+
+// This exceeds the depth from which RemoveTree moves directories to the top, so
+// repeated attempts reach every file.
+constexpr int kUnprotectDepthMax = 64;
 
 // Names that begin with a dot are reserved for unfinished operations.
 absl::Status CheckVolumeId(const std::string& id) {
@@ -48,6 +56,35 @@ absl::Status CreateVolumeDir(const std::string& parent,
   return absl::OkStatus();
 }
 
+// Clears the immutable and append-only flags of a file, and of `depth` levels
+// below it. Follows no symlink, and enters no other mount.
+void Unprotect(int parent, const std::string& name, int depth) {
+  constexpr int kProtections = FS_IMMUTABLE_FL | FS_APPEND_FL;
+  struct stat info = {};
+  if (fstatat(parent, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0 ||
+      (!S_ISREG(info.st_mode) && !S_ISDIR(info.st_mode)))
+    return;
+  const open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC,
+                        .resolve = RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS};
+  const env::Descriptor file(static_cast<int>(
+      syscall(SYS_openat2, parent, name.c_str(), &how, sizeof(how))));
+  int flags = 0;
+  if (!file.ok() || ioctl(file.get(), FS_IOC_GETFLAGS, &flags) != 0) return;
+  const int cleared = flags & ~kProtections;
+  if (cleared != flags) ioctl(file.get(), FS_IOC_SETFLAGS, &cleared);
+  if (!S_ISDIR(info.st_mode) || depth == 0) return;
+  for (const std::string& child : env::NamesIn(file.get()))
+    Unprotect(file.get(), child, depth - 1);
+}
+
+bool EraseVolumeFiles(const std::string& parent, const std::string& name) {
+  const std::string path = absl::StrCat(parent, "/", name);
+  if (RemoveTree(path)) return true;
+  Unprotect(env::OpenDirectoryAt(AT_FDCWD, parent + "/.").get(), name,
+            kUnprotectDepthMax);
+  return RemoveTree(path);
+}
+
 }  // namespace
 
 absl::Status MakeVolumeDir(const StorageOptions& options,
@@ -75,14 +112,17 @@ absl::Status DeleteVolumeDir(const StorageOptions& options,
   if (const absl::Status valid = CheckVolumeId(id); !valid.ok()) return valid;
   const std::string& parent = options.volume_dir;
   const std::string path = absl::StrCat(parent, "/", id);
-  const std::string deleted = absl::StrCat(parent, "/.deleted-", id);
+  const std::string deleted = ".deleted-" + id;
   bool is_gone =
       RemoveTree(absl::StrCat(options.root, kKnownVolumes, "/", id)) &&
-      RemoveTree(absl::StrCat(parent, "/.fill-", id)) && RemoveTree(deleted);
+      RemoveTree(absl::StrCat(parent, "/.fill-", id)) &&
+      EraseVolumeFiles(parent, deleted);
   if (is_gone) {
-    is_gone = rename(path.c_str(), deleted.c_str()) == 0
-                  ? SyncDirectory(parent) && RemoveTree(deleted)
-                  : errno == ENOENT;
+    Unprotect(env::OpenDirectoryAt(AT_FDCWD, parent + "/.").get(), id, 0);
+    is_gone =
+        rename(path.c_str(), absl::StrCat(parent, "/", deleted).c_str()) == 0
+            ? SyncDirectory(parent) && EraseVolumeFiles(parent, deleted)
+            : errno == ENOENT;
   }
   is_gone = is_gone && RemoveTree(absl::StrCat(parent, "/.label-", id)) &&
             RemoveTree(MountNoteOf(options, id));

@@ -452,6 +452,17 @@ class VolumeCopiesTest(ContainersTest):
     repository = disk / 'repositories/main'
     self.assertIn('/clone/', self.restic(repository, 'snapshots'))
     self.assert_backup_is_consistent(repository)
+    self.check_purge_of_protected_files(disk)
+
+  def check_purge_of_protected_files(self, disk):
+    self.jaco('job', 'stop', 'db')
+    wait('the stop', lambda: not self.running('db'))
+    rows = self.path()
+    shell(f'''cd {rows}; mkdir d; touch d/f ../other; ln -s ../other link
+          chattr +a log d; chattr +i d/f . ../other''')
+    self.volume('delete', 'rows', '--purge')
+    wait('the purge', lambda: not list(disk.glob('*' + rows.name)))
+    self.assertRaises(PermissionError, (disk / 'other').unlink)
 
   def test_a_backup_waits_for_a_task_with_a_hook(self):
     hook = ('action "pre-backup" {\ncommand = "sh"\n'
