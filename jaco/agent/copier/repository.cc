@@ -1,5 +1,6 @@
 #include "jaco/agent/copier/repository.h"
 
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -146,6 +147,16 @@ absl::Status Repository::Open() {
   return status.ok() ? Sync() : status;
 }
 
+// A node closes the connection when its disk is almost full. restic removes a
+// lock at once if its process was on this node and has exited.
+absl::Status Repository::Close(const absl::Status& outcome) {
+  if (outcome.ok() || !has_lost_connection_) return outcome;
+  const absl::Status space = CheckFreeSpace();
+  const bool is_full = absl::IsResourceExhausted(space);
+  if (space.ok() || is_full) RunOnce({{"unlock"}}).IgnoreError();
+  return is_full && absl::IsUnavailable(outcome) ? space : outcome;
+}
+
 absl::Status Repository::Locate() {
   const jobs::VolumeStep& step = worker_.step();
   if (!row_.host_id().empty()) {
@@ -220,17 +231,28 @@ void Repository::AddAccess(Tool& tool) const {
                     "AWS_DEFAULT_REGION=" + secrets_.region()};
 }
 
-absl::StatusOr<ToolExit> Repository::RunOnce(Tool tool) const {
+absl::StatusOr<ToolExit> Repository::RunOnce(Tool tool) {
   AddAccess(tool);
   if (!is_on_peer_) return RunConfined(worker_, tool);
   const auto tunnel = CallPeer(worker_, PeerRequest::KIND_SFTP);
   if (!tunnel.ok()) return tunnel.status();
   tool.connection = tunnel->fd();
+  // A restore needs no connection while it verifies its files.
+  if (OnlyReads(worker_.step().kind())) return RunConfined(worker_, tool);
+  // restic cannot reconnect, but would retry for minutes.
+  tool.watch = [&, watch = tool.watch] {
+    const absl::Status status = watch ? watch() : absl::OkStatus();
+    pollfd closed = {tunnel->fd(), POLLRDHUP};
+    if (!status.ok() || poll(&closed, 1, 0) <= 0) return status;
+    has_lost_connection_ = true;
+    return absl::UnavailableError("lost the connection to node " +
+                                  worker_.step().peer().name());
+  };
   return RunConfined(worker_, tool);
 }
 
 absl::StatusOr<ToolExit> Repository::RunWhenFree(const Tool& tool,
-                                                 int attempts_max) const {
+                                                 int attempts_max) {
   auto exit = RunOnce(tool);
   for (int i = 0; i < attempts_max && IsLockedOut(exit); ++i) {
     const absl::Status slept =

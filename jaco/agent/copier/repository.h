@@ -36,6 +36,9 @@ class Repository {
 
   // Must be called first. Only the first OPEN creates a missing repository.
   absl::Status Open();
+  // Must be called last, with the step's outcome, and outside any pause. Cleans
+  // up after a lost connection, and returns the outcome with its cause.
+  absl::Status Close(const absl::Status& outcome);
 
   const std::string& passphrase() const { return secrets_.passphrase(); }
 
@@ -57,9 +60,8 @@ class Repository {
   absl::Status AskPeer(PeerRequest::Kind kind) const;
   absl::Status CheckFreeSpace() const;
   void AddAccess(Tool& tool) const;
-  absl::StatusOr<ToolExit> RunOnce(Tool tool) const;
-  absl::StatusOr<ToolExit> RunWhenFree(const Tool& tool,
-                                       int attempts_max) const;
+  absl::StatusOr<ToolExit> RunOnce(Tool tool);
+  absl::StatusOr<ToolExit> RunWhenFree(const Tool& tool, int attempts_max);
   // Repairs the repository, and returns the backup's error.
   absl::Status DiscardAfterLostLock(const std::string& draft_id);
   // While this file exists, this node repairs the index before each backup.
@@ -72,6 +74,7 @@ class Repository {
   const jobs::BackupRepository& row_;
   jobs::BackupSecrets secrets_;
   bool is_on_peer_ = false;
+  bool has_lost_connection_ = false;
   std::string directory_;  // Set if the repository is on this node.
   std::string ca_file_;
 };

@@ -20,8 +20,10 @@
 #include "jaco/agent/copier/tls_tunnel.h"
 #include "jaco/agent/copier/worker.h"
 #include "jaco/agent/host/store_files.h"
+#include "jaco/base/time.h"
 #include "jaco/base/uuid.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/posix_clock.h"
 #include "jaco/jobs/model/volume.pb.h"
 #include "jaco/jobs/model/volume_copies.h"
 
@@ -29,6 +31,7 @@ namespace jaco::agent::copier {
 namespace {
 
 constexpr int kFilesPerFrame = 512;
+constexpr Duration kUnlockTimeout = Seconds(20);
 
 class PeerSession {
  public:
@@ -132,6 +135,20 @@ class PeerSession {
     return status.ok() ? pause.End() : status;
   }
 
+  // Ends a session that fills the disk. A session that begins on a full disk
+  // cannot write, and lasts long enough to remove the lock of its predecessor.
+  void GuardSpace(Tool& sftp) const {
+    const absl::Status space = CheckSpace(worker_, repository_);
+    if (space.ok()) {
+      sftp.watch = [this] { return CheckSpace(worker_, repository_); };
+      return;
+    }
+    sftp.arguments.back() += ",write";  // The requests that -P denies.
+    sftp.watch = [space, end = env::PosixClock().Now() + kUnlockTimeout] {
+      return env::PosixClock().Now() < end ? absl::OkStatus() : space;
+    };
+  }
+
   absl::Status ServeSftp() const {
     Tool tool = {.arguments = {"sftp-server", "-e", "-P", "symlink,hardlink"},
                  .directory = repository_,
@@ -139,8 +156,7 @@ class PeerSession {
                  .is_server = true,
                  .needs_confinement = true};
     (OnlyReads(grant_.kind()) ? tool.readable : tool.writable) = {repository_};
-    if (jobs::AddsBackup(grant_.kind()))
-      tool.watch = [this] { return CheckSpace(worker_, repository_); };
+    if (jobs::AddsBackup(grant_.kind())) GuardSpace(tool);
     return StatusOfExit("sftp-server", RunConfined(worker_, tool));
   }
 

@@ -56,17 +56,7 @@ absl::Status CheckDisksOfStep(const Worker& worker) {
              : CheckMounted(worker, directories);
 }
 
-absl::Status RunStep(Worker& worker) {
-  if (!HasValidPaths(worker.step()))
-    return absl::InvalidArgumentError("the step names an invalid directory");
-  if (absl::Status status = CheckDisksOfStep(worker); !status.ok())
-    return status;
-  const env::Descriptor lock = worker.TakeScratch();
-  const absl::Cleanup remove = [&] { RemoveTree(worker.Scratch()); };
-  if (jobs::CopiesFromPeer(worker.step().kind())) return PullVolumes(worker);
-  Repository repository(worker);
-  if (const absl::Status opened = repository.Open(); !opened.ok())
-    return opened;
+absl::Status UseRepository(Worker& worker, Repository& repository) {
   switch (worker.step().kind()) {
     case jobs::COPY_KIND_BACKUP:
       return BackUpVolumes(worker, repository);
@@ -83,6 +73,20 @@ absl::Status RunStep(Worker& worker) {
     default:
       return absl::UnimplementedError("the agent does not know this operation");
   }
+}
+
+absl::Status RunStep(Worker& worker) {
+  if (!HasValidPaths(worker.step()))
+    return absl::InvalidArgumentError("the step names an invalid directory");
+  if (absl::Status status = CheckDisksOfStep(worker); !status.ok())
+    return status;
+  const env::Descriptor lock = worker.TakeScratch();
+  const absl::Cleanup remove = [&] { RemoveTree(worker.Scratch()); };
+  if (jobs::CopiesFromPeer(worker.step().kind())) return PullVolumes(worker);
+  Repository repository(worker);
+  const absl::Status opened = repository.Open();
+  return repository.Close(opened.ok() ? UseRepository(worker, repository)
+                                      : opened);
 }
 
 // A message may quote file names, which need not be valid UTF-8.

@@ -348,6 +348,20 @@ class VolumeCopiesTest(ContainersTest):
     run('mount', '--bind', disk, rows)
     wait('the report', lambda: 'missing' not in self.volume('status'))
 
+  def test_a_repository_on_a_node_fills_up(self):
+    _, second = self.submit(self.begin(2),
+                            self.container('t', 'sleep 600', MOUNTS))
+    disk = Path(second.data + '-volumes')
+    self.mount(disk, '-t', 'tmpfs', '-o', 'size=16m', 'none')
+    self.add_repository(f'node:{second.name}')
+    locks = 'repositories/main/locks/' + '?' * 64
+    backup = self.operate('backup', 'rows')
+    wait('the lock', lambda: list(disk.glob(locks)), pause=0.001)
+    Filler(disk).fill()
+    self.assertIn(f'not enough disk space on node {second.name}',
+                  self.outcome(backup)['Error'])
+    self.assertEqual(list(disk.glob(locks)), [])
+
   def test_a_node_without_its_disk_can_read_other_repositories(self):
     self.begin()
     disk, repository = Path(self.node.data + '-volumes'), self.files / 'r'
