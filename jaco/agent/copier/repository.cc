@@ -72,20 +72,35 @@ bool HasLostLock(const absl::StatusOr<ToolExit>& exit) {
   return false;
 }
 
+std::vector<std::string> EmptyFilesIn(const std::string& directory) {
+  // A name is longer while restic writes the file.
+  constexpr size_t kFinalNameBytes = 64;
+  std::vector<std::string> paths;
+  for (const std::string& name : NamesInPath(directory)) {
+    const std::string path = absl::StrCat(directory, "/", name);
+    struct stat info = {};
+    if (name.size() == kFinalNameBytes && lstat(path.c_str(), &info) == 0 &&
+        info.st_size == 0)
+      paths.push_back(path);
+  }
+  return paths;
+}
+
 // restic does not sync files over SFTP, so a power failure can leave those of
 // an unfinished backup empty. One empty index makes all backups unreadable.
 void RemoveEmptyFiles(const std::string& repository) {
-  constexpr size_t kFinalNameBytes =
-      64;  // Longer while restic writes the file.
-  for (const char* kind : {"/index/", "/snapshots/"}) {
-    for (const std::string& name : NamesInPath(repository + kind)) {
-      const std::string path = absl::StrCat(repository, kind, name);
-      struct stat info = {};
-      if (name.size() == kFinalNameBytes && lstat(path.c_str(), &info) == 0 &&
-          info.st_size == 0)
-        unlink(path.c_str());
-    }
+  for (const char* kind : {"/index", "/snapshots"}) {
+    for (const std::string& path : EmptyFilesIn(repository + kind))
+      unlink(path.c_str());
   }
+}
+
+absl::Status CheckNoSnapshotIsEmpty(const std::string& repository) {
+  const auto paths = EmptyFilesIn(repository + "/snapshots");
+  if (paths.empty()) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(
+      "the file ", paths[0],
+      " is empty, so it holds no backup; remove it, and check again"));
 }
 
 }  // namespace
@@ -129,6 +144,9 @@ absl::Status Repository::Open() {
         absl::StrCat("the passphrase of repository ", row_.name(),
                      " is unavailable; add the repository again"));
   absl::Status status = Locate();
+  if (status.ok() && !directory_.empty() &&
+      worker_.step().kind() == jobs::COPY_KIND_PRUNE)
+    return CheckNoSnapshotIsEmpty(directory_);
   if (status.ok() && jobs::AddsBackup(worker_.step().kind())) {
     status = CheckFreeSpace();
     const bool needs_repair = access(RepairMark().c_str(), F_OK) == 0;

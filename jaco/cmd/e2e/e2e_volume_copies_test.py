@@ -587,6 +587,8 @@ class VolumeCopiesTest(ContainersTest):
     older, = repository.glob('snapshots/*')
     (self.path() / 'text').unlink()
     self.volume('backup', 'rows')
+    older.write_bytes(b'')
+    self.assertIn(f'{older} is empty', self.volume(*check, code=1))
     older.unlink()
     packs = set(repository.glob('data/*/*'))
     for _ in range(2):
