@@ -186,6 +186,28 @@ std::string RecoveryAdvice(const JobTables& tables, const Volume& volume,
   return text;
 }
 
+std::string WhyRepositoryIsOrphaned(const JobTables& tables,
+                                    const BackupRepository& repository) {
+  const std::string& id = repository.host_id();
+  if (id.empty() || IsHostReady(tables, id)) return "";
+  const Host* host = tables.FindHost(id);
+  const auto is_successor = [host](const auto& entry) {
+    return IsReady(entry.second) &&
+           entry.second.facts().name() == host->facts().name();
+  };
+  if (host != nullptr && absl::c_none_of(tables.hosts(), is_successor))
+    return "";
+  return absl::StrCat("node ", HostNameOf(tables, id),
+                      host == nullptr
+                          ? " is not in the cluster"
+                          : " is down, and another node has its name",
+                      "; if it was reinstalled with its disk, run `jaco volume "
+                      "repository remove ",
+                      WordForShell(repository.name()),
+                      "`, which keeps the backups, and add the repository "
+                      "again with the same name and passphrase");
+}
+
 std::string WhyVolumesBlock(const JobTables& tables, const Job& job,
                             const Group& group, uint32_t slot, int64_t now_ms) {
   Volume wanted;

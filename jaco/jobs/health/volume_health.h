@@ -44,6 +44,11 @@ int64_t UseTimeOf(const Volume& copy);
 std::string RecoveryAdvice(const JobTables& tables, const Volume& volume,
                            int64_t now_ms);
 
+// Returns what to do if the repository's node was purged, or has registered
+// again with another ID. Otherwise returns an empty string.
+std::string WhyRepositoryIsOrphaned(const JobTables& tables,
+                                    const BackupRepository& repository);
+
 // Returns why the volumes of a slot let it run on no node, and what to do, or
 // an empty string.
 std::string WhyVolumesBlock(const JobTables& tables, const Job& job,

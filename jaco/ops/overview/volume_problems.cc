@@ -357,6 +357,10 @@ class VolumeAssessor {
 
   void AssessRepository(const jobs::BackupRepository& repository) {
     const std::string subject = "repository " + repository.name();
+    if (const auto why = jobs::WhyRepositoryIsOrphaned(tables_, repository);
+        !why.empty())
+      Add({Level::kWarning, "backup_repository", subject + " has lost its node",
+           why, "/ui/volumes", subject});
     const int64_t opened_ms =
         jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_OPEN)
             .success_unix_ms();

@@ -178,6 +178,11 @@ TEST_F(VolumeSafetyTest, TheClustersRepositoryCoversOnlyServers) {
   EXPECT_EQ(Codes(), "");
 }
 
+TEST_F(VolumeSafetyTest, ReportsARepositoryWhoseNodeWasPurged) {
+  PutRepository("host_id: 'purged'");
+  EXPECT_THAT(Codes(), HasSubstr("warning backup_repository;"));
+}
+
 TEST_F(VolumeSafetyTest, HidesProblemsFromOtherTokens) {
   PutRepository("location: 's3:x'" + Success("PRUNE", "error: 'corrupt'"));
   PutCopy("FOUND");

@@ -163,7 +163,9 @@ absl::Status CopyPlanner::FindRepository() {
             request_.repository.empty() ? "for backups" : request_.repository,
             "; `jaco volume repository add` adds one"));
   repository_ = names[0];
-  return absl::OkStatus();
+  const std::string why =
+      WhyRepositoryIsOrphaned(tables_, *tables_.FindRepository(repository_));
+  return why.empty() ? absl::OkStatus() : MakeError(ErrorCode::kConflict, why);
 }
 
 // Lets a repeated request wait for the operation that already does its work. A

@@ -222,6 +222,15 @@ TEST_F(CopyRoutesTest, AServerReadsTheRepositoryOfTheClustersBackup) {
     EXPECT_THAT(Start(kind, "db"), HasSubstr(R"(host_id: "b")"));
 }
 
+TEST_F(CopyRoutesTest, ARepositoryOnAReinstalledNodeMustBeAddedAgain) {
+  const auto advises = HasSubstr("`jaco volume repository remove r`");
+  PutRow(*jobs_.rows.FindRepository("r"), "host_id: 'c'");
+  EXPECT_THAT(Start("backup", "db"), Not(advises));
+  PutRow(*jobs_.rows.FindHost("b"), "facts { name: 'c' }");
+  for (const char* kind : {"backup", "list", "check"})
+    EXPECT_THAT(Start(kind, "db"), advises);
+}
+
 TEST_F(CopyRoutesTest, ARepeatedRequestStartsNothing) {
   PutRow(
       VolumeOperation(),
