@@ -308,9 +308,7 @@ std::optional<std::vector<LocalBlob>> ImageChoice::MakeImage(
   if (!blobs || (options_.builds != Builds::kAndRecord &&
                  !LatestBuild(world, build, ClusterId())))
     return blobs;
-  const absl::Status recorded =
-      RecordBuild(world, build, ClusterId(),
-                  {(*blobs)[0].digest, (*blobs)[1].digest, absl::Now()});
+  const absl::Status recorded = RecordBuild(world, build, ClusterId(), *blobs);
   if (!recorded.ok())
     client_.session().Tell(cmd::Line("Warning: ", recorded.message()));
   return blobs;

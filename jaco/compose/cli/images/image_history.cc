@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/deployed_job.h"
@@ -100,13 +101,13 @@ std::string HashOfArguments(const ComposeBuild& build) {
 
 absl::Status RecordBuild(const cmd::CliWorld& world, const ComposeBuild& build,
                          const std::string& cluster,
-                         const BuildRecord& record) {
+                         const std::vector<LocalBlob>& image) {
   const std::filesystem::path path = PathOfBuildRecord(world, build, cluster);
   std::error_code ignored;
   std::filesystem::create_directories(path.parent_path(), ignored);
   std::ofstream file(path);
-  file << record.manifest << " " << record.config << " "
-       << absl::ToUnixMillis(record.time) << " " << HashOfArguments(build)
+  file << image[0].digest << " " << image[1].digest << " "
+       << absl::ToUnixMillis(absl::Now()) << " " << HashOfArguments(build)
        << "\n";
   if (file.flush()) return absl::OkStatus();
   return MakeError(

@@ -10,10 +10,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "jaco/cli/command_answer.h"
+#include "jaco/compose/cli/uploads/local_blob.h"
 #include "jaco/compose/inputs.h"
 #include "jaco/jobs/client/command_client.h"
 #include "jaco/jobs/model/job.pb.h"
@@ -38,13 +40,14 @@ struct BuildRecord {
   std::string manifest;  // These two are digests.
   std::string config;
   absl::Time time;
-  std::string arguments = {};  // The HashOfArguments of a stored record.
+  std::string arguments;  // See HashOfArguments.
 };
 std::string HashOfArguments(const ComposeBuild& build);
-// Records the result of `build`. Unless `cluster` is empty, only that cluster
-// gets it, so that a trial on one is not deployed to another.
+// Records the result of BuildImage. Unless `cluster` is empty, only that
+// cluster gets it, so that a trial on one is not deployed to another.
 absl::Status RecordBuild(const cmd::CliWorld& world, const ComposeBuild& build,
-                         const std::string& cluster, const BuildRecord& record);
+                         const std::string& cluster,
+                         const std::vector<LocalBlob>& image);
 // Returns the newest record that applies to `cluster`.
 std::optional<BuildRecord> LatestBuild(const cmd::CliWorld& world,
                                        const ComposeBuild& build,

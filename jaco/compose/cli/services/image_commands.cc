@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/form_choice.h"
 #include "jaco/compose/cli/images/image_choice.h"
@@ -97,8 +96,7 @@ int BuildServiceImages(jobs::cli::JobClient& client, const ComposeFiles& given,
     const auto blobs = client.Take(BuildImage(client.world(), build));
     if (!blobs) return 1;
     if (const absl::Status recorded =
-            RecordBuild(client.world(), build, "",
-                        {(*blobs)[0].digest, (*blobs)[1].digest, absl::Now()});
+            RecordBuild(client.world(), build, "", *blobs);
         !recorded.ok())
       return client.Fail(CodeOf(recorded), recorded.message());
   }
