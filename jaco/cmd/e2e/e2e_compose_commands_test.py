@@ -4,6 +4,7 @@
     e2e_compose_commands_test.py JACOD JACO [TEST...]
 """
 
+import functools
 import json
 import os
 import signal
@@ -75,6 +76,19 @@ class ComposeCommandsTest(ContainersTest):
     self.addCleanup(client.kill)
     return client
 
+  @functools.cached_property
+  def deployer_token(self) -> str:
+    return self.node.token('ci', '--role', 'jobs,variables')
+
+  def as_deployer(self, words: str, code: int = 0) -> str:
+    done = subprocess.run(
+        [JACO, '--server', f'https://{self.node.api}', '--ca-cert',
+         f'{self.node.data}/node/ca.crt', 'compose', '-p', 'shop',
+         *words.split()], env={**os.environ, 'JACO_TOKEN': self.deployer_token},
+        capture_output=True, text=True, timeout=60, check=False)
+    self.assertEqual(done.returncode, code, done.stderr)
+    return done.stderr
+
   def states(self) -> list[str]:
     return [f'{one["Service"]} {one["State"]}' for one in map(
         json.loads, self.compose('ps -a --format json').splitlines())]
@@ -126,13 +140,7 @@ class ComposeCommandsTest(ContainersTest):
     self.compose('up --wait')
     self.expect_files('/own', 'xxxx')
 
-    os.environ['JACO_TOKEN'] = self.node.token('ci', '--role', 'jobs')
-    refused = subprocess.run(
-        [JACO, '--server', f'https://{self.node.api}', '--ca-cert',
-         f'{self.node.data}/node/ca.crt', 'compose', '-p', 'shop', 'down',
-         '-v'], capture_output=True, text=True, timeout=60, check=False)
-    del os.environ['JACO_TOKEN']
-    self.assertIn('nothing was stopped', refused.stderr)
+    self.assertIn('nothing was stopped', self.as_deployer('down -v', code=1))
     self.assertIn('"tool" stays', self.compose('down -v'))
     self.compose('up -d')
     self.expect_files('/data/starts', 'xxxxx')
@@ -179,6 +187,42 @@ class ComposeCommandsTest(ContainersTest):
     self.compose('up -d --remove-orphans tool')
     self.assertRegex(self.compose('-p shop down'),
                      '(?s)tool-1 has stopped.*db-1 has stopped')
+
+  def test_dependents_stop_first_unless_revisions_are_refused(self) -> None:
+    # While it shuts down, the tool waits for a sign of life from the database.
+    (self.files / 'compose.yaml').write_text(COMPOSE.replace(
+        'sleep 600', 'while sleep .1; do : >/data/alive; done').replace(
+            'cat /run/secrets/key >>/data/ticks; echo ran; exit $${CODE:-0}"]',
+            "trap 'sleep .5; rm /data/alive; until [ -e /data/alive ]; do "
+            "sleep .1; done; printf f >>/data/ticks; exit' TERM; "
+            'printf k >>/data/ticks; sleep 600 & wait"]\n'
+            '    stop_signal: SIGTERM'))
+    self.compose('up -d tool')
+    self.expect_files('/data/ticks', 'k')
+    self.compose('stop -t 20')
+    # The longer timeout and each of the two services take a revision.
+    self.assertEqual(self.get('/v1/job/shop')['Version'], 3)
+    self.assertEqual(self.states(), ['db exited', 'tool exited'])
+    self.compose('start')
+    self.expect_files('/own /data/ticks', 'xxkfk')
+
+    # This token can stop the job, but not submit it to the default pool.
+    self.jaco('node', 'pool', 'apply', 'edge')
+    self.jaco('namespace', 'apply', 'default', '--node-pools', 'edge')
+    self.assertIn('not granted', self.as_deployer('down tool', code=1))
+    self.assertIn('remaining services at once', self.as_deployer('down -t 0'))
+    self.assertEqual(self.get('/v1/jobs'), [])
+
+  def test_a_repeated_migration_waits_for_its_database(self) -> None:
+    (self.files / 'compose.yaml').write_text(WITH_TEST.replace(
+        'depends_on: [db]', 'depends_on: {db: {condition: service_healthy}}'
+    ).replace('  db:\n', '''  db:
+    healthcheck: {test: [CMD, sh, -c, ':'], interval: 200ms}
+'''))
+    self.compose('run test')
+    self.compose('stop db')
+    self.assertIn('db-1 is healthy\nRunning tool again',
+                  self.compose('run test'))
 
   def test_a_stopped_dependency_has_not_completed(self) -> None:
     (self.files / 'compose.yaml').write_text(WITH_TEST.replace(

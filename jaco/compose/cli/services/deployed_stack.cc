@@ -145,29 +145,28 @@ bool DeployedStack::Stop(const GroupNames& groups, Timeout timeout) {
   return End(groups, timeout, /*removes=*/false);
 }
 
-// The groups stay in the job until the end, so that a repeated command still
-// finds their volumes.
 bool DeployedStack::Remove(const GroupNames& groups, Timeout timeout) {
+  return End(groups, timeout, /*removes=*/true);
+}
+
+std::optional<std::vector<GroupNames>> DeployedStack::EarlierSteps(
+    const GroupNames& groups) const {
   // A revision would retry the groups that have failed.
   auto stopped = Exited(groups);
-  if (!stopped) return false;
+  if (!stopped) return std::nullopt;
   for (const std::string& name : groups) {
     if (!json_["WaitingGroups"][name].IsNull()) stopped->insert(name);
   }
+  std::vector<GroupNames> steps;
   for (GroupNames left = groups; !left.empty() && !json_["Stop"].IsTrue();) {
     bool has_more = false;
     for (const std::string& name : WithoutDependencies(job_, left)) {
       left.erase(name);
       has_more |= stopped->insert(name).second;
     }
-    if (*stopped == groups) break;
-    if (!has_more || End(*stopped, timeout, /*removes=*/false)) continue;
-    if (std::cmp_less(groups.size(), job_.groups_size())) return false;
-    // Servers that refuse a revision, as with a full disk, still stop a job.
-    client_->session().Tell("Stopping the remaining services at once\n");
-    break;
+    if (has_more && *stopped != groups) steps.push_back(*stopped);
   }
-  return End(groups, timeout, /*removes=*/true);
+  return steps;
 }
 
 // An agent kills a task after its kill_timeout, which can change in place.
@@ -211,31 +210,48 @@ bool DeployedStack::End(const GroupNames& groups, Timeout timeout,
     return false;
   }
   const jobs::Job before = job_;
-  if (!AllowTimeout(groups, timeout)) return false;
+  const auto steps = EarlierSteps(groups);
+  if (!steps || !AllowTimeout(groups, timeout)) return false;
+  const auto end = [&](const GroupNames& step, bool is_last) {
+    // The groups stay in the job until the last step, so that a repeated `down`
+    // still finds their volumes.
+    return SubmitEnd(before, step, removes && is_last) &&
+           AwaitExits(
+               *client_, json_, step,
+               timeout ? absl::Seconds(*timeout) : absl::InfiniteDuration());
+  };
+  for (const GroupNames& step : *steps) {
+    if (end(step, /*is_last=*/false)) continue;
+    if (std::cmp_less(groups.size(), job_.groups_size())) return false;
+    // Servers that refuse a revision, as with a full disk, still stop a job.
+    client_->session().Tell("Stopping the remaining services at once\n");
+    break;
+  }
+  return end(groups, /*is_last=*/true);
+}
+
+bool DeployedStack::SubmitEnd(const jobs::Job& before, const GroupNames& groups,
+                              bool removes) {
   GroupNames others;
-  jobs::Job job = before;
+  jobs::Job job = job_;
   for (jobs::Group& group : *job.mutable_groups()) {
-    if (groups.contains(group.name())) {
+    const jobs::Group* original = jobs::FindGroup(before, group.name());
+    if (original != nullptr && groups.contains(group.name())) {
+      group = *original;
       MarkStopped(group);
     } else {
       others.insert(group.name());
     }
   }
-  bool ok = true;
   if (others.empty()) {
     // No replica is left to take over the requests, so none waits for that.
-    ok = client_->Read(client_->Repeat(
-             {"DELETE",
-              jobs::cli::PathOf("job", name_, "?no_shutdown_delay=true")})) &&
-         Reload();
-  } else if (removes) {
-    ok = Submit(CombineGroups(before, others, before, {}));
-  } else if (!json_["Stop"].IsTrue()) {
-    ok = Submit(job);
+    return client_->Read(client_->Repeat(
+               {"DELETE",
+                jobs::cli::PathOf("job", name_, "?no_shutdown_delay=true")})) &&
+           Reload();
   }
-  return ok && AwaitExits(*client_, json_, groups,
-                          timeout ? absl::Seconds(*timeout)
-                                  : absl::InfiniteDuration());
+  if (removes) return Submit(CombineGroups(job_, others, job_, {}));
+  return json_["Stop"].IsTrue() || Submit(job);
 }
 
 bool DeployedStack::Start(const GroupNames& groups, const GroupNames& exited) {

@@ -47,9 +47,10 @@ class DeployedStack {
   std::optional<GroupNames> Exited(const GroupNames& groups,
                                    bool only_successes = false) const;
 
-  // These two wait until the replicas have exited. Only Stop keeps containers.
+  // These two stop dependents first, and wait until the replicas have exited.
+  // Only Stop keeps containers.
   bool Stop(const GroupNames& groups, Timeout timeout);
-  // Removes dependents first. For the last groups, it only stops the job.
+  // Only stops the job if no group would remain.
   bool Remove(const GroupNames& groups, Timeout timeout);
 
   // Starts the stopped ones of `groups`, and runs the `exited` groups again.
@@ -66,6 +67,12 @@ class DeployedStack {
   bool Submit(const jobs::Job& job);
   bool AllowTimeout(const GroupNames& groups, Timeout timeout);
   bool End(const GroupNames& groups, Timeout timeout, bool removes);
+  // Returns the growing subsets of `groups` to stop before all of them.
+  std::optional<std::vector<GroupNames>> EarlierSteps(
+      const GroupNames& groups) const;
+  // Stops or removes `groups`. `before` has them without AllowTimeout's change.
+  bool SubmitEnd(const jobs::Job& before, const GroupNames& groups,
+                 bool removes);
 
   jobs::cli::JobClient* client_;
   std::string name_;

@@ -190,12 +190,15 @@ GroupNames WithDependencies(const jobs::Job& job, GroupNames groups) {
 }
 
 GroupNames WithoutDependencies(const jobs::Job& job, const GroupNames& groups) {
-  GroupNames result = groups;
+  GroupNames direct;
   for (const jobs::Group& group : job.groups()) {
     if (!groups.contains(group.name())) continue;
     for (const jobs::Dependency& one : group.dependencies())
-      result.erase(one.group());
+      direct.insert(one.group());
   }
+  GroupNames result = groups;
+  for (const std::string& name : WithDependencies(job, std::move(direct)))
+    result.erase(name);
   return result;
 }
 

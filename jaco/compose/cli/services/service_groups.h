@@ -56,7 +56,7 @@ absl::StatusOr<GroupNames> GroupsOfServices(
     const jobs::Job& job, const std::vector<std::string>& services);
 // Returns `groups` and the groups on which they depend through any chain.
 GroupNames WithDependencies(const jobs::Job& job, GroupNames groups);
-// Returns those of `groups` on which none of the others depends.
+// Returns those of `groups` on which no other one depends through any chain.
 GroupNames WithoutDependencies(const jobs::Job& job, const GroupNames& groups);
 
 // Removes the files, builds, secrets and pulls that only other groups need.

@@ -89,6 +89,8 @@ TEST(ServiceGroupsTest, SelectsServicesAndTheirInputs) {
   ComposedJob composed = ShopOfFiles(kServicesOfShop);
   EXPECT_THAT(WithDependencies(composed.job, {"migrate"}),
               testing::ElementsAre("db", "migrate"));
+  EXPECT_THAT(WithoutDependencies(composed.job, {"db", "web"}),
+              testing::ElementsAre("web"));
   EXPECT_EQ(GroupsOfServices(composed.job, {"wbe"}).status().message(),
             "there is no service \"wbe\"; the services are: db, migrate, web");
   KeepInputsOf({"db", "web"}, composed);
