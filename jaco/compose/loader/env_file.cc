@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
+#include "jaco/base/unicode.h"
 #include "jaco/compose/loader/interpolation.h"
 #include "jaco/compose/loader/values.h"
 
@@ -115,19 +116,31 @@ class EnvFiles {
   }
 
  private:
+  bool CheckUtf8(absl::string_view text, int line) const {
+    if (IsUtf8(text)) return true;
+    document_.Refuse(line, "the variable is not UTF-8; save the file as UTF-8");
+    return false;
+  }
+
   void TakeVariable(absl::string_view& rest, int line, bool raw) {
     const std::string name = TakeEnvName(rest);
     if (name.empty() || !document_.reading().Spend(hcl::kValueBytes)) return;
+    if (!CheckUtf8(name, line)) {
+      Take(rest, rest.find('\n'));
+      return;
+    }
     lines_[name] = line;
     if (!absl::ConsumePrefix(&rest, "=") && !absl::ConsumePrefix(&rest, ":")) {
       if (outer_.contains(name) &&
           document_.reading().Spend(outer_.at(name).size()))
         values_[name] = outer_.at(name);
     } else if (raw) {
-      values_[name] = std::string(Take(rest, rest.find('\n')));
+      const absl::string_view value = Take(rest, rest.find('\n'));
+      if (CheckUtf8(value, line)) values_[name] = std::string(value);
     } else {
       const std::optional<std::string> value = TakeValue(rest);
       if (!value.has_value()) document_.Refuse(line, "the quote is not closed");
+      if (value && !CheckUtf8(*value, line)) return;
       values_.insert_or_assign(name,
                                Interpolate(document_, line, value.value_or(""),
                                            {&outer_, &given_, &values_}));

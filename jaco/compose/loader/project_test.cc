@@ -86,6 +86,19 @@ TEST(LoaderTest, OptionsReplaceTheDefaultFiles) {
   EXPECT_THAT(Loaded(files, {.files = {"s/a"}}), HasSubstr("image: \"c\""));
 }
 
+TEST(LoaderTest, OnlyCommentsOfEnvironmentFilesMayHaveOtherEncodings) {
+  Texts files = {{"c", "services: {a: {image: $A, env_file: e}}"},
+                 {".env", "\xef\xbb\xbf# \xe9\r\nA=é # \xe9\r\n"},
+                 {"e", "B='b' #\xe9"}};
+  EXPECT_THAT(Loaded(files), HasSubstr("image: \"é\""));
+  EXPECT_THAT(Loaded(files), HasSubstr("B: \"b\""));
+  for (const char* text : {"\nB=\xe9", "\n\xe9=1", "\nB='\n# \xe9'"}) {
+    files["e"] = text;
+    EXPECT_THAT(Loaded(files), StartsWith("e:2: the variable is not UTF-8"));
+  }
+  EXPECT_THAT(Loaded({{"c", "# \xe9"}}), HasSubstr("save it as UTF-8"));
+}
+
 TEST(LoaderTest, InvalidServicesAreRefusedAtTheirLine) {
   for (const auto& [keys, wanted] : Texts{
            {"extends: a", "extends forms a cycle through \"a\""},

@@ -9,9 +9,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/limits.h"
 
@@ -19,6 +22,7 @@ namespace jaco::compose {
 namespace {
 
 constexpr size_t kReadErrorBytesMax = 512;
+constexpr char kUtf8ByteOrderMark[] = "\xef\xbb\xbf";
 
 void ShiftLines(Value& value, int start) {
   value.line += start;
@@ -43,12 +47,18 @@ absl::StatusOr<LoadedFile> Reading::Read(const std::string& path) {
                      jobs::kSubmissionBytesMax));
   }
   absl::StatusOr<std::string> text = hcl::TextOfFile(path, *bytes);
-  if (!text.ok()) return text.status();
+  const absl::Status decoding = text.status();
+  if (!decoding.ok()) {
+    if (absl::StrContains(*bytes, '\0')) return decoding;
+    // The comments of an environment file may have an encoding such as Latin-1.
+    text = absl::StrReplaceAll(absl::StripPrefix(*bytes, kUtf8ByteOrderMark),
+                               {{"\r\n", "\n"}, {"\r", "\n"}});
+  }
   const int start = next_start_;
   paths_[start] = path;
   // The YAML parser may place an empty value just after the last line.
   next_start_ += static_cast<int>(std::ranges::count(*text, '\n')) + 3;
-  return LoadedFile{*std::move(text), start};
+  return LoadedFile{*std::move(text), start, decoding};
 }
 
 const absl::StatusOr<LoadedFile>& Reading::Cached(const std::string& path) {
@@ -71,14 +81,15 @@ const LoadedFile* Reading::Load(const std::string& path,
                                 const Value* named_by) {
   const absl::StatusOr<LoadedFile>& loaded = Cached(path);
   if (loaded.ok()) return Spend(loaded->text.size()) ? &*loaded : nullptr;
-  if (named_by == nullptr) {
-    Abort(loaded.status());
-  } else {
-    Refuse(named_by->line, absl::StrCat(named_by->name, ": ",
-                                        hcl::Escaped(loaded.status().message(),
-                                                     kReadErrorBytesMax)));
-  }
+  RefuseFile(loaded.status(), named_by);
   return nullptr;
+}
+
+void Reading::RefuseFile(const absl::Status& error, const Value* named_by) {
+  if (named_by == nullptr) return Abort(error);
+  Refuse(named_by->line,
+         absl::StrCat(named_by->name, ": ",
+                      hcl::Escaped(error.message(), kReadErrorBytesMax)));
 }
 
 std::vector<Value> Reading::LoadYaml(const std::string& path,
@@ -87,6 +98,10 @@ std::vector<Value> Reading::LoadYaml(const std::string& path,
   const LoadedFile* loaded =
       Spend(kBytesMax / (4 * kFilesMax)) ? Load(path, named_by) : nullptr;
   if (loaded == nullptr) return {};
+  if (!loaded->decoding.ok()) {
+    RefuseFile(loaded->decoding, named_by);
+    return {};
+  }
   if (std::ranges::none_of(yaml_files_,
                            [&](const auto& one) { return one.first == path; }))
     yaml_files_.emplace_back(path, loaded->text);

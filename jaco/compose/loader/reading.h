@@ -26,8 +26,9 @@ using hcl::Quoted;
 using hcl::Value;
 
 struct LoadedFile {
-  std::string text;  // In UTF-8, with "\n" line endings.
+  std::string text;  // With "\n" line endings.
   int start = 0;     // Line N of the file is line `start + N` of the Reading.
+  absl::Status decoding;  // An error unless `text` is UTF-8.
 };
 
 // The state shared while reading one set of files. Reading continues after a
@@ -57,7 +58,7 @@ class Reading {
   // any. Each path is read only once, so it may be a pipe.
   const LoadedFile* Load(const std::string& path,
                          const Value* named_by = nullptr);
-  // Like Load, but returns the file's YAML documents.
+  // Like Load, but returns the file's YAML documents, and requires Unicode.
   std::vector<Value> LoadYaml(const std::string& path,
                               const Value* named_by = nullptr);
   // Returns the path and text of each file that LoadYaml has read, in order.
@@ -98,6 +99,7 @@ class Reading {
   using Findings = std::set<std::tuple<std::string, int, std::string>>;
   void Add(int line, absl::string_view message, Findings& findings) const;
   static std::vector<std::string> Lines(const Findings& findings);
+  void RefuseFile(const absl::Status& error, const Value* named_by);
   absl::StatusOr<LoadedFile> Read(const std::string& path);
   const absl::StatusOr<LoadedFile>& Cached(const std::string& path);
 
