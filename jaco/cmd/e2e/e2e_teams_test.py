@@ -106,6 +106,10 @@ class TeamsTest(ContainersTest):
     plan = job('app', route('free.test') + '\n' + self.container('t', ':'))
     self.assertIn('this token cannot run the job', self.as_team(
         'red', 'job', 'plan', '-', given=plan, refusal='not granted'))
+    (self.files / 'compose.yaml').write_text(
+        'name: shop\nservices: {web: {image: $REGISTRY/a, ports: ["81:80"]}}')
+    self.assertIn('is not granted the port 81',
+                  self.as_team('red', 'apply', '--dry-run'))
     self.submit('red', '', config='network_mode = "bridge"')
     self.jaco('namespace', 'apply', 'red', '--node-pools', 'edge')
     self.as_team('red', 'job', 'scale', '--detach', 'app', '1',

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/binds/deploy.h"
 #include "jaco/compose/cli/compose_commands.h"
@@ -43,6 +44,17 @@ bool KnowsHosts(jobs::cli::JobClient& client, std::set<std::string> names) {
   return false;
 }
 
+// A token may plan what it cannot submit, so the servers only warn of a missing
+// permission or grant.
+void TellDenials(jobs::cli::JobClient& client, const cmd::Json& plan) {
+  std::vector<std::string> warnings =
+      absl::StrSplit(plan["Warnings"].Text(), "\n* ");
+  std::erase_if(warnings, [](const std::string& one) {
+    return !one.starts_with("this token cannot run the job");
+  });
+  TellWarnings(client, warnings);
+}
+
 int PrintPlanOfStack(jobs::cli::JobClient& client, const jobs::Job& job,
                      const cmd::Json& was) {
   const std::string body =
@@ -50,6 +62,7 @@ int PrintPlanOfStack(jobs::cli::JobClient& client, const jobs::Job& job,
   const auto plan =
       client.Put(jobs::cli::PathOf("job", job.id(), "/plan"), body);
   if (!plan) return 1;
+  TellDenials(client, *plan);
   if (!jobs::cli::ChangesAnything(*plan)) return client.Say("No changes\n");
   const cmd::Json unplaced = (*plan)["FailedTGAllocs"];
   const auto hosts = unplaced.Members().empty()
