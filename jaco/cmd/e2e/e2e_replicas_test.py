@@ -140,8 +140,8 @@ class ReplicasTest(ContainersTest):
     self.registry.image = Image({'local/starts': 'i', 'secrets/key': 'k',
                                  'store/starts': ''})
     (self.files / 'compose.yaml').write_text(
-        COMPOSE +
-        "    healthcheck: {test: [CMD, sh, -c, ':'], interval: 200ms}\n")
+        COMPOSE + '    healthcheck:\n'
+        "      {test: [CMD, sh, -c, 'test -s /motto'], interval: 200ms}\n")
     self.apply()
     return self.inside('hostname')
 
@@ -155,6 +155,12 @@ class ReplicasTest(ContainersTest):
     expect('the canary to stop', lambda: len(self.running('shop')), 1)
     self.expect_starts(3, 3)
     self.assertEqual(self.inside('cat /motto; hostname'), 'a' + name)
+    # The replica never gets a file with which its canary is not healthy.
+    (self.files / 'motto').write_text('')
+    self.jaco('apply', '--project-directory', str(self.files))
+    self.assertNotIn('temporary', self.jaco('rollback', 'shop', '--wait'))
+    self.expect_starts(3, 3)
+    (self.files / 'motto').write_text('a')
     self.assertNotIn('temporary', self.apply('--recreate', 'app'))
     self.expect_starts(1, 1)
 

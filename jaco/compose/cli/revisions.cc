@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -48,6 +50,37 @@ jobs::Job JobOfRevision(const cmd::Json& revision) {
   const auto read =
       jobs::JobFromJson(boost::json::parse(revision.Serialize(), ignored));
   return read.ok() ? read->job : jobs::Job();
+}
+
+// Returns true if the group's canaries can write files that are then dropped.
+bool HasWritableCanaries(const jobs::Group& group) {
+  return group.durable() && group.update().auto_promote() &&
+         !std::ranges::all_of(group.tasks(), [](const jobs::Task& task) {
+           return task.container().read_only_root();
+         });
+}
+
+// Returns the names of the groups that have live replicas, by job version.
+std::map<int64_t, GroupNames> RunningGroupsOf(const cmd::Json& allocations) {
+  std::map<int64_t, GroupNames> groups;
+  for (const cmd::Json& one : allocations.Items()) {
+    if (jobs::cli::IsWanted(one) && !jobs::cli::HasEnded(one) &&
+        !jobs::cli::IsCanary(one))
+      groups[one["JobVersion"].Number()].insert(one["TaskGroup"].Text());
+  }
+  return groups;
+}
+
+// Returns `deployed` if the servers no longer list that version.
+cmd::Json FindRevision(jobs::cli::JobClient& client, const cmd::Json& deployed,
+                       int64_t version) {
+  if (version == deployed["Version"].Number()) return deployed;
+  const cmd::Json history = client.GetIfAllowed(
+      jobs::cli::PathOf("job", deployed["ID"].Text(), "/versions"));
+  for (const cmd::Json& one : history["Versions"].Items()) {
+    if (one["Version"].Number() == version) return one;
+  }
+  return deployed;
 }
 
 // Serializes what a rollback would change.
@@ -149,23 +182,31 @@ std::vector<std::string> DescribeRemovals(const cmd::Json& deployed,
   return warnings;
 }
 
-std::vector<std::string> DescribeStandIns(const cmd::Json& deployed,
+std::vector<std::string> DescribeStandIns(jobs::cli::JobClient& client,
+                                          const cmd::Json& deployed,
                                           const cmd::Json& wanted) {
+  if (deployed.IsNull() || deployed["Stop"].IsTrue()) return {};
+  const jobs::Job after = JobOfRevision(wanted);
+  if (std::ranges::none_of(after.groups(), HasWritableCanaries)) return {};
+  const cmd::Json allocations = client.GetIfAllowed(
+      jobs::cli::PathOf("job", deployed["ID"].Text(), "/allocations"));
+  GroupNames restarted;
+  // After a failed canary, the replicas still run an earlier revision.
+  for (const auto& [version, running] : RunningGroupsOf(allocations)) {
+    const jobs::Job before =
+        JobOfRevision(FindRevision(client, deployed, version));
+    for (const jobs::Group& group : after.groups()) {
+      const std::string& name = group.name();
+      if (running.contains(name) && HasWritableCanaries(group) &&
+          jobs::FindGroup(before, name) != nullptr &&
+          jobs::NeedsReplacing(before, after, name) &&
+          jobs::HasSameContainers(before, after, name))
+        restarted.insert(name);
+    }
+  }
   std::vector<std::string> warnings;
-  if (deployed.IsNull() || deployed["Stop"].IsTrue()) return warnings;
-  const jobs::Job before = JobOfRevision(deployed),
-                  after = JobOfRevision(wanted);
-  for (const jobs::Group& group : after.groups()) {
-    const std::string& name = group.name();
-    if (!group.durable() || !group.update().auto_promote() ||
-        std::ranges::all_of(group.tasks(),
-                            [](const jobs::Task& task) {
-                              return task.container().read_only_root();
-                            }) ||
-        jobs::FindGroup(before, name) == nullptr ||
-        !jobs::NeedsReplacing(before, after, name) ||
-        !jobs::HasSameContainers(before, after, name))
-      continue;
+  warnings.reserve(restarted.size());
+  for (const std::string& name : restarted) {
     warnings.push_back(absl::StrCat(
         "while service \"", name,
         "\" restarts for its changed files, a temporary container serves; if "

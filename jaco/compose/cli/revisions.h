@@ -44,7 +44,8 @@ std::vector<std::string> DescribeRemovals(const cmd::Json& deployed,
 
 // Returns a warning for each service that gets a canary although only its
 // mounted files change. Docker would use no second container.
-std::vector<std::string> DescribeStandIns(const cmd::Json& deployed,
+std::vector<std::string> DescribeStandIns(jobs::cli::JobClient& client,
+                                          const cmd::Json& deployed,
                                           const cmd::Json& wanted);
 
 // Returns the version to roll back to: the newest stable version that differs

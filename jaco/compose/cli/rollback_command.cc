@@ -86,7 +86,7 @@ bool CheckRollback(jobs::cli::JobClient& client, const RollbackOptions& options,
       client.Fail(ErrorCode::kConflict, why);
       return false;
     }
-    TellWarnings(client, DescribeStandIns(current, previous));
+    TellWarnings(client, DescribeStandIns(client, current, previous));
   }
   // Versions of global and batch jobs are never marked stable, so do not warn.
   if (!options.revision && !previous["Stable"].IsTrue() &&

@@ -255,7 +255,7 @@ std::optional<cmd::Json> StackUpdate::Submit(const cmd::Json& was) {
   if (!is) return std::nullopt;
   const bool same = !was.IsNull() && was["JobModifyIndex"].Number() ==
                                          (*is)["JobModifyIndex"].Number();
-  if (!same) TellWarnings(client_, DescribeStandIns(was, *is));
+  if (!same) TellWarnings(client_, DescribeStandIns(client_, was, *is));
   const std::string result =
       same ? cmd::Line("No changes")
            : cmd::Line("Applied revision: ", RevisionOf((*is)["Version"]));
