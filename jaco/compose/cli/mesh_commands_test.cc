@@ -299,6 +299,12 @@ TEST_F(MeshCommandsTest, AFailedUpdateSuggestsComposeCommands) {
   On("GET /v1/job/web/deployment", {"{'JobVersion':1,'Status':'failed'}"});
   EXPECT_EQ(Run({"status", "web"}), 0) << err_.str();
   EXPECT_THAT(out_.str(), HasSubstr("again or `jaco rollback web`\n"));
+  On("GET /v1/job/web/deployment",
+     {"{'JobVersion':1,'Status':'failed','StatusDescription':'Failed - not "
+      "rolling back to stable job version 0 as g would start without its "
+      "data'}"});
+  EXPECT_EQ(Run({"status", "web"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("then run `jaco apply` again\n"));
 }
 
 TEST_F(MeshCommandsTest, CommonMistakesInTheOverlayAreNamed) {

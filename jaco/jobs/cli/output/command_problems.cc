@@ -130,7 +130,7 @@ std::string RolloutOf(const JobStatusView& view) {
   if (!HasFailedDeployment(view)) return UpdateOf(view.job, view.allocations);
   if (IsComposed(view.job)) {
     return DescribeDeploymentStatus(view.deployment, JobTerms(view.job)) +
-           NextAfterComposeFailure(view.job);
+           NextAfterComposeFailure(view.job, view.deployment);
   }
   return DescribeDeploymentStatus(view.deployment) +
          cmd::Line(
@@ -389,11 +389,16 @@ bool HasFailedDeployment(const JobStatusView& view) {
          view.deployment["Status"].Text() == "failed";
 }
 
-std::string NextAfterComposeFailure(const cmd::Json& job) {
+std::string NextAfterComposeFailure(const cmd::Json& job,
+                                    const cmd::Json& deployment) {
+  // Unlike the servers, `jaco rollback` skips an identical revision.
+  const std::string why = deployment["StatusDescription"].Text();
+  const bool is_refused = absl::StrContains(why, " - not rolling back ") &&
+                          !why.ends_with("same specification");
   const std::string id = job["ID"].Text();
   return cmd::Line("Next: find the cause with `jaco logs ", id,
                    "`, then run `jaco apply` again",
-                   job["Version"].Number() == 0
+                   job["Version"].Number() == 0 || is_refused
                        ? ""
                        : absl::StrCat(" or `jaco rollback ", id, "`"));
 }

@@ -105,8 +105,9 @@ std::optional<std::string> FailingChecksOf(JobClient& client,
 // Returns true if the deployment of the current version has failed.
 bool HasFailedDeployment(const JobStatusView& view);
 // Returns a line with the commands for a compose deployment whose update has
-// failed.
-std::string NextAfterComposeFailure(const cmd::Json& job);
+// failed. It omits a rollback that the servers have refused for `deployment`.
+std::string NextAfterComposeFailure(const cmd::Json& job,
+                                    const cmd::Json& deployment = {});
 // Returns lines about everything that keeps the job from running as specified,
 // or an empty string.
 std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now);

@@ -221,7 +221,7 @@ int FollowRevert(JobClient& client, const cmd::Json& failed) {
   if (!version) {
     if (IsComposed(job))
       return client.Say("Nothing was reverted.\n" +
-                        NextAfterComposeFailure(job));
+                        NextAfterComposeFailure(job, failed));
     return client.Say(cmd::Line("Nothing was reverted. `jaco job history ",
                                 job_id,
                                 "` lists the versions, and `jaco job revert ",
