@@ -383,7 +383,6 @@ absl::Status ProjectVolume::Merge(const std::string& scope,
 }
 
 absl::Status ProjectVolume::Record(const LaterEdits& later) {
-  files_.later = later;
   return Store(kLaterEditsFile, Encode(later));
 }
 

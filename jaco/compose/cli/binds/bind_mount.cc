@@ -55,6 +55,12 @@ std::string BindMount::AddUpload(absl::string_view purpose,
   return upload.destination();
 }
 
+std::string BindMount::FormerDigest() const {
+  if (before.IsWritableCopy()) return before.DigestOf(before.source());
+  if (before.source() != mount->source()) return "";
+  return before.DigestOf(before.Option("former_seed").Text());
+}
+
 std::vector<BindMount> MountsOfVolume(
     jobs::Job& job, const std::string& volume,
     const std::vector<DeployedMount>& deployed) {

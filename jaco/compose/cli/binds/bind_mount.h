@@ -25,6 +25,7 @@ struct DeployedMount {
   cmd::Json Option(absl::string_view name) const;
   // Returns the digest of the upload that has `path`, or an empty string.
   std::string DigestOf(const std::string& path) const;
+  std::string SeedDigest() const { return DigestOf(Option("seed").Text()); }
 
   cmd::Json task, json;
 };
@@ -38,6 +39,8 @@ struct BindMount {
   // Adds an upload for this mount, and returns its directory.
   std::string AddUpload(absl::string_view purpose,
                         const std::string& digest) const;
+  // Returns the files of which the task had a writable copy, if it had one.
+  std::string FormerDigest() const;
 
   jobs::Group* group = nullptr;
   jobs::Task* task = nullptr;

@@ -24,31 +24,9 @@ namespace {
 using jobs::files::ScopeOf;
 using jobs::files::VolumeFiles;
 
-// Returns the files of which the task had a writable copy, if it had one.
-std::string FormerDigestOf(const BindMount& one) {
-  if (one.before.IsWritableCopy())
-    return one.before.DigestOf(one.before.source());
-  if (one.before.source() != one.mount->source()) return "";
-  return one.before.DigestOf(one.before.Option("former_seed").Text());
-}
-
-std::string SeedUserOf(const DeployedMount& one) {
-  return jobs::files::SeedUser(one.task["Name"].Text(),
-                               one.DigestOf(one.Option("seed").Text()));
-}
-
 bool IsCopyReady(const cmd::Json& copy) { return copy["Ready"].IsTrue(); }
 
 }  // namespace
-
-std::optional<std::string> BindContext::Keep(absl::StatusOr<LocalBlob> blob) {
-  auto made = client.Take(std::move(blob));
-  if (!made) return std::nullopt;
-  std::string digest = made->digest;
-  if (std::ranges::count(blobs, digest, &LocalBlob::digest) == 0)
-    blobs.push_back(*std::move(made));
-  return digest;
-}
 
 VolumeUpdate::VolumeUpdate(BindContext& context, const ComposeBind& bind,
                            std::string source, bool is_shared)
@@ -61,16 +39,6 @@ VolumeUpdate::VolumeUpdate(BindContext& context, const ComposeBind& bind,
     is_deployed_ = true;
     is_deployed_plain_ = one.Option("project").IsNull();
   }
-}
-
-void VolumeUpdate::Warn(absl::string_view text) const {
-  context_.client.session().Tell(
-      cmd::Line("Warning: ", bind_.shown, ": ", text));
-}
-
-bool VolumeUpdate::Report(const absl::Status& status) const {
-  if (!status.ok()) context_.client.Fail(CodeOf(status), status.message());
-  return status.ok();
 }
 
 std::string VolumeUpdate::WaysOut(const std::string& volume) const {
@@ -167,8 +135,9 @@ bool VolumeUpdate::InspectNamed(const std::string& name) {
         AskVolume(client, copy["ID"].Text(), jobs::kDescribeAction));
     auto files = text ? client.Take(jobs::files::DecodeVolumeFiles(*text))
                       : std::nullopt;
-    if (!files || (!is_deployed_ && !Report(context_.origin.CheckVolume(
-                                        files->project, /*changes=*/false))))
+    if (!files ||
+        (!is_deployed_ && !context_.Report(context_.origin.CheckVolume(
+                              files->project, /*changes=*/false))))
       return false;
     const std::string guess = context_.origin.WarningForVolume(files->project);
     if (!is_deployed_ && !guess.empty()) Warn(guess);
@@ -214,7 +183,7 @@ bool VolumeUpdate::IsNeedless() {
     return std::ranges::all_of(mounts(), [](const BindMount& one) {
       return one.before.json["type"].Text() == "bind";
     });
-  return std::ranges::all_of(copies_, [&](const Copy& copy) {
+  return std::ranges::all_of(copies_, [&](const InspectedCopy& copy) {
     return copy.files.layout == VolumeFiles::kTracked &&
            AskVolume(context_.client, copy.id, jobs::kUnwrittenAction)
                    .value_or("") == "true";
@@ -240,7 +209,7 @@ bool VolumeUpdate::CheckNotRenamed() {
           EntryAt(files->imported, jobs::files::kContent).stamp != stamp ||
           ask(jobs::kUnwrittenAction) == "true")
         continue;
-      return Report(MakeError(
+      return context_.Report(MakeError(
           ErrorCode::kConflict,
           absl::StrCat(
               bind_.shown, " has been renamed, and volume ", old,
@@ -256,7 +225,7 @@ bool VolumeUpdate::ImportIfNew() {
   // The copy of a running task has newer data than the project.
   const bool has_copies = std::ranges::any_of(
       mounts(),
-      [](const BindMount& one) { return !FormerDigestOf(one).empty(); });
+      [](const BindMount& one) { return !one.FormerDigest().empty(); });
   if (!is_shared_ || has_copies || IsPlain() ||
       !(is_new_ || Has(VolumeFiles::kEmpty)) ||
       !(context_.HasFiles(bind_, "") || IsPreparedDirectory()) ||
@@ -311,7 +280,8 @@ jobs::files::Manifest VolumeUpdate::EditedLoneDatabases(
   return edited;
 }
 
-absl::StatusOr<LocalChanges> VolumeUpdate::Compare(const Copy& copy) const {
+absl::StatusOr<LocalChanges> VolumeUpdate::Compare(
+    const InspectedCopy& copy) const {
   auto changes = FindLocalChanges(Tree(), copy.files);
   if (!changes.ok())
     return MakeError(
@@ -364,7 +334,7 @@ absl::StatusOr<LocalChanges> VolumeUpdate::Compare(const Copy& copy) const {
   return changes;
 }
 
-void VolumeUpdate::TellRemovals(const Copy& copy) const {
+void VolumeUpdate::TellRemovals(const InspectedCopy& copy) const {
   jobs::files::Manifest removed;
   for (const auto& [path, entry] : changes_->entries) {
     const auto applied = copy.files.applied.find(path);
@@ -392,7 +362,7 @@ bool VolumeUpdate::FindChanges() {
         "path to seeded_volume in the overlay's paths"));
     return true;
   }
-  for (const Copy& copy : copies_) {
+  for (const InspectedCopy& copy : copies_) {
     if (copy.files.layout != VolumeFiles::kTracked) continue;
     changes_ = context_.client.Take(Compare(copy));
     if (!changes_) return false;
@@ -420,13 +390,12 @@ DeployedMount VolumeUpdate::DeployedLike(const BindMount& one) const {
 
 // Even a mount without local files has a seed, so that adding some later
 // changes only a digest, which keeps the container.
-std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one) {
-  const LocalTree tree = Tree();
+std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one,
+                                                 const LocalTree& tree,
+                                                 uint32_t round) {
   const std::string scope = ScopeOf(one.mount->subpath());
   const DeployedMount old = DeployedLike(one);
-  std::string deployed = old.Option("project").IsNull()
-                             ? ""
-                             : old.DigestOf(old.Option("seed").Text());
+  std::string deployed = old.Option("project").IsNull() ? "" : old.SeedDigest();
   const cmd::CliWorld& world = context_.client.world();
   if (!changes_ || !tree.scopes.at(scope)) {
     if (!deployed.empty() &&
@@ -437,7 +406,7 @@ std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one) {
         PackChanges(world, tree.path, {jobs::files::kNoChanges}, {}));
   }
   const jobs::files::Changes changes{import_id_,
-                                     PartOf(changes_->entries, scope), round_};
+                                     PartOf(changes_->entries, scope), round};
   const bool lacks_files =
       std::ranges::any_of(changes.entries, [&](const auto& entry) {
         return entry.second.kind == jobs::files::Entry::kFile &&
@@ -459,62 +428,39 @@ std::optional<std::string> VolumeUpdate::SeedFor(const BindMount& one) {
   return context_.Keep(std::move(blob));
 }
 
-// A service whose seed stays the same would not restart, and so would not undo
-// later edits that the project no longer has.
-bool VolumeUpdate::ChooseRound() {
-  for (const Copy& copy : copies_)
-    round_ = std::max(round_, copy.files.later.round);
-  if (!changes_) return true;
+std::optional<std::vector<SeededMount>> VolumeUpdate::PackSeeds(
+    const LocalTree& tree, uint32_t round) {
+  std::vector<SeededMount> seeds;
   for (const BindMount& one : mounts()) {
-    const std::string user = SeedUserOf(one.before);
-    const std::string scope = ScopeOf(one.mount->subpath());
-    const auto has_other_edits = [&](const Copy& copy) {
-      return copy.files.later.outdated.contains(user) &&
-             PartOf(copy.files.applied, scope) !=
-                 PartOf(changes_->entries, scope);
-    };
-    if (context_.left_alone.contains(one.task->name()) ||
-        !Tree().scopes.at(scope) ||
-        std::ranges::none_of(copies_, has_other_edits))
-      continue;
-    const auto seed = SeedFor(one);
-    if (!seed) return false;
-    if (jobs::files::SeedUser(one.task->name(), *seed) != user) continue;
-    ++round_;
-    break;
+    const auto seed = SeedFor(one, tree, round);
+    if (!seed) return std::nullopt;
+    seeds.push_back({one, *seed});
   }
-  return true;
+  return seeds;
 }
 
-// `unchanged` has the SeedUser of each mount whose seed is the deployed one.
-bool VolumeUpdate::RecordLaterEdits(
-    const std::set<std::string>& unchanged) const {
-  if (!changes_ || context_.dry_run) return true;
-  for (const Copy& copy : copies_) {
-    const VolumeFiles& files = copy.files;
-    const bool has_edits = files.applied != changes_->entries;
-    jobs::files::LaterEdits later{round_};
-    for (const DeployedMount& one : context_.deployed) {
-      if (one.source() != source_) continue;
-      const std::string user = SeedUserOf(one);
-      const bool stays = context_.left_alone.contains(one.task["Name"].Text());
-      if (unchanged.contains(user)
-              ? files.later.outdated.contains(user) || (stays && has_edits)
-              : stays)
-        later.outdated.insert(user);
-    }
-    if (!later.outdated.empty()) later.entries = changes_->entries;
-    if (files.layout != VolumeFiles::kTracked || files.later == later) continue;
-    const absl::Status status =
-        AskVolume(context_.client, copy.id, jobs::kRecordAction, Encode(later))
-            .status();
-    if (status.ok()) continue;
-    // Without edits, a command must also work on a full disk.
-    if (has_edits) return Report(status);
-    Warn(absl::StrCat("cannot record which services have its latest edits: ",
-                      status.message()));
+bool VolumeUpdate::AddSeeds() {
+  const auto edits = [this] {
+    return VolumeEdits{context_, bind_, source_, copies_, changes_->entries};
+  };
+  const LocalTree tree = Tree();
+  const size_t other_blobs = context_.blobs.size();
+  uint32_t round = LatestRoundOf(copies_);
+  auto seeds = PackSeeds(tree, round);
+  if (seeds && changes_ && edits().NeedsNewRound(tree, *seeds)) {
+    context_.blobs.resize(other_blobs);
+    seeds = PackSeeds(tree, ++round);
   }
-  return true;
+  if (!seeds) return false;
+  for (const auto& [one, seed] : *seeds) {
+    one.mount->set_project(context_.origin.text());
+    if (!seed.empty()) one.mount->set_seed(one.AddUpload("changes", seed));
+    if (const std::string former = one.FormerDigest();
+        !former.empty() && !IsPlain())
+      one.mount->set_former_seed(absl::StrCat(one.AddUpload("former", former),
+                                              "/", kComposePackEntry));
+  }
+  return !changes_ || context_.dry_run || edits().Record(round, *seeds);
 }
 
 void VolumeUpdate::WarnOfLoneDatabase() const {
@@ -535,32 +481,17 @@ void VolumeUpdate::WarnOfLoneDatabase() const {
 bool VolumeUpdate::Complete() {
   if (mounts().empty()) return true;
   WarnOfLoneDatabase();
-  if (!ImportIfNew() || !FindChanges() || !ChooseRound()) return false;
-  std::set<std::string> unchanged;
+  if (!ImportIfNew() || !FindChanges()) return false;
+  if (!is_deployed_plain_ || !IsPlain()) return AddSeeds();
   for (const BindMount& one : mounts()) {
-    if (is_deployed_plain_ && IsPlain()) {
-      // A global service still fills its volume on each new node.
-      const DeployedMount old = DeployedLike(one);
-      const std::string seed = old.DigestOf(old.Option("seed").Text());
-      if (!is_shared_ && !seed.empty())
-        one.mount->set_seed(
-            absl::StrCat(one.AddUpload("seed", seed), "/", kComposePackEntry));
-      one.mount->clear_project();
-      continue;
-    }
-    const auto seed = SeedFor(one);
-    if (!seed) return false;
-    if (const std::string user = SeedUserOf(one.before);
-        user == jobs::files::SeedUser(one.task->name(), *seed))
-      unchanged.insert(user);
-    one.mount->set_project(context_.origin.text());
-    if (!seed->empty()) one.mount->set_seed(one.AddUpload("changes", *seed));
-    if (const std::string former = FormerDigestOf(one);
-        !former.empty() && !IsPlain())
-      one.mount->set_former_seed(absl::StrCat(one.AddUpload("former", former),
-                                              "/", kComposePackEntry));
+    // A global service still fills its volume on each new node.
+    const std::string seed = DeployedLike(one).SeedDigest();
+    if (!is_shared_ && !seed.empty())
+      one.mount->set_seed(
+          absl::StrCat(one.AddUpload("seed", seed), "/", kComposePackEntry));
+    one.mount->clear_project();
   }
-  return RecordLaterEdits(unchanged);
+  return true;
 }
 
 }  // namespace jaco::compose::cli

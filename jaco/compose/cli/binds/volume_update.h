@@ -5,41 +5,15 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
+#include "jaco/compose/cli/binds/bind_context.h"
 #include "jaco/compose/cli/binds/bind_mount.h"
+#include "jaco/compose/cli/binds/later_edits.h"
 #include "jaco/compose/cli/binds/local_changes.h"
-#include "jaco/compose/cli/binds/origin.h"
-#include "jaco/compose/cli/uploads/local_blob.h"
-#include "jaco/jobs/client/command_client.h"
 
 namespace jaco::compose::cli {
-
-// What the volumes of one `jaco apply` have in common.
-struct BindContext {
-  PathKind KindOf(const ComposeBind& bind, const std::string& subpath) const {
-    return workstation.kind_of(subpath.empty() ? bind.path
-                                               : bind.path + "/" + subpath);
-  }
-  bool HasFiles(const ComposeBind& bind, const std::string& subpath) const {
-    const PathKind kind = KindOf(bind, subpath);
-    return kind == PathKind::kFile || kind == PathKind::kDirectory;
-  }
-  // Returns the digest of a blob that will be uploaded, or nullopt after
-  // printing its error.
-  std::optional<std::string> Keep(absl::StatusOr<LocalBlob> blob);
-
-  jobs::cli::JobClient& client;
-  jobs::Job& job;
-  const Workstation workstation;
-  const ProjectOrigin origin;
-  const std::vector<DeployedMount> deployed;
-  const bool dry_run;
-  const std::set<std::string> left_alone;  // See DeployBinds.
-  std::vector<LocalBlob> blobs = {};
-};
 
 // Methods that return false have printed an error.
 class VolumeUpdate {
@@ -59,11 +33,6 @@ class VolumeUpdate {
   bool Complete();
 
  private:
-  struct Copy {
-    std::string id, name;
-    jobs::files::VolumeFiles files;
-  };
-
   std::vector<BindMount> mounts() const {
     return MountsOfVolume(context_.job, source_, context_.deployed);
   }
@@ -77,8 +46,7 @@ class VolumeUpdate {
   bool HasLocalFiles() const;
   // Returns true if the path is an empty directory whose owner or mode matters.
   bool IsPreparedDirectory() const;
-  void Warn(absl::string_view text) const;
-  bool Report(const absl::Status& status) const;
+  void Warn(absl::string_view text) const { context_.Warn(bind_, text); }
   std::string WaysOut(const std::string& volume) const;
   bool InspectNamed(const std::string& name);
   // Fails if the path was imported under another name, so that it is stale.
@@ -87,13 +55,15 @@ class VolumeUpdate {
   bool ImportIfNew();
   jobs::files::Manifest EditedLoneDatabases(
       const jobs::files::VolumeFiles& files, const LocalChanges& changes) const;
-  absl::StatusOr<LocalChanges> Compare(const Copy& copy) const;
-  void TellRemovals(const Copy& copy) const;
+  absl::StatusOr<LocalChanges> Compare(const InspectedCopy& copy) const;
+  void TellRemovals(const InspectedCopy& copy) const;
   bool FindChanges();
   DeployedMount DeployedLike(const BindMount& one) const;
-  std::optional<std::string> SeedFor(const BindMount& one);
-  bool ChooseRound();
-  bool RecordLaterEdits(const std::set<std::string>& unchanged) const;
+  std::optional<std::string> SeedFor(const BindMount& one,
+                                     const LocalTree& tree, uint32_t round);
+  std::optional<std::vector<SeededMount>> PackSeeds(const LocalTree& tree,
+                                                    uint32_t round);
+  bool AddSeeds();
 
   BindContext& context_;
   const ComposeBind& bind_;
@@ -103,10 +73,9 @@ class VolumeUpdate {
   bool is_deployed_plain_ = false;
   bool is_new_ = false;
   std::string obstacle_;  // Why the volume cannot be read, if so.
-  std::vector<Copy> copies_;
+  std::vector<InspectedCopy> copies_;
   std::string import_id_;
   std::optional<LocalChanges> changes_;
-  uint32_t round_ = 0;
 };
 
 }  // namespace jaco::compose::cli
