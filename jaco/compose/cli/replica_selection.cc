@@ -62,15 +62,22 @@ std::string ReplicaName(const cmd::Json& job, const std::string& service,
       jobs::cli::ReplicaSuffix(allocation, jobs::cli::IsOnEveryHost(job)));
 }
 
+std::optional<uint64_t> ComposeReplicaNumber(const cmd::Json& job,
+                                             const cmd::Json& allocation) {
+  uint64_t slot = 0;
+  if (jobs::cli::IsOnEveryHost(job) || allocation["EveryNode"].IsTrue() ||
+      !absl::SimpleAtoi(
+          jobs::cli::ReplicaSuffix(allocation, /*is_on_every_node=*/false),
+          &slot))
+    return std::nullopt;
+  return slot + 1;
+}
+
 std::string ComposeReplicaName(const cmd::Json& job, const std::string& service,
                                const cmd::Json& allocation) {
-  const bool is_global =
-      jobs::cli::IsOnEveryHost(job) || allocation["EveryNode"].IsTrue();
-  const std::string suffix = jobs::cli::ReplicaSuffix(allocation, is_global);
-  uint64_t slot = 0;
-  return is_global || !absl::SimpleAtoi(suffix, &slot)
-             ? absl::StrCat(service, "-", suffix)
-             : absl::StrCat(service, "-", slot + 1);
+  const auto number = ComposeReplicaNumber(job, allocation);
+  return number ? absl::StrCat(service, "-", *number)
+                : absl::StrCat(service, "-", allocation["NodeName"].Text());
 }
 
 std::vector<cmd::Json> ReplicasOf(const cmd::Json& job,

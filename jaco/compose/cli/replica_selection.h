@@ -3,6 +3,7 @@
 #ifndef JACO_COMPOSE_CLI_REPLICA_SELECTION_H_
 #define JACO_COMPOSE_CLI_REPLICA_SELECTION_H_
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -36,8 +37,11 @@ std::optional<cmd::Json> FindTarget(jobs::cli::JobClient& client,
 // instead of the number.
 std::string ReplicaName(const cmd::Json& job, const std::string& service,
                         const cmd::Json& allocation);
-// Returns the name in `jaco compose`, such as "web-1". As in Docker Compose, it
-// counts from 1.
+// Returns the number in `jaco compose`, which counts from 1 as Docker Compose
+// does, or nullopt for a global service.
+std::optional<uint64_t> ComposeReplicaNumber(const cmd::Json& job,
+                                             const cmd::Json& allocation);
+// Returns the name in `jaco compose`, such as "web-1".
 std::string ComposeReplicaName(const cmd::Json& job, const std::string& service,
                                const cmd::Json& allocation);
 

@@ -6,10 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/interruption.h"
@@ -80,12 +78,8 @@ struct StackLogLabels {
   // is not selected.
   std::optional<std::string> NameOf(const cmd::Json& one,
                                     const std::string& service) const {
-    const std::string name = one["Name"].Text();
-    uint64_t slot = 0;
     if ((!services.empty() && !services.contains(service)) ||
-        !absl::SimpleAtoi(
-            absl::StripSuffix(name.substr(name.rfind('[') + 1), "]"), &slot) ||
-        (index != 0 && index != slot + 1))
+        (index != 0 && index != ComposeReplicaNumber(job, one).value_or(1)))
       return std::nullopt;
     return ComposeReplicaName(job, service, one);
   }
