@@ -56,7 +56,6 @@ constexpr std::pair<absl::string_view, absl::string_view> kOtherNames[] = {
     {"jaco job list", "jaco job status"},
     {"jaco alloc list", "jaco alloc status"},
     {"jaco volume ls", "jaco volume list"},
-    {"jaco job restart", "jaco alloc restart"},
     {"jaco compose rm", "jaco compose down"},
     {"jaco compose port", "jaco compose ps"},
     {"jaco compose version", "jaco version"},
