@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "jaco/jobs/health/health.h"
@@ -15,6 +16,18 @@
 
 namespace jaco::jobs {
 namespace {
+
+// CopyChange stores these messages in a copy's history.
+constexpr char kMoveEventPrefix[] = "Stopped for a move";
+constexpr char kWaitingEvent[] = "Waiting for its tasks to exit";
+
+// A retired copy is dated by its replacement. Only a move shows that it had the
+// latest data then. Another copy may be an old backup that was tried briefly.
+bool WasRetiredByMove(const Volume& copy) {
+  return copy.history_size() >= 2 &&
+         absl::StartsWith(copy.history(copy.history_size() - 2).message(),
+                          kMoveEventPrefix);
+}
 
 std::string CommandAbout(absl::string_view verb, const Volume& volume) {
   return VolumeCommandText(verb, volume.name_space(), volume.name());
@@ -135,7 +148,7 @@ const Volume* RetiredAfter(const JobTables& tables, const Volume& volume,
   const Volume* newest = nullptr;
   for (const Volume* copy : CopiesOf(tables, volume, VOLUME_STATE_RETIRED)) {
     if (copy->missing() || !IsHostReady(tables, copy->host_id()) ||
-        copy->data_unix_ms() <= unix_ms)
+        copy->data_unix_ms() <= unix_ms || !WasRetiredByMove(*copy))
       continue;
     newest = copy;
     unix_ms = copy->data_unix_ms();
@@ -147,7 +160,12 @@ int64_t UseTimeOf(const Volume& copy) {
   if (copy.state() != VOLUME_STATE_FOUND || copy.data_unix_ms() != 0 ||
       copy.name().empty())
     return 0;
-  return std::max(ChangeTimeOf(copy), copy.create_unix_ms());
+  int64_t unix_ms = copy.create_unix_ms();
+  for (const VolumeEvent& event : copy.history()) {
+    if (event.message() != kDeletedEvent && event.message() != kWaitingEvent)
+      unix_ms = event.unix_ms();
+  }
+  return unix_ms;
 }
 
 std::string RecoveryAdvice(const JobTables& tables, const Volume& volume,

@@ -31,8 +31,8 @@ bool IsStrayCopy(const JobTables& tables, const Volume& copy);
 const Volume* RivalOf(const JobTables& tables, const Volume& volume);
 // Returns the volume's newest standby copy on another node, or null.
 const Volume* NewestStandbyOf(const JobTables& tables, const Volume& volume);
-// Returns the volume's newest retired copy that can be adopted now and has data
-// from after `unix_ms`, or null.
+// Returns the volume's newest copy that a move has retired after `unix_ms`, and
+// that can be adopted now, or null.
 const Volume* RetiredAfter(const JobTables& tables, const Volume& volume,
                            int64_t unix_ms);
 // Returns when a found copy was last put into use. Returns 0 for other copies,

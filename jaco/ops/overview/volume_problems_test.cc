@@ -215,7 +215,8 @@ TEST_F(VolumeSafetyTest, AMissingDirectoryFailsARunningJob) {
     jobs::Volume copy = jobs::LabelOf(*tables.FindVolume(id_));
     copy.MergeFrom(jobs::testing::Parsed<jobs::Volume>(absl::StrCat(
         "id: 'copy' directory: 'copy' state: VOLUME_STATE_RETIRED missing: ",
-        is_missing, " data_unix_ms: ", now_ms - age_ms)));
+        is_missing, " data_unix_ms: ", now_ms - age_ms,
+        " history { message: 'Stopped for a move' } history {}")));
     tables.Put(copy);
     return JobText();
   };

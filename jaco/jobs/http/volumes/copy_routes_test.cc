@@ -273,7 +273,8 @@ TEST_F(CopyRoutesTest, FoundCopiesSayWhenTheyWerePutIntoUse) {
   AddCopy("db-current", "state: VOLUME_STATE_FOUND create_unix_ms: 1");
   AddCopy("db-another",
           "state: VOLUME_STATE_FOUND host_id: 'b' history { unix_ms: 2 } "
-          "history { unix_ms: 3 message: 'Deleted' }");
+          "history { unix_ms: 3 message: 'Deleted' } "
+          "history { unix_ms: 4 message: 'Waiting for its tasks to exit' }");
   EXPECT_THAT(Get("/v1/volumes/copies").body,
               AllOf(HasSubstr(R"("UseTime":1000000)"),
                     HasSubstr(R"("UseTime":2000000)")));
@@ -284,7 +285,12 @@ TEST_F(CopyRoutesTest, ARestoreOfALostVolumeNamesANewerRetiredCopy) {
   AddListing(
       "snapshots { id: '1' bytes: 31457280 volume { name: 'db' name_space: "
       "'default' } }");
-  AddCopy("db-retired", "state: VOLUME_STATE_RETIRED data_unix_ms: 5");
+  AddCopy("db-retired",
+          "state: VOLUME_STATE_RETIRED data_unix_ms: 5 "
+          "history { message: 'Stopped for a move' } history {}");
+  AddCopy("db-rejected",
+          "state: VOLUME_STATE_RETIRED data_unix_ms: 6 "
+          "history { message: 'Restored' } history {}");
   const auto refusal = [this] {
     jobs_.failure = MakeError(ErrorCode::kDataLoss, "give --accept-loss");
     return Put(kOperations,
@@ -294,7 +300,8 @@ TEST_F(CopyRoutesTest, ARestoreOfALostVolumeNamesANewerRetiredCopy) {
   EXPECT_THAT(refusal(),
               AllOf(HasSubstr("has 30 MiB."), Not(HasSubstr("retired"))));
   AddCopy("db-current", "missing: true");
-  EXPECT_THAT(refusal(), HasSubstr("A retired copy is newer"));
+  EXPECT_THAT(refusal(), AllOf(HasSubstr("A retired copy is newer"),
+                               HasSubstr("adopt db-retir")));
 }
 
 TEST_F(CopyRoutesTest, ARestoreStaysOnItsNodeUnlessThatIsDown) {
