@@ -57,7 +57,8 @@ absl::Status CreateVolumeDir(const std::string& parent,
 }
 
 // Clears the immutable and append-only flags of a file, and of `depth` levels
-// below it. Follows no symlink, and enters no other mount.
+// below it. Follows no symlink, and enters no other mount. A file with other
+// hard links is removed at once, so that those can keep their flags.
 void Unprotect(int parent, const std::string& name, int depth) {
   constexpr int kProtections = FS_IMMUTABLE_FL | FS_APPEND_FL;
   struct stat info = {};
@@ -72,6 +73,10 @@ void Unprotect(int parent, const std::string& name, int depth) {
   if (!file.ok() || ioctl(file.get(), FS_IOC_GETFLAGS, &flags) != 0) return;
   const int cleared = flags & ~kProtections;
   if (cleared != flags) ioctl(file.get(), FS_IOC_SETFLAGS, &cleared);
+  if (cleared != flags && S_ISREG(info.st_mode) && info.st_nlink > 1) {
+    unlinkat(parent, name.c_str(), 0);
+    ioctl(file.get(), FS_IOC_SETFLAGS, &flags);
+  }
   if (!S_ISDIR(info.st_mode) || depth == 0) return;
   for (const std::string& child : env::NamesIn(file.get()))
     Unprotect(file.get(), child, depth - 1);

@@ -473,6 +473,7 @@ class VolumeCopiesTest(ContainersTest):
     wait('the stop', lambda: not self.running('db'))
     rows = self.path()
     shell(f'''cd {rows}; mkdir d; touch d/f ../other; ln -s ../other link
+          ln ../other d/outer; ln d/f inner
           chattr +a log d; chattr +i d/f . ../other''')
     self.volume('delete', 'rows', '--purge')
     wait('the purge', lambda: not list(disk.glob('*' + rows.name)))
