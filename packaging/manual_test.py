@@ -150,13 +150,14 @@ class ManualTest(unittest.TestCase):
     self.follow(host, 'jobs/services.md', 'Configure the system resolver')
     host.reboot()
     # udev does this to a new interface, but test hosts have no udev.
-    host.run('ip link set jaco-dns address 02:00:00:00:00:53')
+    host.expect('ip link set jaco-dns address 02:00:00:00:00:53')
     for _ in range(2):
       host.expect('getent hosts 0a000005.addr.jaco', '10.0.0.5')
       # jaco, the only DNS server here, would respond with REFUSED.
       self.assertIn('No appropriate name servers',
                     host.attempt('resolvectl query other.test').stdout)
-      host.run('systemctl restart systemd-resolved')
+      # Debian 12's systemd-resolved sometimes fails to start, with ENOBUFS.
+      host.expect('systemctl restart systemd-resolved')
 
   def tutorial(self, page: str) -> None:
     """Checks the output that the page shows, or else the exit code."""
