@@ -115,6 +115,10 @@ class ServiceAssessor {
     if (one["NodeDown"].IsTrue()) return true;
     if (!IsCurrent(one)) return false;
     if (one["ClientStatus"].Text() == "failed") return true;
+    // The task runs, so no further restart would end the wait.
+    if (HealthOf(one) == "failing" &&
+        view_.health.OfAllocation(one)["why"].Text().starts_with("check "))
+      return true;
     int64_t restarts = 0;
     bool is_recovering = false;
     for (const auto& [name, task] : one["TaskStates"].Members()) {

@@ -150,8 +150,10 @@ TEST(ServiceWatchTest, AReplicaThatExitedJustBeforeItsStopStillCounts) {
 
 // `replica` and `job` are JSON members, each with a leading comma.
 ServiceProgress ProgressOfReplica(ServiceGoal goal, const std::string& replica,
-                                  const std::string& job = "") {
+                                  const std::string& job = "",
+                                  const std::string& health = "{}") {
   jobs::cli::JobStatusView view;
+  view.health = jobs::cli::HealthReport(JsonWithSingleQuotes(health));
   view.job = JsonWithSingleQuotes(
       "{'ID':'s','Version':1,'TaskGroups':[{'Name':'a','Count':1},{'Name':'b',"
       "'Count':1}]" +
@@ -175,6 +177,20 @@ TEST(ServiceWatchTest, WaitsForAReplicaThatStartsAfterAReboot) {
   EXPECT_EQ(after("Restarting"), ServiceProgress::kPending);
   EXPECT_EQ(after("Terminated"), ServiceProgress::kStuck);
   EXPECT_EQ(after("Driver Failure"), ServiceProgress::kStuck);
+}
+
+TEST(ServiceWatchTest, GivesUpOnACheckThatFailsAfterAReboot) {
+  const auto because = [](const std::string& why) {
+    return ProgressOfReplica(
+        ServiceGoal::kHealthy,
+        ",'ID':'1','TaskStates':{'a':{'Restarts':1,'Events':["
+        "{'Type':'Failed Restoring Task'},{'Type':'Started'}]}}",
+        "",
+        "{'jobs':[{'replicas':[{'allocation':'1','health':'failing','why':'" +
+            why + "'}]}]}");
+  };
+  EXPECT_EQ(because("task a failed"), ServiceProgress::kPending);
+  EXPECT_EQ(because("check a fails"), ServiceProgress::kStuck);
 }
 
 TEST(ServiceWatchTest, TellsAStartFromAFailure) {
