@@ -203,7 +203,11 @@ class ComposeCommandsTest(ContainersTest):
     # The longer timeout and each of the two services take a revision.
     self.assertEqual(self.get('/v1/job/shop')['Version'], 3)
     self.assertEqual(self.states(), ['db exited', 'tool exited'])
-    self.compose('start')
+    # An automatic rollback must not return to a step of the stop.
+    versions = self.get('/v1/job/shop/versions')['Versions']
+    self.assertEqual([one['Stable'] for one in versions[:3]], [False] * 3)
+    self.assertEqual(versions[0]['TaskGroups'], versions[3]['TaskGroups'])
+    self.jaco('job', 'start', 'shop')
     self.expect_files('/own /data/ticks', 'xxkfk')
 
     # This token can stop the job, but not submit it to the default pool.

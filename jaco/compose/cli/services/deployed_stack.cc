@@ -1,6 +1,7 @@
 #include "jaco/compose/cli/services/deployed_stack.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <utility>
 
@@ -31,6 +32,44 @@ std::string GroupAwaiting(const cmd::Json& job, const std::string& name,
     }
   }
   return "";
+}
+
+// Keeps automatic rollbacks away from the revisions after `original`. A failure
+// is ignored, because it must not prevent a stop.
+void MarkLaterRevisionsUnstable(jobs::cli::JobClient& client,
+                                const cmd::Json& original) {
+  const std::string path = jobs::cli::PathOf("job", original["ID"].Text());
+  const cmd::Json history = client.GetIfAllowed(path + "/versions");
+  for (const cmd::Json& one : history["Versions"].Items()) {
+    const int64_t version = one["Version"].Number();
+    if (version <= original["Version"].Number() || !one["Stable"].IsTrue())
+      continue;
+    client.Repeat(
+        {"PUT", path + "/stable",
+         absl::StrCat(R"({"JobID":)", original["ID"].Serialize(),
+                      R"(,"Stable":false,"JobVersion":)", version, "}")});
+  }
+}
+
+// Tries to replace `current` with a stopped copy of `original`, so that a start
+// of the job brings back all its services.
+void RestoreAsStopped(jobs::cli::JobClient& client, const cmd::Json& original,
+                      const cmd::Json& current) {
+  if (current["Version"].Number() == original["Version"].Number()) return;
+  std::string members = R"("Stop":true)";
+  for (const auto& [name, value] : original.Members()) {
+    if (name == "Stop") continue;
+    absl::StrAppend(&members, ",", cmd::JsonString(name), ":",
+                    value.Serialize());
+  }
+  const cmd::Json source = client.GetIfAllowed(jobs::cli::PathOf(
+      "job", original["ID"].Text(),
+      absl::StrCat("/submission?version=", original["Version"].Number())));
+  client.Repeat(
+      {"PUT", "/v1/jobs",
+       absl::StrCat(R"({"Job":{)", members, R"(},"Submission":)",
+                    source.Serialize(), EnforcingMembers(current), "}")});
+  MarkLaterRevisionsUnstable(client, original);
 }
 
 }  // namespace
@@ -210,6 +249,8 @@ bool DeployedStack::End(const GroupNames& groups, Timeout timeout,
     return false;
   }
   const jobs::Job before = job_;
+  const cmd::Json original = json_;
+  const bool ends_all = !std::cmp_less(groups.size(), job_.groups_size());
   const auto steps = EarlierSteps(groups);
   if (!steps || !AllowTimeout(groups, timeout)) return false;
   const auto end = [&](const GroupNames& step, bool is_last) {
@@ -221,12 +262,17 @@ bool DeployedStack::End(const GroupNames& groups, Timeout timeout,
                timeout ? absl::Seconds(*timeout) : absl::InfiniteDuration());
   };
   for (const GroupNames& step : *steps) {
-    if (end(step, /*is_last=*/false)) continue;
-    if (std::cmp_less(groups.size(), job_.groups_size())) return false;
+    if (end(step, /*is_last=*/false)) {
+      // The servers keep an old revision only if it is the last stable one.
+      MarkLaterRevisionsUnstable(*client_, original);
+      continue;
+    }
+    if (!ends_all) return false;
     // Servers that refuse a revision, as with a full disk, still stop a job.
     client_->session().Tell("Stopping the remaining services at once\n");
     break;
   }
+  if (ends_all && !removes) RestoreAsStopped(*client_, original, json_);
   return end(groups, /*is_last=*/true);
 }
 

@@ -8,7 +8,7 @@ import {jobPath, navigate} from '../core/location.js';
 import {can} from '../core/session.js';
 import {button, field, linkButton, notice, picker, quiet} from '../core/widgets.js';
 
-import {isParent, isStack, jobApi, regionsOf, versionName} from './job_model.js';
+import {isParent, isStack, jobApi, readSource, regionsOf, versionName} from './job_model.js';
 import {planJob, planView, stackPlanView} from './plan.js';
 import {restart} from './restart.js';
 import {essence, MARKS} from './stack_changes.js';
@@ -169,14 +169,28 @@ function stop(job) {
 }
 
 /** @param {any} job */
+async function submitStart(job) {
+  const {Namespace: namespace, JobModifyIndex, Version} = job;
+  if (!isStack(job) || !may(job, 'submit-job')) {
+    // Stopping created the current version, so the one before it ran last.
+    const body = {JobVersion: Version - 1, EnforcePriorVersion: Version};
+    return change(job, '/revert', body);
+  }
+  // A stack stops in steps, so its previous version can lack some services.
+  const [Job, Submission] =
+      await Promise.all([get(jobApi(job), {namespace}), readSource(job)]);
+  Job.Stop = false;
+  const body = {Job, Submission, EnforceIndex: true, JobModifyIndex};
+  return send('PUT', 'jobs', body, {namespace});
+}
+
+/** @param {any} job */
 function start(job) {
-  // Stopping created the current version, so the one before it ran last.
-  const body = {JobVersion: job.Version - 1, EnforcePriorVersion: job.Version};
   return confirmAction({
     title: `Start ${job.ID}?`,
     body: 'The job runs again as it was when it was stopped.',
     verb: 'Start',
-    run: () => change(job, '/revert', body).then(() => `Starting ${job.ID}.`),
+    run: () => submitStart(job).then(() => `Starting ${job.ID}.`),
   });
 }
 
