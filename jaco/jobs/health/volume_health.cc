@@ -21,14 +21,6 @@ namespace {
 constexpr char kMoveEventPrefix[] = "Stopped for a move";
 constexpr char kWaitingEvent[] = "Waiting for its tasks to exit";
 
-// A retired copy is dated by its replacement. Only a move shows that it had the
-// latest data then. Another copy may be an old backup that was tried briefly.
-bool WasRetiredByMove(const Volume& copy) {
-  return copy.history_size() >= 2 &&
-         absl::StartsWith(copy.history(copy.history_size() - 2).message(),
-                          kMoveEventPrefix);
-}
-
 std::string CommandAbout(absl::string_view verb, const Volume& volume) {
   return VolumeCommandText(verb, volume.name_space(), volume.name());
 }
@@ -141,6 +133,12 @@ const Volume* NewestStandbyOf(const JobTables& tables, const Volume& volume) {
       newest = copy;
   }
   return newest;
+}
+
+bool WasRetiredByMove(const Volume& copy) {
+  return copy.history_size() >= 2 &&
+         absl::StartsWith(copy.history(copy.history_size() - 2).message(),
+                          kMoveEventPrefix);
 }
 
 const Volume* RetiredAfter(const JobTables& tables, const Volume& volume,

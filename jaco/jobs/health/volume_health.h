@@ -31,6 +31,9 @@ bool IsStrayCopy(const JobTables& tables, const Volume& copy);
 const Volume* RivalOf(const JobTables& tables, const Volume& volume);
 // Returns the volume's newest standby copy on another node, or null.
 const Volume* NewestStandbyOf(const JobTables& tables, const Volume& volume);
+// A retired copy is dated by its replacement. Only a move shows that it had the
+// latest data then. Another copy may be an old backup that was tried briefly.
+bool WasRetiredByMove(const Volume& copy);
 // Returns the volume's newest copy that a move has retired after `unix_ms`, and
 // that can be adopted now, or null.
 const Volume* RetiredAfter(const JobTables& tables, const Volume& volume,

@@ -125,8 +125,11 @@ absl::StatusOr<const Volume*> CopyPlanner::Newest(Volumes copies) const {
   const auto is_lost = [this](const Volume* one) { return IsLost(one); };
   if (!absl::c_all_of(copies, is_lost)) std::erase_if(copies, is_lost);
   const Volume* newest = std::ranges::max(copies, {}, RecencyOf);
+  const bool may_be_older =
+      newest->state() == VOLUME_STATE_RETIRED && !WasRetiredByMove(*newest);
   for (const Volume* other : copies) {
-    if (other != newest && RecencyOf(other) == RecencyOf(newest))
+    if (other != newest &&
+        (may_be_older || RecencyOf(other) == RecencyOf(newest)))
       return Ambiguous(copies);
   }
   return newest;

@@ -302,6 +302,7 @@ TEST_F(CopyRoutesTest, ARestoreOfALostVolumeNamesANewerRetiredCopy) {
   AddCopy("db-current", "missing: true");
   EXPECT_THAT(refusal(), AllOf(HasSubstr("A retired copy is newer"),
                                HasSubstr("adopt db-retir")));
+  EXPECT_THAT(Start("adopt", "db"), HasSubstr("select one by its ID"));
 }
 
 TEST_F(CopyRoutesTest, ARestoreStaysOnItsNodeUnlessThatIsDown) {
