@@ -107,6 +107,9 @@ class Agent::Impl final : AgentServices {
   bool has_selector() const { return server_selector_.has_value(); }
   ServerSelector& server_selector() { return *server_selector_; }
   const std::string& host_id() const { return identity_.host_id(); }
+  const AllocRunner* FindRunner(const std::string& id) override {
+    return alloc_table_.Find(id);
+  }
   bool IsIdle() const {
     return alloc_table_.IsEmpty() && (!views_.has_value() || views_->IsEmpty());
   }
@@ -188,9 +191,6 @@ class Agent::Impl final : AgentServices {
   absl::Status CheckVolume(const std::string& directory) const override {
     return volumes_.has_value() ? volumes_->CheckUsable(directory)
                                 : absl::OkStatus();
-  }
-  const AllocRunner* FindRunner(const std::string& id) override {
-    return alloc_table_.Find(id);
   }
 
   const AllocRunner* FindStoppingWriter(const std::string& volume_id) override {
@@ -428,6 +428,10 @@ std::vector<Destination> Agent::ApiServers() const {
 }
 
 const std::string& Agent::host_id() const { return impl_->host_id(); }
+
+const AllocRunner* Agent::FindRunner(const std::string& id) const {
+  return impl_->FindRunner(id);
+}
 
 bool Agent::IsIdle() const { return impl_->IsIdle(); }
 

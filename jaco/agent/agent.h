@@ -16,6 +16,8 @@
 
 namespace jaco::agent {
 
+class AllocRunner;
+
 // Must be used on the event loop thread.
 class Agent {
  public:
@@ -47,6 +49,8 @@ class Agent {
   // Returns true if no task is running or waiting to start, and the node has no
   // mesh or ingress to maintain.
   bool IsIdle() const;
+  // Returns the runner of an allocation, or null if it is not on this node.
+  const AllocRunner* FindRunner(const std::string& id) const;
   // Returns when a server last responded, even with an error. Before the first
   // response, returns the agent's start time.
   Instant last_answer() const;

@@ -69,7 +69,7 @@ struct AgentHost::Incarnation {
     host.networks_.OnAgentStart(clock, loop, Prng(prng.Next()));
     host.storage_.OnAgentStart(loop, Prng(prng.Next()));
     if (host.monitor_ != nullptr)
-      host.monitor_->OnAgentStart(clock, processes, host.route_, disk);
+      host.monitor_->OnAgentStart(agent, clock, processes, host.route_, disk);
   }
 
   SimClock clock;

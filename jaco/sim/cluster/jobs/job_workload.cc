@@ -161,6 +161,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   ~Impl() override { world_.queue().CancelAll(owner_); }
 
   void AfterEvent() {
+    for (AgentMonitor& monitor : monitors_) monitor.ReadTemplateRestarts();
     const CommittedLog& log = world_.checkers().committed();
     while (state_.applied() < log.last()) {
       const raft::Entry& entry = *log.At(state_.applied().Next()).entry;

@@ -4,7 +4,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "jaco/agent/runner/alloc_runner.h"
 #include "jaco/agent/runner/setup/port_check.h"
+#include "jaco/agent/runner/task_runner.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/command.pb.h"
@@ -15,9 +17,11 @@
 
 namespace jaco::sim {
 
-void AgentMonitor::OnAgentStart(const env::Clock& clock,
+void AgentMonitor::OnAgentStart(const agent::Agent& agent,
+                                const env::Clock& clock,
                                 agent::Processes& processes,
                                 agent::Servers& servers, env::Disk& disk) {
+  agent_ = &agent;
   clock_ = &clock;
   processes_ = &processes;
   servers_ = &servers;
@@ -40,6 +44,23 @@ void AgentMonitor::OnDiskFault() {
   for (auto& [id, runner] : runners_) runner.LoseTrack();
 }
 
+void AgentMonitor::ReadTemplateRestarts() {
+  using enum agent::TaskRunState;
+  if (!std::exchange(session_.may_restart, false)) return;
+  for (auto& [id, runner] : runners_) {
+    if (!runner.is_exact() || !runner.MayRestartForTemplate()) continue;
+    ReadClock();
+    const agent::AllocRunner* actual = agent_->FindRunner(id);
+    if (actual == nullptr) continue;
+    const jobs::Group& group = actual->assignment().job().groups(0);
+    for (int i = 0; i < group.tasks_size(); ++i) {
+      const agent::TaskRunState state = actual->StateOf(i);
+      if (state == kRunning || state == kDraining)
+        runner.OnDraining(group.tasks(i).name(), state == kDraining);
+    }
+  }
+}
+
 void AgentMonitor::Submit(env::Lane lane, Job job, Disk::Done done) {
   ++session_.disk_jobs;
   disk_->Submit(lane, std::move(job),
@@ -54,6 +75,7 @@ void AgentMonitor::ReadClock() {
   JACO_CHECK(clock_ != nullptr);
   view_.now = clock_->Now();
   view_.wall_ms = absl::ToUnixMillis(clock_->WallNow());
+  session_.may_restart = true;
   if (std::exchange(session_.restored, true)) return;
   for (auto& [id, runner] : runners_) runner.OnAgentStart();
 }
@@ -108,6 +130,7 @@ void AgentMonitor::Call(const agent::Destination& to,
 }
 
 void AgentMonitor::OnCall(const jobs::AgentCall& call) {
+  if (call.has_reports()) ReadTemplateRestarts();
   ReadClock();
   for (const jobs::Report& report : call.reports().reports()) {
     session_.free_to_report_since.reset();

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "jaco/agent/agent.h"
 #include "jaco/agent/env/processes.h"
 #include "jaco/agent/runner/servers.h"
 #include "jaco/base/time.h"
@@ -42,12 +43,16 @@ class AgentMonitor final : public agent::Processes,
   }
 
   // The arguments must be valid until OnAgentExit.
-  void OnAgentStart(const env::Clock& clock, agent::Processes& processes,
-                    agent::Servers& servers, env::Disk& disk);
+  void OnAgentStart(const agent::Agent& agent, const env::Clock& clock,
+                    agent::Processes& processes, agent::Servers& servers,
+                    env::Disk& disk);
   void OnAgentExit();
   void OnDiskLost() { runners_.clear(); }
   // Called when a write of the current or the next run of the agent may fail.
   void OnDiskFault();
+  // Tells the models which template restarts the agent has begun or canceled,
+  // which no call shows at that instant. Must be called after each event.
+  void ReadTemplateRestarts();
 
   // Describes a template input that differs from `keys` or the tables, or
   // returns an empty string.
@@ -86,6 +91,8 @@ class AgentMonitor final : public agent::Processes,
     bool restored = false;
     bool disk_may_fail = false;
     bool registered = false;
+    // False only if no template calls for a restart.
+    bool may_restart = false;
     std::set<agent::ProcessId> processes;
     std::set<std::string> confirmed;
     std::map<uint64_t, std::string> expected_errors;  // By request.
@@ -115,6 +122,7 @@ class AgentMonitor final : public agent::Processes,
 
   JobModels& models_;
   AgentView view_;
+  const agent::Agent* agent_ = nullptr;
   const env::Clock* clock_ = nullptr;
   agent::Processes* processes_ = nullptr;
   agent::Servers* servers_ = nullptr;

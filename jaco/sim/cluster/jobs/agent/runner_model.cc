@@ -149,7 +149,7 @@ void RunnerModel::OnAssignment(const jobs::Assignment& assignment) {
     return FailAlways("task_launch", nullptr, "has its tasks changed in place");
   if (assignment.version_index() != assignment_.version_index()) {
     version_since_ = view_.now;
-    met_deadline_ = may_have_met_deadline_ = overdue_ = false;
+    met_deadline_ = overdue_ = false;
   }
   assignment_ = assignment;
   assigned_at_ = view_.now;

@@ -67,6 +67,9 @@ class RunnerModel {
   // Outputs of the agent.
   void OnStart(const std::string& name, const agent::ProcessSpec& spec);
   void OnAttach(const std::string& name);
+  // Says whether the agent is draining a running task. This counts only once a
+  // template has called for a restart.
+  void OnDraining(const std::string& name, bool drains);
   void OnStop(const std::string& name, const agent::StopPolicy& policy);
   void OnRenew(const std::string& name, Instant lease);
   void OnSignal(const std::string& name, absl::string_view signal);
@@ -81,6 +84,8 @@ class RunnerModel {
   // Called if the agent's state is no longer known, for example because it
   // crashed before a save. Only checks that need no state remain.
   void LoseTrack() { exact_ = false; }
+  bool is_exact() const { return exact_; }
+  bool MayRestartForTemplate() const;
   uint64_t mark() const { return assignment_.mark(); }
 
  private:
@@ -94,6 +99,11 @@ class RunnerModel {
 
   // The state that ends with a task's process.
   struct Attempt {
+    bool IsRestarting() const {
+      return restart_at.has_value() || draining_since.has_value() ||
+             restart_signaled;
+    }
+
     Moment running_since;
     std::optional<Instant> restart_at;
     bool unhealthy = false;  // True if a check caused the restart.
@@ -105,9 +115,10 @@ class RunnerModel {
     std::vector<std::string> files;
     std::optional<std::vector<std::string>> files_before_write;
     std::set<std::string> signals_after_write;
-    // When a template first called for a restart. The agent begins it at a
-    // random time that the model cannot see.
+    // When a template first called for a restart, and the random time at which
+    // the agent began it.
     std::optional<Instant> outdated_since;
+    std::optional<Instant> draining_since;
     std::optional<Instant> restart_deadline;
     std::optional<Instant> write_deadline;
     // When a template called for the write, or when a failed write is repeated.
@@ -167,7 +178,6 @@ class RunnerModel {
   Check* FindCheck(Duration timeout);
   bool Covers(const Check& check, const Task& task) const;
   std::optional<Instant> CheckedSince(const Check& check) const;
-  bool MayRestartForTemplate() const;
   Instant HealthyAt() const;
   void UpdateHealth();
   void CheckProbeDeadlines();
@@ -199,8 +209,6 @@ class RunnerModel {
   bool lost_ = false;
   Instant version_since_;
   bool met_deadline_ = false;
-  // True if it was met unless a template had begun its restart by then.
-  bool may_have_met_deadline_ = false;
   bool overdue_ = false;
   std::optional<jobs::Report> last_report_;
   std::optional<Instant> unreported_since_;

@@ -129,8 +129,7 @@ Instant RunnerModel::HealthyAt() const {
   if (jobs::IsBatch(assignment_.job().type())) return Instant::Never();
   Instant since = tasks_.front().attempt.running_since.at;
   for (const Task& task : tasks_) {
-    if (task.phase != Phase::kRunning || task.attempt.restart_at.has_value() ||
-        task.attempt.restart_signaled)
+    if (task.phase != Phase::kRunning || task.attempt.IsRestarting())
       return Instant::Never();
     since = std::max(since, task.attempt.running_since.at);
   }
@@ -147,36 +146,25 @@ void RunnerModel::UpdateHealth() {
     return;
   const Instant deadline =
       version_since_ + Nanoseconds(assignment_.healthy_deadline_ns());
-  const bool is_due = HealthyAt() <= view_.now;
-  may_have_met_deadline_ |= is_due && MayRestartForTemplate();
-  met_deadline_ = is_due && !MayRestartForTemplate();
-  overdue_ |= deadline <= view_.now &&
-              (deadline < HealthyAt() || MayRestartForTemplate());
+  overdue_ |= deadline <= view_.now && deadline < HealthyAt();
+  met_deadline_ = HealthyAt() <= view_.now;
 }
 
 std::string RunnerModel::HealthDifference(const jobs::Report& report) const {
   const auto is_now = [this](Instant time) {
     return time <= view_.now && view_.now - time < Microseconds(1);
   };
-  // Only the report shows whether a template has begun its restart.
-  const bool drains =
-      MayRestartForTemplate() &&
-      absl::c_any_of(report.tasks(), [](const jobs::TaskState& task) {
-        return task.phase() == jobs::TASK_PHASE_PENDING;
-      });
-  const Instant healthy_at = drains ? Instant::Never() : HealthyAt();
-  if (!is_now(healthy_at) && report.healthy() != (healthy_at <= view_.now)) {
+  if (!is_now(HealthyAt()) && report.healthy() != (HealthyAt() <= view_.now)) {
     return report.healthy() ? "as healthy before its tasks and checks have "
                               "been well for min_healthy_time"
                             : "as not healthy, but it is healthy";
   }
-  const bool overdue =
-      overdue_ && (!may_have_met_deadline_ || report.overdue_version() != 0);
   if (!is_now(version_since_ +
               Nanoseconds(assignment_.healthy_deadline_ns())) &&
-      report.overdue_version() != (overdue ? assignment_.version_index() : 0)) {
-    return overdue ? "as within its healthy_deadline, which it has missed"
-                   : "as having missed its healthy_deadline, which it has not";
+      report.overdue_version() !=
+          (overdue_ ? assignment_.version_index() : 0)) {
+    return overdue_ ? "as within its healthy_deadline, which it has missed"
+                    : "as having missed its healthy_deadline, which it has not";
   }
   const bool checks_match = absl::c_equal(
       checks_, report.checks(),
@@ -202,12 +190,8 @@ std::string RunnerModel::ReportDifference(const jobs::Report& report) const {
     jobs::TaskPhase phase = task.phase == Phase::kDead
                                 ? jobs::TASK_PHASE_DEAD
                                 : jobs::TASK_PHASE_PENDING;
-    if (task.phase == Phase::kRunning && !task.attempt.restart_at.has_value() &&
-        !task.attempt.restart_signaled) {
-      phase = task.attempt.outdated_since.has_value()
-                  ? state.phase()
-                  : jobs::TASK_PHASE_RUNNING;
-    }
+    if (task.phase == Phase::kRunning && !task.attempt.IsRestarting())
+      phase = jobs::TASK_PHASE_RUNNING;
     if (state.phase() == phase && state.restarts() == task.restarts &&
         state.failed() == task.failed)
       continue;

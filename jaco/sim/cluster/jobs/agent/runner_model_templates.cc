@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -135,6 +136,16 @@ void RunnerModel::UpdateTemplateDeadlines(Task& task) {
   }
 }
 
+void RunnerModel::OnDraining(const std::string& name, bool drains) {
+  Attempt& attempt = Find(name).attempt;
+  if (!attempt.outdated_since.has_value() ||
+      drains == attempt.draining_since.has_value())
+    return;
+  UpdateHealth();
+  attempt.draining_since = drains ? std::optional(view_.now) : std::nullopt;
+  UpdateHealth();
+}
+
 void RunnerModel::CheckTemplateRestart(const Task& task) {
   if (task.output.status != TemplateOutput::kComplete)
     return Fail("task_config", &task,
@@ -142,13 +153,14 @@ void RunnerModel::CheckTemplateRestart(const Task& task) {
   const Instant outdated = *task.attempt.outdated_since;
   if (assigned_at_ >= outdated) return;
   const auto [length, waves] = Waves();
-  Duration least = ShutdownDelay(task);
+  const Instant begun = task.attempt.draining_since.value_or(view_.now);
+  Duration least;
   Duration splay = length;
   for (const jobs::Template& one : SpecOf(task).templates()) {
     if (one.change_mode() == jobs::CHANGE_MODE_RESTART)
       splay = std::min(splay, Nanoseconds(one.splay_ns()));
   }
-  CheckSplay(task, splay, view_.now - outdated - least);
+  CheckSplay(task, splay, begun - outdated);
   if (waves > 1 && !jobs::IsOnEveryHost(assignment_.job().type())) {
     const int64_t round_ms = length.milliseconds() * waves;
     const int64_t turn_ms =
@@ -156,11 +168,10 @@ void RunnerModel::CheckTemplateRestart(const Task& task) {
     // Start a little earlier, because the wall clock is rounded.
     const int64_t outdated_ms =
         view_.wall_ms - (view_.now - outdated).milliseconds() - 2;
-    least = least +
-            Milliseconds(
-                (turn_ms + round_ms - outdated_ms % round_ms) % round_ms - 4);
+    least = Milliseconds(
+        (turn_ms + round_ms - outdated_ms % round_ms) % round_ms - 4);
   }
-  if (view_.now < outdated + least)
+  if (begun < outdated + least || view_.now < begun + ShutdownDelay(task))
     Fail("task_delay", &task,
          "was restarted for a template before its wave and shutdown_delay");
 }
