@@ -24,6 +24,7 @@
 #include "jaco/jobs/cli/output/command_health.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/client/command_client.h"
+#include "jaco/net/api/query.h"
 
 namespace jaco::jobs::cli {
 namespace {
@@ -138,9 +139,8 @@ class BatchedRestart {
       if (!RunBatch(absl::MakeConstSpan(ids).subspan(first, size)))
         return false;
     }
-    return client_.Say(cmd::Line("Restarted ",
-                                 cmd::Counted(restarted_, "allocation"),
-                                 " of job \"", job_id_, "\".")) == 0;
+    return client_.Say(cmd::Line("Restarted ", CountRestarted(), " of job \"",
+                                 job_id_, "\".")) == 0;
   }
 
  private:
@@ -157,8 +157,10 @@ class BatchedRestart {
     allocations_ = *all;
     by_id_.clear();
     for (const cmd::Json& one : all->Items()) by_id_[one["ID"].Text()] = one;
-    health_ = HealthReport::FetchJob(client_, job_id_);
-    return true;
+    const auto health =
+        client_.Get("/v1/jobs/health?job=" + net::PercentEncode(job_id_));
+    if (health) health_ = HealthReport(*health);
+    return health.has_value();
   }
 
   static bool IsLive(const cmd::Json& one) {
@@ -182,14 +184,20 @@ class BatchedRestart {
   }
 
   bool RunBatch(absl::Span<const std::string> ids) {
+    if (!Await({})) return false;
     const auto deployment = client_.Get(PathOf("job", job_id_, "/deployment"));
-    if (!deployment || !Refresh()) return false;
+    if (!deployment) return false;
     if (IsActive(*deployment))
       return Fail("the job has a deployment in progress");
     std::vector<Target> targets;
     for (const std::string& id : ids) {
       const cmd::Json& one = by_id_[id];
-      if (SelectedTasksOf(one).empty()) continue;
+      if (SelectedTasksOf(one).empty()) {
+        client_.Say(cmd::Line("Skipping ",
+                              one.IsNull() ? id : AllocationLabel(one),
+                              ", which is not running"));
+        continue;
+      }
       if (!Request(one)) return false;
       targets.push_back({one, IsHealthyNow(one)});
     }
@@ -216,21 +224,28 @@ class BatchedRestart {
                : absl::c_all_of(SelectedTasksOf(one), restart);
   }
 
+  // Waits until the targets are back and no earlier one is failing, since a
+  // task may crash some time after its start.
   bool Await(std::vector<Target> targets) {
     for (PollBackoff backoff(client_.world()); Refresh(); backoff.Pause()) {
-      restarted_ += static_cast<int64_t>(std::erase_if(
-          targets, [this](const Target& one) { return IsBack(one); }));
-      if (targets.empty()) return true;
+      const auto back = absl::c_stable_partition(
+          targets, [this](const Target& one) { return !IsBack(one); });
+      restarted_.insert(restarted_.end(), back, targets.end());
+      targets.erase(back, targets.end());
+      const cmd::Json failing = FindNewlyFailing();
+      if (targets.empty() && failing.IsNull()) return true;
+      if (!failing.IsNull() && !IsLive(failing))
+        return Fail(AllocationLabel(failing) + " is no longer running");
       for (const Target& target : targets) {
         const cmd::Json now = SuccessorOf(target);
         if (!now.IsNull() && !IsLive(now))
           return Fail(AllocationLabel(now) + " is no longer running");
       }
       if (backoff.waited() > pace_.timeout) {
-        return Fail(
-            absl::StrCat(AllocationLabel(targets.front().before),
-                         " has not recovered within the --batch-timeout of ",
-                         options_.batch_timeout));
+        return Fail(absl::StrCat(
+            AllocationLabel(targets.empty() ? failing : targets.front().before),
+            " has not recovered within the --batch-timeout of ",
+            options_.batch_timeout));
       }
     }
     return false;
@@ -242,6 +257,19 @@ class BatchedRestart {
     return options_.reschedule ? by_id_[same["NextAllocation"].Text()] : same;
   }
 
+  // Returns an allocation that was healthy before its restart and now fails, or
+  // a null value.
+  cmd::Json FindNewlyFailing() {
+    for (const Target& target : restarted_) {
+      cmd::Json now = SuccessorOf(target);
+      if (target.was_healthy &&
+          (now["ClientStatus"].Text() == "failed" ||
+           health_.OfAllocation(now)["health"].Text() == "failing"))
+        return now;
+    }
+    return cmd::Json();
+  }
+
   bool IsBack(const Target& target) {
     const cmd::Json now = SuccessorOf(target);
     if (IsWanted(now) && now["ClientStatus"].Text() == "complete") return true;
@@ -251,16 +279,23 @@ class BatchedRestart {
     if (options_.reschedule) return now["ClientStatus"].Text() == "running";
     return absl::c_all_of(
         SelectedTasksOf(target.before), [&](const std::string& name) {
-          return now["TaskStates"][name]["StartedAt"].Text() !=
-                 target.before["TaskStates"][name]["StartedAt"].Text();
+          const cmd::Json task = now["TaskStates"][name];
+          return task["State"].Text() != "pending" &&
+                 !task["Failed"].IsTrue() &&
+                 task["StartedAt"].Text() !=
+                     target.before["TaskStates"][name]["StartedAt"].Text();
         });
   }
 
+  std::string CountRestarted() const {
+    return cmd::Counted(static_cast<int64_t>(restarted_.size()), "allocation");
+  }
+
   bool Fail(absl::string_view why) {
-    client_.Fail(ErrorCode::kConflict,
-                 absl::StrCat(why, ", so the restart ends after ",
-                              cmd::Counted(restarted_, "allocation"),
-                              "; see `jaco job status ", job_id_, "`"));
+    client_.Fail(
+        ErrorCode::kConflict,
+        absl::StrCat(why, ", so the restart ends after ", CountRestarted(),
+                     "; see `jaco job status ", job_id_, "`"));
     return false;
   }
 
@@ -271,7 +306,7 @@ class BatchedRestart {
   cmd::Json allocations_;
   std::map<std::string, cmd::Json> by_id_;
   HealthReport health_;
-  int64_t restarted_ = 0;
+  std::vector<Target> restarted_;
 };
 
 int RestartJob(JobClient& client, const RestartOptions& options) {

@@ -14,10 +14,12 @@ class RestartCommandTest : public cmd::JobCliTest {
  protected:
   static constexpr char kFirst[] = "PUT /v1/client/allocation/a1/restart";
   static constexpr char kSecond[] = "PUT /v1/client/allocation/a2/restart";
+  static constexpr char kHealth[] = "GET /v1/jobs/health?job=web";
 
   RestartCommandTest() {
     On("GET /v1/job/web", {kWeb});
     On("GET /v1/job/web/deployment", {"null"});
+    On(kHealth, {"{}"});
     On(kFirst, {"{}"});
     On(kSecond, {"{}"});
     On(kAllocs, {Restarted(0)});
@@ -49,12 +51,34 @@ TEST_F(RestartCommandTest, RestartsEachAllocationOnce) {
 
 TEST_F(RestartCommandTest, StopsIfAnAllocationDoesNotBecomeHealthyAgain) {
   On(kAllocs, {Restarted(0), Restarted(0), Restarted(1)});
-  On("GET /v1/jobs/health?job=web",
-     {HealthOfFirst("healthy"), HealthOfFirst("healthy"),
-      HealthOfFirst("starting")});
+  On(kHealth, {HealthOfFirst("healthy"), HealthOfFirst("healthy"),
+               HealthOfFirst("starting")});
   EXPECT_EQ(Run({"job", "restart", "web", "--batch-timeout", "20ms"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("(a1) on node-1 has not recovered"));
   EXPECT_THAT(Sent(kSecond), IsEmpty());
+}
+
+TEST_F(RestartCommandTest, StopsIfARestartedAllocationFailsLater) {
+  On(kAllocs, {Restarted(0), Restarted(0), Restarted(1)});
+  const std::string healthy = HealthOfFirst("healthy");
+  On(kHealth, {healthy, healthy, healthy, HealthOfFirst("failing")});
+  EXPECT_EQ(Run({"job", "restart", "web", "--batch-timeout", "20ms"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("(a1) on node-1 has not recovered"));
+  EXPECT_THAT(Sent(kSecond), IsEmpty());
+}
+
+TEST_F(RestartCommandTest, ATaskThatHasCrashedAgainIsNotBack) {
+  const std::string before = List({Alloc("a1", 0, 1, "running")});
+  const char* const crashed =
+      "'TaskStates':{'t':{'State':'pending','StartedAt':'later'}}";
+  On(kAllocs, {before, before, List({Alloc("a1", 0, 1, "pending", crashed)})});
+  EXPECT_EQ(Run({"job", "restart", "web", "--batch-timeout", "20ms"}), 1);
+}
+
+TEST_F(RestartCommandTest, RestartsNothingIfHealthCannotBeRead) {
+  On(kHealth, {"not JSON"});
+  EXPECT_EQ(Run({"job", "restart", "web", "--batch-timeout", "20ms"}), 1);
+  EXPECT_THAT(Sent(kFirst), IsEmpty());
 }
 
 TEST_F(RestartCommandTest, RoundsAPercentageUpAndReportsAFailure) {
