@@ -3,6 +3,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "jaco/agent/env/processes.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/model/job.pb.h"
@@ -104,6 +105,58 @@ TEST_F(RunnerModelTest, VariablesOfOneBlockDoNotSeeEachOther) {
   EXPECT_EQ(
       TaskVariables(view_.node, assignment_, task).Expand("${C:-${A}} ${B}"),
       "${C:-1} ${A}");
+}
+
+// The task starts without its file, so its template calls for a restart at
+// once.
+class TemplateRestartModelTest : public RunnerModelTest {
+ protected:
+  TemplateRestartModelTest() {
+    findings_.Ignore({"task_launch", "task_config", "task_restart"});
+    model_.OnEnded("t", {});
+    model_.OnAssignment(jobs::testing::Parsed<jobs::Assignment>(
+        "version_index: 7 min_healthy_time_ns: 1000000000 "
+        "healthy_deadline_ns: 3000000000 job { groups { tasks { name: 't' "
+        "templates { text: 'x' splay_ns: 2000000000 } } } }"));
+    view_.now = view_.now + Milliseconds(1);
+  }
+
+  void RunUntilStopped(Duration splay) {
+    model_.OnStart("t", {});
+    model_.OnRunning("t");
+    view_.now = view_.now + splay;
+    model_.OnDraining("t", true);
+    view_.now = view_.now + Milliseconds(5);
+    model_.OnStop("t", {});
+  }
+
+  void ExpectOnlyOverdueVersion(int right, int wrong) {
+    view_.now = view_.now + Seconds(3);
+    for (const int version : {right, wrong}) {
+      jobs::Report report;
+      report.set_overdue_version(version);
+      model_.OnReport(report);
+      EXPECT_EQ(Broken(), version == right ? "" : "task_health");
+    }
+  }
+};
+
+TEST_F(TemplateRestartModelTest, ASaveDoesNotHideASkippedSplay) {
+  for (const char* broken : {"", "task_delay"}) {
+    RunUntilStopped(Duration());
+    EXPECT_EQ(Broken(), broken);
+    model_.OnEnded("t", {.kind = agent::ProcessEnd::Kind::kStopped});
+  }
+}
+
+TEST_F(TemplateRestartModelTest, AnEarlyRestartMissesTheHealthyDeadline) {
+  RunUntilStopped(Milliseconds(999));
+  ExpectOnlyOverdueVersion(7, 0);
+}
+
+TEST_F(TemplateRestartModelTest, ALateRestartMeetsTheHealthyDeadline) {
+  RunUntilStopped(Milliseconds(1'001));
+  ExpectOnlyOverdueVersion(0, 7);
 }
 
 TEST(TaskEventsTest, WrongEventsAndTimesAreNamed) {
