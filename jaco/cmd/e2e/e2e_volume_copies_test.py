@@ -270,7 +270,8 @@ class VolumeCopiesTest(ContainersTest):
       for pid in helpers if kills_guard else []:
         os.kill(pid, signal.SIGKILL)
       self.await_writes()
-      self.assertGreater(self.outcome(backup)['Pause'], 0)
+      outcome = self.outcome(backup)
+      self.assertGreater(outcome['Pause'], 0, (kills_guard, outcome))
     self.assert_backup_is_consistent(repository)
     self.assertEqual(self.running('db')[0]['TaskStates']['db']['Restarts'], 0)
 
