@@ -17,6 +17,16 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 _CLANG_PCH = str(Label("//tools:clang_pch"))
 _OBJECT_FLAGS = ["-iquote", ".", "-x", "c++", "-Xclang", "-building-pch-with-obj", "-ffunction-sections"]
 
+# Under ASan, Abseil's headers change the layout of hash tables and poison their
+# free slots. On Debian 13, a part of the tables' code is in the system's library,
+# which does neither.
+_MATCH_SYSTEM_ABSEIL = """\
+#include <absl/base/config.h>
+#if ABSL_LTS_RELEASE_VERSION > 20220623
+#undef ABSL_HAVE_ADDRESS_SANITIZER
+#endif
+"""
+
 def _compile(ctx, source, output, flags, inputs):
     """Compiles `source` with `flags` and with the flags that every source gets."""
     toolchain = find_cpp_toolchain(ctx)
@@ -57,7 +67,7 @@ def _precompiled_files_impl(ctx):
     if ctx.var.get("jaco_sources") == "separate":
         ctx.actions.write(header, "// Empty: see tools/precompiled.bzl.\n")
         return [DefaultInfo(files = depset([header]))]
-    ctx.actions.write(header, "".join([
+    ctx.actions.write(header, _MATCH_SYSTEM_ABSEIL + "".join([
         ('#include "%s"\n' if include.startswith(("jaco/", "tools/")) else "#include <%s>\n") % include
         for include in ctx.attr.includes
     ]))
