@@ -216,13 +216,36 @@ def check_faults(scene: Scenario) -> None:
   scene.jaco('--context backup node issue-join-token >/dev/null')
 
 
+def add_agent(scene: Scenario, host: DebianHost, server: DebianHost) -> None:
+  """Adds a node without a server from old.deb, as the manual describes."""
+  token = json.loads(
+      server.run('jaco token issue --name workers --agent -o json'))['token']
+  host.write('/etc/jaco/agent_token', token)
+  host.write('/etc/jaco/ca.crt', scene.context('demo')['ca_cert'])
+  scene.laptop.shell(
+      f'ssh {host.destination} "cat >/var/tmp/old.deb" <~/old.deb')
+  host.run(f'''chmod 600 /etc/jaco/agent_token; apt-get -q update
+      apt-get -qy -o Dpkg::Options::=--force-confold --install-recommends \\
+        install /var/tmp/old.deb
+      printf '%s\\n' 'agent_servers: [{server.address}]' \\
+        'agent_token_file: /etc/jaco/agent_token' \\
+        'agent_ca_file: /etc/jaco/ca.crt' >>/etc/jaco/jacod.yaml
+      systemctl disable --now jacod; systemctl restart jaco-agent''')
+  expect('the node without a server is ready',
+         lambda: re.search(f'{host.name} .* ready', server.run(
+             'jaco node status')) is not None, True)
+
+
 def check_upgrade(scene: Scenario) -> None:
   hosts = [scene.host(number, 12) for number in (1, 2, 3)]
   destinations = ' '.join(host.destination for host in hosts)
+  agent = scene.host(4, 12)
+  nodes = [*hosts, agent]
   shutil.copy(scene.options.old_package, scene.laptop.user_home / 'old.deb')
   scene.unpack()
   scene.jaco(f'cluster init --name demo --package old.deb {destinations}')
   scene.await_voters()
+  add_agent(scene, agent, hosts[0])
   context = scene.context('demo')
   (scene.laptop.user_home / 'ca.crt').write_text(context['ca_cert'])
   scene.laptop.shell(
@@ -231,13 +254,15 @@ def check_upgrade(scene: Scenario) -> None:
       echo secret >db_password
       ~/old/usr/bin/jaco apply --wait --server {hosts[0].address} \\
         --ca-cert ~/ca.crt --token-file -''', context['token'])
-  scene.await_shop(hosts)
-  old, containers = hosts[0].version(), [host.containers() for host in hosts]
-  require('the shop has its containers', sum(map(len, containers)), 8)
+  scene.await_shop(nodes)
+  old, containers = hosts[0].version(), [host.containers() for host in nodes]
+  require('the shop has its containers, also on the node without a server',
+          (sum(map(len, containers)), bool(containers[-1])), (8, True))
   status = scene.query('cluster status')
   first = next(host for host in hosts if host.name != status['leader'])
 
-  with load(hosts) as requests:
+  with load(nodes) as requests:
+    scene.jaco(f'cluster upgrade {agent.destination}')
     first.write('/etc/systemd/system/jacod.service.d/cut.conf', ISOLATION)
     for _ in range(2):
       scene.refused(
@@ -249,18 +274,22 @@ def check_upgrade(scene: Scenario) -> None:
     first.run('rm /etc/systemd/system/jacod.service.d/cut.conf\n'
               'systemctl daemon-reload; nft delete table inet cut')
     output = scene.jaco('cluster upgrade')
+    require('the node without a server is named', output.splitlines()[-1],
+            f'Not part of this upgrade: {agent.name}')
     time.sleep(20)
   require_no_loss('the upgrade', requests)
-  require('no task has restarted', [host.containers() for host in hosts],
+  require('no task has restarted', [host.containers() for host in nodes],
           containers)
   require('the leader came last',
           re.findall(r'(\S+): installing', output)[-1], status['leader'])
   require('all hosts are upgraded, and the feature level has risen',
-          (old in [host.version() for host in hosts],
+          (old in [host.version() for host in nodes],
            scene.query('cluster status')['feature_level']
            > status['feature_level']), (False, True))
-  require('a repetition installs nothing',
-          'installing' in scene.jaco('cluster upgrade'), False)
+  require('that node still has no server',
+          agent.run('systemctl show -P MainPID jacod'), '0')
+  require('a repetition installs nothing', 'installing' in scene.jaco(
+      f'cluster upgrade {agent.destination} {destinations}'), False)
   scene.refused('cluster upgrade --package old.deb', 'which is newer than')
 
 

@@ -76,14 +76,14 @@ void AddUpgradeCommand(CommandLine& line) {
   const auto options = std::make_shared<HostOptions>();
   const auto seconds = std::make_shared<uint64_t>(kUpgradeTimeoutSeconds);
   line.Add("cluster upgrade",
-           "Upgrade the servers over SSH, one at a time, while tasks keep "
-           "running",
+           "Upgrade hosts over SSH, one at a time, while tasks keep running",
            "cluster upgrade",
            [options, seconds](CliSession& session) {
              return UpgradeOverSsh(session, *options, absl::Seconds(*seconds));
            })
       .Option("hosts", &options->hosts,
-              "Servers as USER@HOST (default: all servers of the context)")
+              "Servers and nodes as USER@HOST (default: all servers of the "
+              "context)")
       .Option("--package", &options->package, kPackageHelp)
       .Number("--timeout", seconds.get(), 1, kUpgradeTimeoutSecondsMax,
               "Seconds to wait for a healthy cluster at each host (default: "

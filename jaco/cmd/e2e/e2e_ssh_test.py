@@ -59,6 +59,21 @@ def server(name, overview, package=''):
                           f'autopilot={{"Healthy":true}}\noverview={overview}'}
 
 
+def node(name, node_id):
+  """Returns a node without a server."""
+  return debian(name, f'node_id={node_id}') | {
+      'install jaco': '',
+      'check its health': 'version=1\nagent=active\nprocesses=0 1\n'
+                          f'node_id={node_id}'}
+
+
+def observer(name):
+  """Returns a server that knows the node n1."""
+  nodes = [{'ID': 'n1', 'Name': 'worker', 'Status': 'ready', 'Version': '1',
+            'ModifyIndex': 7}]
+  return server(name, '{}\nnodes=' + json.dumps(nodes))
+
+
 class SshTest(unittest.TestCase):
 
   def setUp(self):
@@ -182,6 +197,23 @@ class SshTest(unittest.TestCase):
                                       'b': server('b', '')})
     self.assertIn('its overview of the cluster cannot be read', errors)
     self.assertEqual(installed, ['a'])
+
+  def test_a_node_without_a_server_must_belong_to_the_cluster(self):
+    errors, installed = self.upgrade({'w': node('worker', 'n2'),
+                                      'a': observer('a')})
+    self.assertIn('w: a does not list this node, which may belong to another '
+                  'cluster\nNo host was changed.', errors)
+    self.assertEqual(installed, [])
+    errors, installed = self.upgrade({'w': node('worker', 'n1')})
+    self.assertIn('name a server too', errors)
+    self.assertEqual(installed, [])
+
+  def test_a_node_comes_after_the_servers_and_must_register_again(self):
+    errors, installed = self.upgrade({'w': node('worker', 'n1'),
+                                      'a': observer('a')})
+    self.assertIn('worker: after 11s, its agent has not registered since',
+                  errors)
+    self.assertEqual(installed, ['a', 'w'])
 
   def test_a_privileged_context_is_renewed_as_one(self):
     hosts = {'a': server('a', '{}') | {'read the CA certificate': 'PEM'}}

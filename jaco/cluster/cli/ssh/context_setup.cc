@@ -183,6 +183,23 @@ void AddHostToContext(CliSession& session, const ManagedHost& host,
                     "certificate has that name (tls_names)."));
 }
 
+absl::StatusOr<std::unique_ptr<SshHost>> ConnectToMember(
+    CliSession& session, const Context& context) {
+  absl::Status status;
+  for (const ContextServer& server : context.servers) {
+    if (server.ssh.empty()) continue;
+    auto member = CheckHosts(session, {server.ssh}, [&](ManagedHost& host) {
+      return MemberClusterId(host.facts) == context.cluster_id
+                 ? absl::OkStatus()
+                 : absl::UnknownError("it is not a running member");
+    });
+    if (member.ok()) return std::move(member->front().ssh);
+    status = member.status();
+  }
+  if (!status.ok()) return status;
+  return nullptr;
+}
+
 absl::Status FetchCaCert(const ManagedHost& host, Context& context) {
   auto certificate = host.ssh->Run(
       {.action = "read the CA certificate", .text = kCaCertScript});

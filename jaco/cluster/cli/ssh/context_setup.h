@@ -3,6 +3,7 @@
 #ifndef JACO_CLUSTER_CLI_SSH_CONTEXT_SETUP_H_
 #define JACO_CLUSTER_CLI_SSH_CONTEXT_SETUP_H_
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,11 @@ void UpdateContextServers(const Json& status, Context& context);
 // kHealthScript. Warns if this machine cannot reach the host's API.
 void AddHostToContext(CliSession& session, const ManagedHost& host,
                       const HostReport& health, Context& context);
+
+// Logs in to the first server of the context that is a running member. Returns
+// null if the context has no SSH destination.
+absl::StatusOr<std::unique_ptr<SshHost>> ConnectToMember(
+    CliSession& session, const Context& context);
 
 absl::Status FetchCaCert(const ManagedHost& host, Context& context);
 

@@ -20,16 +20,34 @@ absl::Status HostFault(ErrorCode code, const Parts&... parts) {
   return MakeError(code, ShowBytes(absl::StrCat(parts...)));
 }
 
+std::string WhyServerIsNotReady(const Json& status) {
+  if (status.IsNull()) return "its jacod does not respond";
+  if (!status["joining"].Text().empty()) return status["joining"].Text();
+  if (status["lifecycle"].Text() != "member") {
+    return "its server is " + status["lifecycle"].Text();
+  }
+  if (status["leader"].Text().empty()) return "its server knows no leader";
+  const bool is_ready =
+      std::ranges::any_of(status["nodes"].Items(), [&](const Json& node) {
+        return node["hostname"].Text() == status["node_name"].Text() &&
+               absl::EqualsIgnoreCase(node["status"].Text(), "ready");
+      });
+  return is_ready ? "" : "its server is catching up";
+}
+
 std::string WhyAgentIsNotReady(const HostReport& health,
-                               const std::string& name) {
-  // With `agent: false`, the unit exits at once.
-  if (health.Text("agent") == "inactive") return "";
+                               const std::string& server_name) {
+  const std::string id = health.Text("node_id");
+  // With `agent: false`, the unit of a server exits at once.
+  if (health.Text("agent") == "inactive" && id.empty()) return "";
   if (health.Text("agent") != "active") {
     return "the unit jaco-agent is " + health.Text("agent");
   }
   const std::vector<Json> nodes = health.Document("nodes").Items();
   const bool is_ready = std::ranges::any_of(nodes, [&](const Json& node) {
-    return node["Name"].Text() == name && node["Status"].Text() == "ready" &&
+    return (id.empty() ? node["Name"].Text() == server_name
+                       : node["ID"].Text() == id) &&
+           node["Status"].Text() == "ready" &&
            (!health.Has("version") ||
             node["Version"].Text() == health.Text("version"));
   });
@@ -62,6 +80,10 @@ std::string MemberClusterId(const HostReport& facts) {
   return lifecycle == "member" || lifecycle == "joining"
              ? status["cluster_id"].Text()
              : "";
+}
+
+std::string AgentOnlyNodeId(const HostReport& facts) {
+  return MemberClusterId(facts).empty() ? facts.Text("node_id") : "";
 }
 
 std::string NodeNameOf(const HostReport& facts) {
@@ -123,20 +145,12 @@ absl::Status CheckHostIsFree(const HostReport& facts,
 
 std::string WhyHostIsNotReady(const HostReport& health) {
   const Json status = health.Document("status");
-  if (status.IsNull()) return "its jacod does not respond";
-  if (!status["joining"].Text().empty()) return status["joining"].Text();
-  if (status["lifecycle"].Text() != "member") {
-    return "its server is " + status["lifecycle"].Text();
-  }
-  if (status["leader"].Text().empty()) return "its server knows no leader";
-  const std::string name = status["node_name"].Text();
-  const bool is_ready =
-      std::ranges::any_of(status["nodes"].Items(), [&](const Json& node) {
-        return node["hostname"].Text() == name &&
-               absl::EqualsIgnoreCase(node["status"].Text(), "ready");
-      });
-  return is_ready ? WhyAgentIsNotReady(health, name)
-                  : "its server is catching up";
+  const std::string why = WhyServerIsNotReady(status);
+  if (why.empty())
+    return WhyAgentIsNotReady(health, status["node_name"].Text());
+  return health.Has("node_id")
+             ? "the host that observes it is unhealthy: " + why
+             : why;
 }
 
 std::string WhyClusterIsUnhealthy(const HostReport& health) {
@@ -161,6 +175,14 @@ std::map<std::string, std::string> BrokenParts(const HostReport& health) {
         problem["what"].Text();
   }
   return parts;
+}
+
+Json AgentOnlyNode(const HostReport& health) {
+  if (!health.Has("node_id")) return {};
+  for (const Json& node : health.Document("nodes").Items()) {
+    if (node["ID"].Text() == health.Text("node_id")) return node;
+  }
+  return {};
 }
 
 }  // namespace jaco::cmd

@@ -31,6 +31,8 @@ class HostReport {
 // Returns the ID of the cluster of which the host is a member, or an empty
 // string.
 std::string MemberClusterId(const HostReport& facts);
+// Returns the node ID of a host that runs only an agent, or an empty string.
+std::string AgentOnlyNodeId(const HostReport& facts);
 // Returns the name that the host has, or will have, in its cluster.
 std::string NodeNameOf(const HostReport& facts);
 // Fails unless the package can be installed on the host's system.
@@ -43,13 +45,16 @@ absl::Status CheckHostIsFree(const HostReport& facts,
 // The following take the report of kHealthScript. They return an empty string
 // if all is well, and otherwise the reason.
 
-// Checks the host's server and, if it has one, its agent.
+// Checks the host's server and, if it has one, its agent. For a node without a
+// server, the report of a server must precede the node's own.
 std::string WhyHostIsNotReady(const HostReport& health);
 // Checks the other servers too.
 std::string WhyClusterIsUnhealthy(const HostReport& health);
 // Returns the cluster's problems of the severity "broken". The keys stay the
 // same while a problem lasts, and the values describe it.
 std::map<std::string, std::string> BrokenParts(const HostReport& health);
+// Returns the servers' record of a node without a server, or null.
+Json AgentOnlyNode(const HostReport& health);
 
 }  // namespace jaco::cmd
 

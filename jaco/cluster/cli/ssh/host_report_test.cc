@@ -37,6 +37,20 @@ TEST(HostReportTest, EachPartMustBeHealthy) {
   EXPECT_NE(why("autopilot="), "");
 }
 
+TEST(HostReportTest, ANodeWithoutAServerIsFoundByItsId) {
+  const auto why = [](const std::string& lines) {
+    return WhyClusterIsUnhealthy(
+        HealthyHostWith(R"(nodes=[{"Name":"a","Status":"ready","Version":"2"},)"
+                        R"({"ID":"n","Status":"ready","Version":"1"}])"
+                        "\nnode_id=n\n" +
+                        lines));
+  };
+  EXPECT_EQ(why("version=1"), "");
+  EXPECT_EQ(why(""), "its agent has not registered as a ready node");
+  EXPECT_EQ(why("agent=inactive"), "the unit jaco-agent is inactive");
+  EXPECT_THAT(why("status="), testing::StartsWith("the host that observes"));
+}
+
 TEST(HostReportTest, WarningsAreNotBrokenParts) {
   const HostReport report(
       R"(overview={"problems":[{"severity":"warning","code":"disk"},)"

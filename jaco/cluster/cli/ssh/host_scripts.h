@@ -77,6 +77,12 @@ done
 for key in agent_servers retry_join bootstrap_expect; do
   ! grep -qs "^$key:" $settings || echo "join_setting=$key"
 done
+if grep -qs '^agent_servers:' $settings; then
+  agent="$(setting agent_dir)"
+  # The ID follows a checksum and the tag and length of its field.
+  echo "node_id=$(head -c 42 "${agent:-/var/lib/jaco-agent}/state/identity" |
+    tail -c 36 | grep -aEx '[0-9a-f-]{36}')"
+fi
 report_json status cluster status -o json
 )sh";
 
@@ -231,11 +237,14 @@ inline constexpr absl::string_view kCaCertScript = R"sh(
 cat "$data/node/ca.crt"
 )sh";
 
-// Describes the host's units, and the cluster as its server sees it.
+// Describes the host's units, and the cluster as its server sees it. $node_id
+// is set on a node without a server, which cannot describe the cluster.
 inline constexpr absl::string_view kHealthScript = R"sh(
-runs_old_program jaco-agent || echo "version=$(jacod --version)"
+echo "version=$(runs_old_program jaco-agent || jacod --version)"
 echo "agent=$(systemctl is-active jaco-agent)"
 echo "processes=$(main_pid jacod) $(main_pid jaco-agent)"
+echo "node_id=$node_id"
+[ -z "$node_id" ] || exit 0
 report_json status cluster status -o json
 report_json autopilot operator autopilot health -o json
 report_json overview api GET /v1/cluster/overview

@@ -142,20 +142,10 @@ class ClusterSetup {
   // context's token may issue them.
   absl::Status FindIssuer() {
     if (std::ranges::any_of(hosts_, IsMemberHost)) return absl::OkStatus();
-    absl::Status ssh_status;
-    for (const ContextServer& server : context_.servers) {
-      if (server.ssh.empty()) continue;
-      auto member =
-          CheckHosts(session_, {server.ssh}, [this](ManagedHost& host) {
-            return MemberClusterId(host.facts) == context_.cluster_id
-                       ? absl::OkStatus()
-                       : absl::UnknownError("it is not a running member");
-          });
-      ssh_status = member.status();
-      if (!member.ok()) continue;
-      other_member_ = std::move(member->front().ssh);
-      return absl::OkStatus();
-    }
+    auto member = ConnectToMember(session_, context_);
+    const absl::Status ssh_status = member.status();
+    if (member.ok()) other_member_ = *std::move(member);
+    if (other_member_ != nullptr) return absl::OkStatus();
     const absl::Status by_api = IssueJoinToken(hosts_[0]).status();
     if (by_api.ok() || !ssh_status.ok()) {
       return by_api.ok() ? by_api : ssh_status;

@@ -132,17 +132,29 @@ absl::Status InstallPackage(CliSession& session, const ManagedHost& host) {
       .status();
 }
 
+absl::StatusOr<HostReport> ReadHealth(const ManagedHost& host) {
+  HostScript script = {.action = "check its health",
+                       .text = kHealthScript,
+                       .variables = {{"node_id", ""}}};
+  auto cluster = host.observer != nullptr ? host.observer->Run(script) : "";
+  if (!cluster.ok()) return cluster.status();
+  if (host.observer != nullptr) {
+    script.variables = {{"node_id", AgentOnlyNodeId(host.facts)}};
+  }
+  const auto own = host.ssh->Run(script);
+  if (!own.ok()) return own.status();
+  return HostReport(absl::StrCat(*cluster, "\n", *own));
+}
+
 absl::StatusOr<HostReport> AwaitHost(
     CliSession& session, const ManagedHost& host, absl::Duration limit,
     absl::FunctionRef<std::string(const HostReport&)> why_not) {
   const absl::Time give_up = absl::Now() + limit;
   while (true) {
-    const auto output =
-        host.ssh->Run({.action = "check its health", .text = kHealthScript});
-    const HostReport health(output.value_or(""));
-    const std::string reason = output.ok()
-                                   ? ShowBytes(why_not(health))
-                                   : std::string(output.status().message());
+    auto health = ReadHealth(host);
+    const std::string reason = health.ok()
+                                   ? ShowBytes(why_not(*health))
+                                   : std::string(health.status().message());
     if (reason.empty()) return health;
     if (absl::Now() >= give_up) {
       return MakeError(ErrorCode::kTimeout,

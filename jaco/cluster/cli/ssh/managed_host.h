@@ -26,6 +26,8 @@ struct ManagedHost {
   // ChoosePackage sets these.
   const HostPackage* package = nullptr;
   HostReport comparison;  // From kComparePackageScript.
+  // For a node without a server: the server that describes the cluster.
+  const SshHost* observer = nullptr;
 
   bool runs_package() const { return comparison.Has("running"); }
 };
@@ -47,7 +49,10 @@ absl::Status ChoosePackage(PackageSource& source, ManagedHost& host);
 // Installs the chosen package, unless the host runs it already.
 absl::Status InstallPackage(CliSession& session, const ManagedHost& host);
 
-// Runs kHealthScript until `why_not` returns an empty string for its report,
+// Runs kHealthScript on the host's observer, if it has one, and on the host.
+absl::StatusOr<HostReport> ReadHealth(const ManagedHost& host);
+
+// Calls ReadHealth until `why_not` returns an empty string for its report,
 // and returns that report. Returns timeout with the last reason after `limit`.
 absl::StatusOr<HostReport> AwaitHost(
     CliSession& session, const ManagedHost& host, absl::Duration limit,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -31,8 +32,13 @@ bool IsHalfInstalled(const ManagedHost& host) {
   return state == "unpacked" || state.starts_with("half-");
 }
 
+bool IsAgentOnly(const ManagedHost& host) {
+  return !AgentOnlyNodeId(host.facts).empty();
+}
+
 bool IsLeaderHost(const ManagedHost& host, const HostReport& report) {
-  return report.Document("status")["leader"].Text() == host.name;
+  return !IsAgentOnly(host) &&
+         report.Document("status")["leader"].Text() == host.name;
 }
 
 class RollingUpgrade {
@@ -51,6 +57,10 @@ class RollingUpgrade {
     });
     if (!hosts.ok()) return hosts.status();
     hosts_ = *std::move(hosts);
+    for (ManagedHost& host : hosts_) {
+      if (!IsAgentOnly(host)) continue;
+      if (absl::Status known = AssignObserver(host); !known.ok()) return known;
+    }
     std::stable_sort(hosts_.begin(), hosts_.end(),
                      [](const ManagedHost& a, const ManagedHost& b) {
                        return Rank(a) < Rank(b);
@@ -78,9 +88,14 @@ class RollingUpgrade {
       others.insert(node["Name"].Text());
     }
     for (const ManagedHost& host : hosts_) others.erase(host.name);
-    std::string text =
-        Line("jaco ", health_.Text("version"), " runs on ",
-             Counted(static_cast<int64_t>(hosts_.size()), "server"), ".");
+    const int64_t nodes = std::ranges::count_if(hosts_, IsAgentOnly);
+    const int64_t servers = std::ssize(hosts_) - nodes;
+    std::vector<std::string> counts;
+    if (servers > 0) counts.push_back(Counted(servers, "server"));
+    if (nodes > 0)
+      counts.push_back(Counted(nodes, "node") + " without a server");
+    std::string text = Line("jaco ", health_.Text("version"), " runs on ",
+                            absl::StrJoin(counts, " and "), ".");
     if (!others.empty()) {
       text += Line("Not part of this upgrade: ", absl::StrJoin(others, ", "));
     }
@@ -93,6 +108,7 @@ class RollingUpgrade {
   static int Rank(const ManagedHost& host) {
     if (IsHalfInstalled(host)) return 0;
     if (host.runs_package()) return 1;
+    if (IsAgentOnly(host)) return 4;
     return IsLeaderHost(host, host.facts) ? 3 : 2;
   }
 
@@ -108,6 +124,7 @@ class RollingUpgrade {
     }
     auto context = ContextOfSession(session_);
     if (!context.ok()) return context.status();
+    context_ = *context;
     cluster_id_ = context->cluster_id;
     session_.Tell(Line("Using context \"", context->name, "\" (",
                        context->Addresses(), ")"));
@@ -133,9 +150,10 @@ class RollingUpgrade {
   absl::Status CheckHost(ManagedHost& host) {
     const std::string id = MemberClusterId(host.facts);
     if (cluster_id_.empty()) cluster_id_ = id;
-    if (id.empty() && !IsHalfInstalled(host)) {
+    if (id.empty() && !IsHalfInstalled(host) && !IsAgentOnly(host)) {
       return MakeError(ErrorCode::kConflict,
-                       "the host does not run a server of a cluster; see "
+                       "the host does not run a server of a cluster, and has "
+                       "not joined one through agent_servers; see "
                        "`systemctl status jacod` and `jaco cluster status` "
                        "there");
     }
@@ -145,9 +163,49 @@ class RollingUpgrade {
     return ChoosePackage(packages_, host);
   }
 
+  absl::StatusOr<const SshHost*> FindObserver() {
+    for (const ManagedHost& host : hosts_) {
+      if (!MemberClusterId(host.facts).empty()) return host.ssh.get();
+    }
+    if (other_member_ == nullptr) {
+      auto member = ConnectToMember(session_, context_);
+      if (!member.ok()) return member.status();
+      other_member_ = *std::move(member);
+    }
+    if (other_member_ != nullptr) return other_member_.get();
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        "only a server can tell whether a node is healthy; run `jaco "
+        "context add NAME USER@HOST` with a server, or name a server too, "
+        "which is then upgraded first\nNo host was changed.");
+  }
+
+  // Fails unless the servers know the node's ID. Its name could also belong to
+  // a node of another cluster.
+  absl::Status AssignObserver(ManagedHost& host) {
+    const auto observer = FindObserver();
+    if (!observer.ok()) return observer.status();
+    host.observer = *observer;
+    const auto health = ReadHealth(host);
+    if (!health.ok()) return health.status();
+    if (const Json node = AgentOnlyNode(*health); !node.IsNull()) {
+      host.name = node["Name"].Text();
+      return absl::OkStatus();
+    }
+    return MakeError(ErrorCode::kConflict,
+                     absl::StrCat(host.ssh->destination(), ": ",
+                                  host.observer->destination(),
+                                  health->Document("nodes").IsNull()
+                                      ? " cannot list the nodes"
+                                      : " does not list this node, which may "
+                                        "belong to another cluster",
+                                  "\nNo host was changed."));
+  }
+
   absl::Status Upgrade(const ManagedHost& host) {
+    outdated_node_index_ = 0;
     // A server that is down already puts no quorum at risk.
-    if (!MemberClusterId(host.facts).empty()) {
+    if (!MemberClusterId(host.facts).empty() || !IsHalfInstalled(host)) {
       if (absl::Status ready = Prepare(host); !ready.ok()) return ready;
     }
     absl::Status status = InstallPackage(session_, host);
@@ -170,7 +228,9 @@ class RollingUpgrade {
         session_.Tell(Line("Warning: already broken: ", part.second));
       }
     }
-    if (host.runs_package() || !IsLeaderHost(host, *health) ||
+    if (host.runs_package()) return absl::OkStatus();
+    outdated_node_index_ = AgentOnlyNode(*health)["ModifyIndex"].Number();
+    if (!IsLeaderHost(host, *health) ||
         health->Document("autopilot")["Voters"].Items().size() < 2) {
       return absl::OkStatus();
     }
@@ -184,6 +244,10 @@ class RollingUpgrade {
   std::string WhyUpgradeIsUnhealthy(const HostReport& health) const {
     std::string why = WhyClusterIsUnhealthy(health);
     if (!why.empty() || !knows_broken_parts_) return why;
+    if (outdated_node_index_ != 0 &&
+        AgentOnlyNode(health)["ModifyIndex"].Number() <= outdated_node_index_) {
+      return "its agent has not registered since the installation";
+    }
     if (health.Document("overview").IsNull()) {
       return "its overview of the cluster cannot be read";
     }
@@ -217,11 +281,16 @@ class RollingUpgrade {
   std::vector<std::string> destinations_;
   PackageSource packages_;
   const absl::Duration timeout_;
+  Context context_;  // Empty if none is in use.
   std::string cluster_id_;
   std::vector<ManagedHost> hosts_;
+  std::unique_ptr<SshHost> other_member_;  // If `hosts_` has no server.
   // Problems from before the upgrade do not stop it.
   bool knows_broken_parts_ = false;
   std::map<std::string, std::string> broken_before_;
+  // A node stays ready for a while without its agent, and builds can share a
+  // version. Only a higher index shows that the new agent has registered.
+  int64_t outdated_node_index_ = 0;
   HostReport health_;  // The latest.
 };
 
