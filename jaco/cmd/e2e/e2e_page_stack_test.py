@@ -39,6 +39,22 @@ class PageStackTest(BrowserTest, ContainersTest):
         f'REGISTRY={self.registry.address}\nPASSWORD=sesame\nTAG={tag}\n')
     return self.jaco('apply', '--project-directory', str(self.files), *flags)
 
+  def check_start_after_a_stop_in_steps(self):
+    job, step = self.get('/v1/job/shop'), self.get('/v1/job/shop')
+    source = self.get('/v1/job/shop/submission')
+    step['TaskGroups'][1]['Count'] = 0
+    for one in step, {**job, 'Stop': True}:
+      body = {'Job': one, 'Submission': source}
+      self.assertEqual(
+          self.node.ask(self.operator, 'PUT', '/v1/jobs', body).status, 200)
+    self.click('Start')
+    self.confirm('Start')
+    self.see('Starting shop')
+    started = self.get('/v1/job/shop')
+    self.assertFalse(started['Stop'])
+    self.assertEqual(started['TaskGroups'], job['TaskGroups'])
+    self.assertEqual(self.get('/v1/job/shop/submission')['Source'], COMPOSE)
+
   def test_a_broken_update_and_its_rollback(self):
     ContainersTest.setUp(self)
     self.begin()
@@ -83,6 +99,7 @@ class PageStackTest(BrowserTest, ContainersTest):
     self.picture('stack-rollback')
     self.confirm('Roll back')
     self.see('revision 3', within='[data-key=Current]')
+    self.check_start_after_a_stop_in_steps()
     self.assert_no_script_errors()
 
     self.click('Sign out')
