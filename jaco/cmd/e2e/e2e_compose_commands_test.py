@@ -203,7 +203,7 @@ class ComposeCommandsTest(ContainersTest):
     # The longer timeout and each of the two services take a revision.
     self.assertEqual(self.get('/v1/job/shop')['Version'], 3)
     self.assertEqual(self.states(), ['db exited', 'tool exited'])
-    # An automatic rollback must not return to a step of the stop.
+    # A rollback must not return to a step of the stop.
     versions = self.get('/v1/job/shop/versions')['Versions']
     self.assertEqual([one['Stable'] for one in versions[:3]], [False] * 3)
     self.assertEqual(versions[0]['TaskGroups'], versions[3]['TaskGroups'])
@@ -216,6 +216,22 @@ class ComposeCommandsTest(ContainersTest):
     self.assertIn('not granted', self.as_deployer('down tool', code=1))
     self.assertIn('remaining services at once', self.as_deployer('down -t 0'))
     self.assertEqual(self.get('/v1/jobs'), [])
+
+  def test_an_automatic_rollback_does_not_repeat_a_stop(self) -> None:
+    text = COMPOSE.replace('exit $${CODE:-0}', 'sleep 600').replace(
+        'monitor: 100ms', 'monitor: 100ms, failure_action: rollback')
+    (self.files / 'compose.yaml').write_text(text)
+    self.compose('up -d --wait tool')
+    self.compose('stop tool')
+    wait('a stable revision', lambda: self.get('/v1/job/shop')['Stable'])
+    (self.files / 'compose.yaml').write_text(text.replace('100ms', '2m').replace(
+        'echo ran', 'echo changed'))
+    self.jaco('apply', '--profile', 'tools')
+    update = self.get('/v1/job/shop/deployment')
+    self.jaco('deployment', 'fail', '--detach', update['ID'])
+    wait('a stable revision', lambda: self.get('/v1/job/shop')['Stable'])
+    self.assertNotIn('echo changed', json.dumps(self.get('/v1/job/shop')))
+    self.assertEqual(self.states(), ['db running', 'tool running'])
 
   def test_a_repeated_migration_waits_for_its_database(self) -> None:
     (self.files / 'compose.yaml').write_text(WITH_TEST.replace(

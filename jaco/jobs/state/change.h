@@ -11,6 +11,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/error.h"
@@ -74,6 +75,7 @@ class Change {
 
   // Defined in change_jobs.cc.
   absl::Status Register(const JobRegister& request);
+  absl::Status CheckRequest(const JobRegister& request) const;
   absl::Status StopJob(const JobStop& request);
   absl::Status Evaluate(const JobEvaluate& request);
   absl::Status Revert(const JobRevert& request);
@@ -93,6 +95,10 @@ class Change {
   void Start(const Launch& launch);
   absl::Status AddChild(Job child, const std::string& id,
                         absl::string_view trigger);
+
+  // Defined in change_reverts.cc.
+  void MarkStable(const Deployment& deployment);
+  absl::StatusOr<JobVersion> PrepareRevert(JobVersion stable) const;
 
   // Defined in change_deployments.cc.
   void BeginDeployment(const JobVersion& version, bool proven);

@@ -13,8 +13,6 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mesh.h"
 #include "jaco/jobs/state/change.h"
-#include "jaco/jobs/state/generated_volumes.h"
-#include "jaco/jobs/state/mesh/published.h"
 #include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/rollout.h"
 
@@ -243,38 +241,29 @@ void Change::CancelDeployment(const std::string& job_id,
   Save(*deployment);
 }
 
-// Fails the deployment, and reverts the job if auto_revert is set. It does not
-// revert to an identical job, which would fail and revert forever.
+// Fails the deployment, and reverts the job if auto_revert is set.
 void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
   const std::string& job_id = deployment.job_id();
   const JobVersion* stable = LastStable(tables_, job_id);
   const bool reverts = AnyGroup(deployment, [](const GroupDeployment& stage) {
     return stage.update().auto_revert();
   });
-  const std::string loss = reverts && stable != nullptr
-                               ? WhyOlderFormHidesData(tables_, stable->job())
-                               : "";
   std::string description(why);
   JobVersion again;
   if (reverts && stable == nullptr) {
     description += " - no stable job version to auto revert to";
-  } else if (reverts &&
-             stable->job().SerializeAsString() ==
-                 tables_.FindCurrent(job_id)->job().SerializeAsString()) {
-    absl::StrAppend(&description, " - not rolling back to stable job version ",
-                    stable->number(), " as current job has same specification");
-  } else if (reverts && !CheckPublished(tables_, stable->job()).ok()) {
-    absl::StrAppend(&description, " - not rolling back to stable job version ",
-                    stable->number(), " as its domains or ports are in use");
-  } else if (!loss.empty()) {
-    absl::StrAppend(&description, " - not rolling back to stable job version ",
-                    stable->number(), " as ", loss);
   } else if (reverts) {
-    absl::StrAppend(&description, " - rolling back to job version ",
-                    stable->number());
-    JACO_RARE("jobs: a failed deployment reverts");
-    outcome_.set_reverted_to(stable->number());
-    again = *stable;
+    if (auto target = PrepareRevert(*stable); target.ok()) {
+      absl::StrAppend(&description, " - rolling back to job version ",
+                      stable->number());
+      JACO_RARE("jobs: a failed deployment reverts");
+      outcome_.set_reverted_to(stable->number());
+      again = *std::move(target);
+    } else {
+      absl::StrAppend(&description,
+                      " - not rolling back to stable job version ",
+                      stable->number(), " as ", target.status().message());
+    }
   }
   Recount(tables_, deployment);
   deployment.set_status(DEPLOYMENT_STATUS_FAILED);
@@ -490,11 +479,7 @@ void Change::Advance(Deployment& deployment) {
 void Change::CompleteDeployment(Deployment& deployment) {
   deployment.set_status(DEPLOYMENT_STATUS_SUCCESSFUL);
   deployment.set_description("Deployment completed successfully");
-  JobStable mark;
-  mark.set_job_id(deployment.job_id());
-  mark.set_number(deployment.version_number());
-  mark.set_stable(true);
-  SetStable(mark).IgnoreError();
+  MarkStable(deployment);
   if (tables_.FindJob(deployment.job_id())->rebalances()) {
     Wake(deployment.job_id(), kWatcher);
   }

@@ -287,10 +287,13 @@ absl::Status CheckRegister(const JobTables& tables, const JobRegister& request,
                            /*compiles_patterns=*/true);
 }
 
+absl::Status Change::CheckRequest(const JobRegister& request) const {
+  return CheckRegistration(tables_, request, context_.feature_level,
+                           /*compiles_patterns=*/!has_containers());
+}
+
 absl::Status Change::Register(const JobRegister& request) {
-  absl::Status status =
-      CheckRegistration(tables_, request, context_.feature_level,
-                        /*compiles_patterns=*/!has_containers());
+  absl::Status status = CheckRequest(request);
   // This is not part of CheckRegistration, because dry runs precede uploads.
   if (status.ok() && !command_.has_job_scale()) {
     status = tables_.blobs().CheckUploads(request.job());

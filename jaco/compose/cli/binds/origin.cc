@@ -13,10 +13,10 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/compose/cli/deployed_job.h"
-#include "jaco/compose/cli/services/service_groups.h"
 #include "jaco/jobs/cli/transfer/import.h"
 #include "jaco/jobs/files/tree.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/service_labels.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::compose::cli {
@@ -116,11 +116,11 @@ void ProjectOrigin::RecordIn(jobs::Job& job) const {
 }
 
 void CopyOrigin(const jobs::Job& source, jobs::Job& job) {
-  const std::string origin = LabelOf(source.groups(0), kOriginLabel);
+  const std::string origin = jobs::LabelOf(source.groups(0), kOriginLabel);
   if (origin.empty()) return;
   for (jobs::Group& group : *job.mutable_groups())
-    SetLabel(kOriginLabel, "", group);
-  SetLabel(kOriginLabel, origin, *job.mutable_groups(0));
+    jobs::SetLabel(kOriginLabel, "", group);
+  jobs::SetLabel(kOriginLabel, origin, *job.mutable_groups(0));
 }
 
 absl::Status ProjectOrigin::CheckStack(bool changes) const {

@@ -18,10 +18,10 @@
 #include "jaco/compose/cli/deployed_job.h"
 #include "jaco/compose/cli/images/deployed_images.h"
 #include "jaco/compose/cli/images/image_history.h"
-#include "jaco/compose/cli/services/service_groups.h"
 #include "jaco/compose/cli/uploads/image_build.h"
 #include "jaco/compose/cli/uploads/project_uploads.h"
 #include "jaco/jobs/images/image_facts.h"
+#include "jaco/jobs/model/service_labels.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -207,7 +207,7 @@ bool ImageChoice::TakePulled(Service& service, const cmd::Json& result) {
     return LeaveUnpinned(service, "no ready node can pull its image");
   if (result["Digest"].Text().empty()) {
     const jobs::Group& group = job_.groups(service.policy.slot.group);
-    const bool is_unused = group.count() == 0 && !IsScheduled(group);
+    const bool is_unused = group.count() == 0 && !jobs::IsScheduled(group);
     return is_unused ? LeaveUnpinned(service, result["Error"].Text())
                      : Fail(service, result["Error"].Text());
   }

@@ -15,6 +15,7 @@
 #include "jaco/compose/cli/services/service_jobs.h"
 #include "jaco/compose/cli/services/service_watch.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/service_labels.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -72,9 +73,9 @@ bool IsStoppedReplica(const jobs::Group& group, const cmd::Json& allocation) {
   const std::string name = allocation["Name"].Text();
   const size_t open = name.rfind('[') + 1;
   uint32_t slot = 0, count = 0;
-  return IsStopped(group) && !jobs::cli::IsCanary(allocation) &&
+  return jobs::IsStopped(group) && !jobs::cli::IsCanary(allocation) &&
          absl::SimpleAtoi(name.substr(open, name.size() - open - 1), &slot) &&
-         absl::SimpleAtoi(LabelOf(group, jobs::kStoppedLabel), &count) &&
+         absl::SimpleAtoi(jobs::LabelOf(group, jobs::kStoppedLabel), &count) &&
          slot < count;
 }
 
@@ -151,21 +152,22 @@ class ContainerLister {
         AddReplica(group, task.name(), one);
     }
     // `jaco job stop` leaves the schedules of a stack active.
-    const bool is_stopped = (IsStopped(group) || view_.job["Stop"].IsTrue()) &&
-                            !schedules_.contains(group.name());
+    const bool is_stopped =
+        (jobs::IsStopped(group) || view_.job["Stop"].IsTrue()) &&
+        !schedules_.contains(group.name());
     if (list_.size() > before ||
-        (group.count() == 0 && !is_stopped && !IsScheduled(group)))
+        (group.count() == 0 && !is_stopped && !jobs::IsScheduled(group)))
       return;
     ListedContainer& one =
         list_.emplace_back(ContainerOfService(view_.job, task.name()));
     const cmd::Json awaited = view_.job["WaitingGroups"][group.name()];
-    one.state = is_stopped           ? "exited"
-                : IsScheduled(group) ? "scheduled"
-                                     : "created";
-    one.status = is_stopped           ? "Stopped"
-                 : IsScheduled(group) ? DescribeSchedule(group.name())
-                 : awaited.IsNull()   ? "Waiting for a node"
-                                      : "Waiting for " + cmd::Joined(awaited);
+    one.state = is_stopped                 ? "exited"
+                : jobs::IsScheduled(group) ? "scheduled"
+                                           : "created";
+    one.status = is_stopped                 ? "Stopped"
+                 : jobs::IsScheduled(group) ? DescribeSchedule(group.name())
+                 : awaited.IsNull()         ? "Waiting for a node"
+                                    : "Waiting for " + cmd::Joined(awaited);
   }
 
   std::string DescribeSchedule(const std::string& service) {

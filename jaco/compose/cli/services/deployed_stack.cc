@@ -18,6 +18,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/model/service_labels.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -34,8 +35,8 @@ std::string GroupAwaiting(const cmd::Json& job, const std::string& name,
   return "";
 }
 
-// Keeps automatic rollbacks away from the revisions after `original`. A failure
-// is ignored, because it must not prevent a stop.
+// Keeps the revisions after `original` from displacing it as the target of a
+// rollback. A failure is ignored, because it must not prevent a stop.
 void MarkLaterRevisionsUnstable(jobs::cli::JobClient& client,
                                 const cmd::Json& original) {
   const std::string path = jobs::cli::PathOf("job", original["ID"].Text());
@@ -284,7 +285,7 @@ bool DeployedStack::SubmitEnd(const jobs::Job& before, const GroupNames& groups,
     const jobs::Group* original = jobs::FindGroup(before, group.name());
     if (original != nullptr && groups.contains(group.name())) {
       group = *original;
-      MarkStopped(group);
+      jobs::MarkStopped(group);
     } else {
       others.insert(group.name());
     }
@@ -305,8 +306,8 @@ bool DeployedStack::Start(const GroupNames& groups, const GroupNames& exited) {
   bool changes = !exited.empty();
   for (jobs::Group& group : *job.mutable_groups()) {
     if (!groups.contains(group.name())) continue;
-    changes |= IsStopped(group);
-    MarkStarted(group);
+    changes |= jobs::IsStopped(group);
+    jobs::MarkStarted(group);
   }
   if (!changes && json_["Stop"].IsTrue()) {
     client_->Fail(ErrorCode::kConflict,
@@ -329,7 +330,7 @@ bool DeployedStack::ForgetRuns(const GroupNames& exited) {
     if (!exited.contains(group.name()) ||
         !GroupAwaiting(json_, group.name(), exited).empty())
       continue;
-    MarkStopped(group);
+    jobs::MarkStopped(group);
     group.clear_may_complete();
     group.clear_rerun_for_dependents();
   }

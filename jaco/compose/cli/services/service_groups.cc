@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
-#include <cstdint>
 #include <map>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/base/error.h"
@@ -19,6 +17,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/model/service_labels.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -58,7 +57,7 @@ absl::StatusOr<jobs::Job> StackOfJson(const cmd::Json& deployed) {
   // The client names the namespace in each request.
   job.set_id(std::string(jobs::JobIdOf(job.id())));
   if (deployed["Stop"].IsTrue()) {
-    for (jobs::Group& group : *job.mutable_groups()) MarkStopped(group);
+    for (jobs::Group& group : *job.mutable_groups()) jobs::MarkStopped(group);
   }
   return std::move(job);
 }
@@ -73,55 +72,14 @@ std::string EnforcingMembers(const cmd::Json& deployed) {
                       deployed["JobModifyIndex"].Number());
 }
 
-std::string LabelOf(const jobs::Group& group, absl::string_view name) {
-  const std::string* value =
-      group.tasks().empty()
-          ? nullptr
-          : jobs::FindValue(group.tasks(0).container().labels(), name);
-  return value == nullptr ? "" : *value;
-}
-
-void SetLabel(absl::string_view name, absl::string_view value,
-              jobs::Group& group) {
-  if (LabelOf(group, name) == value || group.tasks().empty() ||
-      !jobs::IsContainer(group.tasks(0)))
-    return;
-  jobs::Pairs& labels =
-      *group.mutable_tasks(0)->mutable_container()->mutable_labels();
-  if (!value.empty()) return jobs::SetValue(name, value, &labels);
-  labels.erase(absl::c_find_if(
-      labels, [name](const jobs::Pair& one) { return one.key() == name; }));
-}
-
-bool IsScheduled(const jobs::Group& group) {
-  return !LabelOf(group, jobs::kScheduleLabel).empty();
-}
-
-bool IsStopped(const jobs::Group& group) {
-  return group.count() == 0 && !LabelOf(group, jobs::kStoppedLabel).empty();
-}
-
-void MarkStopped(jobs::Group& group) {
-  if (group.count() == 0 && !IsScheduled(group)) return;
-  SetLabel(jobs::kStoppedLabel, absl::StrCat(group.count()), group);
-  group.set_count(0);
-}
-
-void MarkStarted(jobs::Group& group) {
-  uint32_t count = 0;
-  if (IsStopped(group) &&
-      absl::SimpleAtoi(LabelOf(group, jobs::kStoppedLabel), &count))
-    group.set_count(count);
-  SetLabel(jobs::kStoppedLabel, "", group);
-}
-
 bool StopsMoreServices(const cmd::Json& current, const cmd::Json& other) {
   jobs::Job now;
   if (!current["Stop"].IsTrue()) now = StackOfJson(current).value_or(now);
   const jobs::Job then = StackOfJson(other).value_or(jobs::Job());
   return absl::c_any_of(then.groups(), [&now](const jobs::Group& group) {
     const jobs::Group* same = jobs::FindGroup(now, group.name());
-    return IsStopped(group) && (same == nullptr || !IsStopped(*same));
+    return jobs::IsStopped(group) &&
+           (same == nullptr || !jobs::IsStopped(*same));
   });
 }
 
@@ -131,15 +89,16 @@ std::string FormatIdleServices(const cmd::Json& deployed,
   const jobs::Job job = StackOfJson(deployed).value_or(jobs::Job());
   cmd::Rows rows = {{"SERVICE", "STATE", "SCHEDULE"}};
   for (const jobs::Group& group : job.groups()) {
-    if (!IsStopped(group) && !IsScheduled(group)) continue;
+    if (!jobs::IsStopped(group) && !jobs::IsScheduled(group)) continue;
     const std::string schedule =
-        IsScheduled(group)
-            ? absl::StrCat(LabelOf(group, jobs::kScheduleLabel), " ",
-                           LabelOf(group, jobs::kTimeZoneLabel))
+        jobs::IsScheduled(group)
+            ? absl::StrCat(jobs::LabelOf(group, jobs::kScheduleLabel), " ",
+                           jobs::LabelOf(group, jobs::kTimeZoneLabel))
             : "";
     for (const jobs::Task& task : group.tasks()) {
       if (service.empty() || service == task.name())
-        rows.push_back({task.name(), IsStopped(group) ? "stopped" : "scheduled",
+        rows.push_back({task.name(),
+                        jobs::IsStopped(group) ? "stopped" : "scheduled",
                         schedule});
     }
   }

@@ -27,18 +27,6 @@ cmd::Json JsonOfStack(const jobs::Job& job);
 // it fail unless the current revision is `deployed`.
 std::string EnforcingMembers(const cmd::Json& deployed);
 
-// These concern a label of the group's first container. An empty value stands
-// for a missing label.
-std::string LabelOf(const jobs::Group& group, absl::string_view name);
-void SetLabel(absl::string_view name, absl::string_view value,
-              jobs::Group& group);
-
-bool IsScheduled(const jobs::Group& group);
-bool IsStopped(const jobs::Group& group);
-// A stopped group has no replicas, but its nodes keep their containers.
-void MarkStopped(jobs::Group& group);
-void MarkStarted(jobs::Group& group);
-
 // These two take the servers' JSON of revisions.
 // Returns true if `other` has a stopped service that `current` does not.
 bool StopsMoreServices(const cmd::Json& current, const cmd::Json& other);

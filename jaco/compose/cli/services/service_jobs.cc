@@ -12,6 +12,7 @@
 #include "jaco/compose/mesh/bind_sources.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/service_labels.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::compose::cli {
@@ -80,7 +81,7 @@ void RenewAnonymousVolumes(const std::string& stack, jobs::Task& task) {
 std::vector<jobs::Job> ScheduleJobsOf(const jobs::Job& stack) {
   std::vector<jobs::Job> all;
   for (const jobs::Group& group : stack.groups()) {
-    if (IsScheduled(group) && !IsStopped(group))
+    if (jobs::IsScheduled(group) && !jobs::IsStopped(group))
       all.push_back(ScheduleJobOf(stack, group));
   }
   return all;
@@ -135,8 +136,8 @@ jobs::Job ScheduleJobOf(const jobs::Job& stack, const jobs::Group& group) {
   jobs::Job job =
       BatchJobOfService(stack, group, jobs::kScheduleInfix + group.name());
   jobs::Periodic& periodic = *job.mutable_periodic();
-  periodic.add_crons(LabelOf(group, jobs::kScheduleLabel));
-  periodic.set_time_zone(LabelOf(group, jobs::kTimeZoneLabel));
+  periodic.add_crons(jobs::LabelOf(group, jobs::kScheduleLabel));
+  periodic.set_time_zone(jobs::LabelOf(group, jobs::kTimeZoneLabel));
   periodic.set_prohibit_overlap(true);
   return job;
 }

@@ -14,6 +14,7 @@
 #include "jaco/jobs/images/image_facts.h"
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/service_labels.h"
 #include "jaco/jobs/model/validate.h"
 
 namespace jaco::compose::cli {
@@ -55,17 +56,17 @@ cmd::Json JsonWithSingleQuotes(const std::string& text) {
 TEST(ServiceGroupsTest, AStopKeepsTheContainersAndTheCount) {
   const jobs::Job running = ShopOfFiles(kServicesOfShop).job;
   jobs::Job job = running;
-  MarkStopped(*job.mutable_groups(2));
-  MarkStopped(*job.mutable_groups(2));
+  jobs::MarkStopped(*job.mutable_groups(2));
+  jobs::MarkStopped(*job.mutable_groups(2));
   job = StackOfJson(JsonOfStack(job)).value();
-  EXPECT_TRUE(IsStopped(job.groups(2)));
+  EXPECT_TRUE(jobs::IsStopped(job.groups(2)));
   EXPECT_EQ(job.groups(2).count(), 0);
   EXPECT_FALSE(jobs::NeedsReplacing(running, job, "web"));
   EXPECT_TRUE(StopsMoreServices(JsonOfStack(running), JsonOfStack(job)));
   EXPECT_FALSE(StopsMoreServices(JsonOfStack(job), JsonOfStack(job)));
   EXPECT_THAT(FormatIdleServices(JsonOfStack(job), ""),
               testing::HasSubstr("web      stopped"));
-  MarkStarted(*job.mutable_groups(2));
+  jobs::MarkStarted(*job.mutable_groups(2));
   EXPECT_EQ(JsonOfStack(job).Serialize(), JsonOfStack(running).Serialize());
 }
 

@@ -22,6 +22,7 @@
 #include "jaco/compose/cli/stack_update.h"
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/service_labels.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -185,7 +186,7 @@ class ProjectUp {
     jobs::Job job = CombineGroups(project, updated, deployed(), kept);
     for (jobs::Group& group : *job.mutable_groups()) {
       if (!selected_.contains(group.name())) continue;
-      MarkStarted(group);
+      jobs::MarkStarted(group);
       if (files_.replicas.contains(group.name()) && !group.every_node())
         group.set_count(files_.replicas.at(group.name()));
     }

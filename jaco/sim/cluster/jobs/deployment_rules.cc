@@ -6,7 +6,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/time.h"
+#include "jaco/base/version.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/model/service_labels.h"
+#include "jaco/jobs/state/machine.h"
 #include "jaco/sim/cluster/jobs/job_rows.h"
 #include "jaco/sim/cluster/jobs/mesh/address_rules.h"
 #include "jaco/sim/cluster/jobs/mesh/start_order.h"
@@ -53,6 +57,24 @@ const jobs::JobVersion* StableBefore(const jobs::JobTables& tables,
       stable = version;
   }
   return stable;
+}
+
+// Returns `stable` with the stops and starts that the user has made since, or
+// an empty job if a user could not submit that.
+jobs::Job WithLaterStops(const jobs::JobTables& tables, const jobs::Job& stable,
+                         const jobs::Job& failed) {
+  jobs::JobRegister request;
+  jobs::Job& job = *request.mutable_job() = stable;
+  for (jobs::Group& group : *job.mutable_groups()) {
+    const jobs::Group* later = jobs::FindGroup(failed, group.name());
+    if (later == nullptr || !jobs::IsContainer(group.tasks(0))) continue;
+    if (jobs::IsStopped(*later)) jobs::MarkStopped(group);
+    if (later->count() > 0 && jobs::IsStopped(group)) jobs::MarkStarted(group);
+  }
+  const bool is_valid =
+      job.SerializeAsString() == stable.SerializeAsString() ||
+      jobs::CheckRegister(tables, request, kFeatureLevel).ok();
+  return is_valid ? job : jobs::Job();
 }
 
 }  // namespace
@@ -197,16 +219,17 @@ void DeploymentRules::OnFailed(const jobs::JobTables& tables, uint64_t index,
   }
   const jobs::JobVersion& current = *tables.FindCurrent(after.job_id());
   const jobs::JobVersion* failed = tables.FindVersion(after.version_index());
-  const jobs::JobVersion& stable = revert_targets_[after.id()];
+  const jobs::Job target =
+      WithLaterStops(tables, revert_targets_[after.id()].job(), failed->job());
   const bool is_due =
-      stable.has_job() && !IsPublishedByAnother(tables, stable.job()) &&
-      stable.job().SerializeAsString() != failed->job().SerializeAsString() &&
+      !target.id().empty() && !IsPublishedByAnother(tables, target) &&
+      target.SerializeAsString() != failed->job().SerializeAsString() &&
       any([](const GroupDeployment& stage) {
         return stage.update().auto_revert();
       });
   if (is_due != (current.index() == index) ||
       (is_due &&
-       current.job().SerializeAsString() != stable.job().SerializeAsString())) {
+       current.job().SerializeAsString() != target.SerializeAsString())) {
     Fail("job_revert", after,
          is_due ? "did not revert to the stable version"
                 : "reverted when it should not have");

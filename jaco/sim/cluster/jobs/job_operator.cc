@@ -236,6 +236,7 @@ jobs::Command JobOperator::RunCommandFor(const std::string& id, Prng& prng) {
     return command;
   }
   job = current->job();
+  if (mesh && world_.options().upgrade_from == 0) VaryStops(job, prng);
   if (prng.Chance(5, 6)) Vary(job, prng);
   if (containers) VaryContainerFeatures(job, prng);
   if (mesh) VaryMeshFeatures(job, prng);

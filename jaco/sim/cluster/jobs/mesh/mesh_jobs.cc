@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/model/service_labels.h"
 #include "jaco/sim/cluster/jobs/files/draw_from.h"
 #include "jaco/sim/cluster/jobs/random_jobs.h"
 
@@ -180,6 +181,17 @@ void AddMeshFeatures(jobs::Job& job, Prng& prng) {
     if (job.groups_size() > 1 && job.groups(1).tasks(0).has_container()) {
       jobs::Task& second = *job.mutable_groups(1)->mutable_tasks(0);
       second.mutable_container()->clear_mounts();
+    }
+  }
+}
+
+void VaryStops(jobs::Job& job, Prng& prng) {
+  for (jobs::Group& group : *job.mutable_groups()) {
+    if (jobs::IsStopped(group)) {
+      if (prng.Chance(2, 3)) jobs::MarkStarted(group);
+    } else if (jobs::UsesMesh(group) && group.update().auto_revert() &&
+               prng.Chance(1, 3)) {
+      jobs::MarkStopped(group);
     }
   }
 }

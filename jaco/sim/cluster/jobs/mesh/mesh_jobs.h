@@ -49,6 +49,9 @@ inline bool IsFixedAlias(const std::string& alias) {
 void AddMeshFeatures(jobs::Job& job, Prng& prng);
 // Sometimes changes networks, routes, `every_node`, or the tasks of all groups.
 void VaryMeshFeatures(jobs::Job& job, Prng& prng);
+// Acts like `jaco compose stop` and `start` on groups that can be reverted.
+// Those commands need feature level 10.
+void VaryStops(jobs::Job& job, Prng& prng);
 
 }  // namespace jaco::sim
 
