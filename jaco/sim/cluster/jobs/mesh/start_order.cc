@@ -22,6 +22,8 @@ jobs::Job WithoutInPlaceMeshSettings(jobs::Job job) {
     group.clear_ingress_ports();
     group.set_sticky_disk(group.sticky_disk() || group.migrate_disk());
     group.clear_migrate_disk();
+    for (jobs::Task& task : *group.mutable_tasks())
+      task.mutable_container()->clear_labels();
     for (auto& network : *group.mutable_network()->mutable_meshes()) {
       auto& aliases = *network.mutable_aliases();
       aliases.erase(absl::c_stable_partition(aliases, IsFixedAlias),
