@@ -224,8 +224,8 @@ class ComposeCommandsTest(ContainersTest):
     self.compose('up -d --wait tool')
     self.compose('stop tool')
     wait('a stable revision', lambda: self.get('/v1/job/shop')['Stable'])
-    (self.files / 'compose.yaml').write_text(text.replace('100ms', '2m').replace(
-        'echo ran', 'echo changed'))
+    (self.files / 'compose.yaml').write_text(
+        text.replace('100ms', '2m').replace('echo ran', 'echo changed'))
     self.jaco('apply', '--profile', 'tools')
     update = self.get('/v1/job/shop/deployment')
     self.jaco('deployment', 'fail', '--detach', update['ID'])
