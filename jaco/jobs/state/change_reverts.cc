@@ -1,6 +1,7 @@
 // Decides what a failed deployment can revert to.
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 
 #include "jaco/base/rare.h"
@@ -22,14 +23,15 @@ bool PreparesRerun(const JobTables& tables, const std::string& job_id) {
   const auto& groups = tables.FindCurrent(job_id)->job().groups();
   return std::any_of(groups.begin(), groups.end(), [&](const Group& group) {
     if (!IsStopped(group) || group.may_complete()) return false;
-    for (auto index = versions.rbegin(); index != versions.rend(); ++index) {
+    bool is_prepared = false;
+    for (const uint64_t index : versions) {
       const Group* earlier =
-          FindGroup(tables.FindVersion(*index)->job(), group.name());
-      if (earlier == nullptr) return false;
-      if (earlier->may_complete()) return true;
-      if (!IsStopped(*earlier)) return false;
+          FindGroup(tables.FindVersion(index)->job(), group.name());
+      is_prepared =
+          earlier != nullptr &&
+          (earlier->may_complete() || (is_prepared && IsStopped(*earlier)));
     }
-    return false;
+    return is_prepared;
   });
 }
 
