@@ -287,7 +287,7 @@ def check_upgrade(scene: Scenario) -> None:
            scene.query('cluster status')['feature_level']
            > status['feature_level']), (False, True))
   require('that node still has no server',
-          agent.run('systemctl show -P MainPID jacod'), '0')
+          agent.run('systemctl show -P MainPID jacod').strip(), '0')
   require('a repetition installs nothing', 'installing' in scene.jaco(
       f'cluster upgrade {agent.destination} {destinations}'), False)
   scene.refused('cluster upgrade --package old.deb', 'which is newer than')
