@@ -15,23 +15,19 @@
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "jaco/agent/copier/child.h"
 #include "jaco/agent/copier/file_versions.h"
+#include "jaco/agent/copier/freezer.h"
 #include "jaco/agent/copier/sqlite_logs.h"
-#include "jaco/agent/host/store_files.h"
 #include "jaco/agent/task/task_protocol.h"
 #include "jaco/agent/task/task_remains.h"
 #include "jaco/base/time.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
-#include "jaco/env/posix/process_table.h"
 #include "jaco/jobs/model/volume.pb.h"
 
 namespace jaco::agent::copier {
@@ -41,71 +37,8 @@ constexpr Duration kCommitTimeout = Seconds(10);
 constexpr Duration kCommitLookPause = Milliseconds(2);
 constexpr Duration kPauseLockInterval = Milliseconds(20);
 constexpr Duration kThawTimeout = Seconds(10);
-// A process cannot stop while it waits for the stopped child of its vfork.
-constexpr Duration kStopSignalTimeout = Seconds(2);
 // After this time, a write gets a later ctime than all earlier writes.
 constexpr Duration kClockTick = Milliseconds(10);
-
-bool HasStopped(pid_t pid) {
-  const std::string threads = absl::StrCat("/proc/", pid, "/task/");
-  return absl::c_all_of(NamesInPath(threads), [&](const std::string& name) {
-    const env::Descriptor thread =
-        env::OpenDirectoryAt(AT_FDCWD, threads + name);
-    return absl::StrContains("TtZX",
-                             env::StatFields(thread.get())[env::kStateField]);
-  });
-}
-
-// Freezes one task.
-class Freezer {
- public:
-  explicit Freezer(uint64_t brand) : brand_(brand) {
-    for (const std::string& cgroup : CgroupsOf(brand)) {
-      if (access((cgroup + "/freezer.state").c_str(), W_OK) == 0) v1_ = cgroup;
-      if (access((cgroup + "/cgroup.freeze").c_str(), W_OK) == 0) v2_ = cgroup;
-    }
-  }
-
-  // Returns true once the task is frozen or gone.
-  bool Freeze(Duration elapsed) {
-    if (!v1_.empty()) {
-      Set(v1_ + "/freezer.state", "FROZEN");
-      const std::string state = ReadOrEmpty(v1_ + "/freezer.state");
-      return state.empty() || absl::StartsWith(state, "FROZEN");
-    }
-    if (!v2_.empty()) {
-      Set(v2_ + "/cgroup.freeze", "1");
-      return !absl::StrContains(ReadOrEmpty(v2_ + "/cgroup.events"),
-                                "frozen 0");
-    }
-    // A process may fork just before it stops, so the list must be stable.
-    const bool have_stopped =
-        absl::c_all_of(pids_, HasStopped) || elapsed > kStopSignalTimeout;
-    const std::vector<pid_t> before = std::exchange(pids_, SignalAll(SIGSTOP));
-    return have_stopped && before == pids_;
-  }
-
-  void Thaw() const {
-    if (!v1_.empty()) return Set(v1_ + "/freezer.state", "THAWED");
-    if (!v2_.empty()) return Set(v2_ + "/cgroup.freeze", "0");
-    SignalAll(SIGCONT);
-  }
-
- private:
-  static void Set(const std::string& path, absl::string_view value) {
-    env::WriteAll(env::OpenRegularAt(AT_FDCWD, path, O_WRONLY).get(), value);
-  }
-
-  std::vector<pid_t> SignalAll(int number) const {
-    std::vector<pid_t> pids = BrandedProcesses()[brand_];
-    for (const pid_t pid : pids) kill(pid, number);
-    return pids;
-  }
-
-  uint64_t brand_;
-  std::string v1_, v2_;
-  std::vector<pid_t> pids_;
-};
 
 std::vector<uint64_t> BrandsOf(const std::vector<std::string>& controls) {
   std::vector<uint64_t> brands;

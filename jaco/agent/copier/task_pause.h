@@ -1,5 +1,5 @@
-// Freezes the tasks that write to a worker's volumes: with the cgroup freezer,
-// or with SIGSTOP if a task has no cgroup. A node has one pause at a time.
+// Freezes the tasks that write to a worker's volumes. A node has one pause at a
+// time.
 //
 // A guard process freezes and thaws. It does no other I/O, and thaws when the
 // time limit passes or the worker or the agent exits.
