@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
 
@@ -62,10 +64,13 @@ void FeedCorpus(FuzzTarget target, const std::string& directory) {
 }
 
 void FeedMutations(FuzzTarget target, const std::string& directory) {
-  constexpr int kRounds = 20'000;
+  int rounds = 20'000;
+  if (const char* text = std::getenv("JACO_FUZZ_ROUNDS")) {
+    ASSERT_TRUE(absl::SimpleAtoi(text, &rounds)) << text;
+  }
   const std::vector<std::string> corpus = Corpus(directory);
   Prng prng(20'26);
-  for (int i = 0; i < kRounds; ++i) {
+  for (int i = 0; i < rounds; ++i) {
     std::string text;
     if (prng.Chance(1, 4)) {
       for (uint64_t n = prng.Below(200); n > 0; --n) {

@@ -17,6 +17,7 @@ using FuzzTarget = int (*)(const uint8_t* data, size_t size);
 // Passes each file in `directory` to the target.
 void FeedCorpus(FuzzTarget target, const std::string& directory);
 // Passes corrupted copies of those files, and random bytes, to the target.
+// $JACO_FUZZ_ROUNDS replaces the default number of inputs.
 void FeedMutations(FuzzTarget target, const std::string& directory);
 
 }  // namespace jaco
