@@ -111,14 +111,26 @@ absl::Status TaskPause::Freeze() {
   return absl::OkStatus();
 }
 
+absl::Status TaskPause::AwaitFrozen() const {
+  if (!channel_.ok() || !env::ReadRest(channel_.get(), 1).empty())
+    return Check();
+  const absl::Status cancelled = worker_.Sleep(Duration());
+  if (!cancelled.ok()) return cancelled;
+  return absl::DeadlineExceededError(absl::StrCat(
+      "a task on node ", worker_.order().node_name(),
+      " could not be paused within agent_pause_limit (",
+      Nanoseconds(worker_.order().pause_limit_ns()).milliseconds(),
+      " ms), so the tasks were resumed; one of its processes may be waiting "
+      "for a slow disk or a network file system"));
+}
+
 absl::Status TaskPause::FreezeBetweenCommits() {
   const Instant deadline = env::PosixClock().Now() + kCommitTimeout;
   while (true) {
     absl::Status status = CheckSqliteJournals(worker_, paths_);
     if (status.ok()) {
       status = Freeze();
-      if (channel_.ok()) env::ReadRest(channel_.get(), 1);
-      if (status.ok()) status = Check();
+      if (status.ok()) status = AwaitFrozen();
       if (!status.ok()) return status;
       status = CheckSqliteJournals(worker_, paths_);
       if (!status.ok()) Thaw();

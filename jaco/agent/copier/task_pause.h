@@ -41,6 +41,7 @@ class TaskPause {
 
  private:
   absl::Status Freeze();
+  absl::Status AwaitFrozen() const;
   // Repeats Freeze while that would catch an SQLite file without its journal.
   absl::Status FreezeBetweenCommits();
   void Thaw();
