@@ -233,6 +233,20 @@ class ComposeCommandsTest(ContainersTest):
     self.assertNotIn('echo changed', json.dumps(self.get('/v1/job/shop')))
     self.assertEqual(self.states(), ['db running', 'tool running'])
 
+  def test_a_refused_up_submits_no_revision(self) -> None:
+    # Secrets would make the client check the job early for another reason.
+    text = COMPOSE.replace('    secrets: [key]\n', '').replace(
+        'secrets: {key: {file: key}}\n', '').replace(
+            'cat /run/secrets/key', ':')
+    (self.files / 'compose.yaml').write_text(text)
+    self.compose('up -d tool')
+    expect('the exit', self.states, ['db running', 'tool exited'])
+    (self.files / 'compose.yaml').write_text(
+        text.replace('  db:\n', '  db:\n    ports: ["8080:80"]\n'))
+    self.compose('-p other up -d db')
+    self.assertIn('belongs to job "other"', self.compose('up -d tool', code=1))
+    self.assertEqual(self.get('/v1/job/shop')['Version'], 0)
+
   def test_a_repeated_migration_waits_for_its_database(self) -> None:
     (self.files / 'compose.yaml').write_text(WITH_TEST.replace(
         'depends_on: [db]', 'depends_on: {db: {condition: service_healthy}}'
