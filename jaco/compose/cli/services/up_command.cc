@@ -133,8 +133,11 @@ class ProjectUp {
 
   bool Submit() {
     const auto exited = stack_->Exited(ToRunAgain());
-    return exited && stack_->ForgetRuns(*exited) &&
-           update_.Submit(stack_->json());
+    if (!exited) return false;
+    // If only the first of the two revisions is accepted, no later one becomes
+    // stable until the exited services are deployed again.
+    if (!exited->empty() && IsRefused(client_, update_.job())) return false;
+    return stack_->ForgetRuns(*exited) && update_.Submit(stack_->json());
   }
 
   const std::string& name() const { return stack_->name(); }
