@@ -67,6 +67,18 @@ TEST_F(RestartCommandTest, StopsIfARestartedAllocationFailsLater) {
   EXPECT_THAT(Sent(kSecond), IsEmpty());
 }
 
+TEST_F(RestartCommandTest, StopsIfATaskRunsAgainAfterALateCrash) {
+  const char* const crashed =
+      "'TaskStates':{'t':{'State':'running','StartedAt':'latest'}}";
+  On(kAllocs, {Restarted(0), Restarted(0), Restarted(1),
+               List({Alloc("a1", 0, 1, "running", crashed),
+                     Alloc("a2", 1, 2, "running")})});
+  On(kHealth, {HealthOfFirst("healthy")});
+  EXPECT_EQ(Run({"job", "restart", "web", "--batch-timeout", "0s"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("do not keep running"));
+  EXPECT_THAT(Sent(kSecond), IsEmpty());
+}
+
 TEST_F(RestartCommandTest, ATaskThatHasCrashedAgainIsNotBack) {
   const std::string before = List({Alloc("a1", 0, 1, "running")});
   const char* const crashed =
