@@ -135,7 +135,7 @@ class BatchedRestart {
     if (ids.empty()) return Fail("no selected task is running");
     const size_t size = pace_.BatchSizeFor(ids.size());
     for (size_t first = 0; first < ids.size(); first += size) {
-      if (first > 0) absl::SleepFor(pace_.wait);
+      if (!(first == 0 ? Await({}) : WaitBetweenBatches())) return false;
       if (!RunBatch(absl::MakeConstSpan(ids).subspan(first, size)))
         return false;
     }
@@ -183,8 +183,35 @@ class BatchedRestart {
     return names;
   }
 
+  // Returns a text that changes whenever a task of the last batch starts in an
+  // allocation that was healthy.
+  std::string StartsOfLastBatch() {
+    std::string starts;
+    for (size_t i = batch_begin_; i < restarted_.size(); ++i) {
+      const Target& target = restarted_[i];
+      if (!target.was_healthy) continue;
+      const cmd::Json now = SuccessorOf(target);
+      for (const std::string& name : SelectedTasksOf(target.before))
+        starts += now["TaskStates"][name]["StartedAt"].Text();
+    }
+    return starts;
+  }
+
+  // A task counts as healthy between its first crashes, so the wait begins
+  // again whenever one has started meanwhile.
+  bool WaitBetweenBatches() {
+    const absl::Time give_up = absl::Now() + pace_.wait + pace_.timeout;
+    do {
+      const std::string starts = StartsOfLastBatch();
+      absl::SleepFor(pace_.wait);
+      if (!Await({})) return false;
+      if (StartsOfLastBatch() == starts) return true;
+    } while (absl::Now() < give_up);
+    return Fail("the restarted tasks do not keep running for the --batch-wait");
+  }
+
   bool RunBatch(absl::Span<const std::string> ids) {
-    if (!Await({})) return false;
+    batch_begin_ = restarted_.size();
     const auto deployment = client_.Get(PathOf("job", job_id_, "/deployment"));
     if (!deployment) return false;
     if (IsActive(*deployment))
@@ -307,6 +334,7 @@ class BatchedRestart {
   std::map<std::string, cmd::Json> by_id_;
   HealthReport health_;
   std::vector<Target> restarted_;
+  size_t batch_begin_ = 0;  // The index of the last batch in `restarted_`.
 };
 
 int RestartJob(JobClient& client, const RestartOptions& options) {
