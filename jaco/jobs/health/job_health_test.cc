@@ -129,6 +129,18 @@ TEST_F(JobHealthTest, ChecksMayFailDuringTheStart) {
   EXPECT_EQ(Summary(), "failing 0/1, broken service_down");
 }
 
+TEST_F(JobHealthTest, TheRetriesOfACheckExtendTheStart) {
+  Job job = JobOf("web", 1, kChecked);
+  Check& check = *job.mutable_groups(0)->mutable_services(0)->mutable_checks(0);
+  check.set_failures_before_critical(60);
+  Launch(job);
+  Runs(Newest("web"), kFails);
+  now_ms += 59'999;
+  EXPECT_EQ(Summary(), "starting 0/1");
+  ++now_ms;
+  EXPECT_EQ(Summary(), "failing 0/1, broken service_down");
+}
+
 TEST_F(JobHealthTest, AStartMayNotTakeForever) {
   Launch(JobOf("web", 1));
   Report(Newest("web"), "tasks { name: 't'" +
