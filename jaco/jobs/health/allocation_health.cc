@@ -146,6 +146,16 @@ int64_t LastStartOf(const Allocation& allocation) {
   return PlausibleTime(last);
 }
 
+// Returns how long a check may fail after a start. As in Docker, its retries
+// follow its start period. They are limited, so that alerts are not too late.
+int64_t GraceMsOf(const Check& check) {
+  const int64_t interval_ms =
+      std::min(kStartMsMax, Nanoseconds(check.interval_ns()).milliseconds());
+  const int64_t retries_ms = interval_ms * check.failures_before_critical();
+  const int64_t period_ms = Nanoseconds(check.start_period_ns()).milliseconds();
+  return std::max(kCheckGraceMs, period_ms + std::min(kStartMsMax, retries_ms));
+}
+
 // Returns the result for the worst failing check, or nullopt if none fails.
 std::optional<AllocationHealth> AssessChecks(const Allocation& allocation,
                                              const Group& group,
@@ -161,9 +171,7 @@ std::optional<AllocationHealth> AssessChecks(const Allocation& allocation,
       const CheckState& state = StateOf(allocation, group, i, j);
       if (state.status() != CHECK_STATUS_FAILING) continue;
       const Check& check = service.checks(j);
-      const int64_t grace_ms = std::max(
-          kCheckGraceMs, Nanoseconds(check.start_period_ns()).milliseconds());
-      const bool fails = has_started || now_ms - start_ms >= grace_ms;
+      const bool fails = has_started || now_ms - start_ms >= GraceMsOf(check);
       absl::string_view output = absl::StripAsciiWhitespace(state.output());
       output = output.substr(0, output.find_first_of("\r\n"));
       result =
