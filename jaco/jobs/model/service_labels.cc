@@ -1,15 +1,20 @@
 #include "jaco/jobs/model/service_labels.h"
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/requirements.h"
 
 namespace jaco::jobs {
 namespace {
+
+// Follows the count in the label of a stopped group.
+constexpr char kRerunSuffix[] = ",may_complete";
 
 // A service that starts to share a namespace becomes a task of another group.
 const Group* FindGroupOrTask(const Job& job, const std::string& name) {
@@ -57,12 +62,33 @@ void MarkStopped(Group& group) {
   group.set_count(0);
 }
 
+void MarkStoppedForRerun(Group& group) {
+  MarkStopped(group);
+  if (IsStopped(group) && group.may_complete())
+    SetLabel(kStoppedLabel, LabelOf(group, kStoppedLabel) + kRerunSuffix,
+             group);
+  group.clear_may_complete();
+  group.clear_rerun_for_dependents();
+}
+
+bool IsStoppedForRerun(const Group& group) {
+  return IsStopped(group) &&
+         LabelOf(group, kStoppedLabel).ends_with(kRerunSuffix);
+}
+
 void MarkStarted(Group& group) {
-  uint32_t count = 0;
-  if (IsStopped(group) &&
-      absl::SimpleAtoi(LabelOf(group, kStoppedLabel), &count))
-    group.set_count(count);
+  if (IsStoppedForRerun(group)) group.set_may_complete(true);
+  group.set_count(CountBeforeStop(group).value_or(group.count()));
   SetLabel(kStoppedLabel, "", group);
+}
+
+std::optional<uint32_t> CountBeforeStop(const Group& group) {
+  const std::string label = LabelOf(group, kStoppedLabel);
+  uint32_t count = 0;
+  if (!IsStopped(group) ||
+      !absl::SimpleAtoi(absl::StripSuffix(label, kRerunSuffix), &count))
+    return std::nullopt;
+  return count;
 }
 
 bool CarryOverStops(const Job& current, Job& job) {

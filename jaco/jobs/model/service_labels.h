@@ -3,6 +3,8 @@
 #ifndef JACO_JOBS_MODEL_SERVICE_LABELS_H_
 #define JACO_JOBS_MODEL_SERVICE_LABELS_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -19,7 +21,13 @@ bool IsScheduled(const Group& group);
 bool IsStopped(const Group& group);
 // A stopped group has no replicas, but its nodes keep their containers.
 void MarkStopped(Group& group);
+// Also clears `may_complete`, so that the servers forget the finished work.
+// MarkStarted sets it again.
+void MarkStoppedForRerun(Group& group);
+bool IsStoppedForRerun(const Group& group);
 void MarkStarted(Group& group);
+// Returns the count that a stopped group had.
+std::optional<uint32_t> CountBeforeStop(const Group& group);
 
 // Stops the groups of `job` that are stopped in `current`, and starts those
 // that run there. Returns true if `job` has changed. The state machine calls

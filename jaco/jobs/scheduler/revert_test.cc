@@ -40,6 +40,19 @@ class StackRevertTest : public ::testing::Test, public testing::JobRig {
     Do(absl::StrCat("deployment_change { id: '", id, "' fail: true }"));
     return tables.FindDeployment(id)->description();
   }
+  // Deploys `job` with another count, so that it is a new version.
+  bool BecomesStable(Job& job) {
+    job.mutable_groups(0)->set_count(job.groups(0).count() == 1 ? 2 : 1);
+    Launch(job);
+    for (int i = 0; i < 4; ++i) {
+      Obey();
+      Settle();
+    }
+    const JobVersion& version = *tables.FindCurrent("a");
+    EXPECT_EQ(tables.FindDeployment(version)->status(),
+              DEPLOYMENT_STATUS_SUCCESSFUL);
+    return version.stable();
+  }
   void ExpectCurrent(const Job& job) const {
     EXPECT_EQ(tables.FindCurrent("a")->job().DebugString(), job.DebugString());
   }
@@ -84,24 +97,36 @@ TEST_F(StackRevertTest, DoesNotStopASchedule) {
   ExpectCurrent(scheduled(Stack("old")));
 }
 
-TEST_F(StackRevertTest, VersionsThatPrepareARerunAreNotStable) {
+TEST_F(StackRevertTest, OnlyTheVersionThatPreparesARerunIsNotStable) {
+  AddHosts(1);
+  Job job = WithStoppedDb(Stack("old"));
+  *job.mutable_groups(0)->mutable_tasks() =
+      testing::JobOf("a", 1).groups(0).tasks();
+  job.mutable_groups(1)->set_may_complete(true);
+  EXPECT_TRUE(BecomesStable(job));
+  MarkStoppedForRerun(*job.mutable_groups(1));
+  EXPECT_FALSE(BecomesStable(job));
+  EXPECT_TRUE(BecomesStable(job));
+}
+
+TEST_F(StackRevertTest, AStoppedServiceMayCeaseToComplete) {
   AddHosts(1);
   Job job = WithStoppedDb(Stack("old"));
   *job.mutable_groups(0)->mutable_tasks() =
       testing::JobOf("a", 1).groups(0).tasks();
   for (const bool may_complete : {true, false, false}) {
-    job.mutable_groups(0)->set_count(job.groups(0).count() == 1 ? 2 : 1);
     job.mutable_groups(1)->set_may_complete(may_complete);
-    Launch(job);
-    for (int i = 0; i < 4; ++i) {
-      Obey();
-      Settle();
-    }
-    const JobVersion& version = *tables.FindCurrent("a");
-    EXPECT_EQ(tables.FindDeployment(version)->status(),
-              DEPLOYMENT_STATUS_SUCCESSFUL);
-    EXPECT_EQ(version.stable(), may_complete);
+    EXPECT_TRUE(BecomesStable(job));
   }
+}
+
+TEST_F(StackRevertTest, AServiceWhoseRerunWasInterruptedMayStillComplete) {
+  Job completing = Stack("old");
+  completing.mutable_groups(1)->set_may_complete(true);
+  Job interrupted = completing;
+  MarkStoppedForRerun(*interrupted.mutable_groups(1));
+  FailUpdate(interrupted, Stack("bad"));
+  ExpectCurrent(completing);
 }
 
 TEST_F(StackRevertTest, DoesNotHideAFailedStart) {

@@ -1,7 +1,6 @@
 // Decides what a failed deployment can revert to.
 
 #include <algorithm>
-#include <cstdint>
 #include <string>
 
 #include "jaco/base/rare.h"
@@ -16,22 +15,19 @@ namespace jaco::jobs {
 namespace {
 
 // To run a completed service again, `jaco compose` first submits a version that
-// stops it and clears `may_complete`. Returns true if the current version has a
-// group in that form. A revert to it would restart the service after each exit.
+// stops it and drops the waits for its completion. Returns true if the current
+// version is that one. If the second version never comes, later ones can be
+// stable, because a revert would otherwise undo them all.
 bool PreparesRerun(const JobTables& tables, const std::string& job_id) {
   const auto& versions = tables.FindJob(job_id)->versions();
+  if (versions.size() < 2) return false;
+  const Job& previous =
+      tables.FindVersion(versions[versions.size() - 2])->job();
   const auto& groups = tables.FindCurrent(job_id)->job().groups();
   return std::any_of(groups.begin(), groups.end(), [&](const Group& group) {
-    if (!IsStopped(group) || group.may_complete()) return false;
-    bool is_prepared = false;
-    for (const uint64_t index : versions) {
-      const Group* earlier =
-          FindGroup(tables.FindVersion(index)->job(), group.name());
-      is_prepared =
-          earlier != nullptr &&
-          (earlier->may_complete() || (is_prepared && IsStopped(*earlier)));
-    }
-    return is_prepared;
+    const Group* earlier = FindGroup(previous, group.name());
+    return IsStoppedForRerun(group) && earlier != nullptr &&
+           earlier->may_complete();
   });
 }
 

@@ -72,11 +72,10 @@ void DescribeContainer(const cmd::Json& allocation, ListedContainer& one) {
 bool IsStoppedReplica(const jobs::Group& group, const cmd::Json& allocation) {
   const std::string name = allocation["Name"].Text();
   const size_t open = name.rfind('[') + 1;
-  uint32_t slot = 0, count = 0;
-  return jobs::IsStopped(group) && !jobs::cli::IsCanary(allocation) &&
+  uint32_t slot = 0;
+  return !jobs::cli::IsCanary(allocation) &&
          absl::SimpleAtoi(name.substr(open, name.size() - open - 1), &slot) &&
-         absl::SimpleAtoi(jobs::LabelOf(group, jobs::kStoppedLabel), &count) &&
-         slot < count;
+         slot < jobs::CountBeforeStop(group).value_or(0);
 }
 
 class ContainerLister {

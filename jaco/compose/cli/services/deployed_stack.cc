@@ -330,9 +330,7 @@ bool DeployedStack::ForgetRuns(const GroupNames& exited) {
     if (!exited.contains(group.name()) ||
         !GroupAwaiting(json_, group.name(), exited).empty())
       continue;
-    jobs::MarkStopped(group);
-    group.clear_may_complete();
-    group.clear_rerun_for_dependents();
+    jobs::MarkStoppedForRerun(group);
   }
   RepairDependencies(job);
   return Submit(job);

@@ -134,8 +134,7 @@ class ProjectUp {
   bool Submit() {
     const auto exited = stack_->Exited(ToRunAgain());
     if (!exited) return false;
-    // If only the first of the two revisions is accepted, no later one becomes
-    // stable until the exited services are deployed again.
+    // A refusal must come before the first of the two revisions.
     if (!exited->empty() && IsRefused(client_, update_.job())) return false;
     return stack_->ForgetRuns(*exited) && update_.Submit(stack_->json());
   }
