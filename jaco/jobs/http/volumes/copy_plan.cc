@@ -212,6 +212,9 @@ absl::Status CopyPlanner::Ambiguous(const Volumes& copies) const {
     if (const int64_t unix_ms = UseTimeOf(*one); unix_ms != 0)
       absl::StrAppend(&text, ", put into use ", CopyAgeText(unix_ms, now_ms_),
                       " ago");
+    if (one->state() == VOLUME_STATE_RETIRED && one->data_unix_ms() != 0)
+      absl::StrAppend(&text, ", replaced ",
+                      CopyAgeText(one->data_unix_ms(), now_ms_), " ago");
   }
   return MakeError(ErrorCode::kValidationFailed, text);
 }

@@ -302,7 +302,8 @@ TEST_F(CopyRoutesTest, ARestoreOfALostVolumeNamesANewerRetiredCopy) {
   AddCopy("db-current", "missing: true");
   EXPECT_THAT(refusal(), AllOf(HasSubstr("A retired copy is newer"),
                                HasSubstr("adopt db-retir")));
-  EXPECT_THAT(Start("adopt", "db"), HasSubstr("select one by its ID"));
+  EXPECT_THAT(Start("adopt", "db"), AllOf(HasSubstr("select one by its ID"),
+                                          HasSubstr(", replaced ")));
 }
 
 TEST_F(CopyRoutesTest, ARestoreStaysOnItsNodeUnlessThatIsDown) {
