@@ -152,10 +152,10 @@ class RollingUpgrade {
     if (cluster_id_.empty()) cluster_id_ = id;
     if (id.empty() && !IsHalfInstalled(host) && !IsAgentOnly(host)) {
       return MakeError(ErrorCode::kConflict,
-                       "the host does not run a server of a cluster, and has "
-                       "not joined one through agent_servers; see "
-                       "`systemctl status jacod` and `jaco cluster status` "
-                       "there");
+                       "the host runs neither a server of a cluster nor an "
+                       "agent that has joined one through agent_servers; see "
+                       "`systemctl status jacod jaco-agent` and `jaco cluster "
+                       "status` there");
     }
     if (!id.empty() && id != cluster_id_) {
       return CheckHostIsFree(host.facts, cluster_id_);
