@@ -15,7 +15,10 @@ load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
 _CLANG_PCH = str(Label("//tools:clang_pch"))
-_OBJECT_FLAGS = ["-iquote", ".", "-x", "c++", "-Xclang", "-building-pch-with-obj", "-ffunction-sections"]
+
+# With a section for each, the linker drops the functions and UBSan's data that
+# refer to libraries which a program does not link.
+_OBJECT_FLAGS = ["-iquote", ".", "-x", "c++", "-Xclang", "-building-pch-with-obj", "-ffunction-sections", "-fdata-sections"]
 
 # Under ASan, Abseil's headers change the layout of hash tables and poison their
 # free slots. On Debian 13, a part of the tables' code is in the system's library,
