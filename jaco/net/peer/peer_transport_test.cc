@@ -7,6 +7,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -226,6 +227,23 @@ TEST_P(PeerTransportTest, WhoSendsAllTheTimeDialsAllTheSame) {
     send();
     return !b->recorder.frames.empty();
   }));
+}
+
+TEST_P(PeerTransportTest, DialsAgainAfterASendHasOvertakenTheBackoffTimer) {
+  Node a(context_, 1, kAny,
+         {.backoff_min = Milliseconds(200), .backoff_max = Milliseconds(200)});
+  const env::PeerAddress gone = Node(context_, 2, kAny).address;
+  const auto send_until_failures = [&](size_t count) {
+    a.transport.Send(gone, Frame("x"));
+    return RunUntil([&] { return a.recorder.down.size() >= count; });
+  };
+  ASSERT_TRUE(send_until_failures(1));
+  a.transport.Send(gone, Frame("sets the timer"));
+  context_.poll();
+  // The timer expires while the loop is busy.
+  std::this_thread::sleep_for(std::chrono::milliseconds(250));
+  ASSERT_TRUE(send_until_failures(2));
+  EXPECT_TRUE(send_until_failures(3));
 }
 
 TEST_P(PeerTransportTest, FollowsAPeerThatMoves) {
