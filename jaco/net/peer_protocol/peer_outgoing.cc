@@ -151,6 +151,8 @@ void PeerOutgoing::CloseReplaced() {
 PeerOutgoing::LinkPtr PeerOutgoing::NewLink() {
   link_ = std::make_shared<Link>();
   link_->stream = dialer_.NewLink();
+  // A send can overtake the backoff's timer, which this one replaces.
+  waiting_ = false;
   timer_->Set(options_.connect_timeout,
               [self = shared_from_this(), link = link_] {
                 if (link->connected) return;
