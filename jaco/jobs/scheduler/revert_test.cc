@@ -129,6 +129,22 @@ TEST_F(StackRevertTest, AServiceWhoseRerunWasInterruptedMayStillComplete) {
   ExpectCurrent(completing);
 }
 
+TEST_F(StackRevertTest, ScalingUpAfterAnInterruptedRerunRestoresMayComplete) {
+  Job completing = Stack("old");
+  completing.mutable_groups(1)->set_may_complete(true);
+  Job interrupted = completing;
+  MarkStoppedForRerun(*interrupted.mutable_groups(1));
+  Register(completing);
+  Register(interrupted);
+  // An active deployment would block the scaling.
+  Do(absl::StrCat("deployment_change { id: '",
+                  tables.FindDeployment(*tables.FindCurrent("a"))->id(),
+                  "' fail: true }"));
+  Do("job_scale { job_id: 'a' group: 'db' count: 1 }");
+  completing.mutable_groups(1)->set_count(1);
+  ExpectCurrent(completing);
+}
+
 TEST_F(StackRevertTest, DoesNotHideAFailedStart) {
   EXPECT_THAT(FailUpdate(WithStoppedDb(Stack("old")), Stack("old")),
               ::testing::EndsWith("as current job has same specification"));
