@@ -15,7 +15,9 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/model/service_labels.h"
 #include "jaco/jobs/model/validate.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/generated_volumes.h"
 #include "jaco/jobs/state/machine.h"
@@ -478,7 +480,12 @@ absl::Status Change::Scale(const JobScale& request) {
   JobRegister again;
   *again.mutable_job() = current->job();
   for (Group& one : *again.mutable_job()->mutable_groups()) {
-    if (one.name() == request.group()) one.set_count(request.count());
+    if (one.name() != request.group()) continue;
+    // Without `may_complete`, the service would run again after each exit.
+    if (context_.feature_level >= kDataSafetyLevel && request.count() > 0 &&
+        IsStoppedForRerun(one))
+      MarkStarted(one);
+    one.set_count(request.count());
   }
   again.set_enforce_index(request.has_version_index());
   again.set_version_index(request.version_index());
