@@ -13,6 +13,7 @@
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/variables.h"
 #include "jaco/net/api/json_fields.h"
+#include "jaco/net/api/nomad_calls.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::jobs::http {

@@ -9,6 +9,7 @@
 #include "jaco/auth/role/role_state.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/images/image_facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/service/job_claims.h"
 #include "jaco/jobs/service/own_volumes.h"

@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "jaco/base/check.h"
+#include "jaco/base/rare.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/mvcc/content_digest.h"
 #include "jaco/kv/rocksdb/file_transfer.h"
