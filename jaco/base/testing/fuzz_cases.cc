@@ -46,11 +46,15 @@ void Damage(Prng& prng, std::string& text) {
       case 1:
         text.erase(at, prng.Below(8));
         break;
-      case 2:
-        text.insert(at, text.substr(prng.Below(text.size()), prng.Below(16)));
+      case 2: {
+        const size_t from = prng.Below(text.size());
+        text.insert(at, text.substr(from, prng.Below(16)));
         break;
-      default:
-        text.insert(at, prng.Below(50), "[{\"'&*-:\n"[prng.Below(9)]);
+      }
+      default: {
+        const size_t count = prng.Below(50);
+        text.insert(at, count, "[{\"'&*-:\n"[prng.Below(9)]);
+      }
     }
   }
 }

@@ -169,8 +169,9 @@ void RegionOperator::StartJoin(const RegionCluster& cluster,
   // Some clients hang up in the middle.
   const Duration timeout =
       prng_.Chance(1, 4) ? prng_.Tail(Milliseconds(50)) : Seconds(6);
+  const auto entry = drill_.client.Pick(cluster.servers);
   caller_.Send(
-      {.entry = drill_.client.Pick(cluster.servers),
+      {.entry = entry,
        .http = {.method = "POST",
                 .target = "/v1/federation/join",
                 .body = token,

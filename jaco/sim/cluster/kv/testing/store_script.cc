@@ -31,8 +31,8 @@ std::string DrawKey(Prng& prng) {
 }
 
 Row DrawRow(const std::optional<Row>& before, Revision revision, Prng& prng) {
-  const std::string value(prng.Below(kValueBytesMax),
-                          static_cast<char>(prng.Next()));
+  const size_t size = prng.Below(kValueBytesMax);
+  const std::string value(size, static_cast<char>(prng.Next()));
   return {.create_revision =
               before.has_value() ? before->create_revision : revision,
           .mod_revision = revision,
