@@ -291,7 +291,9 @@ class LargeDefragmentTest : public ::testing::Test {
     }
     ASSERT_TRUE(rows_->Write(std::move(batch)).ok());
     ASSERT_TRUE(rows_->Compact(rows_->applied() + 1, rows_->revision()).ok());
-    if (flushes) ASSERT_TRUE(Flush(*rows_).ok());
+    if (flushes) {
+      ASSERT_TRUE(Flush(*rows_).ok());
+    }
   }
   // Returns the number of flushes.
   int DefragmentFully() {
