@@ -5,5 +5,6 @@
 
 // NOLINTNEXTLINE(bugprone-reserved-identifier): the sanitizer's name.
 extern "C" const char* __asan_default_options() {
-  return "log_path=/tmp/jaco-sanitizer-report";
+  // Failed checks and the assertions of libstdc++ end in abort().
+  return "log_path=/tmp/jaco-sanitizer-report:handle_abort=1";
 }
