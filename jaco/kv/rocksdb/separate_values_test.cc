@@ -193,7 +193,9 @@ TEST_F(SeparateValuesTest, ALargeDeletionNeitherReadsNorWritesTheValues) {
     Flush();
     EXPECT_LT(written_bytes_, kAllBytes / 10);
     // Without a cache, each key of a lease takes a block of rows.
-    if (!by_lease) EXPECT_LT(read_bytes_, kAllBytes / 4);
+    if (!by_lease) {
+      EXPECT_LT(read_bytes_, kAllBytes / 4);
+    }
     ExpectSameContents();
   }
 }
