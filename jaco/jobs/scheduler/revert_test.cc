@@ -165,5 +165,19 @@ TEST_F(StackRevertTest, IgnoresTheLabelBelowLevel10) {
   ExpectCurrent(WithStoppedDb(Stack("old")));
 }
 
+TEST_F(StackRevertTest, ScalingIgnoresTheLabelBelowLevel10) {
+  feature_level = 9;
+  Job interrupted = Stack("old");
+  interrupted.mutable_groups(1)->set_may_complete(true);
+  MarkStoppedForRerun(*interrupted.mutable_groups(1));
+  Register(interrupted);
+  Do(absl::StrCat("deployment_change { id: '",
+                  tables.FindDeployment(*tables.FindCurrent("a"))->id(),
+                  "' fail: true }"));
+  Do("job_scale { job_id: 'a' group: 'db' count: 1 }");
+  interrupted.mutable_groups(1)->set_count(1);
+  ExpectCurrent(interrupted);
+}
+
 }  // namespace
 }  // namespace jaco::jobs
