@@ -37,6 +37,7 @@ class MeshTrial {
     if (status.ok()) status = AddMember(kTrialReceiver, "one");
     if (status.ok()) status = AddMember(kTrialInsider, "one");
     if (status.ok()) status = AddMember(kTrialOutsider, "other");
+    if (status.ok()) status = AwaitLink(kTrialOutsider);
     if (!status.ok()) return status;
     const auto receiver = Bind(kTrialReceiver, kTrialReceiver);
     if (!receiver.ok()) return receiver.status();
@@ -63,6 +64,17 @@ class MeshTrial {
     return ConnectMember(layout_, SharedPathOf(namespaces_[address]), address);
   }
 
+  // A new link can lose its first ARP request. Packets then wait for a second,
+  // and would seem to be blocked.
+  absl::Status AwaitLink(uint32_t member) {
+    const uint32_t gateway = layout_.subnet.gateway();
+    namespaces_[gateway] = OpenOwnNamespace();
+    const auto node = Bind(gateway, gateway);
+    if (!node.ok()) return node.status();
+    const absl::Status status = Send(member, member, "permitted", gateway);
+    return status.ok() ? Expect(*node, "permitted") : status;
+  }
+
   // Returns a socket in the namespace of `member`, with any address.
   absl::StatusOr<env::Descriptor> Bind(uint32_t member,
                                        uint32_t address) const {
@@ -84,12 +96,11 @@ class MeshTrial {
     return file;
   }
 
-  absl::Status Send(uint32_t member, uint32_t source,
-                    absl::string_view text) const {
+  absl::Status Send(uint32_t member, uint32_t source, absl::string_view text,
+                    uint32_t destination = kTrialReceiver) const {
     const auto file = Bind(member, source);
     if (!file.ok()) return file.status();
-    const sockaddr_in to = {
-        AF_INET, htons(kTrialPort), {htonl(kTrialReceiver)}};
+    const sockaddr_in to = {AF_INET, htons(kTrialPort), {htonl(destination)}};
     if (sendto(file->get(), text.data(), text.size(), 0,
                reinterpret_cast<const sockaddr*>(&to), sizeof(to)) < 0) {
       return env::ErrnoStatus("send", "a packet", errno);
