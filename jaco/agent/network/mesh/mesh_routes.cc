@@ -121,6 +121,8 @@ absl::Status PrepareMeshLink(const std::string& link) {
   return SetNetworkParameter("ipv4/conf/" + link + "/src_valid_mark", "1");
 }
 
+// The neighbors are fixed, because a host that sets arp_ignore does not answer
+// ARP requests on such links.
 absl::Status ConnectMember(const MeshLayout& layout,
                            const std::string& namespace_path,
                            uint32_t address) {
@@ -132,6 +134,7 @@ absl::Status ConnectMember(const MeshLayout& layout,
       "$1 netns $4\n"
       "address add $5/32 dev eth0\n"
       "link set eth0 up\n"
+      "neighbor replace $6 lladdr $3 dev eth0 nud permanent\n"
       "route add $6 dev eth0\n"
       "route add default via $6\n",
       MacOf(address), UplinkMtu() - kTunnelOverheadBytes, link,
@@ -141,10 +144,11 @@ absl::Status ConnectMember(const MeshLayout& layout,
       RunInNamespace(namespace_path, [&] { return RunIpScript(script); });
   if (status.ok()) status = PrepareMeshLink(link);
   if (!status.ok()) return status;
-  return RunIpScript(
-      absl::Substitute("link set $0 up\n"
-                       "address add $1 peer $2/32 dev $0\n",
-                       link, layout.Gateway(), Ipv4Text(address)));
+  return RunIpScript(absl::Substitute(
+      "link set $0 up\n"
+      "neighbor replace $2 lladdr $3 dev $0 nud permanent\n"
+      "address add $1 peer $2/32 dev $0\n",
+      link, layout.Gateway(), Ipv4Text(address), MacOf(address)));
 }
 
 }  // namespace jaco::agent

@@ -28,6 +28,7 @@ constexpr uint32_t kTrialInsider = kTrialSubnet.first + 3;
 constexpr uint32_t kTrialOutsider = kTrialSubnet.first + 4;
 constexpr uint16_t kTrialPort = 9;
 constexpr int kTrialTimeoutMs = 10'000;
+constexpr int kTrialRetryMs = 20;
 
 class MeshTrial {
  public:
@@ -37,6 +38,7 @@ class MeshTrial {
     if (status.ok()) status = AddMember(kTrialReceiver, "one");
     if (status.ok()) status = AddMember(kTrialInsider, "one");
     if (status.ok()) status = AddMember(kTrialOutsider, "other");
+    if (status.ok()) status = AwaitLink(kTrialInsider);
     if (status.ok()) status = AwaitLink(kTrialOutsider);
     if (!status.ok()) return status;
     const auto receiver = Bind(kTrialReceiver, kTrialReceiver);
@@ -64,15 +66,17 @@ class MeshTrial {
     return ConnectMember(layout_, SharedPathOf(namespaces_[address]), address);
   }
 
-  // A new link can lose its first ARP request. Packets then wait for a second,
-  // and would seem to be blocked.
+  // A new link can lose its first packets, which would seem to be blocked.
   absl::Status AwaitLink(uint32_t member) {
     const uint32_t gateway = layout_.subnet.gateway();
     namespaces_[gateway] = OpenOwnNamespace();
     const auto node = Bind(gateway, gateway);
     if (!node.ok()) return node.status();
-    const absl::Status status = Send(member, member, "permitted", gateway);
-    return status.ok() ? Expect(*node, "permitted") : status;
+    for (int waited = 0; waited < kTrialTimeoutMs; waited += kTrialRetryMs) {
+      const absl::Status status = Send(member, member, "ready", gateway);
+      if (!status.ok() || IsReadable(*node, kTrialRetryMs)) return status;
+    }
+    return absl::UnknownError("a new link carries no packets");
   }
 
   // Returns a socket in the namespace of `member`, with any address.
@@ -108,10 +112,14 @@ class MeshTrial {
     return absl::OkStatus();
   }
 
+  static bool IsReadable(const env::Descriptor& file, int timeout_ms) {
+    pollfd readable = {.fd = file.get(), .events = POLLIN};
+    return TEMP_FAILURE_RETRY(poll(&readable, 1, timeout_ms)) == 1;
+  }
+
   static absl::Status Expect(const env::Descriptor& receiver,
                              absl::string_view expected) {
-    pollfd readable = {.fd = receiver.get(), .events = POLLIN};
-    if (TEMP_FAILURE_RETRY(poll(&readable, 1, kTrialTimeoutMs)) != 1) {
+    if (!IsReadable(receiver, kTrialTimeoutMs)) {
       return absl::UnknownError("a permitted packet did not arrive");
     }
     char bytes[64];

@@ -432,6 +432,15 @@ TEST_F(NodeMeshTest, TheSelfTestNoticesRulesWithoutEffect) {
   EXPECT_EQ(umount(nft.c_str()), 0);
 }
 
+// Hardened hosts set arp_ignore, and new namespaces inherit it.
+TEST_F(NodeMeshTest, MembersDoNotNeedArp) {
+  Add(kWeb, {"shop"});
+  Add(kCache, {"shop"});
+  for (const char* place : {kNode, kWeb, kCache})
+    ShellIn(PathOf(place), "echo 2 >/proc/sys/net/ipv4/conf/all/arp_ignore");
+  EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
+}
+
 TEST_F(NodeMeshTest, FixedAddressesLeadToTheirSocketsWithinANetwork) {
   Add(kWeb, {"shop", {"172.20.0.3"}});
   Add(kBlog, {"blog"});
