@@ -251,10 +251,11 @@ std::string Change(std::string program, const std::string& other, Prng& prng) {
       case 4:
         program += Step(file, FuzzAction::kCutTo, place);
         break;
-      default:
-        program += Step(file, static_cast<uint8_t>(prng.Below(70)),
-                        other.substr(0, prng.Below(50)));
+      default: {
+        const auto action = static_cast<uint8_t>(prng.Below(70));
+        program += Step(file, action, other.substr(0, prng.Below(50)));
         break;
+      }
     }
   }
   return program;

@@ -294,13 +294,15 @@ TEST(RebalanceTest, AlwaysTerminates) {
     int Run(Prng prng) {
       AddRacks(1, 2);
       for (int i = 0; i < 6; ++i) {
+        const auto count = static_cast<uint32_t>(prng.Between(1, 4));
+        const uint64_t max_parallel = prng.Below(3);
         Launch(JobOf(
-            absl::StrCat("j", i), static_cast<uint32_t>(prng.Between(1, 4)),
-            absl::StrCat("rebalance: true migrate { max_parallel: ",
-                         prng.Below(3), " } ",
-                         prng.Chance(1, 3)
-                             ? "spreads { attribute: '${meta.rack}' weight: 9 }"
-                             : "")));
+            absl::StrCat("j", i), count,
+            absl::StrCat(
+                "rebalance: true migrate { max_parallel: ", max_parallel, " } ",
+                prng.Chance(1, 3)
+                    ? "spreads { attribute: '${meta.rack}' weight: 9 }"
+                    : "")));
       }
       Obey();
       AddRacks(3, static_cast<int>(prng.Between(3, 8)));

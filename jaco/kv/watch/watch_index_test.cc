@@ -51,7 +51,8 @@ TEST(WatchIndexTest, MatchesLinearScan) {
   WatchIndex index;
   std::map<WatcherId, KeyRange> all;
   for (WatcherId id = 1; id < 4000; ++id) {
-    const KeyRange range = RangeOf(AnyKey(prng), AnyKey(prng));
+    const std::string start = AnyKey(prng);
+    const KeyRange range = RangeOf(start, AnyKey(prng));
     if (!IsEmpty(range)) {
       index.Add(range, id);
       all.emplace(id, range);

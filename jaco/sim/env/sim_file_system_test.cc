@@ -384,10 +384,13 @@ class Model {
         return Truncate(prng_.Below(kSizeMax));
       case 2:
         return Preallocate(prng_.Below(kSizeMax));
-      default:
-        return Write(prng_.Below(kSizeMax - 700),
-                     std::string(1 + prng_.Below(700),
-                                 static_cast<char>('a' + prng_.Below(26))));
+      default: {
+        const uint64_t offset = prng_.Below(kSizeMax - 700);
+        const uint64_t size = 1 + prng_.Below(700);
+        return Write(
+            offset,
+            std::string(size, static_cast<char>('a' + prng_.Below(26))));
+      }
     }
   }
 

@@ -32,8 +32,8 @@ TEST(InstructionsTest, IgnoresTheSameBytesInAnOperand) {
 
 TEST(InstructionsTest, IgnoresTablesOfConstants) {
   Prng prng(1);
-  EXPECT_THAT(FindRandomInstructions(RandomBytes(prng, 1 << 20) +
-                                     RandomBytes(prng, 1 << 20)),
+  const std::string first = RandomBytes(prng, 1 << 20);
+  EXPECT_THAT(FindRandomInstructions(first + RandomBytes(prng, 1 << 20)),
               IsEmpty());
   EXPECT_THAT(FindRandomInstructions(""), IsEmpty());
 }
