@@ -33,6 +33,14 @@ std::vector<std::string> GuardRulesOf(const Subnet& pool) {
                        kAdmittedMark)};
 }
 
+// A member's namespace inherits the host's arp_ignore, and the kernel uses the
+// higher of these two values.
+absl::Status AnswerArpRequests() {
+  absl::Status status = SetNetworkParameter("ipv4/conf/all/arp_ignore", "0");
+  status.Update(SetNetworkParameter("ipv4/conf/eth0/arp_ignore", "0"));
+  return status;
+}
+
 }  // namespace
 
 bool HasRoute(const std::vector<NodeRoute>& routes, const std::string& link,
@@ -121,8 +129,9 @@ absl::Status PrepareMeshLink(const std::string& link) {
   return SetNetworkParameter("ipv4/conf/" + link + "/src_valid_mark", "1");
 }
 
-// The neighbors are fixed, because a host that sets arp_ignore does not answer
-// ARP requests on such links.
+// A node that sets arp_ignore does not answer ARP requests on such a link, so
+// the member has a permanent entry for it. The node has none for the member,
+// which may change its MAC address.
 absl::Status ConnectMember(const MeshLayout& layout,
                            const std::string& namespace_path,
                            uint32_t address) {
@@ -140,15 +149,16 @@ absl::Status ConnectMember(const MeshLayout& layout,
       MacOf(address), UplinkMtu() - kTunnelOverheadBytes, link,
       MacOf(layout.subnet.gateway()), SharedPathOf(node), Ipv4Text(address),
       layout.Gateway());
-  absl::Status status =
-      RunInNamespace(namespace_path, [&] { return RunIpScript(script); });
+  absl::Status status = RunInNamespace(namespace_path, [&] {
+    const absl::Status created = RunIpScript(script);
+    return created.ok() ? AnswerArpRequests() : created;
+  });
   if (status.ok()) status = PrepareMeshLink(link);
   if (!status.ok()) return status;
-  return RunIpScript(absl::Substitute(
-      "link set $0 up\n"
-      "neighbor replace $2 lladdr $3 dev $0 nud permanent\n"
-      "address add $1 peer $2/32 dev $0\n",
-      link, layout.Gateway(), Ipv4Text(address), MacOf(address)));
+  return RunIpScript(
+      absl::Substitute("link set $0 up\n"
+                       "address add $1 peer $2/32 dev $0\n",
+                       link, layout.Gateway(), Ipv4Text(address)));
 }
 
 }  // namespace jaco::agent

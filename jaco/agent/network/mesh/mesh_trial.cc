@@ -34,12 +34,11 @@ class MeshTrial {
  public:
   // Uses the calling thread's namespace as the node.
   absl::Status Run() {
+    namespaces_[layout_.subnet.gateway()] = OpenOwnNamespace();
     absl::Status status = GuardPool(layout_.pool);
     if (status.ok()) status = AddMember(kTrialReceiver, "one");
     if (status.ok()) status = AddMember(kTrialInsider, "one");
     if (status.ok()) status = AddMember(kTrialOutsider, "other");
-    if (status.ok()) status = AwaitLink(kTrialInsider);
-    if (status.ok()) status = AwaitLink(kTrialOutsider);
     if (!status.ok()) return status;
     const auto receiver = Bind(kTrialReceiver, kTrialReceiver);
     if (!receiver.ok()) return receiver.status();
@@ -63,13 +62,14 @@ class MeshTrial {
     record.spec.mesh.networks = {network};
     record.address = address;
     record.link = MemberLinkOf(layout_.name, address);
-    return ConnectMember(layout_, SharedPathOf(namespaces_[address]), address);
+    const absl::Status status =
+        ConnectMember(layout_, SharedPathOf(namespaces_[address]), address);
+    return status.ok() ? AwaitLink(address) : status;
   }
 
   // A new link can lose its first packets, which would seem to be blocked.
-  absl::Status AwaitLink(uint32_t member) {
+  absl::Status AwaitLink(uint32_t member) const {
     const uint32_t gateway = layout_.subnet.gateway();
-    namespaces_[gateway] = OpenOwnNamespace();
     const auto node = Bind(gateway, gateway);
     if (!node.ok()) return node.status();
     for (int waited = 0; waited < kTrialTimeoutMs; waited += kTrialRetryMs) {

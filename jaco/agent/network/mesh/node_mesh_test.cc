@@ -433,12 +433,26 @@ TEST_F(NodeMeshTest, TheSelfTestNoticesRulesWithoutEffect) {
 }
 
 // Hardened hosts set arp_ignore, and new namespaces inherit it.
-TEST_F(NodeMeshTest, MembersDoNotNeedArp) {
+TEST_F(NodeMeshTest, LinksWorkInNamespacesThatSetArpIgnore) {
   Add(kWeb, {"shop"});
   Add(kCache, {"shop"});
-  for (const char* place : {kNode, kWeb, kCache})
-    ShellIn(PathOf(place), "echo 2 >/proc/sys/net/ipv4/conf/all/arp_ignore");
+  for (const char* place : {kNode, kWeb, kCache}) {
+    ShellIn(
+        PathOf(place),
+        "for f in /proc/sys/net/ipv4/conf/*/arp_ignore; do echo 2 >$f; done");
+  }
+  for (const char* member : {kWeb, kCache})
+    ShellIn(PathOf(member), "ip link delete eth0");
+  On(0).RepairMesh(true, "");
   EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
+}
+
+TEST_F(NodeMeshTest, AMemberMayChangeItsMacAddress) {
+  Add(kWeb, {"shop"});
+  Add(kCache, {"shop"});
+  ShellIn(PathOf(kCache), "ip link set eth0 address 02:00:00:00:00:99");
+  EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
+  EXPECT_TRUE(Delivers(kCache, kWeb, kWeb, 30));
 }
 
 TEST_F(NodeMeshTest, FixedAddressesLeadToTheirSocketsWithinANetwork) {
