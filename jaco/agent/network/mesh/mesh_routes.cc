@@ -33,11 +33,15 @@ std::vector<std::string> GuardRulesOf(const Subnet& pool) {
                        kAdmittedMark)};
 }
 
-// A member's namespace inherits the host's arp_ignore, and the kernel uses the
-// higher of these two values.
+// A member's namespace inherits the host's arp_ignore. With 2, it would answer
+// only senders in its subnet, which is its own address.
 absl::Status AnswerArpRequests() {
-  absl::Status status = SetNetworkParameter("ipv4/conf/all/arp_ignore", "0");
-  status.Update(SetNetworkParameter("ipv4/conf/eth0/arp_ignore", "0"));
+  absl::Status status;
+  for (const std::string link : {"all", "eth0"}) {
+    const std::string name = "ipv4/conf/" + link + "/arp_ignore";
+    if (ReadOrEmpty("/proc/sys/net/" + name) == "2\n")
+      status.Update(SetNetworkParameter(name, "1"));
+  }
   return status;
 }
 
@@ -129,9 +133,8 @@ absl::Status PrepareMeshLink(const std::string& link) {
   return SetNetworkParameter("ipv4/conf/" + link + "/src_valid_mark", "1");
 }
 
-// A node that sets arp_ignore does not answer ARP requests on such a link, so
-// the member has a permanent entry for it. The node has none for the member,
-// which may change its MAC address.
+// A node that sets arp_ignore answers ARP requests only for an address whose
+// prefix covers the gateway and the member, so its end has a second one.
 absl::Status ConnectMember(const MeshLayout& layout,
                            const std::string& namespace_path,
                            uint32_t address) {
@@ -143,7 +146,6 @@ absl::Status ConnectMember(const MeshLayout& layout,
       "$1 netns $4\n"
       "address add $5/32 dev eth0\n"
       "link set eth0 up\n"
-      "neighbor replace $6 lladdr $3 dev eth0 nud permanent\n"
       "route add $6 dev eth0\n"
       "route add default via $6\n",
       MacOf(address), UplinkMtu() - kTunnelOverheadBytes, link,
@@ -157,8 +159,10 @@ absl::Status ConnectMember(const MeshLayout& layout,
   if (!status.ok()) return status;
   return RunIpScript(
       absl::Substitute("link set $0 up\n"
+                       "address add $3 dev $0 noprefixroute\n"
                        "address add $1 peer $2/32 dev $0\n",
-                       link, layout.Gateway(), Ipv4Text(address)));
+                       link, layout.Gateway(), Ipv4Text(address),
+                       layout.subnet.Cidr(layout.subnet.gateway())));
 }
 
 }  // namespace jaco::agent

@@ -433,26 +433,32 @@ TEST_F(NodeMeshTest, TheSelfTestNoticesRulesWithoutEffect) {
 }
 
 // Hardened hosts set arp_ignore, and new namespaces inherit it.
-TEST_F(NodeMeshTest, LinksWorkInNamespacesThatSetArpIgnore) {
+TEST_F(NodeMeshTest, LinksFollowNewMacAddressesWithAnyArpIgnore) {
   Add(kWeb, {"shop"});
   Add(kCache, {"shop"});
-  for (const char* place : {kNode, kWeb, kCache}) {
-    ShellIn(
-        PathOf(place),
-        "for f in /proc/sys/net/ipv4/conf/*/arp_ignore; do echo 2 >$f; done");
-  }
-  for (const char* member : {kWeb, kCache})
-    ShellIn(PathOf(member), "ip link delete eth0");
-  On(0).RepairMesh(true, "");
-  EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
-}
+  for (const std::string value : {"0", "1", "2"}) {
+    SCOPED_TRACE("arp_ignore " + value);
+    for (const char* place : {kNode, kWeb, kCache}) {
+      ShellIn(PathOf(place), absl::StrCat("cd /proc/sys/net/ipv4/conf; echo ",
+                                          value, " | tee */arp_ignore"));
+    }
+    for (const char* member : {kWeb, kCache})
+      ShellIn(PathOf(member), "ip link delete eth0");
+    On(0).RepairMesh(true, "");
+    EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
+    EXPECT_EQ(
+        ShellIn(PathOf(kWeb), "cat /proc/sys/net/ipv4/conf/all/arp_ignore"),
+        value == "0" ? "0\n" : "1\n");
 
-TEST_F(NodeMeshTest, AMemberMayChangeItsMacAddress) {
-  Add(kWeb, {"shop"});
-  Add(kCache, {"shop"});
-  ShellIn(PathOf(kCache), "ip link set eth0 address 02:00:00:00:00:99");
-  EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
-  EXPECT_TRUE(Delivers(kCache, kWeb, kWeb, 30));
+    ShellIn(PathOf(kCache), "ip link set eth0 address 02:00:00:00:00:99");
+    EXPECT_TRUE(Delivers(kCache, kWeb, kWeb, 30));
+    EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
+
+    ShellIn(kNode, absl::StrCat("ip link set ", MeshNameOf(RootOf(0)),
+                                "0002 address 02:00:00:00:00:77"));
+    ShellIn(PathOf(kWeb), "ip neighbor flush dev eth0");  // As time would.
+    EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
+  }
 }
 
 TEST_F(NodeMeshTest, FixedAddressesLeadToTheirSocketsWithinANetwork) {
