@@ -380,12 +380,16 @@ class OutageTest(AuthorityCase):
              [401] * 3)
     Filler(disk).fill()
     large = {'Items': {'value': 'x' * 60_000}}
-    # The log has allocated space in advance. Each server must keep up, or it
-    # would get a batch that no longer fits, and then could check no token.
-    self.assertTrue(any(
-        west.node.ask(west.token, 'PUT', '/v1/var/filler', large).status != 200
-        or not all('state' in sync(west, one) for one in range(3))
-        for _ in range(1000)))
+    for _ in range(1000):  # The log has allocated space in advance.
+      if west.node.ask(west.token, 'PUT', '/v1/var/filler',
+                       large).status != 200:
+        break
+      # A read waits for the server to catch up. One that lagged when its disk
+      # became full could check no token.
+      for one in range(3):
+        self.assertIn('state', sync(west, one))
+    else:
+      self.fail('the full disk took every write')
     self.jaco_in(east, 'token', 'revoke', 'leaked')
     self.assertNotEqual(followers(east)['west'], 'in_sync')
     expect('every server', lambda: sorted(
