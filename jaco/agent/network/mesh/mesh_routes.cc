@@ -133,8 +133,13 @@ absl::Status PrepareMeshLink(const std::string& link) {
   return SetNetworkParameter("ipv4/conf/" + link + "/src_valid_mark", "1");
 }
 
-// A node that sets arp_ignore answers ARP requests only for an address whose
-// prefix covers the gateway and the member, so its end has a second one.
+absl::Status AddGatewayPrefix(const MeshLayout& layout,
+                              const std::string& link) {
+  return RunIpScript(
+      absl::Substitute("address replace $0 dev $1 noprefixroute\n",
+                       layout.subnet.Cidr(layout.subnet.gateway()), link));
+}
+
 absl::Status ConnectMember(const MeshLayout& layout,
                            const std::string& namespace_path,
                            uint32_t address) {
@@ -156,13 +161,12 @@ absl::Status ConnectMember(const MeshLayout& layout,
     return created.ok() ? AnswerArpRequests() : created;
   });
   if (status.ok()) status = PrepareMeshLink(link);
+  if (status.ok()) status = AddGatewayPrefix(layout, link);
   if (!status.ok()) return status;
   return RunIpScript(
       absl::Substitute("link set $0 up\n"
-                       "address add $3 dev $0 noprefixroute\n"
                        "address add $1 peer $2/32 dev $0\n",
-                       link, layout.Gateway(), Ipv4Text(address),
-                       layout.subnet.Cidr(layout.subnet.gateway())));
+                       link, layout.Gateway(), Ipv4Text(address)));
 }
 
 }  // namespace jaco::agent

@@ -461,6 +461,17 @@ TEST_F(NodeMeshTest, LinksFollowNewMacAddressesWithAnyArpIgnore) {
   }
 }
 
+TEST_F(NodeMeshTest, ALinkOfAnOlderAgentWorksWithArpIgnore) {
+  Add(kWeb, {"shop"});
+  Add(kCache, {"shop"});
+  ShellIn(kNode, absl::StrCat("ip address delete 10.248.0.1/24 dev ",
+                              MeshNameOf(RootOf(0)), "0002"));
+  Restart(0, {kWeb, kCache});
+  SendViews();
+  ShellIn(kNode, "echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore");
+  EXPECT_TRUE(Delivers(kWeb, kCache, kCache, 30));
+}
+
 TEST_F(NodeMeshTest, FixedAddressesLeadToTheirSocketsWithinANetwork) {
   Add(kWeb, {"shop", {"172.20.0.3"}});
   Add(kBlog, {"blog"});
