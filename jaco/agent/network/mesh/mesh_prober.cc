@@ -25,6 +25,8 @@ namespace jaco::agent {
 namespace {
 
 constexpr Duration kPeerSilence = Seconds(8);
+// Entering a namespace takes a thread, so only some members have their turn.
+constexpr size_t kRoundsPerRouteProbe = 5;
 
 // Returns a query that the agent's resolver answers without the servers.
 std::string ProbeQueryIn(const std::string& domain) {
@@ -94,6 +96,7 @@ MeshHealth MeshProber::Run(const Round& round) {
   ++rounds_;
   MeshHealth health;
   const std::vector<Subnet> reachable = ProbePeers(round, health);
+  ProbeRoutes(round, health.faults);
   ProbeDns(round, health.faults);
   ProbeMembers(round, reachable, health.faults);
   outages_.ForgetBefore(round.now);
@@ -169,10 +172,34 @@ void MeshProber::ProbeClientPath(const Round& round, const Subnet& peer,
       .set_peer(peer.Cidr());
 }
 
+// The routes are not restored, because a container may have removed them to
+// keep its traffic in a VPN. Connecting a UDP socket sends nothing.
+void MeshProber::ProbeRoutes(const Round& round, NetworkFaults& faults) {
+  const std::set<NetworkId> before = std::exchange(unrouted_, {});
+  for (const auto& [id, member] : round.members) {
+    if (!before.contains(id) &&
+        (member.address + rounds_) % kRoundsPerRouteProbe != 0)
+      continue;
+    const env::Descriptor link = SocketOf(member, SOCK_DGRAM);
+    if (!link.ok() ||
+        ConnectProbe(link, round.layout.subnet.gateway(), kProbePort))
+      continue;
+    unrouted_.insert(id);
+    const std::string& address = member.spec.mesh.address;
+    if (!outages_.Note("routes " + address, false, round.now).lasts()) continue;
+    AddFault(faults, NetworkFault::KIND_ADDRESS,
+             absl::StrCat("the container at ", address,
+                          " has taken eth0 down or removed its routes; "
+                          "`jaco alloc stop` replaces it"),
+             address);
+  }
+}
+
 void MeshProber::ProbeDns(const Round& round, NetworkFaults& faults) {
   std::vector<const NetworkRecord*> members;
   for (const auto& [id, member] : round.members) {
-    if (!member.spec.mesh.internal) members.push_back(&member);
+    if (!member.spec.mesh.internal && !unrouted_.contains(id))
+      members.push_back(&member);
   }
   if (members.empty()) return;
   const auto start = [&] {
@@ -199,6 +226,7 @@ void MeshProber::ProbeMembers(const Round& round,
                               NetworkFaults& faults) {
   std::map<absl::string_view, std::vector<const NetworkRecord*>> senders;
   for (const auto& [id, member] : round.members) {
+    if (unrouted_.contains(id)) continue;
     for (const std::string& name : member.spec.mesh.networks)
       senders[name].push_back(&member);
   }

@@ -1,5 +1,6 @@
 // Tries the paths that the node's traffic takes: the tunnel to each peer, the
-// path for outside clients, DNS from a member, and connections between members.
+// path for outside clients, the members' routes, DNS from a member, and
+// connections between members.
 
 #ifndef JACO_AGENT_NETWORK_MESH_MESH_PROBER_H_
 #define JACO_AGENT_NETWORK_MESH_MESH_PROBER_H_
@@ -7,6 +8,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,6 +52,7 @@ class MeshProber {
   std::vector<Subnet> ProbePeers(const Round& round, MeshHealth& health);
   void ProbeClientPath(const Round& round, const Subnet& peer,
                        NetworkFaults& faults);
+  void ProbeRoutes(const Round& round, NetworkFaults& faults);
   void ProbeDns(const Round& round, NetworkFaults& faults);
   void ProbeMembers(const Round& round, const std::vector<Subnet>& reachable,
                     NetworkFaults& faults);
@@ -59,7 +62,8 @@ class MeshProber {
   Outages outages_;
   std::map<std::string, env::Descriptor> pending_, previous_;
   std::vector<std::string> silent_peers_;
-  size_t rounds_ = 0;  // Members take turns as the ends of probes.
+  std::set<NetworkId> unrouted_;  // The members without a route to the node.
+  size_t rounds_ = 0;             // Members take turns as the ends of probes.
 };
 
 }  // namespace jaco::agent

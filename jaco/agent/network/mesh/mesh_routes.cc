@@ -33,6 +33,12 @@ std::vector<std::string> GuardRulesOf(const Subnet& pool) {
                        kAdmittedMark)};
 }
 
+std::string GatewayPrefixCommand(const MeshLayout& layout,
+                                 const std::string& link) {
+  return absl::Substitute("address replace $0 dev $1 noprefixroute\n",
+                          layout.subnet.Cidr(layout.subnet.gateway()), link);
+}
+
 // A member's namespace inherits the host's arp_ignore. With 2, it would answer
 // only senders in its subnet, which is its own address.
 absl::Status AnswerArpRequests() {
@@ -134,10 +140,11 @@ absl::Status PrepareMeshLink(const std::string& link) {
 }
 
 absl::Status AddGatewayPrefix(const MeshLayout& layout,
-                              const std::string& link) {
-  return RunIpScript(
-      absl::Substitute("address replace $0 dev $1 noprefixroute\n",
-                       layout.subnet.Cidr(layout.subnet.gateway()), link));
+                              const std::vector<std::string>& links) {
+  std::string script;
+  for (const std::string& link : links)
+    script += GatewayPrefixCommand(layout, link);
+  return links.empty() ? absl::OkStatus() : RunIpScript(script);
 }
 
 absl::Status ConnectMember(const MeshLayout& layout,
@@ -161,12 +168,12 @@ absl::Status ConnectMember(const MeshLayout& layout,
     return created.ok() ? AnswerArpRequests() : created;
   });
   if (status.ok()) status = PrepareMeshLink(link);
-  if (status.ok()) status = AddGatewayPrefix(layout, link);
   if (!status.ok()) return status;
-  return RunIpScript(
-      absl::Substitute("link set $0 up\n"
-                       "address add $1 peer $2/32 dev $0\n",
-                       link, layout.Gateway(), Ipv4Text(address)));
+  return RunIpScript(GatewayPrefixCommand(layout, link) +
+                     absl::Substitute("link set $0 up\n"
+                                      "address add $1 peer $2/32 dev $0\n",
+                                      link, layout.Gateway(),
+                                      Ipv4Text(address)));
 }
 
 }  // namespace jaco::agent

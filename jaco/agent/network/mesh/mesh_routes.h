@@ -39,10 +39,10 @@ void UnguardPool(const Subnet& pool);
 // Sets the kernel parameters of a link that carries members' packets.
 absl::Status PrepareMeshLink(const std::string& link);
 
-// Adds the gateway's address with the subnet's prefix to a member's link. With
+// Adds the gateway's address with the subnet's prefix to members' links. With
 // arp_ignore, the node does not answer ARP requests for a peer address alone.
 absl::Status AddGatewayPrefix(const MeshLayout& layout,
-                              const std::string& link);
+                              const std::vector<std::string>& links);
 
 // Gives a namespace the interface eth0, in place of an old one. The node's
 // route to `address` exists only after a success.

@@ -230,17 +230,17 @@ absl::Status NodeMesh::Join() {
 void NodeMesh::SyncMembers(const NetworkRecords& admitted) {
   if (admitted.empty()) return;
   const std::vector<NodeRoute> routes = ReadNodeRoutes();
-  const bool is_first_sync = !std::exchange(has_synced_members_, true);
+  std::vector<std::string> adopted;
   for (const auto& [id, member] : admitted) {
     const bool has_route = HasRoute(routes, member.link, {member.address, 32});
-    // Links from release 0.3.0 lack the prefix, which few hosts need.
-    if (is_first_sync && has_route)
-      AddGatewayPrefix(*layout_, member.link).IgnoreError();
+    if (has_route && !have_links_prefix_) adopted.push_back(member.link);
     const auto [entry, is_new] = member_statuses_.try_emplace(id);
     if (is_new || !entry->second.ok() || !has_route) {
       entry->second = SyncMember(member, has_route);
     }
   }
+  // Links from release 0.3.0 lack the prefix, which few hosts need.
+  have_links_prefix_ = AddGatewayPrefix(*layout_, adopted).ok();
   standby_status_ = resolvers_.SyncStandby(*layout_, service_hosts_);
 }
 

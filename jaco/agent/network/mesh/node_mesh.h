@@ -92,7 +92,7 @@ class NodeMesh {
   NetworkRecords members_;
   std::string service_hosts_;
   bool is_view_committed_ = false;
-  bool has_synced_members_ = false;
+  bool have_links_prefix_ = false;
   bool is_guarded_ = false;
   bool is_client_link_checked_ = false;
   absl::Status status_, standby_status_, client_status_;

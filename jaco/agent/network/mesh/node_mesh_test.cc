@@ -379,6 +379,29 @@ TEST_F(NodeMeshTest, ABlockedTunnelIsReported) {
   EXPECT_EQ(tunnel_error(false), "");
 }
 
+TEST_F(NodeMeshTest, AMemberWithoutRoutesIsReported) {
+  for (const char* member : {kWeb, kCache, kBlog}) Add(member, {"shop"});
+  ShellIn(PathOf(kWeb), "ip link set eth0 down; ip link set eth0 up");
+  ShellIn(PathOf(kCache), "ip route delete default");  // As for a VPN.
+  const auto subjects = [this](bool is_awaited) {
+    std::vector<std::string> all;
+    for (int i = 0; i < 120; ++i, poll(nullptr, 0, 500)) {
+      On(0).RepairMesh(true, "");
+      for (all.clear(); const auto& fault : On(0).mesh().health().faults) {
+        if (fault.kind() == NetworkFault::KIND_ADDRESS)
+          all.push_back(fault.subject());
+      }
+      if (all.empty() != is_awaited) break;
+    }
+    return all;
+  };
+  EXPECT_THAT(subjects(true), testing::ElementsAre(kWeb));
+  EXPECT_EQ(ShellIn(PathOf(kCache), "ip route show default"), "");
+  ShellIn(PathOf(kWeb), "ip route add default via 10.248.0.1 dev eth0 onlink");
+  EXPECT_THAT(subjects(false), testing::IsEmpty());
+  EXPECT_TRUE(Reaches(kBlog, kWeb));
+}
+
 TEST_F(NodeMeshTest, AConfinedNodeSeesClientsButReachesNoOtherMember) {
   keeps_client_addresses_ = peers_[1].is_confined = true;
   AddShopAndBlog();
