@@ -333,7 +333,8 @@ class ProxyTest(unittest.TestCase):
         self.assertEqual(login(':', client=B), A)
         for path in ('/admin', '/admin/x', '//admin', '/%61dmin', '/admin%2fx',
                      '/admin\\x', '/./admin', '/x/../admin', '/x/%2e%2e/admin',
-                     '/admin;x', '/admin%00', 'http://plain.test/admin'):
+                     '/admin;x', '/admin%00', 'http://plain.test/admin',
+                     '/Admin', '/ADMIN/x', '/%41dmin'):
             self.assertIn(ask(connect(), path, X_Forwarded_For=B)['at'],
                           (400, 403), path)
         proxy = http.client.HTTPConnection('plain.test', 80, 20,
@@ -341,6 +342,17 @@ class ProxyTest(unittest.TestCase):
         self.assertEqual(
             [ask(proxy, '/admin', X_Forwarded_For=client)['at']
              for client in ('192.0.2.7', '192.0.2.7, 198.51.100.7')], [A, 403])
+
+    def test_routes_beside_a_guard_may_have_capitals(self) -> None:
+        self.apply(f'route plain.test off {A} 81',
+                   f'route plain.test/Docs off {B} 81',
+                   f'route plain.test/admin off {B} 81', f'allow {B}',
+                   f'route plain.test/Admin off {B} 81', f'allow {B}')
+        self.until(backends, {A})
+        expected = {'/Other': A, '/Docs/X': B, '/admin/X': 403, '/Admin': 403,
+                    '/ADMIN': 400, '/Administration': A}
+        self.assertEqual(
+            {path: ask(connect(), path)['at'] for path in expected}, expected)
 
     def test_no_other_spelling_reaches_an_open_path(self) -> None:
         self.apply(f'route plain.test off {A} 81', f'allow {B}',

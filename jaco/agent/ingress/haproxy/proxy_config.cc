@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -116,8 +117,8 @@ constexpr char kAccessLog[] =
 
 // txn.site may contain slashes, but no colon. The longest prefix wins.
 //
-// A replica may or may not decode the path, so on a domain with a guard both
-// spellings must lead to the same route.
+// A replica may or may not decode the path or ignore its case, so on a domain
+// with a guard all these spellings must lead to the same route.
 constexpr char kRouteChoice[] = R"(  http-request set-var(txn.path) path
   http-request set-var(txn.route) var(txn.site),concat(:,txn.path,?),map_beg($0,no_route)
   acl strict var(txn.site) -m str -f $1
@@ -126,6 +127,8 @@ constexpr char kRouteChoice[] = R"(  http-request set-var(txn.path) path
   http-request deny deny_status 400 if strict { path_sub %00 }
   http-request deny deny_status 400 if strict { var(txn.plain) -m reg '/[.][.]?(/|$$)' }
   http-request deny deny_status 400 if strict !{ var(txn.site),concat(:,txn.plain,?),map_beg($0,no_route),strcmp(txn.route) eq 0 }
+  http-request set-var(txn.lower_route) var(txn.route),lower if strict
+  http-request deny deny_status 400 if strict !{ var(txn.site),concat(:,txn.plain,?),lower,map_beg($2,no_route),strcmp(txn.lower_route) eq 0 }
   use_backend relay if { stopping } !relayed
   use_backend %[var(txn.route)]
   default_backend no_route)";
@@ -240,9 +243,15 @@ class ProxyConfigWriter {
     }
     config_.structure += config_.files["strict.acl"] =
         absl::StrJoin(guarded, "\n") + "\n";
-    Line(absl::Substitute(kRouteChoice,
-                          AddMap("routes.map", BackendsByPrefix(routes)),
-                          inputs_.directory + "/strict.acl"));
+    const auto backends = BackendsByPrefix(routes);
+    std::map<std::string, std::string> lower;
+    for (const auto& [prefix, section] : backends) {
+      if (guarded.contains(prefix.substr(0, prefix.find(':'))))
+        lower[absl::AsciiStrToLower(prefix)] = absl::AsciiStrToLower(section);
+    }
+    const std::string map = AddMap("routes.map", backends);
+    Line(absl::Substitute(kRouteChoice, map, inputs_.directory + "/strict.acl",
+                          AddMap("lower.map", lower)));
   }
 
   void AddRedirects(const std::vector<ProxyRoute>& routes) {
