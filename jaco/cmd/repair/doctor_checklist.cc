@@ -92,6 +92,7 @@ class ProductionChecklist {
     ReadNodes();
     CheckCapacity();
     CheckJobs();
+    CheckIngress();
     NoteNames(
         "not_checked", "the production checklist was not checked for",
         {unchecked_.begin(), unchecked_.end()},
@@ -212,8 +213,10 @@ class ProductionChecklist {
   void ReadNodes() {
     for (const Json& node :
          Read("/v1/nodes?resources=true&allocated=true", "nodes").Items()) {
-      if (node["Status"].Text() == "ready" &&
-          node["SchedulingEligibility"].Text() == "eligible")
+      if (node["Status"].Text() != "ready") continue;
+      if (node["Mesh"]["Ingress"].IsTrue())
+        ingress_nodes_.push_back(node["Name"].Text());
+      if (node["SchedulingEligibility"].Text() == "eligible")
         nodes_.push_back(node);
     }
   }
@@ -268,6 +271,16 @@ class ProductionChecklist {
               "`jaco alloc stop ID` places a replica of the fuller node again");
   }
 
+  // Ingress nodes probe each other's ports.
+  void CheckIngress() {
+    if (!uses_ingress_ || ingress_nodes_.size() != 1) return;
+    Note("single_ingress",
+         absl::StrCat("only ", ingress_nodes_[0],
+                      " serves routes and published ports, so no probe notices "
+                      "if its firewall blocks them"),
+         "add a node, or monitor your sites from outside");
+  }
+
   Json ReadOfJob(const Json& job, const char* rest) {
     return Read(absl::StrCat(
                     "/v1/job/", net::PercentEncode(job["ID"].Text()), rest,
@@ -286,8 +299,10 @@ class ProductionChecklist {
                        name_space == "default" ? "" : " in " + name_space);
       const bool can_move = nodes_.size() > 1 && !group["EveryNode"].IsTrue() &&
                             !HoldsForGroupOrTask(group, KeepsDataOnNode);
-      if (HoldsForGroupOrTask(group, OffersService) ||
-          HasItems(group["Routes"]) || HasItems(group["IngressPorts"])) {
+      const bool is_published =
+          HasItems(group["Routes"]) || HasItems(group["IngressPorts"]);
+      uses_ingress_ |= is_published;
+      if (is_published || HoldsForGroupOrTask(group, OffersService)) {
         CheckService(name, group);
         if (can_move && count == 1) single_.push_back(name);
       }
@@ -334,6 +349,8 @@ class ProductionChecklist {
   std::vector<server::Problem> notes_;
   std::set<std::string> unchecked_;
   std::vector<Json> nodes_;  // Those that are ready and eligible.
+  std::vector<std::string> ingress_nodes_;  // Those that are ready.
+  bool uses_ingress_ = false;
   // The services that miss each item.
   std::vector<std::string> without_check_, single_, without_revert_, uneven_;
 };

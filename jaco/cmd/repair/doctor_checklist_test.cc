@@ -124,6 +124,21 @@ TEST_F(DoctorChecklistTest, NamesWhatTheServicesLack) {
   EXPECT_FALSE(Notes().contains("single_replica"));
 }
 
+TEST_F(DoctorChecklistTest, SaysIfNoNodeProbesTheIngress) {
+  const auto add_ingress = [this](const std::string& name) {
+    const std::string member = "'Name':'" + name + "',";
+    absl::StrReplaceAll({{member, member + "'Mesh':{'Ingress':true},"}},
+                        &responses_[kNodes]);
+  };
+  add_ingress("b");
+  EXPECT_FALSE(Notes().contains("single_ingress"));
+  SetGroup("'Count':2,'Routes':[{}]");
+  EXPECT_THAT(Notes(),
+              ::testing::Contains(NoteWith("single_ingress", "only b serves")));
+  add_ingress("a");
+  EXPECT_FALSE(Notes().contains("single_ingress"));
+}
+
 TEST_F(DoctorChecklistTest, NamesUnevenReplicasUnlessTheyAreConstrained) {
   SetReplicas("b", "b");
   EXPECT_THAT(Notes(), ::testing::ElementsAre(NoteWith(
