@@ -7,6 +7,7 @@
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/membership/leave_service.h"
 #include "jaco/jobs/model/switches.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/service/uploads/chunk_store.h"
 #include "jaco/kv/service/replicated_kv.h"
@@ -44,8 +45,19 @@ ServerApp::ServerApp(const Settings& settings,
     return tables.config().strict_access() == jobs::kSwitchOn &&
            !tables.blobs().rows().empty();
   };
-  for (server::EtcdAccess* one : {&access_, &operator_calls_.role_access()})
+  // The switches of a new cluster stay unset until it has a node.
+  const auto exempts_renewals = [this] {
+    const auto strict =
+        server_.Get<jobs::Jobs>().tables().config().strict_access();
+    const auto& cluster = server_.state().cluster();
+    return strict == jobs::kSwitchOff ||
+           (strict == jobs::kSwitchUnset &&
+            (!cluster || cluster->first_level() < jobs::kDataSafetyLevel));
+  };
+  for (server::EtcdAccess* one : {&access_, &operator_calls_.role_access()}) {
     one->Reserve(std::string(jobs::kChunkKeyPrefix), protects_uploads);
+    one->ExemptRenewals(exempts_renewals);
+  }
   if (settings.keys_quota_bytes)
     server_.keys().SetQuota(*settings.keys_quota_bytes);
   server_.keys().SetRetention(settings.keys_history);

@@ -37,7 +37,8 @@ inline constexpr ClusterSwitch kClusterSwitches[] = {
      &SchedulerConfig::task_api, &SchedulerConfig::set_task_api},
     {"StrictAccess", "--strict-access", "Strict access:",
      "Show a token only the metrics of its namespaces, limit each namespace's "
-     "uploads, and keep etcd clients from changing uploads",
+     "uploads, keep etcd clients from changing uploads, and require permission "
+     "to renew a lease",
      &SchedulerConfig::strict_access, &SchedulerConfig::set_strict_access},
 };
 

@@ -29,6 +29,11 @@ class Access {
     return absl::OkStatus();
   }
 
+  // Returns true if the renewal of a lease must pass `Check`.
+  virtual bool ChecksRenewals() const { return false; }
+  // Returns a number that changes with any user, role or permission.
+  virtual uint64_t revision() const { return 0; }
+
   // Authorizes `request`, whose type identifies the method. Calls `done` with
   // OK or an etcd error, possibly before returning.
   virtual void Check(const CallMetadata& caller,

@@ -270,6 +270,30 @@ TEST_F(AuthTest, AuthorizesLeasesByTheirKeys) {
   EXPECT_EQ(AsAnn("Lease/LeaseLeases", ""), kDenied);
 }
 
+TEST_F(AuthTest, RenewingALeaseNeedsWriteAccessToItsKeys) {
+  const auto renew = [this](const CallMetadata& caller, const char* request) {
+    const auto call = world_.Open("Lease/LeaseKeepAlive", caller);
+    call->Send(request);
+    return call->Take();
+  };
+  for (const char* lease : {"ID: 7 TTL: 60", "ID: 8 TTL: 60"})
+    AsAnn("Lease/LeaseGrant", lease);
+  AsAnn("KV/Put", "key: 'a/1' lease: 7");
+  AsRoot("KV/Put", "key: 'b/1' lease: 8");
+  EXPECT_THAT(renew({}, "ID: 7"), ElementsAre(HasSubstr("user name is empty")));
+  EXPECT_THAT(renew(ann_, "ID: 8"), ElementsAre(kDenied));
+  EXPECT_THAT(renew(root_, "ID: 8"), ElementsAre(HasSubstr("TTL: 60")));
+
+  const auto stream = world_.Open("Lease/LeaseKeepAlive", ann_);
+  for (int i = 0; i < 2; ++i) {
+    stream->Send("ID: 7");
+    EXPECT_THAT(stream->Take(), ElementsAre(HasSubstr("TTL: 60")));
+  }
+  AsRoot("Auth/UserRevokeRole", "name: 'ann' role: 'r'");
+  stream->Send("ID: 7");
+  EXPECT_THAT(stream->Take(), ElementsAre(kDenied));
+}
+
 TEST_F(AuthTest, RefusesWatchesOneByOne) {
   const auto watch = world_.Open("Watch/Watch", ann_);
   watch->Send("create_request { key: 'x' }");

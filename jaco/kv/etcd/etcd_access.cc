@@ -40,6 +40,14 @@ bool EtcdAccess::IsOpenToAll() const {
   return !always_ && !accounts_->state().Get<RoleState>().enabled();
 }
 
+bool EtcdAccess::ChecksRenewals() const {
+  return !IsOpenToAll() && !(are_renewals_exempt_ && are_renewals_exempt_());
+}
+
+uint64_t EtcdAccess::revision() const {
+  return accounts_->state().Get<RoleState>().revision();
+}
+
 absl::Status EtcdAccess::CheckReserved(
     const google::protobuf::Message& request) const {
   if (!is_reserved_ || !is_reserved_()) return absl::OkStatus();

@@ -37,6 +37,13 @@ class EtcdAccess final : public Access {
     is_reserved_ = std::move(applies);
   }
 
+  // Lets anybody renew leases while `applies` returns true, as 0.3.0 does.
+  void ExemptRenewals(std::function<bool()> applies) {
+    are_renewals_exempt_ = std::move(applies);
+  }
+
+  bool ChecksRenewals() const override;
+  uint64_t revision() const override;
   absl::Status CheckReserved(
       const google::protobuf::Message& request) const override;
   // Describes this server's state, which may lag behind the cluster's.
@@ -67,6 +74,7 @@ class EtcdAccess final : public Access {
   const bool always_;
   std::string reserved_;
   std::function<bool()> is_reserved_;
+  std::function<bool()> are_renewals_exempt_;
 };
 
 }  // namespace jaco::server

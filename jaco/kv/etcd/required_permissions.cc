@@ -92,6 +92,10 @@ void Add(const etcdserverpb::LeaseRevokeRequest& request,
          RequiredPermissions* needs) {
   needs->written_leases.push_back(request.id());
 }
+void Add(const etcdserverpb::LeaseKeepAliveRequest& request,
+         RequiredPermissions* needs) {
+  needs->written_leases.push_back(request.id());
+}
 void Add(const etcdserverpb::LeaseTimeToLiveRequest& request,
          RequiredPermissions* needs) {
   needs->read_leases.push_back(request.id());
@@ -204,10 +208,11 @@ RequiredPermissions PermissionsFor(const Message& request) {
       etcdserverpb::DeleteRangeRequest, etcdserverpb::TxnRequest,
       etcdserverpb::WatchCreateRequest, etcdserverpb::LeaseGrantRequest,
       etcdserverpb::LeaseRevokeRequest, etcdserverpb::LeaseTimeToLiveRequest,
-      etcdserverpb::LeaseLeasesRequest, v3lockpb::LockRequest,
-      v3lockpb::UnlockRequest, v3electionpb::CampaignRequest,
-      v3electionpb::LeaderRequest, v3electionpb::ProclaimRequest,
-      v3electionpb::ResignRequest>(request, &needs);
+      etcdserverpb::LeaseKeepAliveRequest, etcdserverpb::LeaseLeasesRequest,
+      v3lockpb::LockRequest, v3lockpb::UnlockRequest,
+      v3electionpb::CampaignRequest, v3electionpb::LeaderRequest,
+      v3electionpb::ProclaimRequest, v3electionpb::ResignRequest>(request,
+                                                                  &needs);
   if (!uses_keys) return NeedsOfAdministration(request);
   needs.may_be_stale = MayBeStale(request);
   // Remove duplicates, because transactions often use the same lease

@@ -4,6 +4,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -40,7 +41,8 @@ using etcdserverpb::LeaseTimeToLiveResponse;
 // Renews leases and responds in request order.
 class KeepAliveCall final : public Call {
  public:
-  explicit KeepAliveCall(KvService* keys) : keys_(keys) {}
+  explicit KeepAliveCall(const EtcdContext& context)
+      : keys_(context.keys), access_(context.access) {}
 
  private:
   // The call fails if more requests than this are awaiting a response.
@@ -64,16 +66,39 @@ class KeepAliveCall final : public Call {
 
   void StartRenewals() {
     for (; running_ < std::min(renewals_.size(), kRunningMax); ++running_) {
-      keys_->KeepAlive(
-          renewals_[running_].lease,
-          [this, self = shared_from_this(), number = first_ + running_](
-              absl::StatusOr<LeaseKeepAliveResponse> response) {
-            if (!IsOpen() || number < first_) return;
-            if (!response.ok()) return OnError(response.status());
-            renewals_[number - first_].response = *std::move(response);
-            SendResponses();
-          });
+      Authorize(renewals_[running_].lease, first_ + running_);
     }
+  }
+
+  // A stream is authorized once for each lease until a permission changes, so
+  // that its renewals do not wait for reads of the store.
+  void Authorize(int64_t lease, uint64_t number) {
+    if (!access_->ChecksRenewals()) return Renew(lease, number);
+    if (revision_ != access_->revision() || authorized_.size() >= kPendingMax)
+      authorized_.clear();
+    revision_ = access_->revision();
+    if (authorized_.contains(lease)) return Renew(lease, number);
+    LeaseKeepAliveRequest request;
+    request.set_id(lease);
+    access_->Check(metadata(), request,
+                   [this, self = shared_from_this(), lease,
+                    number](const absl::Status& may) {
+                     if (!IsOpen() || number < first_) return;
+                     if (!may.ok()) return OnError(may);
+                     authorized_.insert(lease);
+                     Renew(lease, number);
+                   });
+  }
+
+  void Renew(int64_t lease, uint64_t number) {
+    keys_->KeepAlive(
+        lease, [this, self = shared_from_this(),
+                number](absl::StatusOr<LeaseKeepAliveResponse> response) {
+          if (!IsOpen() || number < first_) return;
+          if (!response.ok()) return OnError(response.status());
+          renewals_[number - first_].response = *std::move(response);
+          SendResponses();
+        });
   }
 
   // Renumbers the renewals, so that responses to this attempt are ignored.
@@ -102,6 +127,9 @@ class KeepAliveCall final : public Call {
   }
 
   KvService* const keys_;
+  Access* const access_;
+  std::set<int64_t> authorized_;  // leases, as of `revision_`
+  uint64_t revision_ = 0;
   std::deque<Renewal> renewals_;
   size_t running_ = 0;  // how many of renewals_ have started
   uint64_t first_ = 0;  // sequence number of the first entry of renewals_
@@ -166,9 +194,8 @@ void AddLeaseMethods(MethodTable* table) {
   AddGrant(context, table);
   AddRevoke(context, table);
   AddLeaseQueries(context, table);
-  table->Add("/etcdserverpb.Lease/LeaseKeepAlive", [keys = context.keys] {
-    return std::make_shared<KeepAliveCall>(keys);
-  });
+  table->Add("/etcdserverpb.Lease/LeaseKeepAlive",
+             [context] { return std::make_shared<KeepAliveCall>(context); });
 }
 
 }  // namespace jaco::server
