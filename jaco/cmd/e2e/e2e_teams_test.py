@@ -140,6 +140,24 @@ class TeamsTest(ContainersTest):
     wait('the refusal', lambda: 'cannot download from loopback' in str(
         self.get('/v1/allocations?namespace=red')))
 
+  def test_a_restricted_team_reads_only_its_own_services(self) -> None:
+    def run(team: str) -> None:
+      self.as_team(team, 'job', 'run', '--detach', '-', given=job(
+          'app', 'network { mode = "bridge" }\n' + self.container(
+              't', 'cat /local/seen; exec sleep 600', '',
+              'template {\ndestination = "local/seen"\ndata = <<EOF\n'
+              'tags={{ range service "db" }}{{ .Tags }}{{ end }}.\nEOF\n}')))
+
+    self.start()
+    self.run_job(job('db', f'update {{\n{QUICK}}}\n'
+                     'service {\nname = "db"\ntags = ["key=hush"]\n}\n' +
+                     task('exec sleep 600')))
+    self.jaco('namespace', 'apply', 'red', '--restricted=true')
+    for team, seen in ('red', 'tags=.'), ('blue', 'tags=[key=hush].'):
+      run(team)
+      wait(seen, lambda team=team, seen=seen: seen in self.node.jaco(
+          'job', 'logs', 'app', '--namespace', team).stdout)
+
   def test_a_site_without_its_certificate_is_not_healthy(self) -> None:
     self.start()
     self.submit('red', 'network { mode = "mesh" }\n'

@@ -82,12 +82,16 @@ class GrantCheck {
                          "bridge or mesh)"),
             "--host-network");
       }
-      if (IsConfined(own_) &&
-          !absl::c_all_of(task.artifacts(),
-                          [](const Artifact& one) { return one.confined(); }))
+      const auto is_confined = [](const auto& one) { return one.confined(); };
+      if (IsConfined(own_) && !absl::c_all_of(task.artifacts(), is_confined))
         Refuse(
             "the node's own network, which the artifacts of this version would "
             "use (submit the job again)",
+            "--host-network");
+      if (IsConfined(own_) && !absl::c_all_of(task.templates(), is_confined))
+        Refuse(
+            "the services of other namespaces, which the templates of this "
+            "version could read (submit the job again)",
             "--host-network");
     }
     for (const Service& service : group.services()) {
@@ -176,11 +180,6 @@ absl::Status CheckDynamicPorts(const JobTables& tables, const Job& job,
 
 }  // namespace
 
-const Grants& GrantsOf(const JobTables& tables, absl::string_view name_space) {
-  const Namespace* const row = tables.FindNamespace(std::string(name_space));
-  return row == nullptr ? Grants::default_instance() : row->grants();
-}
-
 void AdaptToGrants(const JobTables& tables, Job& job) {
   const Grants& grants = GrantsOf(tables, NamespaceOf(job.id()));
   // A job that is in the default pool may have its volumes there.
@@ -193,6 +192,8 @@ void AdaptToGrants(const JobTables& tables, Job& job) {
     for (Task& task : *group.mutable_tasks()) {
       for (Artifact& artifact : *task.mutable_artifacts())
         artifact.set_confined(IsConfined(grants));
+      for (Template& one : *task.mutable_templates())
+        one.set_confined(IsConfined(grants));
     }
   }
 }

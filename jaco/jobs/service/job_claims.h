@@ -6,11 +6,9 @@
 
 #include "absl/status/status.h"
 #include "jaco/jobs/state/job_tables.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs {
-
-// Returns the grants of a namespace, which are empty unless it is restricted.
-const Grants& GrantsOf(const JobTables& tables, absl::string_view name_space);
 
 // Fails with permission_denied unless the grants of all namespaces let a token
 // with roles or policies submit the job.

@@ -168,7 +168,8 @@ Value InputReader::Convert(const Function& function, const std::string& query,
       return EntryList(heap_, input, name == "tree" || name == "safeTree");
     case Input::KIND_SERVICE:
       return InstanceList(heap_, input, ServiceQueryIn(context_, query),
-                          context_.name_space, name == "nomadService");
+                          context_.name_space,
+                          context_.is_confined || name == "nomadService");
     case Input::KIND_SERVICES:
       return ServiceList(heap_, input);
     case Input::KIND_NODES:

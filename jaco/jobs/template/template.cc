@@ -165,6 +165,7 @@ absl::StatusOr<std::string> Render(const Template& one, absl::string_view text,
   // Jobs from before feature level 8 may use the outermost dot as a string.
   const bool is_basic = tmpl::Compile(text, tmpl::Dialect::kBasic).ok();
   RenderContext own = context;
+  own.is_confined = one.confined();
   own.any_health_queries.insert(one.any_health_queries().begin(),
                                 one.any_health_queries().end());
   return tmpl::Execute(*program,

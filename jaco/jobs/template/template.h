@@ -95,6 +95,7 @@ struct RenderContext {
   absl::string_view name_space;  // The job's namespace.
   // `Render` takes these from the template.
   std::set<std::string> any_health_queries = {};
+  bool is_confined = false;
 };
 
 // Renders `text` with the delimiters and options of `one`. Returns

@@ -299,6 +299,12 @@ TEST(TemplateTest, ListsServices) {
             "3");
 }
 
+TEST(TemplateTest, AConfinedTemplateFindsOnlyItsOwnNamespace) {
+  const std::string text = "{{ service `db` | len }}{{ service `far` | len }}";
+  EXPECT_EQ(Rendered(text), "21");
+  EXPECT_EQ(*TryRender(text, Parsed<Template>("confined: true")), "20");
+}
+
 TEST(TemplateTest, HasBranchesVariablesAndComments) {
   EXPECT_EQ(Rendered("{{ $n := 0 }}{{ range service `db` }}{{ $n = add $n "
                      ".Port }}{{ end }}"

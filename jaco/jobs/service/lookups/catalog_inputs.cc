@@ -26,18 +26,33 @@ uint64_t MarkOfServices(const JobTables& tables) {
   return mark;
 }
 
+// A team's own node sees only these namespaces.
+std::set<absl::string_view> NamespacesOn(const JobTables& tables,
+                                         const Host& host) {
+  std::set<absl::string_view> names;
+  for (const auto& [serial, one] : tables.IndexOfHost(host.id()).unfinished)
+    names.insert(NamespaceOf(one->job_id()));
+  return names;
+}
+
 // An agent below level 8 runs only jobs of the default namespace, and would mix
 // the instances of all others into their templates.
 void UpdateInstances(const JobTables& tables, const Host& host, Input& input) {
   const bool knows_namespaces =
       FindValue(host.facts().attributes(), kAgentLevel) != nullptr;
+  const bool sees_all = host.bound_pool().empty();
+  std::set<absl::string_view> visible;
+  if (!sees_all) visible = NamespacesOn(tables, host);
   const auto& services = tables.index().services;
   const auto service = services.find(input.name());
-  const uint64_t mark = service == services.end() ? 0 : service->second.mark;
+  uint64_t mark = service == services.end() ? 0 : service->second.mark;
+  for (const absl::string_view name : visible) mark ^= Murmur3(name).low;
   // The marks differ, so that an upgraded agent gets the other instances.
   if (!ChangeMark(input, knows_namespaces ? mark : ~mark)) return;
   for (Instance& instance : InstancesOf(tables, input.name())) {
-    if (knows_namespaces || NamespaceOf(instance.job_id()) == kDefaultNamespace)
+    const absl::string_view name_space = NamespaceOf(instance.job_id());
+    if ((knows_namespaces || name_space == kDefaultNamespace) &&
+        (sees_all || visible.contains(name_space)))
       *input.add_instances() = std::move(instance);
   }
 }
@@ -108,11 +123,9 @@ void AddNodeCatalog(const JobTables& tables, const Host& host,
   if (wanted.empty()) return;
   work.set_shares_catalog(tables.config().task_api() == kSwitchOn);
   uint64_t mark = MarkOfServices(tables);
-  // A team's own node sees only the namespaces that run on it.
   if (!host.bound_pool().empty()) {
     const auto asked = std::exchange(wanted, {});
-    for (const auto& [serial, one] : tables.IndexOfHost(host.id()).unfinished) {
-      const absl::string_view name = NamespaceOf(one->job_id());
+    for (const absl::string_view name : NamespacesOn(tables, host)) {
       if (asked.contains("*") || asked.contains(name)) wanted.insert(name);
     }
     for (const absl::string_view name : wanted) mark ^= Murmur3(name).low;

@@ -35,6 +35,29 @@ TEST(CatalogInputsTest, AnOlderAgentGetsOnlyTheDefaultNamespace) {
   EXPECT_EQ(input.instances_size(), 2);
 }
 
+TEST(CatalogInputsTest, ATeamsNodeGetsOnlyTheNamespacesThatRunOnIt) {
+  testing::JobRig rig;
+  for (int i = 0; i < 2; ++i)
+    rig.AddHostWith("attributes { key: 'jaco.agent_level' value: '10' }");
+  rig.Do("namespace_put { name: 'team' }");
+  Job job = testing::JobOf("a", 1, "services { name: 'db' }");
+  rig.Register(job);
+  job.set_id(JobKey("team", "a"));
+  rig.Register(job);
+  rig.Settle();
+  for (const auto& [id, one] : rig.tables.allocations()) {
+    rig.Report(one,
+               "status: CLIENT_STATUS_RUNNING "
+               "tasks { name: 't' phase: TASK_PHASE_RUNNING }");
+  }
+  Host host = *rig.tables.FindHost(rig.Newest(job.id()).host_id());
+  host.set_bound_pool("edge");
+  auto input = testing::Parsed<Input>("kind: KIND_SERVICE name: 'db'");
+  CatalogInputs().Update(rig.tables, host, input);
+  ASSERT_EQ(input.instances_size(), 1);
+  EXPECT_EQ(input.instances(0).job_id(), job.id());
+}
+
 TEST(CatalogInputsTest, TheListOfServicesFollowsChanges) {
   testing::JobRig rig;
   rig.AddHostWith("");

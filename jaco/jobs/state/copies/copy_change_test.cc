@@ -114,6 +114,15 @@ class CopyChangeTest : public ::testing::Test, public JobRig {
     Do("expiries { silent_hosts: '" + HostId(host) + "' }");
   }
 
+  // Makes the node one of the team "red".
+  void GiveToTeam(int number) {
+    Do("namespace_put { name: 'red' grants { restricted: true node_pools: "
+       "'edge' } }");
+    Host host = *tables.FindHost(HostId(number));
+    host.set_bound_pool("edge");
+    tables.Put(host);
+  }
+
   std::string first_;
   std::string operation_;
 };
@@ -135,6 +144,50 @@ TEST_F(CopyChangeTest, OnlyServersOpenARepositoryWithTheClustersBackup) {
     EXPECT_THAT(Start(kind, first_, 1, "repository: 'r' accepts_loss: true"),
                 HasSubstr("add a second repository"));
   }
+}
+
+TEST_F(CopyChangeTest, ATeamsNodeOpensOnlyTheTeamsOwnRepository) {
+  GiveToTeam(3);
+  const auto put = [this](const std::string& volumes) {
+    Do("volume { repository_put { name: 'r' location: '/b' secrets: 's' " +
+       volumes + " } }");
+  };
+  for (const char* shared : {"", "volumes: '*/data'", "volumes: 're*/*'",
+                             "volumes: ['red/*', 'default/data']"}) {
+    put(shared);
+    EXPECT_THAT(Start("PRUNE", "", 3, "repository: 'r'"),
+                HasSubstr("backups of other teams"));
+  }
+  put("volumes: 'red/*'");
+  EXPECT_THAT(Start("BACKUP", first_, 1, "repository: 'r'"),
+              HasSubstr("takes no backups of namespace default"));
+  EXPECT_EQ(Start("PRUNE", "", 3, "repository: 'r'"), "");
+}
+
+TEST_F(CopyChangeTest, ATeamsNodeCannotClaimTheVolumesOfOthers) {
+  GiveToTeam(3);
+  Volume label = LabelOf(First());
+  label.add_history()->set_unix_ms(now_ms);
+  for (const std::string& directory : {first_, UuidOf(7, 7)}) {
+    label.set_directory(directory);
+    ReportLabel(HostId(3), label, 0);
+    const Volume& row = *tables.copies().On(HostId(3)).at(directory);
+    EXPECT_EQ(row.name(), "");
+    Volume changed = label;
+    changed.add_history()->set_id(5);
+    ReportLabel(HostId(3), changed, row.modify_index());
+  }
+  label.set_name("other");
+  label.set_directory(UuidOf(8, 7));
+  ReportLabel(HostId(3), label, 0);
+  Launch(JobWithVolume("app", "other"));
+  EXPECT_EQ(WhyBlocked("app"), "");
+  EXPECT_EQ(Layout("db"), "h1");
+
+  label.set_name_space("red");
+  label.set_directory(UuidOf(9, 7));
+  ReportLabel(HostId(3), label, 0);
+  EXPECT_EQ(FullNameOf(*tables.FindVolume(label.directory())), "red/other");
 }
 
 TEST_F(CopyChangeTest, AMoveStopsTheJobOnlyForTheLastChanges) {

@@ -10,6 +10,7 @@
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/copies/copy_change.h"
+#include "jaco/jobs/state/teams.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -38,6 +39,27 @@ bool WasInUse(const Volume& label) {
          (label.state() == VOLUME_STATE_DELETED && label.data_unix_ms() == 0);
 }
 
+// A label can block the name of a volume, or suspend it. A team's node may do
+// that only to its own volumes, and to those that the servers have put on it.
+bool ClaimsForeignVolume(const JobTables& tables, const std::string& host_id,
+                         const VolumeReport::Directory& found) {
+  const Volume& label = found.label();
+  if (label.name().empty() || !IsForeignTo(tables, label.name_space(), host_id))
+    return false;
+  const Copies& copies = tables.copies().On(host_id);
+  const auto known = copies.find(found.name());
+  return known == copies.end() ||
+         FullNameOf(*known->second) != FullNameOf(label);
+}
+
+// The data stays available to an operator, as an unnamed volume.
+VolumeReport::Directory WithoutName(const VolumeReport::Directory& found) {
+  VolumeReport::Directory unnamed = found;
+  unnamed.clear_label();
+  *unnamed.mutable_label()->mutable_history() = found.label().history();
+  return unnamed;
+}
+
 }  // namespace
 
 int64_t ChangeTimeOf(const Volume& copy) {
@@ -54,6 +76,8 @@ void CopyChange::Take(const std::string& host_id,
   if (!IsUuid(found.name()) || label.ByteSizeLong() > kLabelBytesMax ||
       !VolumeState_IsValid(label.state()))
     return;
+  if (ClaimsForeignVolume(tables_, host_id, found))
+    return Take(host_id, WithoutName(found));
   const Copies& copies = tables_.copies().On(host_id);
   const auto known = copies.find(found.name());
   if (known == copies.end()) {
@@ -89,11 +113,13 @@ void CopyChange::AddFound(const std::string& host_id,
                           const VolumeReport::Directory& found) {
   const Volume& label = found.label();
   const Volume* same = tables_.FindVolume(found.name());
+  const bool may_be_same =
+      same != nullptr && !IsForeignTo(tables_, same->name_space(), host_id);
   Volume copy;
   copy.set_name_space(std::string(kDefaultNamespace));
   if (IsValidLabel(label)) {
     copy = LabelOf(label);
-  } else if (same != nullptr) {
+  } else if (may_be_same) {
     copy = LabelOf(*same);  // Agents below level 10 wrote no labels.
   }
   copy.set_id(same == nullptr ? found.name() : change_.NewId());

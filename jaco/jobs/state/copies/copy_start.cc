@@ -68,9 +68,11 @@ class StartCheck {
     if (status.ok() && !operation.peer_id().empty())
       status = CheckHost(operation.peer_id());
     if (!status.ok() || !UsesRepository(kind_)) return status;
-    const std::string why =
-        WhyHostMayNotOpen(tables_, operation.host_id(),
-                          *tables_.FindRepository(operation.repository()));
+    const BackupRepository& row =
+        *tables_.FindRepository(operation.repository());
+    std::string why = WhyHostMayNotOpen(tables_, operation.host_id(), row);
+    if (why.empty() && kind_ == COPY_KIND_BACKUP)
+      why = WhyNamespaceMayNotStore(tables_, operation.name_space(), row);
     return why.empty() ? status : MakeError(ErrorCode::kConflict, why);
   }
 
