@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "jaco/base/crc32c.h"
 #include "jaco/env/file_system.h"
 #include "jaco/storage/damage.h"
 #include "jaco/storage/log_format.h"
@@ -74,6 +75,26 @@ absl::Status ScrubTableFile(env::FileSystem& fs, const std::string& path) {
   if (status.ok()) status = file.VerifyChecksum();
   if (status.ok() || !fs.Exists(path).value_or(true)) return absl::OkStatus();
   return FromRocksDb(status, path);
+}
+
+absl::Status ScrubTableFile(env::FileSystem& fs, const TableFile& table) {
+  constexpr uint64_t kChunkBytes = 256 << 10;
+  if (table.checksum.empty()) return ScrubTableFile(fs, table.path);
+  const auto file = fs.Open(table.path, env::OpenMode::kRead);
+  if (absl::IsNotFound(file.status())) return absl::OkStatus();
+  if (!file.ok()) return file.status();
+  std::string chunk(std::min(table.bytes, kChunkBytes), '\0');
+  uint32_t crc = 0;
+  for (uint64_t at = 0; at < table.bytes; at += chunk.size()) {
+    const auto size = (*file)->ReadAt(at, chunk.size(), chunk.data());
+    if (!size.ok()) return size.status();
+    crc = Crc32c({chunk.data(), *size}, crc);
+  }
+  if (TableChecksumOf(crc) == table.checksum ||
+      !fs.Exists(table.path).value_or(true))
+    return absl::OkStatus();
+  return DamageError(
+      absl::StrCat(table.path, ": the checksum of the file does not match"));
 }
 
 absl::StatusOr<bool> SegmentLooksIntact(env::FileSystem& fs,

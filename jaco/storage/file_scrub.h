@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/file_system.h"
+#include "jaco/storage/table_checksum.h"
 
 namespace jaco::storage {
 
@@ -25,6 +26,8 @@ absl::StatusOr<std::vector<std::string>> ListPaths(env::FileSystem& fs,
 // Verifies every block of a completely written RocksDB table file, without
 // using the block cache of its database.
 absl::Status ScrubTableFile(env::FileSystem& fs, const std::string& path);
+// Verifies the checksum of the whole file instead, if it has one.
+absl::Status ScrubTableFile(env::FileSystem& fs, const TableFile& table);
 
 // Verifies a segment of the Raft log while the log is being written. `is_last`
 // is true if it was the newest segment when the directory was listed. Returns

@@ -78,7 +78,7 @@ class RocksDbBackend final : public Backend {
   }
   uint64_t bytes() const override { return rows_->bytes(); }
   uint64_t garbage_bytes() const override { return rows_->garbage_bytes(); }
-  std::vector<std::string> TableFiles() const override {
+  std::vector<storage::TableFile> TableFiles() const override {
     return rows_->TableFiles();
   }
   void Defragment() override { rows_->Defragment(); }

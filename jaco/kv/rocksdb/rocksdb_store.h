@@ -130,7 +130,9 @@ class RocksDbStore final : public Store {
   void AllowSeparateValues() { may_separate_values_ = true; }
   uint64_t bytes() const;
   uint64_t garbage_bytes() const;
-  std::vector<std::string> TableFiles() const { return db_->TableFiles(); }
+  std::vector<storage::TableFile> TableFiles() const {
+    return db_->TableFiles();
+  }
   void HurryFlush();
   void Defragment();
   bool NeedsMoreDefragmentSteps() const {

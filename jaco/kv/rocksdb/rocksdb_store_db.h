@@ -23,6 +23,7 @@
 #include "jaco/raft/types.h"
 #include "jaco/storage/error_slot.h"
 #include "jaco/storage/rocksdb_env.h"
+#include "jaco/storage/table_checksum.h"
 
 // Forward declarations, because RocksDB's headers are slow to compile.
 namespace rocksdb {
@@ -202,8 +203,8 @@ class KvDatabase {
   // part of the index. The next method returns the result, and is thread-safe.
   void CountCompactedHistory(Revision compacted);
   uint64_t compacted_history_bytes() const { return compacted_history_bytes_; }
-  // Returns the sorted paths of the table files. Thread-safe.
-  std::vector<std::string> TableFiles() const;
+  // Returns the table files, sorted by path. Thread-safe.
+  std::vector<storage::TableFile> TableFiles() const;
 
   rocksdb::ColumnFamilyHandle* handle(Family family) const {
     return handles_[static_cast<size_t>(family)];

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 
 namespace jaco::kv {
@@ -79,16 +78,15 @@ size_t KvDatabase::CountExcessFiles() const {
   return static_cast<size_t>(most - trigger);
 }
 
-std::vector<std::string> KvDatabase::TableFiles() const {
+std::vector<storage::TableFile> KvDatabase::TableFiles() const {
   std::vector<rocksdb::LiveFileMetaData> files;
   db_->GetLiveFilesMetaData(&files);
-  std::vector<std::string> paths;
-  paths.reserve(files.size());
-  for (const rocksdb::LiveFileMetaData& file : files) {
-    paths.push_back(absl::StrCat(directory_, "/", file.relative_filename));
-  }
-  std::sort(paths.begin(), paths.end());
-  return paths;
+  std::vector<storage::TableFile> tables;
+  tables.reserve(files.size());
+  for (const rocksdb::LiveFileMetaData& file : files)
+    tables.push_back(storage::TableFileOf(directory_, file));
+  std::ranges::sort(tables, {}, &storage::TableFile::path);
+  return tables;
 }
 
 }  // namespace jaco::kv

@@ -109,11 +109,12 @@ class TableWriter final : public SortedRowWriter {
   // Returns the file for `family`, creating it if needed, or nullptr after an
   // error.
   rocksdb::SstFileWriter* FileOf(Family family);
+  void FinishFile(size_t family);
   void RemoveFiles();
 
   KvDatabase& db_;
   std::array<std::unique_ptr<rocksdb::SstFileWriter>, kStoredFamilies> files_;
-  std::array<std::vector<std::string>, kStoredFamilies> paths_;
+  std::array<rocksdb::IngestExternalFileArg, kStoredFamilies> tables_;
   rocksdb::Status status_;
 };
 
@@ -128,6 +129,15 @@ void TableWriter::RemoveFiles() {
   }
 }
 
+// Given the checksum, RocksDB need not read the file again to ingest it.
+void TableWriter::FinishFile(size_t family) {
+  rocksdb::ExternalSstFileInfo file;
+  status_ = std::exchange(files_[family], nullptr)->Finish(&file);  // Syncs it.
+  tables_[family].files_checksums.push_back(file.file_checksum);
+  tables_[family].files_checksum_func_names.push_back(
+      file.file_checksum_func_name);
+}
+
 // A layer can be much larger than usual. Its files must not be, because
 // freeing the space of one takes room for a second copy.
 rocksdb::SstFileWriter* TableWriter::FileOf(Family family) {
@@ -135,7 +145,7 @@ rocksdb::SstFileWriter* TableWriter::FileOf(Family family) {
   std::unique_ptr<rocksdb::SstFileWriter>& file = files_[number];
   if (status_.ok() && file != nullptr &&
       file->FileSize() >= 2 * db_.sizes().file_bytes) {
-    status_ = std::exchange(file, nullptr)->Finish();
+    FinishFile(number);
   }
   if (status_.ok() && file == nullptr) {
     rocksdb::ColumnFamilyHandle* handle = db_.handle(family);
@@ -143,7 +153,7 @@ rocksdb::SstFileWriter* TableWriter::FileOf(Family family) {
     file = std::make_unique<rocksdb::SstFileWriter>(
         rocksdb::EnvOptions(options), options, handle,
         /*invalidate_page_cache=*/false, rocksdb::Env::IO_HIGH);
-    std::vector<std::string>& paths = paths_[number];
+    std::vector<std::string>& paths = tables_[number].external_files;
     paths.push_back(absl::StrCat(db_.db().GetName(), "/", handle->GetName(),
                                  ".", paths.size(), kSuffix));
     status_ = file->Open(paths.back());
@@ -168,10 +178,11 @@ absl::Status TableWriter::Commit() {
   std::vector<rocksdb::IngestExternalFileArg> tables;
   for (size_t family = 0; family < kStoredFamilies && status_.ok(); ++family) {
     if (files_[family] == nullptr) continue;
-    status_ = files_[family]->Finish();  // Also syncs the file.
-    rocksdb::IngestExternalFileArg& table = tables.emplace_back();
+    FinishFile(family);
+    rocksdb::IngestExternalFileArg& table =
+        tables.emplace_back(std::move(tables_[family]));
     table.column_family = db_.handle(static_cast<Family>(family));
-    table.external_files = paths_[family];
+    table.options.verify_file_checksum = false;
     table.options.move_files = true;
     // Writing it would invalidate the checksum of the properties block.
     table.options.write_global_seqno = false;

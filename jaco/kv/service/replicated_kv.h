@@ -157,7 +157,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // entry.
   void DigestAt(raft::LogIndex index, Done<std::optional<Hash128>> done);
   // Passes `done` the result of Backend::TableFiles.
-  void ListTableFiles(Done<std::vector<std::string>> done);
+  void ListTableFiles(Done<std::vector<storage::TableFile>> done);
   // Returns true if the Raft log still has every command of the key store.
   bool CanRebuildFromLog() const { return store_.cursor().HasAllCommands(); }
   // Sets the store aside, and rebuilds it from the log or from another member.

@@ -248,12 +248,12 @@ void ReplicatedKv::DigestAt(raft::LogIndex index,
   store_.reads().Submit(std::move(read), /*serializable=*/true);
 }
 
-void ReplicatedKv::ListTableFiles(Done<std::vector<std::string>> done) {
-  using Paths = std::vector<std::string>;
+void ReplicatedKv::ListTableFiles(Done<std::vector<storage::TableFile>> done) {
+  using Tables = std::vector<storage::TableFile>;
   store_.reads().Submit(
-      MakePendingRead<Paths>(
+      MakePendingRead<Tables>(
           [](ReadContext store,
-             int64_t) -> absl::StatusOr<std::optional<Paths>> {
+             int64_t) -> absl::StatusOr<std::optional<Tables>> {
             return store.backend.TableFiles();
           },
           std::move(done)),

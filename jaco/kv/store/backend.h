@@ -24,6 +24,7 @@
 #include "jaco/kv/store/memory_limits.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
+#include "jaco/storage/table_checksum.h"
 
 namespace jaco::kv {
 
@@ -119,8 +120,8 @@ class Backend {
     return Copy();
   }
 
-  // Returns the paths of the RocksDB table files that currently hold the rows.
-  virtual std::vector<std::string> TableFiles() const { return {}; }
+  // Returns the RocksDB table files that currently hold the rows.
+  virtual std::vector<storage::TableFile> TableFiles() const { return {}; }
 
   // Returns the approximate size of the rows and their history, including
   // unflushed data. Deleted data counts until its space has been reclaimed.

@@ -84,7 +84,7 @@ class MemberPass : public ScrubPass {
 
   Node* const node_;
   std::shared_ptr<Paths> paths_;  // null until the files are listed
-  // The index of the next file, or group of files, to verify.
+  // The index of the next file to verify.
   size_t next_ = 0;
 
  private:
@@ -100,31 +100,81 @@ class KeysPass final : public MemberPass {
         generation_(keys->generation()) {}
 
  private:
-  // Table files are verified in groups, one group per step. There is one group
-  // for every kGroupBytes of row data.
+  using Tables = std::vector<storage::TableFile>;
+
+  // One step verifies table files until it has read this many bytes.
   static constexpr uint64_t kGroupBytes = uint64_t{32} << 20;
 
   bool IsCurrent() const override {
     return MemberPass::IsCurrent() && keys_->generation() == generation_;
   }
 
+  // The files come before the rows, because RocksDB can abort if it iterates
+  // over a misplaced block.
   void Continue(Done done) override {
     if (node_->state().keys_since().value() == 0) {
       return done(Progress{.finished = true});
     }
     if (!keys_->HasRows()) return done(Interrupted());
-    if (next_ == Groups()) return ConfirmMissing(std::move(done));
-    if (paths_ != nullptr) return VerifyGroup(std::move(done));
     // The export keeps deleted data on the disk, so a full store comes first.
     if (!is_urgent_ && (keys_->space().IsFull() ||
                         keys_->space_need() == SpaceReclaimer::Need::kUrgent))
       return done(Interrupted());
+    if (!tables_.has_value()) return ListTables(std::move(done));
+    if (next_ < tables_->size()) return VerifyGroup(std::move(done));
+    if (!missing_->empty()) return ConfirmMissing(std::move(done));
     if (rows_ != nullptr) return ReadRows(std::move(done));
     keys_->Archive("scrub", [this, done = std::move(done)](auto rows) mutable {
       if (!rows.ok()) return done(rows.status());
       rows_ = *std::move(rows);
       done(Progress());
     });
+  }
+
+  void ListTables(Done done) {
+    keys_->ListTableFiles(
+        [this, done = std::move(done)](absl::StatusOr<Tables> tables) mutable {
+          if (!tables.ok()) return done(tables.status());
+          tables_ = *std::move(tables);
+          done(Progress());
+        });
+  }
+
+  // Verifies the next group of table files. This covers what the export does
+  // not read from disk: filters, overwritten rows and cached blocks.
+  void VerifyGroup(Done done) {
+    Tables group;
+    uint64_t bytes = 0;
+    while (next_ < tables_->size() && bytes < kGroupBytes)
+      bytes += group.emplace_back((*tables_)[next_++]).bytes;
+    Run(
+        env::Lane::kSnapshot,
+        [group = std::move(group), missing = missing_](env::FileSystem& fs) {
+          for (const storage::TableFile& table : group) {
+            absl::Status status = storage::ScrubTableFile(fs, table);
+            if (!status.ok()) return status;
+            const absl::StatusOr<bool> exists = fs.Exists(table.path);
+            if (!exists.ok()) return exists.status();
+            if (!*exists) missing->push_back(table.path);
+          }
+          return absl::OkStatus();
+        },
+        {.bytes = bytes}, std::move(done));
+  }
+
+  // Reports a missing table file as corruption only if the store still lists
+  // it. A compaction also deletes table files, but removes them from the list
+  // first.
+  void ConfirmMissing(Done done) {
+    keys_->ListTableFiles(
+        [missing = std::exchange(*missing_, {}),
+         done = std::move(done)](const absl::StatusOr<Tables>& live) mutable {
+          if (!live.ok()) return done(live.status());
+          const auto lost = std::ranges::find_first_of(
+              missing, *live, {}, {}, &storage::TableFile::path);
+          if (lost == missing.end()) return done(Progress());
+          done(storage::DamageError(absl::StrCat(*lost, " is missing")));
+        });
   }
 
   // Reads the next chunk of the export and discards it. The export verifies the
@@ -134,66 +184,18 @@ class KeysPass final : public MemberPass {
     rows_->Next([this, done = std::move(done)](
                     const absl::StatusOr<std::string>& piece) mutable {
       if (!piece.ok()) return done(piece.status());
-      if (piece->empty()) return ListTables(std::move(done));
-      row_bytes_ += piece->size();
+      if (piece->empty()) return done(Progress{.finished = true});
       const bool pauses = keys_->space_need() == SpaceReclaimer::Need::kNone;
       done(Progress{.bytes = pauses ? piece->size() : 0});
     });
   }
 
-  void ListTables(Done done) {
-    rows_ = nullptr;
-    keys_->ListTableFiles(
-        [this, done = std::move(done)](absl::StatusOr<Paths> paths) mutable {
-          if (!paths.ok()) return done(paths.status());
-          paths_ = std::make_shared<Paths>(*std::move(paths));
-          done(Progress());
-        });
-  }
-
-  // Verifies the next group of table files. This covers what the export did not
-  // read from disk: filters, overwritten rows and cached blocks.
-  void VerifyGroup(Done done) {
-    const size_t group = next_++;
-    Run(
-        env::Lane::kSnapshot,
-        [paths = paths_, missing = missing_, group,
-         groups = Groups()](env::FileSystem& fs) {
-          for (size_t i = group; i < paths->size(); i += groups) {
-            const std::string& path = (*paths)[i];
-            absl::Status status = storage::ScrubTableFile(fs, path);
-            if (!status.ok()) return status;
-            const absl::StatusOr<bool> exists = fs.Exists(path);
-            if (!exists.ok()) return exists.status();
-            if (!*exists) missing->push_back(path);
-          }
-          return absl::OkStatus();
-        },
-        {.bytes = next_ == Groups() ? 0 : kGroupBytes}, std::move(done));
-  }
-
-  // Reports a missing table file as corruption only if the store still lists
-  // it. A compaction also deletes table files, but removes them from the list
-  // first.
-  void ConfirmMissing(Done done) {
-    if (missing_->empty()) return done(Progress{.finished = true});
-    keys_->ListTableFiles([missing = missing_, done = std::move(done)](
-                              const absl::StatusOr<Paths>& live) mutable {
-      if (!live.ok()) return done(live.status());
-      const auto lost = std::ranges::find_first_of(*missing, *live);
-      if (lost == missing->end()) return done(Progress{.finished = true});
-      done(storage::DamageError(absl::StrCat(*lost, " is missing")));
-    });
-  }
-
-  size_t Groups() const { return row_bytes_ / kGroupBytes + 1; }
-
   ReplicatedKv* const keys_;
   const bool is_urgent_;
   const uint64_t generation_;
-  std::shared_ptr<ByteSource> rows_;
-  uint64_t row_bytes_ = 0;
+  std::optional<Tables> tables_;
   const std::shared_ptr<Paths> missing_ = std::make_shared<Paths>();
+  std::shared_ptr<ByteSource> rows_;
 };
 
 class StatePass final : public MemberPass {

@@ -24,8 +24,8 @@ absl::string_view DirectoryOf(DataStore store);
 
 // Returns a pass that verifies:
 //
-//   kKeys       all rows against their digests (kv::ExportVerifier), and then
-//               every block of every table file
+//   kKeys       every table file, and then all rows against their digests
+//               (kv::ExportVerifier)
 //   kState      every block of every table file, and the manifest
 //   kSnapshots  the newest snapshot
 //   kLog        every record

@@ -35,6 +35,7 @@ using ::testing::Not;
 
 constexpr char kKeysPath[] = "/data/keys";
 constexpr char kStatePath[] = "/data/state";
+constexpr size_t kBlockValueBytes = 8500;
 
 class RecordingSink final : public kv::WatchSink {
  public:
@@ -85,6 +86,26 @@ class IntegrityTest : public KeysTest {
           storage::ReadFile(files, path)->find(std::string(300, 'v'));
       if (at != std::string::npos) files.FlipBit(path, at, 0);
     }
+  }
+  // Writes the first block of a table file over the second. Returns false
+  // unless all blocks of some file are still intact afterwards.
+  bool MisplaceBlock(NodeNumber node) {
+    sim::SimFileSystem& files = *files_[node];
+    const auto paths = *storage::ListPaths(files, kKeysPath, ".sst");
+    for (const std::string& path : paths) {
+      const std::string intact = *storage::ReadFile(files, path);
+      const auto file = *files.Open(path, env::OpenMode::kReadWrite);
+      // A block has one large value, so the next begins as far behind it.
+      const std::string value(kBlockValueBytes, 'b');
+      const size_t first = intact.find(value);
+      const size_t second = intact.find(value, first + value.size());
+      if (first > 100 || second == std::string::npos) continue;
+      const size_t size = second - first;
+      JACO_CHECK(file->WriteAt(size, intact.substr(0, size)).ok());
+      if (storage::ScrubTableFile(files, path).ok()) return true;
+      JACO_CHECK(file->WriteAt(0, intact).ok());
+    }
+    return false;
   }
   absl::Status ReadAll(NodeNumber node) {
     etcdserverpb::RangeRequest request;
@@ -168,6 +189,17 @@ TEST_F(IntegrityTest, AScrubRepairsKeysThatNobodyReads) {
     ExpectRepaired(victim);
     EXPECT_THAT(Problems(Leader()), Contains("corruption_repaired"));
   }
+}
+
+TEST_F(IntegrityTest, AScrubRepairsABlockThatWasWrittenOverAnother) {
+  FoundAndFill(3);
+  for (int i = 10; i < 30; ++i)
+    Put(Leader(), absl::StrCat("b", i), std::string(kBlockValueBytes, 'b'));
+  RunPastFlush();
+  const NodeNumber victim = Follower();
+  ASSERT_TRUE(MisplaceBlock(victim));
+  Run(Seconds(20));
+  ExpectRepaired(victim);
 }
 
 TEST_F(IntegrityTest, AScrubRepairsKeysThatLackARow) {

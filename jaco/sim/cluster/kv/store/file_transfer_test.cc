@@ -67,7 +67,7 @@ class FileTransferTest : public ::testing::Test {
 };
 
 TEST_F(FileTransferTest, SendsFilesThatHaveSinceBeenDeleted) {
-  const std::string oldest = store_->TableFiles().front();
+  const std::string oldest = store_->TableFiles().front().path;
   for (int i = 0; i < 8; ++i) WriteAndFlush();
   ASSERT_FALSE(source_.Exists(oldest).value());
   EXPECT_EQ(Transfer(), absl::OkStatus());
@@ -96,7 +96,7 @@ TEST_F(FileTransferTest, RefusesCorruptFiles) {
 
 TEST_F(FileTransferTest, SurvivesCorruptionThatNoChecksumPrecedes) {
   const auto file =
-      source_.Open(store_->TableFiles().front(), env::OpenMode::kReadWrite)
+      source_.Open(store_->TableFiles().front().path, env::OpenMode::kReadWrite)
           .value();
   const uint64_t size = file->Size().value();
   for (uint64_t at = size - 170; at < size; ++at) {

@@ -369,7 +369,9 @@ TEST(RocksDbStoreTest, CompactingAReplacedFileIsNotAnError) {
   SimFileSystem fs(Prng(1));
   ASSERT_TRUE(Flush(*OpenOrDie(fs)).ok());
   const auto db = *KvDatabase::Open(fs, kDirectory, {});
-  const std::vector<std::string> files = db->TableFiles();
+  std::vector<std::string> files;
+  for (const storage::TableFile& table : db->TableFiles())
+    files.push_back(table.path);
   constexpr int kLastLevel = 6;
   for (const bool exists : {true, false}) {
     const auto done = db->CompactFiles(Family::kMeta, files, kLastLevel);
