@@ -175,22 +175,23 @@ void MeshProber::ProbeClientPath(const Round& round, const Subnet& peer,
 // The routes are not restored, because a container may have removed them to
 // keep its traffic in a VPN. Connecting a UDP socket sends nothing.
 void MeshProber::ProbeRoutes(const Round& round, NetworkFaults& faults) {
-  const std::set<NetworkId> before = std::exchange(unrouted_, {});
+  const std::set<uint32_t> before = std::exchange(unrouted_, {});
   for (const auto& [id, member] : round.members) {
-    if (!before.contains(id) &&
+    if (!before.contains(member.address) &&
         (member.address + rounds_) % kRoundsPerRouteProbe != 0)
       continue;
     const env::Descriptor link = SocketOf(member, SOCK_DGRAM);
-    if (!link.ok() ||
-        ConnectProbe(link, round.layout.subnet.gateway(), kProbePort))
+    // No member has this address, and it has no route of its own.
+    if (!link.ok() || ConnectProbe(link, round.layout.subnet.first, kProbePort))
       continue;
-    unrouted_.insert(id);
+    unrouted_.insert(member.address);
     const std::string& address = member.spec.mesh.address;
     if (!outages_.Note("routes " + address, false, round.now).lasts()) continue;
     AddFault(faults, NetworkFault::KIND_ADDRESS,
              absl::StrCat("the container at ", address,
                           " has taken eth0 down or removed its routes; "
-                          "`jaco alloc stop` replaces it"),
+                          "`jaco alloc stop ",
+                          id.allocation.substr(0, 8), "` replaces it"),
              address);
   }
 }
@@ -198,7 +199,7 @@ void MeshProber::ProbeRoutes(const Round& round, NetworkFaults& faults) {
 void MeshProber::ProbeDns(const Round& round, NetworkFaults& faults) {
   std::vector<const NetworkRecord*> members;
   for (const auto& [id, member] : round.members) {
-    if (!member.spec.mesh.internal && !unrouted_.contains(id))
+    if (!member.spec.mesh.internal && !unrouted_.contains(member.address))
       members.push_back(&member);
   }
   if (members.empty()) return;
@@ -226,7 +227,7 @@ void MeshProber::ProbeMembers(const Round& round,
                               NetworkFaults& faults) {
   std::map<absl::string_view, std::vector<const NetworkRecord*>> senders;
   for (const auto& [id, member] : round.members) {
-    if (unrouted_.contains(id)) continue;
+    if (unrouted_.contains(member.address)) continue;
     for (const std::string& name : member.spec.mesh.networks)
       senders[name].push_back(&member);
   }
@@ -235,6 +236,7 @@ void MeshProber::ProbeMembers(const Round& round,
   for (const auto& [name, addresses] : HealthyMembersOf(round.view)) {
     const auto& own = senders[name];
     for (const uint32_t address : addresses) {
+      if (unrouted_.contains(address)) continue;
       for (size_t i = 0; i < std::min<size_t>(own.size(), 2); ++i) {
         const NetworkRecord* const sender = own[(rounds_ + i) % own.size()];
         if (sender->address == address) continue;

@@ -6,6 +6,7 @@
 #define JACO_AGENT_NETWORK_MESH_MESH_PROBER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
@@ -62,8 +63,8 @@ class MeshProber {
   Outages outages_;
   std::map<std::string, env::Descriptor> pending_, previous_;
   std::vector<std::string> silent_peers_;
-  std::set<NetworkId> unrouted_;  // The members without a route to the node.
-  size_t rounds_ = 0;             // Members take turns as the ends of probes.
+  std::set<uint32_t> unrouted_;  // The members without a route to the others.
+  size_t rounds_ = 0;            // Members take turns as the ends of probes.
 };
 
 }  // namespace jaco::agent

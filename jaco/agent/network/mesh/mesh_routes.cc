@@ -159,10 +159,11 @@ absl::Status ConnectMember(const MeshLayout& layout,
       "address add $5/32 dev eth0\n"
       "link set eth0 up\n"
       "route add $6 dev eth0\n"
+      "route add $7 via $6\n"
       "route add default via $6\n",
       MacOf(address), UplinkMtu() - kTunnelOverheadBytes, link,
       MacOf(layout.subnet.gateway()), SharedPathOf(node), Ipv4Text(address),
-      layout.Gateway());
+      layout.Gateway(), layout.pool.Cidr());
   absl::Status status = RunInNamespace(namespace_path, [&] {
     const absl::Status created = RunIpScript(script);
     return created.ok() ? AnswerArpRequests() : created;

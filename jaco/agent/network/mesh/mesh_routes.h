@@ -44,8 +44,9 @@ absl::Status PrepareMeshLink(const std::string& link);
 absl::Status AddGatewayPrefix(const MeshLayout& layout,
                               const std::vector<std::string>& links);
 
-// Gives a namespace the interface eth0, in place of an old one. The node's
-// route to `address` exists only after a success.
+// Gives a namespace the interface eth0, in place of an old one. The pool has a
+// route of its own, because a VPN replaces the default one. The node's route to
+// `address` exists only after a success.
 absl::Status ConnectMember(const MeshLayout& layout,
                            const std::string& namespace_path, uint32_t address);
 

@@ -222,6 +222,7 @@ TEST_F(NodeMeshTest, OnlyMembersAndNodesReachAMember) {
           "for f in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 >$f; done");
   for (const char* from : {kBlog, kLanMachine}) {
     ShellIn(PathOf(from), R"(ip address add 10.248.0.2/32 dev lo
+        ip route flush 10.248.0.0/16
         ip route replace $(ip route show default) src 10.248.0.2)");
     EXPECT_TRUE(IsBlocked(from, kCache) && IsBlocked(from, kDb)) << from;
   }
@@ -397,6 +398,7 @@ TEST_F(NodeMeshTest, AMemberWithoutRoutesIsReported) {
   };
   EXPECT_THAT(subjects(true), testing::ElementsAre(kWeb));
   EXPECT_EQ(ShellIn(PathOf(kCache), "ip route show default"), "");
+  EXPECT_TRUE(Reaches(kCache, kBlog) && Reaches(kBlog, kCache));
   ShellIn(PathOf(kWeb), "ip route add default via 10.248.0.1 dev eth0 onlink");
   EXPECT_THAT(subjects(false), testing::IsEmpty());
   EXPECT_TRUE(Reaches(kBlog, kWeb));
