@@ -334,7 +334,7 @@ class ProxyTest(unittest.TestCase):
         for path in ('/admin', '/admin/x', '//admin', '/%61dmin', '/admin%2fx',
                      '/admin\\x', '/./admin', '/x/../admin', '/x/%2e%2e/admin',
                      '/admin;x', '/admin%00', 'http://plain.test/admin',
-                     '/Admin', '/ADMIN/x', '/%41dmin'):
+                     '/Admin', '/ADMIN/x', '/%41dmin', '/adm%C4%B1n'):
             self.assertIn(ask(connect(), path, X_Forwarded_For=B)['at'],
                           (400, 403), path)
         proxy = http.client.HTTPConnection('plain.test', 80, 20,
@@ -346,11 +346,12 @@ class ProxyTest(unittest.TestCase):
     def test_routes_beside_a_guard_may_have_capitals(self) -> None:
         self.apply(f'route plain.test off {A} 81',
                    f'route plain.test/Docs off {B} 81',
+                   f'route plain.test/docs off {A} 81', 'match below',
                    f'route plain.test/admin off {B} 81', f'allow {B}',
                    f'route plain.test/Admin off {B} 81', f'allow {B}')
         self.until(backends, {A})
         expected = {'/Other': A, '/Docs/X': B, '/admin/X': 403, '/Admin': 403,
-                    '/ADMIN': 400, '/Administration': A}
+                    '/ADMIN': 400, '/Administration': A, '/docs/x': A}
         self.assertEqual(
             {path: ask(connect(), path)['at'] for path in expected}, expected)
 

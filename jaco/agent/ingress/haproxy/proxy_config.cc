@@ -118,7 +118,8 @@ constexpr char kAccessLog[] =
 // txn.site may contain slashes, but no colon. The longest prefix wins.
 //
 // A replica may or may not decode the path or ignore its case, so on a domain
-// with a guard all these spellings must lead to the same route.
+// with a guard all these spellings must lead to the same path. Unicode folds
+// four more letters to ASCII. The end of a section's name is the kind of match.
 constexpr char kRouteChoice[] = R"(  http-request set-var(txn.path) path
   http-request set-var(txn.route) var(txn.site),concat(:,txn.path,?),map_beg($0,no_route)
   acl strict var(txn.site) -m str -f $1
@@ -127,8 +128,9 @@ constexpr char kRouteChoice[] = R"(  http-request set-var(txn.path) path
   http-request deny deny_status 400 if strict { path_sub %00 }
   http-request deny deny_status 400 if strict { var(txn.plain) -m reg '/[.][.]?(/|$$)' }
   http-request deny deny_status 400 if strict !{ var(txn.site),concat(:,txn.plain,?),map_beg($0,no_route),strcmp(txn.route) eq 0 }
-  http-request set-var(txn.lower_route) var(txn.route),lower if strict
-  http-request deny deny_status 400 if strict !{ var(txn.site),concat(:,txn.plain,?),lower,map_beg($2,no_route),strcmp(txn.lower_route) eq 0 }
+  http-request set-var(txn.lower_route) 'var(txn.route),lower,regsub("_[bep]\z",)' if strict
+  http-request set-var(txn.plain) 'var(txn.plain),regsub("\xc4[\xb0\xb1]",i,g),regsub("\xc5\xbf",s,g),regsub("\xe2\x84\xaa",k,g)' if strict
+  http-request deny deny_status 400 if strict !{ 'var(txn.site),concat(:,txn.plain,?),lower,map_beg($2,no_route),regsub("_[bep]\z",),strcmp(txn.lower_route)' eq 0 }
   use_backend relay if { stopping } !relayed
   use_backend %[var(txn.route)]
   default_backend no_route)";
