@@ -1,6 +1,7 @@
 // Tests dependencies between groups, and groups that may complete.
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -97,6 +98,42 @@ TEST_F(DependenciesTest, WaitsUntilEveryReplicaMeetsTheCondition) {
       Step();
     }
   }
+}
+
+TEST_F(DependenciesTest, AWaitingGroupStopsIfItHandsOverAVolume) {
+  AddHostWith(
+      "attributes { key: 'driver.docker' value: '1' } "
+      "attributes { key: 'jaco.agent_level' value: '10' }");
+  const auto stack = [](const std::string& program,
+                        const std::set<std::string>& writers) {
+    Job job = Stack("HEALTHY", program);
+    for (Group& group : *job.mutable_groups()) {
+      Task& task = *group.mutable_tasks(0);
+      task.MergeFrom(testing::Parsed<Task>(
+          "driver: 'docker' image: 'i' container { network_mode: 'host' }"));
+      if (!writers.contains(group.name())) continue;
+      *task.mutable_container()->add_mounts() = testing::Parsed<Mount>(
+          "kind: KIND_VOLUME target: '/d' source: 'data'");
+    }
+    return job;
+  };
+  const auto finish = [this] {
+    for (int i = 0; i < 4; ++i) Step();
+  };
+  const auto update = [&](const Job& job) {
+    Register(job);
+    Settle();
+    return Running();
+  };
+  Launch(stack("1", {"web"}));
+  finish();
+  EXPECT_EQ(update(stack("2", {"g"})), "g:2");
+  finish();
+  EXPECT_EQ(Running(), "g:2 web:2");
+  // Groups that are meant to share the volume take their turns.
+  EXPECT_EQ(update(stack("3", {"g", "web"})), "g:3 web:2");
+  finish();
+  EXPECT_EQ(update(stack("4", {"g"})), "g:4 web:3");
 }
 
 TEST_F(DependenciesTest, StartsTheProgressDeadlineAfterTheWait) {

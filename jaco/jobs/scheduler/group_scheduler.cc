@@ -174,9 +174,22 @@ class GroupScheduler {
   }
 
   const JobVersion* VersionFor(const Vacancy& vacancy) const {
-    return vacancy.is_canary()
-               ? &version_
-               : rollout_.VersionFor(vacancy.slot, vacancy.previous.allocation);
+    if (vacancy.is_canary()) return &version_;
+    const JobVersion* version =
+        rollout_.VersionFor(vacancy.slot, vacancy.previous.allocation);
+    return version != nullptr && IsDisplaced(*version) ? nullptr : version;
+  }
+
+  // Returns true if that version of the group would write to a volume beside
+  // its new owner. It must then not wait for its turn to be replaced.
+  bool IsDisplaced(const JobVersion& version) const {
+    if (version.index() == version_.index() || rollout_.is_frozen())
+      return false;
+    const auto [known, added] = displaced_.try_emplace(version.index());
+    if (added)
+      known->second =
+          HandsOverVolume(version.job(), version_.job(), group_.name());
+    return known->second;
   }
 
   // Returns true if the slot, which must have had an allocation, would run the
@@ -239,7 +252,8 @@ class GroupScheduler {
     if (IsLive(allocation)) {
       const uint64_t oldest =
           key.is_canary() ? version_.index() : version_.job_create_index();
-      if (wanted && allocation.version_index() >= oldest)
+      if (wanted && allocation.version_index() >= oldest &&
+          !IsDisplaced(tables_.VersionOf(allocation)))
         return allocation.node_down() ? ReconcileWaiting(key)
                                       : ReconcileLive(key);
       builder_.Stop(allocation, STOP_REASON_NOT_NEEDED);
@@ -312,7 +326,8 @@ class GroupScheduler {
     NoteVerdict(allocation);
     if (IsDrained(*entry.host)) {
       ++counts_.migrate;
-      if (key.host == nullptr && !FallbackRepeatsWork(key))
+      if (key.host == nullptr && VersionFor(key) != nullptr &&
+          !FallbackRepeatsWork(key))
         return Replace(key, CAUSE_MIGRATION);
       return builder_.Stop(allocation, STOP_REASON_MIGRATION);
     }
@@ -531,6 +546,7 @@ class GroupScheduler {
   const Placer* failed_placer_ = &placer_;
   // Caches the result of `Differs` by version index.
   std::map<uint64_t, bool> differs_;
+  mutable std::map<uint64_t, bool> displaced_;  // Likewise.
   std::vector<Vacancy> urgent_, paced_;
   std::vector<GroupIndex::Entry> movable_;
   // The number of slots whose allocation is not healthy yet.

@@ -216,6 +216,29 @@ std::set<std::string> WrittenHostPaths(const Group& group) {
   return paths;
 }
 
+bool HandsOverVolume(const Job& before, const Job& after,
+                     const std::string& group) {
+  const auto written = [](const Group* one) {
+    std::set<std::string> names;
+    if (one == nullptr || one->count() == 0) return names;
+    for (const VolumeBinding& binding : WantedVolumes(*one, 0)) {
+      if (binding.request().empty() && !binding.read_only())
+        names.insert(binding.name());
+    }
+    return names;
+  };
+  std::set<std::string> given_up = written(FindGroup(before, group));
+  for (const std::string& name : written(FindGroup(after, group)))
+    given_up.erase(name);
+  if (given_up.empty()) return false;
+  return absl::c_any_of(after.groups(), [&](const Group& other) {
+    const auto earlier = written(FindGroup(before, other.name()));
+    return absl::c_any_of(written(&other), [&](const std::string& name) {
+      return given_up.contains(name) && !earlier.contains(name);
+    });
+  });
+}
+
 bool KeepsData(const Group& group) {
   return HasStickyDisk(group) || !WrittenHostPaths(group).empty() ||
          absl::c_any_of(WantedVolumes(group, 0), [](const VolumeBinding& one) {

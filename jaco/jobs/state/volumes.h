@@ -32,6 +32,11 @@ std::set<std::string> WrittenHostPaths(const Group& group);
 // sticky disk.
 bool KeepsData(const Group& group);
 
+// Returns true if a named volume that the group wrote in `before` is written in
+// `after` by a new group, and no longer by this one.
+bool HandsOverVolume(const Job& before, const Job& after,
+                     const std::string& group);
+
 // Returns true for a named volume that the placement has to create.
 inline bool IsNewVolume(const VolumeBinding& binding) {
   return binding.request().empty() && binding.id().empty();
