@@ -181,6 +181,8 @@ std::string WhyLevel10IsNeeded(const Group& group) {
   for (const Task& task : group.tasks()) {
     for (const Artifact& artifact : task.artifacts())
       finder.AddFieldsAfter(Artifact::kInsecureFieldNumber, artifact);
+    for (const Template& one : task.templates())
+      finder.AddFieldsAfter(Template::kIsHiddenFieldNumber, one);
     if (!task.has_container()) continue;
     finder.AddFieldsAfter(Container::kDeviceRulesFieldNumber, task.container());
     for (const Mount& mount : task.container().mounts())

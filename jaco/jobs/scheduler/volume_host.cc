@@ -7,6 +7,7 @@
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs {
 namespace {
@@ -29,6 +30,11 @@ std::string WhyNotForVolume(
   const absl::string_view name_space =
       volume.name_space().empty() ? kDefaultNamespace
                                   : absl::string_view(volume.name_space());
+  const bool is_named =
+      !volume.host_id().empty() || (!pool.empty() && pool != kAllPools);
+  if (std::string why = WhyPoolIsWrong(tables, name_space, host, is_named);
+      !why.empty())
+    return why;
   const bool exists =
       tables.VolumesNamed(name_space, volume.name()).contains(host.id()) ||
       FindStaticVolume(facts, volume.name()) != nullptr;

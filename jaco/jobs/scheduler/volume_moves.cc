@@ -17,6 +17,7 @@
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/replicas.h"
+#include "jaco/jobs/state/teams.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -176,7 +177,10 @@ absl::StatusOr<std::string> ChooseImportHost(const JobTables& tables,
     const Host& host = *rank.index->host;
     if (!HasLevel10Agent(host) || (!chosen.empty() && host.id() != home))
       continue;
-    const std::string unmet = WhyHostCannotRun(uses, *rank.index);
+    const std::string unmet =
+        uses.empty() ? WhyPoolIsWrong(tables, volume.name_space(), host,
+                                      /*is_named=*/false)
+                     : WhyHostCannotRun(uses, *rank.index);
     if (unmet.empty()) chosen = host.id();
     why = absl::StrCat(host.facts().name(), " ", unmet);
   }
@@ -240,6 +244,9 @@ absl::StatusOr<std::string> ChooseCopyHost(
     std::string why = HasLevel10Agent(host)
                           ? WhyHostCannotRun(uses, *rank.index)
                           : "has an agent that is too old";
+    if (why.empty() && uses.empty())
+      why = WhyPoolIsWrong(tables, volumes.front()->name_space(), host,
+                           /*is_named=*/!host_id.empty());
     for (const Volume* one : volumes) {
       if (tables.VolumesNamed(one->name_space(), one->name())
               .contains(host.id()))

@@ -15,6 +15,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/route_rules.h"
+#include "jaco/jobs/template/template.h"
 
 namespace jaco::jobs {
 namespace {
@@ -41,6 +42,10 @@ bool IsOnNodeNetwork(const Group& group, const Task& task) {
 
 bool IsConfined(const Grants& grants) {
   return grants.restricted() && !grants.host_network();
+}
+
+bool SeesOtherTeams(const Template& one) {
+  return !one.confined() && MayReadService(one);
 }
 
 bool ChecksOwnAddress(const Service& service) {
@@ -82,17 +87,18 @@ class GrantCheck {
                          "bridge or mesh)"),
             "--host-network");
       }
-      const auto is_confined = [](const auto& one) { return one.confined(); };
-      if (IsConfined(own_) && !absl::c_all_of(task.artifacts(), is_confined))
+      if (IsConfined(own_) &&
+          !absl::c_all_of(task.artifacts(),
+                          [](const Artifact& one) { return one.confined(); }))
         Refuse(
             "the node's own network, which the artifacts of this version would "
             "use (submit the job again)",
             "--host-network");
-      if (IsConfined(own_) && !absl::c_all_of(task.templates(), is_confined))
-        Refuse(
-            "the services of other namespaces, which the templates of this "
-            "version could read (submit the job again)",
-            "--host-network");
+      if (IsConfined(own_) && absl::c_any_of(task.templates(), SeesOtherTeams))
+        status_.Update(MakeError(
+            ErrorCode::kPermissionDenied,
+            "the templates of this version could read the services of other "
+            "namespaces; submit the job again"));
     }
     for (const Service& service : group.services()) {
       if (IsConfined(own_) && ChecksOwnAddress(service))
@@ -193,7 +199,7 @@ void AdaptToGrants(const JobTables& tables, Job& job) {
       for (Artifact& artifact : *task.mutable_artifacts())
         artifact.set_confined(IsConfined(grants));
       for (Template& one : *task.mutable_templates())
-        one.set_confined(IsConfined(grants));
+        one.set_confined(IsConfined(grants) && MayReadService(one));
     }
   }
 }

@@ -3,10 +3,41 @@
 #include <string>
 
 #include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/grants.h"
 
 namespace jaco::jobs {
+namespace {
+
+bool MayUsePool(const JobTables& tables, absl::string_view name_space,
+                absl::string_view pool) {
+  const Grants& own = GrantsOf(tables, name_space);
+  if (own.restricted()) return GrantsPool(own, pool);
+  return absl::c_none_of(tables.namespaces(), [&](const auto& entry) {
+    return ReservesPool(entry.second.grants(), pool);
+  });
+}
+
+// A namespace with a wildcard has no row, and thus no grants.
+const Grants& GrantsOfPattern(const JobTables& tables,
+                              absl::string_view pattern) {
+  return GrantsOf(tables, pattern.substr(0, pattern.find('/')));
+}
+
+bool TakesOnlyOwnersOf(const JobTables& tables,
+                       const BackupRepository& repository,
+                       absl::string_view pool) {
+  return !repository.backs_up_cluster() && !repository.volumes().empty() &&
+         absl::c_all_of(repository.volumes(), [&](absl::string_view pattern) {
+           return ReservesPool(GrantsOfPattern(tables, pattern), pool);
+         });
+}
+
+}  // namespace
 
 const Grants& GrantsOf(const JobTables& tables, absl::string_view name_space) {
   const Namespace* const row = tables.FindNamespace(std::string(name_space));
@@ -16,27 +47,64 @@ const Grants& GrantsOf(const JobTables& tables, absl::string_view name_space) {
 bool IsForeignTo(const JobTables& tables, absl::string_view name_space,
                  const std::string& host_id) {
   const Host* const host = tables.FindHost(host_id);
-  if (host == nullptr || host->bound_pool().empty()) return false;
-  const Grants& own = GrantsOf(tables, name_space);
-  if (own.restricted()) return !GrantsPool(own, host->bound_pool());
-  return absl::c_any_of(tables.namespaces(), [&](const auto& entry) {
-    return ReservesPool(entry.second.grants(), host->bound_pool());
-  });
+  return host != nullptr && !host->bound_pool().empty() &&
+         !MayUsePool(tables, name_space, host->bound_pool());
 }
 
-bool OwnsPool(const JobTables& tables, absl::string_view name_space,
-              absl::string_view pool) {
-  return ReservesPool(GrantsOf(tables, name_space), pool);
+std::string WhyPoolIsWrong(const JobTables& tables,
+                           absl::string_view name_space, const Host& host,
+                           bool is_named) {
+  const absl::string_view pool = PoolOf(host.facts());
+  if ((is_named && !GrantsOf(tables, name_space).restricted()) ||
+      MayUsePool(tables, name_space, pool))
+    return "";
+  return absl::StrCat("is in the pool ", pool, ", which namespace ", name_space,
+                      " is not granted");
 }
 
-// A pattern whose namespace has a wildcard names no row.
+absl::Status SetTeamPools(const JobTables& tables,
+                          BackupRepository& repository) {
+  repository.clear_team_pools();
+  const BackupRepository* known = tables.FindRepository(repository.name());
+  if (known == nullptr) {
+    if (repository.volumes().empty()) return absl::OkStatus();
+    for (const std::string& pool :
+         GrantsOfPattern(tables, repository.volumes(0)).node_pools()) {
+      if (TakesOnlyOwnersOf(tables, repository, pool))
+        repository.add_team_pools(pool);
+    }
+    return absl::OkStatus();
+  }
+  *repository.mutable_team_pools() = known->team_pools();
+  for (const std::string& pool : known->team_pools()) {
+    if (TakesOnlyOwnersOf(tables, repository, pool)) continue;
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat("the nodes of the pool ", pool, " can read repository ",
+                     repository.name(),
+                     ", so it cannot have --cluster, and --volumes must name "
+                     "namespaces that are granted that pool"));
+  }
+  return absl::OkStatus();
+}
+
 bool IsRepositoryOfPool(const JobTables& tables,
                         const BackupRepository& repository,
-                        absl::string_view pool) {
-  return !repository.volumes().empty() &&
-         absl::c_all_of(repository.volumes(), [&](absl::string_view pattern) {
-           return OwnsPool(tables, pattern.substr(0, pattern.find('/')), pool);
-         });
+                        const std::string& pool) {
+  return absl::c_linear_search(repository.team_pools(), pool) &&
+         TakesOnlyOwnersOf(tables, repository, pool);
+}
+
+std::string WhyNamespaceMayNotUse(const JobTables& tables,
+                                  const std::string& name_space,
+                                  const BackupRepository& repository) {
+  for (const std::string& pool : repository.team_pools()) {
+    if (ReservesPool(GrantsOf(tables, name_space), pool)) continue;
+    return absl::StrCat(
+        "repository ", repository.name(), " is for the nodes of the pool ",
+        pool, ", so it cannot have backups of namespace ", name_space);
+  }
+  return "";
 }
 
 }  // namespace jaco::jobs

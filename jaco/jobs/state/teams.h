@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/state/job_tables.h"
 
@@ -19,13 +20,25 @@ const Grants& GrantsOf(const JobTables& tables, absl::string_view name_space);
 bool IsForeignTo(const JobTables& tables, absl::string_view name_space,
                  const std::string& host_id);
 
-// Returns true if the pool is reserved for the namespace.
-bool OwnsPool(const JobTables& tables, absl::string_view name_space,
-              absl::string_view pool);
-// Returns true if the repository takes only the volumes of the pool's owners.
+// Returns why the node must not get a volume that no job ties to a pool, or an
+// empty string. Only a restricted namespace cannot name any node it likes.
+std::string WhyPoolIsWrong(const JobTables& tables,
+                           absl::string_view name_space, const Host& host,
+                           bool is_named);
+
+// Sets the `team_pools` of a repository that is being added or changed. Fails
+// if a change would let a team's nodes read other backups.
+absl::Status SetTeamPools(const JobTables& tables,
+                          BackupRepository& repository);
+// Returns true if the nodes of the pool may receive the repository's secrets.
 bool IsRepositoryOfPool(const JobTables& tables,
                         const BackupRepository& repository,
-                        absl::string_view pool);
+                        const std::string& pool);
+// Returns why the namespace's backups do not belong in a team's repository, or
+// an empty string.
+std::string WhyNamespaceMayNotUse(const JobTables& tables,
+                                  const std::string& name_space,
+                                  const BackupRepository& repository);
 
 }  // namespace jaco::jobs
 

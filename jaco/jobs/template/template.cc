@@ -150,6 +150,17 @@ InputAccess AccessOf(const Group& group) {
   return access;
 }
 
+bool MayReadService(const Template& one) {
+  Task task;
+  *task.add_templates() = one;
+  InputAccess access;
+  AddAccessOf(task, access);
+  return access.any_service ||
+         std::ranges::any_of(access.names, [](const InputName& name) {
+           return name.first == Input::KIND_SERVICE;
+         });
+}
+
 InputNames InputsOf(const Task& task) {
   InputAccess access;
   AddAccessOf(task, access);

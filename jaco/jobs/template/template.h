@@ -80,6 +80,7 @@ struct InputAccess {
   bool reads_nodes = false;
 };
 InputAccess AccessOf(const Group& group);
+bool MayReadService(const Template& one);
 
 // These return the keys, services and variables that templates name with
 // literals, and the services that ${service.NAME} refers to in env and args.

@@ -302,6 +302,11 @@ TEST(TemplateTest, ListsServices) {
 TEST(TemplateTest, AConfinedTemplateFindsOnlyItsOwnNamespace) {
   const std::string text = "{{ service `db` | len }}{{ service `far` | len }}";
   EXPECT_EQ(Rendered(text), "21");
+  for (const char* reader : {"text: '{{ service `a` }}'", "source: 'local/in'",
+                             "text: '{{ service (env `A`) }}'"})
+    EXPECT_TRUE(MayReadService(Parsed<Template>(reader))) << reader;
+  EXPECT_FALSE(
+      MayReadService(Parsed<Template>("text: '{{ nomadVar `service` }}'")));
   EXPECT_EQ(*TryRender(text, Parsed<Template>("confined: true")), "20");
 }
 

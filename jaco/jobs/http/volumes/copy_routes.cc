@@ -16,6 +16,7 @@
 #include "jaco/jobs/http/volumes/volume_access.h"
 #include "jaco/jobs/service/copies/copy_schedule.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -226,6 +227,8 @@ CopyPlan PlanRepository(const JobTables& tables, BackupRepository repository) {
   }
   if (const BackupRepository* known = tables.FindRepository(repository.name()))
     *repository.mutable_statuses() = known->statuses();
+  if (absl::Status status = SetTeamPools(tables, repository); !status.ok())
+    return {.errors = {std::move(status)}};
   const std::string worker =
       repository.host_id().empty()
           ? HostForRepository(tables, repository, COPY_KIND_OPEN)

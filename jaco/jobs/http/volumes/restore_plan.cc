@@ -15,6 +15,7 @@
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/generated_volumes.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -307,7 +308,9 @@ absl::StatusOr<std::string> CopyPlanner::RestoreHost(
   for (const std::string& id : ids) {
     if (row != nullptr && !WhyHostMayNotOpen(tables_, id, *row).empty())
       continue;
-    if (ChooseCopyHost(tables_, labels, id).ok()) return id;
+    if (!IsForeignTo(tables_, labels[0]->name_space(), id) &&
+        ChooseCopyHost(tables_, labels, id).ok())
+      return id;
   }
   return ChooseCopyHost(tables_, labels, "");
 }

@@ -267,6 +267,7 @@ std::string HostForRepository(const JobTables& tables,
         (kind == COPY_KIND_CLUSTER_BACKUP && host.server_address().empty()))
       continue;
     if (id == repository.host_id()) return id;
+    if (kind == COPY_KIND_OPEN && !host.bound_pool().empty()) continue;
     if (best == nullptr || rank(host) < rank(*best)) best = &host;
   }
   return best == nullptr ? "" : best->id();

@@ -13,6 +13,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/grants.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs {
 namespace {
@@ -245,6 +246,8 @@ absl::Status CopyChange::PutRepository(BackupRepository repository) {
   repository.clear_backup_ids();
   if (repository.has_undo()) repository.set_undo("");
   if (absl::Status status = CheckRepository(tables_, repository); !status.ok())
+    return status;
+  if (absl::Status status = SetTeamPools(tables_, repository); !status.ok())
     return status;
   if (const BackupRepository* known =
           tables_.FindRepository(repository.name())) {

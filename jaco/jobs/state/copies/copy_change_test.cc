@@ -114,6 +114,11 @@ class CopyChangeTest : public ::testing::Test, public JobRig {
     Do("expiries { silent_hosts: '" + HostId(host) + "' }");
   }
 
+  std::string PutRepository(const std::string& fields) {
+    return ErrorOf(
+        "volume { repository_put { name: 'r' location: '/b' secrets: 's' " +
+        fields + " } }");
+  }
   // Makes the node one of the team "red".
   void GiveToTeam(int number) {
     Do("namespace_put { name: 'red' grants { restricted: true node_pools: "
@@ -146,21 +151,35 @@ TEST_F(CopyChangeTest, OnlyServersOpenARepositoryWithTheClustersBackup) {
   }
 }
 
-TEST_F(CopyChangeTest, ATeamsNodeOpensOnlyTheTeamsOwnRepository) {
+TEST_F(CopyChangeTest, ATeamsNodeOpensNoSharedRepository) {
   GiveToTeam(3);
-  const auto put = [this](const std::string& volumes) {
-    Do("volume { repository_put { name: 'r' location: '/b' secrets: 's' " +
-       volumes + " } }");
-  };
   for (const char* shared : {"", "volumes: '*/data'", "volumes: 're*/*'",
                              "volumes: ['red/*', 'default/data']"}) {
-    put(shared);
-    EXPECT_THAT(Start("PRUNE", "", 3, "repository: 'r'"),
-                HasSubstr("backups of other teams"));
+    for (const char* volumes : {shared, "volumes: 'red/*'"}) {
+      ASSERT_EQ(PutRepository(volumes), "");
+      EXPECT_THAT(Start("PRUNE", "", 3, "repository: 'r'"),
+                  HasSubstr("backups of other teams"));
+    }
+    Do("volume { repository_delete: 'r' }");
   }
-  put("volumes: 'red/*'");
-  EXPECT_THAT(Start("BACKUP", first_, 1, "repository: 'r'"),
-              HasSubstr("takes no backups of namespace default"));
+}
+
+TEST_F(CopyChangeTest, ATeamsRepositoryGetsNoOtherBackups) {
+  GiveToTeam(3);
+  ASSERT_EQ(PutRepository("volumes: 'red/*'"), "");
+  for (const char* wider : {"", "volumes: 'red/*' backs_up_cluster: true"})
+    EXPECT_THAT(PutRepository(wider), HasSubstr("pool edge can read"));
+  for (const char* kind : {"BACKUP", "RESTORE"}) {
+    EXPECT_THAT(Start(kind, first_, 1, "repository: 'r' accepts_loss: true"),
+                HasSubstr("cannot have backups of namespace default"));
+  }
+  for (const std::string owner : {"default", "red"}) {
+    ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
+    FinishStep("snapshots { id: 'ab' volume { name: 'v' name_space: '" + owner +
+               "' } }");
+    EXPECT_EQ(Phase(), owner == "red" ? VolumeOperation::PHASE_DONE
+                                      : VolumeOperation::PHASE_FAILED);
+  }
   EXPECT_EQ(Start("PRUNE", "", 3, "repository: 'r'"), "");
 }
 

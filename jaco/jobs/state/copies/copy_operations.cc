@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/state/copies/copy_change.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs {
 namespace {
@@ -78,6 +79,22 @@ void NoteClusterBackups(const VolumeResult& listing, CopyStatuses& statuses) {
     statuses.Add()->set_kind(COPY_KIND_CLUSTER_BACKUP);
 }
 
+// A team's repository must not start out with the backups of others.
+std::string WhyListingIsForeign(const JobTables& tables,
+                                const VolumeOperation& operation,
+                                const BackupRepository& repository) {
+  if (operation.kind() != COPY_KIND_OPEN ||
+      StatusOf(repository.statuses(), COPY_KIND_OPEN).success_unix_ms() != 0)
+    return "";
+  for (const VolumeSnapshot& one : operation.result().snapshots()) {
+    if (!one.has_volume()) continue;
+    const std::string why =
+        WhyNamespaceMayNotUse(tables, one.volume().name_space(), repository);
+    if (!why.empty()) return why + "; choose an empty location";
+  }
+  return "";
+}
+
 // If the target is on the standby's node, the two nodes swap their roles.
 void MoveStandby(Volume& source, Volume& target) {
   if (source.has_standby()) *target.mutable_standby() = source.standby();
@@ -116,6 +133,7 @@ std::string CopyChange::ObstacleTo(const VolumeOperation& operation) const {
         tables_.FindRepository(operation.repository());
     if (row == nullptr) return "the repository was removed";
     std::string why = WhyHostMayNotOpen(tables_, operation.host_id(), *row);
+    if (why.empty()) why = WhyListingIsForeign(tables_, operation, *row);
     if (!why.empty()) return why;
   }
   for (const VolumeOperation::Item& item : operation.items()) {

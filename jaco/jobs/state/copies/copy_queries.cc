@@ -44,7 +44,7 @@ std::string WhyHostMayNotOpen(const JobTables& tables,
         "repository ", repository.name(),
         " can hold the backups of other teams, and node ", host->facts().name(),
         " belongs to the pool ", pool,
-        "; add a repository with another passphrase and `--volumes "
+        "; add a new repository with another passphrase and `--volumes "
         "'NAMESPACE/*'`, for a namespace that is granted that pool");
   }
   const CopyStatus& last =
@@ -56,23 +56,6 @@ std::string WhyHostMayNotOpen(const JobTables& tables,
                       host->facts().name(),
                       " is not a server; add a second repository with another "
                       "passphrase for that node's volumes");
-}
-
-std::string WhyNamespaceMayNotStore(const JobTables& tables,
-                                    const std::string& name_space,
-                                    const BackupRepository& repository) {
-  if (repository.volumes().empty()) return "";
-  const std::string& pattern = repository.volumes(0);
-  const std::string team = pattern.substr(0, pattern.find('/'));
-  for (const std::string& pool : GrantsOf(tables, team).node_pools()) {
-    if (IsRepositoryOfPool(tables, repository, pool) &&
-        !OwnsPool(tables, name_space, pool)) {
-      return absl::StrCat("the nodes of the pool ", pool,
-                          " can read repository ", repository.name(),
-                          ", so it takes no backups of namespace ", name_space);
-    }
-  }
-  return "";
 }
 
 // Volumes from before level 10 lack the flag.

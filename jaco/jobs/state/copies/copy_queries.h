@@ -27,11 +27,6 @@ std::string WhyHostCannotCopy(const JobTables& tables,
 std::string WhyHostMayNotOpen(const JobTables& tables,
                               const std::string& host_id,
                               const BackupRepository& repository);
-// Returns why the namespace's backups must stay out of a team's repository, or
-// an empty string.
-std::string WhyNamespaceMayNotStore(const JobTables& tables,
-                                    const std::string& name_space,
-                                    const BackupRepository& repository);
 
 // Returns true if a group has a volume of this name on every node.
 bool IsPerNode(const JobTables& tables, const Volume& volume);

@@ -16,6 +16,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/copies/copy_change.h"
+#include "jaco/jobs/state/teams.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -71,8 +72,9 @@ class StartCheck {
     const BackupRepository& row =
         *tables_.FindRepository(operation.repository());
     std::string why = WhyHostMayNotOpen(tables_, operation.host_id(), row);
-    if (why.empty() && kind_ == COPY_KIND_BACKUP)
-      why = WhyNamespaceMayNotStore(tables_, operation.name_space(), row);
+    if (why.empty() &&
+        (kind_ == COPY_KIND_BACKUP || kind_ == COPY_KIND_RESTORE))
+      why = WhyNamespaceMayNotUse(tables_, operation.name_space(), row);
     return why.empty() ? status : MakeError(ErrorCode::kConflict, why);
   }
 
