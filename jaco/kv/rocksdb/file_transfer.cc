@@ -166,6 +166,12 @@ class FileSink final : public KvSnapshotSink {
     const absl::StatusOr<Header> found = db.ReadHeader();
     if (!found.ok()) return found.status();
     if (*found != header) return db.Damage("it is at another log index");
+    // RocksDB can abort if it iterates over a misplaced block.
+    for (const storage::TableFile& table : db.TableFiles()) {
+      if (table.checksum.empty()) continue;
+      if (absl::Status s = storage::ScrubTableFile(fs_, table); !s.ok())
+        return s;
+    }
     ExportVerifier verifier;
     const absl::Status status = verifier.AddDatabase(header, db);
     return status.ok() ? verifier.Finish(header) : status;

@@ -15,6 +15,7 @@
 #include "jaco/sim/cluster/kv/testing/store_script.h"
 #include "jaco/sim/env/sim_file_system.h"
 #include "jaco/storage/cancellable_file_system.h"
+#include "jaco/storage/file_scrub.h"
 
 namespace jaco::kv {
 namespace {
@@ -107,6 +108,17 @@ TEST_F(FileTransferTest, SurvivesCorruptionThatNoChecksumPrecedes) {
     EXPECT_TRUE(status.ok() || absl::IsInvalidArgument(status)) << status;
     ASSERT_TRUE(file->WriteAt(at, byte).ok());
   }
+}
+
+// The padding in the footer stands for any change that leaves the blocks
+// intact.
+TEST_F(FileTransferTest, VerifiesTheChecksumOfEachWholeFile) {
+  const storage::TableFile table = store_->TableFiles().front();
+  source_.FlipBit(table.path, table.bytes - 13, 0);
+  ASSERT_TRUE(storage::ScrubTableFile(source_, table.path).ok());
+  const absl::Status status = Transfer();
+  EXPECT_NE(status.message().find("checksum of the file"), std::string::npos)
+      << status;
 }
 
 TEST_F(FileTransferTest, ReportsAFullDisk) {
