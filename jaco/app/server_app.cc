@@ -7,10 +7,10 @@
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/membership/leave_service.h"
 #include "jaco/jobs/model/switches.h"
-#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/service/uploads/chunk_store.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/overview/access_notes.h"
 
 namespace jaco::app {
 
@@ -45,18 +45,10 @@ ServerApp::ServerApp(const Settings& settings,
     return tables.config().strict_access() == jobs::kSwitchOn &&
            !tables.blobs().rows().empty();
   };
-  // The switches of a new cluster stay unset until it has a node.
-  const auto exempts_renewals = [this] {
-    const auto strict =
-        server_.Get<jobs::Jobs>().tables().config().strict_access();
-    const auto& cluster = server_.state().cluster();
-    return strict == jobs::kSwitchOff ||
-           (strict == jobs::kSwitchUnset &&
-            (!cluster || cluster->first_level() < jobs::kDataSafetyLevel));
-  };
   for (server::EtcdAccess* one : {&access_, &operator_calls_.role_access()}) {
     one->Reserve(std::string(jobs::kChunkKeyPrefix), protects_uploads);
-    one->ExemptRenewals(exempts_renewals);
+    one->ExemptRenewals(
+        [this] { return server::AreRenewalsExempt(server_.state()); });
   }
   if (settings.keys_quota_bytes)
     server_.keys().SetQuota(*settings.keys_quota_bytes);

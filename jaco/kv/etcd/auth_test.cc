@@ -284,6 +284,14 @@ TEST_F(AuthTest, RenewingALeaseNeedsWriteAccessToItsKeys) {
   EXPECT_THAT(renew(ann_, "ID: 8"), ElementsAre(kDenied));
   EXPECT_THAT(renew(root_, "ID: 8"), ElementsAre(HasSubstr("TTL: 60")));
 
+  const auto early = world_.Open("Lease/LeaseKeepAlive", ann_);
+  early->Send("ID: 9");
+  early->Take();
+  AsRoot("Lease/LeaseGrant", "ID: 9 TTL: 60");
+  AsRoot("KV/Put", "key: 'x' lease: 9");
+  early->Send("ID: 9");
+  EXPECT_THAT(early->Take(), ElementsAre(kDenied));
+
   const auto stream = world_.Open("Lease/LeaseKeepAlive", ann_);
   for (int i = 0; i < 2; ++i) {
     stream->Send("ID: 7");

@@ -5,9 +5,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/auth/role/role_state.h"
 #include "jaco/auth/token/token_state.h"
 #include "jaco/base/printable.h"
 #include "jaco/jobs/model/switches.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/state/job_state.h"
 
 namespace jaco::server {
@@ -19,9 +21,7 @@ std::string FirstAndCount(const std::vector<std::string>& names) {
                            : "");
 }
 
-}  // namespace
-
-std::vector<jobs::Problem> AccessNotes(const fsm::ClusterState& state) {
+std::vector<jobs::Problem> TeamNotes(const fsm::ClusterState& state) {
   const jobs::JobTables& tables = state.Get<jobs::JobState>().tables();
   std::vector<std::string> open;
   bool grants_pools = false;
@@ -62,6 +62,28 @@ std::vector<jobs::Problem> AccessNotes(const fsm::ClusterState& state) {
     note("the agent token " + FirstAndCount(agents) +
              " can join any node pool, and fetch the keys of all routes",
          "give teams tokens from `jaco token issue --agent --node-pool POOL`");
+  }
+  return notes;
+}
+
+}  // namespace
+
+// The switches of a new cluster stay unset until it has a node.
+bool AreRenewalsExempt(const fsm::ClusterState& state) {
+  const auto strict =
+      state.Get<jobs::JobState>().tables().config().strict_access();
+  if (strict != jobs::kSwitchUnset) return strict == jobs::kSwitchOff;
+  return !state.cluster() ||
+         state.cluster()->first_level() < jobs::kDataSafetyLevel;
+}
+
+std::vector<jobs::Problem> AccessNotes(const fsm::ClusterState& state) {
+  std::vector<jobs::Problem> notes = TeamNotes(state);
+  if (state.Get<fsm::RoleState>().enabled() && AreRenewalsExempt(state)) {
+    notes.push_back({jobs::Problem::Severity::kNote, "team_access",
+                     "etcd clients can renew any lease without credentials",
+                     "`jaco operator scheduler set-config "
+                     "--strict-access=true`, once all servers are upgraded"});
   }
   return notes;
 }

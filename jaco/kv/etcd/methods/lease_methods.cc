@@ -96,6 +96,8 @@ class KeepAliveCall final : public Call {
                 number](absl::StatusOr<LeaseKeepAliveResponse> response) {
           if (!IsOpen() || number < first_) return;
           if (!response.ok()) return OnError(response.status());
+          // Another user may take the ID of a lease that does not exist.
+          if (response->ttl() <= 0) authorized_.erase(response->id());
           renewals_[number - first_].response = *std::move(response);
           SendResponses();
         });

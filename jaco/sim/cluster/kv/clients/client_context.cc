@@ -16,6 +16,7 @@
 #include "jaco/kv/service/batch_keys.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/kv/service/store_levels.h"
+#include "jaco/ops/overview/access_notes.h"
 #include "jaco/raft/types.h"
 #include "jaco/sim/cluster/kv/model/call_record.h"
 #include "jaco/sim/cluster/kv/model/etcd_model.h"
@@ -129,6 +130,7 @@ ServerView ClientContext::ViewOf(NodeNumber node) {
   view.revision = servers_[node].revision;
   view.hashes_history =
       server->state().feature_level() >= server::kHashedHistoryLevel;
+  view.exempts_renewals = server::AreRenewalsExempt(server->state());
   const auto& jumps =
       world_.options().faults[static_cast<size_t>(FaultKind::kWallJump)];
   if (jumps.interval == Duration()) {
@@ -155,6 +157,8 @@ void ClientContext::CloseView(NodeNumber node, ServerView& view) {
   const ServerView now = ViewOf(node);
   view.wall_until = now.wall_until;
   if (now.hashes_history != view.hashes_history) view.hashes_history.reset();
+  if (now.exempts_renewals != view.exempts_renewals)
+    view.exempts_renewals.reset();
   if (now.incarnation != view.incarnation || now.replayed != view.replayed ||
       (view.member != 0 && now.member != view.member)) {
     view = {.hashes_history = std::nullopt};

@@ -132,6 +132,10 @@ void EtcdClient::Send(const std::vector<MessagePtr>& requests) {
   for (const MessagePtr& request : requests) {
     waiting_.push_back(context_.NewCall(track_, method_->grpc_path, request,
                                         token, settings_.server));
+    for (const MessagePtr& other : requests) {
+      if (const auto* renewal = As<pb::LeaseKeepAliveRequest>(*other))
+        waiting_.back()->leases_of_stream.insert(renewal->id());
+    }
     // Observe and RangeStream are not repeated after their first response.
     waiting_.back()->waits_for_leader =
         !settings_.require_leader &&

@@ -92,7 +92,10 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
                                             uint64_t entry) const {
   const Message& request = *call.request;
   Needs needs = NeedsOf(request);
-  if (!needs.login) return {.may_pass = true};
+  const bool is_renewal = Is<pb::LeaseKeepAliveRequest>(request);
+  const std::optional<bool>& is_exempt = call.server.exempts_renewals;
+  if (!needs.login || (is_renewal && is_exempt.value_or(false)))
+    return {.may_pass = true};
   Window latest = model_.Since(call.committed);
   while (latest.back().index >= entry) latest.remove_suffix(1);
   const Window local = model_.Since(call.LocalIndex());
@@ -104,8 +107,11 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
       Is<pb::DefragmentRequest, pb::HashRequest, pb::HashKVRequest,
          pb::SnapshotRequest, pb::MoveLeaderRequest, pb::DowngradeRequest>(
           request);
-  const bool may_be_open = !std::ranges::all_of(
-      is_maintenance ? AccountsIn(local) : versions, &Accounts::enabled);
+  const bool may_be_open =
+      (is_renewal && !is_exempt.has_value()) ||
+      !std::ranges::all_of(
+          is_maintenance || is_renewal ? AccountsIn(local) : versions,
+          &Accounts::enabled);
 
   Verdict verdict = {.may_pass = may_be_open};
   if (MayExhaustRetries(call)) verdict.errors.insert(Error::kAuthRevisionOld);
@@ -140,6 +146,11 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
   }
   for (const int64_t lease : needs.leases) {
     AuthorizeLease(call, latest, lease, needs.lease_use, verdict);
+  }
+  for (const int64_t lease : call.leases_of_stream) {
+    Verdict other;
+    AuthorizeLease(call, latest, lease, needs.lease_use, other);
+    verdict.errors.merge(other.errors);
   }
   verdict.may_pass |= may_be_open;
   return verdict;

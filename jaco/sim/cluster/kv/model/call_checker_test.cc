@@ -292,6 +292,27 @@ TEST_F(EtcdCheckerTest, ARevocationNeedsPermissionForTheKeysThatItDeletes) {
   EXPECT_EQ(Return(revoke, Response<pb::LeaseRevokeResponse>(3)), "key_access");
 }
 
+TEST_F(EtcdCheckerTest, ARenewalNeedsPermissionUnlessItIsExempt) {
+  Change("add_user { name: 'ann' }");
+  token_ = std::make_shared<Token>(Token{"", "ann", {index_}});
+  Invoke<pb::LeaseGrantRequest>("ID: 1 TTL: 60");
+  Commit("lease_grant { ID: 1 TTL: 60 }");
+  Invoke<pb::PutRequest>("key: 'a' lease: 1");
+  Commit("put { key: 'a' lease: 1 }");
+  Change("enable: true");
+  const auto renew = [this](bool is_exempt, const Outcome& outcome) {
+    const CallPtr call = Invoke<pb::LeaseKeepAliveRequest>("ID: 1");
+    call->server.exempts_renewals = is_exempt;
+    return Return(call, outcome);
+  };
+  const Outcome renewed =
+      Response<pb::LeaseKeepAliveResponse>(2, "ID: 1 TTL: 60");
+  EXPECT_EQ(renew(true, renewed), "");
+  EXPECT_EQ(renew(false, Failure(Error::kPermissionDenied)), "");
+  EXPECT_EQ(renew(false, renewed), "key_access");
+  EXPECT_EQ(renew(true, Failure(Error::kPermissionDenied)), "key_access");
+}
+
 TEST_F(EtcdCheckerTest, AnAlarmStopsPuts) {
   CommitField(fsm::AlarmState::kCommand,
               Proto<fsm::KeyAlarmSet>("alarm { type: 1 } raised: true"));

@@ -50,6 +50,8 @@ struct ServerView {
   int64_t revision = 0;   // It has shown this revision to a client.
   // Whether HashKV covers the history. Unknown if that changed during the call.
   std::optional<bool> hashes_history = false;
+  // Whether anybody may renew leases. Likewise unknown after a change.
+  std::optional<bool> exempts_renewals = std::nullopt;
   // The range of its wall clock during the call.
   absl::Time wall_from = absl::InfinitePast();
   absl::Time wall_until = absl::InfiniteFuture();
@@ -64,6 +66,8 @@ struct CallRecord {
   ServerView server;
   // True if the server must hold the call during an election.
   bool waits_for_leader = false;
+  // The leases that the same stream renews. A denial of one ends the stream.
+  std::set<int64_t> leases_of_stream;
 
   // Set by the checker when the call starts.
   std::string signature;

@@ -173,7 +173,9 @@ void AddNeeds(const Message& request, Needs& needs) {
     write({resign->leader().key()}, true);
   } else if (const auto* leader = As<v3electionpb::LeaderRequest>(request)) {
     needs.reads.push_back(QueueOf(leader->name()));
-  } else if (Is<pb::LeaseKeepAliveRequest, pb::AuthenticateRequest>(request)) {
+  } else if (const auto* renewal = As<pb::LeaseKeepAliveRequest>(request)) {
+    needs.leases.insert(renewal->id());
+  } else if (Is<pb::AuthenticateRequest>(request)) {
     needs.login = false;
   } else if (const auto* alarm = As<pb::AlarmRequest>(request)) {
     needs.root = alarm->action() != pb::AlarmRequest::GET;
