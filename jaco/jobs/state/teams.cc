@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/grants.h"
@@ -35,6 +36,23 @@ bool TakesOnlyOwnersOf(const JobTables& tables,
          absl::c_all_of(repository.volumes(), [&](absl::string_view pattern) {
            return ReservesPool(GrantsOfPattern(tables, pattern), pool);
          });
+}
+
+// A repository on a node has no location, but a directory of its own.
+absl::Status CheckOwnLocation(const JobTables& tables,
+                              const BackupRepository& added) {
+  if (added.location().empty()) return absl::OkStatus();
+  for (const auto& [name, other] : tables.repositories()) {
+    if ((added.team_pools().empty() && other.team_pools().empty()) ||
+        absl::StripSuffix(other.location(), "/") !=
+            absl::StripSuffix(added.location(), "/"))
+      continue;
+    return MakeError(ErrorCode::kConflict,
+                     absl::StrCat("repository ", name,
+                                  " has this location, and a team's repository "
+                                  "needs one of its own"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -67,23 +85,27 @@ absl::Status SetTeamPools(const JobTables& tables,
   repository.clear_team_pools();
   const BackupRepository* known = tables.FindRepository(repository.name());
   if (known == nullptr) {
-    if (repository.volumes().empty()) return absl::OkStatus();
+    const absl::string_view pattern = repository.volumes().empty()
+                                          ? absl::string_view("*")
+                                          : repository.volumes(0);
     for (const std::string& pool :
-         GrantsOfPattern(tables, repository.volumes(0)).node_pools()) {
+         GrantsOfPattern(tables, pattern).node_pools()) {
       if (TakesOnlyOwnersOf(tables, repository, pool))
         repository.add_team_pools(pool);
     }
-    return absl::OkStatus();
+    return CheckOwnLocation(tables, repository);
   }
   *repository.mutable_team_pools() = known->team_pools();
   for (const std::string& pool : known->team_pools()) {
     if (TakesOnlyOwnersOf(tables, repository, pool)) continue;
     return MakeError(
         ErrorCode::kConflict,
-        absl::StrCat("the nodes of the pool ", pool, " can read repository ",
-                     repository.name(),
-                     ", so it cannot have --cluster, and --volumes must name "
-                     "namespaces that are granted that pool"));
+        absl::StrCat(
+            "the nodes of the pool ", pool, " can read repository ",
+            repository.name(),
+            ", so it cannot have --cluster, and --volumes must name "
+            "namespaces that are granted that pool; add another repository "
+            "for the rest"));
   }
   return absl::OkStatus();
 }
@@ -100,11 +122,19 @@ std::string WhyNamespaceMayNotUse(const JobTables& tables,
                                   const BackupRepository& repository) {
   for (const std::string& pool : repository.team_pools()) {
     if (ReservesPool(GrantsOf(tables, name_space), pool)) continue;
-    return absl::StrCat(
-        "repository ", repository.name(), " is for the nodes of the pool ",
-        pool, ", so it cannot have backups of namespace ", name_space);
+    return absl::StrCat("repository ", repository.name(),
+                        " is for the nodes of the pool ", pool,
+                        ", so it cannot have backups of namespace ", name_space,
+                        "; use another repository");
   }
   return "";
+}
+
+bool NamesNamespace(const BackupRepository& repository,
+                    const std::string& name_space) {
+  return absl::c_any_of(repository.volumes(), [&](const std::string& pattern) {
+    return pattern.starts_with(name_space + "/");
+  });
 }
 
 }  // namespace jaco::jobs

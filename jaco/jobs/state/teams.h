@@ -39,6 +39,10 @@ bool IsRepositoryOfPool(const JobTables& tables,
 std::string WhyNamespaceMayNotUse(const JobTables& tables,
                                   const std::string& name_space,
                                   const BackupRepository& repository);
+// Returns true if the repository's `volumes` name the namespace. It can then
+// restore its backups even after it has lost a pool.
+bool NamesNamespace(const BackupRepository& repository,
+                    const std::string& name_space);
 
 }  // namespace jaco::jobs
 

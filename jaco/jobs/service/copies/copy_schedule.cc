@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -255,10 +256,12 @@ VolumeCommand ScheduledCopy(VolumeStart start) {
 std::string HostForRepository(const JobTables& tables,
                               const BackupRepository& repository,
                               CopyKind kind) {
-  // Only opening a repository shows whether it has the cluster's keys.
+  // Only opening a repository shows whether it has the cluster's keys, or
+  // the backups of other teams.
   const auto rank = [kind](const Host& host) {
-    return std::pair(kind == COPY_KIND_OPEN && host.server_address().empty(),
-                     host.create_index());
+    return std::tuple(kind == COPY_KIND_OPEN && host.server_address().empty(),
+                      kind == COPY_KIND_OPEN && !host.bound_pool().empty(),
+                      host.create_index());
   };
   const Host* best = nullptr;
   for (const auto& [id, host] : tables.hosts()) {
@@ -267,7 +270,6 @@ std::string HostForRepository(const JobTables& tables,
         (kind == COPY_KIND_CLUSTER_BACKUP && host.server_address().empty()))
       continue;
     if (id == repository.host_id()) return id;
-    if (kind == COPY_KIND_OPEN && !host.bound_pool().empty()) continue;
     if (best == nullptr || rank(host) < rank(*best)) best = &host;
   }
   return best == nullptr ? "" : best->id();

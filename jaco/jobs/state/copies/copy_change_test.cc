@@ -180,7 +180,23 @@ TEST_F(CopyChangeTest, ATeamsRepositoryGetsNoOtherBackups) {
     EXPECT_EQ(Phase(), owner == "red" ? VolumeOperation::PHASE_DONE
                                       : VolumeOperation::PHASE_FAILED);
   }
+  EXPECT_THAT(ErrorOf("volume { repository_put { name: 'alias' location: '/b/' "
+                      "secrets: 's' } }"),
+              HasSubstr("needs one of its own"));
   EXPECT_EQ(Start("PRUNE", "", 3, "repository: 'r'"), "");
+}
+
+TEST_F(CopyChangeTest, ATeamThatHasLostItsPoolCanStillRestore) {
+  Do("namespace_put { name: 'red' grants { restricted: true node_pools: "
+     "'edge' } }");
+  ASSERT_EQ(PutRepository("volumes: 'red/*'"), "");
+  Do("namespace_put { name: 'red' grants { restricted: true } }");
+  EXPECT_EQ(
+      ErrorOf("volume { start { kind: COPY_KIND_RESTORE name_space: 'red' "
+              "repository: 'r' host_id: '" +
+              HostId(1) +
+              "' items { volume { name: 'v' implicit: true } } } }"),
+      "");
 }
 
 TEST_F(CopyChangeTest, ATeamsNodeCannotClaimTheVolumesOfOthers) {

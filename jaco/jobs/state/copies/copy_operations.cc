@@ -90,7 +90,7 @@ std::string WhyListingIsForeign(const JobTables& tables,
     if (!one.has_volume()) continue;
     const std::string why =
         WhyNamespaceMayNotUse(tables, one.volume().name_space(), repository);
-    if (!why.empty()) return why + "; choose an empty location";
+    if (!why.empty()) return "the location is in use: " + why;
   }
   return "";
 }
