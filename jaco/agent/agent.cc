@@ -196,6 +196,9 @@ class Agent::Impl final : AgentServices {
   const AllocRunner* FindStoppingWriter(const std::string& volume_id) override {
     return alloc_table_.FindStoppingWriter(volume_id);
   }
+  const AllocRunner* FindStoppingPathWriter(const AllocRunner& next) override {
+    return alloc_table_.FindStoppingPathWriter(next);
+  }
 
   void Transfer(jobs::AgentCall call, Servers::Done done) override {
     transfers_.emplace_back(std::move(call), std::move(done));

@@ -63,6 +63,7 @@ class AllocTable {
   bool UsesVolume(const std::string& id) const;
   // See AgentServices.
   const AllocRunner* FindStoppingWriter(const std::string& volume_id) const;
+  const AllocRunner* FindStoppingPathWriter(const AllocRunner& next) const;
   // Reads from the archive of an allocation's disk, and keeps its files
   // meanwhile. Fails with conflict if the caller should try again later.
   void ExportDisk(const std::string& id, const jobs::DiskRead& read,

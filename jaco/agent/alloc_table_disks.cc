@@ -11,6 +11,7 @@
 #include "jaco/base/rare.h"
 #include "jaco/jobs/model/disk_chunk.h"
 #include "jaco/jobs/model/dry_run_result.h"
+#include "jaco/jobs/model/mounts.h"
 
 namespace jaco::agent {
 namespace {
@@ -245,6 +246,25 @@ const AllocRunner* AllocTable::FindStoppingWriter(
     if (!runner.is_stopping() || runner.IsOver()) continue;
     for (const jobs::VolumeBinding& one : runner.assignment().volumes()) {
       if (one.id() == volume_id && !one.read_only()) return &runner;
+    }
+  }
+  return nullptr;
+}
+
+// The job of an assignment has only the allocation's group.
+const AllocRunner* AllocTable::FindStoppingPathWriter(
+    const AllocRunner& next) const {
+  const jobs::Job& job = next.assignment().job();
+  const std::set<std::string> paths = jobs::WrittenHostPaths(job.groups(0));
+  if (paths.empty()) return nullptr;
+  for (const auto& [id, entry] : entries_) {
+    const AllocRunner& runner = *entry.runner;
+    const jobs::Job& other = runner.assignment().job();
+    if (!runner.is_stopping() || runner.IsOver() || other.id() != job.id() ||
+        other.groups(0).name() == job.groups(0).name())
+      continue;
+    for (const std::string& path : jobs::WrittenHostPaths(other.groups(0))) {
+      if (paths.contains(path)) return &runner;
     }
   }
   return nullptr;

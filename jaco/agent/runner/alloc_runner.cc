@@ -168,19 +168,25 @@ bool AllocRunner::AwaitsVolume() {
                      [](const TaskRecord& one) { return one.attempt() > 0; })) {
     return false;
   }
-  for (const jobs::VolumeBinding& volume : assignment().volumes()) {
-    if (volume.mount_source().empty() || volume.read_only()) continue;
-    const AllocRunner* writer = context_.agent.FindStoppingWriter(volume.id());
-    if (writer == nullptr) continue;
+  const auto awaits = [this](const AllocRunner* writer,
+                             const std::string& place) {
+    if (writer == nullptr) return false;
     if (awaited_writer_ != writer->assignment().id()) {
       awaited_writer_ = writer->assignment().id();
       OnSetupEvent(AllocSetup::kGroup, "Task Setup",
                    absl::StrCat("Waiting for allocation ", awaited_writer_,
-                                " to stop writing to volume ", volume.name()));
+                                " to stop writing to ", place));
     }
     return true;
+  };
+  for (const jobs::VolumeBinding& volume : assignment().volumes()) {
+    if (volume.mount_source().empty() || volume.read_only()) continue;
+    if (awaits(context_.agent.FindStoppingWriter(volume.id()),
+               "volume " + volume.name()))
+      return true;
   }
-  return false;
+  return awaits(context_.agent.FindStoppingPathWriter(*this),
+                "a path of the node");
 }
 
 bool AllocRunner::StopAllForRestart(absl::string_view why) {

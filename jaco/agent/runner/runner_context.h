@@ -42,6 +42,10 @@ class AgentServices {
   // Returns a stopping allocation that can still write to the volume, or null.
   virtual const AllocRunner* FindStoppingWriter(
       const std::string& volume_id) = 0;
+  // Returns a stopping allocation of another group of the same job that can
+  // still write to one of the node's paths that `next` writes, or null.
+  virtual const AllocRunner* FindStoppingPathWriter(
+      const AllocRunner& next) = 0;
 };
 
 struct RunnerContext {

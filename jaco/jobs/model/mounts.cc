@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validation_context.h"
 
 namespace jaco::jobs {
@@ -21,6 +22,19 @@ bool LooksLikeNamedVolume(const Task& task, const Mount& mount) {
          !IsInList(mount.source(), "local, secrets, tmp, ., ..") &&
          absl::c_none_of(task.templates(), fills_source) &&
          absl::c_none_of(task.artifacts(), fills_source);
+}
+
+std::set<std::string> WrittenHostPaths(const Group& group) {
+  std::set<std::string> paths;
+  for (const Task& task : group.tasks()) {
+    for (const Mount& mount : task.container().mounts()) {
+      if (mount.kind() == Mount::KIND_BIND && !mount.read_only() &&
+          IsHostPath(mount.source())) {
+        paths.insert(mount.source());
+      }
+    }
+  }
+  return paths;
 }
 
 }  // namespace jaco::jobs

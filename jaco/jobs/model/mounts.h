@@ -3,6 +3,9 @@
 #ifndef JACO_JOBS_MODEL_MOUNTS_H_
 #define JACO_JOBS_MODEL_MOUNTS_H_
 
+#include <set>
+#include <string>
+
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/model/job.pb.h"
 
@@ -15,6 +18,9 @@ bool MayHavePassword(absl::string_view options);
 // is a named volume, but in a job it is a new directory that is deleted with
 // the allocation.
 bool LooksLikeNamedVolume(const Task& task, const Mount& mount);
+
+// Returns the paths of the node that the group mounts for writing.
+std::set<std::string> WrittenHostPaths(const Group& group);
 
 }  // namespace jaco::jobs
 

@@ -13,6 +13,7 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/mounts.h"
 #include "jaco/jobs/model/zone.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/free_capacity.h"

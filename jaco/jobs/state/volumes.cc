@@ -7,6 +7,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/mounts.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 
@@ -203,24 +204,11 @@ bool VolumesDependOnSlot(const Group& group) {
   });
 }
 
-std::set<std::string> WrittenHostPaths(const Group& group) {
-  std::set<std::string> paths;
-  for (const Task& task : group.tasks()) {
-    for (const Mount& mount : task.container().mounts()) {
-      if (mount.kind() == Mount::KIND_BIND && !mount.read_only() &&
-          IsHostPath(mount.source())) {
-        paths.insert(mount.source());
-      }
-    }
-  }
-  return paths;
-}
-
 bool HandsOverVolume(const Job& before, const Job& after,
                      const std::string& group) {
   const auto written = [](const Group* one) {
-    std::set<std::string> names;
-    if (one == nullptr || one->count() == 0) return names;
+    if (one == nullptr || one->count() == 0) return std::set<std::string>();
+    std::set<std::string> names = WrittenHostPaths(*one);
     for (const VolumeBinding& binding : WantedVolumes(*one, 0)) {
       if (binding.request().empty() && !binding.read_only())
         names.insert(binding.name());

@@ -26,14 +26,12 @@ bool IsVolumeAccessMode(absl::string_view name);
 std::vector<VolumeBinding> WantedVolumes(const Group& group, uint32_t slot);
 // Returns true if the group's volumes can allow different nodes for each slot.
 bool VolumesDependOnSlot(const Group& group);
-// Returns the paths of the node that the group mounts for writing.
-std::set<std::string> WrittenHostPaths(const Group& group);
 // Returns true if the group writes to a volume or a path of the node, or has a
 // sticky disk.
 bool KeepsData(const Group& group);
 
-// Returns true if a named volume that the group wrote in `before` is written in
-// `after` by a new group, and no longer by this one.
+// Returns true if a named volume or a node's path that the group wrote in
+// `before` is written in `after` by a new group, and no longer by this one.
 bool HandsOverVolume(const Job& before, const Job& after,
                      const std::string& group);
 
