@@ -196,7 +196,7 @@ class GroupScheduler {
   // fallback version although its work is done.
   bool FallbackRepeatsWork(const Vacancy& key) const {
     const JobVersion* version = VersionFor(key);
-    if (version == &version_) return false;
+    if (version == nullptr || version == &version_) return false;
     const auto slot =
         tables_.AllocationsIn(version_.job().id(), group_.name(), key.key);
     return slot.back()->succeeded() ||
