@@ -128,6 +128,13 @@ class BrowserTest(JobsTest):
     self.until('the token is checked', lambda: self.text('#sidebar') or
                self.text('#sign-in .notice'))
 
+  def sign_out(self) -> None:
+    """Waits for the reload that follows, which would cancel a navigation."""
+    self.run_script('window.isOldPage = true')
+    self.click('Sign out')
+    self.until('the reload', lambda: not self.run_script('window.isOldPage'))
+    self.see('Sign in to jaco')
+
   def assert_no_script_errors(self) -> None:
     self.assertEqual([line for line in self.browser.get_log('browser')
                       if line['source'] not in _HARMLESS and

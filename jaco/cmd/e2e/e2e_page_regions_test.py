@@ -80,8 +80,9 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.visit(f'{page}?region=west')
     self.click('Restart')
     self.confirm('Restart')
-    expect('the restart', lambda: self.running('printer')[0]['TaskStates']['t']
-           ['Restarts'], 1)
+    # The allocation is pending for a moment.
+    expect('the restart', lambda: self.get('/v1/job/printer/allocations')[0]
+           ['TaskStates']['t']['Restarts'], 1)
 
   def check_sign_out(self):
     secret = self.run_script('localStorage.getItem("jaco-token")')
@@ -89,8 +90,7 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.assertEqual(self.node.ask(secret, 'GET', '/v1/jobs').status, 200)
     onward = self.node.ask(secret, 'POST', '/v1/federation/session/east')
     self.assertEqual(onward.status, 403)
-    self.click('Sign out')
-    self.see('Sign in to jaco')
+    self.sign_out()
     expect('the copy ends',
            lambda: self.node.ask(secret, 'GET', '/v1/jobs').status, 403)
 
@@ -100,7 +100,7 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.paste('[name=name]', 'team')
     self.confirm('Save')
     self.assertIn('team', self.east.node.command('namespace', 'list'))
-    self.click('Sign out')
+    self.sign_out()
     self.open(self.node, self.west.token, 'administration/namespaces')
     self.click('New namespace')
     self.paste('[name=name]', 'mine')
@@ -179,7 +179,7 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.see('No path to region', within='#banner')
     self.open(self.east.node, self.east.token, '?region=west')
     self.see('east-admin, which is local', within='#banner')
-    self.click('Sign out')
+    self.sign_out()
     self.open(self.east.node, self.everywhere, 'servers?region=west')
     self.see('west-1', within='#view')
     self.node.kill()

@@ -102,8 +102,7 @@ class PageStackTest(BrowserTest, ContainersTest):
     self.check_start_after_a_stop_in_steps()
     self.assert_no_script_errors()
 
-    self.click('Sign out')
-    self.see('Sign in')
+    self.sign_out()
     self.open(self.node, reader, 'jobs/shop@default/definition')
     self.see('Only those who may deploy this stack')
     self.assertNotIn('hunter2', self.text())

@@ -97,7 +97,7 @@ class VolumesPageTest(BrowserTest):
     self.click('Undelete', row)
     self.switch('Undelete', '22')
 
-    self.click('Sign out')
+    self.sign_out()
     self.open(self.node, self.node.token('reader', '--read-only'),
               'volumes/data@default')
     self.see('Current copy')
