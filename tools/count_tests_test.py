@@ -75,7 +75,9 @@ class CountTest(unittest.TestCase):
       self.run_suite(TEST_TOTAL_SHARDS='3', TEST_SHARD_INDEX=index,
                      TEST_SHARD_STATUS_FILE='sharded')
     self.assertTrue((self.work / 'sharded').exists())
-    self.assertEqual(self.count(), [
+    lines = self.count()
+    self.assertEqual(lines[-2], '  | AssertionError: ?')
+    self.assertEqual([line for line in lines if '  | ' not in line], [
         'skipped: //t Fixture.test_one: needs a fixture',
         'skipped: //t Fixture.test_two: needs a fixture',
         'skipped: //t Plain.test_skips: needs luck',
