@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "google/protobuf/message.h"
 #include "jaco/auth/role/role_state.h"
 #include "jaco/base/check.h"
@@ -68,10 +69,13 @@ uint64_t EtcdAccess::authorized_at() const {
 }
 
 absl::StatusOr<std::string> EtcdAccess::Identify(
-    const CallMetadata& caller) const {
+    const PendingRequest& query) const {
+  const CallMetadata& caller = query.caller;
   if (!caller.token.empty()) {
-    std::string name =
-        CheckAuthToken(accounts_->state(), caller.token, clock_->WallNow());
+    const absl::Time now = query.needs.accepts_expired_token
+                               ? absl::InfinitePast()
+                               : clock_->WallNow();
+    std::string name = CheckAuthToken(accounts_->state(), caller.token, now);
     if (name.empty()) return MakeError(Error::kInvalidAuthToken);
     return name;
   }
@@ -104,7 +108,7 @@ Account EtcdAccess::AccountOf(const PendingRequest& query) const {
 
 absl::Status EtcdAccess::CheckCaller(PendingRequest& query) const {
   if (!query.caller.roles) {
-    absl::StatusOr<std::string> user = Identify(query.caller);
+    absl::StatusOr<std::string> user = Identify(query);
     if (!user.ok()) return user.status();
     query.user = *std::move(user);
   }

@@ -52,13 +52,12 @@ class EtcdAccess final : public Access {
              const google::protobuf::Message& request, Done done) override;
   uint64_t authorized_at() const override;
 
-  // Returns the caller's user name. Fails with kInvalidAuthToken for a bad
-  // token and with kUserNameEmpty for an unauthenticated client.
-  absl::StatusOr<std::string> Identify(const CallMetadata& caller) const;
-
  private:
   struct PendingRequest;
 
+  // Returns the caller's user name. Fails with kInvalidAuthToken for a bad
+  // token and with kUserNameEmpty for an unauthenticated client.
+  absl::StatusOr<std::string> Identify(const PendingRequest& query) const;
   Account AccountOf(const PendingRequest& query) const;
   // Checks the caller's credentials and permissions, apart from leases.
   absl::Status CheckCaller(PendingRequest& query) const;

@@ -124,12 +124,15 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
     return verdict;
   }
   const Token& token = *call.token;
+  // A token never expires for renewals.
+  const bool is_expired =
+      !is_renewal && call.server.wall_from >= token.expires_by;
+  const bool may_be_expired =
+      !is_renewal && call.server.wall_until >= token.expires_from;
   for (const Accounts* accounts : versions) {
-    const bool may_be_valid = MatchesPassword(token, *accounts) &&
-                              call.server.wall_from < token.expires_by;
+    const bool may_be_valid = MatchesPassword(token, *accounts) && !is_expired;
     if (!token.IsOnlyCertificate() &&
-        (!may_be_valid || token.passwords.size() > 1 ||
-         call.server.wall_until >= token.expires_from)) {
+        (!may_be_valid || token.passwords.size() > 1 || may_be_expired)) {
       verdict.errors.insert(Error::kInvalidAuthToken);
     }
     if (!may_be_valid) continue;

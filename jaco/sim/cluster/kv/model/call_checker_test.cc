@@ -311,6 +311,8 @@ TEST_F(EtcdCheckerTest, ARenewalNeedsPermissionUnlessItIsExempt) {
   EXPECT_EQ(renew(false, Failure(Error::kPermissionDenied)), "");
   EXPECT_EQ(renew(false, renewed), "key_access");
   EXPECT_EQ(renew(true, Failure(Error::kPermissionDenied)), "key_access");
+  // This token has expired, which must not end a lease.
+  EXPECT_EQ(renew(false, Failure(Error::kInvalidAuthToken)), "key_access");
 }
 
 TEST_F(EtcdCheckerTest, AnAlarmStopsPuts) {
