@@ -41,6 +41,15 @@ struct MeshMembership {
   bool operator==(const MeshMembership&) const = default;
 };
 
+// Consecutive ports to which routes or published ports lead.
+struct TargetPorts {
+  uint16_t first = 0;
+  uint16_t count = 1;
+  bool udp = false;
+
+  bool operator==(const TargetPorts&) const = default;
+};
+
 // An allocation in the mesh, from its placement until its tasks have exited.
 struct MeshMember {
   // A name resolves to its healthy members, or to all if none is healthy.
@@ -55,6 +64,8 @@ struct MeshMember {
   State state = State::kUnhealthy;
   // A local network of another allocation with this address is cut off.
   std::string allocation = {};
+  // Empty unless the member is on this node, and has a UDP port or a range.
+  std::vector<TargetPorts> targets = {};
 
   bool operator==(const MeshMember&) const = default;
 };

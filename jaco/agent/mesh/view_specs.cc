@@ -42,8 +42,13 @@ std::vector<MeshMember> MeshMembersOf(const jobs::MeshView& view) {
       const auto [position, is_new] =
           positions.try_emplace(member.allocation_id(), members.size());
       if (is_new) members.push_back(MeshMemberOf(member));
-      members[position->second].networks.push_back(
-          MembershipIn(network, member));
+      MeshMember& merged = members[position->second];
+      merged.networks.push_back(MembershipIn(network, member));
+      for (const jobs::IngressPort& port : member.targets()) {
+        merged.targets.push_back({static_cast<uint16_t>(port.target()),
+                                  static_cast<uint16_t>(port.count()),
+                                  port.udp()});
+      }
     }
     for (const jobs::MeshView::Member& group : network.absent()) {
       members.push_back(

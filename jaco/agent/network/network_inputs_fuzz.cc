@@ -3,12 +3,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "jaco/agent/network/bridge/network_record.h"
 #include "jaco/agent/network/bridge/subnet.h"
+#include "jaco/agent/network/mesh/listener_prober.h"
 #include "jaco/agent/network/resolver/resolv_conf.h"
 #include "jaco/agent/network/resolver/task_resolver.h"
 #include "jaco/base/check.h"
@@ -43,6 +45,11 @@ void FuzzFiles(const std::string& text) {
   JACO_CHECK(!ParseResolvConf(text).servers.empty());
   ChooseSubnet("", ParseRoutes(text)).IgnoreError();
   ChooseSubnet(text, {}).IgnoreError();
+  for (const bool is_udp : {false, true}) {
+    std::istringstream table(text);
+    OpenPorts ports;
+    AddOpenPorts(table, is_udp, ports);
+  }
   if (const auto record = DecodeNetworkRecord(text)) {
     const auto again = DecodeNetworkRecord(EncodeNetworkRecord(*record));
     JACO_CHECK(again && again->id == record->id &&

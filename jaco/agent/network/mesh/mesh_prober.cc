@@ -26,7 +26,7 @@ namespace {
 
 constexpr Duration kPeerSilence = Seconds(8);
 // Entering a namespace takes a thread, so only some members have their turn.
-constexpr size_t kRoundsPerRouteProbe = 5;
+constexpr size_t kRoundsPerTurn = 5;
 
 // Returns a query that the agent's resolver answers without the servers.
 std::string ProbeQueryIn(const std::string& domain) {
@@ -97,6 +97,7 @@ MeshHealth MeshProber::Run(const Round& round) {
   MeshHealth health;
   const std::vector<Subnet> reachable = ProbePeers(round, health);
   ProbeRoutes(round, health.faults);
+  ProbeListeners(round, health.faults);
   ProbeDns(round, health.faults);
   ProbeMembers(round, reachable, health.faults);
   outages_.ForgetBefore(round.now);
@@ -119,6 +120,10 @@ env::Descriptor MeshProber::SocketOf(const NetworkRecord& member,
     return absl::OkStatus();
   }).IgnoreError();
   return link;
+}
+
+bool MeshProber::HasTurn(const NetworkRecord& member) const {
+  return (member.address + rounds_) % kRoundsPerTurn == 0;
 }
 
 std::vector<Subnet> MeshProber::ProbePeers(const Round& round,
@@ -177,9 +182,7 @@ void MeshProber::ProbeClientPath(const Round& round, const Subnet& peer,
 void MeshProber::ProbeRoutes(const Round& round, NetworkFaults& faults) {
   const std::set<uint32_t> before = std::exchange(unrouted_, {});
   for (const auto& [id, member] : round.members) {
-    if (!before.contains(member.address) &&
-        (member.address + rounds_) % kRoundsPerRouteProbe != 0)
-      continue;
+    if (!before.contains(member.address) && !HasTurn(member)) continue;
     const env::Descriptor link = SocketOf(member, SOCK_DGRAM);
     // No member has this address, and it has no route of its own.
     if (!link.ok() || ConnectProbe(link, round.layout.subnet.first, kProbePort))
@@ -194,6 +197,22 @@ void MeshProber::ProbeRoutes(const Round& round, NetworkFaults& faults) {
                           id.allocation.substr(0, 8), "` replaces it"),
              address);
   }
+}
+
+void MeshProber::ProbeListeners(const Round& round, NetworkFaults& faults) {
+  const std::set<uint32_t> before = std::exchange(without_listener_, {});
+  for (const MeshMember& member : round.view.members) {
+    if (member.targets.empty() || member.state != MeshMember::State::kHealthy)
+      continue;
+    const auto found = round.members.find({member.allocation});
+    if (found == round.members.end()) continue;
+    const NetworkRecord& record = found->second;
+    if (!before.contains(record.address) && !HasTurn(record)) continue;
+    const auto open = ReadOpenPorts(paths_(record.id));
+    if (open && listeners_.Examine(member, *open, round.now, faults))
+      without_listener_.insert(record.address);
+  }
+  listeners_.ForgetUnused(round.now);
 }
 
 void MeshProber::ProbeDns(const Round& round, NetworkFaults& faults) {

@@ -1,6 +1,6 @@
 // Tries the paths that the node's traffic takes: the tunnel to each peer, the
-// path for outside clients, the members' routes, DNS from a member, and
-// connections between members.
+// path for outside clients, the members' routes and listeners, DNS from a
+// member, and connections between members.
 
 #ifndef JACO_AGENT_NETWORK_MESH_MESH_PROBER_H_
 #define JACO_AGENT_NETWORK_MESH_MESH_PROBER_H_
@@ -16,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "jaco/agent/env/task_networks.h"
 #include "jaco/agent/network/bridge/network_record.h"
+#include "jaco/agent/network/mesh/listener_prober.h"
 #include "jaco/agent/network/mesh/mesh_layout.h"
 #include "jaco/agent/network/outages.h"
 #include "jaco/base/time.h"
@@ -49,11 +50,13 @@ class MeshProber {
   Outages::State Probe(const std::string& key, Instant now, Start start,
                        bool (*has_worked)(const env::Descriptor&));
   env::Descriptor SocketOf(const NetworkRecord& member, int type) const;
+  bool HasTurn(const NetworkRecord& member) const;
   // Returns the subnets of the peers that respond, and the node's own.
   std::vector<Subnet> ProbePeers(const Round& round, MeshHealth& health);
   void ProbeClientPath(const Round& round, const Subnet& peer,
                        NetworkFaults& faults);
   void ProbeRoutes(const Round& round, NetworkFaults& faults);
+  void ProbeListeners(const Round& round, NetworkFaults& faults);
   void ProbeDns(const Round& round, NetworkFaults& faults);
   void ProbeMembers(const Round& round, const std::vector<Subnet>& reachable,
                     NetworkFaults& faults);
@@ -61,6 +64,8 @@ class MeshProber {
   const NamespacePaths paths_;
   const std::string query_;
   Outages outages_;
+  ListenerProber listeners_;
+  std::set<uint32_t> without_listener_;  // These do not wait for their turn.
   std::map<std::string, env::Descriptor> pending_, previous_;
   std::vector<std::string> silent_peers_;
   std::set<uint32_t> unrouted_;  // The members without a route to the others.

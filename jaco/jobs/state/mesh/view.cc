@@ -82,6 +82,24 @@ std::string AliasOfReplica(const JobTables& tables, const Allocation& one,
   return alias;
 }
 
+void AddTargets(const Group& group, MeshView::Member& member) {
+  if (std::ranges::none_of(group.ingress_ports(), [](const IngressPort& port) {
+        return port.udp() || port.count() > 1;
+      }))
+    return;
+  const auto add = [&](uint32_t port, uint32_t count, bool udp) {
+    IngressPort& target = *member.add_targets();
+    target.set_target(port);
+    target.set_count(count);
+    target.set_udp(udp);
+  };
+  for (const IngressPort& port : group.ingress_ports())
+    add(port.target(), port.count(), port.udp());
+  for (const IngressRoute& route : group.routes()) {
+    if (route.port() != 0) add(route.port(), 1, false);
+  }
+}
+
 void AddNetwork(const JobTables& tables, const Host& host,
                 const std::string& key, MeshView& view) {
   const MeshIndex::Members& members = tables.index().mesh.networks.at(key);
@@ -103,6 +121,8 @@ void AddNetwork(const JobTables& tables, const Host& host,
     }
     const std::string& chosen = group.network().hostname();
     if (answers) member.set_hostname(chosen.empty() ? one->hostname() : chosen);
+    if (one->host_id() == host.id() && one->mesh_networks(0) == network.name())
+      AddTargets(group, member);
   }
   AddAbsentGroups(tables, host, members, network);
 }
