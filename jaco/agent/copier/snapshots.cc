@@ -221,6 +221,7 @@ void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result) {
   // The newest of each series come first, then the second newest, and so on.
   std::map<std::string, size_t> counts;
+  std::set<std::string> owners;
   std::set<std::pair<size_t, size_t>> ranked;
   for (size_t i = 0; i < all.size(); ++i) {
     if (!IsAskedFor(all[i], step)) continue;
@@ -229,9 +230,12 @@ void AddListed(const Backups& all, const jobs::VolumeStep& step,
       return !item.snapshot().empty() &&
              absl::StartsWith(all[i].snapshot.id(), item.snapshot());
     });
-    // The servers must learn that a repository has the cluster's keys.
-    const bool is_vital =
-        is_named || (rank == 0 && !all[i].snapshot.has_volume());
+    // The servers must learn whose data a repository has.
+    const bool is_first_of_owner =
+        all[i].snapshot.has_volume()
+            ? owners.insert(all[i].snapshot.volume().name_space()).second
+            : rank == 0;
+    const bool is_vital = is_named || is_first_of_owner;
     ranked.emplace(is_vital ? 0 : rank + 1, i);
   }
   std::vector<size_t> chosen;

@@ -103,6 +103,15 @@ TEST_F(SnapshotsTest, AListThatOmitsVolumesSaysSoAndHasTheCluster) {
   EXPECT_EQ(result.snapshots().rbegin()->id(), "");
 }
 
+TEST_F(SnapshotsTest, AListThatOmitsVolumesHasEveryNamespace) {
+  Add('1', 0, VolumeTags("other", "db"));
+  for (int i = 1; i < 600; ++i) Add('2', i, VolumeTags("a", absl::StrCat(i)));
+  step_.set_kind(jobs::COPY_KIND_OPEN);
+  jobs::VolumeResult result;
+  AddListed(All(), step_, result);
+  EXPECT_EQ(result.snapshots(jobs::kSnapshotsMax - 2).id(), Id('1'));
+}
+
 TEST_F(SnapshotsTest, KeepsWhatAnySeriesNeeds) {
   Add('0', 0, "made-by-hand");
   Add('1', 1, VolumeTags("a", "db", "deleted"));

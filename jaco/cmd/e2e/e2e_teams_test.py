@@ -240,6 +240,27 @@ class TeamsTest(ContainersTest):
     self.assertEqual([poll(pool) for pool in ('prod', 'edge', 'prod')],
                      [403, 200, 403])
 
+  def test_a_teams_repository_needs_its_own_passphrase(self) -> None:
+    def add(name: str, place: str, phrase: str, *flags: str,
+            code: int = 0) -> str:
+      (self.files / place).mkdir(exist_ok=True)
+      (self.files / name).touch(0o600)
+      (self.files / name).write_text(phrase)
+      return self.jaco('volume', 'repository', 'add', name,
+                       f'{self.files}/{place}', '--every=0', *flags,
+                       f'--passphrase-file={self.files / name}', code=code)
+
+    self.start(agent_allow_host_paths='true')
+    self.jaco('node', 'pool', 'apply', 'edge')
+    self.jaco('namespace', 'apply', 'red', '--node-pools', 'edge')
+    os.symlink('store', self.files / 'alias')
+    add('all', 'store', 'the shared one')
+    self.assertIn('repository all has this passphrase', add(
+        'red', 'alias', 'the shared one', '--volumes=red/*', code=1))
+    add('red', 'own', 'only for red', '--volumes=red/*')
+    self.assertIn('repository red has this passphrase',
+                  add('more', 'third', 'only for red', code=1))
+
   def test_a_task_calls_the_api_with_its_identity(self) -> None:
     self.start()
     for path in ('nomad/jobs/app', 'nomad/jobs/other', 'shared'):

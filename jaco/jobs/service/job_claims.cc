@@ -120,13 +120,7 @@ class GrantCheck {
   void Claim(Thing thing, bool (*grants)(const Grants&, Thing),
              bool (*reserves)(const Grants&, Thing), const std::string& label,
              const char* flag) {
-    const auto is_reserved = [&](const auto& entry) {
-      return entry.second.has_grants() &&
-             reserves(entry.second.grants(), thing);
-    };
-    if (own_.restricted() ? !grants(own_, thing)
-                          : absl::c_any_of(tables_.namespaces(), is_reserved))
-      Refuse(label, flag);
+    if (!MayClaim(tables_, own_, thing, grants, reserves)) Refuse(label, flag);
   }
 
   void Refuse(const std::string& label, const char* flag) {

@@ -16,11 +16,8 @@ namespace {
 
 bool MayUsePool(const JobTables& tables, absl::string_view name_space,
                 absl::string_view pool) {
-  const Grants& own = GrantsOf(tables, name_space);
-  if (own.restricted()) return GrantsPool(own, pool);
-  return absl::c_none_of(tables.namespaces(), [&](const auto& entry) {
-    return ReservesPool(entry.second.grants(), pool);
-  });
+  return MayClaim(tables, GrantsOf(tables, name_space), pool, GrantsPool,
+                  ReservesPool);
 }
 
 // A namespace with a wildcard has no row, and thus no grants.

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/state/job_tables.h"
@@ -14,6 +15,18 @@ namespace jaco::jobs {
 
 // Returns the grants of a namespace, which are empty unless it is restricted.
 const Grants& GrantsOf(const JobTables& tables, absl::string_view name_space);
+
+// Returns true if a namespace with the grants `own` may use a domain, ports or
+// a pool. One that is not restricted may use whatever no other has reserved.
+template <typename Thing>
+bool MayClaim(const JobTables& tables, const Grants& own, Thing thing,
+              bool (*grants)(const Grants&, Thing),
+              bool (*reserves)(const Grants&, Thing)) {
+  if (own.restricted()) return grants(own, thing);
+  return absl::c_none_of(tables.namespaces(), [&](const auto& entry) {
+    return entry.second.has_grants() && reserves(entry.second.grants(), thing);
+  });
+}
 
 // Returns true for a team's node if only an operator could put the namespace's
 // jobs on it.

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/service/copies/volume_mounts.h"
@@ -77,6 +78,11 @@ VolumeStep::Item StepItemOf(const JobTables& tables,
   return result;
 }
 
+std::string PassphraseIn(const std::string& secrets) {
+  BackupSecrets parsed;
+  return parsed.ParseFromString(secrets) ? parsed.passphrase() : "";
+}
+
 }  // namespace
 
 absl::Status SealSecrets(server::NodeHandle* node,
@@ -84,6 +90,19 @@ absl::Status SealSecrets(server::NodeHandle* node,
   if (repository.secrets().empty()) return absl::OkStatus();
   const auto keys = BackupKeysOf(node);
   if (!keys.ok()) return keys.status();
+  // A location has many spellings, so only a passphrase keeps a team out.
+  const std::string passphrase = PassphraseIn(repository.secrets());
+  for (const auto& [name, other] : JobTablesOf(*node).repositories()) {
+    if (name == repository.name() ||
+        absl::c_equal(other.team_pools(), repository.team_pools()) ||
+        PassphraseIn(keys->Open(name, other.secrets()).value_or("")) !=
+            passphrase)
+      continue;
+    return MakeError(ErrorCode::kConflict,
+                     absl::StrCat("repository ", name,
+                                  " has this passphrase, and a team's "
+                                  "repository needs one of its own"));
+  }
   repository.set_secrets(keys->Seal(*node->env().entropy, repository.name(),
                                     repository.secrets()));
   return absl::OkStatus();

@@ -13,7 +13,8 @@
 
 namespace jaco::jobs {
 
-// Encrypts the secrets of a repository for the log.
+// Encrypts the secrets of a repository for the log. Fails if a team's nodes
+// would learn the passphrase of another repository.
 absl::Status SealSecrets(server::NodeHandle* node,
                          BackupRepository& repository);
 
