@@ -193,11 +193,9 @@ class Agent::Impl final : AgentServices {
                                 : absl::OkStatus();
   }
 
-  const AllocRunner* FindStoppingWriter(const std::string& volume_id) override {
-    return alloc_table_.FindStoppingWriter(volume_id);
-  }
-  const AllocRunner* FindStoppingPathWriter(const AllocRunner& next) override {
-    return alloc_table_.FindStoppingPathWriter(next);
+  std::optional<PreviousWriter> FindPreviousWriter(
+      const jobs::Assignment& next) override {
+    return alloc_table_.FindPreviousWriter(next);
   }
 
   void Transfer(jobs::AgentCall call, Servers::Done done) override {

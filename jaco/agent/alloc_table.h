@@ -62,8 +62,8 @@ class AllocTable {
   // Returns true if an unfinished allocation uses the volume with this ID.
   bool UsesVolume(const std::string& id) const;
   // See AgentServices.
-  const AllocRunner* FindStoppingWriter(const std::string& volume_id) const;
-  const AllocRunner* FindStoppingPathWriter(const AllocRunner& next) const;
+  std::optional<PreviousWriter> FindPreviousWriter(
+      const jobs::Assignment& next) const;
   // Reads from the archive of an allocation's disk, and keeps its files
   // meanwhile. Fails with conflict if the caller should try again later.
   void ExportDisk(const std::string& id, const jobs::DiskRead& read,

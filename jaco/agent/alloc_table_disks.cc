@@ -1,7 +1,9 @@
 // Hands out and deletes the files of finished allocations.
 
 #include <algorithm>
+#include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -35,6 +37,33 @@ bool HasStartedAllTasks(const AllocRunner& runner) {
 bool AreOfOneReplica(const jobs::Assignment& a, const jobs::Assignment& b) {
   return a.hostname() == b.hostname() && a.job().id() == b.job().id() &&
          a.job().groups(0).name() == b.job().groups(0).name();
+}
+
+// Names something that `next` must not write before `previous` has stopped, or
+// returns an empty string. Paths and the volumes of `volume` blocks may be
+// shared on purpose, so they count only between the groups of one job.
+std::string PlaceHandedOver(const jobs::Assignment& previous,
+                            const jobs::Assignment& next) {
+  // The job of an assignment has only the allocation's group.
+  const jobs::Group& from = previous.job().groups(0);
+  const jobs::Group& to = next.job().groups(0);
+  const bool changes_group =
+      previous.job().id() == next.job().id() && from.name() != to.name();
+  for (const jobs::VolumeBinding& wanted : next.volumes()) {
+    if (wanted.read_only() || (wanted.mount_source().empty() && !changes_group))
+      continue;
+    for (const jobs::VolumeBinding& held : previous.volumes()) {
+      if (!held.read_only() && held.id() == wanted.id() &&
+          (!held.id().empty() || held.name() == wanted.name()))
+        return "volume " + wanted.name();
+    }
+  }
+  if (!changes_group) return "";
+  const std::set<std::string> paths = jobs::WrittenHostPaths(to);
+  for (const std::string& path : jobs::WrittenHostPaths(from)) {
+    if (paths.contains(path)) return "a path of the node";
+  }
+  return "";
 }
 
 }  // namespace
@@ -239,35 +268,15 @@ bool AllocTable::UsesVolume(const std::string& id) const {
   });
 }
 
-const AllocRunner* AllocTable::FindStoppingWriter(
-    const std::string& volume_id) const {
+std::optional<PreviousWriter> AllocTable::FindPreviousWriter(
+    const jobs::Assignment& next) const {
   for (const auto& [id, entry] : entries_) {
     const AllocRunner& runner = *entry.runner;
     if (!runner.is_stopping() || runner.IsOver()) continue;
-    for (const jobs::VolumeBinding& one : runner.assignment().volumes()) {
-      if (one.id() == volume_id && !one.read_only()) return &runner;
-    }
+    std::string place = PlaceHandedOver(runner.assignment(), next);
+    if (!place.empty()) return PreviousWriter{id, std::move(place)};
   }
-  return nullptr;
-}
-
-// The job of an assignment has only the allocation's group.
-const AllocRunner* AllocTable::FindStoppingPathWriter(
-    const AllocRunner& next) const {
-  const jobs::Job& job = next.assignment().job();
-  const std::set<std::string> paths = jobs::WrittenHostPaths(job.groups(0));
-  if (paths.empty()) return nullptr;
-  for (const auto& [id, entry] : entries_) {
-    const AllocRunner& runner = *entry.runner;
-    const jobs::Job& other = runner.assignment().job();
-    if (!runner.is_stopping() || runner.IsOver() || other.id() != job.id() ||
-        other.groups(0).name() == job.groups(0).name())
-      continue;
-    for (const std::string& path : jobs::WrittenHostPaths(other.groups(0))) {
-      if (paths.contains(path)) return &runner;
-    }
-  }
-  return nullptr;
+  return std::nullopt;
 }
 
 void AllocTable::ExportDisk(const std::string& id, const jobs::DiskRead& read,

@@ -168,25 +168,15 @@ bool AllocRunner::AwaitsVolume() {
                      [](const TaskRecord& one) { return one.attempt() > 0; })) {
     return false;
   }
-  const auto awaits = [this](const AllocRunner* writer,
-                             const std::string& place) {
-    if (writer == nullptr) return false;
-    if (awaited_writer_ != writer->assignment().id()) {
-      awaited_writer_ = writer->assignment().id();
-      OnSetupEvent(AllocSetup::kGroup, "Task Setup",
-                   absl::StrCat("Waiting for allocation ", awaited_writer_,
-                                " to stop writing to ", place));
-    }
-    return true;
-  };
-  for (const jobs::VolumeBinding& volume : assignment().volumes()) {
-    if (volume.mount_source().empty() || volume.read_only()) continue;
-    if (awaits(context_.agent.FindStoppingWriter(volume.id()),
-               "volume " + volume.name()))
-      return true;
+  const auto writer = context_.agent.FindPreviousWriter(assignment());
+  if (!writer.has_value()) return false;
+  if (awaited_writer_ != writer->allocation_id) {
+    awaited_writer_ = writer->allocation_id;
+    OnSetupEvent(AllocSetup::kGroup, "Task Setup",
+                 absl::StrCat("Waiting for allocation ", awaited_writer_,
+                              " to stop writing to ", writer->place));
   }
-  return awaits(context_.agent.FindStoppingPathWriter(*this),
-                "a path of the node");
+  return true;
 }
 
 bool AllocRunner::StopAllForRestart(absl::string_view why) {

@@ -3,6 +3,7 @@
 #ifndef JACO_AGENT_RUNNER_RUNNER_CONTEXT_H_
 #define JACO_AGENT_RUNNER_RUNNER_CONTEXT_H_
 
+#include <optional>
 #include <set>
 #include <string>
 
@@ -17,6 +18,11 @@ namespace jaco::agent {
 
 class AllocRunner;
 class ImageKeeper;
+
+struct PreviousWriter {
+  std::string allocation_id;
+  std::string place;  // What it writes to, for messages.
+};
 
 // What an allocation needs from the rest of the agent. No method calls back
 // before it returns.
@@ -39,13 +45,10 @@ class AgentServices {
   virtual absl::Status CheckVolume(const std::string& directory) const = 0;
   // Returns null if the allocation is not on this node.
   virtual const AllocRunner* FindRunner(const std::string& id) = 0;
-  // Returns a stopping allocation that can still write to the volume, or null.
-  virtual const AllocRunner* FindStoppingWriter(
-      const std::string& volume_id) = 0;
-  // Returns a stopping allocation of another group of the same job that can
-  // still write to one of the node's paths that `next` writes, or null.
-  virtual const AllocRunner* FindStoppingPathWriter(
-      const AllocRunner& next) = 0;
+  // Returns a stopping allocation that can still write to data that `next`
+  // takes over.
+  virtual std::optional<PreviousWriter> FindPreviousWriter(
+      const jobs::Assignment& next) = 0;
 };
 
 struct RunnerContext {

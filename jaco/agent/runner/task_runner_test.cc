@@ -56,11 +56,9 @@ class TaskRunnerTest : public ::testing::Test,
   }
   bool IsInMesh(const std::string&) const override { return false; }
   const AllocRunner* FindRunner(const std::string&) override { return nullptr; }
-  const AllocRunner* FindStoppingPathWriter(const AllocRunner&) override {
-    return nullptr;
-  }
-  const AllocRunner* FindStoppingWriter(const std::string&) override {
-    return nullptr;
+  std::optional<PreviousWriter> FindPreviousWriter(
+      const jobs::Assignment&) override {
+    return std::nullopt;
   }
 
   void Launch() {

@@ -8,8 +8,10 @@ import itertools
 import tempfile
 
 from harness.containers import ContainersTest
+from harness.jobs import QUICK
 from harness.main import main
 from harness.probe import require_programs
+from harness.wait import wait
 
 # Appends its name to a log, and goes on for a second after SIGTERM.
 WRITER = ("trap 'left=10' TERM; left=-1; until [ $$left = 0 ]; do "
@@ -46,6 +48,25 @@ class HandoverTest(ContainersTest):
                       'cat /data/log').split()
       self.assertEqual([name for name, _ in itertools.groupby(log)],
                        ['app', 'db'], stack)
+
+  def test_a_group_with_a_canary_hands_over_a_volume_block(self) -> None:
+    def group(name: str, writes: bool) -> str:
+      script = (WRITER % name if writes else IDLE).replace('$$', '$')
+      task = self.container('t', script, more=(
+          'volume_mount {\nvolume = "v"\ndestination = "/data"\n}' * writes))
+      volume = 'volume "v" {\ntype = "host"\nsource = "data"\n}\n' * writes
+      return (f'group "{name}" {{\n{volume}update {{\n{QUICK}canary = 1\n}}\n'
+              f'{task.replace("100ms", "5s")}\n}}\n')
+
+    self.begin(agent_host_volumes=f'[data={self.files}]')
+    self.run_job(f'job "a" {{\n{group("app", True)}}}')
+    self.run_job(f'job "a" {{\n{group("app", False)}{group("db", True)}}}',
+                 '--detach')
+    log = self.files / 'log'
+    wait('the successor writes', lambda: log.read_text().count('db') > 5)
+    self.assertEqual(
+        [name for name, _ in itertools.groupby(log.read_text().split())],
+        ['app', 'db'])
 
 
 if __name__ == '__main__':

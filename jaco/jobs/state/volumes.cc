@@ -210,8 +210,7 @@ bool HandsOverVolume(const Job& before, const Job& after,
     if (one == nullptr || one->count() == 0) return std::set<std::string>();
     std::set<std::string> names = WrittenHostPaths(*one);
     for (const VolumeBinding& binding : WantedVolumes(*one, 0)) {
-      if (binding.request().empty() && !binding.read_only())
-        names.insert(binding.name());
+      if (!binding.read_only()) names.insert(binding.name());
     }
     return names;
   };
