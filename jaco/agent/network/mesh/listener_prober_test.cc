@@ -41,7 +41,8 @@ class ListenerProberTest : public testing::Test {
     NetworkFaults faults;
     for (int i = 0; i < seconds; ++i) {
       faults.clear();
-      prober_.Examine(member_, open, now_ += Seconds(1), faults);
+      now_ = now_ + Seconds(1);
+      prober_.Examine(member_, open, now_, faults);
     }
     if (faults.empty()) return "";
     return faults[0].condition() == NetworkFault::CONDITION_NEVER
