@@ -182,6 +182,7 @@ class PageRegionsTest(RegionsTest, ToolsTest):
     self.sign_out()
     self.open(self.east.node, self.everywhere, 'servers?region=west')
     self.see('west-1', within='#view')
+    self.see(' on west-1', within='#sidebar')  # The frame has data to keep.
     self.node.kill()
     self.see('Cannot show region west', 'The data is from', within='#banner')
     self.see('west (unreachable)', within='#region')
