@@ -195,7 +195,7 @@
 # does not restrict TLS 1.3.
 #etcd_cipher_suites: [TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384]   # example
 
-# Time from an etcd client's login until its token expires.
+# Lifetime of an etcd token, which each use extends with strict access.
 #etcd_auth_token_ttl: 720h
 
 # Whether to serve etcd's JSON gateway at `/v3`.

@@ -50,6 +50,7 @@ ServerApp::ServerApp(const Settings& settings,
     one->ExemptRenewals(
         [this] { return server::AreRenewalsExempt(server_.state()); });
   }
+  access_.ExtendTokens(settings.etcd.auth_token_ttl);
   if (settings.keys_quota_bytes)
     server_.keys().SetQuota(*settings.keys_quota_bytes);
   server_.keys().SetRetention(settings.keys_history);

@@ -245,7 +245,8 @@ constexpr Setting kEtcdSettings[] = {
                                     &config->etcd.options.auth_token_ttl);
          },
      .fallback = "`720h`",
-     .help = "Time from an etcd client's login until its token expires"},
+     .help = "Lifetime of an etcd token, which each use extends with strict "
+             "access"},
     {.key = "etcd_gateway",
      .parse =
          [](const std::string& value, Config* config) {

@@ -196,8 +196,9 @@ constexpr EtcdFlag kEtcdFlags[] = {
         .Security()
         .Neutral("simple"),
     Differs("auth-token-ttl",
-            "A token expires this long after the login, even if it is in use. "
-            "The default is 30 days")
+            "A token that is in use is extended as in etcd, but only with "
+            "`--strict-access`, which is on in a new cluster. The default is "
+            "30 days")
         .Security(),
     Differs("bcrypt-cost", "jaco hashes passwords at a fixed cost"),
 

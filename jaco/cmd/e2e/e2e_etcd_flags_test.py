@@ -16,6 +16,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from unittest import mock
 
@@ -174,8 +175,8 @@ class CleartextTest(MemberTest):
     self.assertEqual(curl(self.url + '/version')[0], 200)
     self.assertTrue(self.client.works())
 
-  def test_tokens_expire(self):
-    self.start('--auth-token-ttl=4')
+  def test_tokens_expire_unless_they_are_used(self):
+    self.start('--auth-token-ttl=8')
     self.client.do('user', 'add', 'root:password')
     self.client.do('user', 'grant-role', 'root', 'root')
     self.client.do('auth', 'enable')
@@ -184,7 +185,9 @@ class CleartextTest(MemberTest):
     put = (self.url + '/v3/kv/put', '-H', 'Authorization: ' + token)
     for version in HTTP_VERSIONS:
       self.assertEqual(curl(*put, version, body=put_request())[0], 200)
-    wait('the token expires', lambda: curl(*put, body=put_request())[0] == 401)
+    for pause, status in *[(1, 200)] * 9, (8.1, 401):
+      time.sleep(pause)
+      self.assertEqual(curl(*put, body=put_request())[0], status)
 
   def test_unix_sockets(self):
     url = 'unix://localhost:1'

@@ -31,6 +31,9 @@ class Access {
 
   // Returns true if the renewal of a lease must pass `Check`.
   virtual bool ChecksRenewals() const { return false; }
+  // Notes a use of a token that has passed `Check` at the current `revision`.
+  // Returns false if it has expired.
+  virtual bool UseToken(const CallMetadata& /*caller*/) { return true; }
   // Returns a number that changes with any user, role or permission.
   virtual uint64_t revision() const { return 0; }
 

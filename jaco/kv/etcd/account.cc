@@ -84,16 +84,19 @@ std::string MakeAuthToken(const fsm::User& user, absl::Time expiry) {
                       absl::WebSafeBase64Escape(user.name()));
 }
 
-std::string CheckAuthToken(const fsm::ClusterState& state,
-                           absl::string_view token, absl::Time now) {
-  const std::vector<std::string> parts = absl::StrSplit(token, '.');
+absl::Time ExpiryOfAuthToken(absl::string_view token) {
   int64_t end = 0;
+  return absl::SimpleAtoi(token.substr(0, token.find('.')), &end)
+             ? absl::FromUnixSeconds(end)
+             : absl::InfinitePast();
+}
+
+std::string UserOfAuthToken(const fsm::ClusterState& state,
+                            absl::string_view token) {
+  const std::vector<std::string> parts = absl::StrSplit(token, '.');
   std::string name;
-  if (parts.size() != 3 || !absl::SimpleAtoi(parts[0], &end) ||
-      !absl::WebSafeBase64Unescape(parts[2], &name) ||
-      absl::FromUnixSeconds(end) <= now) {
+  if (parts.size() != 3 || !absl::WebSafeBase64Unescape(parts[2], &name))
     return "";
-  }
   const fsm::User* user = FindAccount(state, name).user;
   const bool is_good =
       user != nullptr &&

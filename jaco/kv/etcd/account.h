@@ -32,10 +32,12 @@ bool HasRole(const Account& account, absl::string_view role);
 // Returns a signed token that every member can verify without keeping session
 // state. It is valid until `expiry`, or until the user's password changes.
 std::string MakeAuthToken(const fsm::User& user, absl::Time expiry);
-// Returns the user name in `token`, or an empty string if the token is invalid
-// or expired.
-std::string CheckAuthToken(const fsm::ClusterState& state,
-                           absl::string_view token, absl::Time now);
+// Returns the user name in `token`, or an empty string if its signature is
+// invalid. The token may have expired.
+std::string UserOfAuthToken(const fsm::ClusterState& state,
+                            absl::string_view token);
+// Returns the infinite past for a malformed token.
+absl::Time ExpiryOfAuthToken(absl::string_view token);
 
 // MayUse returns true if the combined roles of `account` allow reading or
 // writing all of `range`.

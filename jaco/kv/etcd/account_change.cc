@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "jaco/auth/role/role_state.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
@@ -209,10 +208,9 @@ absl::Status ChangeErrorOf(const absl::Status& status) {
   return is_late ? MakeError(Error::kAuthRevisionOld) : EtcdErrorOf(status);
 }
 
-std::string IdentityOf(const ClusterState& state, const CallMetadata& caller,
-                       absl::Time now) {
+std::string IdentityOf(const ClusterState& state, const CallMetadata& caller) {
   if (!caller.identity.empty()) return caller.identity;
-  std::string name = CheckAuthToken(state, caller.token, now);
+  std::string name = UserOfAuthToken(state, caller.token);
   if (name.empty()) name = caller.certificate_name;
   return name.empty() ? "" : fsm::UserIdentity(name);
 }

@@ -9,7 +9,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "jaco/auth/role/role_state.pb.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/kv/etcd/call.h"
@@ -56,7 +55,7 @@ absl::Status ChangeErrorOf(const absl::Status& status);
 // Returns the caller's identity for the audit log, or an empty string for an
 // unauthenticated client.
 std::string IdentityOf(const fsm::ClusterState& state,
-                       const CallMetadata& caller, absl::Time now);
+                       const CallMetadata& caller);
 
 }  // namespace jaco::server
 

@@ -302,24 +302,26 @@ TEST_F(AuthTest, RenewingALeaseNeedsWriteAccessToItsKeys) {
   EXPECT_THAT(stream->Take(), ElementsAre(kDenied));
 }
 
-TEST_F(AuthTest, AnExpiredTokenOnlyRenewsTheLeasesOfItsUser) {
-  const auto renew = [this](const char* request) {
-    const auto call = world_.Open("Lease/LeaseKeepAlive", ann_);
-    call->Send(request);
-    return call->Take();
-  };
-  for (const char* lease : {"ID: 7 TTL: 9000000", "ID: 8 TTL: 9000000"})
-    AsAnn("Lease/LeaseGrant", lease);
-  AsAnn("KV/Put", "key: 'a/1' lease: 7");
-  AsRoot("KV/Put", "key: 'b/1' lease: 8");
-  world_.Advance(EtcdOptions().auth_token_ttl + Seconds(1));
+TEST_F(AuthTest, ATokenExpiresOnlyIfItIsNotUsed) {
+  const Duration pause = Seconds(int64_t{20} * 24 * 3600);
+  AsAnn("Lease/LeaseGrant", "ID: 7 TTL: 9000000");
+  const auto stream = world_.Open("Lease/LeaseKeepAlive", ann_);
+  for (int i = 0; i < 4; ++i) {
+    world_.Advance(pause);
+    stream->Send("ID: 7");
+    EXPECT_THAT(stream->Take(), ElementsAre(HasSubstr("TTL: 9000000")));
+  }
+  for (int i = 0; i < 2; ++i) {
+    world_.Advance(pause);
+    EXPECT_EQ(AsAnn("KV/Range", "key: 'a/'"), kDone);
+  }
   const auto is_invalid = HasSubstr("invalid auth token");
-  EXPECT_THAT(AsAnn("Lease/LeaseRevoke", "ID: 7"), is_invalid);
-  EXPECT_THAT(renew("ID: 7"), ElementsAre(HasSubstr("TTL: 9000000")));
-  EXPECT_THAT(renew("ID: 8"), ElementsAre(kDenied));
-  root_.token = LogIn("root", "p");
-  AsRoot("Auth/UserChangePassword", "name: 'ann' password: 'new'");
-  EXPECT_THAT(renew("ID: 7"), ElementsAre(is_invalid));
+  EXPECT_THAT(AsRoot("KV/Range", "key: 'a/'"), is_invalid);
+  world_.Advance(pause + pause);
+  // A stream that outlives the token does not revive it.
+  stream->Send("ID: 7");
+  stream->Take();
+  EXPECT_THAT(AsAnn("KV/Range", "key: 'a/'"), is_invalid);
 }
 
 TEST_F(AuthTest, RefusesWatchesOneByOne) {

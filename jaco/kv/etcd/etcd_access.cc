@@ -11,7 +11,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/time.h"
 #include "google/protobuf/message.h"
 #include "jaco/auth/role/role_state.h"
 #include "jaco/base/check.h"
@@ -68,15 +67,18 @@ uint64_t EtcdAccess::authorized_at() const {
                        : accounts_->state().applied().value();
 }
 
-absl::StatusOr<std::string> EtcdAccess::Identify(
-    const PendingRequest& query) const {
-  const CallMetadata& caller = query.caller;
+bool EtcdAccess::UseToken(const CallMetadata& caller) {
+  if (caller.roles || caller.token.empty()) return true;
+  return extensions_ && ChecksRenewals()
+             ? extensions_->Use(caller.token, clock_->WallNow())
+             : clock_->WallNow() < ExpiryOfAuthToken(caller.token);
+}
+
+absl::StatusOr<std::string> EtcdAccess::Identify(const CallMetadata& caller) {
   if (!caller.token.empty()) {
-    const absl::Time now = query.needs.accepts_expired_token
-                               ? absl::InfinitePast()
-                               : clock_->WallNow();
-    std::string name = CheckAuthToken(accounts_->state(), caller.token, now);
-    if (name.empty()) return MakeError(Error::kInvalidAuthToken);
+    std::string name = UserOfAuthToken(accounts_->state(), caller.token);
+    if (name.empty() || !UseToken(caller))
+      return MakeError(Error::kInvalidAuthToken);
     return name;
   }
   if (caller.certificate_name.empty()) return MakeError(Error::kUserNameEmpty);
@@ -106,9 +108,9 @@ Account EtcdAccess::AccountOf(const PendingRequest& query) const {
   return {.user = &fsm::User::default_instance(), .roles = *query.caller.roles};
 }
 
-absl::Status EtcdAccess::CheckCaller(PendingRequest& query) const {
+absl::Status EtcdAccess::CheckCaller(PendingRequest& query) {
   if (!query.caller.roles) {
-    absl::StatusOr<std::string> user = Identify(query);
+    absl::StatusOr<std::string> user = Identify(query.caller);
     if (!user.ok()) return user.status();
     query.user = *std::move(user);
   }

@@ -7,17 +7,21 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "google/protobuf/message.h"
 #include "jaco/auth/role/accounts.h"
+#include "jaco/base/time.h"
 #include "jaco/env/clock.h"
 #include "jaco/kv/etcd/access.h"
 #include "jaco/kv/etcd/account.h"
 #include "jaco/kv/etcd/required_permissions.h"
+#include "jaco/kv/etcd/token_extensions.h"
 #include "jaco/kv/service/kv_service.h"
 
 namespace jaco::server {
@@ -42,7 +46,13 @@ class EtcdAccess final : public Access {
     are_renewals_exempt_ = std::move(applies);
   }
 
+  // Extends tokens in use by `lifetime`, while renewals depend on them.
+  void ExtendTokens(Duration lifetime) {
+    extensions_.emplace(absl::Nanoseconds(lifetime.nanoseconds()));
+  }
+
   bool ChecksRenewals() const override;
+  bool UseToken(const CallMetadata& caller) override;
   uint64_t revision() const override;
   absl::Status CheckReserved(
       const google::protobuf::Message& request) const override;
@@ -57,10 +67,10 @@ class EtcdAccess final : public Access {
 
   // Returns the caller's user name. Fails with kInvalidAuthToken for a bad
   // token and with kUserNameEmpty for an unauthenticated client.
-  absl::StatusOr<std::string> Identify(const PendingRequest& query) const;
+  absl::StatusOr<std::string> Identify(const CallMetadata& caller);
   Account AccountOf(const PendingRequest& query) const;
   // Checks the caller's credentials and permissions, apart from leases.
-  absl::Status CheckCaller(PendingRequest& query) const;
+  absl::Status CheckCaller(PendingRequest& query);
   void Authorize(const std::shared_ptr<PendingRequest>& query);
   absl::Status CheckPermissions(const Account& account,
                                 const RequiredPermissions& needs) const;
@@ -74,6 +84,7 @@ class EtcdAccess final : public Access {
   std::string reserved_;
   std::function<bool()> is_reserved_;
   std::function<bool()> are_renewals_exempt_;
+  std::optional<TokenExtensions> extensions_;
 };
 
 }  // namespace jaco::server

@@ -94,7 +94,6 @@ void Add(const etcdserverpb::LeaseRevokeRequest& request,
 }
 void Add(const etcdserverpb::LeaseKeepAliveRequest& request,
          RequiredPermissions* needs) {
-  needs->accepts_expired_token = true;
   needs->written_leases.push_back(request.id());
 }
 void Add(const etcdserverpb::LeaseTimeToLiveRequest& request,

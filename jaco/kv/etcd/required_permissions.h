@@ -24,9 +24,6 @@ struct RequiredPermissions {
   // If set, the request is authorized against local state, without a
   // linearizable read.
   bool may_be_stale = false;
-  // etcd extends a token that is in use, which a signed one cannot do. Without
-  // this, a client that never logs in again would lose its leases.
-  bool accepts_expired_token = false;
 
   std::vector<kv::KeyRange> reads;
   std::vector<kv::KeyRange> writes;

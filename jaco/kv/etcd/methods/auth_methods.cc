@@ -66,7 +66,7 @@ void Change(const EtcdContext& context, const CallMetadata& caller, Plan plan,
       return reply(Headed<Response>(context));
     }
     context.accounts->Change(
-        IdentityOf(state, caller, context.clock->WallNow()), *std::move(change),
+        IdentityOf(state, caller), *std::move(change),
         [context, reply = std::move(reply)](const absl::Status& done) mutable {
           if (!done.ok()) return reply(ChangeErrorOf(done));
           reply(Headed<Response>(context));

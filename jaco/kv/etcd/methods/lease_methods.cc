@@ -77,7 +77,11 @@ class KeepAliveCall final : public Call {
     if (revision_ != access_->revision() || authorized_.size() >= kPendingMax)
       authorized_.clear();
     revision_ = access_->revision();
-    if (authorized_.contains(lease)) return Renew(lease, number);
+    if (authorized_.contains(lease)) {
+      // As with a watch, the expiry of the token does not end the stream.
+      access_->UseToken(metadata());
+      return Renew(lease, number);
+    }
     LeaseKeepAliveRequest request;
     request.set_id(lease);
     access_->Check(metadata(), request,

@@ -90,7 +90,9 @@ class EtcdWorld {
                  .access = &access_,
                  .accounts = &accounts_,
                  .passwords = &passwords_},
-        service_(context_) {}
+        service_(context_) {
+    access_.ExtendTokens(context_.options.auth_token_ttl);
+  }
 
   ManualLoop& loop() { return loop_; }
   FakeKvService& keys() { return keys_; }

@@ -124,15 +124,12 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
     return verdict;
   }
   const Token& token = *call.token;
-  // A token never expires for renewals.
-  const bool is_expired =
-      !is_renewal && call.server.wall_from >= token.expires_by;
-  const bool may_be_expired =
-      !is_renewal && call.server.wall_until >= token.expires_from;
+  const bool has_expired = HasExpired(call);
   for (const Accounts* accounts : versions) {
-    const bool may_be_valid = MatchesPassword(token, *accounts) && !is_expired;
+    const bool may_be_valid = MatchesPassword(token, *accounts) && !has_expired;
     if (!token.IsOnlyCertificate() &&
-        (!may_be_valid || token.passwords.size() > 1 || may_be_expired)) {
+        (!may_be_valid || token.passwords.size() > 1 ||
+         call.server.wall_until >= token.expires_from)) {
       verdict.errors.insert(Error::kInvalidAuthToken);
     }
     if (!may_be_valid) continue;
@@ -157,6 +154,22 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
   }
   verdict.may_pass |= may_be_open;
   return verdict;
+}
+
+// Each earlier call may have extended the token, unless renewals were exempt. A
+// call without a result may have reached its server at any later time.
+bool AccessRules::HasExpired(const CallRecord& call) const {
+  absl::Time expiry = call.token->expires_by;
+  if (call.server.wall_from < expiry) return false;
+  if (call.server.exempts_renewals.value_or(false)) return true;
+  for (const CallPtr& use : uses_.at(call.token->text)) {
+    if (use.get() == &call) break;
+    if (use->server.wall_from >= expiry) continue;
+    if (!use->returned.has_value() || IsTransient(use->outcome)) return false;
+    expiry = std::max(expiry, use->server.wall_until +
+                                  absl::Nanoseconds(token_ttl_.nanoseconds()));
+  }
+  return call.server.wall_from >= expiry;
 }
 
 // The leader rejects a write if any cluster state has changed since its
@@ -241,6 +254,7 @@ void AccessRules::OnInvoke(const CallPtr& call) {
   if (Is<v3lockpb::LockRequest, v3electionpb::CampaignRequest>(request)) {
     contenders_.push_back(call);
   }
+  if (call->token != nullptr) uses_[call->token->text].push_back(call);
   was_enable_sent_ |= Is<pb::AuthEnableRequest>(request);
   if (const auto sent = NewPasswordIn(request)) {
     sent_[sent->first].insert(sent->second);

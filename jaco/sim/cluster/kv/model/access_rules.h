@@ -60,6 +60,8 @@ class AccessRules {
   Token TokenOf(const CallRecord& login) const;
 
  private:
+  // Returns true if the token of `call` has certainly expired.
+  bool HasExpired(const CallRecord& call) const;
   // Returns true if the leader may have rejected all attempts of `call`.
   bool MayExhaustRetries(const CallRecord& call) const;
   // Adds the effect of the keys that are attached to `lease`.
@@ -69,6 +71,7 @@ class AccessRules {
   const EtcdModel& model_;
   const Duration token_ttl_;
   std::vector<CallPtr> contenders_;  // The Lock and Campaign calls.
+  std::map<std::string, std::vector<CallPtr>> uses_;  // By token.
   bool was_enable_sent_ = false;
   std::map<std::string, std::set<std::string>> sent_;  // By user.
   std::map<uint64_t, std::string> passwords_;          // By log index.

@@ -126,7 +126,7 @@ class EtcdCheckerTest : public ::testing::Test {
 
   Findings findings_;
   std::vector<Evidence> evidence_;
-  CallChecker checker_{{}, findings_};
+  CallChecker checker_{{.token_ttl = Seconds(8)}, findings_};
   WatchChecker stream_{"watcher", checker_, findings_};
   std::shared_ptr<Token> token_;
   uint64_t index_ = 0;
@@ -311,8 +311,21 @@ TEST_F(EtcdCheckerTest, ARenewalNeedsPermissionUnlessItIsExempt) {
   EXPECT_EQ(renew(false, Failure(Error::kPermissionDenied)), "");
   EXPECT_EQ(renew(false, renewed), "key_access");
   EXPECT_EQ(renew(true, Failure(Error::kPermissionDenied)), "key_access");
-  // This token has expired, which must not end a lease.
-  EXPECT_EQ(renew(false, Failure(Error::kInvalidAuthToken)), "key_access");
+}
+
+TEST_F(EtcdCheckerTest, OnlyAUseExtendsAToken) {
+  const auto at = [](int seconds) { return absl::FromUnixSeconds(seconds); };
+  Change("add_user { name: 'ann' }");
+  token_ = std::make_shared<Token>(Token{"t", "ann", {index_}, at(8), at(8)});
+  Change("enable: true");
+  const auto use = [&](int seconds) {
+    const CallPtr call = Invoke<pb::LeaseLeasesRequest>("");
+    call->server.wall_from = call->server.wall_until = at(seconds);
+    return Return(call, Response<pb::LeaseLeasesResponse>(1));
+  };
+  EXPECT_EQ(use(7), "");
+  EXPECT_EQ(use(14), "");
+  EXPECT_EQ(use(1000), "key_access");
 }
 
 TEST_F(EtcdCheckerTest, AnAlarmStopsPuts) {
