@@ -42,6 +42,10 @@ void ViewTracker::DescribeHealth(jobs::HostFacts& facts) const {
   for (NetworkFault& fault : health.faults) {
     // One job's faults must leave room for those of the others.
     const bool is_brief = ++counts[fault.kind()] > kTextsOfOneKindMax;
+    // Without its text, this note would look like a failure.
+    if (is_brief && fault.kind() == NetworkFault::KIND_ADDRESS &&
+        fault.condition() == NetworkFault::CONDITION_NEVER)
+      continue;
     fault.set_text(fault.text().substr(0, is_brief ? 0 : kFaultBytesMax));
     std::erase_if(*fault.mutable_text(),
                   [](char c) { return !absl::ascii_isprint(c); });

@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,11 +44,7 @@ void FuzzFiles(const std::string& text) {
   JACO_CHECK(!ParseResolvConf(text).servers.empty());
   ChooseSubnet("", ParseRoutes(text)).IgnoreError();
   ChooseSubnet(text, {}).IgnoreError();
-  for (const bool is_udp : {false, true}) {
-    std::istringstream table(text);
-    OpenPorts ports;
-    AddOpenPorts(table, is_udp, ports);
-  }
+  ParseOpenPorts(text);
   if (const auto record = DecodeNetworkRecord(text)) {
     const auto again = DecodeNetworkRecord(EncodeNetworkRecord(*record));
     JACO_CHECK(again && again->id == record->id &&

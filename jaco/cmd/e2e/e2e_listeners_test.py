@@ -28,13 +28,15 @@ services:
     ports: ["6700:67/udp"]
     stop_grace_period: 100ms
     deploy: {{update_config: {{monitor: 100ms}}}}''')
-    self.jaco('apply', '--project-directory', str(self.files), '--wait')
+    apply = 'apply', '--project-directory', str(self.files), '--wait'
+    self.jaco(*apply)
 
     def status() -> str:
       return self.node.jaco('status', 'lan').stdout
 
-    wait('the problem', lambda: 'published UDP port 67' in status())
+    wait('the problem', lambda: 'on its UDP port 67' in status())
     self.assertIn('degraded', status())
+    self.assertIn('is degraded', self.jaco(*apply))
     self.jaco('exec', 'lan/dhcp', 'sh', '-c', 'touch /repaired')
     wait('the repair', lambda: 'degraded' not in status())
     self.assertIn('healthy', status())

@@ -1,7 +1,6 @@
 #include "jaco/agent/network/mesh/listener_prober.h"
 
 #include <algorithm>
-#include <fstream>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -9,26 +8,37 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "jaco/agent/host/host_tool.h"
 #include "jaco/agent/network/bridge/namespace_file.h"
+#include "jaco/agent/network/mesh/mesh_resolvers.h"
 
 namespace jaco::agent {
 namespace {
 
 constexpr Duration kListenerMemory = Seconds(600);
-
-// The kernel prints each 32 bits of an address as a little-endian number.
-bool IsLoopbackInTable(absl::string_view address) {
-  return address == "00000000000000000000000001000000" ||
-         (absl::EndsWith(address, "7F") &&
-          (address.size() == 8 ||
-           absl::StartsWith(address, "0000000000000000FFFF0000")));
-}
+// Compose joins adjacent ports, such as those of SNMP, into a range.
+constexpr uint16_t kJoinedPortsMax = 4;
 
 bool HasListener(const OpenPorts& open, const TargetPorts& target) {
   const std::set<uint16_t>& ports = target.udp ? open.udp : open.tcp;
   const auto port = ports.lower_bound(target.first);
   return port != ports.end() && *port - target.first < target.count;
+}
+
+// Leaves out single TCP ports, which the proxy checks.
+std::vector<TargetPorts> TargetsToCheck(const MeshMember& member) {
+  std::vector<TargetPorts> targets;
+  for (const TargetPorts& target : member.targets) {
+    if (target.count > kJoinedPortsMax) {
+      targets.push_back(target);
+    } else if (target.udp || target.count > 1) {
+      for (int i = 0; i < target.count; ++i)
+        targets.push_back(
+            {static_cast<uint16_t>(target.first + i), 1, target.udp});
+    }
+  }
+  return targets;
 }
 
 std::string TargetLabel(const TargetPorts& target) {
@@ -40,69 +50,84 @@ std::string TargetLabel(const TargetPorts& target) {
 
 }  // namespace
 
-void AddOpenPorts(std::istream& table, bool is_udp, OpenPorts& ports) {
-  constexpr absl::string_view kListening = "0A";
-  std::string line;
-  std::getline(table, line);  // The heading.
-  while (std::getline(table, line)) {
-    // The fields are a number, two addresses with their ports, and the state.
+// `ss` prints "*" for a socket that takes both IPv4 and IPv6.
+OpenPorts ParseOpenPorts(absl::string_view listing) {
+  OpenPorts ports;
+  for (const absl::string_view line : absl::StrSplit(listing, '\n')) {
     const std::vector<absl::string_view> fields =
-        absl::StrSplit(line, absl::ByAnyChar(" :"), absl::SkipEmpty());
-    uint32_t port = 0;
-    if (fields.size() < 6 || !absl::SimpleHexAtoi(fields[2], &port)) continue;
-    // The listeners precede the connections, of which there may be millions.
-    if (!is_udp && fields[5] != kListening) return;
-    if (!IsLoopbackInTable(fields[1]))
-      (is_udp ? ports.udp : ports.tcp).insert(static_cast<uint16_t>(port));
+        absl::StrSplit(line, ' ', absl::SkipEmpty());
+    if (fields.size() < 5) continue;
+    const size_t colon = fields[4].rfind(':');
+    uint32_t number = 0;
+    if (!absl::SimpleAtoi(fields[4].substr(colon + 1), &number)) continue;
+    const auto port = static_cast<uint16_t>(number);
+    const bool is_udp = fields[0] == "udp";
+    const absl::string_view address =
+        absl::StripPrefix(fields[4].substr(0, colon), "[::ffff:");
+    if (!absl::StartsWith(address, "[") && !absl::StartsWith(address, "127.") &&
+        !absl::EndsWith(address, "%lo")) {
+      (is_udp ? ports.udp : ports.tcp).insert(port);
+    } else if (is_udp && address != kMemberResolverAddress) {
+      ports.unreachable_udp.insert(port);
+    }
   }
+  return ports;
 }
 
 std::optional<OpenPorts> ReadOpenPorts(const std::string& namespace_path) {
-  OpenPorts ports;
-  const absl::Status status = RunInNamespace(namespace_path, [&] {
-    for (const absl::string_view name : {"tcp", "udp", "tcp6", "udp6"}) {
-      std::ifstream table(absl::StrCat("/proc/thread-self/net/", name));
-      // A kernel without IPv6 lacks the last two.
-      if (!table && !absl::EndsWith(name, "6"))
-        return absl::NotFoundError(name);
-      AddOpenPorts(table, absl::StartsWith(name, "udp"), ports);
-    }
-    return absl::OkStatus();
-  });
-  if (!status.ok()) return std::nullopt;
+  std::optional<OpenPorts> ports;
+  RunInNamespace(namespace_path, [&] {
+    const auto listing = RunNetworkTool({{"ss", "-Hlntu"}});
+    if (listing.ok()) ports = ParseOpenPorts(*listing);
+    return listing.status();
+  }).IgnoreError();
   return ports;
 }
 
 // Files often publish ports that nothing uses, and servers for FTP or calls
 // open the ports of a range only while they need them.
-bool ListenerProber::Examine(const MeshMember& member, const OpenPorts& open,
-                             Instant now, NetworkFaults& faults) {
-  const bool serves = std::ranges::any_of(
-      member.targets,
-      [&](const TargetPorts& target) { return HasListener(open, target); });
-  const bool has_other_listener = !open.tcp.empty() || !open.udp.empty();
+bool ListenerProber::Examine(const MeshMember& member,
+                             const std::vector<PortMapping>& mapped,
+                             const OpenPorts& open, Instant now,
+                             NetworkFaults& faults) {
+  const bool serves =
+      std::ranges::any_of(member.targets,
+                          [&](const TargetPorts& target) {
+                            return HasListener(open, target);
+                          }) ||
+      std::ranges::any_of(mapped, [&](const PortMapping& port) {
+        return open.tcp.contains(port.to) || open.udp.contains(port.to);
+      });
   bool lacks_listener = false;
-  std::optional<TargetPorts> reported;
-  for (const TargetPorts& target : member.targets) {
+  std::string problem, note;
+  for (const TargetPorts& target : TargetsToCheck(member)) {
     const bool is_range = target.count > 1;
-    if (!target.udp && !is_range) continue;  // The proxy checks these.
-    const std::string key = member.allocation + TargetLabel(target);
     const bool works = HasListener(open, target) || (is_range && serves);
-    const Outages::State state = outages_.Note(key, works, now);
-    if (works || (serves && !state.has_worked)) continue;
-    lacks_listener = true;
-    if (state.lasts() && (!reported || reported->count > 1)) reported = target;
+    const std::string label = TargetLabel(target);
+    const Outages::State state =
+        outages_.Note(member.allocation + label, works, now);
+    if (works) continue;
+    const bool is_unreachable =
+        target.udp && open.unreachable_udp.contains(target.first);
+    const bool is_needed = is_range
+                               ? open.tcp.empty() && open.udp.empty()
+                               : !serves || state.has_worked || is_unreachable;
+    lacks_listener |= is_needed;
+    std::string& text = is_needed ? problem : note;
+    if (!state.lasts() || !text.empty()) continue;
+    text = is_unreachable ? absl::StrCat("listens on its ", label,
+                                         " only for loopback or IPv6")
+                          : absl::StrCat("does not listen on its ", label);
   }
-  if (!reported) return lacks_listener;
+  if (problem.empty() && note.empty()) return lacks_listener;
   NetworkFault& fault =
       AddFault(faults, NetworkFault::KIND_ADDRESS,
-               absl::StrCat("the container at ", member.address,
-                            " does not listen on its published ",
-                            TargetLabel(*reported)),
+               absl::StrCat("allocation ", member.allocation.substr(0, 8), " ",
+                            problem.empty() ? note : problem,
+                            ", to which a published port leads"),
                member.address);
-  if (reported->count > 1 && has_other_listener)
-    fault.set_condition(NetworkFault::CONDITION_NEVER);
-  return true;
+  if (problem.empty()) fault.set_condition(NetworkFault::CONDITION_NEVER);
+  return lacks_listener;
 }
 
 void ListenerProber::ForgetUnused(Instant now) {

@@ -1,15 +1,16 @@
-// Notices published UDP ports and ranges on which nothing listens. It reads the
-// members' tables of sockets, because a datagram would reach the service.
+// Notices published UDP ports and ranges on which nothing listens. It lists the
+// members' sockets, because a datagram would reach the service.
 
 #ifndef JACO_AGENT_NETWORK_MESH_LISTENER_PROBER_H_
 #define JACO_AGENT_NETWORK_MESH_LISTENER_PROBER_H_
 
 #include <cstdint>
-#include <istream>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "absl/strings/string_view.h"
 #include "jaco/agent/env/network_fault.h"
 #include "jaco/agent/env/task_networks.h"
 #include "jaco/agent/network/outages.h"
@@ -17,22 +18,25 @@
 
 namespace jaco::agent {
 
-// The ports on which other hosts can reach a network namespace.
+// The ports on which something listens in a network namespace.
 struct OpenPorts {
-  std::set<uint16_t> tcp = {}, udp = {};
+  std::set<uint16_t> tcp = {}, udp = {};    // Other hosts can reach these.
+  std::set<uint16_t> unreachable_udp = {};  // On loopback, or only for IPv6.
 };
 
-// Adds the open ports of a table in the format of /proc/net/tcp or udp.
-void AddOpenPorts(std::istream& table, bool is_udp, OpenPorts& ports);
-// Blocks. Returns nullopt if the tables cannot be read.
+// Parses the output of `ss -Hlntu`.
+OpenPorts ParseOpenPorts(absl::string_view listing);
+// Blocks. Returns nullopt if the sockets cannot be listed.
 std::optional<OpenPorts> ReadOpenPorts(const std::string& namespace_path);
 
 class ListenerProber {
  public:
-  // Adds a fault if a healthy member has lacked a listener for a while. Returns
-  // true if it lacks one now, and must then be called again within seconds.
-  bool Examine(const MeshMember& member, const OpenPorts& open, Instant now,
-               NetworkFaults& faults);
+  // Adds a fault if a healthy member has lacked a listener for a while.
+  // `mapped` has the ports that it publishes only on its node. Returns true if
+  // it lacks a listener that it needs, so that `open` should be fresh next
+  // time. Must be called every few seconds for each member.
+  bool Examine(const MeshMember& member, const std::vector<PortMapping>& mapped,
+               const OpenPorts& open, Instant now, NetworkFaults& faults);
   // Forgets the members that have not been examined for a long time.
   void ForgetUnused(Instant now);
 

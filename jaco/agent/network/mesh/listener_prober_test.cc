@@ -1,8 +1,6 @@
 #include "jaco/agent/network/mesh/listener_prober.h"
 
-#include <sstream>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "gmock/gmock.h"
@@ -14,24 +12,20 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-TEST(OpenPortsTest, HasNeitherLoopbackNorConnections) {
-  const auto read = [](bool is_udp, const std::string& rows) {
-    std::istringstream table("sl local_address rem_address st\n" + rows);
-    OpenPorts ports;
-    AddOpenPorts(table, is_udp, ports);
-    return is_udp ? ports.udp : ports.tcp;
-  };
-  EXPECT_THAT(read(false,
-                   " 0: 0B00007F:0035 00000000:0000 0A 0\n"
-                   " 1: 00000000:0050 00000000:0000 0A 0\n"
-                   " 2: 0200F80A:8000 0300F80A:0050 01 0\n"),
-              ElementsAre(80));
-  EXPECT_THAT(read(true,
-                   " 0: 00000000000000000000000001000000:0001 0:0000 07 0\n"
-                   " 1: 0000000000000000FFFF00000100007F:0002 0:0000 07 0\n"
-                   " 2: 00000000000000000000000000000000:0003 0:0000 07 0\n"
-                   " 3: 7F00F80A:0004 00000000:0000 07 0\n"),
-              ElementsAre(3, 4));
+TEST(OpenPortsTest, OnlyIpv4FromOutsideCounts) {
+  const OpenPorts ports = ParseOpenPorts(
+      "udp UNCONN 0 0   0.0.0.0%eth0:1 0.0.0.0:*\n"
+      "udp UNCONN 0 0   *:2 *:*\n"
+      "udp UNCONN 0 0   [::ffff:10.248.0.2]:3 *:*\n"
+      "udp UNCONN 0 0   [::]:4 [::]:*\n"
+      "udp UNCONN 0 0   127.0.0.1:5 0.0.0.0:*\n"
+      "udp UNCONN 0 0   [::ffff:127.0.0.1]:6 *:*\n"
+      "udp UNCONN 0 0   127.0.0.11:53 0.0.0.0:*\n"
+      "tcp LISTEN 0 128 0.0.0.0%lo:7 0.0.0.0:*\n"
+      "tcp LISTEN 0 128 0.0.0.0:80 0.0.0.0:*\n");
+  EXPECT_THAT(ports.udp, ElementsAre(1, 2, 3));
+  EXPECT_THAT(ports.unreachable_udp, ElementsAre(4, 5, 6));
+  EXPECT_THAT(ports.tcp, ElementsAre(80));
 }
 
 class ListenerProberTest : public testing::Test {
@@ -42,7 +36,7 @@ class ListenerProberTest : public testing::Test {
     for (int i = 0; i < seconds; ++i) {
       faults.clear();
       now_ = now_ + Seconds(1);
-      prober_.Examine(member_, open, now_, faults);
+      prober_.Examine(member_, mapped_, open, now_, faults);
     }
     if (faults.empty()) return "";
     return faults[0].condition() == NetworkFault::CONDITION_NEVER
@@ -51,6 +45,7 @@ class ListenerProberTest : public testing::Test {
   }
 
   MeshMember member_ = {.address = "10.248.0.2", .allocation = "a"};
+  std::vector<PortMapping> mapped_;
   ListenerProber prober_;
   Instant now_;
 };
@@ -64,9 +59,23 @@ TEST_F(ListenerProberTest, ReportsAPortThatStaysClosed) {
 
 TEST_F(ListenerProberTest, APortMayBeUnusedButMustNotClose) {
   member_.targets = {{443, 1, false}, {443, 1, true}};
-  EXPECT_EQ(After(60, {.tcp = {443}}), "");
+  EXPECT_EQ(After(60, {.tcp = {443}}), "note");
   EXPECT_EQ(After(1, {.tcp = {443}, .udp = {443}}), "");
   EXPECT_THAT(After(20, {.tcp = {443}}), HasSubstr("UDP port 443"));
+}
+
+TEST_F(ListenerProberTest, AnUnusedPortMustNotBeOpenOnLoopback) {
+  member_.targets = {{514, 1, true}};
+  mapped_ = {{"web", "0.0.0.0", 8080, 80}};
+  EXPECT_EQ(After(20, {.tcp = {80}}), "note");
+  EXPECT_THAT(After(1, {.tcp = {80}, .unreachable_udp = {514}}),
+              HasSubstr("only for loopback"));
+}
+
+TEST_F(ListenerProberTest, AdjacentPortsCountOneByOne) {
+  member_.targets = {{161, 2, true}};
+  EXPECT_EQ(After(1, {.udp = {161, 162}}), "");
+  EXPECT_THAT(After(20, {.udp = {161}}), HasSubstr("UDP port 162"));
 }
 
 TEST_F(ListenerProberTest, ARangeMayBeOpenedOnDemand) {

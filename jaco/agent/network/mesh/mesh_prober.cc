@@ -200,17 +200,18 @@ void MeshProber::ProbeRoutes(const Round& round, NetworkFaults& faults) {
 }
 
 void MeshProber::ProbeListeners(const Round& round, NetworkFaults& faults) {
-  const std::set<uint32_t> before = std::exchange(without_listener_, {});
+  auto before = std::exchange(open_ports_, {});
   for (const MeshMember& member : round.view.members) {
     if (member.targets.empty() || member.state != MeshMember::State::kHealthy)
       continue;
     const auto found = round.members.find({member.allocation});
     if (found == round.members.end()) continue;
     const NetworkRecord& record = found->second;
-    if (!before.contains(record.address) && !HasTurn(record)) continue;
-    const auto open = ReadOpenPorts(paths_(record.id));
-    if (open && listeners_.Examine(member, *open, round.now, faults))
-      without_listener_.insert(record.address);
+    std::optional<OpenPorts> open = std::move(before[member.allocation]);
+    if (!open || HasTurn(record)) open = ReadOpenPorts(paths_(record.id));
+    if (open && !listeners_.Examine(member, record.spec.ports, *open, round.now,
+                                    faults))
+      open_ports_[member.allocation] = std::move(open);
   }
   listeners_.ForgetUnused(round.now);
 }

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -65,7 +66,8 @@ class MeshProber {
   const std::string query_;
   Outages outages_;
   ListenerProber listeners_;
-  std::set<uint32_t> without_listener_;  // These do not wait for their turn.
+  // By allocation. A member that lacks a listener has no entry.
+  std::map<std::string, std::optional<OpenPorts>> open_ports_;
   std::map<std::string, env::Descriptor> pending_, previous_;
   std::vector<std::string> silent_peers_;
   std::set<uint32_t> unrouted_;  // The members without a route to the others.

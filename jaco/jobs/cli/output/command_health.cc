@@ -64,14 +64,19 @@ int TellJobIsUp(JobClient& client, const std::string& id,
                 const JobTerms& terms) {
   const HealthReport report = HealthReport::FetchJob(client, id);
   for (const cmd::Json& job : report.jobs()) {
+    bool has_data_problem = false;
+    bool has_network_problem = false;
     for (const cmd::Json& problem : job["problems"].Items()) {
       const std::string code = problem["code"].Text();
-      if (!code.starts_with("volume_") && code != "node_wait") continue;
-      const std::string health = job["health"].Text();
-      client.Say(cmd::Line(terms.NameJob(id), " is ", health, ".") +
-                 FormatJobProblems(job, ""));
-      return health == "failing" ? 1 : 0;
+      has_data_problem |= code.starts_with("volume_") || code == "node_wait";
+      has_network_problem |= code == "job_network" || code == "site_down";
     }
+    if (!has_data_problem && !has_network_problem) continue;
+    const std::string health = job["health"].Text();
+    client.Say(cmd::Line(terms.NameJob(id), " is ", health, ".") +
+               FormatJobProblems(job, ""));
+    // The probes of the network may not have seen this update yet.
+    return has_data_problem && health == "failing" ? 1 : 0;
   }
   return client.Say(cmd::Line(terms.NameJob(id), " is healthy."));
 }

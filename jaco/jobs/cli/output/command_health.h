@@ -49,7 +49,8 @@ std::string FormatJobProblems(const cmd::Json& entry,
                               const std::string& details);
 
 // Prints the outcome for a job whose replicas have all become healthy, which
-// its data or a node that is down may contradict. Returns the exit code.
+// its data, its network or a node that is down may contradict. Returns the exit
+// code.
 int TellJobIsUp(JobClient& client, const std::string& id,
                 const JobTerms& terms);
 
