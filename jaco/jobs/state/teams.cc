@@ -1,10 +1,13 @@
 #include "jaco/jobs/state/teams.h"
 
+#include <set>
 #include <string>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
@@ -21,18 +24,31 @@ bool MayUsePool(const JobTables& tables, absl::string_view name_space,
 }
 
 // A namespace with a wildcard has no row, and thus no grants.
-const Grants& GrantsOfPattern(const JobTables& tables,
-                              absl::string_view pattern) {
-  return GrantsOf(tables, pattern.substr(0, pattern.find('/')));
+std::set<std::string> NamespacesNamedBy(const BackupRepository& repository) {
+  std::set<std::string> names;
+  for (const std::string& pattern : repository.volumes())
+    names.insert(pattern.substr(0, pattern.find('/')));
+  if (names.empty() || repository.backs_up_cluster()) names.insert("*");
+  return names;
 }
 
-bool TakesOnlyOwnersOf(const JobTables& tables,
-                       const BackupRepository& repository,
-                       absl::string_view pool) {
-  return !repository.backs_up_cluster() && !repository.volumes().empty() &&
-         absl::c_all_of(repository.volumes(), [&](absl::string_view pattern) {
-           return ReservesPool(GrantsOfPattern(tables, pattern), pool);
-         });
+bool AllReserve(const JobTables& tables, const auto& namespaces,
+                absl::string_view pool) {
+  return absl::c_all_of(namespaces, [&](const std::string& name) {
+    return ReservesPool(GrantsOf(tables, name), pool);
+  });
+}
+
+// Returns the pools that each of the namespaces has reserved.
+std::vector<std::string> CommonPools(const JobTables& tables,
+                                     const std::set<std::string>& namespaces) {
+  std::vector<std::string> pools;
+  if (namespaces.empty()) return pools;
+  for (const std::string& pool :
+       GrantsOf(tables, *namespaces.begin()).node_pools()) {
+    if (AllReserve(tables, namespaces, pool)) pools.push_back(pool);
+  }
+  return pools;
 }
 
 // A repository on a node has no location, but a directory of its own.
@@ -80,58 +96,70 @@ std::string WhyPoolIsWrong(const JobTables& tables,
 absl::Status SetTeamPools(const JobTables& tables,
                           BackupRepository& repository) {
   repository.clear_team_pools();
+  repository.clear_team_namespaces();
+  std::set<std::string> owners = NamespacesNamedBy(repository);
   const BackupRepository* known = tables.FindRepository(repository.name());
   if (known == nullptr) {
-    const absl::string_view pattern = repository.volumes().empty()
-                                          ? absl::string_view("*")
-                                          : repository.volumes(0);
-    for (const std::string& pool :
-         GrantsOfPattern(tables, pattern).node_pools()) {
-      if (TakesOnlyOwnersOf(tables, repository, pool))
-        repository.add_team_pools(pool);
-    }
-    return CheckOwnLocation(tables, repository);
+    for (const std::string& pool : CommonPools(tables, owners))
+      repository.add_team_pools(pool);
+  } else {
+    *repository.mutable_team_pools() = known->team_pools();
+    owners.insert(known->team_namespaces().begin(),
+                  known->team_namespaces().end());
   }
-  *repository.mutable_team_pools() = known->team_pools();
-  for (const std::string& pool : known->team_pools()) {
-    if (TakesOnlyOwnersOf(tables, repository, pool)) continue;
+  for (const std::string& pool : repository.team_pools()) {
+    if (AllReserve(tables, owners, pool)) continue;
     return MakeError(
         ErrorCode::kConflict,
-        absl::StrCat(
-            "the nodes of the pool ", pool, " can read repository ",
-            repository.name(),
-            ", so it cannot have --cluster, and --volumes must name "
-            "namespaces that are granted that pool; add another repository "
-            "for the rest"));
+        absl::StrCat("the nodes of the pool ", pool, " can read repository ",
+                     repository.name(),
+                     ", so it cannot have --cluster, and all its present and "
+                     "former --volumes must be of namespaces that are granted "
+                     "that pool; add another repository for the rest"));
   }
-  return absl::OkStatus();
+  if (!repository.team_pools().empty())
+    repository.mutable_team_namespaces()->Assign(owners.begin(), owners.end());
+  return known == nullptr ? CheckOwnLocation(tables, repository)
+                          : absl::OkStatus();
 }
 
 bool IsRepositoryOfPool(const JobTables& tables,
                         const BackupRepository& repository,
                         const std::string& pool) {
   return absl::c_linear_search(repository.team_pools(), pool) &&
-         TakesOnlyOwnersOf(tables, repository, pool);
+         AllReserve(tables, repository.team_namespaces(), pool);
 }
 
 std::string WhyNamespaceMayNotUse(const JobTables& tables,
                                   const std::string& name_space,
                                   const BackupRepository& repository) {
   for (const std::string& pool : repository.team_pools()) {
-    if (ReservesPool(GrantsOf(tables, name_space), pool)) continue;
-    return absl::StrCat("repository ", repository.name(),
-                        " is for the nodes of the pool ", pool,
-                        ", so it cannot have backups of namespace ", name_space,
-                        "; use another repository");
+    if (ReservesPool(GrantsOf(tables, name_space), pool) &&
+        IsRepositoryOfPool(tables, repository, pool))
+      continue;
+    return absl::StrCat(
+        "repository ", repository.name(), " is for the nodes that namespace ",
+        absl::StrJoin(repository.team_namespaces(), " and "),
+        " had in the pool ", pool, ", so it cannot have backups of namespace ",
+        name_space, "; use another repository with another passphrase");
   }
   return "";
 }
 
-bool NamesNamespace(const BackupRepository& repository,
-                    const std::string& name_space) {
-  return absl::c_any_of(repository.volumes(), [&](const std::string& pattern) {
-    return pattern.starts_with(name_space + "/");
-  });
+std::string WhyBackupsAreForeign(const JobTables& tables,
+                                 const BackupRepository& repository,
+                                 const std::set<std::string>& namespaces) {
+  for (const std::string& name_space : namespaces) {
+    std::string why = WhyNamespaceMayNotUse(tables, name_space, repository);
+    if (!why.empty()) return why;
+  }
+  if (!repository.team_pools().empty() ||
+      CommonPools(tables, namespaces).empty())
+    return "";
+  return absl::StrCat(
+      "it has only the backups of a team, whose nodes may know its passphrase; "
+      "add it with `--volumes '",
+      absl::StrJoin(namespaces, "/*' --volumes '"), "/*'`");
 }
 
 }  // namespace jaco::jobs

@@ -4,6 +4,7 @@
 #ifndef JACO_JOBS_STATE_TEAMS_H_
 #define JACO_JOBS_STATE_TEAMS_H_
 
+#include <set>
 #include <string>
 
 #include "absl/algorithm/container.h"
@@ -39,7 +40,7 @@ std::string WhyPoolIsWrong(const JobTables& tables,
                            absl::string_view name_space, const Host& host,
                            bool is_named);
 
-// Sets the `team_pools` of a repository that is being added or changed. Fails
+// Sets the team fields of a repository that is being added or changed. Fails
 // if a change would let a team's nodes read other backups.
 absl::Status SetTeamPools(const JobTables& tables,
                           BackupRepository& repository);
@@ -52,10 +53,11 @@ bool IsRepositoryOfPool(const JobTables& tables,
 std::string WhyNamespaceMayNotUse(const JobTables& tables,
                                   const std::string& name_space,
                                   const BackupRepository& repository);
-// Returns true if the repository's `volumes` name the namespace. It can then
-// restore its backups even after it has lost a pool.
-bool NamesNamespace(const BackupRepository& repository,
-                    const std::string& name_space);
+// Returns why a location with the backups of these namespaces cannot become the
+// repository, or an empty string.
+std::string WhyBackupsAreForeign(const JobTables& tables,
+                                 const BackupRepository& repository,
+                                 const std::set<std::string>& namespaces);
 
 }  // namespace jaco::jobs
 

@@ -234,7 +234,8 @@ CopyPlan PlanRepository(const JobTables& tables, BackupRepository repository) {
           ? HostForRepository(tables, repository, COPY_KIND_OPEN)
           : repository.host_id();
   std::string why =
-      worker.empty() ? "no ready node has an agent that can open a repository"
+      worker.empty() ? "no ready node has an agent that can open a repository; "
+                       "a team's own node cannot be the first to open one"
                      : WhyHostCannotCopy(tables, worker);
   if (why.empty()) why = WhyHostMayNotOpen(tables, worker, repository);
   if (!why.empty()) return {.errors = {MakeError(ErrorCode::kConflict, why)}};

@@ -256,11 +256,9 @@ VolumeCommand ScheduledCopy(VolumeStart start) {
 std::string HostForRepository(const JobTables& tables,
                               const BackupRepository& repository,
                               CopyKind kind) {
-  // Only opening a repository shows whether it has the cluster's keys, or
-  // the backups of other teams.
+  // Only opening a repository shows whether it has the cluster's keys.
   const auto rank = [kind](const Host& host) {
     return std::tuple(kind == COPY_KIND_OPEN && host.server_address().empty(),
-                      kind == COPY_KIND_OPEN && !host.bound_pool().empty(),
                       host.create_index());
   };
   const Host* best = nullptr;

@@ -94,7 +94,7 @@ absl::Status SealSecrets(server::NodeHandle* node,
   const std::string passphrase = PassphraseIn(repository.secrets());
   for (const auto& [name, other] : JobTablesOf(*node).repositories()) {
     if (name == repository.name() ||
-        absl::c_equal(other.team_pools(), repository.team_pools()) ||
+        (other.team_pools().empty() && repository.team_pools().empty()) ||
         PassphraseIn(keys->Open(name, other.secrets()).value_or("")) !=
             passphrase)
       continue;

@@ -173,6 +173,8 @@ TEST_F(CopyChangeTest, ATeamsRepositoryGetsNoOtherBackups) {
     EXPECT_THAT(Start(kind, first_, 1, "repository: 'r' accepts_loss: true"),
                 HasSubstr("cannot have backups of namespace default"));
   }
+  EXPECT_THAT(Start("OPEN", "", 3, "repository: 'r'"),
+              HasSubstr("must first check"));
   for (const std::string owner : {"default", "red"}) {
     ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
     FinishStep("snapshots { id: 'ab' volume { name: 'v' name_space: '" + owner +
@@ -184,6 +186,32 @@ TEST_F(CopyChangeTest, ATeamsRepositoryGetsNoOtherBackups) {
                       "secrets: 's' } }"),
               HasSubstr("needs one of its own"));
   EXPECT_EQ(Start("PRUNE", "", 3, "repository: 'r'"), "");
+}
+
+TEST_F(CopyChangeTest, ATeamsRepositoryDoesNotFollowItsPool) {
+  GiveToTeam(3);
+  ASSERT_EQ(PutRepository("volumes: 'red/*'"), "");
+  Do("namespace_put { name: 'red' grants { restricted: true } }");
+  Do("namespace_put { name: 'default' grants { restricted: true node_pools: "
+     "'edge' } }");
+  EXPECT_THAT(PutRepository("volumes: 'default/*'"), HasSubstr("former"));
+  EXPECT_THAT(Start("BACKUP", first_, 1, "repository: 'r'"),
+              HasSubstr("cannot have backups of namespace default"));
+}
+
+TEST_F(CopyChangeTest, ATeamsBackupsDoNotBecomeASharedRepository) {
+  GiveToTeam(3);
+  ASSERT_EQ(PutRepository(""), "");
+  const std::string red =
+      "snapshots { id: 'ab' volume { name: 'v' name_space: 'red' } }";
+  for (const std::string more : {"",
+                                 "snapshots { id: 'cd' volume { name: 'v' "
+                                 "name_space: 'default' } }"}) {
+    ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
+    FinishStep(red + more);
+    EXPECT_EQ(Phase(), more.empty() ? VolumeOperation::PHASE_FAILED
+                                    : VolumeOperation::PHASE_DONE);
+  }
 }
 
 TEST_F(CopyChangeTest, ATeamThatHasLostItsPoolCanStillRestore) {

@@ -79,20 +79,24 @@ void NoteClusterBackups(const VolumeResult& listing, CopyStatuses& statuses) {
     statuses.Add()->set_kind(COPY_KIND_CLUSTER_BACKUP);
 }
 
-// A team's repository must not start out with the backups of others.
+// A team's repository must not start out with the backups of others, nor a
+// shared one with only those of a team.
 std::string WhyListingIsForeign(const JobTables& tables,
                                 const VolumeOperation& operation,
                                 const BackupRepository& repository) {
   if (operation.kind() != COPY_KIND_OPEN ||
       StatusOf(repository.statuses(), COPY_KIND_OPEN).success_unix_ms() != 0)
     return "";
+  std::set<std::string> owners;
   for (const VolumeSnapshot& one : operation.result().snapshots()) {
-    if (!one.has_volume()) continue;
-    const std::string why =
-        WhyNamespaceMayNotUse(tables, one.volume().name_space(), repository);
-    if (!why.empty()) return "the location is in use: " + why;
+    if (one.has_volume()) {
+      owners.insert(one.volume().name_space());
+    } else if (!one.id().empty() && repository.team_pools().empty()) {
+      return "";  // No team's node can use one with the cluster's backups.
+    }
   }
-  return "";
+  const std::string why = WhyBackupsAreForeign(tables, repository, owners);
+  return why.empty() ? "" : "the location is in use: " + why;
 }
 
 // If the target is on the standby's node, the two nodes swap their roles.

@@ -47,6 +47,13 @@ std::string WhyHostMayNotOpen(const JobTables& tables,
         "; add a new repository with another passphrase and `--volumes "
         "'NAMESPACE/*'`, for a namespace that is granted that pool");
   }
+  if (!pool.empty() && host_id != repository.host_id() &&
+      StatusOf(repository.statuses(), COPY_KIND_OPEN).success_unix_ms() == 0) {
+    return absl::StrCat(
+        "a node that belongs to no team must first check whose "
+        "backups repository ",
+        repository.name(), " has");
+  }
   const CopyStatus& last =
       StatusOf(repository.statuses(), COPY_KIND_CLUSTER_BACKUP);
   if (!repository.backs_up_cluster() && last.kind() != COPY_KIND_CLUSTER_BACKUP)

@@ -72,8 +72,10 @@ class StartCheck {
     const BackupRepository& row =
         *tables_.FindRepository(operation.repository());
     std::string why = WhyHostMayNotOpen(tables_, operation.host_id(), row);
-    const bool restores_other = kind_ == COPY_KIND_RESTORE &&
-                                !NamesNamespace(row, operation.name_space());
+    // A team can restore its backups even after it has lost a pool.
+    const bool restores_other =
+        kind_ == COPY_KIND_RESTORE &&
+        !absl::c_linear_search(row.team_namespaces(), operation.name_space());
     if (why.empty() && (kind_ == COPY_KIND_BACKUP || restores_other))
       why = WhyNamespaceMayNotUse(tables_, operation.name_space(), row);
     return why.empty() ? status : MakeError(ErrorCode::kConflict, why);
