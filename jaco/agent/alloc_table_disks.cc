@@ -40,28 +40,26 @@ bool AreOfOneReplica(const jobs::Assignment& a, const jobs::Assignment& b) {
 }
 
 // Names something that `next` must not write before `previous` has stopped, or
-// returns an empty string. Paths and the volumes of `volume` blocks may be
-// shared on purpose, so they count only between the groups of one job.
+// returns an empty string. Jobs may share paths of the node on purpose.
 std::string PlaceHandedOver(const jobs::Assignment& previous,
                             const jobs::Assignment& next) {
-  // The job of an assignment has only the allocation's group.
-  const jobs::Group& from = previous.job().groups(0);
-  const jobs::Group& to = next.job().groups(0);
-  const bool changes_group =
-      previous.job().id() == next.job().id() && from.name() != to.name();
   for (const jobs::VolumeBinding& wanted : next.volumes()) {
-    if (wanted.read_only() || (wanted.mount_source().empty() && !changes_group))
-      continue;
+    if (wanted.read_only() || wanted.mount_source().empty()) continue;
     for (const jobs::VolumeBinding& held : previous.volumes()) {
-      if (!held.read_only() && held.id() == wanted.id() &&
-          (!held.id().empty() || held.name() == wanted.name()))
+      if (!held.read_only() && held.id() == wanted.id())
         return "volume " + wanted.name();
     }
   }
-  if (!changes_group) return "";
-  const std::set<std::string> paths = jobs::WrittenHostPaths(to);
-  for (const std::string& path : jobs::WrittenHostPaths(from)) {
-    if (paths.contains(path)) return "a path of the node";
+  // The job of an assignment has only the allocation's group.
+  const jobs::Group& from = previous.job().groups(0);
+  const jobs::Group& to = next.job().groups(0);
+  if (previous.job().id() != next.job().id() || from.name() == to.name())
+    return "";
+  const std::set<std::string> held = jobs::WrittenDataPaths(from);
+  for (const std::string& path : jobs::WrittenDataPaths(to)) {
+    if (jobs::HasOverlap(held, path) &&
+        !absl::c_linear_search(next.shared_paths(), path))
+      return "a path of the node";
   }
   return "";
 }

@@ -5,13 +5,12 @@
 """
 
 import itertools
+import os
 import tempfile
 
 from harness.containers import ContainersTest
-from harness.jobs import QUICK
 from harness.main import main
 from harness.probe import require_programs
-from harness.wait import wait
 
 # Appends its name to a log, and goes on for a second after SIGTERM.
 WRITER = ("trap 'left=10' TERM; left=-1; until [ $$left = 0 ]; do "
@@ -39,34 +38,36 @@ class HandoverTest(ContainersTest):
     self.begin(agent_allow_host_paths='true')
     # A path inside the project would become a volume.
     path = self.enterContext(tempfile.TemporaryDirectory())
-    for stack, source in ('named', 'data'), ('path', path):
-      mount = f'volumes: ["{source}:/data"]'
-      self.apply(stack, self.service('app', WRITER % 'app', mount))
+    os.mkdir(f'{path}/inner')
+    for stack, before, after in (
+        ('named', 'data:/data', 'data:/data'),
+        ('path', f'{path}/inner:/data', f'{path}/:/outer')):
+      self.apply(stack,
+                 self.service('app', WRITER % 'app', f'volumes: ["{before}"]'))
+      writer = '[ -e /data ] || ln -s /outer/inner /data; ' + WRITER % 'db'
       self.apply(stack, self.service('app', IDLE, 'depends_on: [db]') +
-                 self.service('db', WRITER % 'db', mount))
+                 self.service('db', writer, f'volumes: ["{after}"]'))
       log = self.jaco('exec', f'{stack}/db', 'sh', '-c',
                       'cat /data/log').split()
       self.assertEqual([name for name, _ in itertools.groupby(log)],
                        ['app', 'db'], stack)
 
-  def test_a_group_with_a_canary_hands_over_a_volume_block(self) -> None:
-    def group(name: str, writes: bool) -> str:
-      script = (WRITER % name if writes else IDLE).replace('$$', '$')
-      task = self.container('t', script, more=(
-          'volume_mount {\nvolume = "v"\ndestination = "/data"\n}' * writes))
-      volume = 'volume "v" {\ntype = "host"\nsource = "data"\n}\n' * writes
-      return (f'group "{name}" {{\n{volume}update {{\n{QUICK}canary = 1\n}}\n'
-              f'{task.replace("100ms", "5s")}\n}}\n')
+  def test_services_that_share_a_path_do_not_wait_for_each_other(self) -> None:
+    require_programs('wg', 'dnsmasq')
+    self.begin(agent_allow_host_paths='true')
+    path = self.enterContext(tempfile.TemporaryDirectory())
+    mount = f'volumes: ["{path}:/data"]\n    stop_grace_period: 10m'
 
-    self.begin(agent_host_volumes=f'[data={self.files}]')
-    self.run_job(f'job "a" {{\n{group("app", True)}}}')
-    self.run_job(f'job "a" {{\n{group("app", False)}{group("db", True)}}}',
-                 '--detach')
-    log = self.files / 'log'
-    wait('the successor writes', lambda: log.read_text().count('db') > 5)
-    self.assertEqual(
-        [name for name, _ in itertools.groupby(log.read_text().split())],
-        ['app', 'db'])
+    def stack(version: int) -> str:
+      # The old worker exits only after the new server has started.
+      worker = (f"trap 'until [ -e /data/{version + 1} ]; do sleep 0.1; done; "
+                "exit' TERM; while sleep 0.1; do :; done")
+      return (self.service('web', f'touch /data/{version}; {IDLE}', mount) +
+              self.service('worker', worker, mount))
+
+    self.apply('shared', stack(1))
+    self.apply('shared', stack(2))
+    self.assertEqual(sorted(os.listdir(path)), ['1', '2'])
 
 
 if __name__ == '__main__':

@@ -24,6 +24,7 @@
 #include "jaco/compose/loader/values.h"
 #include "jaco/compose/mesh/known_images.h"
 #include "jaco/compose/mesh/stack.h"
+#include "jaco/jobs/model/mounts.h"
 
 namespace jaco::compose {
 namespace {
@@ -64,9 +65,11 @@ bool IsDataMount(const std::string& source, const std::string& target) {
       IsOneOf(name, "dashboards migrations sql"))
     return false;
   return target == "/config" || name == "wp-content" ||
-         IsWithin(target, "/var/lib") || IsWithin(target, "/var/log") ||
-         IsWithin(target, "/var/opt") || IsWithin(target, "/data") ||
-         IsWithin(target, "/bitnami") || IsNamedLikeData(target) ||
+         jobs::IsWithin(target, "/var/lib") ||
+         jobs::IsWithin(target, "/var/log") ||
+         jobs::IsWithin(target, "/var/opt") ||
+         jobs::IsWithin(target, "/data") ||
+         jobs::IsWithin(target, "/bitnami") || IsNamedLikeData(target) ||
          IsNamedLikeData(source);
 }
 
@@ -182,7 +185,8 @@ class BindClassifier {
     for (const char* start : {"-", "/.", "/_", "./"}) {
       std::string path = absl::StrCat(relative, start, name);
       if (RestoreSeparators(path, relative.size(), checksum))
-        return IsWithin(path, relative) ? path.substr(relative.size()) : "";
+        return jobs::IsWithin(path, relative) ? path.substr(relative.size())
+                                              : "";
     }
     return std::nullopt;
   }
@@ -198,7 +202,7 @@ class BindClassifier {
 
   bool IsInProject(const std::string& path) const {
     return document_.reading().WasRelative(path) ||
-           (directory_ != "/" && IsWithin(path, directory_));
+           (directory_ != "/" && jobs::IsWithin(path, directory_));
   }
 
   // Returns the path from the project's directory, such as ./data or ../data.
@@ -206,7 +210,7 @@ class BindClassifier {
     std::string up;
     for (const std::string& base : LineageOf(directory_)) {
       if (base == "/") break;
-      if (IsWithin(path, base))
+      if (jobs::IsWithin(path, base))
         return absl::StrCat(up.empty() ? "." : up, path.substr(base.size()));
       up += up.empty() ? ".." : "/..";
     }
@@ -256,7 +260,7 @@ class BindClassifier {
 
   bool EnclosesVolume(const std::string& directory) const {
     for (auto it = uses_.lower_bound(directory + "/");
-         it != uses_.end() && IsWithin(it->first, directory); ++it) {
+         it != uses_.end() && jobs::IsWithin(it->first, directory); ++it) {
       if (deployed_.contains(VolumeAt(it->first, it->first).volume))
         return true;
     }
@@ -317,7 +321,7 @@ class BindClassifier {
     const std::string shown = Quoted(source.shown_root);
     bool has_link = false;
     for (const std::string& path : LineageOf(source.root)) {
-      if (IsWithin(directory_, path)) break;
+      if (jobs::IsWithin(directory_, path)) break;
       if (!workstation.is_link(path)) continue;
       has_link = true;
       if (KindOf(path) == PathKind::kMissing)
@@ -417,11 +421,6 @@ std::string BindPathOf(const Stack& stack, const Value& mount) {
   return WithoutDots(absl::StrCat(
       PathIn(stack.project().directory, TextAt(*options, "device")), "/",
       settings == nullptr ? "" : TextAt(*settings, "subpath")));
-}
-
-bool IsWithin(absl::string_view path, absl::string_view directory) {
-  return absl::ConsumePrefix(&path, directory) &&
-         (path.empty() || path[0] == '/' || directory == "/");
 }
 
 std::string VolumeNameFor(const Stack& stack, absl::string_view path) {

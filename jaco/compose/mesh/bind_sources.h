@@ -41,9 +41,6 @@ BindSources ClassifyBindSources(const Stack& stack,
 // through the options of a volume. Returns an empty string for other mounts.
 std::string BindPathOf(const Stack& stack, const Value& mount);
 
-// Returns true if the absolute `path` is `directory` or is below it.
-bool IsWithin(absl::string_view path, absl::string_view directory);
-
 // Returns the name of the volume that stands for a path. Deployments find their
 // data by this name, so it must never change.
 std::string VolumeNameFor(const Stack& stack, absl::string_view path);

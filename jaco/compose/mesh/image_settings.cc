@@ -15,6 +15,7 @@
 #include "jaco/compose/mesh/known_images.h"
 #include "jaco/compose/settings.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/mounts.h"
 
 namespace jaco::compose {
 namespace {
@@ -128,7 +129,7 @@ class ImageVolumes {
 
   bool HasMountAround(const std::string& target) const {
     return absl::c_any_of(sources_, [&](const auto& mount) {
-      return mount.first != target && IsWithin(target, mount.first);
+      return mount.first != target && jobs::IsWithin(target, mount.first);
     });
   }
 
@@ -141,7 +142,7 @@ class ImageVolumes {
     return absl::c_linear_search(DataDirectoriesOf(service_.task.image()),
                                  target) ||
            absl::c_any_of(declared_, [&](const std::string& one) {
-             return IsWithin(one, target);
+             return jobs::IsWithin(one, target);
            });
   }
 
@@ -163,7 +164,7 @@ class ImageVolumes {
         return mount.source() == AnonymousVolumeOf(stack, lender, target);
       });
     const auto is_guess_around = [&](const std::string& outer) {
-      return outer != target && IsWithin(target, outer) &&
+      return outer != target && jobs::IsWithin(target, outer) &&
              Exists(lender, outer);
     };
     return !Exists(target) && !HasMountAround(target) &&

@@ -12,6 +12,7 @@
 #include "jaco/compose/loader/values.h"
 #include "jaco/compose/mesh/bind_sources.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/mounts.h"
 
 namespace jaco::compose {
 namespace {
@@ -80,10 +81,10 @@ bool AsksForPersistence(const jobs::Task& task) {
 
 bool CoversData(const jobs::Task& task, absl::string_view target,
                 const std::string& directory) {
-  if (IsWithin(directory, target)) return true;
+  if (jobs::IsWithin(directory, target)) return true;
   if (directory != kPostgresHome) return false;
   if (const std::string* data = jobs::FindValue(task.env(), "PGDATA"))
-    return IsWithin(*data, target);
+    return jobs::IsWithin(*data, target);
   return absl::ConsumePrefix(&target, directory + "/") &&
          (target == "data" || target.find_first_of("123456789") == 0);
 }

@@ -1,5 +1,7 @@
 // Converts `volumes`, `volumes_from` and `tmpfs`.
 
+#include "jaco/jobs/model/mounts.h"
+
 #include <algorithm>
 #include <cstddef>
 #include <map>
@@ -70,20 +72,6 @@ void CollectMounts(const MeshService& service, const Value& from,
 bool IsEngineSocket(absl::string_view path) {
   return IsOneOf(path.substr(path.rfind('/') + 1),
                  "docker.sock docker.sock.raw podman.sock containerd.sock");
-}
-
-// Returns true for a path that every node has, and that holds no data of the
-// deployment.
-bool IsSystemPath(const std::string& path) {
-  for (const char* tree :
-       {"/dev", "/proc", "/sys", "/run", "/var/run", "/lib", "/usr/bin",
-        "/usr/lib", "/usr/share/zoneinfo", "/etc/ssl/certs"}) {
-    if (IsWithin(path, tree)) return true;
-  }
-  return IsOneOf(path,
-                 "/ /tmp /etc/group /etc/hostname /etc/hosts /etc/localtime "
-                 "/etc/machine-id /etc/os-release /etc/passwd /etc/resolv.conf "
-                 "/etc/timezone");
 }
 
 void ApplyTmpfsOptions(const MeshService& service, const Value& given,
@@ -170,7 +158,7 @@ class MountTranslation {
       const std::string place = target + path.substr(outer->first.size());
       if (absl::c_any_of(entries, [&](const auto& other) {
             return other.first.size() > target.size() &&
-                   IsWithin(place, other.first);
+                   jobs::IsWithin(place, other.first);
           }))
         continue;
       jobs::Mount& mount = *service_.container().add_mounts();
@@ -301,7 +289,7 @@ class MountTranslation {
       document_.Warn(
           given.line, Quoted(path),
           " has no effect: jaco's containers are not in Docker's directory");
-    if (pinning_ == nullptr && !IsSystemPath(path)) pinning_ = &given;
+    if (pinning_ == nullptr && !jobs::IsSystemPath(path)) pinning_ = &given;
   }
 
   void FillNamed(const Value& given, const std::string& name,

@@ -1,6 +1,7 @@
 // Tests dependencies between groups, and groups that may complete.
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/state/garbage.h"
+#include "jaco/jobs/state/volumes.h"
 #include "jaco/jobs/testing/job_rig.h"
 
 namespace jaco::jobs {
@@ -98,6 +100,31 @@ TEST_F(DependenciesTest, WaitsUntilEveryReplicaMeetsTheCondition) {
       Step();
     }
   }
+}
+
+TEST(HandoverTest, OnlyDataThatIsNotSharedIsHandedOver) {
+  const auto job = [](const std::map<std::string, std::string>& paths) {
+    Job result;
+    for (const auto& [name, path] : paths) {
+      *result.add_groups() = testing::Parsed<Group>(
+          "name: '" + name +
+          "' count: 1 tasks { container { mounts { kind: "
+          "KIND_BIND source: '" +
+          path + "' } } }");
+    }
+    return result;
+  };
+  const auto hands_over = [&](const char* before, const char* after,
+                              const char* third = "/other") {
+    return HandsOverVolume(job({{"a", before}, {"c", third}}),
+                           job({{"b", after}, {"c", third}}), "a");
+  };
+  EXPECT_TRUE(hands_over("/x", "//x/"));
+  EXPECT_TRUE(hands_over("/x", "/x/./pg"));
+  EXPECT_TRUE(hands_over("/x/pg", "/x", "/"));
+  EXPECT_FALSE(hands_over("/x", "/xy"));
+  EXPECT_FALSE(hands_over("/x", "/x", "/x"));
+  EXPECT_FALSE(hands_over("/etc/localtime", "/etc/localtime"));
 }
 
 TEST_F(DependenciesTest, AWaitingGroupStopsIfItHandsOverAVolume) {

@@ -9,6 +9,7 @@
 
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/mounts.h"
 #include "jaco/jobs/state/mesh/view.h"
 #include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/sticky_disk.h"
@@ -62,6 +63,8 @@ void Assign(const JobTables& tables, const Allocation& allocation,
     if (const Volume* row = tables.FindVolume(binding.id()))
       binding.set_id(DirectoryOf(*row));
   }
+  for (const std::string& path : SharedDataPaths(job, group))
+    assignment->add_shared_paths(path);
   *assignment->mutable_cores() = allocation.cores();
   *assignment->mutable_devices() = allocation.devices();
   if (HasStickyDisk(group))

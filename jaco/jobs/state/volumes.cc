@@ -206,24 +206,29 @@ bool VolumesDependOnSlot(const Group& group) {
 
 bool HandsOverVolume(const Job& before, const Job& after,
                      const std::string& group) {
+  // The access mode of a `volume` block decides who may write.
   const auto written = [](const Group* one) {
     if (one == nullptr || one->count() == 0) return std::set<std::string>();
-    std::set<std::string> names = WrittenHostPaths(*one);
+    std::set<std::string> places = WrittenDataPaths(*one);
     for (const VolumeBinding& binding : WantedVolumes(*one, 0)) {
-      if (!binding.read_only()) names.insert(binding.name());
+      if (binding.request().empty() && !binding.read_only())
+        places.insert(binding.name());
     }
-    return names;
+    return places;
   };
-  std::set<std::string> given_up = written(FindGroup(before, group));
-  for (const std::string& name : written(FindGroup(after, group)))
-    given_up.erase(name);
-  if (given_up.empty()) return false;
-  return absl::c_any_of(after.groups(), [&](const Group& other) {
-    const auto earlier = written(FindGroup(before, other.name()));
-    return absl::c_any_of(written(&other), [&](const std::string& name) {
-      return given_up.contains(name) && !earlier.contains(name);
-    });
-  });
+  const std::set<std::string> kept = written(FindGroup(after, group));
+  for (const std::string& place : written(FindGroup(before, group))) {
+    if (HasOverlap(kept, place)) continue;
+    bool is_taken = false;
+    bool is_shared = false;
+    for (const Group& other : after.groups()) {
+      if (!HasOverlap(written(&other), place)) continue;
+      is_taken = true;
+      is_shared |= HasOverlap(written(FindGroup(before, other.name())), place);
+    }
+    if (is_taken && !is_shared) return true;
+  }
+  return false;
 }
 
 bool KeepsData(const Group& group) {

@@ -30,8 +30,8 @@ bool VolumesDependOnSlot(const Group& group);
 // sticky disk.
 bool KeepsData(const Group& group);
 
-// Returns true if a volume or a node's path that the group wrote in `before` is
-// written in `after` by a new group, and no longer by this one.
+// Returns true if a named volume or a node's path that the group wrote in
+// `before` is written in `after`, but only by groups that did not write it.
 bool HandsOverVolume(const Job& before, const Job& after,
                      const std::string& group);
 

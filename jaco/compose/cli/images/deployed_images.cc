@@ -13,6 +13,7 @@
 #include "jaco/compose/mesh/bind_sources.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/mounts.h"
 
 namespace jaco::compose::cli {
 namespace {
@@ -35,7 +36,7 @@ jobs::Container ImageOfParts(const cmd::Json& digest, const cmd::Json& user,
 bool HasVolumeAtOrAbove(const cmd::Json& config, const std::string& path) {
   return absl::c_any_of(config["mount"].Items(), [&](const cmd::Json& mount) {
     return mount["type"].Text() == "volume" &&
-           IsWithin(path, mount["target"].Text());
+           jobs::IsWithin(path, mount["target"].Text());
   });
 }
 
