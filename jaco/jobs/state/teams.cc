@@ -32,7 +32,8 @@ std::set<std::string> NamespacesNamedBy(const BackupRepository& repository) {
   return names;
 }
 
-bool AllReserve(const JobTables& tables, const auto& namespaces,
+bool AllReserve(const JobTables& tables,
+                const std::set<std::string>& namespaces,
                 absl::string_view pool) {
   return absl::c_all_of(namespaces, [&](const std::string& name) {
     return ReservesPool(GrantsOf(tables, name), pool);
@@ -103,19 +104,22 @@ absl::Status SetTeamPools(const JobTables& tables,
     for (const std::string& pool : CommonPools(tables, owners))
       repository.add_team_pools(pool);
   } else {
+    for (const std::string& pool : known->team_pools()) {
+      if (AllReserve(tables, owners, pool) &&
+          IsRepositoryOfPool(tables, *known, pool))
+        continue;
+      return MakeError(
+          ErrorCode::kConflict,
+          absl::StrCat(
+              "the nodes of the pool ", pool, " can read repository ",
+              repository.name(),
+              ", so it cannot have --cluster, and all its present and "
+              "former --volumes must be of namespaces that are granted "
+              "that pool; add another repository for the rest"));
+    }
     *repository.mutable_team_pools() = known->team_pools();
     owners.insert(known->team_namespaces().begin(),
                   known->team_namespaces().end());
-  }
-  for (const std::string& pool : repository.team_pools()) {
-    if (AllReserve(tables, owners, pool)) continue;
-    return MakeError(
-        ErrorCode::kConflict,
-        absl::StrCat("the nodes of the pool ", pool, " can read repository ",
-                     repository.name(),
-                     ", so it cannot have --cluster, and all its present and "
-                     "former --volumes must be of namespaces that are granted "
-                     "that pool; add another repository for the rest"));
   }
   if (!repository.team_pools().empty())
     repository.mutable_team_namespaces()->Assign(owners.begin(), owners.end());
@@ -126,8 +130,13 @@ absl::Status SetTeamPools(const JobTables& tables,
 bool IsRepositoryOfPool(const JobTables& tables,
                         const BackupRepository& repository,
                         const std::string& pool) {
+  // A team may delete some of its namespaces.
+  std::set<std::string> owners;
+  for (const std::string& name : repository.team_namespaces()) {
+    if (tables.FindNamespace(name) != nullptr) owners.insert(name);
+  }
   return absl::c_linear_search(repository.team_pools(), pool) &&
-         AllReserve(tables, repository.team_namespaces(), pool);
+         !owners.empty() && AllReserve(tables, owners, pool);
 }
 
 std::string WhyNamespaceMayNotUse(const JobTables& tables,
@@ -159,7 +168,8 @@ std::string WhyBackupsAreForeign(const JobTables& tables,
   return absl::StrCat(
       "it has only the backups of a team, whose nodes may know its passphrase; "
       "add it with `--volumes '",
-      absl::StrJoin(namespaces, "/*' --volumes '"), "/*'`");
+      absl::StrJoin(namespaces, "/*' --volumes '"),
+      "/*'`, which lets those nodes use it");
 }
 
 }  // namespace jaco::jobs

@@ -199,6 +199,18 @@ TEST_F(CopyChangeTest, ATeamsRepositoryDoesNotFollowItsPool) {
               HasSubstr("cannot have backups of namespace default"));
 }
 
+TEST_F(CopyChangeTest, ATeamMayDeleteOneOfItsNamespaces) {
+  GiveToTeam(3);
+  Do("namespace_put { name: 'stage' grants { restricted: true node_pools: "
+     "'edge' } }");
+  ASSERT_EQ(PutRepository("volumes: ['red/*', 'stage/*']"), "");
+  ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
+  FinishStep();
+  Do("namespace_delete: 'stage'");
+  EXPECT_EQ(PutRepository("volumes: 'red/*'"), "");
+  EXPECT_EQ(Start("PRUNE", "", 3, "repository: 'r'"), "");
+}
+
 TEST_F(CopyChangeTest, ATeamsBackupsDoNotBecomeASharedRepository) {
   GiveToTeam(3);
   ASSERT_EQ(PutRepository(""), "");
