@@ -34,7 +34,7 @@ services:
     def status() -> str:
       return self.node.jaco('status', 'lan').stdout
 
-    wait('the problem', lambda: 'on its UDP port 67' in status())
+    wait('the problem', lambda: 'publishes its UDP port 67' in status())
     self.assertIn('degraded', status())
     self.assertIn('is degraded', self.jaco(*apply))
     self.jaco('exec', 'lan/dhcp', 'sh', '-c', 'touch /repaired')

@@ -17,13 +17,18 @@ namespace jaco::agent {
 namespace {
 
 constexpr Duration kListenerMemory = Seconds(600);
+// A port that opens later than the replica may serve just one transfer.
+constexpr Duration kSteadyListening = Seconds(300);
 // Compose joins adjacent ports, such as those of SNMP, into a range.
 constexpr uint16_t kJoinedPortsMax = 4;
 
-bool HasListener(const OpenPorts& open, const TargetPorts& target) {
-  const std::set<uint16_t>& ports = target.udp ? open.udp : open.tcp;
+bool HasAnyOf(const std::set<uint16_t>& ports, const TargetPorts& target) {
   const auto port = ports.lower_bound(target.first);
   return port != ports.end() && *port - target.first < target.count;
+}
+
+bool HasListener(const OpenPorts& open, const TargetPorts& target) {
+  return HasAnyOf(target.udp ? open.udp : open.tcp, target);
 }
 
 // Leaves out single TCP ports, which the proxy checks.
@@ -104,30 +109,38 @@ bool ListenerProber::Examine(const MeshMember& member,
     const bool is_range = target.count > 1;
     const bool works = HasListener(open, target) || (is_range && serves);
     const std::string label = TargetLabel(target);
-    const Outages::State state =
-        outages_.Note(member.allocation + label, works, now);
+    const std::string key = member.allocation + label;
+    const Outages::State state = outages_.Note(key, works, now);
+    const bool was_steady = WasSteady(key, works, now);
     if (works) continue;
     const bool is_unreachable =
-        target.udp && open.unreachable_udp.contains(target.first);
-    const bool is_needed = is_range
-                               ? open.tcp.empty() && open.udp.empty()
-                               : !serves || state.has_worked || is_unreachable;
+        target.udp && HasAnyOf(open.unreachable_udp, target);
+    const bool is_needed =
+        is_unreachable || (is_range ? open.tcp.empty() && open.udp.empty()
+                                    : !serves || was_steady);
     lacks_listener |= is_needed;
     std::string& text = is_needed ? problem : note;
     if (!state.lasts() || !text.empty()) continue;
-    text = is_unreachable ? absl::StrCat("listens on its ", label,
-                                         " only for loopback or IPv6")
-                          : absl::StrCat("does not listen on its ", label);
+    text = absl::StrCat(
+        label, is_unreachable ? ", but listens there only for loopback or IPv6"
+                              : ", but does not listen there");
   }
   if (problem.empty() && note.empty()) return lacks_listener;
-  NetworkFault& fault =
-      AddFault(faults, NetworkFault::KIND_ADDRESS,
-               absl::StrCat("allocation ", member.allocation.substr(0, 8), " ",
-                            problem.empty() ? note : problem,
-                            ", to which a published port leads"),
-               member.address);
+  NetworkFault& fault = AddFault(
+      faults, NetworkFault::KIND_ADDRESS,
+      absl::StrCat("allocation ", member.allocation.substr(0, 8),
+                   " publishes its ", problem.empty() ? note : problem),
+      member.address);
   if (problem.empty()) fault.set_condition(NetworkFault::CONDITION_NEVER);
   return lacks_listener;
+}
+
+bool ListenerProber::WasSteady(const std::string& key, bool is_open,
+                               Instant now) {
+  const Outages::State closed = outages_.Note(key + " closed", !is_open, now);
+  const bool is_steady =
+      !closed.has_worked || closed.failing_for >= kSteadyListening;
+  return outages_.Note(key + " steady", is_steady, now).has_worked;
 }
 
 void ListenerProber::ForgetUnused(Instant now) {

@@ -41,6 +41,9 @@ class ListenerProber {
   void ForgetUnused(Instant now);
 
  private:
+  // Returns true if the port was open from the start, or once for minutes.
+  bool WasSteady(const std::string& key, bool is_open, Instant now);
+
   Outages outages_;
 };
 

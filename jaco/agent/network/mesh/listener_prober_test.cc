@@ -60,7 +60,9 @@ TEST_F(ListenerProberTest, ReportsAPortThatStaysClosed) {
 TEST_F(ListenerProberTest, APortMayBeUnusedButMustNotClose) {
   member_.targets = {{443, 1, false}, {443, 1, true}};
   EXPECT_EQ(After(60, {.tcp = {443}}), "note");
-  EXPECT_EQ(After(1, {.tcp = {443}, .udp = {443}}), "");
+  EXPECT_EQ(After(60, {.tcp = {443}, .udp = {443}}), "");
+  EXPECT_EQ(After(60, {.tcp = {443}}), "note");
+  EXPECT_EQ(After(600, {.tcp = {443}, .udp = {443}}), "");
   EXPECT_THAT(After(20, {.tcp = {443}}), HasSubstr("UDP port 443"));
 }
 
