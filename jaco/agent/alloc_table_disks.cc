@@ -55,11 +55,12 @@ std::string PlaceHandedOver(const jobs::Assignment& previous,
   const jobs::Group& to = next.job().groups(0);
   if (previous.job().id() != next.job().id() || from.name() == to.name())
     return "";
-  const std::set<std::string> held = jobs::WrittenDataPaths(from);
+  std::set<std::string> given_up = jobs::WrittenDataPaths(from);
+  for (const jobs::Assignment::SharedPath& kept : next.shared_paths()) {
+    if (kept.group() == from.name()) given_up.erase(kept.path());
+  }
   for (const std::string& path : jobs::WrittenDataPaths(to)) {
-    if (jobs::HasOverlap(held, path) &&
-        !absl::c_linear_search(next.shared_paths(), path))
-      return "a path of the node";
+    if (jobs::HasOverlap(given_up, path)) return "a path of the node";
   }
   return "";
 }

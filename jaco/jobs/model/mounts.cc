@@ -9,6 +9,38 @@
 #include "jaco/jobs/model/validation_context.h"
 
 namespace jaco::jobs {
+namespace {
+
+constexpr absl::string_view kSystemTrees[] = {
+    "/dev",          "/proc",    "/sys",
+    "/run",          "/var/run", "/lib",
+    "/usr/bin",      "/usr/lib", "/usr/share/zoneinfo",
+    "/etc/ssl/certs"};
+constexpr absl::string_view kSystemPlaces[] = {"/",
+                                               "/tmp",
+                                               "/etc/group",
+                                               "/etc/hostname",
+                                               "/etc/hosts",
+                                               "/etc/localtime",
+                                               "/etc/machine-id",
+                                               "/etc/os-release",
+                                               "/etc/passwd",
+                                               "/etc/resolv.conf",
+                                               "/etc/timezone"};
+
+// A path inside a system tree may have data, as /dev/shm/db does.
+bool MayPassDataBetweenGroups(absl::string_view path) {
+  for (const char* own :
+       {"${NOMAD_ALLOC_DIR", "${NOMAD_ALLOC_ID", "${NOMAD_GROUP_",
+        "${NOMAD_SECRETS_", "${NOMAD_TASK_"}) {
+    if (absl::StrContains(path, own)) return false;
+  }
+  return !path.empty() && !absl::EndsWith(path, ".sock") &&
+         !absl::c_linear_search(kSystemPlaces, path) &&
+         !absl::c_linear_search(kSystemTrees, path);
+}
+
+}  // namespace
 
 bool MayHavePassword(absl::string_view options) {
   return absl::StrContains(options, "pass") ||
@@ -33,18 +65,10 @@ bool IsWithin(absl::string_view path, absl::string_view directory) {
 }
 
 bool IsSystemPath(absl::string_view path) {
-  for (const char* tree :
-       {"/dev", "/proc", "/sys", "/run", "/var/run", "/lib", "/usr/bin",
-        "/usr/lib", "/usr/share/zoneinfo", "/etc/ssl/certs"}) {
-    if (IsWithin(path, tree)) return true;
-  }
-  for (const char* exact :
-       {"/", "/tmp", "/etc/group", "/etc/hostname", "/etc/hosts",
-        "/etc/localtime", "/etc/machine-id", "/etc/os-release", "/etc/passwd",
-        "/etc/resolv.conf", "/etc/timezone"}) {
-    if (path == exact) return true;
-  }
-  return false;
+  return absl::c_linear_search(kSystemPlaces, path) ||
+         absl::c_any_of(kSystemTrees, [path](absl::string_view tree) {
+           return IsWithin(path, tree);
+         });
 }
 
 std::set<std::string> WrittenHostPaths(const Group& group) {
@@ -63,14 +87,12 @@ std::set<std::string> WrittenHostPaths(const Group& group) {
 std::set<std::string> WrittenDataPaths(const Group& group) {
   std::set<std::string> paths;
   for (const std::string& given : WrittenHostPaths(group)) {
-    // Such a path differs between groups.
-    if (absl::StrContains(given, "${NOMAD_")) continue;
     std::string path;
     for (const absl::string_view part :
          absl::StrSplit(given, '/', absl::SkipEmpty())) {
       if (part != ".") absl::StrAppend(&path, "/", part);
     }
-    if (!path.empty() && !IsSystemPath(path)) paths.insert(path);
+    if (MayPassDataBetweenGroups(path)) paths.insert(path);
   }
   return paths;
 }
@@ -79,20 +101,6 @@ bool HasOverlap(const std::set<std::string>& places, absl::string_view place) {
   return absl::c_any_of(places, [place](const std::string& other) {
     return IsWithin(place, other) || IsWithin(other, place);
   });
-}
-
-std::set<std::string> SharedDataPaths(const Job& job, const Group& group) {
-  std::set<std::string> shared = WrittenDataPaths(group);
-  if (shared.empty()) return shared;
-  std::set<std::string> others;
-  for (const Group& other : job.groups()) {
-    if (other.name() != group.name() && other.count() > 0)
-      others.merge(WrittenDataPaths(other));
-  }
-  std::erase_if(shared, [&](const std::string& path) {
-    return !HasOverlap(others, path);
-  });
-  return shared;
 }
 
 }  // namespace jaco::jobs

@@ -26,13 +26,12 @@ bool IsSystemPath(absl::string_view path);
 
 // Returns the paths of the node that the group mounts for writing.
 std::set<std::string> WrittenHostPaths(const Group& group);
-// Returns those that are not system paths, without redundant slashes and dots.
+// Returns those that may have data which another group could take over, without
+// redundant slashes and dots.
 std::set<std::string> WrittenDataPaths(const Group& group);
 // Returns true if one of `places` is `place`, contains it or is inside it. A
 // place is such a path, or the name of a volume.
 bool HasOverlap(const std::set<std::string>& places, absl::string_view place);
-// Returns the group's WrittenDataPaths that other groups of the job write too.
-std::set<std::string> SharedDataPaths(const Job& job, const Group& group);
 
 }  // namespace jaco::jobs
 

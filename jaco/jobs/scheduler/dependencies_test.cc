@@ -121,7 +121,13 @@ TEST(HandoverTest, OnlyDataThatIsNotSharedIsHandedOver) {
   };
   EXPECT_TRUE(hands_over("/x", "//x/"));
   EXPECT_TRUE(hands_over("/x", "/x/./pg"));
-  EXPECT_TRUE(hands_over("/x/pg", "/x", "/"));
+  EXPECT_TRUE(hands_over("/x/pg", "/x"));
+  EXPECT_TRUE(hands_over("/x/pg", "/x/pg", "/x"));
+  EXPECT_FALSE(hands_over("/x/pg", "/y", "/x"));
+  for (const char* path : {"/dev/shm/pg", "/x/${NOMAD_JOB_NAME}"})
+    EXPECT_TRUE(hands_over(path, path)) << path;
+  for (const char* path : {"/run/docker.sock", "/x/${NOMAD_GROUP_NAME}"})
+    EXPECT_FALSE(hands_over(path, path)) << path;
   EXPECT_FALSE(hands_over("/x", "/xy"));
   EXPECT_FALSE(hands_over("/x", "/x", "/x"));
   EXPECT_FALSE(hands_over("/etc/localtime", "/etc/localtime"));

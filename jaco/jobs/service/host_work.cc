@@ -36,6 +36,21 @@ void ClearShutdownDelays(Group& group) {
   for (Task& task : *group.mutable_tasks()) task.clear_shutdown_delay_ns();
 }
 
+void ListSharedPaths(const Job& job, const Group& group,
+                     Assignment& assignment) {
+  const std::set<std::string> own = WrittenDataPaths(group);
+  if (own.empty()) return;
+  for (const Group& other : job.groups()) {
+    if (other.name() == group.name() || other.count() == 0) continue;
+    for (const std::string& path : WrittenDataPaths(other)) {
+      if (!HasOverlap(own, path)) continue;
+      Assignment::SharedPath& shared = *assignment.add_shared_paths();
+      shared.set_group(other.name());
+      shared.set_path(path);
+    }
+  }
+}
+
 void Assign(const JobTables& tables, const Allocation& allocation,
             Assignment* assignment) {
   const Job& job = tables.VersionOf(allocation).job();
@@ -63,8 +78,7 @@ void Assign(const JobTables& tables, const Allocation& allocation,
     if (const Volume* row = tables.FindVolume(binding.id()))
       binding.set_id(DirectoryOf(*row));
   }
-  for (const std::string& path : SharedDataPaths(job, group))
-    assignment->add_shared_paths(path);
+  ListSharedPaths(job, group, *assignment);
   *assignment->mutable_cores() = allocation.cores();
   *assignment->mutable_devices() = allocation.devices();
   if (HasStickyDisk(group))

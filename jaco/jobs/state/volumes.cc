@@ -222,9 +222,12 @@ bool HandsOverVolume(const Job& before, const Job& after,
     bool is_taken = false;
     bool is_shared = false;
     for (const Group& other : after.groups()) {
-      if (!HasOverlap(written(&other), place)) continue;
-      is_taken = true;
-      is_shared |= HasOverlap(written(FindGroup(before, other.name())), place);
+      const auto earlier = written(FindGroup(before, other.name()));
+      std::set<std::string> later = written(&other);
+      // A group that mounts a parent, such as one for backups, shares nothing.
+      is_shared |= earlier.contains(place) && later.contains(place);
+      for (const std::string& old : earlier) later.erase(old);
+      is_taken |= HasOverlap(later, place);
     }
     if (is_taken && !is_shared) return true;
   }

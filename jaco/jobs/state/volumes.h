@@ -31,7 +31,8 @@ bool VolumesDependOnSlot(const Group& group);
 bool KeepsData(const Group& group);
 
 // Returns true if a named volume or a node's path that the group wrote in
-// `before` is written in `after`, but only by groups that did not write it.
+// `before` passes to another group in `after`, unless a third shares it in
+// both.
 bool HandsOverVolume(const Job& before, const Job& after,
                      const std::string& group);
 
