@@ -106,11 +106,9 @@ TEST(HandoverTest, OnlyDataThatIsNotSharedIsHandedOver) {
   const auto job = [](const std::map<std::string, std::string>& paths) {
     Job result;
     for (const auto& [name, path] : paths) {
-      *result.add_groups() = testing::Parsed<Group>(
-          "name: '" + name +
-          "' count: 1 tasks { container { mounts { kind: "
-          "KIND_BIND source: '" +
-          path + "' } } }");
+      *result.add_groups() = testing::Parsed<Group>(absl::StrCat(
+          "name: '", name, "' count: 1 tasks { container { mounts { ",
+          "kind: KIND_BIND source: '", path, "' } } }"));
     }
     return result;
   };
@@ -304,6 +302,30 @@ TEST_F(DependenciesTest, DoesNotFallBackToFinishedWork) {
   Do("job_evaluate { job_id: 'a' }");
   Settle();
   EXPECT_EQ(Running(), "g:3");
+}
+
+// No evaluation follows a collection, so it must not change what a slot needs.
+TEST_F(DependenciesTest, KeepsTheFinishedWorkThatRulesOutTheFallback) {
+  const auto job = [](const char* program, bool may_complete,
+                      const char* update = "") {
+    Job one = Stack("HEALTHY", program, update);
+    one.mutable_groups()->RemoveLast();
+    one.mutable_groups(0)->set_may_complete(may_complete);
+    return one;
+  };
+  Launch(job("1", false));
+  Tell(Newest("a"), kHealthy);
+  ASSERT_EQ(Latest().status(), DEPLOYMENT_STATUS_SUCCESSFUL);
+  const Allocation& first = Newest("a");
+  Register(job("2", true));
+  Settle();
+  Tell(first, "status: CLIENT_STATUS_COMPLETE");
+  const Allocation& finished = Newest("a");
+  Register(job("3", false, "canaries: 1"));
+  Settle();
+  Tell(finished, kDone);
+  EXPECT_EQ(Running(), "g:3");
+  EXPECT_FALSE(IsGarbage(tables, finished));
 }
 
 }  // namespace

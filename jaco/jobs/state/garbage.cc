@@ -24,7 +24,14 @@ bool HasDoneWorkOfFallback(const JobTables& tables, const JobVersion& current,
   if (!allocation.succeeded()) return false;
   const JobVersion* fallback =
       Rollout(tables, current, allocation.group()).fallback();
-  if (fallback != nullptr && HasDoneWorkOf(allocation, *fallback)) return true;
+  // The scheduler does not fall back in a slot whose newest one has succeeded.
+  if (fallback != nullptr &&
+      (HasDoneWorkOf(allocation, *fallback) ||
+       (!allocation.canary() &&
+        tables.AllocationsIn(allocation.job_id(), allocation.group(),
+                             PlacementKeyOf(allocation))
+                .back() == &allocation)))
+    return true;
   if (current.job().type() != JOB_TYPE_SERVICE) return false;
   const JobVersion* stable = nullptr;
   for (const uint64_t index : tables.FindJob(allocation.job_id())->versions()) {
