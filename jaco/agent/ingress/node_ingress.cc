@@ -86,6 +86,7 @@ NodeIngress::NodeIngress(IngressOptions options)
       proxy_(directory_),
       master_(directory_ + "/master"),
       down_servers_(master_),
+      checks_(directory_ + "/worked"),
       forwarded_("jaco_ingress_" + IngressIdOf(options_), options_.address) {}
 
 void NodeIngress::SetSecrets(IngressSecrets secrets) {

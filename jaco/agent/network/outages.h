@@ -27,6 +27,7 @@ class Outages {
     Check& check = checks_.try_emplace(key, Check{now, now}).first->second;
     // A check that has paused starts again.
     if (now - std::exchange(check.noted, now) >= kPauseMax) check.since = now;
+    is_saved_ &= check.has_worked || !works;
     check.has_worked |= works;
     if (works) check.since = now;
     return {now - check.since, check.has_worked};
@@ -34,10 +35,14 @@ class Outages {
 
   // Forgets the checks that were last noted before `time`.
   void ForgetBefore(Instant time) {
-    std::erase_if(checks_, [time](const auto& entry) {
-      return entry.second.noted < time;
-    });
+    is_saved_ &= std::erase_if(checks_, [time](const auto& entry) {
+                   return entry.second.noted < time;
+                 }) == 0;
   }
+
+  // Keeps the checks that have worked in a file, for the next agent. The first
+  // call reads it. Must precede each round of calls of `Note`, and blocks.
+  void KeepIn(const std::string& path, Instant now);
 
  private:
   static constexpr Duration kPauseMax = Seconds(10);
@@ -49,6 +54,8 @@ class Outages {
   };
 
   std::map<std::string, Check> checks_;
+  bool is_loaded_ = false;
+  bool is_saved_ = true;
 };
 
 }  // namespace jaco::agent

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""Tests the health of services whose ports the proxy cannot check.
+"""Tests the health of services that do not listen on a published port.
 
     e2e_listeners_test.py JACOD JACO
 """
+
+import pathlib
 
 from harness.containers import ContainersTest
 from harness.main import main
@@ -12,6 +14,8 @@ from harness.wait import wait
 # Starts a server on UDP port 67 when a file appears.
 SERVER = ('until [ -e /repaired ]; do sleep 0.1; done; '
           'touch /config; exec udhcpd -f /config')
+TWO_SERVERS = ('httpd -p 80; httpd -f -p 90 & '
+               'until [ -e /close ]; do sleep 0.1; done; kill $$!; sleep 600')
 
 
 class ListenersTest(ContainersTest):
@@ -40,6 +44,29 @@ services:
     self.jaco('exec', 'lan/dhcp', 'sh', '-c', 'touch /repaired')
     wait('the repair', lambda: 'degraded' not in status())
     self.assertIn('healthy', status())
+
+  def test_a_restarted_agent_knows_that_a_port_was_open(self) -> None:
+    require_programs('wg', 'dnsmasq', 'haproxy')
+    self.begin()
+    (self.files / 'compose.yaml').write_text(f'''
+name: site
+services:
+  web:
+    image: {self.registry.address}/busybox:1
+    entrypoint: [sh, -c, "{TWO_SERVERS}"]
+    ports: ["8080:80", "8090:90"]
+    stop_grace_period: 100ms
+    deploy: {{update_config: {{monitor: 100ms}}}}''')
+    self.jaco('apply', '--project-directory', str(self.files), '--wait')
+    wait('the agent has seen the port', lambda: any(
+        '8090' in file.read_text()
+        for file in pathlib.Path('/run').glob('*/*/worked')))
+    self.jaco('exec', 'site/web', 'sh', '-c', 'touch /close')
+    wait('the port closes', lambda: ':005A ' not in self.jaco(
+        'exec', 'site/web', 'sh', '-c', 'grep " 0A " /proc/net/tcp*'))
+    self.node.kill_agent()
+    wait('the problem', lambda: 'published port 8090' in
+         self.node.jaco('status', 'site').stdout)
 
 
 if __name__ == '__main__':

@@ -143,8 +143,9 @@ bool ListenerProber::WasSteady(const std::string& key, bool is_open,
   return outages_.Note(key + " steady", is_steady, now).has_worked;
 }
 
-void ListenerProber::ForgetUnused(Instant now) {
+void ListenerProber::BeginRound(Instant now) {
   outages_.ForgetBefore(now - kListenerMemory);
+  outages_.KeepIn(path_, now);
 }
 
 }  // namespace jaco::agent

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -31,19 +32,23 @@ std::optional<OpenPorts> ReadOpenPorts(const std::string& namespace_path);
 
 class ListenerProber {
  public:
+  // `path` is a file in which to remember the ports that were open.
+  explicit ListenerProber(std::string path) : path_(std::move(path)) {}
+
+  // Must precede each round of calls of `Examine`.
+  void BeginRound(Instant now);
   // Adds a fault if a healthy member has lacked a listener for a while.
   // `mapped` has the ports that it publishes only on its node. Returns true if
   // it lacks a listener that it needs, so that `open` should be fresh next
   // time. Must be called every few seconds for each member.
   bool Examine(const MeshMember& member, const std::vector<PortMapping>& mapped,
                const OpenPorts& open, Instant now, NetworkFaults& faults);
-  // Forgets the members that have not been examined for a long time.
-  void ForgetUnused(Instant now);
 
  private:
   // Returns true if the port was open from the start, or once for minutes.
   bool WasSteady(const std::string& key, bool is_open, Instant now);
 
+  const std::string path_;
   Outages outages_;
 };
 

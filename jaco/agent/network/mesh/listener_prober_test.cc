@@ -1,5 +1,8 @@
 #include "jaco/agent/network/mesh/listener_prober.h"
 
+#include <unistd.h>
+
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,13 +33,16 @@ TEST(OpenPortsTest, OnlyIpv4FromOutsideCounts) {
 
 class ListenerProberTest : public testing::Test {
  protected:
+  ~ListenerProberTest() override { unlink(path_.c_str()); }
+
   // Returns the fault after the ports have been open for that long.
   std::string After(int seconds, const OpenPorts& open) {
     NetworkFaults faults;
     for (int i = 0; i < seconds; ++i) {
       faults.clear();
       now_ = now_ + Seconds(1);
-      prober_.Examine(member_, mapped_, open, now_, faults);
+      prober_->BeginRound(now_);
+      prober_->Examine(member_, mapped_, open, now_, faults);
     }
     if (faults.empty()) return "";
     return faults[0].condition() == NetworkFault::CONDITION_NEVER
@@ -46,7 +52,8 @@ class ListenerProberTest : public testing::Test {
 
   MeshMember member_ = {.address = "10.248.0.2", .allocation = "a"};
   std::vector<PortMapping> mapped_;
-  ListenerProber prober_;
+  const std::string path_ = testing::TempDir() + "/listeners";
+  std::optional<ListenerProber> prober_{path_};
   Instant now_;
 };
 
@@ -63,6 +70,8 @@ TEST_F(ListenerProberTest, APortMayBeUnusedButMustNotClose) {
   EXPECT_EQ(After(60, {.tcp = {443}, .udp = {443}}), "");
   EXPECT_EQ(After(60, {.tcp = {443}}), "note");
   EXPECT_EQ(After(600, {.tcp = {443}, .udp = {443}}), "");
+  EXPECT_THAT(After(20, {.tcp = {443}}), HasSubstr("UDP port 443"));
+  prober_.emplace(path_);
   EXPECT_THAT(After(20, {.tcp = {443}}), HasSubstr("UDP port 443"));
 }
 

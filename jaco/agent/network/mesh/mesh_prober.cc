@@ -88,8 +88,11 @@ std::map<absl::string_view, std::vector<uint32_t>> HealthyMembersOf(
 
 }  // namespace
 
-MeshProber::MeshProber(NamespacePaths paths, const std::string& dns_domain)
-    : paths_(std::move(paths)), query_(ProbeQueryIn(dns_domain)) {}
+MeshProber::MeshProber(NamespacePaths paths, const std::string& dns_domain,
+                       const std::string& directory)
+    : paths_(std::move(paths)),
+      query_(ProbeQueryIn(dns_domain)),
+      listeners_(directory + "/listeners") {}
 
 MeshHealth MeshProber::Run(const Round& round) {
   previous_ = std::exchange(pending_, {});
@@ -200,6 +203,7 @@ void MeshProber::ProbeRoutes(const Round& round, NetworkFaults& faults) {
 }
 
 void MeshProber::ProbeListeners(const Round& round, NetworkFaults& faults) {
+  listeners_.BeginRound(round.now);
   auto before = std::exchange(open_ports_, {});
   for (const MeshMember& member : round.view.members) {
     if (member.targets.empty() || member.state != MeshMember::State::kHealthy)
@@ -213,7 +217,6 @@ void MeshProber::ProbeListeners(const Round& round, NetworkFaults& faults) {
                                     faults))
       open_ports_[member.allocation] = std::move(open);
   }
-  listeners_.ForgetUnused(round.now);
 }
 
 void MeshProber::ProbeDns(const Round& round, NetworkFaults& faults) {

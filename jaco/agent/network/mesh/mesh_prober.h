@@ -38,7 +38,9 @@ class MeshProber {
     Instant now;
   };
 
-  MeshProber(NamespacePaths paths, const std::string& dns_domain);
+  // Keeps a file in `directory` for the next agent.
+  MeshProber(NamespacePaths paths, const std::string& dns_domain,
+             const std::string& directory);
 
   // Must be called about every two seconds.
   MeshHealth Run(const Round& round);

@@ -43,7 +43,7 @@ NodeMesh::NodeMesh(const NetworkOptions& options, NamespacePaths paths)
       tunnel_(options, directory_),
       client_link_(name_),
       resolvers_(options, directory_),
-      prober_(paths_, options.dns_domain),
+      prober_(paths_, options.dns_domain, directory_),
       port_(options.mesh_port) {}
 
 void NodeMesh::SetView(MeshView view) {
