@@ -255,6 +255,20 @@ class GroupGoal {
         live.verdict() != jobs::VERDICT_HEALTHY) {
       ++waiting_;
     }
+    verdict_.may_block |= IsStuckBeyondLimit(need);
+  }
+
+  // Returns true if a change of a node's facts has broken a distinct_* limit,
+  // and `rebalance` has no node to which it could move the allocation.
+  bool IsStuckBeyondLimit(const Need& need) const {
+    if (!group_.rebalance() || !IsCurrent(*need.leaving)) return false;
+    const jobs::Host& host = *tables_.FindHost(need.leaving->host_id());
+    return absl::c_any_of(DistinctLimitsOf(version_.job(), group_),
+                          [&](const DistinctLimit& limit) {
+                            return IsLimitReached(tables_, host, version_.job(),
+                                                  group_, limit, need.leaving);
+                          }) &&
+           !Fits(need);
   }
 
   bool HasFailedOn(const std::string& host_id) const {
