@@ -20,44 +20,38 @@ TWO_SERVERS = ('httpd -p 80; httpd -f -p 90 & '
 
 class ListenersTest(ContainersTest):
 
-  def test_a_udp_port_without_a_listener_is_not_healthy(self) -> None:
+  def deploy(self, stack: str, service: str, script: str, ports: str) -> None:
     require_programs('wg', 'dnsmasq', 'haproxy')
     self.begin()
     (self.files / 'compose.yaml').write_text(f'''
-name: lan
+name: {stack}
 services:
-  dhcp:
+  {service}:
     image: {self.registry.address}/busybox:1
-    entrypoint: [sh, -c, "{SERVER}"]
-    ports: ["6700:67/udp"]
+    entrypoint: [sh, -c, "{script}"]
+    ports: [{ports}]
     stop_grace_period: 100ms
     deploy: {{update_config: {{monitor: 100ms}}}}''')
-    apply = 'apply', '--project-directory', str(self.files), '--wait'
-    self.jaco(*apply)
+    self.apply()
+
+  def apply(self) -> str:
+    return self.jaco('apply', '--project-directory', str(self.files), '--wait')
+
+  def test_a_udp_port_without_a_listener_is_not_healthy(self) -> None:
+    self.deploy('lan', 'dhcp', SERVER, '"6700:67/udp"')
 
     def status() -> str:
       return self.node.jaco('status', 'lan').stdout
 
     wait('the problem', lambda: 'publishes its UDP port 67' in status())
     self.assertIn('degraded', status())
-    self.assertIn('is degraded', self.jaco(*apply))
+    self.assertIn('is degraded', self.apply())
     self.jaco('exec', 'lan/dhcp', 'sh', '-c', 'touch /repaired')
     wait('the repair', lambda: 'degraded' not in status())
     self.assertIn('healthy', status())
 
   def test_a_restarted_agent_knows_that_a_port_was_open(self) -> None:
-    require_programs('wg', 'dnsmasq', 'haproxy')
-    self.begin()
-    (self.files / 'compose.yaml').write_text(f'''
-name: site
-services:
-  web:
-    image: {self.registry.address}/busybox:1
-    entrypoint: [sh, -c, "{TWO_SERVERS}"]
-    ports: ["8080:80", "8090:90"]
-    stop_grace_period: 100ms
-    deploy: {{update_config: {{monitor: 100ms}}}}''')
-    self.jaco('apply', '--project-directory', str(self.files), '--wait')
+    self.deploy('site', 'web', TWO_SERVERS, '"8080:80", "8090:90"')
     wait('the agent has seen the port', lambda: any(
         '8090' in file.read_text()
         for file in pathlib.Path('/run').glob('*/*/worked')))
