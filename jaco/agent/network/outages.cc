@@ -10,9 +10,9 @@
 
 namespace jaco::agent {
 
-void Outages::KeepIn(const std::string& path, Instant now) {
+void Outages::SyncFile(Instant now) {
   if (!std::exchange(is_loaded_, true)) {
-    const std::string stored = ReadOrEmpty(path);
+    const std::string stored = ReadOrEmpty(path_);
     for (const absl::string_view key :
          absl::StrSplit(stored, '\n', absl::SkipEmpty()))
       checks_.try_emplace(std::string(key), Check{now, now, true});
@@ -22,7 +22,7 @@ void Outages::KeepIn(const std::string& path, Instant now) {
   for (const auto& [key, check] : checks_) {
     if (check.has_worked) absl::StrAppend(&keys, key, "\n");
   }
-  is_saved_ = ReplaceContents(path, keys).ok();
+  is_saved_ = ReplaceContents(path_, keys).ok();
 }
 
 }  // namespace jaco::agent

@@ -23,6 +23,10 @@ class Outages {
     bool has_worked = false;
   };
 
+  Outages() = default;
+  // Keeps the checks that have worked in the file `path`, for the next agent.
+  explicit Outages(std::string path) : path_(std::move(path)) {}
+
   State Note(const std::string& key, bool works, Instant now) {
     Check& check = checks_.try_emplace(key, Check{now, now}).first->second;
     // A check that has paused starts again.
@@ -40,9 +44,9 @@ class Outages {
                  }) == 0;
   }
 
-  // Keeps the checks that have worked in a file, for the next agent. The first
-  // call reads it. Must precede each round of calls of `Note`, and blocks.
-  void KeepIn(const std::string& path, Instant now);
+  // Brings the file up to date, after reading it in the first call. Must
+  // precede each round of calls of `Note` if there is a file, and blocks.
+  void SyncFile(Instant now);
 
  private:
   static constexpr Duration kPauseMax = Seconds(10);
@@ -53,6 +57,7 @@ class Outages {
     bool has_worked = false;
   };
 
+  std::string path_;
   std::map<std::string, Check> checks_;
   bool is_loaded_ = false;
   bool is_saved_ = true;

@@ -1,12 +1,9 @@
 #include "jaco/compose/loader/scope.h"
 
 #include <string>
-#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 
@@ -22,18 +19,6 @@ std::string PathIn(absl::string_view directory, absl::string_view name) {
   const bool joined = directory.empty() || directory.back() == '/';
   const std::string path = absl::StrCat(directory, joined ? "" : "/", name);
   return path.empty() || path == "-" ? "./" + path : path;
-}
-
-std::string WithoutDots(absl::string_view path) {
-  std::vector<absl::string_view> parts;
-  for (const absl::string_view part : absl::StrSplit(path, '/')) {
-    if (part == "..") {
-      if (!parts.empty()) parts.pop_back();
-    } else if (!part.empty() && part != ".") {
-      parts.push_back(part);
-    }
-  }
-  return "/" + absl::StrJoin(parts, "/");
 }
 
 std::string AbsolutePath(const Reading& reading, absl::string_view path) {

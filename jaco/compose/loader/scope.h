@@ -7,6 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/compose/loader/document.h"
+#include "jaco/jobs/model/mounts.h"
 
 namespace jaco::compose {
 
@@ -15,8 +16,7 @@ std::string DirectoryOf(const std::string& path);
 // Returns the path of `name` in `directory`, or `name` if that is absolute. The
 // result is never "-", which stands for standard input.
 std::string PathIn(absl::string_view directory, absl::string_view name);
-// Removes ".", ".." and extra slashes from an absolute path.
-std::string WithoutDots(absl::string_view path);
+using jobs::WithoutDots;
 std::string AbsolutePath(const Reading& reading, absl::string_view path);
 // Returns true for a URL or the address of a Git repository.
 bool IsRemote(absl::string_view path);

@@ -1,8 +1,10 @@
 #include "jaco/jobs/model/mounts.h"
 
+#include <vector>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/requirements.h"
@@ -35,7 +37,7 @@ bool MayPassDataBetweenGroups(absl::string_view path) {
         "${NOMAD_SECRETS_", "${NOMAD_TASK_"}) {
     if (absl::StrContains(path, own)) return false;
   }
-  return !path.empty() && !absl::EndsWith(path, ".sock") &&
+  return !absl::EndsWith(path, ".sock") &&
          !absl::c_linear_search(kSystemPlaces, path) &&
          !absl::c_linear_search(kSystemTrees, path);
 }
@@ -57,6 +59,18 @@ bool LooksLikeNamedVolume(const Task& task, const Mount& mount) {
          !IsInList(mount.source(), "local, secrets, tmp, ., ..") &&
          absl::c_none_of(task.templates(), fills_source) &&
          absl::c_none_of(task.artifacts(), fills_source);
+}
+
+std::string WithoutDots(absl::string_view path) {
+  std::vector<absl::string_view> parts;
+  for (const absl::string_view part : absl::StrSplit(path, '/')) {
+    if (part == "..") {
+      if (!parts.empty()) parts.pop_back();
+    } else if (!part.empty() && part != ".") {
+      parts.push_back(part);
+    }
+  }
+  return "/" + absl::StrJoin(parts, "/");
 }
 
 bool IsWithin(absl::string_view path, absl::string_view directory) {
@@ -87,11 +101,7 @@ std::set<std::string> WrittenHostPaths(const Group& group) {
 std::set<std::string> WrittenDataPaths(const Group& group) {
   std::set<std::string> paths;
   for (const std::string& given : WrittenHostPaths(group)) {
-    std::string path;
-    for (const absl::string_view part :
-         absl::StrSplit(given, '/', absl::SkipEmpty())) {
-      if (part != ".") absl::StrAppend(&path, "/", part);
-    }
+    const std::string path = WithoutDots(given);
     if (MayPassDataBetweenGroups(path)) paths.insert(path);
   }
   return paths;

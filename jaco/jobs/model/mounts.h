@@ -19,6 +19,8 @@ bool MayHavePassword(absl::string_view options);
 // the allocation.
 bool LooksLikeNamedVolume(const Task& task, const Mount& mount);
 
+// Removes ".", ".." and extra slashes from an absolute path.
+std::string WithoutDots(absl::string_view path);
 // Returns true if the absolute `path` is `directory` or is below it.
 bool IsWithin(absl::string_view path, absl::string_view directory);
 // Returns true for a path that every node has, and that holds no data of a job.

@@ -119,6 +119,7 @@ TEST(HandoverTest, OnlyDataThatIsNotSharedIsHandedOver) {
   };
   EXPECT_TRUE(hands_over("/x", "//x/"));
   EXPECT_TRUE(hands_over("/x", "/x/./pg"));
+  EXPECT_TRUE(hands_over("/x/a/../pg", "/x/pg"));
   EXPECT_TRUE(hands_over("/x/pg", "/x"));
   EXPECT_TRUE(hands_over("/x/pg", "/x/pg", "/x"));
   EXPECT_FALSE(hands_over("/x/pg", "/y", "/x"));

@@ -217,21 +217,26 @@ bool HandsOverVolume(const Job& before, const Job& after,
     return places;
   };
   const std::set<std::string> kept = written(FindGroup(after, group));
-  for (const std::string& place : written(FindGroup(before, group))) {
-    if (HasOverlap(kept, place)) continue;
-    bool is_taken = false;
-    bool is_shared = false;
-    for (const Group& other : after.groups()) {
-      const auto earlier = written(FindGroup(before, other.name()));
-      std::set<std::string> later = written(&other);
+  std::set<std::string> given_up = written(FindGroup(before, group));
+  std::erase_if(given_up, [&](const std::string& place) {
+    return HasOverlap(kept, place);
+  });
+  if (given_up.empty()) return false;
+  std::set<std::string> taken;
+  for (const Group& other : after.groups()) {
+    const auto earlier = written(FindGroup(before, other.name()));
+    for (const std::string& place : written(&other)) {
       // A group that mounts a parent, such as one for backups, shares nothing.
-      is_shared |= earlier.contains(place) && later.contains(place);
-      for (const std::string& old : earlier) later.erase(old);
-      is_taken |= HasOverlap(later, place);
+      if (earlier.contains(place)) {
+        given_up.erase(place);
+      } else {
+        taken.insert(place);
+      }
     }
-    if (is_taken && !is_shared) return true;
   }
-  return false;
+  return absl::c_any_of(given_up, [&](const std::string& place) {
+    return HasOverlap(taken, place);
+  });
 }
 
 bool KeepsData(const Group& group) {

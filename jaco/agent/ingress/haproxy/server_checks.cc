@@ -56,7 +56,7 @@ void ServerChecks::Filter(std::vector<ProxyPort>& ports) const {
 void ServerChecks::Examine(const IngressSpec& spec,
                            const IngressOptions& options, Instant now,
                            NetworkFaults& faults) {
-  outages_.KeepIn(path_, now);
+  outages_.SyncFile(now);
   std::set<std::string> listening;  // The replicas that accept on any port.
   for (const absl::string_view name : passing_) {
     const absl::string_view server = name.substr(name.find('/') + 1);

@@ -19,7 +19,7 @@ namespace jaco::agent {
 class ServerChecks {
  public:
   // `path` is a file in which to remember the ports that have worked.
-  explicit ServerChecks(std::string path) : path_(std::move(path)) {}
+  explicit ServerChecks(std::string path) : outages_(std::move(path)) {}
 
   // Must be called about once a second, before the other methods.
   void Update(const ProxyServerStates& servers);
@@ -42,7 +42,6 @@ class ServerChecks {
   void ExamineNeighbor(const IngressSpec& spec, uint16_t port,
                        bool is_for_routes, Instant now, NetworkFaults& faults);
 
-  const std::string path_;
   // These have names in the form "BACKEND/SERVER".
   std::set<std::string> known_, passing_;
   Outages outages_;

@@ -135,6 +135,7 @@ bool ListenerProber::Examine(const MeshMember& member,
   return lacks_listener;
 }
 
+// Both facts are checks of their own, so that they survive a restart.
 bool ListenerProber::WasSteady(const std::string& key, bool is_open,
                                Instant now) {
   const Outages::State closed = outages_.Note(key + " closed", !is_open, now);
@@ -145,7 +146,7 @@ bool ListenerProber::WasSteady(const std::string& key, bool is_open,
 
 void ListenerProber::BeginRound(Instant now) {
   outages_.ForgetBefore(now - kListenerMemory);
-  outages_.KeepIn(path_, now);
+  outages_.SyncFile(now);
 }
 
 }  // namespace jaco::agent

@@ -33,7 +33,7 @@ std::optional<OpenPorts> ReadOpenPorts(const std::string& namespace_path);
 class ListenerProber {
  public:
   // `path` is a file in which to remember the ports that were open.
-  explicit ListenerProber(std::string path) : path_(std::move(path)) {}
+  explicit ListenerProber(std::string path) : outages_(std::move(path)) {}
 
   // Must precede each round of calls of `Examine`.
   void BeginRound(Instant now);
@@ -48,7 +48,6 @@ class ListenerProber {
   // Returns true if the port was open from the start, or once for minutes.
   bool WasSteady(const std::string& key, bool is_open, Instant now);
 
-  const std::string path_;
   Outages outages_;
 };
 
