@@ -34,7 +34,7 @@ _NOT_LIBRARY = _TESTING + [
     "**/*_test.h",
 ]
 
-# Units are small enough to be recompiled in about half a minute.
+# Units are small enough for g++ to recompile them in about half a minute.
 _LIBRARY_SOURCES_MAX = 40
 _TEST_SOURCES_MAX = 24
 
@@ -45,6 +45,7 @@ def _library(name, files, deps, **kwargs):
             name,
             [file for file in files if not file.endswith(".h")],
             _LIBRARY_SOURCES_MAX,
+            whole_with_clang = True,
         ),
         hdrs = [file for file in files if file.endswith(".h")],
         deps = deps + _ABSEIL,

@@ -67,7 +67,7 @@ def _units(name, sources, sources_max):
         labels.append(":" + unit)
     return labels
 
-def together(name, srcs, sources_max = 30, only_optimised = False):
+def together(name, srcs, sources_max = 30, only_optimised = False, whole_with_clang = False):
     """Returns the `srcs` of a C++ target, with its .cc files joined.
 
     Args:
@@ -75,6 +75,7 @@ def together(name, srcs, sources_max = 30, only_optimised = False):
       srcs: a list of files.
       sources_max: the maximum number of sources in one unit.
       only_optimised: whether only optimised builds join the sources.
+      whole_with_clang: whether --config=clang_pch makes one unit of all sources.
 
     Returns:
       A list or a select() to use as `srcs`.
@@ -82,17 +83,14 @@ def together(name, srcs, sources_max = 30, only_optimised = False):
     sources = sorted([source for source in srcs if source.endswith(".cc")])
     if len(sources) < 2:
         return srcs
-    joined = _units(name, sources, sources_max) + [
-        source
-        for source in srcs
-        if source not in sources
-    ]
+    others = [source for source in srcs if source not in sources]
+    joined = _units(name, sources, sources_max) + others
     if only_optimised:
         return select({
             str(Label("//tools:optimised")): joined,
             "//conditions:default": srcs,
         })
-    return select({
-        str(Label("//tools:separate")): srcs,
-        "//conditions:default": joined,
-    })
+    choices = {str(Label("//tools:separate")): srcs, "//conditions:default": joined}
+    if whole_with_clang and len(sources) > sources_max:
+        choices[str(Label("//tools:clang_pch"))] = _units(name + "_whole", sources, len(sources)) + others
+    return select(choices)

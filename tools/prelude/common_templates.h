@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -18,8 +19,13 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "boost/json.hpp"
+#include "google/protobuf/repeated_field.h"
 
 namespace jaco::prelude {
 
@@ -63,7 +69,12 @@ bool UseWrappers(T value) {
   result = absl::StatusOr<T>(result.status());
   result = absl::StatusOr<T>(absl::OkStatus());
   result = absl::StatusOr<T>(T());
-  return result.ok() && *result == optional.value_or(*optional);
+  optional = std::optional<T>(std::nullopt);
+  result = absl::StatusOr<T>(std::as_const(value));
+  return result.ok() && *result == optional.value_or(*optional) &&
+         std::as_const(optional) && optional.has_value() &&
+         *std::as_const(result) == *std::as_const(optional) &&
+         *std::move(result) == std::exchange(value, T());
 }
 
 template <typename T>
@@ -73,6 +84,9 @@ bool UseElement(T value) {
   list.push_back(value);
   list.push_back(T());
   list.insert(list.end(), list.begin(), list.end());
+  list.resize(3);
+  list.erase(list.begin(), list.end());
+  list[0] = std::as_const(list)[1];
   std::sort(list.begin(), list.end());
   std::set<T> set;
   set.insert(value);
@@ -95,7 +109,8 @@ template <typename... Arguments>
 void UseCallbacks(Arguments... arguments) {
   absl::AnyInvocable<void(Arguments...)> callback;
   callback = [](Arguments...) {};
-  absl::AnyInvocable<void(Arguments...)&&> once = std::move(callback);
+  auto moved = std::move(callback);
+  absl::AnyInvocable<void(Arguments...)&&> once = std::move(moved);
   std::move(once)(arguments...);
 }
 
@@ -108,6 +123,33 @@ inline std::string UseSplits(const std::string& text) {
       absl::StrSplit(text, absl::MaxSplits(' ', 1));
   return "" + absl::StrJoin(words, halves.first) + absl::StrJoin(views, "") +
          text + "" + (text + "") + ("" + text) + text.substr(filled.size());
+}
+
+inline bool UseStrings(std::string text) {
+  std::vector<std::string> words = {text};
+  std::ranges::sort(words);
+  words.emplace_back(absl::string_view(text));
+  google::protobuf::RepeatedPtrField<std::string> field(words.begin(),
+                                                        words.end());
+  words.assign(field.cbegin(), field.cend());
+  UseValue<std::deque<std::string>>().push_back(text);
+  uint64_t large = 0;
+  int64_t signed_large = 0;
+  uint32_t small = 0;
+  int signed_small = 0;
+  text = absl::StrReplaceAll(absl::StrFormat("%s%d", text, 0), {{"", ""}});
+  return text == "" || text.starts_with("") || text.ends_with("") ||
+         absl::SimpleAtoi(text, &large) || absl::SimpleAtoi(text, &small) ||
+         absl::SimpleAtoi(text, &signed_large) ||
+         absl::SimpleAtoi(text, &signed_small);
+}
+
+inline void UseJson(const std::string& text, uint64_t number) {
+  const boost::json::object object = {
+      {"", text}, {"", number}, {"", true}, {"", 0}, {"", int64_t{0}}};
+  UseWrappers(object);
+  UseWrappers(boost::json::value(object));
+  UseValue<std::shared_ptr<const boost::json::value>>();
 }
 
 inline void UseAll(const std::string& text, uint64_t number) {
@@ -123,6 +165,8 @@ inline void UseAll(const std::string& text, uint64_t number) {
   UseMap(text, text);
   UseMap(text, number);
   UseMap(text, std::set<std::string>());
+  UseStrings(text);
+  UseJson(text, number);
   UseCallbacks();
   UseCallbacks(absl::Status());
   UseCallbacks(absl::StatusOr<std::string>());
