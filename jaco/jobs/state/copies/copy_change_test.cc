@@ -1,136 +1,21 @@
 #include <cstdint>
-#include <map>
-#include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
-#include "jaco/jobs/testing/job_rig.h"
+#include "jaco/jobs/testing/copy_fixture.h"
 
 namespace jaco::jobs {
 namespace {
 
 using ::testing::HasSubstr;
-using testing::JobOf;
-using testing::JobRig;
 using testing::Parsed;
-using testing::WithTask;
 
-// Three nodes, and a job "db" whose volume "data" is on the first.
-class CopyChangeTest : public ::testing::Test, public JobRig {
- protected:
-  CopyChangeTest() {
-    for (int i = 0; i < 3; ++i) {
-      AddHostWith(
-          "attributes { key: 'jaco.agent_level' value: '10' } "
-          "attributes { key: 'driver.docker' value: '1' }");
-    }
-    Launch(JobWithVolume("db", "data"));
-    Converge();
-    first_ = Current().id();
-  }
-
-  static Job JobWithVolume(const std::string& id, const std::string& volume) {
-    return WithTask(JobOf(id, 1),
-                    "driver: 'docker' image: 'db' container { network_mode: "
-                    "'host' mounts { kind: KIND_VOLUME target: '/d' source: '" +
-                        volume + "' } }");
-  }
-
-  const Volume& Current() const {
-    const VolumesByHost& rows = tables.VolumesNamed("default", "data");
-    JACO_CHECK(rows.size() == 1);
-    return *rows.begin()->second;
-  }
-  const Volume& First() const { return *tables.FindVolume(first_); }
-
-  // Returns the node and state of each copy, such as "h1:retired h2:current".
-  std::string States() const {
-    std::multiset<std::string> states;
-    for (const auto& [id, copy] : tables.volumes())
-      states.insert(HostNameOf(tables, copy.host_id()) + ":" +
-                    StateName(copy.state()));
-    return absl::StrJoin(states, " ");
-  }
-
-  void ReportLabel(const std::string& host_id, const Volume& label,
-                   uint64_t row_index, bool exists = true) {
-    Command command;
-    VolumeReport& report = *command.mutable_volume()->mutable_report();
-    report.set_host_id(host_id);
-    VolumeReport::Directory& found = *report.add_directories();
-    found.set_name(label.directory());
-    found.set_row_index(row_index);
-    if (exists) *found.mutable_label() = label;
-    Do(command);
-  }
-
-  // Acts as the scheduler, and as the agents of the ready nodes.
-  void Converge() {
-    for (int round = 0; round < 3; ++round) {
-      Settle();
-      Obey();
-      for (const auto& [id, row] : std::map(tables.volumes())) {
-        if (IsHostReady(tables, row.host_id()))
-          ReportLabel(row.host_id(), LabelOf(row), row.modify_index(),
-                      !row.deleting());
-      }
-    }
-  }
-
-  // Returns the error, or an empty string.
-  std::string Start(const std::string& kind, const std::string& id, int host,
-                    const std::string& more = "") {
-    const auto outcome = Try(Parsed<Command>(absl::StrCat(
-        "volume { start { name_space: 'default' kind: COPY_KIND_", kind,
-        " host_id: '", HostId(host), "' ",
-        id.empty() ? "" : "items { id: '" + id + "' } ", more, " } }")));
-    if (outcome.ok()) operation_ = outcome->operation_id();
-    return std::string(outcome.status().message());
-  }
-  VolumeOperation::Phase Phase() const {
-    return tables.FindOperation(operation_)->phase();
-  }
-  void FinishStep(const std::string& fields = "") {
-    Do(absl::StrCat("volume { report { host_id: '",
-                    tables.FindOperation(operation_)->host_id(),
-                    "' results { finished: true operation_id: '", operation_,
-                    "' ", fields, " } } }"));
-  }
-  void MoveUntilLastChanges() {
-    ASSERT_EQ(Start("MOVE", first_, 2), "");
-    Converge();
-    FinishStep();
-    Converge();
-    ASSERT_EQ(Phase(), VolumeOperation::PHASE_FINISHING);
-  }
-  void MarkDown(int host) {
-    Do("expiries { silent_hosts: '" + HostId(host) + "' }");
-  }
-
-  std::string PutRepository(const std::string& fields) {
-    return ErrorOf(
-        "volume { repository_put { name: 'r' location: '/b' secrets: 's' " +
-        fields + " } }");
-  }
-  // Makes the node one of the team "red".
-  void GiveToTeam(int number) {
-    Do("namespace_put { name: 'red' grants { restricted: true node_pools: "
-       "'edge' } }");
-    Host host = *tables.FindHost(HostId(number));
-    host.set_bound_pool("edge");
-    tables.Put(host);
-  }
-
-  std::string first_;
-  std::string operation_;
-};
+using CopyChangeTest = testing::CopyFixture;
 
 TEST_F(CopyChangeTest, OnlyServersOpenARepositoryWithTheClustersBackup) {
   const std::string put =
@@ -149,120 +34,6 @@ TEST_F(CopyChangeTest, OnlyServersOpenARepositoryWithTheClustersBackup) {
     EXPECT_THAT(Start(kind, first_, 1, "repository: 'r' accepts_loss: true"),
                 HasSubstr("add a second repository"));
   }
-}
-
-TEST_F(CopyChangeTest, ATeamsNodeOpensNoSharedRepository) {
-  GiveToTeam(3);
-  for (const char* shared : {"", "volumes: '*/data'", "volumes: 're*/*'",
-                             "volumes: ['red/*', 'default/data']"}) {
-    for (const char* volumes : {shared, "volumes: 'red/*'"}) {
-      ASSERT_EQ(PutRepository(volumes), "");
-      EXPECT_THAT(Start("PRUNE", "", 3, "repository: 'r'"),
-                  HasSubstr("backups of other teams"));
-    }
-    Do("volume { repository_delete: 'r' }");
-  }
-}
-
-TEST_F(CopyChangeTest, ATeamsRepositoryGetsNoOtherBackups) {
-  GiveToTeam(3);
-  ASSERT_EQ(PutRepository("volumes: 'red/*'"), "");
-  for (const char* wider : {"", "volumes: 'red/*' backs_up_cluster: true"})
-    EXPECT_THAT(PutRepository(wider), HasSubstr("pool edge can read"));
-  for (const char* kind : {"BACKUP", "RESTORE"}) {
-    EXPECT_THAT(Start(kind, first_, 1, "repository: 'r' accepts_loss: true"),
-                HasSubstr("cannot have backups of namespace default"));
-  }
-  EXPECT_THAT(Start("OPEN", "", 3, "repository: 'r'"),
-              HasSubstr("must first check"));
-  for (const std::string owner : {"default", "red"}) {
-    ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
-    FinishStep("snapshots { id: 'ab' volume { name: 'v' name_space: '" + owner +
-               "' } }");
-    EXPECT_EQ(Phase(), owner == "red" ? VolumeOperation::PHASE_DONE
-                                      : VolumeOperation::PHASE_FAILED);
-  }
-  EXPECT_THAT(ErrorOf("volume { repository_put { name: 'alias' location: '/b/' "
-                      "secrets: 's' } }"),
-              HasSubstr("needs one of its own"));
-  EXPECT_EQ(Start("PRUNE", "", 3, "repository: 'r'"), "");
-}
-
-TEST_F(CopyChangeTest, ATeamsRepositoryDoesNotFollowItsPool) {
-  GiveToTeam(3);
-  ASSERT_EQ(PutRepository("volumes: 'red/*'"), "");
-  Do("namespace_put { name: 'red' grants { restricted: true } }");
-  Do("namespace_put { name: 'default' grants { restricted: true node_pools: "
-     "'edge' } }");
-  EXPECT_THAT(PutRepository("volumes: 'default/*'"), HasSubstr("former"));
-  EXPECT_THAT(Start("BACKUP", first_, 1, "repository: 'r'"),
-              HasSubstr("cannot have backups of namespace default"));
-}
-
-TEST_F(CopyChangeTest, ATeamMayDeleteOneOfItsNamespaces) {
-  GiveToTeam(3);
-  Do("namespace_put { name: 'stage' grants { restricted: true node_pools: "
-     "'edge' } }");
-  ASSERT_EQ(PutRepository("volumes: ['red/*', 'stage/*']"), "");
-  ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
-  FinishStep();
-  Do("namespace_delete: 'stage'");
-  EXPECT_EQ(PutRepository("volumes: 'red/*'"), "");
-  EXPECT_EQ(Start("PRUNE", "", 3, "repository: 'r'"), "");
-}
-
-TEST_F(CopyChangeTest, ATeamsBackupsDoNotBecomeASharedRepository) {
-  GiveToTeam(3);
-  ASSERT_EQ(PutRepository(""), "");
-  const std::string red =
-      "snapshots { id: 'ab' volume { name: 'v' name_space: 'red' } }";
-  for (const std::string more : {"",
-                                 "snapshots { id: 'cd' volume { name: 'v' "
-                                 "name_space: 'default' } }"}) {
-    ASSERT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
-    FinishStep(red + more);
-    EXPECT_EQ(Phase(), more.empty() ? VolumeOperation::PHASE_FAILED
-                                    : VolumeOperation::PHASE_DONE);
-  }
-}
-
-TEST_F(CopyChangeTest, ATeamThatHasLostItsPoolCanStillRestore) {
-  Do("namespace_put { name: 'red' grants { restricted: true node_pools: "
-     "'edge' } }");
-  ASSERT_EQ(PutRepository("volumes: 'red/*'"), "");
-  Do("namespace_put { name: 'red' grants { restricted: true } }");
-  EXPECT_EQ(
-      ErrorOf("volume { start { kind: COPY_KIND_RESTORE name_space: 'red' "
-              "repository: 'r' host_id: '" +
-              HostId(1) +
-              "' items { volume { name: 'v' implicit: true } } } }"),
-      "");
-}
-
-TEST_F(CopyChangeTest, ATeamsNodeCannotClaimTheVolumesOfOthers) {
-  GiveToTeam(3);
-  Volume label = LabelOf(First());
-  label.add_history()->set_unix_ms(now_ms);
-  for (const std::string& directory : {first_, UuidOf(7, 7)}) {
-    label.set_directory(directory);
-    ReportLabel(HostId(3), label, 0);
-    const Volume& row = *tables.copies().On(HostId(3)).at(directory);
-    EXPECT_EQ(row.name(), "");
-    Volume changed = label;
-    changed.add_history()->set_id(5);
-    ReportLabel(HostId(3), changed, row.modify_index());
-  }
-  label.set_name("other");
-  label.set_directory(UuidOf(8, 7));
-  ReportLabel(HostId(3), label, 0);
-  Launch(JobWithVolume("app", "other"));
-  EXPECT_EQ(WhyBlocked("app"), "");
-  EXPECT_EQ(Layout("db"), "h1");
-
-  label.set_name_space("red");
-  label.set_directory(UuidOf(9, 7));
-  ReportLabel(HostId(3), label, 0);
-  EXPECT_EQ(FullNameOf(*tables.FindVolume(label.directory())), "red/other");
 }
 
 TEST_F(CopyChangeTest, AMoveStopsTheJobOnlyForTheLastChanges) {
