@@ -236,9 +236,11 @@ void JobService::Change(const server::Caller& caller, Command command,
         status.Update(
             AuthorizeJobCommand(node_->state(), access_, caller, change));
         status.Update(CheckZone(change.job_register().job()));
-        if (status.ok() && change.volume().has_repository_put())
-          status = SealSecrets(
-              node_, *change.mutable_volume()->mutable_repository_put());
+        if (status.ok() && change.volume().has_repository_put()) {
+          auto& repository = *change.mutable_volume()->mutable_repository_put();
+          status = CheckOwnPassphrase(node_, repository);
+          if (status.ok()) status = SealSecrets(node_, repository);
+        }
         if (!status.ok()) return node_->Refuse(status, std::move(done));
         ProposeJobs(*node_, caller, std::move(change), std::move(done));
       },

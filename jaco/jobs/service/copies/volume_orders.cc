@@ -85,8 +85,8 @@ std::string PassphraseIn(const std::string& secrets) {
 
 }  // namespace
 
-absl::Status SealSecrets(server::NodeHandle* node,
-                         BackupRepository& repository) {
+absl::Status CheckOwnPassphrase(server::NodeHandle* node,
+                                const BackupRepository& repository) {
   if (repository.secrets().empty()) return absl::OkStatus();
   const auto keys = BackupKeysOf(node);
   if (!keys.ok()) return keys.status();
@@ -103,6 +103,14 @@ absl::Status SealSecrets(server::NodeHandle* node,
                                   " has this passphrase, and a team's "
                                   "repository needs one of its own"));
   }
+  return absl::OkStatus();
+}
+
+absl::Status SealSecrets(server::NodeHandle* node,
+                         BackupRepository& repository) {
+  if (repository.secrets().empty()) return absl::OkStatus();
+  const auto keys = BackupKeysOf(node);
+  if (!keys.ok()) return keys.status();
   repository.set_secrets(keys->Seal(*node->env().entropy, repository.name(),
                                     repository.secrets()));
   return absl::OkStatus();

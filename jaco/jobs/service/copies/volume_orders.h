@@ -13,8 +13,11 @@
 
 namespace jaco::jobs {
 
-// Encrypts the secrets of a repository for the log. Fails if a team's nodes
-// would learn the passphrase of another repository.
+// Fails if a team's nodes would learn the passphrase of another repository.
+// The secrets of `repository` must not be encrypted yet.
+absl::Status CheckOwnPassphrase(server::NodeHandle* node,
+                                const BackupRepository& repository);
+// Encrypts the secrets of a repository for the log.
 absl::Status SealSecrets(server::NodeHandle* node,
                          BackupRepository& repository);
 
