@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -158,65 +157,13 @@ uint64_t VolumeOrderSource::MarkOf(const Host& host, const Poll& poll) const {
     mark += Murmur3(id, {static_cast<uint64_t>(operation->phase()),
                          other == nullptr ? 0 : other->modify_index()})
                 .low;
-    if (works && AwaitsLabels(*operation)) mark += 2;
+    if (works && AwaitsLabels(tables, labels_, *operation)) mark += 2;
   }
   return mark | 1;
 }
 
 bool VolumeOrderSource::HasUpdates(const Host& host, const Poll& poll) const {
   return poll.has_volumes() && poll.volumes().mark() != MarkOf(host, poll);
-}
-
-std::string VolumeOrderSource::RefusalFor(const Volume& row) const {
-  const JobTables& tables = JobTablesOf(*node_);
-  if (std::string why = WhyNotEmpty(tables, row); !why.empty()) return why;
-  const uint64_t name = LabelKey(row) >> 32;
-  const auto is_known = [&](const std::string& host_id, uint64_t key) {
-    return absl::c_any_of(tables.copies().NamedLike(row), [&](const auto& one) {
-      const Volume& copy = *one.second;
-      return copy.host_id() == host_id && LabelKey(copy) == key &&
-             copy.state() != VOLUME_STATE_DELETED && !copy.deleting();
-    });
-  };
-  for (const auto& [id, host] : tables.hosts()) {
-    if (!IsReady(host) || (row.per_node() && id != row.host_id())) continue;
-    const auto labels = labels_.find(id);
-    bool has_reported = labels != labels_.end();
-    if (has_reported) {
-      for (auto key = labels->second.lower_bound(name << 32);
-           key != labels->second.end() && *key >> 32 == name; ++key)
-        has_reported &= is_known(id, *key);
-    }
-    if (!has_reported)
-      return absl::StrCat("may have data on node ", host.facts().name(),
-                          ", which has yet to report its volumes");
-  }
-  return "";
-}
-
-// After a restore of the servers, such a label may belong to newer data. The
-// target of the move would look newer still.
-bool VolumeOrderSource::AwaitsLabels(const VolumeOperation& operation) const {
-  if (operation.kind() != COPY_KIND_MOVE) return false;
-  const JobTables& tables = JobTablesOf(*node_);
-  for (const VolumeOperation::Item& item : operation.items()) {
-    const Volume* source = tables.FindVolume(item.source_id());
-    if (source == nullptr) continue;
-    const uint64_t name = LabelKey(*source) >> 32;
-    for (const auto& [id, keys] : labels_) {
-      for (auto key = keys.lower_bound(name << 32);
-           key != keys.end() && *key >> 32 == name; ++key) {
-        // The row of a found directory may have no name.
-        const auto has_key = [key](const auto& one) {
-          return static_cast<uint32_t>(LabelKey(*one.second) ^ *key) == 0;
-        };
-        if (IsHostReady(tables, id) &&
-            absl::c_none_of(tables.copies().On(id), has_key))
-          return true;
-      }
-    }
-  }
-  return false;
 }
 
 void VolumeOrderSource::AddStep(const VolumeOperation& operation,
@@ -260,7 +207,7 @@ void VolumeOrderSource::Fill(const Host& host, const Poll& poll, Work* work) {
     if (IsCurrent(*row) && labels_.contains(host.id()))
       labels_[host.id()].insert(LabelKey(*row));
     if (IsCurrent(*row) && !row->has_labelled_event())
-      copy.set_refusal(RefusalFor(*row));
+      copy.set_refusal(WhyNotToCreate(tables, labels_, *row));
   }
   for (const auto& [id, operation] : tables.copies().active) {
     if (operation->phase() == VolumeOperation::PHASE_SWITCHING) continue;
@@ -268,7 +215,7 @@ void VolumeOrderSource::Fill(const Host& host, const Poll& poll, Work* work) {
       *orders.add_grants() = GrantFor(tables, *operation);
     if (operation->host_id() == host.id() &&
         operation->phase() != VolumeOperation::PHASE_STOPPING &&
-        !AwaitsLabels(*operation))
+        !AwaitsLabels(tables, labels_, *operation))
       AddStep(*operation, orders);
   }
 }

@@ -2,12 +2,12 @@
 #define JACO_JOBS_SERVICE_COPIES_VOLUME_ORDERS_H_
 
 #include <cstdint>
-#include <map>
 #include <set>
 #include <string>
 
 #include "absl/status/status.h"
 #include "jaco/jobs/model/agent.pb.h"
+#include "jaco/jobs/service/copies/polled_labels.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/server/node_handle.h"
 
@@ -40,16 +40,12 @@ class VolumeOrderSource {
 
  private:
   uint64_t MarkOf(const Host& host, const Poll& poll) const;
-  std::string RefusalFor(const Volume& row) const;
-  // Returns true if a ready node has a label with the name of a moving volume,
-  // and has yet to report it.
-  bool AwaitsLabels(const VolumeOperation& operation) const;
   void AddStep(const VolumeOperation& operation, VolumeOrders& orders) const;
 
   server::NodeHandle* const node_;
   // The `labels` of each node's last poll, and those that it was told to write
   // since. After a restore, they reveal data that the state does not have yet.
-  std::map<std::string, std::set<uint64_t>> labels_;
+  PolledLabels labels_;
   std::set<std::string> busy_hosts_;
 };
 
