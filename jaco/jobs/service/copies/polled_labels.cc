@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs {
 
@@ -22,7 +23,10 @@ std::string WhyNotToCreate(const JobTables& tables, const PolledLabels& polled,
     });
   };
   for (const auto& [id, host] : tables.hosts()) {
-    if (!IsReady(host) || (row.per_node() && id != row.host_id())) continue;
+    const bool may_have_data =
+        id == row.host_id() ||
+        (!row.per_node() && !IsForeignTo(tables, row.name_space(), id));
+    if (!IsReady(host) || !may_have_data) continue;
     const auto labels = polled.find(id);
     bool has_reported = labels != polled.end();
     if (has_reported) {
@@ -47,6 +51,7 @@ bool AwaitsLabels(const JobTables& tables, const PolledLabels& polled,
     if (source == nullptr) continue;
     const uint64_t name = LabelKey(*source) >> 32;
     for (const auto& [id, keys] : polled) {
+      if (IsForeignTo(tables, source->name_space(), id)) continue;
       for (auto key = keys.lower_bound(name << 32);
            key != keys.end() && *key >> 32 == name; ++key) {
         // The row of a found directory may have no name.

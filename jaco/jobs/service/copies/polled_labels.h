@@ -1,5 +1,6 @@
 // Decides what must wait because an agent's poll lists a label that the state
-// does not have yet, as after a restore of the servers.
+// does not have yet, as after a restore of the servers. A team's node cannot
+// make the volumes of others wait, because its labels of them lose their names.
 
 #ifndef JACO_JOBS_SERVICE_COPIES_POLLED_LABELS_H_
 #define JACO_JOBS_SERVICE_COPIES_POLLED_LABELS_H_
