@@ -13,6 +13,8 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/grants.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/volume_copies.h"
 
 namespace jaco::jobs {
 namespace {
@@ -81,6 +83,27 @@ bool IsForeignTo(const JobTables& tables, absl::string_view name_space,
   const Host* const host = tables.FindHost(host_id);
   return host != nullptr && !host->bound_pool().empty() &&
          !MayUsePool(tables, name_space, host->bound_pool());
+}
+
+// A namespace cannot be deleted while it has a current volume. A row has a
+// `directory` if an agent has found it, so its index does not date its data.
+bool IsOfPresentNamespace(const JobTables& tables, const Volume& copy) {
+  if (copy.name_space() == kDefaultNamespace) return true;
+  const Namespace* space = tables.FindNamespace(copy.name_space());
+  for (const auto& [id, row] : tables.copies().NamedLike(copy)) {
+    const bool is_newer = space != nullptr && row->directory().empty() &&
+                          row->create_index() > space->create_index();
+    if (OriginOf(*row) == OriginOf(copy) && (IsCurrent(*row) || is_newer))
+      return true;
+  }
+  return false;
+}
+
+bool IsOfPresentNamespace(const JobTables& tables,
+                          const VolumeOperation& operation) {
+  const Namespace* space = tables.FindNamespace(operation.name_space());
+  return operation.name_space() == kDefaultNamespace ||
+         (space != nullptr && operation.create_index() > space->create_index());
 }
 
 std::string WhyPoolIsWrong(const JobTables& tables,

@@ -34,6 +34,12 @@ bool MayClaim(const JobTables& tables, const Grants& own, Thing thing,
 bool IsForeignTo(const JobTables& tables, absl::string_view name_space,
                  const std::string& host_id);
 
+// Returns true if the copy or backup cannot be from an earlier namespace of the
+// same name, which may have been another team's.
+bool IsOfPresentNamespace(const JobTables& tables, const Volume& copy);
+bool IsOfPresentNamespace(const JobTables& tables,
+                          const VolumeOperation& operation);
+
 // Returns why the node must not get a volume that no job ties to a pool, or an
 // empty string. Only a restricted namespace cannot name any node it likes.
 std::string WhyPoolIsWrong(const JobTables& tables,

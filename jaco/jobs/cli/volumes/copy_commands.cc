@@ -166,6 +166,8 @@ int ListBackups(JobClient& client, const CopyOptions& options) {
                                       {"Repository", options.repository},
                                       {"Alone", true}});
     if (!listing) return 1;
+    if (const std::string text = (*listing)["Warning"].Text(); !text.empty())
+      client.session().Tell(cmd::Line("Warning: ", text));
     for (const cmd::Json& one : (*listing)["Backups"].Items())
       backups.push_back(one);
   }

@@ -250,7 +250,9 @@ absl::Status CopyPlanner::AdoptAll() {
   // Only a named volume is unique in its namespace.
   std::map<std::pair<std::string, std::string>, Volumes> found;
   for (const auto& [id, copy] : tables_.volumes()) {
-    if (copy.state() != VOLUME_STATE_FOUND || !IsInScope(copy)) continue;
+    if (copy.state() != VOLUME_STATE_FOUND || !IsInScope(copy) ||
+        SkipsForeign(copy))
+      continue;
     if (copy.name().empty() || !IsLost(ReplacedBy(tables_, copy))) {
       plan_.notes.push_back(absl::StrCat(
           "Skipped copy ", id.substr(0, 8), " on node ",

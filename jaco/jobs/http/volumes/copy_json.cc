@@ -17,6 +17,7 @@
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -41,13 +42,22 @@ json::array CopyStatusesValue(const CopyStatuses& statuses) {
   return list;
 }
 
-json::array BackupsValue(const VolumeOperation& operation) {
+void AddBackups(const JobTables& tables, const VolumeOperation& operation,
+                ShownBackups shown, json::object& object) {
   json::array list;
   for (const VolumeSnapshot& one : operation.result().snapshots()) {
     if (one.id().empty()) continue;  // Marks a listing as incomplete.
     if (!operation.name_space().empty() &&
         one.volume().name_space() != operation.name_space())
       continue;
+    if (shown == ShownBackups::kOwn &&
+        !IsOfPresentNamespace(tables, one.volume())) {
+      if (operation.kind() == COPY_KIND_LIST)
+        object["Warning"] = absl::StrCat(
+            "some backups may be from an earlier namespace named ",
+            operation.name_space(), ", so only an operator's token lists them");
+      continue;
+    }
     list.push_back(json::object{{"ID", one.id()},
                                 {"Time", UnixNanos(one.unix_ms())},
                                 {"Name", one.volume().name()},
@@ -55,12 +65,12 @@ json::array BackupsValue(const VolumeOperation& operation) {
                                 {"NodeName", one.host_name()},
                                 {"Bytes", one.bytes()}});
   }
-  return list;
+  object["Backups"] = std::move(list);
 }
 
 json::object OperationValue(const JobTables& tables,
                             const VolumeOperation& operation,
-                            bool with_backups) {
+                            ShownBackups shown) {
   json::array items;
   for (const VolumeOperation::Item& item : operation.items()) {
     items.push_back(json::object{{"Name", item.name()},
@@ -91,7 +101,8 @@ json::object OperationValue(const JobTables& tables,
       {"CreateTime", UnixNanos(operation.create_unix_ms())},
       {"ModifyTime", UnixNanos(operation.modify_unix_ms())},
       {"StopTime", UnixNanos(operation.stop_unix_ms())}};
-  if (with_backups) object["Backups"] = BackupsValue(operation);
+  if (shown != ShownBackups::kNone)
+    AddBackups(tables, operation, shown, object);
   return object;
 }
 
@@ -238,15 +249,16 @@ std::string EncodeCopy(const JobTables& tables, const Volume& copy) {
 
 std::string EncodeOperation(const JobTables& tables,
                             const VolumeOperation& operation,
-                            bool with_backups) {
-  return json::serialize(OperationValue(tables, operation, with_backups));
+                            ShownBackups shown) {
+  return json::serialize(OperationValue(tables, operation, shown));
 }
 
-std::string EncodeCopyPlan(const JobTables& tables, const CopyPlan& plan) {
+std::string EncodeCopyPlan(const JobTables& tables, const CopyPlan& plan,
+                           ShownBackups shown) {
   json::array operations, errors;
   for (const std::string& id : plan.operation_ids) {
     if (const VolumeOperation* one = tables.FindOperation(id))
-      operations.push_back(OperationValue(tables, *one, /*with_backups=*/true));
+      operations.push_back(OperationValue(tables, *one, shown));
   }
   for (const absl::Status& error : plan.errors)
     errors.push_back(net::Text(error.message()));

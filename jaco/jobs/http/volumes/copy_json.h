@@ -10,12 +10,16 @@
 
 namespace jaco::jobs::http {
 
+// kOwn leaves out those that may be from an earlier namespace of the same name.
+enum class ShownBackups { kNone, kOwn, kAll };
+
 std::string EncodeCopy(const JobTables& tables, const Volume& copy);
 std::string EncodeOperation(const JobTables& tables,
                             const VolumeOperation& operation,
-                            bool with_backups);
+                            ShownBackups shown);
 // Encodes the response to a request whose steps have been executed.
-std::string EncodeCopyPlan(const JobTables& tables, const CopyPlan& plan);
+std::string EncodeCopyPlan(const JobTables& tables, const CopyPlan& plan,
+                           ShownBackups shown);
 // Leaves out the secrets.
 std::string EncodeRepository(const JobTables& tables,
                              const BackupRepository& repository);

@@ -12,10 +12,10 @@
 #include "absl/strings/str_join.h"
 #include "jaco/jobs/health/volume_health.h"
 #include "jaco/jobs/http/volumes/copy_planner.h"
-#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/service/copies/copy_schedule.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs::http {
 namespace {
@@ -47,17 +47,8 @@ absl::StatusOr<std::string> ResolveCopyHost(const JobTables& tables,
                    "\"; `jaco node status` lists them"));
 }
 
-// A namespace cannot be deleted while it has a current volume. A row has a
-// `directory` if an agent has found it, so its index does not date its data.
 absl::Status CheckNamespaceOwns(const JobTables& tables, const Volume& copy) {
-  if (copy.name_space() == kDefaultNamespace) return absl::OkStatus();
-  const Namespace* space = tables.FindNamespace(copy.name_space());
-  for (const auto& [id, row] : tables.copies().NamedLike(copy)) {
-    const bool is_newer = space != nullptr && row->directory().empty() &&
-                          row->create_index() > space->create_index();
-    if (OriginOf(*row) == OriginOf(copy) && (IsCurrent(*row) || is_newer))
-      return absl::OkStatus();
-  }
+  if (IsOfPresentNamespace(tables, copy)) return absl::OkStatus();
   return MakeError(
       ErrorCode::kPermissionDenied,
       absl::StrCat("this data of volume \"", copy.name(),
@@ -125,6 +116,18 @@ absl::Status CopyPlanner::CheckOwner(const Volume& copy) const {
                               : CheckNamespaceOwns(tables_, copy);
 }
 
+// The caller has not named the volume, and must not learn its name.
+bool CopyPlanner::SkipsForeign(const Volume& copy) {
+  if (CheckOwner(copy).ok()) return false;
+  const absl::Status error = MakeError(
+      ErrorCode::kPermissionDenied,
+      absl::StrCat("some data may be from an earlier namespace named ",
+                   request_.name_space, ", so it needs an operator's token"));
+  if (!absl::c_linear_search(plan_.errors, error))
+    plan_.errors.push_back(error);
+  return true;
+}
+
 absl::Status CopyPlanner::FindCopies() {
   name_ = request_.volume;
   if (name_.empty()) return absl::OkStatus();
@@ -179,6 +182,7 @@ bool CopyPlanner::Joins(CopyKind kind, const std::string& name) {
                                                           : item.source_id()));
   };
   for (const auto& [id, one] : tables_.operations()) {
+    if (!request_.by_operator && !IsOfPresentNamespace(tables_, one)) continue;
     const bool is_retry =
         !one.scheduled() &&
         one.create_index() > request_.after.value_or(UINT64_MAX);

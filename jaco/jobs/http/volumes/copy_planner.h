@@ -44,6 +44,9 @@ class CopyPlanner {
   bool Joins(CopyKind kind, const std::string& name);
   bool IsInScope(const Volume& copy) const;
   absl::Status CheckOwner(const Volume& copy) const;
+  // Returns true, and adds an error, if `all` must leave the copy to an
+  // operator.
+  bool SkipsForeign(const Volume& copy);
   Volumes CopiesIn(VolumeState state) const;
   absl::Status Ambiguous(const Volumes& copies) const;
   absl::StatusOr<const Volume*> Current() const;

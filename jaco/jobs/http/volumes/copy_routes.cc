@@ -31,7 +31,7 @@ void ListCopies(net::RouteCall call) {
                   host = call.query.First("node_id")](const JobTables& tables,
                                                       const std::string& id) {
     const Volume* const row = tables.FindVolume(id);
-    return row != nullptr && filter.Has(*row) &&
+    return row != nullptr && filter.Has(tables, *row) &&
            (!name || name == row->name()) && (!host || host == row->host_id());
   };
   AnswerList(
@@ -46,13 +46,13 @@ void ListOperations(net::RouteCall call) {
   KeepRow keep = [filter = CopyFilter(call, {call, server::kReadVolumes})](
                      const JobTables& tables, const std::string& id) {
     const VolumeOperation* const row = tables.FindOperation(id);
-    return row != nullptr && filter.Has(*row);
+    return row != nullptr && filter.Has(tables, *row);
   };
   AnswerList(
       std::move(call), {Topic::kJob}, WholeTable(&JobTables::operations),
       [](const JobTables& tables, const std::string& id) {
         return EncodeOperation(tables, *tables.FindOperation(id),
-                               /*with_backups=*/false);
+                               ShownBackups::kNone);
       },
       std::move(keep));
 }
@@ -63,9 +63,12 @@ void ShowOperation(net::RouteCall call) {
                    call, NamespaceFilter::All(call, server::kReadVolumes))](
                   Jobs& jobs) -> net::Shown {
     const VolumeOperation* const row = jobs.tables().FindOperation(id);
-    if (row == nullptr || !filter.Has(*row)) return net::NotFound(kNoOperation);
-    return net::HttpResponse{
-        .body = EncodeOperation(jobs.tables(), *row, /*with_backups=*/true)};
+    if (row == nullptr || !filter.Has(jobs.tables(), *row))
+      return net::NotFound(kNoOperation);
+    return net::HttpResponse{.body = EncodeOperation(jobs.tables(), *row,
+                                                     filter.is_operator()
+                                                         ? ShownBackups::kAll
+                                                         : ShownBackups::kOwn)};
   };
   AnswerRead(std::move(call), {Topic::kJob}, std::move(show));
 }
@@ -134,9 +137,11 @@ struct CopyPlanRun {
           MakeError(ErrorCode::kTimeout,
                     absl::StrCat("the request may have been carried out: ",
                                  status.message())));
+    const ShownBackups shown =
+        caller.rights == nullptr ? ShownBackups::kAll : ShownBackups::kOwn;
     if (plan.errors.empty() || !plan.operation_ids.empty())
       return answer.Send(
-          net::Changed(index, EncodeCopyPlan(jobs->tables(), plan)));
+          net::Changed(index, EncodeCopyPlan(jobs->tables(), plan, shown)));
     const ErrorCode code = CodeOf(plan.errors[0]);
     const auto append = [](std::string* text, const absl::Status& error) {
       absl::StrAppend(text, error.message());

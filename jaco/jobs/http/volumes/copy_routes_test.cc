@@ -145,6 +145,51 @@ TEST_F(CopyRoutesTest, ANamespaceDoesNotInheritDataWithItsName) {
   expect("create_index: 6", true);
 }
 
+TEST_F(CopyRoutesTest, ANamespaceDoesNotSeeTheVolumesOfItsPredecessor) {
+  PutRow(Namespace(), "name: 'dev' create_index: 5");
+  for (const std::string state : {"DELETED", "FOUND"}) {
+    AddCopy(state,
+            "name: 'secret' name_space: 'dev' create_index: 4 state: "
+            "VOLUME_STATE_" +
+                state);
+  }
+  AddCopy("own",
+          "name: 'mine' name_space: 'dev' create_index: 6 state: "
+          "VOLUME_STATE_DELETED");
+  PutRow(VolumeOperation(),
+         "id: 'old' name_space: 'dev' create_index: 4 phase: PHASE_DONE "
+         "items { name: 'secret' }");
+  AddListing(Saved("2", "secret", "a", "dev") +
+             "snapshots { id: '3' volume { name: 'secret-too' name_space: "
+             "'dev' per_node: true } } snapshots { id: '1' volume { name: "
+             "'mine' name_space: 'dev' origin_id: 'db-current' } }");
+  PutRow(*jobs_.rows.FindOperation("list"),
+         "name_space: 'dev' create_index: 7");
+  const auto expect = [&](const testing::Matcher<std::string>& outcome) {
+    for (const char* path :
+         {"/v1/volumes/copies", kOperations, "/v1/volumes/operation/old",
+          "/v1/volumes/operation/list", "/v1/node/a/drain/plan"}) {
+      EXPECT_THAT(Get(absl::StrCat(path, "?namespace=dev")).Said(), outcome)
+          << path;
+    }
+    for (const char* kind : {"adopt", "restore"}) {
+      const std::string body = absl::StrCat(
+          R"({"Namespace":"dev","All":true,"Listing":"list","Kind":")", kind,
+          "\"}");
+      EXPECT_THAT(Ask({"PUT", kOperations, body, /*wants_json=*/true}).Said(),
+                  outcome)
+          << kind;
+    }
+  };
+  expect(HasSubstr("secret"));
+  Grant(~server::kClusterWide, "dev");
+  expect(Not(HasSubstr("secret")));
+  EXPECT_THAT(Get("/v1/volumes/copies?namespace=dev").Ids(),
+              ElementsAre("own"));
+  EXPECT_THAT(Get("/v1/volumes/operation/list?namespace=dev").body,
+              AllOf(HasSubstr("mine"), HasSubstr("operator's token")));
+}
+
 TEST_F(CopyRoutesTest, AMoveAvoidsTheNodesOfTheBackupsAndTheStandby) {
   const auto goes_to = [](const char* id) {
     return testing::ContainsRegex(absl::StrCat("host_id: .?", id));

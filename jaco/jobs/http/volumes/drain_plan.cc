@@ -42,7 +42,7 @@ class NodeDependents {
     }
     for (const auto& [id, volume] : tables_.volumes()) {
       if (IsCurrent(volume) && volume.standby().host_id() == host_.id())
-        Add(filter_.Has(volume),
+        Add(filter_.Has(tables_, volume),
             {"standby", "the standby of " + Label(volume)});
     }
     for (const auto& [name, repository] : tables_.repositories()) {
@@ -78,7 +78,7 @@ class NodeDependents {
   }
 
   void AddCopy(const Volume& copy) {
-    const bool is_visible = filter_.Has(copy);
+    const bool is_visible = filter_.Has(tables_, copy);
     if (const VolumeOperation* move = MoveOf(copy)) {
       return Add(
           is_visible,

@@ -210,7 +210,9 @@ absl::Status CopyPlanner::RestoreOne() {
 // volumes of one name.
 bool CopyPlanner::NeedsRestore(const Restored& one) {
   const Volume& label = one.backup->volume();
-  if (Joins(COPY_KIND_RESTORE, label.name())) return false;
+  if (Joins(COPY_KIND_RESTORE, label.name()) ||
+      (one.current == nullptr && SkipsForeign(label)))
+    return false;
   const auto skip = [&](absl::string_view why) {
     plan_.notes.push_back(absl::StrCat("Skipped volume \"", label.name(),
                                        "\", which ", why, "."));
@@ -222,10 +224,6 @@ bool CopyPlanner::NeedsRestore(const Restored& one) {
         "exists on several nodes; restore each with --backup and --node");
   if (!IsLost(one.current)) return skip("is in use");
   if (one.current != nullptr) return true;
-  if (absl::Status status = CheckOwner(label); !status.ok()) {
-    plan_.errors.push_back(status);
-    return false;
-  }
   for (const auto& [id, copy] : tables_.copies().NamedLike(label)) {
     if (copy->state() == VOLUME_STATE_DELETED) return skip("was deleted");
   }

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/http/route_calls.h"
+#include "jaco/jobs/state/teams.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::jobs::http {
@@ -50,21 +51,23 @@ void Needing(net::RouteCall call) {
 }
 
 // Decides which copies and operations a read may show. Data without a name
-// could be from any namespace, so only operators see it.
+// could be from any namespace, so only operators see it. The same holds for
+// whatever may be from an earlier namespace of the same name.
 class CopyFilter {
  public:
   CopyFilter(const net::RouteCall& call, NamespaceFilter namespaces)
       : namespaces_(std::move(namespaces)),
         is_operator_(call.caller.rights == nullptr) {}
 
-  bool Has(const Volume& copy) const {
-    return copy.name().empty() ? is_operator_
-                               : namespaces_.Has(copy.name_space());
+  bool Has(const JobTables& tables, const Volume& copy) const {
+    if (copy.name().empty()) return is_operator_;
+    return namespaces_.Has(copy.name_space()) &&
+           (is_operator_ || IsOfPresentNamespace(tables, copy));
   }
-  bool Has(const VolumeOperation& operation) const {
-    return operation.name_space().empty()
-               ? is_operator_
-               : namespaces_.Has(operation.name_space());
+  bool Has(const JobTables& tables, const VolumeOperation& operation) const {
+    if (operation.name_space().empty()) return is_operator_;
+    return namespaces_.Has(operation.name_space()) &&
+           (is_operator_ || IsOfPresentNamespace(tables, operation));
   }
   bool is_operator() const { return is_operator_; }
 
