@@ -13,6 +13,7 @@
 #include "jaco/jobs/http/exec_routes.h"
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/http/volumes/copy_plan.h"
 #include "jaco/jobs/http/volumes/volume_access.h"
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/validate.h"
@@ -248,6 +249,8 @@ void ChangeImport(net::RouteCall call) {
                               : absl::OkStatus();
     status.Update(
         PlanImport(jobs.tables(), volume, request, *command.mutable_volume()));
+    if (caller.rights != nullptr && command.volume().has_start())
+      status.Update(CheckNamespaceOwnsFound(jobs.tables(), volume));
     if (!status.ok()) return answer.Fail(status);
     auto respond = std::move(answer).Then<Outcome>([](const Outcome& outcome) {
       return net::Changed(

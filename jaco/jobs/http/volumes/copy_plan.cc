@@ -56,6 +56,18 @@ absl::Status CheckNamespaceOwns(const JobTables& tables, const Volume& copy) {
                    copy.name_space(), ", so it needs an operator's token"));
 }
 
+absl::Status CheckNamespaceOwnsFound(const JobTables& tables,
+                                     const Volume& volume) {
+  absl::Status status;
+  if (!tables.VolumesNamed(volume.name_space(), volume.name()).empty())
+    return status;
+  for (const auto& [id, copy] : tables.copies().NamedLike(volume)) {
+    if (copy->state() == VOLUME_STATE_FOUND)
+      status.Update(CheckNamespaceOwns(tables, *copy));
+  }
+  return status;
+}
+
 CopyPlan PlanCopies(const JobTables& tables, const CopyRequest& request,
                     int64_t now_ms) {
   return CopyPlanner(tables, request, now_ms).Run();

@@ -60,6 +60,11 @@ absl::StatusOr<std::string> ResolveCopyHost(const JobTables& tables,
 // because it may come from an earlier namespace of the same name.
 absl::Status CheckNamespaceOwns(const JobTables& tables, const Volume& copy);
 
+// Likewise for the found data that a restore or an import of `volume` would
+// replace. The new copy takes its origin, so the namespace would then own it.
+absl::Status CheckNamespaceOwnsFound(const JobTables& tables,
+                                     const Volume& volume);
+
 // Returns the commands for a request, or errors. Considers only the request's
 // namespace, and does not check the caller's permissions in it.
 CopyPlan PlanCopies(const JobTables& tables, const CopyRequest& request,

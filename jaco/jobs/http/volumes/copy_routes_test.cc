@@ -190,6 +190,33 @@ TEST_F(CopyRoutesTest, ANamespaceDoesNotSeeTheVolumesOfItsPredecessor) {
               AllOf(HasSubstr("mine"), HasSubstr("operator's token")));
 }
 
+// The new copy would take the origin of the found one, and thus vouch for it.
+TEST_F(CopyRoutesTest, ANamespaceCannotTakeOverFoundDataByReplacingIt) {
+  PutRow(Namespace(), "name: 'dev' create_index: 5");
+  AddCopy("own",
+          "name_space: 'dev' origin_id: 'own' create_index: 6 state: "
+          "VOLUME_STATE_DELETED");
+  AddListing(
+      "snapshots { id: '1' volume { name: 'db' name_space: 'dev' origin_id: "
+      "'own' } }");
+  PutRow(*jobs_.rows.FindOperation("list"), "name_space: 'dev'");
+  const auto expect = [&](const std::string& fields, bool is_allowed) {
+    AddCopy("found", "name_space: 'dev' state: VOLUME_STATE_FOUND " + fields);
+    const auto outcome = HasSubstr(is_allowed ? "COPY_KIND" : "403 ");
+    EXPECT_THAT(
+        Start("restore", "db", R"(,"Namespace":"dev","AcceptLoss":true)"),
+        outcome);
+    EXPECT_THAT(Asked("/v1/volumes/files?name=db&namespace=dev",
+                      R"({"Node":"b","AcceptLoss":true})"),
+                outcome);
+  };
+  expect("create_index: 4", true);
+  PutRow(*jobs_.rows.FindNamespace("dev"), "grants { restricted: true }");
+  Grant(~server::kClusterWide, "dev");
+  expect("create_index: 4", false);
+  expect("create_index: 6", true);
+}
+
 TEST_F(CopyRoutesTest, AMoveAvoidsTheNodesOfTheBackupsAndTheStandby) {
   const auto goes_to = [](const char* id) {
     return testing::ContainsRegex(absl::StrCat("host_id: .?", id));

@@ -315,8 +315,10 @@ absl::StatusOr<std::string> CopyPlanner::RestoreHost(
 
 absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
   for (const Restored& one : set) {
-    if (absl::Status status = CheckOwner(one.backup->volume()); !status.ok())
-      return status;
+    absl::Status status = CheckOwner(one.backup->volume());
+    if (!request_.by_operator)
+      status.Update(CheckNamespaceOwnsFound(tables_, one.backup->volume()));
+    if (!status.ok()) return status;
   }
   const auto host = RestoreHost(set);
   if (!host.ok()) return host.status();
