@@ -230,7 +230,7 @@ schemas:
   RepositoryRequest:
     {Location: text, Passphrase: 'text?', AccessKeyID: 'text?', SecretAccessKey: 'text?', Region: 'text?',
      CACertificate: 'text?', Interval: 'int?', Volumes: 'Names?', Cluster: 'bool?', KeepLast: 'int?',
-     KeepDaily: 'int?', KeepWeekly: 'int?', KeepMonthly: 'int?'}
+     KeepDaily: 'int?', KeepWeekly: 'int?', KeepMonthly: 'int?', OpenOnAnyNode: 'bool?'}
   Repository:
     {Name: text, Location: text, Interval: int, Volumes: [text], Cluster: bool, KeepLast: int,
      KeepDaily: int, KeepWeekly: int, KeepMonthly: int, Statuses: [CopyStatus], Unrestored: [text]}

@@ -17,6 +17,7 @@ from harness.containers import ContainersTest
 from harness.jobs import QUICK, job, task
 from harness.main import main
 from harness.network import free_port
+from harness.probe import require_programs
 from harness.wait import wait
 
 POOL_FIELD = 9  # In the message HostFacts.
@@ -260,6 +261,28 @@ class TeamsTest(ContainersTest):
     add('red', 'own', 'only for red', '--volumes=red/*')
     self.assertIn('repository red has this passphrase',
                   add('more', 'third', 'only for red', code=1))
+
+  def test_a_server_opens_the_repository_on_a_teams_node(self) -> None:
+    require_programs('restic')
+    self.start()
+    self.jaco('node', 'pool', 'apply', 'edge')
+    self.jaco('namespace', 'apply', 'red', '--node-pools', 'edge')
+    token, key = self.files / 'token', self.files / 'passphrase'
+    token.touch(0o600)
+    token.write_text(self.node.token('edge', '--agent', '--node-pool', 'edge'))
+    key.write_text('only for red')
+    store = self.with_agent(
+        'store', node_pool='edge', agent_servers=f'[{self.node.api}]',
+        agent_token_file=token, agent_ca_file=f'{self.node.data}/node/ca.crt')
+    store.launch('--agent')
+    wait('the node', lambda: len(self.get('/v1/nodes?prefix=')) == 2)
+    self.jaco('volume', 'repository', 'add', 'red', 'node:store', '--every=0',
+              '--volumes=red/*', f'--passphrase-file={key}')
+    self.jaco('volume', 'repository', 'check', 'red')
+    self.assertEqual(
+        {one['Kind']: one['NodeName']
+         for one in self.get('/v1/volumes/operations')},
+        {'open': self.node.name, 'prune': 'store'})
 
   def test_a_task_calls_the_api_with_its_identity(self) -> None:
     self.start()

@@ -32,6 +32,7 @@ struct RepositoryOptions {
   std::vector<std::string> volumes;
   std::map<std::string, std::optional<uint64_t>> keep;  // By member of the API.
   bool cluster = false;
+  bool open_on_any_node = false;
   bool accept_loss = false;
   bool detach = false;
 };
@@ -99,7 +100,8 @@ absl::StatusOr<std::string> RepositoryBody(const RepositoryOptions& options,
   boost::json::object body{{"Location", options.location},
                            {"Passphrase", *passphrase},
                            {"Interval", *interval},
-                           {"Cluster", options.cluster}};
+                           {"Cluster", options.cluster},
+                           {"OpenOnAnyNode", options.open_on_any_node}};
   body["Volumes"] = boost::json::value_from(options.volumes);
   for (const auto& [member, count] : options.keep) {
     if (count) body[member] = *count;
@@ -175,6 +177,9 @@ void AddRepositoryCommands(cmd::CommandLine& line) {
             "* as a wildcard")
       .Flag("--cluster", &options->cluster,
             "Back up the cluster's state as well")
+      .Flag("--open-on-any-node", &options->open_on_any_node,
+            "Skip a server's check for backups of a cluster before another "
+            "node gets the passphrase")
       .Option("--keep-last", &options->keep["KeepLast"],
               "Keep the newest N backups (without any such option: 10 last, 7 "
               "daily, 4 weekly, 6 monthly)")

@@ -193,7 +193,7 @@ void ReadRetention(const Members& members, BackupRepository& repository) {
   repository.set_keep_monthly(6);
 }
 
-absl::StatusOr<BackupRepository> ReadRepository(const Members& members) {
+absl::StatusOr<RepositoryRequest> ReadRepository(const Members& members) {
   BackupRepository repository;
   const std::string location = members.String("Location");
   if (absl::string_view node = location;
@@ -219,7 +219,8 @@ absl::StatusOr<BackupRepository> ReadRepository(const Members& members) {
   if (absl::Status status = ReadBackupSecrets(members, repository);
       !status.ok())
     return status;
-  return repository;
+  return RepositoryRequest{std::move(repository),
+                           members.Bool("OpenOnAnyNode")};
 }
 
 }  // namespace
@@ -289,8 +290,8 @@ absl::StatusOr<CopyRequest> DecodeCopyRequest(absl::string_view body) {
   return job_body::Decode<CopyRequest>(body, ReadCopyRequest);
 }
 
-absl::StatusOr<BackupRepository> DecodeRepository(absl::string_view body) {
-  return job_body::Decode<BackupRepository>(body, ReadRepository);
+absl::StatusOr<RepositoryRequest> DecodeRepository(absl::string_view body) {
+  return job_body::Decode<RepositoryRequest>(body, ReadRepository);
 }
 
 }  // namespace jaco::jobs::http

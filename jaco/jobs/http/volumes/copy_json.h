@@ -24,10 +24,16 @@ std::string EncodeCopyPlan(const JobTables& tables, const CopyPlan& plan,
 std::string EncodeRepository(const JobTables& tables,
                              const BackupRepository& repository);
 
+struct RepositoryRequest {
+  // For a location "node:NAME", `host_id` is the name, yet to be resolved.
+  BackupRepository repository;
+  // If true, the operator knows that it has no backups of a cluster.
+  bool opens_on_any_node = false;
+};
+
 // These fail with parse_failed or validation_failed.
 absl::StatusOr<CopyRequest> DecodeCopyRequest(absl::string_view body);
-// For a location "node:NAME", `host_id` is the name, yet to be resolved.
-absl::StatusOr<BackupRepository> DecodeRepository(absl::string_view body);
+absl::StatusOr<RepositoryRequest> DecodeRepository(absl::string_view body);
 
 }  // namespace jaco::jobs::http
 

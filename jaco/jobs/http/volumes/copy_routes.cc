@@ -223,17 +223,15 @@ void CancelOperation(net::RouteCall call) {
   });
 }
 
-// The state machine undoes the change if the repository cannot be opened.
-CopyPlan PlanRepository(const JobTables& tables, BackupRepository repository) {
-  if (!repository.host_id().empty()) {
-    const auto host = ResolveCopyHost(tables, repository.host_id());
-    if (!host.ok()) return {.errors = {host.status()}};
-    repository.set_host_id(*host);
-  }
-  if (const BackupRepository* known = tables.FindRepository(repository.name()))
-    *repository.mutable_statuses() = known->statuses();
-  if (absl::Status status = SetTeamPools(tables, repository); !status.ok())
-    return {.errors = {std::move(status)}};
+// Only opening a repository shows whether it has a cluster's keys, so a server
+// is the first to get its passphrase. A node that only stores it gets none.
+absl::StatusOr<std::string> HostToOpen(const JobTables& tables,
+                                       BackupRepository repository,
+                                       bool on_any_node) {
+  const auto is_server = [&](const std::string& id) {
+    const Host* const host = tables.FindHost(id);
+    return host != nullptr && !host->server_address().empty();
+  };
   const std::string worker =
       repository.host_id().empty()
           ? HostForRepository(tables, repository, COPY_KIND_OPEN)
@@ -243,33 +241,64 @@ CopyPlan PlanRepository(const JobTables& tables, BackupRepository repository) {
                        "a team's own node cannot be the first to open one"
                      : WhyHostCannotCopy(tables, worker);
   if (why.empty()) why = WhyHostMayNotOpen(tables, worker, repository);
-  if (!why.empty()) return {.errors = {MakeError(ErrorCode::kConflict, why)}};
+  if (!why.empty()) return MakeError(ErrorCode::kConflict, why);
+  if (on_any_node || is_server(worker) ||
+      StatusOf(repository.statuses(), COPY_KIND_OPEN).success_unix_ms() != 0)
+    return worker;
+  repository.clear_host_id();
+  const std::string server =
+      HostForRepository(tables, repository, COPY_KIND_OPEN);
+  if (is_server(server)) return server;
+  return MakeError(
+      ErrorCode::kConflict,
+      absl::StrCat("no server has a ready agent that can check whether "
+                   "repository ",
+                   repository.name(),
+                   " has a cluster's keys; start one, or give "
+                   "--open-on-any-node if it has no backups of a cluster"));
+}
+
+// The state machine undoes the change if the repository cannot be opened.
+CopyPlan PlanRepository(const JobTables& tables,
+                        const RepositoryRequest& request) {
+  BackupRepository repository = request.repository;
+  if (!repository.host_id().empty()) {
+    const auto host = ResolveCopyHost(tables, repository.host_id());
+    if (!host.ok()) return {.errors = {host.status()}};
+    repository.set_host_id(*host);
+  }
+  if (const BackupRepository* known = tables.FindRepository(repository.name()))
+    *repository.mutable_statuses() = known->statuses();
+  if (absl::Status status = SetTeamPools(tables, repository); !status.ok())
+    return {.errors = {std::move(status)}};
+  const auto worker = HostToOpen(tables, repository, request.opens_on_any_node);
+  if (!worker.ok()) return {.errors = {worker.status()}};
   CopyPlan plan;
   repository.set_undo("");
   *plan.steps.emplace_back().command.mutable_repository_put() = repository;
   VolumeStart& start = *plan.steps.emplace_back().command.mutable_start();
   start.set_kind(COPY_KIND_OPEN);
   start.set_repository(repository.name());
-  start.set_host_id(worker);
+  start.set_host_id(*worker);
   return plan;
 }
 
 void PutRepository(net::RouteCall call) {
-  auto repository = DecodeRepository(call.body);
-  absl::Status status = repository.status();
+  auto request = DecodeRepository(call.body);
+  absl::Status status = request.status();
   status.Update(net::CheckText(call.argument));
   // Paths of the nodes and backups of the cluster need privileges everywhere.
-  if (status.ok() && (repository->backs_up_cluster() ||
-                      repository->location().starts_with("/")))
+  if (status.ok() && (request->repository.backs_up_cluster() ||
+                      request->repository.location().starts_with("/")))
     status = net::CheckAccess(net::Access::kPrivileged, call.caller);
   if (!status.ok()) return call.answer.Fail(status);
-  repository->set_name(call.argument);
+  request->repository.set_name(call.argument);
   WithCurrentTables(
       std::move(call),
-      [row = *std::move(repository)](Jobs& jobs, const server::Caller& caller,
-                                     net::Answer answer) {
+      [request = *std::move(request)](Jobs& jobs, const server::Caller& caller,
+                                      net::Answer answer) {
         CopyPlanRun::Continue({&jobs, caller, std::move(answer),
-                               PlanRepository(jobs.tables(), row)});
+                               PlanRepository(jobs.tables(), request)});
       });
 }
 

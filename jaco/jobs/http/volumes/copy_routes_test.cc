@@ -261,6 +261,8 @@ TEST_F(CopyRoutesTest, RepositoriesGuardSecretsAndPrivileges) {
         kRepository,
         absl::StrCat(R"({"Passphrase":"12345678","Location":)", members, "}"));
   };
+  PutRow(*jobs_.rows.FindRepository("r"),
+         "statuses { kind: COPY_KIND_OPEN success_unix_ms: 1 }");
   EXPECT_THAT(Get("/v1/volumes/repositories").body,
               AllOf(HasSubstr("node:b"), Not(HasSubstr("hunter2"))));
   EXPECT_THAT(put(R"("s3:https://s3.test/b")"),
@@ -277,6 +279,36 @@ TEST_F(CopyRoutesTest, RepositoriesGuardSecretsAndPrivileges) {
   EXPECT_THAT(put(R"("node:b","Cluster":true)"), HasSubstr("not a server"));
   PutRow(*jobs_.rows.FindHost("a"), "server_address: 'a:7000'");
   EXPECT_THAT(put(R"("/backups","Cluster":true)"), HasSubstr("repository_put"));
+}
+
+TEST_F(CopyRoutesTest, AServerIsTheFirstToGetThePassphraseOfARepository) {
+  caller_.privileged = true;
+  const auto opener = [this](const std::string& location,
+                             const char* more = "") {
+    jobs_.commands.clear();
+    const std::string said =
+        Put("/v1/volumes/repository/new",
+            absl::StrCat(R"({"Passphrase":"12345678","Location":")", location,
+                         "\"", more, "}"))
+            .Said();
+    return jobs_.commands.empty()
+               ? said
+               : jobs_.commands.back().volume().start().host_id();
+  };
+  constexpr char kAnyNode[] = R"(,"OpenOnAnyNode":true)";
+  PutRow(*jobs_.rows.FindHost("c"), "server_address: 'c:7000'");
+  for (const char* location : {"/backups", "node:a"}) {
+    EXPECT_THAT(opener(location), HasSubstr("--open-on-any-node"));
+    EXPECT_EQ(opener(location, kAnyNode), "a");
+  }
+  PutRow(*jobs_.rows.FindHost("b"), "server_address: 'b:7000'");
+  EXPECT_EQ(opener("/backups"), "b");
+  EXPECT_EQ(opener("node:a"), "b");
+  EXPECT_EQ(opener("node:a", kAnyNode), "a");
+  EXPECT_THAT(opener("node:a", R"(,"Cluster":true)"),
+              HasSubstr("not a server"));
+  PutRow(*jobs_.rows.FindHost("a"), "server_address: 'a:7000'");
+  EXPECT_EQ(opener("node:b"), "b");
 }
 
 TEST_F(CopyRoutesTest, TheServersChooseTheNodeThatReadsARepository) {
