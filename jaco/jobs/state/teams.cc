@@ -162,6 +162,11 @@ bool IsRepositoryOfPool(const JobTables& tables,
          !owners.empty() && AllReserve(tables, owners, pool);
 }
 
+std::string VolumesOptionsFor(const std::set<std::string>& namespaces) {
+  return absl::StrCat("--volumes '",
+                      absl::StrJoin(namespaces, "/*' --volumes '"), "/*'");
+}
+
 std::string WhyNamespaceMayNotUse(const JobTables& tables,
                                   const std::string& name_space,
                                   const BackupRepository& repository) {
@@ -190,9 +195,8 @@ std::string WhyBackupsAreForeign(const JobTables& tables,
     return "";
   return absl::StrCat(
       "it has only the backups of a team, whose nodes may know its passphrase; "
-      "add it with `--volumes '",
-      absl::StrJoin(namespaces, "/*' --volumes '"),
-      "/*'`, which lets those nodes use it");
+      "add it with `",
+      VolumesOptionsFor(namespaces), "`, which lets those nodes use it");
 }
 
 }  // namespace jaco::jobs

@@ -54,6 +54,8 @@ absl::Status SetTeamPools(const JobTables& tables,
 bool IsRepositoryOfPool(const JobTables& tables,
                         const BackupRepository& repository,
                         const std::string& pool);
+// Returns the options that limit a new repository to these namespaces.
+std::string VolumesOptionsFor(const std::set<std::string>& namespaces);
 // Returns why the namespace's backups do not belong in a team's repository, or
 // an empty string.
 std::string WhyNamespaceMayNotUse(const JobTables& tables,

@@ -12,6 +12,8 @@
 #include "absl/strings/str_join.h"
 #include "jaco/jobs/health/volume_health.h"
 #include "jaco/jobs/http/volumes/copy_planner.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/grants.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/service/copies/copy_schedule.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
@@ -170,13 +172,18 @@ absl::Status CopyPlanner::FindRepository() {
         ErrorCode::kValidationFailed,
         "there are several repositories; select one with --repository: " +
             absl::StrJoin(names, ", "));
+  // A team's nodes cannot use a repository that was added for all volumes.
+  const bool has_own_nodes =
+      ReservesPool(GrantsOf(tables_, request_.name_space), kAllPools);
   if (names.empty())
     return MakeError(
         ErrorCode::kNotFound,
         absl::StrCat(
             "there is no repository ",
             request_.repository.empty() ? "for backups" : request_.repository,
-            "; `jaco volume repository add` adds one"));
+            "; `jaco volume repository add",
+            has_own_nodes ? " " + VolumesOptionsFor({request_.name_space}) : "",
+            "` adds one"));
   repository_ = names[0];
   const std::string why =
       WhyRepositoryIsOrphaned(tables_, *tables_.FindRepository(repository_));

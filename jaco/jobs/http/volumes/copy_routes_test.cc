@@ -335,6 +335,15 @@ TEST_F(CopyRoutesTest, ARepositoryOnAReinstalledNodeMustBeAddedAgain) {
     EXPECT_THAT(Start(kind, "db"), advises);
 }
 
+TEST_F(CopyRoutesTest, TheAdviceToAddARepositoryNamesATeamsNamespace) {
+  jobs_.rows.Remove(*jobs_.rows.FindRepository("r"));
+  EXPECT_THAT(Start("list", ""), HasSubstr("repository add` adds one"));
+  PutRow(Namespace(),
+         "name: 'dev' grants { restricted: true node_pools: 'edge' }");
+  EXPECT_THAT(Start("list", "", R"(,"Namespace":"dev")"),
+              HasSubstr("repository add --volumes 'dev/*'`"));
+}
+
 TEST_F(CopyRoutesTest, ARepeatedRequestStartsNothing) {
   PutRow(
       VolumeOperation(),

@@ -1,6 +1,7 @@
 #include "jaco/jobs/state/copies/copy_queries.h"
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/grants.h"
 #include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs {
@@ -40,12 +42,17 @@ std::string WhyHostMayNotOpen(const JobTables& tables,
   if (host == nullptr || !host->server_address().empty()) return "";
   const std::string& pool = host->bound_pool();
   if (!pool.empty() && !IsRepositoryOfPool(tables, repository, pool)) {
-    return absl::StrCat(
-        "repository ", repository.name(),
-        " can hold the backups of other teams, and node ", host->facts().name(),
-        " belongs to the pool ", pool,
-        "; add a new repository with another passphrase and `--volumes "
-        "'NAMESPACE/*'`, for a namespace that is granted that pool");
+    std::set<std::string> team;
+    for (const auto& [name, row] : tables.namespaces()) {
+      if (ReservesPool(row.grants(), pool)) team.insert(name);
+    }
+    return absl::StrCat("repository ", repository.name(),
+                        " can hold the backups of other teams, and node ",
+                        host->facts().name(), " belongs to the pool ", pool,
+                        "; add a new repository with another passphrase and ",
+                        team.empty() ? "`--volumes 'NAMESPACE/*'`, for a "
+                                       "namespace that is granted that pool"
+                                     : "`" + VolumesOptionsFor(team) + "`");
   }
   if (!pool.empty() && host_id != repository.host_id() &&
       StatusOf(repository.statuses(), COPY_KIND_OPEN).success_unix_ms() == 0) {

@@ -42,6 +42,13 @@ TEST_F(TeamCopiesTest, ATeamsNodeOpensNoSharedRepository) {
   }
 }
 
+TEST_F(TeamCopiesTest, TheAdviceForATeamsNodeNamesItsNamespaces) {
+  GiveToTeam(3);
+  ASSERT_EQ(PutRepository(""), "");
+  EXPECT_THAT(Start("PRUNE", "", 3, "repository: 'r'"),
+              HasSubstr("`--volumes 'red/*'`"));
+}
+
 TEST_F(TeamCopiesTest, ATeamsRepositoryGetsNoOtherBackups) {
   GiveToTeam(3);
   ASSERT_EQ(PutRepository("volumes: 'red/*'"), "");
