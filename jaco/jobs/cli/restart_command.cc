@@ -119,10 +119,11 @@ std::string WhyNotRestartable(const cmd::Json& job,
 // printed an error.
 class BatchedRestart {
  public:
-  BatchedRestart(JobClient& client, std::string job_id,
+  BatchedRestart(JobClient& client, cmd::Json job,
                  const RestartOptions& options, const RestartPace& pace)
       : client_(client),
-        job_id_(std::move(job_id)),
+        job_(std::move(job)),
+        job_id_(job_["ID"].Text()),
         options_(options),
         pace_(pace) {}
 
@@ -135,10 +136,15 @@ class BatchedRestart {
     if (ids.empty()) return Fail("no selected task is running");
     const size_t size = pace_.BatchSizeFor(ids.size());
     for (size_t first = 0; first < ids.size(); first += size) {
-      if (!(first == 0 ? Await({}) : WaitBetweenBatches())) return false;
+      if (!(first == 0
+                ? Await({})
+                : WatchLastBatch(std::max(pace_.wait, MinHealthyTime()))))
+        return false;
       if (!RunBatch(absl::MakeConstSpan(ids).subspan(first, size)))
         return false;
     }
+    const absl::Duration time = MinHealthyTime();
+    if (time > absl::ZeroDuration() && !WatchLastBatch(time)) return false;
     return client_.Say(cmd::Line("Restarted ", CountRestarted(), " of job \"",
                                  job_id_, "\".")) == 0;
   }
@@ -183,13 +189,30 @@ class BatchedRestart {
     return names;
   }
 
-  // Returns a text that changes whenever a task of the last batch starts in an
-  // allocation that was healthy.
-  std::string StartsOfLastBatch() {
-    std::string starts;
+  // Returns the allocations of the last batch that were healthy before it.
+  std::vector<Target> WatchedTargets() const {
+    std::vector<Target> targets;
     for (size_t i = batch_begin_; i < restarted_.size(); ++i) {
-      const Target& target = restarted_[i];
-      if (!target.was_healthy) continue;
+      if (restarted_[i].was_healthy) targets.push_back(restarted_[i]);
+    }
+    return targets;
+  }
+
+  // Returns the longest min_healthy_time of the watched allocations.
+  absl::Duration MinHealthyTime() const {
+    int64_t longest_ns = 0;
+    for (const Target& target : WatchedTargets()) {
+      const cmd::Json group = GroupOf(job_, target.before["TaskGroup"].Text());
+      longest_ns =
+          std::max(longest_ns, group["Update"]["MinHealthyTime"].Nanoseconds());
+    }
+    return absl::Nanoseconds(longest_ns);
+  }
+
+  // Returns a text that changes whenever a task of the targets starts.
+  std::string StartsOf(const std::vector<Target>& targets) {
+    std::string starts;
+    for (const Target& target : targets) {
       const cmd::Json now = SuccessorOf(target);
       for (const std::string& name : SelectedTasksOf(target.before))
         starts += now["TaskStates"][name]["StartedAt"].Text();
@@ -197,17 +220,31 @@ class BatchedRestart {
     return starts;
   }
 
-  // A task counts as healthy between its first crashes, so the wait begins
-  // again whenever one has started meanwhile.
-  bool WaitBetweenBatches() {
-    const absl::Time give_up = absl::Now() + pace_.wait + pace_.timeout;
-    do {
-      const std::string starts = StartsOfLastBatch();
-      absl::SleepFor(pace_.wait);
+  // Waits until the last batch has been healthy for `time`. A task counts as
+  // healthy between its first crashes, so each start also resets the time.
+  bool WatchLastBatch(absl::Duration time) {
+    const std::vector<Target> targets = WatchedTargets();
+    const auto is_unhealthy = [this](const Target& target) {
+      const cmd::Json now = SuccessorOf(target);
+      return !now.IsNull() && IsLive(now) && !IsHealthyNow(now);
+    };
+    std::string starts = StartsOf(targets);
+    const absl::Time begun = last_unhealthy_ = absl::Now();
+    for (PollBackoff backoff(client_.world());; backoff.Pause()) {
+      const absl::Time asked = absl::Now();
       if (!Await({})) return false;
-      if (StartsOfLastBatch() == starts) return true;
-    } while (absl::Now() < give_up);
-    return Fail("the restarted tasks do not keep running for the --batch-wait");
+      const std::string earlier = std::exchange(starts, StartsOf(targets));
+      if (starts != earlier || absl::c_any_of(targets, is_unhealthy)) {
+        last_unhealthy_ = absl::Now();
+      } else if (asked - last_unhealthy_ >= time) {
+        return true;
+      }
+      if (last_unhealthy_ - begun > pace_.timeout) {
+        return Fail(absl::StrCat(
+            "the restarted tasks do not keep running and stay healthy for ",
+            absl::FormatDuration(time)));
+      }
+    }
   }
 
   bool RunBatch(absl::Span<const std::string> ids) {
@@ -261,6 +298,7 @@ class BatchedRestart {
       targets.erase(back, targets.end());
       const cmd::Json failing = FindNewlyFailing();
       if (targets.empty() && failing.IsNull()) return true;
+      last_unhealthy_ = absl::Now();
       if (!failing.IsNull() && !IsLive(failing))
         return Fail(AllocationLabel(failing) + " is no longer running");
       for (const Target& target : targets) {
@@ -327,6 +365,7 @@ class BatchedRestart {
   }
 
   JobClient& client_;
+  const cmd::Json job_;
   const std::string job_id_;
   const RestartOptions& options_;
   const RestartPace pace_;
@@ -335,6 +374,8 @@ class BatchedRestart {
   HealthReport health_;
   std::vector<Target> restarted_;
   size_t batch_begin_ = 0;  // The index of the last batch in `restarted_`.
+  // When a restarted allocation was last seen to start or to be unhealthy.
+  absl::Time last_unhealthy_;
 };
 
 int RestartJob(JobClient& client, const RestartOptions& options) {
@@ -344,7 +385,7 @@ int RestartJob(JobClient& client, const RestartOptions& options) {
   if (!job) return 1;
   if (const std::string why = WhyNotRestartable(*job, options); !why.empty())
     return client.Fail(ErrorCode::kValidationFailed, why);
-  BatchedRestart restart(client, (*job)["ID"].Text(), options, *pace);
+  BatchedRestart restart(client, *job, options, *pace);
   return restart.Run() ? 0 : 1;
 }
 

@@ -1,5 +1,6 @@
 #include <string>
 
+#include "absl/time/clock.h"
 #include "jaco/cmd/client/testing/command_testing.h"
 
 namespace jaco::jobs::cli {
@@ -76,6 +77,36 @@ TEST_F(RestartCommandTest, StopsIfATaskRunsAgainAfterALateCrash) {
   On(kHealth, {HealthOfFirst("healthy")});
   EXPECT_EQ(Run({"job", "restart", "web", "--batch-timeout", "0s"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("do not keep running"));
+  EXPECT_THAT(Sent(kSecond), IsEmpty());
+}
+
+class MinHealthyTimeTest : public RestartCommandTest {
+ protected:
+  MinHealthyTimeTest() {
+    On("GET /v1/job/web",
+       {"{'ID':'web','Type':'service','TaskGroups':[{'Name':'g','Update':{"
+        "'MinHealthyTime':500000000},'Tasks':[{'Name':'t'}]}]}"});
+    On(kHealth, {HealthOfFirst("healthy")});
+    On(kAllocs, {Restarted(0), Restarted(0), Restarted(2)});
+  }
+};
+
+TEST_F(MinHealthyTimeTest, WatchesTheLastBatch) {
+  const absl::Time begun = absl::Now();
+  EXPECT_EQ(Run({"job", "restart", "web", "--batch-size", "2"}), 0);
+  EXPECT_GE(absl::Now() - begun, absl::Milliseconds(500));
+
+  On(kAllocs, {Restarted(0), Restarted(0), Restarted(2), Restarted(2),
+               List({Alloc("a1", 0, 1, "failed")})});
+  EXPECT_EQ(Run({"job", "restart", "web", "--batch-size", "2"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("(a1) on node-1 is no longer running"));
+}
+
+TEST_F(MinHealthyTimeTest, StopsIfABatchDoesNotStayHealthy) {
+  const std::string healthy = HealthOfFirst("healthy");
+  On(kHealth, {healthy, healthy, healthy, healthy, HealthOfFirst("starting")});
+  EXPECT_EQ(Run({"job", "restart", "web", "--batch-timeout", "20ms"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("stay healthy for 500ms"));
   EXPECT_THAT(Sent(kSecond), IsEmpty());
 }
 
