@@ -101,6 +101,20 @@ class PageTest(BrowserTest):
     self.browser.get(self.jaco('ui').split()[-1].replace('/ui/', ''))
     self.see('Recently changed jobs')
 
+  def test_a_restart_stops_at_a_late_crash(self):
+    self.begin()
+    script = ('[ -e local/ran ] && sleep 3 && exit 1; touch local/ran; '
+              'exec sleep 600')
+    self.run_job(job('web', 'count = 2\nrestart {\nattempts = 0\n'
+                     'mode = "fail"\n}\n' + task(script)), '--detach')
+    self.open(self.node, self.operator, 'jobs/web@default')
+    self.see('2 of 2', within='dl')
+    self.click('Restart', 'main')
+    self.click('Restart', 'dialog')
+    self.see('no further replica was restarted', within='dialog')
+    self.assertEqual([one['TaskStates']['t']['Restarts']
+                      for one in self.running('web')], [0])
+
   def test_actions(self):
     self.begin()
     self.open(self.node, self.operator, 'jobs')

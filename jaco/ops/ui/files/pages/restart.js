@@ -17,40 +17,54 @@ const METHODS = [['place', 'In place'], ['update', 'Rolling update']];
 /** @type {Record<string, string>} */
 const EFFECTS = {
   place: 'Replicas restart one at a time. A healthy replica must be healthy ' +
-      'again before the next one restarts. Keep this dialog open until the ' +
-      'last one is done.',
+      'again, and stay so, before the next one restarts. Keep this dialog ' +
+      'open until the last one is done.',
   update: 'The cluster replaces the replicas as in any update of this job, ' +
       'so you can close the browser. They lose all files outside volumes ' +
       'and sticky disks.',
 };
 
 /**
- * Restarts an allocation and, if it was healthy, waits until it is again.
+ * Restarts an allocation and, if it was healthy, waits until it has been
+ * healthy again for its group's min_healthy_time.
+ * @param {any} job
  * @param {any} alloc
  * @param {AbortSignal} closed
  */
-async function restartAndWait({ID, Name, JobID, Namespace: namespace}, closed) {
+async function restartAndWait(job, {ID, Name, TaskGroup}, closed) {
+  const {Namespace: namespace} = job;
   const isHealthy = async () =>
-      replicaOf(await readJobHealth(JobID, namespace), ID)?.health ===
+      replicaOf(await readJobHealth(job.ID, namespace), ID)?.health ===
       'healthy';
   const readTasks = async () =>
       (await get(`allocation/${ID}`, {namespace})).TaskStates;
+  const group =
+      job.TaskGroups.find((/** @type {any} */ one) => one.Name === TaskGroup);
+  const minHealthyMs = (group?.Update?.MinHealthyTime ?? 0) / 1e6;
   const wasHealthy = await isHealthy();
   const before = Object.entries(await readTasks())
                      .filter(([, task]) => task.State === 'running');
   if (before.length === 0 || closed.aborted) return;
   await send('PUT', `client/allocation/${ID}/restart`, {}, {namespace});
   const deadline = performance.now() + RESTART_TIMEOUT_MS;
+  // A task is healthy between its first crashes, so a start resets the time.
+  let healthyStarts = '';
+  let healthySince = 0;
   while (wasHealthy && !closed.aborted) {
     await sleep(1000);
     const tasks = await readTasks();
     const restarted = before.every(
         ([name, {StartedAt}]) => tasks[name].StartedAt !== StartedAt);
-    if (restarted && await isHealthy()) return;
-    if (performance.now() > deadline ||
+    const starts = restarted && await isHealthy() ?
+        before.map(([name]) => tasks[name].StartedAt).join() :
+        '';
+    if (!starts || starts !== healthyStarts) healthySince = performance.now();
+    healthyStarts = starts;
+    if (starts && performance.now() - healthySince >= minHealthyMs) return;
+    if (healthySince > deadline ||
         before.some(([name]) => tasks[name].Failed)) {
       throw new Error(
-          `${Name} has not become healthy again, ` +
+          `${Name} has not stayed healthy after its restart, ` +
           'so no further replica was restarted.');
     }
   }
@@ -75,10 +89,10 @@ async function restartInPlace(job, group, progress, closed) {
   window.addEventListener(
       'beforeunload', (event) => event.preventDefault(), {signal: closed});
   for (const [i, alloc] of running.entries()) {
-    if (closed.aborted) return `Cancelled the restart of ${job.ID}.`;
     const text = `Restarting ${alloc.Name} (${i + 1} of ${running.length})…`;
     show(progress, notice('info', plain(text)));
-    await restartAndWait(alloc, closed);
+    await restartAndWait(job, alloc, closed);
+    if (closed.aborted) return `Cancelled the restart of ${job.ID}.`;
   }
   return `Restarted ${counted(running.length, 'replica')}.`;
 }
