@@ -42,8 +42,11 @@ void ShowHost(net::RouteCall call) {
       [id, readable](Jobs& jobs) -> absl::StatusOr<net::HttpResponse> {
         const Host* const host = jobs.tables().FindHost(id);
         if (host == nullptr) return net::NotFound(kNoHost);
+        Host shown = *host;
+        if (auto warning = RemainingDataEvent(jobs.tables(), *host))
+          *shown.add_events() = *std::move(warning);
         return net::HttpResponse{
-            .body = EncodeHost(*host, VolumesOn(jobs.tables(), id, readable))};
+            .body = EncodeHost(shown, VolumesOn(jobs.tables(), id, readable))};
       });
 }
 

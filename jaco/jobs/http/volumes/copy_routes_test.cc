@@ -89,6 +89,21 @@ TEST_F(CopyRoutesTest, NomadsRoutesHaveOnlyCurrentCopies) {
               ElementsAre("db-current", "db-retired"));
 }
 
+TEST_F(CopyRoutesTest, ADrainedNodeWarnsOfTheDataThatRemains) {
+  const auto warns = HasSubstr("must not be wiped");
+  EXPECT_THAT(Get("/v1/node/a").body, Not(warns));
+  for (const char* id : {"a", "b", "c"}) {
+    PutRow(*jobs_.rows.FindHost(id),
+           "ineligible: true last_drain { status: 'complete' }");
+  }
+  Grant(0);
+  EXPECT_THAT(Get("/v1/node/a").body, AllOf(warns, Not(HasSubstr("db"))));
+  EXPECT_THAT(Get("/v1/node/b").body, warns);  // It has the repository.
+  EXPECT_THAT(Get("/v1/node/c").body, Not(warns));
+  AddCopy("db-current", "host_id: 'c'");
+  EXPECT_THAT(Get("/v1/node/a").body, Not(warns));
+}
+
 TEST_F(CopyRoutesTest, ATenantReachesNoForeignOrNamelessData) {
   AddCopy("secret-copy", "name: 'secret' name_space: 'dev'");
   AddCopy("secret-found", "name: '' state: VOLUME_STATE_FOUND");

@@ -1,6 +1,7 @@
 #include "jaco/jobs/http/volumes/drain_plan.h"
 
 #include <boost/json.hpp>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,8 +33,9 @@ struct NodeDependent {
 
 class NodeDependents {
  public:
+  // If `filter` is null, the list names no volume or repository.
   NodeDependents(const JobTables& tables, const Host& host,
-                 const CopyFilter& filter, bool moves)
+                 const CopyFilter* filter, bool moves)
       : tables_(tables), host_(host), filter_(filter), moves_(moves) {}
 
   json::array List() && {
@@ -42,12 +44,11 @@ class NodeDependents {
     }
     for (const auto& [id, volume] : tables_.volumes()) {
       if (IsCurrent(volume) && volume.standby().host_id() == host_.id())
-        Add(filter_.Has(tables_, volume),
-            {"standby", "the standby of " + Label(volume)});
+        Add(IsVisible(volume), {"standby", "the standby of " + Label(volume)});
     }
     for (const auto& [name, repository] : tables_.repositories()) {
       if (repository.host_id() == host_.id())
-        Add(filter_.is_operator(),
+        Add(filter_ != nullptr && filter_->is_operator(),
             {"repository", "the backups in repository " + name});
     }
     for (const StaticVolume& volume : host_.facts().volumes()) {
@@ -67,6 +68,10 @@ class NodeDependents {
                             : " in namespace " + copy.name_space());
   }
 
+  bool IsVisible(const Volume& copy) const {
+    return filter_ != nullptr && filter_->Has(tables_, copy);
+  }
+
   void Add(bool is_visible, const NodeDependent& one) {
     const json::value entry = json::object{
         {"Kind", one.kind},
@@ -78,7 +83,7 @@ class NodeDependents {
   }
 
   void AddCopy(const Volume& copy) {
-    const bool is_visible = filter_.Has(tables_, copy);
+    const bool is_visible = IsVisible(copy);
     if (const VolumeOperation* move = MoveOf(copy)) {
       return Add(
           is_visible,
@@ -162,7 +167,7 @@ class NodeDependents {
 
   const JobTables& tables_;
   const Host& host_;
-  const CopyFilter& filter_;
+  const CopyFilter* const filter_;
   const bool moves_;
   json::array list_;
 };
@@ -198,9 +203,27 @@ void PlanDrain(net::RouteCall call) {
             {"DataWarnings",
              DrainWarningsValue(DrainWarnings(tables, id, moves), readable)},
             {"Dependents",
-             NodeDependents(tables, *host, copies, moves).List()}})};
+             NodeDependents(tables, *host, &copies, moves).List()}})};
   };
   AnswerRead(std::move(call), {Topic::kHost, id}, std::move(show));
+}
+
+// Nomad's clients wait until a drain is complete, and print no text of the
+// server about it except the node's events.
+std::optional<HostEvent> RemainingDataEvent(const JobTables& tables,
+                                            const Host& host) {
+  if (!host.ineligible() || host.last_drain().status() != "complete" ||
+      NodeDependents(tables, host, nullptr, /*moves=*/false).List().empty())
+    return std::nullopt;
+  HostEvent event;
+  event.set_subsystem("Drain");
+  event.set_message(absl::StrCat(
+      "Volumes or backups remain on the node, so it must not be wiped; `jaco "
+      "node drain ",
+      host.facts().name(), " --dry-run` lists them"));
+  event.set_unix_ms(host.last_drain().update_unix_ms());
+  event.set_index(host.modify_index());
+  return event;
 }
 
 }  // namespace jaco::jobs::http
