@@ -19,6 +19,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
 #include "jaco/fsm/feature.h"
+#include "jaco/jobs/model/agent_region.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/zone.h"
 #include "jaco/net/api/host_names.h"
@@ -329,6 +330,8 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
                                          ? machine.rack_id
                                          : config.redundancy_zone),
                &facts);
+  if (!agent.servers.empty())
+    SetAttribute(jobs::kRegionAttribute, config.region, &facts);
   const std::string volume_dir = VolumeDirectoryOf(config);
   SetAttribute("unique.storage.volume_dir", volume_dir, &facts);
   if (machine.has_volumes_in_data_dir)

@@ -249,26 +249,59 @@ class AgentTest(HostTest):
         self.addCleanup(lambda: self.assertEqual(agent.wait(20), 0))
         self.addCleanup(agent.terminate)
 
-    def test_a_host_without_a_server(self) -> None:
-        host = self.server(has_agent=False)
+    def worker_of(self, host: Host) -> tuple[str, str]:
+        """Writes an agent's jacod.yaml. Returns its directory and token."""
         token = json.loads(host.command('token', 'issue', '--name', 'workers',
                                         '--agent', '-o', 'json'))['token']
         root = tempfile.mkdtemp(prefix='jaco-e2e-', dir='/tmp')
         self.addCleanup(shutil.rmtree, root)
-        authority = f'{host.data}/node/ca.crt'
         with open_private(f'{root}/token') as file:
             file.write(token + '\n')
         pathlib.Path(root, 'jacod.yaml').write_text(
             f'node_name: worker\nagent_dir: {root}/agent\n'
             f'unix_socket: {root}/none\nagent_servers: [{host.api}]\n'
-            f'agent_token_file: {root}/token\nagent_ca_file: {authority}\n'
+            f'agent_token_file: {root}/token\n'
+            f'agent_ca_file: {host.data}/node/ca.crt\n'
             f'agent_task_user: {TASK_USER}\n', 'utf-8')
+        return root, token
+
+    def test_only_a_new_node_must_be_in_the_region(self) -> None:
+        host = self.server(has_agent=False, region='east')
+        root, _ = self.worker_of(host)
+        config = pathlib.Path(root, 'jacod.yaml')
+        log = pathlib.Path(root, 'log')
+        settings = config.read_text('utf-8')
+
+        def run_until(region: str, what: str, done: Any) -> None:
+            config.write_text(f'{settings}region: {region}\n', 'utf-8')
+            with log.open('w') as output, subprocess.Popen(
+                    [JACOD, '--agent', '--config', config], env={},
+                    stderr=output) as agent:
+                try:
+                    wait(what, done)
+                finally:
+                    agent.terminate()
+
+        def regions() -> list[str]:
+            return [host.call('GET', f'/v1/node/{one["ID"]}')[1]['Attributes']
+                    .get('jaco.configured_region')
+                    for one in host.call('GET', '/v1/nodes?prefix=')[1]]
+
+        run_until('west', 'a response', lambda: regions() or (
+            'its servers are in region east' in log.read_text('utf-8')))
+        self.assertEqual(regions(), [])
+        run_until('east', 'the node joins', lambda: regions() == ['east'])
+        run_until('west', 'the node stays', lambda: regions() == ['west'])
+
+    def test_a_host_without_a_server(self) -> None:
+        host = self.server(has_agent=False)
+        root, token = self.worker_of(host)
         self.start_agent(f'{root}/jacod.yaml')
         job = Job(host.socket, f'{root}/agent', 'echo hello')
         job.wait_for('complete')
         self.assertEqual(job.allocation()['NodeName'], 'worker')
         self.assertEqual(job.output(), b'hello\n')
-        trust = ssl.create_default_context(cafile=authority)
+        trust = ssl.create_default_context(cafile=f'{host.data}/node/ca.crt')
         for method, target in (('GET', '/v1/jobs'), ('PUT', '/v1/jobs'),
                                ('GET', '/v1/tokens'), ('POST', '/v1/token')):
             with contextlib.closing(http.client.HTTPSConnection(

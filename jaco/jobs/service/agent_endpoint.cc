@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/fsm/feature.h"
+#include "jaco/jobs/model/agent_region.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/service/host_work.h"
@@ -58,6 +60,22 @@ absl::Status UnknownHost(const std::string& id) {
       ErrorCode::kNotFound,
       absl::StrCat("node ", id,
                    " is not known; it needs an agent token to join again"));
+}
+
+// Checks that a new node does not expect another region. A cluster that is not
+// a region serves all regions.
+absl::Status CheckRegionOfNewHost(const HostFacts& facts,
+                                  const std::string& region) {
+  const std::string* expected = FindValue(facts.attributes(), kRegionAttribute);
+  if (expected == nullptr || region.empty() || *expected == region)
+    return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kConfigMismatch,
+      absl::StrCat("the agent has `region: ",
+                   absl::CHexEscape(expected->substr(0, kNameBytesMax)),
+                   "`, but its servers are in region ", region,
+                   "; correct `region`, or give the agent the servers, token "
+                   "and CA of its own region"));
 }
 
 // A restart of the agent repairs nothing by itself.
@@ -223,6 +241,11 @@ void AgentEndpoint::TakePoll(LeaderCall call, server::ProposeDone done) {
   std::string host_id = call.agent().host_id();
   const Host* known = tables.IndexOfHost(host_id).host;
   if (known == nullptr && !call.may_join()) return done(UnknownHost(host_id));
+  if (known == nullptr) {
+    const absl::Status fits = CheckRegionOfNewHost(
+        call.agent().poll().facts(), node_->options().region.name);
+    if (!fits.ok()) return done(fits);
+  }
   Command command;
   *command.mutable_host_register() = MakeRequest(call, known);
   HostFacts* facts = command.mutable_host_register()->mutable_facts();

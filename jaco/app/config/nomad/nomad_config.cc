@@ -66,7 +66,6 @@ absl::string_view NomadTranslator::WhyUnused(const NomadEntry& entry) const {
   if (!has_https_ && key == "tls.verify_https_client")
     return "`tls.http` is not set";
   if (is_server_) return "";
-  if (key == "region") return "An agent is in the region of its servers";
   if (block == "server" || block == "autopilot" || block == "keyring")
     return "The server is not enabled";
   const bool is_of_api = block == "bind_addr" || block == "addresses" ||

@@ -177,8 +177,9 @@ TEST_F(NomadConfigTest, AClientTakesItsCredentialsFromJacodYaml) {
   EXPECT_THAT(Valid(client).agent.servers, ElementsAre("c:4647"));
   std::string text;
   flags.explanation = &text;
-  Valid("region = \"west\"\n" + client);
-  EXPECT_THAT(text, HasSubstr("a.hcl:1: region: no effect"));
+  EXPECT_EQ(Valid(client).region, "");
+  EXPECT_EQ(Valid("region = \"west\"\n" + client).region, "west");
+  EXPECT_THAT(text, HasSubstr("a.hcl:1: region: applied"));
 }
 
 TEST_F(NomadConfigTest, AppliesTheOptionsOfAClient) {

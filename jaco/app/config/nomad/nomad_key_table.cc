@@ -66,7 +66,7 @@ constexpr auto kRefused = NomadKey::Treatment::kRefused;
 // security or lose data must be applied or refused.
 constexpr NomadKey kNomadKeys[] = {
     {"", "name", kApplied, "", "node_name"},
-    {"", "region", kApplied, "The default is `global`", "region"},
+    {"", "region", kApplied, "A server's default is `global`", "region"},
     {"", "datacenter", kApplied, "", "datacenter"},
     {"", "data_dir", kApplied,
      "jaco uses the subdirectories `jaco` and `jaco-agent`, and leaves Nomad's "

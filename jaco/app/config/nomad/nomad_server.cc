@@ -41,7 +41,9 @@ std::string BareHost(const std::string& address) {
 }  // namespace
 
 void NomadTranslator::SetCommon() {
-  if (config_.region.empty()) Set("region", kNomadDefaultRegion, nullptr);
+  // A client without a region joins that of its servers.
+  if (is_server_ && config_.region.empty())
+    Set("region", kNomadDefaultRegion, nullptr);
   if (const Entry entry = Find("log_level")) {
     std::string level = absl::AsciiStrToLower(Text(entry));
     if (level == "trace") level = "debug";
