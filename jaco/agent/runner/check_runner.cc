@@ -183,7 +183,7 @@ void CheckRunner::OnResult(size_t position, const ProbeResult& result) {
   const jobs::Check& check = CheckOf(monitor);
   monitor.has_passed |= result.passed;
   Duration pause = Nanoseconds(check.interval_ns());
-  const jobs::CheckState& state = record_.checks(static_cast<int>(position));
+  jobs::CheckState& state = *record_.mutable_checks(static_cast<int>(position));
   const bool was_passing = state.status() == jobs::CHECK_STATUS_PASSING;
   if (!monitor.has_passed && !was_passing)
     pause = StartingPause(check, alloc_.Now() - since);
@@ -193,6 +193,10 @@ void CheckRunner::OnResult(size_t position, const ProbeResult& result) {
                                       : check.success_before_passing();
   if (result.passed) monitor.failures = 0;
   if (monitor.contrary > 0 && monitor.contrary < needed) return;
+  // An initially passing check may never have passed.
+  if (was_passing && !result.passed &&
+      (monitor.has_passed || !check.initially_passing()))
+    state.set_failed_after_passing(true);
   const auto status =
       result.passed ? jobs::CHECK_STATUS_PASSING : jobs::CHECK_STATUS_FAILING;
   // A check's output may contain a timestamp, so changes in output alone are
@@ -265,6 +269,7 @@ void CheckRunner::OnTaskExited(int task) {
     // Keep a failing state visible, because it may explain why the task exited.
     jobs::CheckState& state = *record_.mutable_checks(static_cast<int>(i));
     if (state.status() == jobs::CHECK_STATUS_PASSING) state.Clear();
+    state.clear_failed_after_passing();
   }
 }
 

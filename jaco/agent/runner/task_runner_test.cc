@@ -136,6 +136,39 @@ TEST_F(TaskRunnerTest, AFailingCheckRestartsAtOnceAndCountsAgainstThePolicy) {
   EXPECT_EQ(runner_.MakeReport().status(), jobs::CLIENT_STATUS_FAILED);
 }
 
+TEST_F(TaskRunnerTest, ReportsAFailureAfterASuccessUntilTheTaskExits) {
+  group().mutable_services(0)->mutable_checks(0)->clear_restart_limit();
+  const auto is_reported = [this] {
+    return runner_.MakeReport().checks(0).failed_after_passing();
+  };
+  Launch();
+  observer_.running();
+  FailProbe();
+  EXPECT_FALSE(is_reported());
+  loop_.Advance(Seconds(1));
+  std::exchange(probe_, nullptr)({.passed = true});
+  loop_.Advance(Seconds(1));
+  FailProbe();
+  EXPECT_TRUE(is_reported());
+  ASSERT_TRUE(runner_.Restart("t").ok());
+  loop_.Advance(Seconds(5));
+  Exit(Kind::kStopped);
+  EXPECT_FALSE(is_reported());
+}
+
+TEST_F(TaskRunnerTest, AnInitialStatusIsNotASuccess) {
+  jobs::Check& check = *group().mutable_services(0)->mutable_checks(0);
+  check.clear_restart_limit();
+  check.set_initially_passing(true);
+  Launch();
+  observer_.running();
+  loop_.Advance(Seconds(1));
+  FailProbe();
+  EXPECT_EQ(runner_.MakeReport().checks(0).status(),
+            jobs::CHECK_STATUS_FAILING);
+  EXPECT_FALSE(runner_.MakeReport().checks(0).failed_after_passing());
+}
+
 TEST_F(TaskRunnerTest, ADrainingTaskDoesNotBecomeHealthy) {
   assignment_.set_min_healthy_time_ns(Seconds(2).nanoseconds());
   Launch();

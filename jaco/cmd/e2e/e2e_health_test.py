@@ -6,7 +6,8 @@
 
 import pathlib
 
-from harness.jobs import JobsTest, fetch, job, task, web
+from harness.jobs import (HTTPD, QUICK, JobsTest, check, fetch, job, served,
+                          task, web)
 from harness.main import main
 from harness.network import free_port
 from harness.wait import wait
@@ -68,6 +69,15 @@ class HealthTest(JobsTest):
     for page in pages:
       page.write_text('1')
     self.await_problems('web')
+
+  def test_a_success_ends_the_start_period(self):
+    self.begin()
+    self.run_job(job('web', f'update {{\n{QUICK}}}\n' + served('web', check(
+        'http', 'path = "/version"\nstart_period = "10m"')) + task(HTTPD)))
+    self.jaco('job', 'restart', 'web')
+    page, = pathlib.Path(self.node.agent_dir).glob('**/local/version')
+    page.unlink()
+    self.await_problems('web', 'service_down')
 
   def test_crash_loops_and_failed_runs(self):
     self.begin()

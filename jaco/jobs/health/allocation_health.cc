@@ -171,7 +171,9 @@ std::optional<AllocationHealth> AssessChecks(const Allocation& allocation,
       const CheckState& state = StateOf(allocation, group, i, j);
       if (state.status() != CHECK_STATUS_FAILING) continue;
       const Check& check = service.checks(j);
-      const bool fails = has_started || now_ms - start_ms >= GraceMsOf(check);
+      // As in Docker, the first success ends the start period.
+      const bool fails = has_started || state.failed_after_passing() ||
+                         now_ms - start_ms >= GraceMsOf(check);
       absl::string_view output = absl::StripAsciiWhitespace(state.output());
       output = output.substr(0, output.find_first_of("\r\n"));
       result =

@@ -129,6 +129,13 @@ TEST_F(JobHealthTest, ChecksMayFailDuringTheStart) {
   EXPECT_EQ(Summary(), "failing 0/1, broken service_down");
 }
 
+TEST_F(JobHealthTest, TheFirstSuccessOfACheckEndsTheStart) {
+  Launch(JobOf("web", 1, kChecked));
+  Runs(Newest("web"),
+       "checks { status: CHECK_STATUS_FAILING failed_after_passing: true }");
+  EXPECT_EQ(Summary(), "failing 0/1, broken service_down");
+}
+
 TEST_F(JobHealthTest, TheRetriesOfACheckExtendTheStart) {
   Job job = JobOf("web", 1, kChecked);
   Check& check = *job.mutable_groups(0)->mutable_services(0)->mutable_checks(0);

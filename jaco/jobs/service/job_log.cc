@@ -57,6 +57,13 @@ void DropPlacementScores(Plans& plans) {
   }
 }
 
+void DropCheckHistory(Reports& reports) {
+  for (Report& report : *reports.mutable_reports()) {
+    for (CheckState& check : *report.mutable_checks())
+      check.clear_failed_after_passing();
+  }
+}
+
 // Makes the checks that the state machine omits at the cluster's feature level.
 absl::Status CheckProposal(const server::NodeHandle& node,
                            const Command& command) {
@@ -124,6 +131,8 @@ fsm::Command ForLog(const server::NodeHandle& node, Command command) {
     DropSwitchesThatAreOff(*command.mutable_scheduler_change());
   if (command.has_plans() && !node.state().Has(fsm::Feature::kOperations))
     DropPlacementScores(*command.mutable_plans());
+  if (command.has_reports() && !node.state().Has(fsm::Feature::kDataSafety))
+    DropCheckHistory(*command.mutable_reports());
   command.clear_seed();
   AppendLittleEndian(env::DrawSeed(*node.env().entropy),
                      command.mutable_seed());

@@ -78,6 +78,11 @@ bool HasLevel10JobFields(const jobs::Command& command) {
       if (!task.container().image_digest().empty()) return true;
     }
   }
+  for (const jobs::Report& report : command.reports().reports()) {
+    for (const jobs::CheckState& check : report.checks()) {
+      if (check.failed_after_passing()) return true;
+    }
+  }
   return command.job_register().stop() || command.has_expected_index() ||
          command.pool_put().node_identity_ttl_ns() != 0 ||
          command.has_volume() || command.volume_delete().purge() ||
