@@ -205,6 +205,7 @@ void VolumeKeeper::Scan() {
       errors_[directory] = EventText(why);
     for (const jobs::Volume& label : scan.labels)
       labels_[label.directory()] = label;
+    half_erased_ = scan.half_erased;
     has_scanned_ = true;
     is_busy_ = false;
     next_scan_ = outside_.clock->Now() + kVolumeScanInterval;
@@ -220,6 +221,7 @@ void VolumeKeeper::Reconcile(const jobs::VolumeOrders::Copy& copy) {
   if (errors_.contains(directory) || steps_.Uses(directory)) return;
   if (label == nullptr) {
     if (IsUncreated(row) && copy.refusal().empty()) Label(row);
+    if (IsHalfErased(row)) Erase(directory);
     return;
   }
   if (!jobs::LabelFits(row, *label) ||
@@ -230,14 +232,27 @@ void VolumeKeeper::Reconcile(const jobs::VolumeOrders::Copy& copy) {
   } else if (!row.deleting()) {
     Label(row);
   } else if (!jobs::IsCurrent(row)) {
-    is_busy_ = true;
-    changing_ = directory;
-    outside_.storage->DeleteVolume(
-        directory, [this, directory](const absl::Status& status) {
-          if (status.ok()) labels_.erase(directory);
-          OnChanged(directory, status);
-        });
+    Erase(directory);
   }
+}
+
+// The servers keep the row of such a copy until all of its files are gone.
+bool VolumeKeeper::IsHalfErased(const jobs::Volume& row) const {
+  return row.deleting() && !jobs::IsCurrent(row) &&
+         half_erased_.contains(jobs::DirectoryOf(row));
+}
+
+void VolumeKeeper::Erase(const std::string& directory) {
+  is_busy_ = true;
+  changing_ = directory;
+  outside_.storage->DeleteVolume(directory,
+                                 [this, directory](const absl::Status& status) {
+                                   if (status.ok()) {
+                                     labels_.erase(directory);
+                                     half_erased_.erase(directory);
+                                   }
+                                   OnChanged(directory, status);
+                                 });
 }
 
 void VolumeKeeper::Label(const jobs::Volume& row) {
@@ -309,7 +324,7 @@ jobs::VolumeReport VolumeKeeper::Differences() const {
                 (!jobs::IsLabelled(row) &&
                  jobs::LastEventOf(row) == jobs::LastEventOf(*label) &&
                  (has_failed || !NeedsLabel(row, *label)));
-    } else if (!is_busy_ &&
+    } else if (!is_busy_ && !IsHalfErased(row) &&
                (!IsUncreated(row) || has_failed || !copy->refusal().empty())) {
       differs = !row.missing() || (row.deleting() && !jobs::IsCurrent(row));
     }

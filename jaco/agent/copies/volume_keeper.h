@@ -4,6 +4,7 @@
 #define JACO_AGENT_COPIES_VOLUME_KEEPER_H_
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -55,6 +56,8 @@ class VolumeKeeper {
   // Begins to change the directory or its label, if the row asks for that.
   void Reconcile(const jobs::VolumeOrders::Copy& copy);
   void Label(const jobs::Volume& row);
+  void Erase(const std::string& directory);
+  bool IsHalfErased(const jobs::Volume& row) const;
   void OnChanged(const std::string& directory, const absl::Status& status);
   void StartWork();
   jobs::VolumeReport Differences() const;
@@ -70,6 +73,7 @@ class VolumeKeeper {
   std::map<std::string, const jobs::VolumeOrders::Copy*> copies_;
   std::map<std::string, jobs::Volume> labels_;
   std::map<std::string, std::string> errors_;  // Since the last scan.
+  std::set<std::string> half_erased_;
   bool has_scanned_ = false;
   bool is_busy_ = false;  // True while the disk is read or changed.
   // The directory that is being labelled or erased. Restored servers may order

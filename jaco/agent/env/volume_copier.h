@@ -4,6 +4,7 @@
 #define JACO_AGENT_ENV_VOLUME_COPIER_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,8 @@ struct VolumeScan {
   std::vector<jobs::Volume> labels;
   // The directories that must count as missing, with the reasons.
   std::map<std::string, std::string> unusable = {};
+  // The directories whose erasing has begun, and has left files behind.
+  std::set<std::string> half_erased = {};
 };
 
 // The rules for threads and callbacks are those of TaskStorage.

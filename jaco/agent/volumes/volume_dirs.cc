@@ -117,7 +117,7 @@ absl::Status DeleteVolumeDir(const StorageOptions& options,
   if (const absl::Status valid = CheckVolumeId(id); !valid.ok()) return valid;
   const std::string& parent = options.volume_dir;
   const std::string path = absl::StrCat(parent, "/", id);
-  const std::string deleted = ".deleted-" + id;
+  const std::string deleted = kErasedVolumePrefix + id;
   bool is_gone =
       RemoveTree(absl::StrCat(options.root, kKnownVolumes, "/", id)) &&
       RemoveTree(absl::StrCat(parent, "/.fill-", id)) &&

@@ -12,6 +12,9 @@
 
 namespace jaco::agent {
 
+// A volume's directory gets this prefix before its files are erased.
+inline constexpr char kErasedVolumePrefix[] = ".deleted-";
+
 // Fails if this node has had the volume and its directory is missing, or if a
 // disk is no longer mounted, so that neither looks like an empty volume.
 absl::Status MakeVolumeDir(const StorageOptions& options,

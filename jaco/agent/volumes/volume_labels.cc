@@ -13,9 +13,12 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "jaco/agent/host/store_files.h"
 #include "jaco/agent/host/worker_pool.h"
 #include "jaco/agent/volumes/mount_notes.h"
+#include "jaco/agent/volumes/volume_dirs.h"
 #include "jaco/base/uuid.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
@@ -36,6 +39,9 @@ VolumeScan ReadLabels(const StorageOptions& options) {
       env::OpenDirectoryAt(AT_FDCWD, options.volume_dir + "/.");
   if (!parent.ok()) return scan;
   for (const std::string& name : env::NamesIn(parent.get())) {
+    if (absl::string_view id = name;
+        absl::ConsumePrefix(&id, kErasedVolumePrefix))
+      scan.half_erased.insert(std::string(id));
     if (!IsUuid(name) || faccessat(parent.get(), name.c_str(), F_OK, 0) != 0)
       continue;
     const absl::Status disk =

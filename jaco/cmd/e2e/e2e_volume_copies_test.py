@@ -555,6 +555,25 @@ class VolumeCopiesTest(ContainersTest):
                   self.volume('repository', 'check', 'main', code=1))
     self.assertIn('never', self.volume('status'))
 
+  def test_a_purge_that_fails_is_repeated(self):
+    self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
+    self.jaco('job', 'stop', 'db')
+    wait('the stop', lambda: not self.running('db'))
+    rows = self.path()
+    self.mount(rows / 'inner', '-t', 'tmpfs', 'none')
+    self.volume('delete', 'rows', '--purge')
+    half_erased = rows.parent / f'.deleted-{rows.name}'
+    self.addCleanup(succeeds, 'umount', '-l', half_erased / 'inner')
+    wait('the attempt', half_erased.exists)
+    self.node.kill_agent()
+    self.volume('delete', 'wal', '--purge')
+    wait('the other purge',
+         lambda: not self.get('/v1/volumes/copies?name=wal'))
+    self.assertRegex(self.volume('status'), 'rows .* erasing')
+    run('umount', half_erased / 'inner')
+    wait('the purge', lambda: not self.get('/v1/volumes/copies'))
+    self.assertEqual(list(rows.parent.glob('*' + rows.name)), [])
+
   def test_a_backup_outlasts_another_one(self):
     repository = self.begin_with_repository()
     other = self.enterContext(subprocess.Popen(

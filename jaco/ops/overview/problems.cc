@@ -264,7 +264,7 @@ bool MayReadProblem(const Caller& caller, const Problem& problem) {
   // Only operators may read repositories, tokens, and data without a known
   // owner.
   if (problem.code == "backup_repository" || problem.code == "volume_found" ||
-      problem.code == "team_access")
+      problem.code == "volume_erasing" || problem.code == "team_access")
     return caller.rights == nullptr;
   const bool is_of_node =
       problem.code == "host_down" || problem.code == "drain_stuck" ||

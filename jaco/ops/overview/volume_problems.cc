@@ -24,6 +24,7 @@ constexpr int64_t kCopyGraceMs = 300'000;
 constexpr Duration kDailyInterval = Seconds(24 * 3600);
 constexpr int64_t kMovesStuckAfterMs = 120'000;
 constexpr int64_t kDrainStuckAfterMs = 3'600'000;
+constexpr int64_t kErasingStuckAfterMs = 3'600'000;
 constexpr size_t kUnprotectedNamesMax = 20;
 
 // The state of something that should be repeated.
@@ -51,6 +52,7 @@ class VolumeAssessor {
     for (const auto& [id, copy] : tables_.volumes()) {
       hosts_with_volumes_.insert(copy.host_id());
       if (jobs::IsStrayCopy(tables_, copy)) ReportFound(copy);
+      if (copy.deleting()) WarnIfNotErased(copy);
       // A stack's .host-paths only ties services to a node, and holds no data.
       if (jobs::IsCurrent(copy) && !copy.deleting() &&
           !copy.name().ends_with(".host-paths"))
@@ -155,6 +157,22 @@ class VolumeAssessor {
                         copy.name().empty() ? "adopt --name NAME" : "adopt",
                         copy.name_space(), copy.id()),
                     " or delete that ID");
+    Add(std::move(problem));
+  }
+
+  // A node that is down has a problem of its own.
+  void WarnIfNotErased(const jobs::Volume& copy) {
+    if (now_ms_ - copy.modify_unix_ms() < kErasingStuckAfterMs ||
+        !jobs::IsHostReady(tables_, copy.host_id()))
+      return;
+    Problem problem =
+        About(copy, "volume_erasing", "status",
+              absl::StrCat("has a copy that is still not erased after ",
+                           jobs::CopyAgeText(copy.modify_unix_ms(), now_ms_)));
+    problem.next = absl::StrCat(
+        "look for ", jobs::DirectoryOf(copy),
+        " in the agent's log, and remove the obstacle, such as a mount in "
+        "that directory; the agent keeps trying");
     Add(std::move(problem));
   }
 

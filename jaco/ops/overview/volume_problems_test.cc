@@ -114,6 +114,15 @@ TEST_F(VolumeSafetyTest, NotesVolumesInsideTheDataDirectory) {
   EXPECT_EQ(Codes(), "note volumes_in_data_dir;note volume_unprotected;");
 }
 
+TEST_F(VolumeSafetyTest, ReportsACopyThatIsNotErased) {
+  PutCopy("DELETED", absl::StrCat("deleting: true modify_unix_ms: ", now_ms));
+  EXPECT_EQ(Codes(), "note volume_unprotected;");
+  now_ms += kHourMs;
+  EXPECT_EQ(Codes(), "warning volume_erasing;note volume_unprotected;");
+  Do("expiries { silent_hosts: '" + HostId(2) + "' }");
+  EXPECT_EQ(Codes(), "note volume_unprotected;");
+}
+
 TEST_F(VolumeSafetyTest, NotesAStackUntilItsReplicasLast) {
   PutStandby();
   jobs::Job job = jobs::testing::WithTask(
