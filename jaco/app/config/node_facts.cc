@@ -21,6 +21,7 @@
 #include "jaco/fsm/feature.h"
 #include "jaco/jobs/model/agent_region.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/volume_disk.h"
 #include "jaco/jobs/model/zone.h"
 #include "jaco/net/api/host_names.h"
 #include "jaco/server/node/advertise_address.h"
@@ -336,6 +337,7 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
   SetAttribute("unique.storage.volume_dir", volume_dir, &facts);
   if (machine.has_volumes_in_data_dir)
     SetAttribute("unique.storage.volumes_in_data_dir", "true", &facts);
+  SetAttribute(jobs::kVolumeDiskError, machine.volume_disk.message(), &facts);
   AddStaticVolumes(agent, &facts);
   *facts.mutable_devices() = machine.devices;
   AddHostNetworks(agent, machine, previous, &facts);

@@ -42,6 +42,9 @@ struct Machine {
   // MeasureMachine does not set it.
   std::string rack_id = {};
   bool has_volumes_in_data_dir = false;  // MeasureMachine does not set it.
+  // An error while the disk of the volumes is not mounted. MeasureMachine does
+  // not set it.
+  absl::Status volume_disk = absl::OkStatus();
 };
 
 // Returns the node attributes and capacity that the agent reports to the

@@ -10,6 +10,7 @@
 #include "jaco/agent/host/host_view.h"
 #include "jaco/agent/network/posix_task_networks.h"
 #include "jaco/agent/supervisor/isolation_trial.h"
+#include "jaco/agent/volumes/mount_notes.h"
 #include "jaco/cluster/membership/own_zone.h"
 #include "jaco/cmd/daemon/agent_dir.h"
 #include "jaco/cmd/daemon/agent_facts.h"
@@ -81,6 +82,7 @@ FactsMonitor::FactsMonitor(
   ReadRackId(files, *parts_.config, &machine_);
   LogDeviceErrors(machine_, parts_.logger);
   machine_.has_volumes_in_data_dir = HasVolumesInDataDirectory(*parts_.config);
+  machine_.volume_disk = agent::CheckDiskOfVolumes(StorageOf(*parts_.config));
   facts_ = FactsOf(*parts_.config, machine_);
   LogLimitations();
   parts_.loop->After(kFactsInterval, [this] { Refresh(); });
@@ -131,6 +133,8 @@ void FactsMonitor::Refresh() {
         machine->bridge_address =
             agent::BridgeAddress(NetworkOf(*parts.config));
         ReadRackId(files, *parts.config, machine.get());
+        machine->volume_disk =
+            agent::CheckDiskOfVolumes(StorageOf(*parts.config));
         if (needs_key) machine->mesh_key = TestMesh(*parts.config);
         if (retries) RetryMissingFeatures(parts, tasks, machine.get());
         if (retries) FindNodeDevices(machine.get());

@@ -185,7 +185,13 @@ class VolumeCopiesTest(ContainersTest):
     wait('the cleanup', lambda: len(self.get('/v1/volumes/copies')) == 2)
     self.assertIn('is not mounted',
                   self.add_repository(f'node:{target.name}', code=1))
+    self.await_disk_problem(True)
     Path(target.agent_dir, 'volumes-mount').unlink()
+    self.await_disk_problem(False)
+
+  def await_disk_problem(self, exists):
+    wait('the doctor', lambda: exists == (
+        'lacks its volume disk' in self.node.jaco('doctor').stdout))
 
   def check_move(self, source, target):
     change, rows, wal = self.fill(), self.path(), self.path('wal')
@@ -372,6 +378,21 @@ class VolumeCopiesTest(ContainersTest):
     self.assertIn('is not mounted', self.add_repository('node:node-1', code=1))
     repository.mkdir()
     self.add_repository(repository)
+
+  def test_a_new_volume_waits_for_the_disk(self):
+    self.begin()
+    disk = Path(self.node.data + '-volumes')
+    self.mount(disk, '-t', 'tmpfs', 'none')
+    wait('the note', Path(self.node.agent_dir, 'volumes-mount').exists)
+    run('umount', disk)
+    self.await_disk_problem(True)
+    self.run_job(job('db', self.container('t', 'sleep 600', MOUNTS)),
+                 '--detach')
+    wait('the reason', lambda: 'is not mounted' in json.dumps(
+        self.get('/v1/job/db/evaluations')))
+    self.assertEqual(self.get('/v1/volumes/copies'), [])
+    run('mount', '-t', 'tmpfs', 'none', disk)
+    wait('the start', lambda: self.running('db'))
 
   def test_an_sqlite_file_without_its_directory(self):
     _, second = self.submit(self.begin(2),

@@ -1,7 +1,9 @@
 #include "jaco/jobs/scheduler/placer.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/constraint.h"
@@ -9,6 +11,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/mesh.h"
+#include "jaco/jobs/model/volume_disk.h"
 #include "jaco/jobs/state/mesh/addresses.h"
 
 namespace jaco::jobs {
@@ -184,7 +187,11 @@ std::string Placer::Unmet(const Host& host) const {
         ChooseDevices(group_, host.facts(), {}).unmet;
     if (missing != nullptr) return "missing devices: " + Describe(*missing);
   }
-  if (unmet.empty()) unmet = VolumesOn(host).unmet;
+  if (!unmet.empty()) return unmet;
+  VolumeFit volumes = VolumesOn(host);
+  unmet = std::move(volumes.unmet);
+  if (unmet.empty() && absl::c_any_of(volumes.bindings, IsNewVolume))
+    unmet = VolumeDiskErrorOf(host);
   return unmet.empty() && shared_volumes_.has_value()
              ? shared_volumes_->Unmet(host)
              : unmet;

@@ -7,6 +7,7 @@
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/volume_disk.h"
 #include "jaco/jobs/state/teams.h"
 
 namespace jaco::jobs {
@@ -24,6 +25,7 @@ std::string WhyNotForVolume(
   if (FindValue(facts.attributes(), kAgentLevel) == nullptr) {
     return "the agent is too old";
   }
+  if (std::string why = VolumeDiskErrorOf(host); !why.empty()) return why;
   for (const Constraint& constraint : constraints) {
     if (!Holds(constraint, host)) return "constraint " + Describe(constraint);
   }

@@ -14,6 +14,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/mounts.h"
+#include "jaco/jobs/model/volume_disk.h"
 #include "jaco/jobs/model/zone.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/free_capacity.h"
@@ -72,9 +73,15 @@ std::vector<VolumeUse> UsesOfVolumes(
   return uses;
 }
 
+std::string WhyHostCannotStore(const Host& host) {
+  const std::string why = VolumeDiskErrorOf(host);
+  return why.empty() ? "" : absl::StrCat("cannot store volumes (", why, ")");
+}
+
 std::string WhyHostCannotRun(const std::vector<VolumeUse>& uses,
                              const HostIndex& index) {
   const Host& host = *index.host;
+  if (std::string why = WhyHostCannotStore(host); !why.empty()) return why;
   Reservation all;
   for (const VolumeUse& use : uses) {
     const std::string why = IsInDatacenters(*use.job, host)
@@ -178,10 +185,11 @@ absl::StatusOr<std::string> ChooseImportHost(const JobTables& tables,
     const Host& host = *rank.index->host;
     if (!HasLevel10Agent(host) || (!chosen.empty() && host.id() != home))
       continue;
-    const std::string unmet =
-        uses.empty() ? WhyPoolIsWrong(tables, volume.name_space(), host,
-                                      /*is_named=*/false)
-                     : WhyHostCannotRun(uses, *rank.index);
+    std::string unmet = uses.empty() ? WhyHostCannotStore(host)
+                                     : WhyHostCannotRun(uses, *rank.index);
+    if (unmet.empty() && uses.empty())
+      unmet = WhyPoolIsWrong(tables, volume.name_space(), host,
+                             /*is_named=*/false);
     if (unmet.empty()) chosen = host.id();
     why = absl::StrCat(host.facts().name(), " ", unmet);
   }

@@ -9,6 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/volume_disk.h"
 #include "jaco/jobs/scheduler/data_warnings.h"
 #include "jaco/jobs/scheduler/volume_host.h"
 #include "jaco/jobs/state/garbage.h"
@@ -314,6 +315,28 @@ TEST_F(VolumesTest, ASnapshotHasVolumesClaimsNamespacesAndPools) {
   EXPECT_EQ(restored.tables.index().data_on_host.at(HostId(2)), 2);
   EXPECT_EQ(restored.tables.VolumesNamed("default", "db").at(HostId(2)),
             &restored.tables.volumes().begin()->second);
+}
+
+TEST_F(VolumesTest, ANodeWithoutItsVolumeDiskGetsNoNewVolume) {
+  const auto unmount = [this](int number) {
+    Host host = *tables.FindHost(HostId(number));
+    SetValue(kVolumeDiskError, "not mounted",
+             host.mutable_facts()->mutable_attributes());
+    tables.Put(host);
+  };
+  unmount(1);
+  for (const char* name : {"a", "b"}) {
+    Launch(Mounting(name, 1, name));
+    EXPECT_EQ(Layout(name), "h2");
+  }
+  Volume volume;
+  volume.set_name("db");
+  EXPECT_EQ(ChooseVolumeHost(tables, volume, "", {}).value_or(""), HostId(2));
+  unmount(2);
+  Launch(Mounting("c", 1, "c"));
+  EXPECT_THAT(WhyBlocked("c"), HasSubstr("not mounted"));
+  Launch(Docker("d", 1));
+  EXPECT_EQ(Layout("d"), "h1");
 }
 
 TEST_F(VolumesTest, ANodeHasOneVolumeOfAName) {

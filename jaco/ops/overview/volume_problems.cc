@@ -12,6 +12,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/model/volume_disk.h"
 #include "jaco/jobs/model/zone.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 
@@ -62,6 +63,7 @@ class VolumeAssessor {
       AssessRepository(one);
     for (const auto& [id, host] : tables_.hosts()) {
       if (host.has_drain()) AssessDrain(host);
+      WarnIfDiskIsAbsent(host);
       if (hosts_with_volumes_.contains(id)) NoteIfInDataDirectory(host);
     }
     NoteIncompleteBackups();
@@ -336,6 +338,16 @@ class VolumeAssessor {
          "`jaco volume repository add`, `jaco volume backup` or `jaco volume "
          "standby`",
          "/ui/volumes", "", name_space});
+  }
+
+  void WarnIfDiskIsAbsent(const jobs::Host& host) {
+    const std::string error = jobs::VolumeDiskErrorOf(host);
+    if (error.empty() || !jobs::IsReady(host)) return;
+    const std::string& name = host.facts().name();
+    Add({Level::kWarning, "volume_disk",
+         absl::StrCat("node ", name,
+                      " lacks its volume disk, so it gets no new volumes"),
+         error, jobs::NodeLink(host.id()), name});
   }
 
   void NoteIfInDataDirectory(const jobs::Host& host) {

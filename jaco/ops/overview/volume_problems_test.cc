@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/health/job_health.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/volume_disk.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/server/permissions.h"
 
@@ -121,6 +122,14 @@ TEST_F(VolumeSafetyTest, ReportsACopyThatIsNotErased) {
   EXPECT_EQ(Codes(), "warning volume_erasing;note volume_unprotected;");
   Do("expiries { silent_hosts: '" + HostId(2) + "' }");
   EXPECT_EQ(Codes(), "note volume_unprotected;");
+}
+
+TEST_F(VolumeSafetyTest, ReportsANodeWithoutItsVolumeDisk) {
+  jobs::Host host = *tables.FindHost(HostId(2));
+  jobs::SetValue(jobs::kVolumeDiskError, "not mounted",
+                 host.mutable_facts()->mutable_attributes());
+  tables.Put(host);
+  EXPECT_EQ(Codes(), "warning volume_disk;note volume_unprotected;");
 }
 
 TEST_F(VolumeSafetyTest, NotesAStackUntilItsReplicasLast) {
