@@ -220,7 +220,8 @@ schemas:
     {Kind: text, Volume: 'text?', Node: 'text?', Repository: 'text?', Listing: 'text?', Backup: 'text?',
      Name: 'text?', Interval: 'int?', All: 'bool?', Alone: 'bool?', 'Off': 'bool?', AcceptLoss: 'bool?',
      After: 'int?'}
-  VolumeBackups: [{ID: text, Time: int, Name: text, Namespace: text, NodeName: text, Bytes: int}]
+  VolumeBackups: [{ID: text, Time: int, Name: text, Namespace: text, NodeName: text, Bytes: int,
+                   RestoredFrom: text, RestoredFromTime: int}]
   VolumeOperation:
     {ID: text, Kind: text, Phase: text, Namespace: text, NodeID: text, NodeName: text, PeerName: text,
      Items: [{Name: text, SourceID: text, TargetID: text, Backup: text}], Repository: text,

@@ -24,6 +24,7 @@
 #include "absl/time/time.h"
 #include "jaco/base/time.h"
 #include "jaco/base/uuid.h"
+#include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/model/volume.pb.h"
 #include "jaco/jobs/model/volume_copies.h"
 
@@ -177,7 +178,10 @@ void KeepPeriods(const Backups& all, uint32_t count, absl::string_view format,
 
 std::string TagsOf(jobs::Volume label, uint64_t bytes,
                    const AttributeDigest& attributes, uint64_t hole_bytes) {
-  label.clear_history();
+  const jobs::VolumeEvent* restore = jobs::LastRestoreOf(label);
+  google::protobuf::RepeatedPtrField<jobs::VolumeEvent> kept;
+  if (restore != nullptr) *kept.Add() = *restore;
+  label.mutable_history()->Swap(&kept);
   // The first tag is for people, and must not be able to add other tags.
   std::string name = jobs::FullNameOf(label);
   std::erase(name, ',');

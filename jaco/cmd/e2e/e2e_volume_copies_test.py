@@ -576,6 +576,21 @@ class VolumeCopiesTest(ContainersTest):
                   self.volume('repository', 'check', 'main', code=1))
     self.assertIn('never', self.volume('status'))
 
+  def test_a_backup_names_the_restore_before_it(self):
+    self.begin_with_repository()
+    for _ in range(2):
+      self.volume('backup', 'rows')
+    newer, older = (one['ID'][:8] for one in json.loads(
+        self.node.command('volume', 'backups', 'rows', '-o', 'json')))
+    self.volume('restore', 'rows', '--backup', older, '--accept-loss')
+    self.assertIn('none since restore', self.volume('status'))
+    self.assertIn(f'from backup {older}', self.volume('status', 'rows'))
+    self.volume('backup', 'rows')
+    self.assertRegex(self.volume('backups', 'rows'),
+                     rf'RESTORED FROM\n\w+ +rows .* {older} ')
+    self.assertIn(f'lacks the writes in backup {newer}',
+                  self.volume('restore', 'rows', code=1))
+
   def test_a_purge_that_fails_is_repeated(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
     self.jaco('job', 'stop', 'db')

@@ -140,12 +140,23 @@ int RunCopyCommand(JobClient& client, const std::string& kind,
 
 int PrintBackups(JobClient& client, const std::vector<cmd::Json>& backups) {
   cmd::Rows rows = {{"ID", "VOLUME", "NODE", "TIME", "AGE", "SIZE"}};
+  const auto follows_restore = [](const cmd::Json& one) {
+    return !one["RestoredFrom"].Text().empty();
+  };
+  const bool has_restores = absl::c_any_of(backups, follows_restore);
+  if (has_restores) rows[0].emplace_back("RESTORED FROM");
   std::vector<std::string> objects;
   for (const cmd::Json& one : backups) {
     rows.push_back({cmd::ShortId(one["ID"]), one["Name"].Text(),
                     one["NodeName"].Text(), cmd::Moment(one["Time"]),
                     cmd::Roughly(absl::Now() - cmd::TimeOf(one["Time"])),
                     BinarySize(one["Bytes"].Number())});
+    if (has_restores)
+      rows.back().push_back(
+          follows_restore(one)
+              ? absl::StrCat(one["RestoredFrom"].Text(), " of ",
+                             cmd::Moment(one["RestoredFromTime"]))
+              : "");
     objects.push_back(one.Serialize());
   }
   if (!client.wants_table())

@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 #include "jaco/jobs/cli/output/command_tables.h"
 #include "jaco/jobs/cli/volumes/operation_runner.h"
+#include "jaco/jobs/model/restore_event.h"
 
 namespace jaco::jobs::cli {
 namespace {
@@ -34,6 +35,13 @@ std::string DataTimeOfCopy(const cmd::Json& copy) {
   return copy["UseTime"].Nanoseconds() == 0
              ? cmd::Ago(copy["DataTime"], absl::Now())
              : cmd::Moment(copy["UseTime"]) + " or later";
+}
+
+bool WasCopyRestored(const cmd::Json& copy) {
+  Volume volume;
+  for (const cmd::Json& event : copy["History"].Items())
+    volume.add_history()->set_message(event["Message"].Text());
+  return LastRestoreOf(volume) != nullptr;
 }
 
 }  // namespace
@@ -64,7 +72,8 @@ std::string LastBackupOf(const cmd::Json& copy) {
     if (status["SuccessTime"].Nanoseconds() > newest.Nanoseconds())
       newest = status["SuccessTime"];
   }
-  return absl::StrCat(newest.IsNull() ? "never" : cmd::Ago(newest, absl::Now()),
+  const char* none = WasCopyRestored(copy) ? "none since restore" : "never";
+  return absl::StrCat(newest.IsNull() ? none : cmd::Ago(newest, absl::Now()),
                       fails ? " (failing)" : "");
 }
 

@@ -16,6 +16,7 @@
 #include "jaco/jobs/health/volume_health.h"
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/http/values_json.h"
+#include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/teams.h"
 
@@ -58,12 +59,17 @@ void AddBackups(const JobTables& tables, const VolumeOperation& operation,
             operation.name_space(), ", so only an operator's token lists them");
       continue;
     }
-    list.push_back(json::object{{"ID", one.id()},
-                                {"Time", UnixNanos(one.unix_ms())},
-                                {"Name", one.volume().name()},
-                                {"Namespace", one.volume().name_space()},
-                                {"NodeName", one.host_name()},
-                                {"Bytes", one.bytes()}});
+    const RestoreSource source =
+        RestoreSourceOf(one.volume()).value_or(RestoreSource());
+    list.push_back(
+        json::object{{"ID", one.id()},
+                     {"Time", UnixNanos(one.unix_ms())},
+                     {"Name", one.volume().name()},
+                     {"Namespace", one.volume().name_space()},
+                     {"NodeName", one.host_name()},
+                     {"Bytes", one.bytes()},
+                     {"RestoredFrom", source.backup_id},
+                     {"RestoredFromTime", UnixNanos(source.unix_ms)}});
   }
   object["Backups"] = std::move(list);
 }

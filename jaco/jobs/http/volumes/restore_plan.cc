@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "jaco/jobs/http/volumes/copy_planner.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/generated_volumes.h"
@@ -73,6 +74,33 @@ std::set<std::string> OriginsInUse(
   for (const Volume* row : volumes)
     origins.insert(last.contains(row) ? last.at(row) : OriginOf(*row));
   return origins;
+}
+
+// Returns the newest backup with writes that `chosen` lacks although it is
+// later, because an older backup was restored in between. Returns null if there
+// is none.
+const VolumeSnapshot* SkippedByRestore(
+    const std::vector<const VolumeSnapshot*>& backups,
+    const VolumeSnapshot& chosen) {
+  const Volume& label = chosen.volume();
+  const auto source = RestoreSourceOf(label);
+  if (!source.has_value()) return nullptr;
+  const VolumeSnapshot* newest = nullptr;
+  for (const VolumeSnapshot* one : backups) {
+    const Volume& other = one->volume();
+    // A restore onto a new cluster gives the volume another origin.
+    const bool is_same_volume =
+        other.name() == label.name() &&
+        (OriginOf(other) == OriginOf(label) || !label.per_node());
+    if (is_same_volume && LastEventOf(other) != LastEventOf(label) &&
+        one->unix_ms() >= source->unix_ms &&
+        one->unix_ms() < chosen.unix_ms() &&
+        (newest == nullptr || one->unix_ms() > newest->unix_ms()))
+      newest = one;
+  }
+  return newest == nullptr || newest->id().starts_with(source->backup_id)
+             ? nullptr
+             : newest;
 }
 
 }  // namespace
@@ -342,6 +370,17 @@ absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
           "Some backups are dated in the future, and count as the oldest. "
           "Check the clocks and `jaco volume backups`.");
     const VolumeSnapshot& chosen = *backup;
+    if (const VolumeSnapshot* skipped = SkippedByRestore(backups_, chosen)) {
+      const RestoreSource source =
+          RestoreSourceOf(chosen.volume()).value_or(RestoreSource());
+      Note(absl::StrCat("Backup ", chosen.id().substr(0, 8),
+                        " was made after a restore of backup ",
+                        source.backup_id, ", which is ", Dated(source.unix_ms),
+                        ". It lacks the writes in backup ",
+                        skipped->id().substr(0, 8), ", which is ",
+                        Dated(skipped->unix_ms()),
+                        " and which --backup can select."));
+    }
     if (absl::c_any_of(backups_, [&](const VolumeSnapshot* other) {
           return other->volume().name() == chosen.volume().name() &&
                  other->unix_ms() > chosen.unix_ms() &&

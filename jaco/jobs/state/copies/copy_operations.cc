@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/state/copies/copy_change.h"
 #include "jaco/jobs/state/teams.h"
 
@@ -108,12 +109,17 @@ void MoveStandby(Volume& source, Volume& target) {
 }
 
 std::string DescribeArrival(const JobTables& tables,
-                            const VolumeOperation& operation) {
+                            const VolumeOperation& operation,
+                            const std::string& name) {
   if (operation.kind() == COPY_KIND_MOVE)
     return "Moved from node " + HostNameOf(tables, operation.peer_id());
-  if (operation.kind() == COPY_KIND_RESTORE)
-    return "Restored from repository " + operation.repository();
-  return operation.kind() == COPY_KIND_IMPORT ? "Imported" : "Adopted";
+  if (operation.kind() != COPY_KIND_RESTORE)
+    return operation.kind() == COPY_KIND_IMPORT ? kImportedEvent : "Adopted";
+  for (const VolumeSnapshot& backup : operation.result().snapshots()) {
+    if (backup.volume().name() == name)
+      return DescribeRestore(backup, operation.repository());
+  }
+  return "Restored from repository " + operation.repository();
 }
 
 }  // namespace
@@ -301,7 +307,7 @@ void CopyChange::Activate(const VolumeOperation& operation,
   }
   MarkRestored(target);
   SetState(std::move(target), VOLUME_STATE_CURRENT,
-           DescribeArrival(tables_, operation));
+           DescribeArrival(tables_, operation, item.name()));
 }
 
 void CopyChange::Fail(VolumeOperation operation, const std::string& error) {

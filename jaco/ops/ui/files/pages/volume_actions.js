@@ -224,11 +224,17 @@ export async function restore(volume) {
         await listBackups(volume, form, closed),
   });
   if (!listed) return;
-  const options = listing.backups.map(
-      (/** @type {any} */ {ID, Time, NodeName, Bytes}) => [ID, [
-        ID.slice(0, 8), age(Time).textContent, moment(Time).textContent,
-        NodeName, size(Bytes)
-      ].join(', ')]);
+  const options = listing.backups.map((/** @type {any} */ one) => {
+    const parts = [
+      one.ID.slice(0, 8), age(one.Time).textContent,
+      moment(one.Time).textContent, one.NodeName, size(one.Bytes)
+    ];
+    if (one.RestoredFrom) {
+      const time = moment(one.RestoredFromTime).textContent;
+      parts.push(`restored from ${one.RestoredFrom} of ${time}`);
+    }
+    return [one.ID, parts.join(', ')];
+  });
   const body = [
     'Its services restart without the writes since the backup. ' +
         'The present data is kept as a retired copy.',
