@@ -9,6 +9,7 @@
 #include <linux/fs.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdint>
@@ -65,6 +66,8 @@ class VolumeBackup {
       ReplaceContents(parent_file,
                       is_cloned_ ? parent_ : worker_.result().snapshots(0).id())
           .IgnoreError();
+    // The parent may lack the same data.
+    if (absl::IsDataLoss(status)) unlink(parent_file.c_str());
     if (status.ok()) WarnOfUnstorableAttributes();
     return status;
   }

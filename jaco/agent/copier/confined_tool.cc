@@ -219,8 +219,8 @@ void ReadAvailable(pollfd& stream, std::string& text) {
   }
 }
 
-absl::Status FollowTool(const Worker& worker, const Tool& tool, int output,
-                        int errors, std::string& log) {
+absl::Status FollowTool(const Worker& worker, const Tool& tool, Child& child,
+                        int output, int errors, std::string& log) {
   pollfd streams[] = {{output, POLLIN}, {errors, POLLIN}};
   std::string line;
   absl::Status status;
@@ -237,6 +237,7 @@ absl::Status FollowTool(const Worker& worker, const Tool& tool, int output,
         continue;
       }
       if (tool.on_line) tool.on_line(line);
+      if (!line.empty() && line == tool.last_line) child.Signal(SIGKILL);
       line.clear();
     }
     if (line.size() > kToolLineBytesMax)
@@ -287,8 +288,8 @@ absl::StatusOr<ToolExit> RunConfined(const Worker& worker, const Tool& tool) {
   output[1] = env::Descriptor();
   errors[1] = env::Descriptor();
   ToolExit exit;
-  status =
-      FollowTool(worker, tool, output[0].get(), errors[0].get(), exit.errors);
+  status = FollowTool(worker, tool, child, output[0].get(), errors[0].get(),
+                      exit.errors);
   if (!status.ok()) child.Signal(tool.has_own_pids ? SIGKILL : SIGINT);
   exit.code = child.Finish(kToolExitTimeout);
   if (!status.ok()) return status;

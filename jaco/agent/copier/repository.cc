@@ -359,22 +359,66 @@ absl::Status Repository::WriteDraft(Tool tool, std::string& id) {
   };
   const auto exit = RunWhenFree(tool, kLockAttemptsMax);
   if (has_stalled || HasLostLock(exit))
-    return DiscardAfterLostLock(std::exchange(id, ""));
+    return Discard(std::exchange(id, ""),
+                   absl::StrCat("it has lost its lock on repository ",
+                                row_.name(), "; check the nodes' clocks"));
   const absl::Status status = Explain(exit);
   return status.ok() && id.empty()
              ? absl::InternalError("restic reported no snapshot")
              : status;
 }
 
+// Any command that takes a lock would do.
+absl::Status Repository::AwaitPruning() {
+  return Explain(RunWhenFree({{"cat", "config"}}, kCommitAttemptsMax));
+}
+
+// The rest of restic's check would read the directories of all backups, and
+// would fail for an old one that is corrupt.
+absl::Status Repository::CheckIndexedPacks() {
+  constexpr char kNextStage[] = "check snapshots, trees and blobs";
+  bool has_checked = false;
+  const auto exit = RunOnce(
+      {.arguments = {"check", "--no-lock", "--with-cache"},
+       .on_line =
+           [&](absl::string_view line) { has_checked |= line == kNextStage; },
+       .last_line = kNextStage});
+  if (!exit.ok()) return exit.status();
+  for (const absl::string_view line : absl::StrSplit(exit->errors, '\n')) {
+    if (absl::StartsWith(line, "pack ") &&
+        (absl::StrContains(line, "does not exist") ||
+         absl::StrContains(line, "unexpected file size")))
+      return absl::DataLossError(line);
+  }
+  return has_checked ? absl::OkStatus() : Explain(exit);
+}
+
+// restic stores no data that the index lists, even if its pack is gone. The
+// packs are checked first, because another node may repair the index meanwhile.
+absl::Status Repository::CheckComplete(const std::string& draft_id) {
+  // On S3, restic does not notice that a pruning has removed its lock.
+  absl::Status status;
+  if (!is_on_peer_ && directory_.empty()) status = AwaitPruning();
+  if (status.ok()) status = CheckIndexedPacks();
+  if (!status.ok()) return status;
+  // This command looks up all of the draft's data in the index.
+  const auto exit =
+      RunWhenFree({{"stats", "--mode=raw-data", draft_id}}, kCommitAttemptsMax);
+  status = Explain(exit);
+  return absl::IsUnknown(status) && FailedWith(exit, " not found")
+             ? absl::DataLossError(status.message())
+             : status;
+}
+
 // restic 0.14 carries on without its lock. If a pruning has removed its new
 // packs meanwhile, its index would make later backups refer to them too.
-absl::Status Repository::DiscardAfterLostLock(const std::string& draft_id) {
+absl::Status Repository::Discard(const std::string& draft_id,
+                                 const std::string& reason) {
   ReplaceContents(RepairMark(), draft_id).IgnoreError();
   const absl::Status status = RepairIndex(draft_id);
-  return absl::DataLossError(absl::StrCat(
-      "the backup was discarded, because it has lost its lock on repository ",
-      row_.name(), "; check the nodes' clocks", status.ok() ? "" : "; ",
-      status.message()));
+  return absl::DataLossError(absl::StrCat("the backup was discarded, because ",
+                                          reason, status.ok() ? "" : "; ",
+                                          status.message()));
 }
 
 std::string Repository::RepairMark() const {
@@ -392,8 +436,7 @@ absl::Status Repository::RepairIndex(const std::string& draft_id) {
     return status;
   }
   return absl::FailedPreconditionError(absl::StrCat(
-      "cannot rebuild the repository's index, which is necessary after a lost "
-      "lock: ",
+      "cannot rebuild the repository's index, which may list missing data: ",
       status.message()));
 }
 
@@ -403,6 +446,18 @@ absl::Status Repository::RepairIndex(const std::string& draft_id) {
 absl::Status Repository::Commit(const std::string& draft_id,
                                 const std::string& tags) {
   absl::Status status = Sync();
+  if (!status.ok()) return status;
+  status = CheckComplete(draft_id);
+  // A pruning that starts during the check can cause a false error.
+  if (absl::IsDataLoss(status) || absl::IsUnknown(status)) {
+    status = AwaitPruning();
+    if (status.ok()) status = CheckComplete(draft_id);
+  }
+  if (absl::IsDataLoss(status))
+    return Discard(draft_id,
+                   absl::StrCat("repository ", row_.name(),
+                                " lacks data that it needs (", status.message(),
+                                "); back up again, and check the repository"));
   if (status.ok()) {
     status = Explain(RunWhenFree(
         {{"tag", "--no-lock", "--set", tags, draft_id}}, kCommitAttemptsMax));

@@ -51,6 +51,7 @@ class Repository {
   // draft's, which may exist even after kAborted.
   absl::Status WriteDraft(Tool tool, std::string& id);
   // Durably turns a draft into a backup, and adds it to the worker's result.
+  // Fails with kDataLoss if the repository lacks any of the draft's data.
   absl::Status Commit(const std::string& draft_id, const std::string& tags);
   // Makes the writes durable, which restic does not do over SFTP.
   absl::Status Sync() const;
@@ -62,10 +63,14 @@ class Repository {
   void AddAccess(Tool& tool) const;
   absl::StatusOr<ToolExit> RunOnce(Tool tool);
   absl::StatusOr<ToolExit> RunWhenFree(const Tool& tool, int attempts_max);
+  absl::Status AwaitPruning();
+  // These two fail with kDataLoss if data is missing. They read no file's data.
+  absl::Status CheckIndexedPacks();
+  absl::Status CheckComplete(const std::string& draft_id);
   // Repairs the repository, and returns the backup's error.
-  absl::Status DiscardAfterLostLock(const std::string& draft_id);
+  absl::Status Discard(const std::string& draft_id, const std::string& reason);
   // While this file exists, this node repairs the index before each backup.
-  // It has the ID of the draft that was written without a lock, if any.
+  // It has the ID of the draft that was discarded, if any.
   std::string RepairMark() const;
   absl::Status RepairIndex(const std::string& draft_id);
   absl::Status Explain(const absl::StatusOr<ToolExit>& exit) const;

@@ -576,6 +576,41 @@ class VolumeCopiesTest(ContainersTest):
                   self.volume('repository', 'check', 'main', code=1))
     self.assertIn('never', self.volume('status'))
 
+  def test_a_backup_of_pruned_data_fails(self):
+    repository = self.begin_with_repository()
+
+    def remove_data():
+      max(repository.glob('data/*/*'),
+          key=lambda pack: pack.stat().st_size).unlink()
+
+    def check_next_backup():
+      self.volume('backup', 'rows')
+      rows = self.path()
+      self.volume('restore', 'rows', '--accept-loss')
+      self.assertEqual(describe(self.path()), describe(rows))
+
+    # A backup that has lost its lock leaves an index with pruned packs.
+    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    self.restic(repository, 'backup', self.path() / 'large')
+    remove_data()
+    self.assertIn('lacks data', self.volume('backup', 'rows', code=1))
+    self.assertIn('No backups', self.volume('backups', 'rows'))
+    check_next_backup()
+
+    # On S3, restic does not notice that a pruning has removed its lock.
+    (self.path() / 'large').write_bytes(os.urandom(2 << 20))
+    time.sleep(2.1)  # The volume looks idle from now on.
+    backup = self.operate('backup', 'rows')
+    wait('the lock', lambda: os.listdir(repository / 'locks'), pause=0.001)
+    worker = descendants(agent_in(self.node.agent_dir), 'jaco-copy')[0]
+    os.kill(worker, signal.SIGSTOP)
+    wait('the draft', lambda: not os.listdir(repository / 'locks'))
+    remove_data()
+    self.restic(repository, 'rebuild-index')
+    os.kill(worker, signal.SIGCONT)
+    self.assertIn('lacks data', self.outcome(backup)['Error'])
+    check_next_backup()
+
   def test_a_backup_names_the_restore_before_it(self):
     self.begin_with_repository()
     for _ in range(2):
