@@ -221,6 +221,19 @@ TEST_F(VolumeSafetyTest, FoundDataDegradesAJobUnlessTheDiskIsShared) {
   EXPECT_THAT(JobText(), HasSubstr("degraded volume_found"));
 }
 
+TEST_F(VolumeSafetyTest, ReportsAClonedDiskOnceTheOriginalFails) {
+  PutCopy("FOUND", "directory: '" + id_ + "'");
+  EXPECT_THAT(Codes(), Not(HasSubstr("volume_found")));
+  const jobs::Volume original = *tables.FindVolume(id_);
+  Put("missing: true");
+  EXPECT_THAT(Codes(), HasSubstr("warning volume_found;"));
+  tables.Put(original);
+  Do("expiries { silent_hosts: '" + HostId(1) + "' }");
+  Settle();
+  EXPECT_THAT(Codes(), HasSubstr("warning volume_found;"));
+  EXPECT_THAT(JobText(), HasSubstr("the data that was found on node h2"));
+}
+
 TEST_F(VolumeSafetyTest, AMissingDirectoryFailsARunningJob) {
   PutRepository("location: 's3:x'");
   Put("missing: true" + Success("BACKUP", "repository: 'r'"));
