@@ -20,7 +20,7 @@
 #include "jaco/agent/supervisor/confined_tar.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/files/copy_paths.h"
-#include "jaco/jobs/files/tar_scanner.h"
+#include "jaco/jobs/files/staged_archive.h"
 
 namespace jaco::agent {
 namespace {
@@ -76,34 +76,11 @@ absl::Status BecomeTar(const TarRun& run) {
   return env::ErrnoStatus("run", "the node's /bin/tar", errno);
 }
 
-// Passes standard input on to tar, until a member would destroy what is there.
-absl::Status FeedTar(const TarRun& run, int tar) {
-  constexpr size_t kChunkBytes = 128 * jobs::files::TarScanner::kBlockBytes;
-  const auto check = [&run](const std::string& member, bool is_directory) {
-    return jobs::files::CheckMemberFits(run.unpacked_name, member,
-                                        is_directory);
-  };
-  jobs::files::TarScanner scanner;
-  while (true) {
-    const std::string chunk = env::ReadRest(STDIN_FILENO, kChunkBytes);
-    // Tar must get the members before a refused one whole.
-    size_t valid = 0;
-    absl::Status status;
-    while (status.ok() && valid < chunk.size()) {
-      const absl::string_view block = absl::string_view(chunk).substr(
-          valid, jobs::files::TarScanner::kBlockBytes);
-      status = scanner.Scan(block, check);
-      if (status.ok()) valid += block.size();
-    }
-    if (!env::WriteAll(tar, absl::string_view(chunk).substr(0, valid)) ||
-        valid < kChunkBytes)
-      return status;
-  }
-}
-
-// Exits with tar's code, unless the archive is refused.
-absl::Status UnpackWithTar(const TarRun& run) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
+// Sets `result` to tar's wait status.
+absl::Status UnpackInStages(TarRun run, int& result) {
+  jobs::files::StagedArchive archive(run.unpacked_name);
+  for (const std::string& option : archive.TarOptions())
+    run.command.push_back(option);
   int ends[2];
   const pid_t tar = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
   if (tar < 0) return env::ErrnoStatus("start", "tar", errno);
@@ -113,10 +90,17 @@ absl::Status UnpackWithTar(const TarRun& run) {
   }
   close(ends[0]);
   signal(SIGPIPE, SIG_IGN);
-  absl::Status status = FeedTar(run, ends[1]);
+  absl::Status status = archive.Feed(STDIN_FILENO, ends[1]);
   close(ends[1]);
-  int result = -1;
   while (waitpid(tar, &result, 0) < 0 && errno == EINTR) continue;
+  return status.ok() && result == 0 ? archive.Install() : status;
+}
+
+// Exits with tar's code, unless the archive is refused.
+absl::Status UnpackWithTar(const TarRun& run) {
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  int result = -1;
+  absl::Status status = UnpackInStages(run, result);
   if (!status.ok() || result == 0) return status;
   _exit(WIFEXITED(result) ? WEXITSTATUS(result) : 128 + WTERMSIG(result));
 }

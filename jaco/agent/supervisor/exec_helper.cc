@@ -30,6 +30,7 @@ namespace {
 using jobs::ExecFrame;
 
 constexpr int kEndOfInputRepeatMs = 500;
+constexpr int kCopyCleanupMs = 30'000;
 
 // Never blocks on a stream while the command runs, because a PID namespace
 // cannot exit until the helper has reaped the command.
@@ -42,6 +43,7 @@ class ExecHelper {
     fcntl(channel_, F_SETFL, O_NONBLOCK);
     while (connected_ && !done_) Step();
     if (command_.detach && process_.pid != 0) return ServeDetached();
+    if (!done_ && process_.pid != 0 && !command_.copy.empty()) AbandonCopy();
     const int code = process_.pid == 0 ? 0 : EndScript(process_.pid);
     runner_.sweep();
     EndOrphans();
@@ -69,6 +71,13 @@ class ExecHelper {
       unsent_.clear();
     }
     wait(nullptr);
+  }
+
+  // Lets a copy whose client is gone delete its incomplete files.
+  void AbandonCopy() {
+    process_ = {.pid = process_.pid};
+    pollfd entry = {exit_.get(), POLLIN};
+    while (poll(&entry, 1, kCopyCleanupMs) < 0 && errno == EINTR) continue;
   }
 
   void Step() {

@@ -20,7 +20,7 @@ from harness.cases import JACO
 from harness.containers import ContainersTest
 from harness.jobs import job, task
 from harness.main import main
-from harness.wait import wait
+from harness.wait import expect, wait
 
 TALK = ('echo one; sleep 0.3; echo two >&2; sleep 0.3; echo three; '
         'exec nc -ll -p 7000 -e cat')
@@ -207,6 +207,40 @@ class SessionsTest(ContainersTest):
     self.assertEqual(os.listdir(outside), ['secret'])
     self.assertEqual(sorted(os.listdir()),
                      ['all', 'back', 'compose.yaml', 'tree'])
+
+  def test_an_interrupted_copy_keeps_the_old_files(self):
+    self.deploy(read_only=True, volumes=['/data', '/data/inner'])
+    copy = 'compose', 'cp', '--index', '1'
+    for name in 'data/a', 'data/inner/b':
+      pathlib.Path(name).parent.mkdir()
+      pathlib.Path(name).write_text('old')
+    self.jaco(*copy, 'data', 'web:/')
+    packed = io.BytesIO()
+    with tarfile.open(fileobj=packed, mode='w') as archive:
+      for name, size in ('a', 3), ('inner/b', 1 << 20):
+        member = tarfile.TarInfo(name)
+        member.size = size
+        archive.addfile(member, io.BytesIO(b'n' * size))
+    half = packed.getvalue()[:1 << 19]
+
+    def state():
+      return self.inside('cd /data; find . | sort; head -c 9 a inner/b',
+                         '-u', '0', '--index', '1')
+
+    before = state()
+    with subprocess.Popen([JACO, '--socket', self.node.socket, *copy, '-',
+                           'web:/data'], stdin=subprocess.PIPE) as client:
+      client.stdin.write(half)
+      client.stdin.flush()
+      wait('a part of the file', lambda: self.inside(
+          'find /data -type f -size +100k', '-u', '0', '--index', '1'))
+      client.kill()
+    expect('the old files', state, before)
+    self.assertEqual(self.raw(*copy, '-', 'web:/data', given=half).returncode,
+                     1)
+    self.assertEqual(state(), before)
+    self.raw(*copy, '-', 'web:/data', given=packed.getvalue())
+    self.assertEqual(state(), before.replace('old', 'nnn') + 'n' * 6)
 
   def test_job_on_the_network_of_its_node(self):
     self.begin()

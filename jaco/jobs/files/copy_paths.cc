@@ -137,12 +137,14 @@ std::vector<std::string> UnpackCommand(const std::string& name,
   return command;
 }
 
-absl::Status CheckMemberFits(const std::string& name, absl::string_view member,
-                             bool is_directory) {
+std::string PathOfMember(const std::string& name, absl::string_view member) {
   std::vector<absl::string_view> parts =
       absl::StrSplit(member, '/', absl::SkipEmpty());
   if (name != "." && !parts.empty()) parts[0] = name;
-  const std::string path = absl::StrJoin(parts, "/");
+  return absl::StrJoin(parts, "/");
+}
+
+absl::Status CheckMemberFits(const std::string& path, bool is_directory) {
   struct stat info = {};
   if (lstat(path.c_str(), &info) != 0 || S_ISDIR(info.st_mode) == is_directory)
     return absl::OkStatus();

@@ -46,11 +46,11 @@ std::vector<std::string> PackCommand(const std::string& source,
 std::vector<std::string> UnpackCommand(const std::string& name,
                                        bool keeps_owners);
 
-// Fails if unpacking this member into the working directory would replace a
-// directory with something else, or the reverse. `name` is as for
-// UnpackCommand.
-absl::Status CheckMemberFits(const std::string& name, absl::string_view member,
-                             bool is_directory);
+// Returns the relative path that the UnpackCommand for `name` gives a member.
+std::string PathOfMember(const std::string& name, absl::string_view member);
+// Fails if unpacking a member to `path` would replace a directory with
+// something else, or the reverse.
+absl::Status CheckMemberFits(const std::string& path, bool is_directory);
 
 // Tar's exit code if it has packed a file that was changing.
 inline constexpr int kTarFileChanged = 1;

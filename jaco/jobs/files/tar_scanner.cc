@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 
@@ -17,6 +18,7 @@ constexpr size_t kTarSizeAt = 124;
 constexpr size_t kTarChecksumAt = 148;
 constexpr size_t kTarTypeAt = 156;
 constexpr size_t kTarMagicAt = 257;
+constexpr size_t kTarVersionAt = 263;
 constexpr size_t kTarPrefixAt = 345;
 // The flags that say that a GNU sparse map continues in the next block.
 constexpr size_t kTarHeaderContinuesAt = 482;
@@ -38,13 +40,13 @@ uint64_t TarNumber(absl::string_view field) {
   return number;
 }
 
-bool HasTarChecksum(absl::string_view header) {
+uint64_t TarChecksumOf(absl::string_view header) {
   uint64_t sum = 0;
   for (size_t i = 0; i < header.size(); ++i) {
     sum += static_cast<uint8_t>(
         i >= kTarChecksumAt && i < kTarTypeAt ? ' ' : header[i]);
   }
-  return sum == TarNumber(header.substr(kTarChecksumAt, 8));
+  return sum;
 }
 
 std::string NameInTarHeader(absl::string_view header) {
@@ -57,7 +59,40 @@ std::string NameInTarHeader(absl::string_view header) {
                       UpToNull(header.substr(0, 100)));
 }
 
+// A record's length includes its own digits.
+std::string PaxRecord(absl::string_view key, absl::string_view value) {
+  const std::string rest = absl::StrCat(" ", key, "=", value, "\n");
+  size_t length = rest.size();
+  while (length < absl::StrCat(length).size() + rest.size()) ++length;
+  return absl::StrCat(length, rest);
+}
+
+std::string PaxBlocks(const std::string& records) {
+  constexpr size_t kBlock = TarScanner::kBlockBytes;
+  std::string blocks(kBlock, '\0');
+  const auto put = [&blocks](size_t at, const std::string& text) {
+    blocks.replace(at, text.size(), text);
+  };
+  put(0, "PaxHeader");
+  put(kTarSizeAt, absl::StrFormat("%011o", records.size()));
+  put(kTarTypeAt, "x");
+  put(kTarMagicAt, "ustar");
+  put(kTarVersionAt, "00");
+  put(kTarChecksumAt, absl::StrFormat("%07o", TarChecksumOf(blocks)));
+  blocks += records;
+  blocks.resize((blocks.size() + kBlock - 1) / kBlock * kBlock);
+  return blocks;
+}
+
 }  // namespace
+
+// Tar uses only the last pax header of a member, and the last record of a key.
+std::string TarScanner::BlocksToRename(const std::string& name) const {
+  std::string records = records_ + PaxRecord("path", name);
+  if (absl::StrContains(records_, " GNU.sparse.name="))
+    records += PaxRecord("GNU.sparse.name", name);
+  return PaxBlocks(records);
+}
 
 absl::Status TarScanner::Scan(absl::string_view blocks, Visitor visit) {
   for (; blocks.size() >= kBlockBytes; blocks.remove_prefix(kBlockBytes)) {
@@ -76,7 +111,7 @@ absl::Status TarScanner::Scan(absl::string_view blocks, Visitor visit) {
 }
 
 absl::Status TarScanner::ReadHeader(absl::string_view header, Visitor visit) {
-  if (!HasTarChecksum(header)) {
+  if (TarChecksumOf(header) != TarNumber(header.substr(kTarChecksumAt, 8))) {
     return MakeError(ErrorCode::kValidationFailed,
                      "the input is corrupt, or is not an uncompressed tar "
                      "archive");
@@ -97,11 +132,13 @@ absl::Status TarScanner::ReadHeader(absl::string_view header, Visitor visit) {
   has_sparse_map_ = type == 'S' && header[kTarHeaderContinuesAt] != 0;
   const std::string name =
       std::exchange(name_, std::nullopt).value_or(NameInTarHeader(header));
+  records_ = std::exchange(next_records_, "");
   return visit(name, type == '5' || type == 'D' || name.ends_with('/'));
 }
 
 // Each record is "LENGTH KEY=VALUE\n".
 void TarScanner::ReadPaxRecords() {
+  next_records_ = extension_;
   absl::string_view rest = extension_;
   bool is_sparse = false;
   size_t length = 0;

@@ -28,6 +28,9 @@ class TarScanner {
   // Reads the next whole blocks, and calls `visit` for each member that begins
   // in them. Returns its first error, or validation_failed for invalid data.
   absl::Status Scan(absl::string_view blocks, Visitor visit);
+  // Returns the blocks that give the last visited member another name, if they
+  // are inserted before the block for which `visit` was called.
+  std::string BlocksToRename(const std::string& name) const;
 
  private:
   absl::Status ReadHeader(absl::string_view header, Visitor visit);
@@ -40,6 +43,8 @@ class TarScanner {
   // These override the next header.
   std::optional<std::string> name_;
   std::optional<uint64_t> size_;
+  std::string next_records_;
+  std::string records_;  // The pax records of the last visited member.
 };
 
 }  // namespace jaco::jobs::files
