@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/compose/labels/proxy_guards.h"
 #include "jaco/compose/labels/virtual_host.h"
 #include "jaco/compose/mesh/service.h"
 #include "jaco/jobs/file/routers/routers.h"
@@ -37,6 +38,8 @@ class LabelRoutes {
       }
     }
     routers_ = jobs::TraefikRoutersOf(services);
+    RefuseIfProxyGuards(ProxyKind::kTraefik, routers_);
+    RefuseIfProxyGuards(ProxyKind::kNginx, virtual_hosts);
     std::ranges::move(virtual_hosts, std::back_inserter(routers_));
   }
 
@@ -69,13 +72,44 @@ class LabelRoutes {
                            "service ", Quoted(router.service), ": ", text);
   }
 
+  // A proxy may have been turned off by a profile.
+  std::vector<const Value*> AllServices() const {
+    std::vector<const Value*> all;
+    for (const auto& [name, service] : stack_.services())
+      all.push_back(service);
+    for (const Value& service : stack_.project().inactive_services)
+      all.push_back(&service);
+    return all;
+  }
+
+  void RefuseIfProxyGuards(ProxyKind kind, std::vector<Router>& routers) const {
+    for (const Value* service : AllServices()) {
+      const std::string guards = DescribeProxyGuards(*service, kind);
+      if (guards.empty()) continue;
+      for (Router& router : routers) {
+        router.may_guard = true;
+        if (router.error.empty()) router.error = guards;
+      }
+      return;
+    }
+  }
+
+  std::string AdviceOnOwnProxy() const {
+    std::string advice;
+    for (const auto& [name, service] : stack_.services()) {
+      if (advice.empty()) advice = AdviceOnProxyGuards(*service);
+    }
+    return advice;
+  }
+
   std::string WhyOff() const {
     if (!stack_.keeps_data())
       return "they need feature level 10 on all servers and nodes";
     if (jobs::ListensOn(composed_.job, 80) ||
         jobs::ListensOn(composed_.job, 443))
       return "the stack publishes port 80 or 443; remove its own proxy to use "
-             "jaco's";
+             "jaco's" +
+             AdviceOnOwnProxy();
     return stack_.overlay().label_routes ? ""
                                          : stack_.files().why_no_label_routes;
   }

@@ -29,7 +29,7 @@ class LabelRoutesTest : public ::testing::Test {
          {"\"m.", "\"traefik.http.middlewares."}});
     const std::map<std::string, std::string> files = {
         {"compose.yaml", absl::StrCat("services:\n  web: {image: i, ", keys,
-                                      ", labels: [", list, "]}\n")},
+                                      ", labels: [", list, "]}\n", proxy_)},
         {"jaco.yaml", overlay_}};
     files_.workstation.read =
         [files](const std::string& path) -> absl::StatusOr<std::string> {
@@ -51,6 +51,7 @@ class LabelRoutesTest : public ::testing::Test {
 
   static constexpr char kRule[] = "r.a.rule=Host(`a.test`)";
   std::string overlay_;
+  std::string proxy_;  // The YAML of another service, which sorts last.
   ComposeFiles files_ = {.workstation = {.working_directory = "/src/shop"}};
 };
 
@@ -146,6 +147,57 @@ TEST_F(LabelRoutesTest, ReadsTheVariablesOfNginxProxy) {
                    "VIRTUAL_PORT: 3000, LETSENCRYPT_HOST: b.test}"),
             "domain: a.test port: 3000 tls: TLS_OFF; "
             "domain: b.test port: 3000; ");
+}
+
+TEST_F(LabelRoutesTest, ServesNothingThatTraefikItselfMayGuard) {
+  for (const char* keys :
+       {"command: ['--entryPoints.web.http.middlewares=auth@docker']",
+        "command: '--api --providers.file.directory=/rules'",
+        "command: ['--entrypoints.https.http.tls.options=mtls']",
+        "environment: [TRAEFIK_ENTRYPOINTS_WEB_HTTP_MIDDLEWARES=auth]",
+        "volumes: ['./t.yml:/etc/traefik/traefik.yml:ro']",
+        "volumes: ['./traefik:/etc/traefik/'], profiles: [old]"}) {
+    proxy_ = absl::StrCat("  z: {image: 'traefik:v3', ", keys, "}");
+    EXPECT_THAT(Routes({kRule}), IsRefusedFor("guards that service z")) << keys;
+  }
+  overlay_ = "routes: [{domain: a.test, service: web, port: 80}]";
+  EXPECT_THAT(Routes({kRule}), HasSubstr("domain: a.test"));
+  overlay_ = "";
+  proxy_ = "  z: {image: traefik, command: ['--entrypoints.web.address=:80']}";
+  EXPECT_EQ(Routes({kRule}), "domain: a.test port: 80 tls: TLS_OFF; ");
+}
+
+TEST_F(LabelRoutesTest, ServesNothingThatNginxProxyItselfMayGuard) {
+  constexpr char kHost[] = "environment: {VIRTUAL_HOST: a.test}";
+  const auto routes = [&](const char* image, const char* target) {
+    proxy_ = absl::StrCat("  z: {image: ", image, ", volumes: ['./x:", target,
+                          "']}");
+    return Routes({"a=b"}, kHost);
+  };
+  const auto is_refused = IsRefusedFor("guards that service z");
+  EXPECT_THAT(routes("nginx", "/etc/nginx/htpasswd"), is_refused);
+  EXPECT_THAT(routes("nginx", "/etc/nginx/vhost.d/a.test"), is_refused);
+  EXPECT_THAT(routes("a/nginx-proxy", "/etc/nginx/conf.d/a.conf"), is_refused);
+  const auto is_served = HasSubstr("domain: a.test");
+  EXPECT_THAT(routes("nginx", "/etc/nginx/conf.d/a.conf"), is_served);
+  EXPECT_THAT(routes("a/nginx-proxy", "/etc/nginx/certs"), is_served);
+  proxy_ = "";
+  EXPECT_THAT(Routes({"a=b"}, absl::StrCat(kHost,
+                                           ", volumes: "
+                                           "['./x:/etc/nginx/htpasswd']")),
+              is_served);
+}
+
+TEST_F(LabelRoutesTest, TheAdviceToRemoveAProxyNamesItsGuards) {
+  for (const char* keys :
+       {"ports: ['80:80']", "volumes: ['/run/docker.sock:/run/docker.sock']"}) {
+    proxy_ = absl::StrCat(
+        "  z: {image: traefik, command: [--providers.file.filename=a], ", keys,
+        "}");
+    EXPECT_THAT(Routes({kRule}),
+                AllOf(IsRefusedFor("--providers.file.filename"),
+                      HasSubstr("before you remove that service")));
+  }
 }
 
 }  // namespace

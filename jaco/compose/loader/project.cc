@@ -144,7 +144,8 @@ std::string DefaultName(const Scope& scope, const Names& paths,
 
 // Removes the services that `profiles` do not enable, and returns their names.
 std::set<std::string> ApplyProfiles(const Document& document,
-                                    const Names& profiles, Value& services) {
+                                    const Names& profiles, Value& services,
+                                    std::vector<Value>& removed) {
   const std::set<std::string> active(profiles.begin(), profiles.end());
   if (active.contains("*")) return {};
   std::set<std::string> inactive, unused = active;
@@ -155,7 +156,9 @@ std::set<std::string> ApplyProfiles(const Document& document,
                  (active.empty() && profile.text.empty());
       unused.erase(profile.text);
     }
-    if (!enabled) inactive.insert(service.name);
+    if (enabled) continue;
+    inactive.insert(service.name);
+    removed.push_back(service);
   }
   for (const std::string& name : unused)
     document.Warn(0, "no service has the profile ", Quoted(name));
@@ -212,16 +215,20 @@ Project Completed(const Scope& scope, const ProjectOptions& options,
     for (const Value& profile : ItemsAt(*named, "profiles"))
       profiles.push_back(profile.text);
   }
+  std::vector<Value> removed;
   const std::set<std::string> inactive =
-      ApplyProfiles(document, profiles, services);
+      ApplyProfiles(document, profiles, services, removed);
   CompleteServices(scope, options.needs_images, services);
   ResolveDependencies(document, inactive, project);
   Value unused = ResolveResources(document, project);
   RequireUtf8(document, unused);
   RequireUtf8(document, project);
-  return {std::move(project), inactive,
-          AbsolutePath(document.reading(), scope.directory), scope.variables,
-          std::move(unused)};
+  return {.root = std::move(project),
+          .inactive = inactive,
+          .directory = AbsolutePath(document.reading(), scope.directory),
+          .variables = scope.variables,
+          .unused_networks = std::move(unused),
+          .inactive_services = std::move(removed)};
 }
 
 }  // namespace

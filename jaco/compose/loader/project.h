@@ -6,6 +6,7 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "jaco/compose/loader/document.h"
 #include "jaco/compose/loader/options.h"
@@ -24,6 +25,8 @@ struct Project {
   Environment variables;
   Value unused_networks;  // A map of the networks that `root` omits.
   bool is_named = true;   // If false, the name is that of the directory.
+  // The definitions of `inactive`, whose env_file and label_file are not read.
+  std::vector<Value> inactive_services = {};
 };
 
 // Returns the directory in which to look for the project's default files.

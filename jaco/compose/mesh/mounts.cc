@@ -18,6 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "jaco/compose/labels/proxy_guards.h"
 #include "jaco/compose/loader/scope.h"
 #include "jaco/compose/loader/values.h"
 #include "jaco/compose/mesh/bind_sources.h"
@@ -235,7 +236,8 @@ class MountTranslation {
       service_.Refuse(
           given, "the Docker socket",
           "jaco runs containers without Docker; use the overlay's routes for a "
-          "proxy, `jaco logs` for logs, or jaco's HTTP API");
+          "proxy, `jaco logs` for logs, or jaco's HTTP API" +
+              AdviceOnProxyGuards(service_.value));
     }
     switch (source.kind) {
       case BindSource::kHostPath:
