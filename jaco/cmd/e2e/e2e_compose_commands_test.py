@@ -233,6 +233,23 @@ class ComposeCommandsTest(ContainersTest):
     self.assertNotIn('echo changed', json.dumps(self.get('/v1/job/shop')))
     self.assertEqual(self.states(), ['db running', 'tool running'])
 
+  def test_an_automatic_rollback_does_not_undo_a_down(self) -> None:
+    text = COMPOSE.replace('exit $${CODE:-0}', 'sleep 600').replace(
+        'monitor: 100ms', 'monitor: 100ms, failure_action: rollback')
+    (self.files / 'compose.yaml').write_text(text)
+    self.compose('up -d --wait tool')
+    wait('a stable revision', lambda: self.get('/v1/job/shop')['Stable'])
+    (self.files / 'compose.yaml').write_text(
+        text.replace('100ms', '2m').replace('echo up', 'echo changed'))
+    self.compose('up -d db')
+    self.compose('down -t 30 tool')
+    update = self.get('/v1/job/shop/deployment')
+    self.jaco('deployment', 'fail', '--detach', update['ID'])
+    wait('a stable revision', lambda: self.get('/v1/job/shop')['Stable'])
+    stack = self.get('/v1/job/shop')
+    self.assertNotIn('echo changed', json.dumps(stack))
+    self.assertEqual([one['Name'] for one in stack['TaskGroups']], ['db'])
+
   def test_a_refused_up_submits_no_revision(self) -> None:
     # Secrets would make the client check the job early for another reason.
     text = COMPOSE.replace('    secrets: [key]\n', '').replace(

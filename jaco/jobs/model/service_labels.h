@@ -12,6 +12,9 @@
 
 namespace jaco::jobs {
 
+// Identifies the project of a stack. Only the first group has it.
+inline constexpr char kOriginLabel[] = "jaco.origin";
+
 // These concern a label of the group's first container. An empty value stands
 // for a missing label.
 std::string LabelOf(const Group& group, absl::string_view name);

@@ -1,4 +1,4 @@
-// Tests automatic reverts of stacks that have stopped services.
+// Tests automatic reverts of stacks that have stopped or removed services.
 
 #include <string>
 
@@ -177,6 +177,81 @@ TEST_F(StackRevertTest, ScalingIgnoresTheLabelBelowLevel10) {
   Do("job_scale { job_id: 'a' group: 'db' count: 1 }");
   interrupted.mutable_groups(1)->set_count(1);
   ExpectCurrent(interrupted);
+}
+
+class RemovedServiceTest : public StackRevertTest {
+ protected:
+  // Returns a stack in which "g" depends on "db", which comes first.
+  static Job Project(const std::string& tag) {
+    Job job = Stack(tag);
+    SetValue(kComposeMeta, "true", job.mutable_meta());
+    for (Group& group : *job.mutable_groups())
+      group.mutable_tasks(0)->set_name(group.name());
+    job.mutable_groups(0)->add_dependencies()->set_group("db");
+    job.mutable_groups()->SwapElements(0, 1);
+    SetLabel(kOriginLabel, "here", *job.mutable_groups(0));
+    return job;
+  }
+  static Job WithoutDb(Job job) {
+    job.mutable_groups()->DeleteSubrange(0, 1);
+    job.mutable_groups(0)->clear_dependencies();
+    SetLabel(kOriginLabel, "here", *job.mutable_groups(0));
+    return job;
+  }
+
+  RemovedServiceTest() {
+    Register(Project("old"));
+    Do("job_stable { job_id: 'a' stable: true }");
+  }
+  std::string FailCurrent() {
+    const std::string id =
+        tables.FindDeployment(*tables.FindCurrent("a"))->id();
+    Do(absl::StrCat("deployment_change { id: '", id, "' fail: true }"));
+    return tables.FindDeployment(id)->description();
+  }
+};
+
+TEST_F(RemovedServiceTest, ARevertDoesNotUndoADown) {
+  Register(Project("bad"));
+  Register(WithoutDb(Project("bad")));
+  Register(WithoutDb(Project("worse")));
+  FailCurrent();
+  ExpectCurrent(WithoutDb(Project("old")));
+  EXPECT_THAT(FailCurrent(), ::testing::EndsWith("same specification"));
+}
+
+TEST_F(RemovedServiceTest, ARevertUndoesAnUpdateThatDropsAService) {
+  Register(WithoutDb(Project("bad")));
+  FailCurrent();
+  ExpectCurrent(Project("old"));
+
+  Command apply;
+  *apply.mutable_job_register()->mutable_job() = WithoutDb(Project("old"));
+  apply.mutable_job_register()->mutable_submission()->set_source("files");
+  Do(apply);
+  FailCurrent();
+  ExpectCurrent(Project("old"));
+}
+
+TEST_F(RemovedServiceTest, AServiceThatIsUpAgainIsReverted) {
+  Register(WithoutDb(Project("old")));
+  Register(Project("bad"));
+  FailCurrent();
+  ExpectCurrent(Project("old"));
+}
+
+TEST_F(RemovedServiceTest, DoesNotRevertIfTheRemovalIsNoLongerStored) {
+  Register(WithoutDb(Project("old")));
+  for (int i = 0; i < 6; ++i) Register(WithoutDb(Project(absl::StrCat(i))));
+  EXPECT_THAT(FailCurrent(), ::testing::HasSubstr("removed service \"db\""));
+  ExpectCurrent(WithoutDb(Project("5")));
+}
+
+TEST_F(RemovedServiceTest, RevertsEverythingBelowLevel10) {
+  feature_level = 9;
+  Register(WithoutDb(Project("old")));
+  FailCurrent();
+  ExpectCurrent(Project("old"));
 }
 
 }  // namespace

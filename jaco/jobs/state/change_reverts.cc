@@ -10,6 +10,7 @@
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/generated_volumes.h"
 #include "jaco/jobs/state/mesh/published.h"
+#include "jaco/jobs/state/removed_services.h"
 
 namespace jaco::jobs {
 namespace {
@@ -45,9 +46,15 @@ void Change::MarkStable(const Deployment& deployment) {
 }
 
 // Returns the version that an automatic revert to `stable` registers, or the
-// reason against it. A revert neither stops nor starts a service of a stack.
+// reason against it. A revert neither stops nor starts a service of a stack,
+// and does not undo `jaco compose down`.
 absl::StatusOr<JobVersion> Change::PrepareRevert(JobVersion stable) const {
   const JobVersion& failed = *tables_.FindCurrent(stable.job().id());
+  const absl::StatusOr<bool> has_shrunk =
+      context_.feature_level >= kDataSafetyLevel
+          ? CarryOverRemovals(tables_, stable)
+          : false;
+  if (!has_shrunk.ok()) return has_shrunk.status();
   const bool has_changed = context_.feature_level >= kDataSafetyLevel &&
                            CarryOverStops(failed.job(), *stable.mutable_job());
   // An identical job would fail and revert forever.
@@ -57,7 +64,7 @@ absl::StatusOr<JobVersion> Change::PrepareRevert(JobVersion stable) const {
     return Refused("its domains or ports are in use");
   const std::string loss = WhyOlderFormHidesData(tables_, stable.job());
   if (!loss.empty()) return Refused(loss);
-  if (!has_changed) return stable;
+  if (!has_changed && !*has_shrunk) return stable;
   JACO_RARE("jobs: a revert carries over a stop or a start");
   // Nothing has checked the counts that come from labels.
   JobRegister request;

@@ -22,8 +22,8 @@
 namespace jaco::compose::cli {
 namespace {
 
-// A label of the first container, where a change is applied in place.
-constexpr char kOriginLabel[] = "jaco.origin";
+using jobs::kOriginLabel;
+
 constexpr size_t kOriginServicesMax = 8;
 constexpr size_t kOriginPathBytesMax = 512;
 

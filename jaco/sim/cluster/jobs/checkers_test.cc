@@ -5,6 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/sim/cluster/jobs/job_goals.h"
 #include "jaco/sim/cluster/jobs/job_rules.h"
@@ -33,8 +34,9 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
   }
 
   // Returns the invariant violated by the changes since the last call.
-  std::string Check() {
-    rules_.OnEntry(tables, 1, ReadJobChanges(tables, rows.rows().changes()));
+  std::string Check(uint64_t index = 1) {
+    rules_.OnEntry(tables, index, ReadJobChanges(tables, rows.rows().changes()),
+                   feature_level);
     rows.rows().TakeEdits();
     return Broken();
   }
@@ -182,6 +184,27 @@ TEST_F(JobCheckersTest, Revert) {
   deployment.set_status(jobs::DEPLOYMENT_STATUS_FAILED);
   tables.Put(deployment);
   EXPECT_EQ(Check(), "job_revert");
+}
+
+TEST_F(JobCheckersTest, ARevertMayLeaveOutARemovedService) {
+  jobs::Job stack = JobOf("s", 1,
+                          "update { max_parallel: 1 healthy_deadline_ns: 5 "
+                          "progress_deadline_ns: 9 auto_revert: true }");
+  jobs::SetValue(jobs::kComposeMeta, "true", stack.mutable_meta());
+  *stack.add_groups() = stack.groups(0);
+  stack.mutable_groups(1)->set_name("db");
+  stack.mutable_groups(1)->mutable_tasks(0)->set_name("db");
+  Register(stack);
+  Do("job_stable { job_id: 's' stable: true }");
+  stack.mutable_groups()->RemoveLast();
+  stack.mutable_groups(0)->set_count(2);
+  Register(stack);
+  EXPECT_EQ(Check(), "");
+  Do("deployment_change { fail: true id: '" +
+     tables.FindDeployment(*tables.FindCurrent("s"))->id() + "' }");
+  EXPECT_EQ(tables.FindCurrent("s")->number(), 2);
+  EXPECT_EQ(tables.FindCurrent("s")->job().groups_size(), 1);
+  EXPECT_EQ(Check(tables.FindCurrent("s")->index()), "");
 }
 
 TEST_F(JobCheckersTest, Launch) {

@@ -7,9 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/time.h"
 #include "jaco/base/version.h"
+#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/service_labels.h"
+#include "jaco/jobs/model/volume_copies.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/sim/cluster/jobs/job_rows.h"
 #include "jaco/sim/cluster/jobs/mesh/address_rules.h"
@@ -57,6 +59,55 @@ const jobs::JobVersion* StableBefore(const jobs::JobTables& tables,
       stable = version;
   }
   return stable;
+}
+
+// Returns true if a client could have submitted `version` only to remove
+// services from `before`.
+bool OnlyRemovesServices(const jobs::JobVersion& before,
+                         const jobs::JobVersion& version) {
+  for (const jobs::Group& group : version.job().groups()) {
+    if (jobs::FindGroup(before.job(), group.name()) == nullptr ||
+        jobs::NeedsReplacing(before.job(), version.job(), group.name()))
+      return false;
+  }
+  return version.submission().source().empty();
+}
+
+// Returns a stack without the services that the user has taken down since, or
+// an empty job if none is left or the stored versions do not tell. Each service
+// of a simulated stack has its own group.
+jobs::Job WithLaterRemovals(const jobs::JobTables& tables,
+                            const jobs::JobVersion& stable) {
+  std::set<std::string> down, unknown;
+  const jobs::JobVersion* before = &stable;
+  for (const uint64_t index : tables.FindJob(stable.job().id())->versions()) {
+    if (index <= stable.index()) continue;
+    const jobs::JobVersion& version = *tables.FindVersion(index);
+    for (const jobs::Group& group : stable.job().groups()) {
+      const std::string& name = group.name();
+      if (jobs::FindGroup(version.job(), name) != nullptr) {
+        down.erase(name);
+        unknown.erase(name);
+      } else if (version.number() != before->number() + 1) {
+        unknown.insert(name);
+      } else if (jobs::FindGroup(before->job(), name) != nullptr &&
+                 OnlyRemovesServices(*before, version)) {
+        down.insert(name);
+      }
+    }
+    before = &version;
+  }
+  jobs::Job job = stable.job();
+  job.clear_groups();
+  for (const jobs::Group& group : stable.job().groups()) {
+    if (down.contains(group.name())) continue;
+    jobs::Group& kept = *job.add_groups() = group;
+    kept.clear_dependencies();
+    for (const jobs::Dependency& one : group.dependencies()) {
+      if (!down.contains(one.group())) *kept.add_dependencies() = one;
+    }
+  }
+  return unknown.empty() && !job.groups().empty() ? job : jobs::Job();
 }
 
 // Returns `stable` with the stops and starts that the user has made since, or
@@ -115,7 +166,9 @@ void DeploymentRules::Fail(absl::string_view invariant,
 }
 
 void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
-                              absl::Span<const JobRowChange> changes) {
+                              absl::Span<const JobRowChange> changes,
+                              uint32_t feature_level) {
+  feature_level_ = feature_level;
   for (const JobRowChange& change : changes) {
     if (change.adds()) {
       if (const auto* placed = change.After<Allocation>())
@@ -141,6 +194,11 @@ void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
         target.Clear();
       } else if (stable->index() != target.index()) {
         target = *stable;
+      }
+      if (jobs::FindValue(target.job().meta(), jobs::kComposeMeta) != nullptr) {
+        stack_targets_[id] = WithLaterRemovals(tables, target);
+      } else {
+        stack_targets_.erase(id);
       }
     }
   }
@@ -219,8 +277,11 @@ void DeploymentRules::OnFailed(const jobs::JobTables& tables, uint64_t index,
   }
   const jobs::JobVersion& current = *tables.FindCurrent(after.job_id());
   const jobs::JobVersion* failed = tables.FindVersion(after.version_index());
-  const jobs::Job target =
-      WithLaterStops(tables, revert_targets_[after.id()].job(), failed->job());
+  const jobs::Job& stable = feature_level_ >= jobs::kDataSafetyLevel &&
+                                    stack_targets_.contains(after.id())
+                                ? stack_targets_[after.id()]
+                                : revert_targets_[after.id()].job();
+  const jobs::Job target = WithLaterStops(tables, stable, failed->job());
   const bool is_due =
       !target.id().empty() && !IsPublishedByAnother(tables, target) &&
       target.SerializeAsString() != failed->job().SerializeAsString() &&

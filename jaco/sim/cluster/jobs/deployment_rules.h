@@ -33,7 +33,7 @@ class DeploymentRules {
       : findings_(findings), clocks_are_right_(clocks_are_right) {}
 
   void OnEntry(const jobs::JobTables& tables, uint64_t index,
-               absl::Span<const JobRowChange> changes);
+               absl::Span<const JobRowChange> changes, uint32_t feature_level);
 
  private:
   void Fail(absl::string_view invariant, const jobs::Deployment& deployment,
@@ -49,6 +49,9 @@ class DeploymentRules {
   // The stable version of each deployment before the current entry. A revert
   // may drop that version from the tables.
   std::map<std::string, jobs::JobVersion> revert_targets_;
+  // For stacks, those jobs without the services that were taken down since.
+  std::map<std::string, jobs::Job> stack_targets_;
+  uint32_t feature_level_ = 0;
 };
 
 }  // namespace jaco::sim

@@ -96,7 +96,8 @@ void JobRules::CheckIndexes(uint64_t index,
 }
 
 void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
-                       absl::Span<const JobRowChange> changes) {
+                       absl::Span<const JobRowChange> changes,
+                       uint32_t feature_level) {
   for (const JobRowChange& change : changes) {
     const auto before = change.Before<Allocation>();
     const auto* after = change.After<Allocation>();
@@ -109,7 +110,7 @@ void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
                                                    " was garbage-collected"));
     }
   }
-  deployments_.OnEntry(tables, index, changes);
+  deployments_.OnEntry(tables, index, changes, feature_level);
   launches_.OnEntry(tables, changes);
   // The result of a check cannot change unless the rows that it reads do.
   const bool of_allocations = ChangesRowOf<Allocation>(changes);

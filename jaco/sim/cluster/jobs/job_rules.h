@@ -30,7 +30,7 @@ class JobRules {
 
   // Checks the changes of one log entry. `tables` must already include them.
   void OnEntry(const jobs::JobTables& tables, uint64_t index,
-               absl::Span<const JobRowChange> changes);
+               absl::Span<const JobRowChange> changes, uint32_t feature_level);
 
   // Checks that the rows that one log entry wrote carry its index. Blocking
   // queries and the reference models find changed rows by it.

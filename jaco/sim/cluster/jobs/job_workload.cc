@@ -342,7 +342,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   void OnChanges(uint64_t index, absl::Span<const JobRowChange> changes) {
     last_change_ = index;
     tracks_.OnChanges(changes);
-    rules_.OnEntry(tables(), index, changes);
+    rules_.OnEntry(tables(), index, changes, state_.feature_level());
     rules_.CheckIndexes(index, changes);
     if (mesh_.has_value()) mesh_->OnEntry(tables());
     if (HasContainers(world_.options()))
