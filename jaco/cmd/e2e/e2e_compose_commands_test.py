@@ -114,6 +114,30 @@ class ComposeCommandsTest(ContainersTest):
     self.compose('up --wait')
     self.expect_files('/own /app/page', 'xxxold')
 
+  def test_undoing_the_edits_of_a_run_loses_no_write(self) -> None:
+    text = COMPOSE.replace('[data:/data]', '[data:/data, ./app:/app]')
+    (self.files / 'compose.yaml').write_text(text)
+    (self.files / 'app').mkdir()
+    page = self.files / 'app/page'
+    page.write_text('old')
+    self.compose('up --wait')
+    page.write_text('edited')
+    (self.files / 'app/new').mkdir()
+    (self.files / 'app/new/file').write_text('added')
+    self.compose('run --rm tool', 'printf made >/app/new/made')
+    # This revision never replaces the replica.
+    (self.files / 'compose.yaml').write_text(text.replace(
+        '{monitor: 100ms}', '{order: start-first}, placement: '
+        '{constraints: [node.hostname == missing]}'))
+    self.jaco('apply')
+    update = self.get('/v1/job/shop/deployment')
+    self.jaco('deployment', 'fail', '--detach', update['ID'])
+    self.compose('restart db')
+    self.expect_files('/app/page /app/new/*', 'oldmade')
+    (self.files / 'compose.yaml').write_text(text)
+    self.jaco('apply')
+    self.expect_files('/app/page /app/new/*', 'editedaddedmade')
+
   def test_services_keep_their_data(self) -> None:
     attached = self.spawn('up')
     assert attached.stdout is not None
