@@ -4,10 +4,13 @@
     e2e_compose_commands_test.py JACOD JACO [TEST...]
 """
 
+import contextlib
 import functools
 import json
 import os
+import select
 import signal
+import socket
 import subprocess
 from typing import Any
 from unittest import mock
@@ -96,6 +99,41 @@ class ComposeCommandsTest(ContainersTest):
   def expect_files(self, names: str, text: str) -> None:
     expect(names, lambda: self.spawn(
         'exec', '-T', 'db', 'sh', '-c', f'cat {names}').communicate()[0], text)
+
+  def interrupt_at_first_revision(self, words: str) -> None:
+    """Relays a command's requests, and sends it SIGINT when it submits."""
+    listener = self.enterContext(socket.socket(socket.AF_UNIX))
+    path = str(self.files / f'{words.split()[0]}.sock')
+    listener.bind(path)
+    listener.listen()
+    client = self.enterContext(
+        subprocess.Popen([JACO, '--socket', path, 'compose', *words.split()]))
+    self.addCleanup(client.kill)
+    peers: dict[socket.socket, socket.socket] = {}
+    while client.poll() is None:
+      for one in select.select([listener, *peers], [], [], 0.1)[0]:
+        if one is listener:
+          near = self.enterContext(listener.accept()[0])
+          far = self.enterContext(socket.socket(socket.AF_UNIX))
+          far.connect(self.node.socket)
+          peers |= {near: far, far: near}
+          continue
+        with contextlib.suppress(ConnectionError):
+          data = one.recv(1 << 20)
+          if b'"EnforceIndex"' in data:
+            client.send_signal(signal.SIGINT)
+          peers[one].sendall(data)
+          if not data:
+            peers.pop(one).shutdown(socket.SHUT_WR)
+    self.assertEqual(client.returncode, -signal.SIGINT)
+
+  def test_an_interrupted_command_still_runs_a_service_again(self) -> None:
+    self.compose('up -d tool')
+    for words, ticks in ('start tool', 'kk'), ('up -d tool', 'kkk'):
+      expect('the exit', self.states, ['db running', 'tool exited'])
+      self.interrupt_at_first_revision(words)
+      self.assertNotIn('jaco.stopped', json.dumps(self.get('/v1/job/shop')))
+      self.expect_files('/data/ticks', ticks)
 
   def test_the_edits_of_a_run_survive_a_restart(self) -> None:
     (self.files / 'compose.yaml').write_text(

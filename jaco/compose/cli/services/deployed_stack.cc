@@ -1,6 +1,7 @@
 #include "jaco/compose/cli/services/deployed_stack.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdint>
 #include <map>
 #include <utility>
@@ -317,13 +318,25 @@ bool DeployedStack::Start(const GroupNames& groups, const GroupNames& exited) {
   }
   if (!exited.empty() && jobs::IsContainer(job.groups(0).tasks(0)))
     MarkRetried(*client_, json_, job);
-  return changes ? ForgetRuns(exited) && Submit(job)
+  return changes ? SubmitWithReruns(exited, [&] { return Submit(job); })
                  : !exists() || UpdateSchedules(*client_, json_, json_);
+}
+
+bool DeployedStack::SubmitWithReruns(const GroupNames& exited,
+                                     absl::FunctionRef<bool()> submit) {
+  if (exited.empty()) return submit();
+  sigset_t interruptions, before;
+  sigemptyset(&interruptions);
+  for (const int number : {SIGINT, SIGTERM, SIGHUP})
+    sigaddset(&interruptions, number);
+  pthread_sigmask(SIG_BLOCK, &interruptions, &before);
+  const bool ok = ForgetRuns(exited) && submit();
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  return ok;
 }
 
 // The servers carry finished work over only to a group that may complete.
 bool DeployedStack::ForgetRuns(const GroupNames& exited) {
-  if (exited.empty()) return true;
   jobs::Job job = job_;
   for (jobs::Group& group : *job.mutable_groups()) {
     // An awaited group has not completed, so the next revision retries it.

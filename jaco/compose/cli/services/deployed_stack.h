@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "jaco/cli/command_answer.h"
 #include "jaco/compose/cli/services/service_groups.h"
 #include "jaco/compose/compose.h"
@@ -55,9 +56,11 @@ class DeployedStack {
 
   // Starts the stopped ones of `groups`, and runs the `exited` groups again.
   bool Start(const GroupNames& groups, const GroupNames& exited);
-  // Makes the servers forget that these groups have run, so that the next
-  // revision starts them again in the same containers.
-  bool ForgetRuns(const GroupNames& exited);
+  // Calls `submit` for a revision that starts the `exited` groups again in the
+  // same containers. That takes another revision before it, so an interruption
+  // waits until both are submitted.
+  bool SubmitWithReruns(const GroupNames& exited,
+                        absl::FunctionRef<bool()> submit);
 
  private:
   DeployedStack(jobs::cli::JobClient* client, std::string name);
@@ -65,6 +68,8 @@ class DeployedStack {
   bool Adopt(const cmd::Json& json);
   bool Reload();
   bool Submit(const jobs::Job& job);
+  // Makes the servers forget that these groups have run.
+  bool ForgetRuns(const GroupNames& exited);
   bool AllowTimeout(const GroupNames& groups, Timeout timeout);
   bool End(const GroupNames& groups, Timeout timeout, bool removes);
   // Returns the growing subsets of `groups` to stop before all of them.

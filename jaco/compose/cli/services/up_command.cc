@@ -136,7 +136,8 @@ class ProjectUp {
     if (!exited) return false;
     // A refusal must come before the first of the two revisions.
     if (!exited->empty() && IsRefused(client_, update_.job())) return false;
-    return stack_->ForgetRuns(*exited) && update_.Submit(stack_->json());
+    return stack_->SubmitWithReruns(
+        *exited, [this] { return update_.Submit(stack_->json()).has_value(); });
   }
 
   const std::string& name() const { return stack_->name(); }
