@@ -15,6 +15,7 @@
 #include "jaco/jobs/model/volume_disk.h"
 #include "jaco/jobs/model/zone.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
+#include "jaco/jobs/state/teams.h"
 
 namespace jaco::server {
 namespace {
@@ -96,6 +97,8 @@ class VolumeAssessor {
   Problem About(const jobs::Volume& copy, const char* code,
                 absl::string_view verb,
                 absl::string_view predicate = "") const {
+    const bool has_known_owner =
+        !copy.name().empty() && jobs::IsOfPresentNamespace(tables_, copy);
     return {
         Level::kWarning,
         code,
@@ -104,7 +107,7 @@ class VolumeAssessor {
                                 copy.name().empty() ? copy.id() : copy.name()),
         jobs::VolumeLink(copy),
         SubjectOf(copy),
-        copy.name().empty() ? "" : copy.name_space()};
+        has_known_owner ? copy.name_space() : ""};
   }
 
   // Such a time came from a wrong clock, so the real age is unknown.

@@ -213,6 +213,14 @@ TEST_F(VolumeSafetyTest, HidesProblemsFromOtherTokens) {
       "warning hidden_problems;");
 }
 
+TEST_F(VolumeSafetyTest, FoundDataOfAnEarlierNamespaceBelongsToNoTeam) {
+  PutCopy("FOUND", "name_space: 'shop' directory: 'd'");
+  EXPECT_THAT(AssessVolumeSafety(tables, now_ms).problems,
+              ::testing::Contains(::testing::AllOf(
+                  ::testing::Field(&Problem::code, "volume_found"),
+                  ::testing::Field(&Problem::name_space, ""))));
+}
+
 TEST_F(VolumeSafetyTest, FoundDataDegradesAJobUnlessTheDiskIsShared) {
   PutCopy("FOUND", "directory: '" + id_ + "'");
   EXPECT_EQ(JobText(), "healthy");
