@@ -104,7 +104,10 @@ absl::StatusOr<std::optional<Row>> RocksDbStore::Get(absl::string_view key) {
   const std::optional<Row>* row = FindInMemory(HashedKey(key));
   if (row != nullptr) return *row;
   absl::StatusOr<std::optional<Row>> read = db_->Get(key);
-  if (read.ok()) cache_.Set(HashedKey(key), *read, /*is_wanted=*/true);
+  if (read.ok()) {
+    if (absl::Status s = CheckLookup(key, *read); !s.ok()) return s;
+    cache_.Set(HashedKey(key), *read, /*is_wanted=*/true);
+  }
   cache_.Trim();
   return read;
 }
@@ -155,7 +158,8 @@ bool RocksDbStore::HasInMemory(absl::Span<const absl::string_view> keys,
   const std::vector<HashedKey> hashed = Prefetch(keys);
   for (const absl::string_view key : FindMissing(hashed)) {
     std::optional<Row> row;
-    if (!db_->GetCached(key, &row) || !fits(row)) return false;
+    if (!db_->GetCached(key, &row) || !fits(row) || !CheckLookup(key, row).ok())
+      return false;
     Keep(key, std::move(row));
   }
   bytes = 0;
@@ -185,6 +189,7 @@ absl::Status RocksDbStore::Expect(absl::Span<const absl::string_view> keys) {
     auto rows = db_->GetAll(some);
     if (!rows.ok()) return rows.status();
     for (size_t i = 0; i < some.size(); ++i) {
+      if (absl::Status s = CheckLookup(some[i], (*rows)[i]); !s.ok()) return s;
       bytes += ValueBytes((*rows)[i]);
       Keep(some[i], std::move((*rows)[i]));
     }

@@ -160,6 +160,10 @@ class RocksDbStore final : public Store {
   }
   // Returns the latest row of `key`, or nullptr if it is not in memory.
   const std::optional<Row>* FindInMemory(const HashedKey& key) const;
+  // Returns a corruption error if the database gave no `row` for a key that the
+  // index has. A block that was written over another has a valid checksum.
+  absl::Status CheckLookup(absl::string_view key,
+                           const std::optional<Row>& row) const;
   // Discards previously prefetched rows, and returns the keys that are not in
   // memory.
   std::vector<absl::string_view> FindMissing(std::vector<HashedKey> left);

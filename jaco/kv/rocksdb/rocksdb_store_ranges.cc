@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/rocksdb/key_index.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
 #include "jaco/kv/rocksdb/rocksdb_store_scan.h"
@@ -30,6 +31,15 @@ LayeredView RocksDbStore::View() const {
   if (frozen_ != nullptr) view.layers.push_back(frozen_.get());
   view.layers.push_back(active_.get());
   return view;
+}
+
+absl::Status RocksDbStore::CheckLookup(absl::string_view key,
+                                       const std::optional<Row>& row) const {
+  if (row.has_value() || !index_.is_ready() ||
+      index_.Count(RangeOf(key, ""), revision()) == 0) {
+    return absl::OkStatus();
+  }
+  return db_->Damage("the row of an existing key is missing");
 }
 
 absl::Status RocksDbStore::Load(absl::string_view key, Row& row) {
@@ -65,8 +75,9 @@ absl::Status RocksDbStore::ScanReferences(const KeyRange& range, Revision at,
   const absl::StatusOr<std::optional<Row>> row =
       known != nullptr ? absl::StatusOr<std::optional<Row>>(*known)
                        : db_->GetStored(range.begin);
-  if (row.ok() && row->has_value()) visit(range.begin, **row);
-  return row.status();
+  if (!row.ok()) return row.status();
+  if (row->has_value()) visit(range.begin, **row);
+  return known != nullptr ? absl::OkStatus() : CheckLookup(range.begin, *row);
 }
 
 // A single key goes through the row cache, because HasInMemory may have
