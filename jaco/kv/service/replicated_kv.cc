@@ -452,8 +452,14 @@ ReplicatedKv::Counts ReplicatedKv::counts() const {
 }
 
 bool ReplicatedKv::LacksMemberQuorum() const {
-  return node_->raft() != nullptr &&
-         !node_->replica()->CheckMemberQuorum().ok();
+  const raft::Raft* raft = node_->raft();
+  if (raft == nullptr || !raft->options().member_quorum) return false;
+  // A leader without that quorum hands over, and its successor cannot commit
+  // its first entry. A follower that lacks this entry may only be behind.
+  const bool is_term_stalled =
+      raft->last().term == raft->term() &&
+      raft->log().TermAt(raft->commit()) != raft->term();
+  return is_term_stalled || !node_->replica()->CheckMemberQuorum().ok();
 }
 
 void ReplicatedKv::Defragment(absl::AnyInvocable<void(absl::Status)> done) {

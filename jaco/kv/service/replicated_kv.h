@@ -99,7 +99,8 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // See LocalStore.
   bool has_partial_revision() const { return store_.has_partial_revision(); }
   bool cannot_flush() const { return store_.cannot_flush(); }
-  // Returns true if this server leads, but reaches too few members for a write.
+  // Returns true if the leader reaches too few members for a write, or has not
+  // yet reached enough of them since its election.
   bool LacksMemberQuorum() const;
   // See AutoCompaction. Only the leader's setting takes effect.
   void SetRetention(const RetentionOptions& options) {

@@ -131,6 +131,28 @@ TEST_F(KeyDurabilityTest, FourMembersTolerateOneFailure) {
   ExpectNoWrites();
 }
 
+TEST_F(KeyDurabilityTest, EverySurvivorReportsTheLostMemberQuorum) {
+  Begin(4);
+  const NodeNumber survivors[] = {leader_, Follower(0)};
+  const NodeNumber nonvoter = Nonvoter();
+  PowerLoss(Follower(1));
+  PowerLoss(nonvoter);
+  Run(Seconds(5));
+  for (int i = 0; i < 200; ++i) {
+    Run(Milliseconds(100));
+    for (const NodeNumber node : survivors) {
+      ASSERT_TRUE(At(node).raft()->leader() == raft::kNoNode ||
+                  At(node).keys().LacksMemberQuorum())
+          << int{node} << " after " << i;
+    }
+  }
+  Start(nonvoter);
+  Run(Seconds(3));
+  for (const NodeNumber node : survivors) {
+    EXPECT_FALSE(At(node).keys().LacksMemberQuorum());
+  }
+}
+
 TEST_F(KeyDurabilityTest, LeaderThatReachesTooFewMembersIsReplaced) {
   Begin(4);
   const NodeNumber bridge = Follower(0);
