@@ -9,6 +9,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import time
 import unittest
 
 from harness.cases import JACO, HostTest
@@ -160,6 +161,18 @@ class ImportTest(HostTest):
         self.assertNotIn('follows another', host.jaco('doctor').stdout)
         host.command('kv', 'put', 'a', 'b')
         self.assertGreater(state(client)[0], 10**9)
+
+    def test_the_doctor_tells_an_idle_import_from_a_stopped_one(self):
+        _, original = self.new_source()
+        hosts = [self.new_cluster()[0] for _ in range(2)]
+        self.follow(hosts[0], original.urls[0])
+        time.sleep(2)
+        self.follow(hosts[1], original.urls[0]).kill()
+        time.sleep(32)
+        self.assertNotIn('has sent nothing', hosts[0].jaco('doctor').stdout)
+        self.assertIn('has sent nothing', hosts[1].jaco('doctor').stdout)
+        self.assertIn('Switched at revision 14', hosts[0].command(
+            'kv', 'import', original.urls[0], '--switch'))
 
     def test_a_failed_import_changes_nothing(self):
         host, client = self.new_cluster(keys_quota_bytes=200_000)

@@ -73,6 +73,13 @@ absl::Status Follower::ReadSourceRevision() {
       ", so one of them was restored: start again with a new cluster");
 }
 
+absl::Status Follower::SendHeartbeat() {
+  // A switch is never idle, and must not pause the writes for any longer.
+  if (phase_ > Phase::kVerified) return absl::OkStatus();
+  HistoryTail nothing({.revision = revision_}, {});
+  return Append(nothing).status();
+}
+
 // ---- Taking over the target.
 
 absl::Status Follower::CheckTarget(const ImportStatus& status) const {

@@ -69,6 +69,9 @@ class Follower {
 
   // Asks the source for its revision, which `Step` also does at its start.
   absl::Status ReadSourceRevision();
+  // Shows the target that the follower still runs, even if the source is idle.
+  // Call this only after a successful step. A failure affects no later step.
+  absl::Status SendHeartbeat();
 
  private:
   absl::Status Run(bool poll);

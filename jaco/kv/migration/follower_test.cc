@@ -154,6 +154,25 @@ TEST(FollowerTest, MakesAnExactCopyDespiteFaultsAndRestarts) {
   EXPECT_GT(overtaken, 20);
 }
 
+TEST(FollowerTest, LostAndLateHeartbeatsDoNotHarmTheCopy) {
+  for (uint64_t seed = 0; seed < 50; ++seed) {
+    SCOPED_TRACE(seed);
+    Migration run(seed);
+    run.source.Work(20);
+    Follower follower = run.Start(/*switch_over=*/false);
+    for (int i = 0; i < 30; ++i) {
+      const absl::Status status = follower.Step(/*poll=*/i % 3 == 0);
+      ASSERT_TRUE(status.ok() || absl::IsUnavailable(status)) << status;
+      if (status.ok()) follower.SendHeartbeat().IgnoreError();
+    }
+    Follower last = run.Start(/*switch_over=*/true);
+    ASSERT_EQ(Migration::Run(last), absl::OkStatus());
+    ASSERT_EQ(last.phase(), Follower::Phase::kSwitched);
+    TestKvStore& source = run.source.store();
+    ASSERT_EQ(run.target.store.machine().digest(), source.machine().digest());
+  }
+}
+
 TEST(FollowerTest, ALaterCommandTakesOver) {
   Migration run(1);
   Follower first = run.Start(/*switch_over=*/false);

@@ -183,6 +183,9 @@ void KvApplier::Report(ApplyBatch& batch) {
   batch.peak_replaced_bytes = machine_->peak_replaced_bytes();
   batch.has_partial_revision = machine_->has_partial_revision();
   batch.following = machine_->importer().following();
+  if (batch.following) {
+    batch.import_state = machine_->importer().state().SerializeAsString();
+  }
   batch.watchers = hub_ == nullptr ? 0 : hub_->watchers();
   const bool applies = (current_.has_value() || !entries_.empty()) &&
                        backend_->HasRoom() && MayStep();

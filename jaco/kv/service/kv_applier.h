@@ -127,7 +127,8 @@ struct ApplyBatch {
   size_t watchers = 0;
   size_t peak_replaced_bytes = 0;     // See Machine.
   bool has_partial_revision = false;  // See Machine.
-  bool following = false;  // True while the store follows another cluster.
+  std::string import_state;  // A serialized ImportState, only if `following`.
+  bool following = false;    // True while the store follows another cluster.
   // True if the applier needs another batch even without new input.
   bool has_more_work = false;
   // True if it needs one once `unsent_bytes` has fallen.

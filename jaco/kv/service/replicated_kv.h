@@ -97,6 +97,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // Returns true while a live import keeps clients from writing.
   bool following() const { return store_.following(); }
   // See LocalStore.
+  Instant last_import_step() const { return store_.last_import_step(); }
   bool has_partial_revision() const { return store_.has_partial_revision(); }
   bool cannot_flush() const { return store_.cannot_flush(); }
   // Returns true if the leader reaches too few members for a write, or has not

@@ -21,9 +21,11 @@ namespace {
 // process, which is safe at any point.
 absl::Status RunFollower(CliSession& session, kv::Follower& follower) {
   constexpr absl::Duration kPollEvery = absl::Seconds(1);
+  constexpr absl::Duration kHeartbeatEvery = absl::Seconds(5);
   constexpr absl::Duration kIdlePause = absl::Milliseconds(50);
   constexpr absl::Duration kRetryPause = absl::Milliseconds(250);
   absl::Time next_poll = absl::InfinitePast();
+  absl::Time next_heartbeat = absl::Now() + kHeartbeatEvery;
   absl::Time next_warning = absl::InfinitePast();
   std::string shown;
   int failures = 0;
@@ -49,6 +51,10 @@ absl::Status RunFollower(CliSession& session, kv::Follower& follower) {
           ", target revision ", follower.revision(), ", lag ",
           follower.source_revision() - follower.revision(), "\n");
       if (std::exchange(shown, line) != line) session.Say(line);
+    }
+    if (absl::Now() >= next_heartbeat) {
+      follower.SendHeartbeat().IgnoreError();
+      next_heartbeat = absl::Now() + kHeartbeatEvery;
     }
     if (follower.idle()) absl::SleepFor(kIdlePause);
   }

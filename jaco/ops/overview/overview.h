@@ -82,7 +82,8 @@ struct ClusterView {
   // Whether the NOSPACE and CORRUPT alarms, respectively, are raised.
   bool keys_full = false;
   bool keys_corrupt = false;
-  bool keys_following = false;  // True during a live import.
+  bool keys_following = false;           // True during a live import.
+  absl::Duration keys_import_idle = {};  // The time since its last step.
   uint64_t variables = 0;
   // The used fraction of the limit on the number of variables or of the limit
   // on their total size, whichever fraction is larger.

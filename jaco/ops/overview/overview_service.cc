@@ -63,9 +63,13 @@ ServerStats VitalsOf(const VitalsReply& said, absl::Time asked,
 }
 
 void FillStores(const fsm::ClusterState& state, const ReplicatedKv& keys,
-                ClusterView& view) {
+                Instant now, ClusterView& view) {
   view.keys_revision = keys.counts().revision;
   view.keys_following = keys.following();
+  if (keys.following()) {
+    view.keys_import_idle =
+        absl::Nanoseconds((now - keys.last_import_step()).nanoseconds());
+  }
   view.keys_bytes = keys.space().bytes();
   view.keys_used_bytes = keys.space().used_bytes();
   view.keys_quota_bytes = keys.space().quota_bytes();
@@ -245,7 +249,7 @@ void OverviewService::Finish() {
       FederationFactsOf(node.state().Get<regions::FederationState>(),
                         *parts_.regions),
       view.members);
-  FillStores(node.state(), *parts_.keys, view);
+  FillStores(node.state(), *parts_.keys, node.env().clock->Now(), view);
   FillWorkloads(*summary, view);
   FillTokens(node.state().Get<fsm::TokenState>(), view);
   ++round_;

@@ -24,6 +24,8 @@ using Problems = std::vector<Problem>;
 constexpr double kNearlyFull = 0.8;
 constexpr absl::Duration kClockErrorMax = absl::Seconds(2);
 constexpr absl::Duration kBehindMax = absl::Seconds(10);
+// A live import sends a heartbeat every 5 s while it reaches its source.
+constexpr absl::Duration kImportIdleMax = absl::Seconds(30);
 
 std::string Roughly(absl::Duration time) {
   return absl::FormatDuration(absl::Trunc(time, absl::Seconds(1)));
@@ -222,6 +224,16 @@ void AddStores(const ClusterView& view, Problems& problems) {
          "the key store follows another cluster and refuses writes; its keys "
          "are current only while `jaco kv import --follow` runs",
          "finish with `jaco kv import --switch`, or run `jaco kv unfollow`"});
+  }
+  if (view.keys_import_idle > kImportIdleMax) {
+    problems.push_back(
+        {Severity::kWarning, "keys_import_stalled",
+         absl::StrCat("`jaco kv import --follow` has sent nothing for ",
+                      Roughly(view.keys_import_idle),
+                      ", so the keys may be out of date"),
+         "start the command again if it has stopped. If it still runs, it "
+         "cannot reach one of the clusters or is downloading a snapshot; see "
+         "its output"});
   }
   if (view.keys_full) {
     problems.push_back(

@@ -269,6 +269,10 @@ void LocalStore::OnApplied(ApplyBatch& batch) {
   }
   watchers_ = batch.watchers;
   peak_replaced_bytes_ = batch.peak_replaced_bytes;
+  if (batch.following && (!following_ || batch.import_state != import_state_)) {
+    import_state_ = batch.import_state;
+    last_import_step_ = env_.clock->Now();
+  }
   following_ = batch.following;
   has_partial_revision_ = batch.has_partial_revision;
   if (batch.flushed.has_value()) cannot_flush_ = batch.broken;

@@ -103,6 +103,9 @@ class LocalStore {
   size_t watchers() const { return watchers_; }
   size_t peak_replaced_bytes() const { return peak_replaced_bytes_; }
   bool following() const { return following_; }
+  // Returns when a live import last changed the store, or when this server
+  // first saw the import. Requires following().
+  Instant last_import_step() const { return last_import_step_; }
   bool has_partial_revision() const { return has_partial_revision_; }
   // Returns true from a lack of disk space until the next successful flush.
   bool cannot_flush() const { return cannot_flush_; }
@@ -161,6 +164,8 @@ class LocalStore {
   size_t watchers_ = 0;
   size_t peak_replaced_bytes_ = 0;
   bool following_ = false;
+  std::string import_state_;
+  Instant last_import_step_;
   bool has_partial_revision_ = false;
   bool cannot_flush_ = false;
   bool lacks_disk_ = false;

@@ -16,6 +16,7 @@
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/ops/backup/import_service.h"
+#include "jaco/ops/overview/overview.h"
 #include "jaco/sim/cluster/server/testing/keys_cluster.h"
 
 namespace jaco::server {
@@ -144,6 +145,36 @@ TEST_F(KeysFollowTest, MakesAnExactCopyUnderPowerLosses) {
     ExpectHistoryOf(source.store());
     ExpectSameEverywhere();
   }
+}
+
+TEST_F(KeysFollowTest, EveryServerReportsAnImportThatHasStopped) {
+  FoundWithKeys(3);
+  const auto reports = [this] {
+    int count = 0;
+    for (const NodeNumber node : {1, 2, 3}) {
+      const auto view = Await<ClusterView>(
+          [&](auto done) { At(node).Get<Overview>().Look(std::move(done)); });
+      for (const Problem& problem : ProblemsOf(*view)) {
+        count += problem.code == "keys_import_stalled";
+      }
+    }
+    return count;
+  };
+  Run(Seconds(40));
+  EXPECT_EQ(reports(), 0);
+  kv::testing::BusySource source(1);
+  for (int round = 0; round < 2; ++round) {
+    source.Work(10);
+    Follow(source, kv::Follower::Phase::kVerified);
+    EXPECT_EQ(reports(), 0);
+    Run(Seconds(20));
+    EXPECT_FALSE(Write(2, PutOf("stray", "")).ok());
+    Run(Seconds(20));
+    EXPECT_EQ(reports(), 3);
+  }
+  Follow(source, kv::Follower::Phase::kSwitched);
+  Run(Seconds(40));
+  EXPECT_EQ(reports(), 0);
 }
 
 TEST_F(KeysFollowTest, NoWriteOrExpiryFollowsTheCorruptAlarm) {
