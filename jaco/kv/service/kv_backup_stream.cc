@@ -57,6 +57,7 @@ struct KvBackupStream::Made {
   std::string position;
   bool ended = false;
   std::string piece;
+  bool holds_snapshot = true;  // Used only on the event loop.
 };
 
 KvBackupStream::KvBackupStream(
@@ -80,10 +81,15 @@ void KvBackupStream::Next(Reply<std::string> reply) {
       [made = made_](env::FileSystem&) { return made->MakeNext(); },
       [made = made_, on_damage = on_damage_,
        reply = std::move(reply)](absl::Status status) mutable {
+        made->holds_snapshot = made->copy != nullptr;
         if (storage::IsDamage(status)) on_damage(status);
         if (!status.ok()) return reply(std::move(status));
         reply(std::exchange(made->piece, ""));
       });
+}
+
+bool KvBackupStream::HoldsSnapshot() const {
+  return made_ != nullptr && made_->holds_snapshot;
 }
 
 // ---- Restore.

@@ -36,6 +36,8 @@ class KvBackupStream final : public ByteSource {
   // Releases the snapshot because the store is about to be closed. Later calls
   // to `Next` fail.
   void Stop() { made_ = nullptr; }
+  // Returns true until the snapshot has been read completely or released.
+  bool HoldsSnapshot() const;
 
  private:
   struct Made;

@@ -463,13 +463,21 @@ bool ReplicatedKv::LacksMemberQuorum() const {
 }
 
 void ReplicatedKv::Defragment(absl::AnyInvocable<void(absl::Status)> done) {
-  const absl::Status admitted = node_->CheckServing();
-  if (!admitted.ok() || !store_.lifecycle().is_open()) {
-    return env_.loop->Post([done = std::move(done), admitted]() mutable {
-      done(EtcdErrorOrStopped(admitted));
-    });
-  }
-  store_.flushes().Defragment(std::move(done));
+  exports_.AwaitOldArchives([this, done = std::move(done)]() mutable {
+    const absl::Status admitted = node_->CheckServing();
+    if (!admitted.ok() || !store_.lifecycle().is_open()) {
+      return env_.loop->Post([done = std::move(done), admitted]() mutable {
+        done(EtcdErrorOrStopped(admitted));
+      });
+    }
+    store_.flushes().Defragment(std::move(done));
+  });
+}
+
+SpaceReclaimer::Need ReplicatedKv::space_need() const {
+  using Need = SpaceReclaimer::Need;
+  return std::max(store_.reclaimer().need(),
+                  exports_.is_awaited() ? Need::kOrdinary : Need::kNone);
 }
 
 void ReplicatedKv::Archive(std::string head,

@@ -149,7 +149,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // Returns true if the store is open and not about to be replaced.
   bool HasRows() const;
   // Says whether space waits to be freed, which an archive can prevent.
-  SpaceReclaimer::Need space_need() const { return store_.reclaimer().need(); }
+  SpaceReclaimer::Need space_need() const;
   // Returns a number that changes before the store's files are closed or
   // replaced. The result of an integrity check is valid only while this number
   // stays the same.

@@ -42,7 +42,8 @@ SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
             TakeSnapshot(least, accepts_files, std::move(made));
           },
           [this](const absl::Status& status) { OnUnreadable(status); }),
-      pacer_(env_) {}
+      pacer_(env_),
+      timer_(env_.loop) {}
 
 // A chunk waits for its turn before it is read, so that it takes no memory
 // meanwhile and is still in the CPU's cache when it is sent. Its size is
@@ -81,7 +82,8 @@ void SnapshotExports::Archive(std::string head,
                               Reply<std::shared_ptr<ByteSource>> reply) {
   TakeSnapshot(
       node_->state().applied(), /*accepts_files=*/false,
-      [this, head = std::move(head), reply = std::move(reply)](
+      [this, compacted = store_->compacted(), head = std::move(head),
+       reply = std::move(reply)](
           absl::StatusOr<std::shared_ptr<kv::KvSnapshot>> snapshot) mutable {
         if (!snapshot.ok()) return reply(snapshot.status());
         const auto archive = std::make_shared<KvBackupStream>(
@@ -90,10 +92,40 @@ void SnapshotExports::Archive(std::string head,
               on_corruption_(damage, /*blocks_requests=*/false);
             });
         std::erase_if(archives_,
-                      [](const auto& weak) { return weak.expired(); });
-        archives_.push_back(archive);
+                      [](const auto& open) { return open.stream.expired(); });
+        archives_.push_back({archive, compacted});
         reply(archive);
       });
+}
+
+void SnapshotExports::AwaitOldArchives(env::Task task) {
+  if (!KeepsHistoryBefore(store_->compacted())) return task();
+  env_.logger->Write(LogLevel::kInfo, "keys",
+                     "the defragmentation waits for a backup, snapshot or "
+                     "scrub that began before the last compaction");
+  waiting_.emplace_back(store_->compacted(), std::move(task));
+  RunWaitingTasks();
+}
+
+bool SnapshotExports::KeepsHistoryBefore(kv::Revision revision) const {
+  return std::ranges::any_of(archives_, [revision](const OpenArchive& open) {
+    const auto stream = open.stream.lock();
+    return open.compacted < revision && stream != nullptr &&
+           stream->HoldsSnapshot();
+  });
+}
+
+// Polls, because a reader abandons an archive without notice.
+void SnapshotExports::RunWaitingTasks() {
+  constexpr Duration kPollEvery = Milliseconds(100);
+  for (auto& [revision, task] : std::exchange(waiting_, {})) {
+    if (KeepsHistoryBefore(revision)) {
+      waiting_.emplace_back(revision, std::move(task));
+    } else {
+      task();
+    }
+  }
+  if (is_awaited()) timer_.Start(kPollEvery, [this] { RunWaitingTasks(); });
 }
 
 void SnapshotExports::TakeSnapshot(raft::LogIndex least, bool accepts_files,
@@ -116,8 +148,8 @@ void SnapshotExports::CloseAll(absl::AnyInvocable<void()> closed) {
   sender_.Clear();
   // Fails the waiting requests while their replica still exists.
   pacer_.Flush();
-  for (const auto& weak : std::exchange(archives_, {})) {
-    if (const auto archive = weak.lock()) archive->Stop();
+  for (const OpenArchive& open : std::exchange(archives_, {})) {
+    if (const auto archive = open.stream.lock()) archive->Stop();
   }
   env_.disk->Submit(
       env::Lane::kSnapshot, [](env::FileSystem&) { return absl::OkStatus(); },

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "jaco/env/environment.h"
 #include "jaco/kv/service/apply/local_store.h"
+#include "jaco/kv/service/apply/one_shot_timer.h"
 #include "jaco/kv/service/keys_call.pb.h"
 #include "jaco/kv/service/kv_backup_stream.h"
 #include "jaco/kv/service/snapshot/kv_snapshot_sender.h"
@@ -38,11 +39,23 @@ class SnapshotExports {
   void ServeFetch(FetchCall call, ProposeDone done);
   // See ReplicatedKv.
   void Archive(std::string head, Reply<std::shared_ptr<ByteSource>> reply);
+  // Runs `task`, possibly at once, when no archive keeps history on the disk
+  // that the store has compacted by now.
+  void AwaitOldArchives(env::Task task);
+  // Returns true while such a task is waiting.
+  bool is_awaited() const { return !waiting_.empty(); }
   // Closes all snapshots. Calls `closed` after any read in progress has
   // finished.
   void CloseAll(absl::AnyInvocable<void()> closed);
 
  private:
+  struct OpenArchive {
+    std::weak_ptr<KvBackupStream> stream;
+    kv::Revision compacted = 0;  // It has no history before this revision.
+  };
+
+  bool KeepsHistoryBefore(kv::Revision revision) const;
+  void RunWaitingTasks();
   void SendChunk(FetchCall call, ProposeDone done);
   void TakeSnapshot(raft::LogIndex least, bool accepts_files,
                     KvSnapshotSender::Made made);
@@ -55,7 +68,11 @@ class SnapshotExports {
   KvSnapshotSender sender_;
   TransferPacer pacer_;
   // Backups that may still be in progress.
-  std::vector<std::weak_ptr<KvBackupStream>> archives_;
+  std::vector<OpenArchive> archives_;
+  // The tasks of AwaitOldArchives, each with the compacted revision at its
+  // call.
+  std::vector<std::pair<kv::Revision, env::Task>> waiting_;
+  OneShotTimer timer_;
 };
 
 }  // namespace jaco::server
