@@ -208,7 +208,8 @@ def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
     )
     cc_library(
         name = name + "_cc",
-        srcs = sources,
+        # Coverage leaves out the files whose names have ".pb.".
+        srcs = together(name + ".pb.cc", sources),
         hdrs = headers,
         copts = ["-std=c++20"] + _LIKE_X86_64 + prelude.copts,
         visibility = visibility,

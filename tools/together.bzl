@@ -5,7 +5,8 @@ neighbours instantiate too, so a joined unit compiles about four times faster
 than its sources one by one. `--config=separate` turns joining off.
 
 File-local names must be unique within a library. Tests are exempt: joining
-gives the anonymous namespace of each *_test.cc a name of its own.
+gives the anonymous namespace of each *_test.cc a name of its own. It also
+renames the two arrays that every source from protoc has.
 """
 
 JoinedInfo = provider(
@@ -24,6 +25,8 @@ for source; do
     case "$source" in
         *_test.cc)
             sed "s/^namespace {/namespace ${source//[^a-zA-Z0-9]/_} {/" "$source" ;;
+        *.pb.cc)
+            sed -E "s/\\b(schemas|file_default_instances)\\b/&_${source//[^a-zA-Z0-9]/_}/g" "$source" ;;
         *) cat "$source" ;;
     esac
 done
