@@ -326,7 +326,12 @@ TEST_F(DependenciesTest, KeepsTheFinishedWorkThatRulesOutTheFallback) {
   Settle();
   Tell(finished, kDone);
   EXPECT_EQ(Running(), "g:3");
-  EXPECT_FALSE(IsGarbage(tables, finished));
+  EXPECT_TRUE(RulesOutFallback(tables, finished));
+  EXPECT_FALSE(RulesOutFallback(tables, first));
+  // A leader of release 0.3.0 deletes it, and every server must follow.
+  const std::string id = finished.id();
+  Do("garbage { allocations: '" + id + "' }");
+  EXPECT_EQ(tables.FindAllocation(id), nullptr);
 }
 
 }  // namespace

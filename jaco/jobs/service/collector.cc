@@ -39,7 +39,8 @@ void KeepForFallbacks(const JobTables& tables, int64_t wall_ms,
   const auto is_kept = [&](const std::string& id) {
     const Allocation& allocation = *tables.FindAllocation(id);
     return HoldsRescheduleAttempts(tables, allocation, wall_ms) ||
-           HoldsFallbackSlot(tables, allocation);
+           HoldsFallbackSlot(tables, allocation) ||
+           RulesOutFallback(tables, allocation);
   };
   ids.erase(std::remove_if(ids.begin(), ids.end(), is_kept), ids.end());
 }

@@ -24,14 +24,7 @@ bool HasDoneWorkOfFallback(const JobTables& tables, const JobVersion& current,
   if (!allocation.succeeded()) return false;
   const JobVersion* fallback =
       Rollout(tables, current, allocation.group()).fallback();
-  // The scheduler does not fall back in a slot whose newest one has succeeded.
-  if (fallback != nullptr &&
-      (HasDoneWorkOf(allocation, *fallback) ||
-       (!allocation.canary() &&
-        tables.AllocationsIn(allocation.job_id(), allocation.group(),
-                             PlacementKeyOf(allocation))
-                .back() == &allocation)))
-    return true;
+  if (fallback != nullptr && HasDoneWorkOf(allocation, *fallback)) return true;
   if (current.job().type() != JOB_TYPE_SERVICE) return false;
   const JobVersion* stable = nullptr;
   for (const uint64_t index : tables.FindJob(allocation.job_id())->versions()) {
@@ -142,6 +135,16 @@ bool HoldsFallbackSlot(const JobTables& tables, const Allocation& allocation) {
   const Rollout rollout(tables, *current, group->name());
   return rollout.VersionFor(slot, /*newest=*/nullptr) == nullptr &&
          tables.AllocationsIn(allocation.job_id(), group->name(), slot)
+                 .back() == &allocation;
+}
+
+bool RulesOutFallback(const JobTables& tables, const Allocation& allocation) {
+  const JobVersion* current = tables.FindCurrent(allocation.job_id());
+  return current != nullptr && allocation.succeeded() && !allocation.canary() &&
+         !HasLostItsPlacement(tables, allocation) &&
+         Rollout(tables, *current, allocation.group()).fallback() != nullptr &&
+         tables.AllocationsIn(allocation.job_id(), allocation.group(),
+                              PlacementKeyOf(allocation))
                  .back() == &allocation;
 }
 

@@ -1,6 +1,7 @@
 // Decides which rows are no longer needed, regardless of their age. The leader
 // searches for such rows, and the state machine checks each again before
-// deleting it.
+// deleting it. So `IsGarbage` must keep its results for the rows of released
+// versions, or the servers of a mixed cluster diverge.
 
 #ifndef JACO_JOBS_STATE_GARBAGE_H_
 #define JACO_JOBS_STATE_GARBAGE_H_
@@ -32,6 +33,11 @@ bool HoldsRescheduleAttempts(const JobTables& tables,
 // fallback version's count. Without the allocation, the slot would look new and
 // stay empty. As above, only the leader checks this.
 bool HoldsFallbackSlot(const JobTables& tables, const Allocation& allocation);
+
+// Returns true if the allocation is the newest of its slot and has succeeded,
+// so that the scheduler does not run the fallback version there. As above, only
+// the leader checks this.
+bool RulesOutFallback(const JobTables& tables, const Allocation& allocation);
 
 }  // namespace jaco::jobs
 
