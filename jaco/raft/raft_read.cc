@@ -103,6 +103,14 @@ void Raft::Handle(Instant now, NodeId from, const ReadIndexRequest& request) {
     Send(from, ReadIndexResponse{.term = hard_state_.term, .id = request.id});
     return;
   }
+  // A sole voter cannot hand over when it lacks the member quorum, so no
+  // stalled term ends these reads. Health checks take them as proof of writes.
+  if (options_.member_quorum && configuration().voters.size() == 1 &&
+      !member_quorum_.IsMet(configuration(),
+                            [this](NodeId id) { return IsResponsive(id); })) {
+    Send(from, ReadIndexResponse{.term = hard_state_.term, .id = request.id});
+    return;
+  }
   Hurry(now, from);
   const Read read{from, request.id,
                   now + options_.election_timeout * kReadTimeouts};

@@ -306,6 +306,22 @@ TEST_F(EtcdMembersTest, AStoppedLearnerDoesNotBlockWrites) {
   EXPECT_EQ(acknowledged_.size(), 1);
 }
 
+// A read is the test of `/health`.
+TEST_F(EtcdMembersTest, ALearnerCannotReadWhileItsOnlyVoterCannotWrite) {
+  Form(2, 2);
+  ASSERT_EQ(Add(3, /*learner=*/true), kDone);
+  Join(3);
+  const NodeNumber nonvoter = 3 - Leader();
+  via_ = 3;
+  ASSERT_NE(Listed(3).id(), 0);
+  PowerLoss(nonvoter);
+  Pass(Seconds(5));
+  EXPECT_EQ(Listed(3).id(), 0);
+  Launch(nonvoter);
+  Pass(Seconds(5));
+  EXPECT_NE(Listed(3).id(), 0);
+}
+
 TEST_F(EtcdMembersTest, AClusterWithAnOlderBuildUsesAPlaceholder) {
   levels_[1] = 7;
   Form(1, 1);
