@@ -66,7 +66,12 @@ int Compact(CliSession& session, uint64_t asked) {
   keys.SetCallTimeout(absl::Hours(1));  // A large store takes minutes.
   const auto tidied = keys.Ask<DefragmentResponse>("/maintenance/defragment",
                                                    DefragmentRequest());
-  if (!tidied.ok()) return Fail(session, tidied.status());
+  if (!tidied.ok()) {
+    session.Tell(
+        "The history is compacted and no longer counts toward the quota, but "
+        "its space may not be free yet. A running backup delays that.\n");
+    return Fail(session, tidied.status());
+  }
   if (session.output() != "table") return PrintMessage(session, *response);
   return session.Say(
       absl::StrCat("Compacted the history before revision ", revision, "\n"));

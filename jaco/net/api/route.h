@@ -208,7 +208,7 @@ struct RouteTraits {
   bool handler_checks_read_only = false;
   // The HTTP status for unsupported methods.
   int wrong_method = 405;
-  // The route is a blocking query, which may wait for minutes.
+  // The route may wait for minutes, as a blocking query does.
   bool waits = false;
   // The handler neither changes the server nor waits for it, so recordings omit
   // the request.
