@@ -95,12 +95,14 @@ void ServerChecks::ExaminePort(const IngressSpec& spec, const ProxyPort& port,
   if (works && port.address.empty())
     ExamineNeighbor(spec, port.published, /*is_for_routes=*/false, now, faults);
   const Outages::State state = outages_.Note(section, works, now);
-  if (!state.lasts() ||
-      (!state.has_worked && listening.contains(port.backends[0].address)))
-    return;
+  const bool listens_elsewhere = listening.contains(port.backends[0].address);
+  if (!state.lasts() || (!state.has_worked && listens_elsewhere)) return;
   AddFault(faults, NetworkFault::KIND_TCP_PORT,
            absl::StrCat("no replica of the published port ", port.published,
-                        " accepts connections on port ", port.backends[0].port),
+                        " accepts connections on port ", port.backends[0].port,
+                        listens_elsewhere
+                            ? "; if it is no longer needed, stop publishing it"
+                            : ""),
            absl::StrCat(port.published))
       .set_condition(NetworkFault::CONDITION_HEALTHY);
 }
