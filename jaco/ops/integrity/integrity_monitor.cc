@@ -95,8 +95,9 @@ void IntegrityMonitor::OnKeysUnreadable(const absl::Status& damage,
   if (scrub(DataStore::kKeys).finding.empty()) {
     scrubber(DataStore::kKeys).Hurry(options_.retry);
   }
-  if (!blocks_requests || !keys_->HasRows()) return;
+  if (!blocks_requests) return;
   RecordFinding(DataStore::kKeys, damage);
+  if (!keys_->HasRows()) return;  // They are being replaced already.
   // Rebuild without waiting for a verified copy if none can be requested:
   // members that run an old version cannot verify their keys, and a membership
   // change may itself be waiting for this server's snapshot. Missing rows are

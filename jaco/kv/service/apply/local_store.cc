@@ -200,7 +200,10 @@ void LocalStore::OnBatchDone(ApplyBatch& batch, const absl::Status& status) {
     lifecycle_.EndOpening(batch);
     cannot_flush_ |= !batch.opened && batch.damage.ok();
   }
-  if (!batch.damage.ok() && !SetAside(batch.damage, /*diverged=*/false)) return;
+  if (!batch.damage.ok()) {
+    if (!SetAside(batch.damage, /*diverged=*/false)) return;
+    if (!opens) hooks_.unreadable(batch.damage);
+  }
   reads_.Requeue(batch);
   // If the store has been set aside, only the batch's responses are valid.
   const bool has_applied = !opens && lifecycle_.is_open();

@@ -43,7 +43,7 @@ class LocalStore {
     absl::AnyInvocable<void(const kv::GrantedLease&)> lease_changed;
     // Reports LogCursor::Reached after a batch's results were delivered.
     absl::AnyInvocable<void(raft::LogIndex)> applied;
-    // Reports corruption that made a read fail.
+    // Reports corruption that made a read or a write fail.
     absl::AnyInvocable<void(const absl::Status&)> unreadable;
     // Reports that the index could not be loaded, which suggests corruption.
     absl::AnyInvocable<void(const absl::Status&)> suspect;

@@ -264,6 +264,25 @@ TEST_F(IntegrityTest, AFailedReadStartsTheRepair) {
   ExpectRepaired(victim);
 }
 
+TEST_F(IntegrityTest, CorruptionThatAWriteFindsIsReported) {
+  FoundAndFill(3);
+  const NodeNumber victim = Follower();
+  CorruptValues(victim);
+  // Unlike a put, a comparison of values has to read them.
+  kv::Command command;
+  etcdserverpb::Compare& compare = *command.mutable_txn()->add_compare();
+  compare.set_target(etcdserverpb::Compare::VALUE);
+  compare.set_key("k");
+  compare.set_range_end("l");
+  compare.set_value(std::string(300, 'v'));
+  command.mutable_txn()->add_success()->mutable_request_put()->set_key("m");
+  expected_["m"] = "";
+  At(Leader()).keys().Write(std::move(command), [](const auto&) {});
+  Run(Seconds(20));
+  ExpectRepaired(victim);
+  EXPECT_THAT(Problems(Leader()), Contains("corruption_repaired"));
+}
+
 TEST_F(IntegrityTest, KeysOverTheirQuotaAreRepaired) {
   FoundAndFill(3);
   for (const NodeNumber node : {1, 2, 3}) At(node).keys().SetQuota(1);
