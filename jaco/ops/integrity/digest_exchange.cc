@@ -43,7 +43,8 @@ MemberDigests DigestsIn(const absl::StatusOr<Applied>& answer) {
   if (!reply.ParseFromString(answer->result.reply)) return {};
   return {.state = DigestIn(reply.state()),
           .keys = DigestIn(reply.keys()),
-          .keys_verified = reply.keys_verified()};
+          .keys_verified = reply.keys_verified(),
+          .keys_copied = reply.keys_copied()};
 }
 
 // Returns true if this server leads, and has no majority until a voter has
@@ -164,6 +165,7 @@ void DigestExchange::Serve(const DigestCall& call, ProposeDone done) {
         SetDigest(digests.state, reply.mutable_state());
         SetDigest(digests.keys, reply.mutable_keys());
         reply.set_keys_verified(within > Duration() && keys_verified_(within));
+        reply.set_keys_copied(has_copied_keys());
         Applied applied;
         applied.result.reply = reply.SerializeAsString();
         done(std::move(applied));

@@ -30,6 +30,9 @@ struct MemberDigests {
   // Whether a scrub found the member's keys intact within the last
   // `verified_within` (see DigestExchange::Collect).
   bool keys_verified = false;
+  // The member has downloaded its keys, and has not seen the whole panel agree
+  // with them since. Its digest may only repeat that of the sender.
+  bool keys_copied = false;
   // The member runs a version without integrity checks.
   bool is_too_old = false;
 };
@@ -61,6 +64,11 @@ class DigestExchange {
   // MemberDigests::keys_verified. Requires CanCollect().
   void Collect(Duration verified_within,
                absl::AnyInvocable<void(const DigestRound&)> done);
+  bool has_copied_keys() const {
+    return keys_->downloads() != confirmed_downloads_;
+  }
+  // Makes the present keys count as an independent copy again.
+  void ConfirmKeys() { confirmed_downloads_ = keys_->downloads(); }
 
  private:
   using Sampled = absl::AnyInvocable<void(MemberDigests)>;
@@ -77,6 +85,7 @@ class DigestExchange {
   Node* const node_;
   ReplicatedKv* const keys_;
   KeysVerified keys_verified_;
+  uint64_t confirmed_downloads_ = 0;
   DigestHistory state_digests_;
   // The index at which the cluster state was last loaded. `state_digests_` is
   // cleared when this index changes.

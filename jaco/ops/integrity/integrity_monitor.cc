@@ -211,10 +211,18 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
     const VoteResult state = CompareDigests(round, &MemberDigests::state,
                                             "cluster state", state_digest_);
     if (state == VoteResult::kOutvoted) DiscardState();
+    operator_decides_ |= IsAlarmRaised();
     const VoteResult keys = same_rows
                                 ? CompareDigests(round, &MemberDigests::keys,
                                                  "key store", keys_digest_)
                                 : VoteResult::kInconclusive;
+    if (keys == VoteResult::kAgreed) {
+      operator_decides_ = false;
+      const auto agrees = [&](const auto& member) {
+        return member.second.keys == round.own.keys;
+      };
+      if (std::ranges::all_of(round.panel, agrees)) exchange_.ConfirmKeys();
+    }
     // Do not rebuild while the alarm is raised. The member that broke the tie
     // may just have copied its keys from one side, so the new majority may be
     // wrong. The operator accepts that majority by disarming the alarm.
@@ -250,16 +258,28 @@ VoteResult IntegrityMonitor::CompareDigests(
     absl::string_view name, CheckState& state) {
   const std::optional<Hash128>& own = round.own.*digest;
   if (!own.has_value()) return VoteResult::kInconclusive;
+  const bool doubts_copies =
+      digest == &MemberDigests::keys && !operator_decides_;
   std::vector<Hash128> votes;
+  std::vector<Hash128> independent;
   std::string listing = absl::StrFormat("this server %016x", own->low);
   for (const auto& [member, digests] : round.panel) {
     const std::optional<Hash128>& vote = digests.*digest;
     if (vote.has_value()) votes.push_back(*vote);
+    if (vote.has_value() && !(doubts_copies && digests.keys_copied)) {
+      independent.push_back(*vote);
+    }
     if (member == node_->raft()->id()) continue;
     absl::StrAppend(&listing, ", ", node_->NameOf(member), " ",
                     vote ? absl::StrFormat("%016x", vote->low) : "unknown");
   }
-  const VoteResult result = CountVotes(*own, votes, round.panel.size());
+  VoteResult result = CountVotes(*own, votes, round.panel.size());
+  // A majority that needs a recent download may be one wrong store and its
+  // copies, so it leads to the alarm instead of a repair.
+  if (result == VoteResult::kOutvoted &&
+      CountVotes(*own, independent, round.panel.size()) != result) {
+    result = VoteResult::kNoMajority;
+  }
   if (result == VoteResult::kInconclusive) return result;
   const bool is_tie = result == VoteResult::kNoMajority;
   state.rounds_without_majority =

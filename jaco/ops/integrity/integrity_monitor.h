@@ -63,6 +63,8 @@ class IntegrityMonitor final : public Service {
   }
   const CheckState& keys_digest() const { return keys_digest_; }
   const CheckState& state_digest() const { return state_digest_; }
+  // See MemberDigests::keys_copied.
+  bool has_copied_keys() const { return exchange_.has_copied_keys(); }
 
   // Returns a sentence for each finding that has not been repaired yet. This
   // method and the next two are defined in integrity_report.cc.
@@ -128,6 +130,9 @@ class IntegrityMonitor final : public Service {
   // Whether this monitor raised the CORRUPT alarm. It never clears an alarm
   // that an operator raised.
   bool raised_alarm_ = false;
+  // Whether this server's alarm has been raised since its keys last matched the
+  // majority. Disarming it accepts a majority that includes downloaded keys.
+  bool operator_decides_ = false;
   // Another member is waiting for a scrub of this server's keys.
   bool verification_requested_ = false;
   bool comparing_ = false;

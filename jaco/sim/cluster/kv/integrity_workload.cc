@@ -126,6 +126,12 @@ bool IntegrityWorkload::DivergeOneMember() {
   if (!leader.state().Has(fsm::Feature::kDeployments)) return false;
   // Before the first write there are no replicated keys that could differ.
   if (leader.state().keys_since().value() == 0) return false;
+  // A fresh download outvotes nobody, so the alarm would replace the repair.
+  for (const NodeNumber one : members) {
+    if (world_.node(one).server() != nullptr &&
+        MonitorOf(one).has_copied_keys())
+      return false;
+  }
   const NodeNumber number = members[prng_.Below(members.size())];
   world_.Crash(number, StopKind::kPowerLoss, Milliseconds(100));
   if (!DivergeKeys(world_.node(number).disk(), DataPath("keys"),

@@ -414,6 +414,33 @@ TEST_F(IntegrityTest, ACopyOfWrongKeysDoesNotOutvoteTheRightOnes) {
   EXPECT_EQ(Alarms(), 1u);
 }
 
+TEST_F(IntegrityTest, ACopyFromBeforeTheAlarmDoesNotOutvoteTheRightKeys) {
+  FoundAndFill(3);
+  Diverge(2);
+  LoseKeys(3);
+  while (Leader() != 2) {
+    if (Leader() != 0)
+      At(Leader()).TransferLeadership(raft::NodeId(2)).IgnoreError();
+    Run(Milliseconds(100));
+  }
+  ASSERT_EQ(Alarms(), 0u);
+  Start(3);
+  Run(Seconds(30));
+  ASSERT_TRUE(All(3).contains("extra2"));
+  EXPECT_EQ(All(1), expected_);
+  EXPECT_EQ(Alarms(), 1u);
+}
+
+TEST_F(IntegrityTest, ADownloadCountsOnceAllMembersHaveAgreedWithIt) {
+  FoundAndFill(3);
+  LoseKeys(3);
+  Start(3);
+  Run(Seconds(10));
+  Diverge(2);
+  Run(Seconds(10));
+  ExpectRepaired(/*victim=*/2);
+}
+
 TEST_F(IntegrityTest, AnOutvotedStateIsReplacedByARestart) {
   FoundAndFill(3);
   const NodeNumber victim = Follower();
