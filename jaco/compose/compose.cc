@@ -143,7 +143,8 @@ absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
   ComposedJob composed = JobOf(document, project, overlay, files);
   if (!reading.ok()) return reading.Verdict();
   composed.directory = project.directory;
-  composed.inactive = project.inactive;
+  for (const auto& [name, service] : project.inactive)
+    composed.inactive.insert(name);
   composed.is_named = project.is_named;
   composed.sources = reading.yaml_files();
   composed.warnings = reading.warnings();

@@ -77,6 +77,9 @@ struct ComposedJob {
   bool is_named = true;  // If false, the stack has its directory's name.
   // True if ComposeFiles::why_no_label_routes has a bearing on the job.
   bool has_label_routes = false;
+  // The reasons why the project's own proxy keeps routes from being served, by
+  // domain.
+  std::map<std::string, std::string> withheld_domains;
   // The path and text of the overlay, if any, and of each compose file.
   std::vector<std::pair<std::string, std::string>> sources;
 };

@@ -38,8 +38,13 @@ class LabelRoutes {
       }
     }
     routers_ = jobs::TraefikRoutersOf(services);
-    RefuseIfProxyGuards(ProxyKind::kTraefik, routers_);
-    RefuseIfProxyGuards(ProxyKind::kNginx, virtual_hosts);
+    for (const Value* service : AllServices()) {
+      if (routers_.empty() && virtual_hosts.empty()) break;
+      const jobs::FormerProxy proxy = FormerProxyOf(stack, *service);
+      jobs::WithholdRouters(proxy, jobs::ProxyKind::kTraefik, services,
+                            routers_);
+      jobs::WithholdRouters(proxy, jobs::ProxyKind::kNginx, {}, virtual_hosts);
+    }
     std::ranges::move(virtual_hosts, std::back_inserter(routers_));
   }
 
@@ -56,7 +61,10 @@ class LabelRoutes {
       return Warn(
           routers_[0],
           "its labels and VIRTUAL_HOST create no routes, because " + why);
-    for (Router& router : routers_) CheckTarget(router);
+    for (Router& router : routers_) {
+      NoteIfWithheld(router);
+      CheckTarget(router);
+    }
     const auto warn = [this](const Router& router, const std::string& text) {
       Warn(router, router.error.empty()
                        ? text
@@ -77,27 +85,22 @@ class LabelRoutes {
     std::vector<const Value*> all;
     for (const auto& [name, service] : stack_.services())
       all.push_back(service);
-    for (const Value& service : stack_.project().inactive_services)
+    for (const auto& [name, service] : stack_.project().inactive)
       all.push_back(&service);
     return all;
   }
 
-  void RefuseIfProxyGuards(ProxyKind kind, std::vector<Router>& routers) const {
-    for (const Value* service : AllServices()) {
-      const std::string guards = DescribeProxyGuards(*service, kind);
-      if (guards.empty()) continue;
-      for (Router& router : routers) {
-        router.may_guard = true;
-        if (router.error.empty()) router.error = guards;
-      }
-      return;
+  void NoteIfWithheld(const Router& router) {
+    for (const IngressRoute& route : router.routes) {
+      if (router.is_withheld && !overlay_domains_.contains(route.domain()))
+        composed_.withheld_domains.emplace(route.domain(), router.error);
     }
   }
 
   std::string AdviceOnOwnProxy() const {
     std::string advice;
     for (const auto& [name, service] : stack_.services()) {
-      if (advice.empty()) advice = AdviceOnProxyGuards(*service);
+      if (advice.empty()) advice = AdviceOnProxyGuards(stack_, *service);
     }
     return advice;
   }

@@ -30,10 +30,14 @@ class LabelRoutesTest : public ::testing::Test {
     const std::map<std::string, std::string> files = {
         {"compose.yaml", absl::StrCat("services:\n  web: {image: i, ", keys,
                                       ", labels: [", list, "]}\n", proxy_)},
-        {"jaco.yaml", overlay_}};
+        {"jaco.yaml", overlay_},
+        {"/src/shop/guard.env", "TRAEFIK_PROVIDERS_FILE_DIRECTORY=/rules"},
+        {"/src/shop/dns.env", "CF_DNS_API_TOKEN=t\nTRAEFIK_HOST=t.test"}};
     files_.workstation.read =
         [files](const std::string& path) -> absl::StatusOr<std::string> {
-      if (files.contains(path)) return files.at(path);
+      for (const std::string& name : {path, "/src/shop/" + path}) {
+        if (files.contains(name)) return files.at(name);
+      }
       return MakeError(ErrorCode::kNotFound, "no " + path);
     };
     const auto read = ReadCompose(files_);
@@ -175,17 +179,104 @@ TEST_F(LabelRoutesTest, ServesNothingThatNginxProxyItselfMayGuard) {
     return Routes({"a=b"}, kHost);
   };
   const auto is_refused = IsRefusedFor("guards that service z");
-  EXPECT_THAT(routes("nginx", "/etc/nginx/htpasswd"), is_refused);
-  EXPECT_THAT(routes("nginx", "/etc/nginx/vhost.d/a.test"), is_refused);
+  constexpr char kInFront[] = "nginx, profiles: [old], ports: ['80:80']";
+  EXPECT_THAT(routes(kInFront, "/etc/nginx/htpasswd"), is_refused);
+  EXPECT_THAT(routes(kInFront, "/etc/nginx/vhost.d/a.test"), is_refused);
+  EXPECT_THAT(routes(kInFront, "/etc/nginx/conf.d/a.conf"), is_refused);
+  EXPECT_THAT(routes("a/nginx-proxy", "/app/nginx.tmpl"), is_refused);
   EXPECT_THAT(routes("a/nginx-proxy", "/etc/nginx/conf.d/a.conf"), is_refused);
   const auto is_served = HasSubstr("domain: a.test");
   EXPECT_THAT(routes("nginx", "/etc/nginx/conf.d/a.conf"), is_served);
   EXPECT_THAT(routes("a/nginx-proxy", "/etc/nginx/certs"), is_served);
+  EXPECT_THAT(routes("nginx", "/etc/nginx/htpasswd"), is_served);
+  files_.workstation.kind_of = [](const std::string& path) {
+    return path == "/src/shop/x/a.test.ca.crt" ? PathKind::kFile
+                                               : PathKind::kMissing;
+  };
+  EXPECT_THAT(routes("a/nginx-proxy", "/etc/nginx/certs"), is_refused);
   proxy_ = "";
   EXPECT_THAT(Routes({"a=b"}, absl::StrCat(kHost,
                                            ", volumes: "
                                            "['./x:/etc/nginx/htpasswd']")),
               is_served);
+}
+
+TEST_F(LabelRoutesTest, ExaminesAllSettingsOfAnInactiveTraefik) {
+  for (const char* keys :
+       {"traefik, env_file: guard.env", "traefik, env_file: missing.env",
+        "traefik, configs: [traefik.yml]",
+        "traefik, volumes: ['./t:/root/.config']",
+        "traefik, ports: ['127.0.0.1:80:80', '8080:8080']",
+        "traefik, ports: ['127.0.0.1:8000:8000']",
+        "traefik, command: '--entrypoints.web.address 10.0.0.1:80'",
+        "traefik, command: ['--providers.docker.constraints=Label(`a`,`b`)']",
+        "traefik, command: [--providers.redis.endpoints=r]",
+        "me/proxy, command: [--configFile=/conf/traefik.yml]",
+        "me/proxy, ports: ['80:80'], command: [--configFile=/a.yml]",
+        "me/proxy, ports: ['80:80'], env_file: guard.env"}) {
+    proxy_ = absl::StrCat("  z: {profiles: [old], image: ", keys, "}");
+    EXPECT_THAT(Routes({kRule}), AllOf(IsRefusedFor("guards that service z"),
+                                       HasSubstr("remove service z")))
+        << keys;
+  }
+}
+
+TEST_F(LabelRoutesTest, APlainTraefikGuardsOnlyWhatIsNotEnabled) {
+  proxy_ = R"(  z:
+    image: traefik:v3
+    profiles: [old]
+    env_file: dns.env
+    secrets: [token]
+    command:
+      - --api.dashboard=true
+      - --log.level=INFO
+      - --accesslog.filepath=/out/access.log
+      - --providers.docker
+      - --providers.docker.network=proxy
+      - --providers.docker.exposedByDefault=false
+      - --entrypoints.web.address=:80
+      - --entrypoints.web.http.redirections.entrypoint.to=websecure
+      - --entrypoints.websecure.address=:443
+      - --entrypoints.websecure.http.tls.certresolver=le
+      - --entrypoints.metrics.address=127.0.0.1:8082
+      - --certificatesresolvers.le.acme.storage=/data/acme.json
+    labels: [traefik.http.middlewares.a.basicauth.usersfile=/users]
+    ports: ['80:80', '443:443', '127.0.0.1:8080:8080']
+    volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro', './data:/data',
+              './out:/out', './users:/users', './le:/letsencrypt']
+)";
+  EXPECT_EQ(Routes({kRule, "traefik.enable=true"}),
+            "domain: a.test port: 80 tls: TLS_OFF; ");
+  EXPECT_THAT(Routes({kRule}), IsRefusedFor("traefik.enable=true"));
+}
+
+TEST_F(LabelRoutesTest, APlainNginxProxyGuardsNothing) {
+  proxy_ = R"(  y:
+    image: nginxproxy/acme-companion
+    profiles: [old]
+    volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro',
+              'certs:/etc/nginx/certs', 'vhost:/etc/nginx/vhost.d',
+              './acme:/etc/acme.sh']
+  z:
+    image: nginxproxy/nginx-proxy
+    profiles: [old]
+    ports: ['80:80', '443:443']
+    volumes: ['/var/run/docker.sock:/tmp/docker.sock:ro',
+              'certs:/etc/nginx/certs', 'vhost:/etc/nginx/vhost.d',
+              './html:/usr/share/nginx/html']
+volumes: {certs: {}, vhost: {}}
+)";
+  EXPECT_EQ(Routes({"a=b"}, "environment: {VIRTUAL_HOST: a.test}"),
+            "domain: a.test port: 80 tls: TLS_OFF; ");
+}
+
+TEST_F(LabelRoutesTest, AnApplicationIsNoProxy) {
+  constexpr char kServed[] = "domain: a.test port: 80 tls: TLS_OFF; ";
+  EXPECT_EQ(Routes({kRule}, "expose: [80], env_file: guard.env"), kServed);
+  proxy_ =
+      "  z: {image: prometheus, profiles: [metrics], volumes: "
+      "['./x:/etc/prometheus/traefik.yml']}";
+  EXPECT_EQ(Routes({kRule}), kServed);
 }
 
 TEST_F(LabelRoutesTest, TheAdviceToRemoveAProxyNamesItsGuards) {

@@ -1,112 +1,92 @@
 #include "jaco/compose/labels/proxy_guards.h"
 
 #include <string>
-#include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/compose/loader/env_file.h"
+#include "jaco/compose/loader/scope.h"
 #include "jaco/compose/loader/values.h"
 
 namespace jaco::compose {
 namespace {
 
-std::vector<std::string> MountTargetsOf(const Value& service) {
-  std::vector<std::string> targets;
-  for (const char* key : {"volumes", "configs", "secrets"}) {
-    for (const Value& mount : ItemsAt(service, key))
-      targets.emplace_back(absl::StripSuffix(TextAt(mount, "target"), "/"));
-  }
-  return targets;
+// Returns false if a file cannot be read, which is no error in an inactive
+// service. The loader has already read the files of the others.
+bool TryEnvFiles(const Stack& stack, Value& service) {
+  Reading reading(&stack.files().workstation);
+  const Document document(&reading);
+  Extract(service, "label_file");
+  InlineEnvFiles({document, stack.project().variables, ""}, service);
+  return reading.ok();
 }
 
-// Returns the names of the options and variables. Values may be secret.
-std::vector<std::string> SettingNamesOf(const Value& service) {
-  std::vector<std::string> names;
-  for (const char* key : {"entrypoint", "command"}) {
-    std::string line = TextAt(service, key);
-    for (const Value& word : ItemsAt(service, key))
-      absl::StrAppend(&line, " ", word.text);
-    for (const absl::string_view word :
-         absl::StrSplit(line, absl::ByAnyChar(" \t\n\"'")))
-      names.emplace_back(word.substr(0, word.find('=')));
+// Returns the name of a file in `directory` against which nginx-proxy would
+// verify client certificates, or an empty string.
+std::string FindClientCa(const Stack& stack, const std::string& directory) {
+  const auto exists = [&](const std::string& name) {
+    return stack.files().workstation.kind_of(PathIn(directory, name)) !=
+           PathKind::kMissing;
+  };
+  for (const auto& [name, service] : stack.services()) {
+    const Value* variables = Find(*service, "environment");
+    if (variables == nullptr) continue;
+    for (const std::string& domain :
+         jobs::SplitLabelList(TextAt(*variables, "VIRTUAL_HOST"))) {
+      if (exists(domain + ".ca.crt")) return domain + ".ca.crt";
+    }
   }
-  for (const Value& variable : ItemsAt(service, "environment"))
-    names.push_back(variable.name);
-  return names;
+  return exists("ca.crt") ? "ca.crt" : "";
 }
 
-// Returns the name of the image without its registry, owner and tag.
-std::string ProgramOfImage(const Value& service) {
-  std::string image = TextAt(service, "image");
-  image.erase(0, image.rfind('/') + 1);
-  return image.substr(0, image.find_first_of(":@"));
-}
-
-std::string FindTraefikGuard(const Value& service) {
-  for (const std::string& name : SettingNamesOf(service)) {
-    const std::string option = absl::StrReplaceAll(
-        absl::AsciiStrToLower(name), {{"traefik_", "--"}, {"_", "."}});
-    if (option.starts_with("--providers.file") ||
-        (option == "--configfile" && ProgramOfImage(service) == "traefik") ||
-        (option.starts_with("--entrypoints.") &&
-         (absl::StrContains(option, ".http.middlewares") ||
-          option.ends_with(".http.tls.options"))))
-      return name;
+void AddProxyMounts(const Stack& stack, const Value& service,
+                    jobs::FormerProxy& proxy) {
+  for (const std::string key : {"volumes", "configs", "secrets"}) {
+    for (const Value& mount : ItemsAt(service, key)) {
+      const std::string source = TextAt(mount, "source");
+      std::string target(absl::StripSuffix(TextAt(mount, "target"), "/"));
+      if (target.empty()) target = source;
+      if (!target.starts_with('/'))
+        target.insert(0, key == "secrets" ? "/run/secrets/" : "/");
+      const std::string type = TextAt(mount, "type");
+      proxy.mounts.push_back({target, type == "volume" || type == "tmpfs"});
+      if (type != "bind" || target != "/etc/nginx/certs") continue;
+      if (const std::string ca = FindClientCa(stack, source); !ca.empty())
+        proxy.mounts.push_back({PathIn(target, ca)});
+    }
   }
-  for (const std::string& target : MountTargetsOf(service)) {
-    if (target == "/etc/traefik" ||
-        IsOneOf(target.substr(target.rfind('/') + 1),
-                "traefik.yml traefik.yaml traefik.toml"))
-      return target;
-  }
-  return "";
-}
-
-std::string FindNginxGuard(const Value& service) {
-  const bool is_proxy = ProgramOfImage(service) == "nginx-proxy";
-  // An nginx behind the proxy keeps its own guards.
-  if (!is_proxy &&
-      ByName(ItemsAt(service, "environment")).contains("VIRTUAL_HOST"))
-    return "";
-  for (const std::string& target : MountTargetsOf(service)) {
-    const auto is_in = [&target](const std::string& directory) {
-      return (target + "/").starts_with(directory + "/");
-    };
-    if (is_in("/etc/nginx/htpasswd") || is_in("/etc/nginx/vhost.d"))
-      return target;
-    // A CA makes nginx-proxy require client certificates.
-    if (is_proxy && (is_in("/etc/nginx/certs")
-                         ? target.ends_with("ca.crt")
-                         : is_in("/etc/nginx") && !is_in("/etc/nginx/dhparam")))
-      return target;
-  }
-  return "";
 }
 
 }  // namespace
 
-std::string DescribeProxyGuards(const Value& service, ProxyKind kind) {
-  const std::string setting = kind == ProxyKind::kTraefik
-                                  ? FindTraefikGuard(service)
-                                  : FindNginxGuard(service);
-  if (setting.empty()) return "";
-  return absl::StrCat("jaco cannot apply the guards that service ",
-                      Quoted(service.name), " may have in ", Quoted(setting));
+jobs::FormerProxy FormerProxyOf(const Stack& stack, Value service) {
+  jobs::FormerProxy proxy = {"service " + Quoted(service.name),
+                             TextAt(service, "image")};
+  if (!TryEnvFiles(stack, service)) proxy.unread_variables = "env_file";
+  for (const char* key : {"entrypoint", "command"}) {
+    absl::StrAppend(&proxy.command, " ", TextAt(service, key));
+    for (const Value& word : ItemsAt(service, key))
+      absl::StrAppend(&proxy.command, " ", word.text);
+  }
+  for (const Value& variable : ItemsAt(service, "environment"))
+    proxy.variables[variable.name] = variable.text;
+  for (const Value& label : ItemsAt(service, "labels"))
+    proxy.label_values.push_back(label.text);
+  for (const Value& port : ItemsAt(service, "ports")) {
+    proxy.listeners.push_back({TextAt(port, "host_ip"), TextAt(port, "target"),
+                               TextAt(port, "published")});
+  }
+  AddProxyMounts(stack, service, proxy);
+  return proxy;
 }
 
-std::string AdviceOnProxyGuards(const Value& service) {
-  for (const ProxyKind kind : {ProxyKind::kTraefik, ProxyKind::kNginx}) {
-    const std::string guards = DescribeProxyGuards(service, kind);
-    if (!guards.empty())
-      return absl::StrCat("; ", guards,
-                          ", so add them to routes in jaco.yaml "
-                          "before you remove that service");
-  }
-  return "";
+std::string AdviceOnProxyGuards(const Stack& stack, const Value& service) {
+  const jobs::ProxyGuards guards =
+      jobs::GuardsOfProxy(FormerProxyOf(stack, service));
+  if (guards.clause.empty()) return "";
+  return absl::StrCat("; ", guards.clause,
+                      ", so add them to routes in jaco.yaml "
+                      "before you remove that service");
 }
 
 }  // namespace jaco::compose

@@ -1,5 +1,6 @@
 #include "jaco/compose/loader/project.h"
 
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -142,13 +143,14 @@ std::string DefaultName(const Scope& scope, const Names& paths,
   return name;
 }
 
-// Removes the services that `profiles` do not enable, and returns their names.
-std::set<std::string> ApplyProfiles(const Document& document,
-                                    const Names& profiles, Value& services,
-                                    std::vector<Value>& removed) {
+// Removes the services that `profiles` do not enable, and returns them.
+std::map<std::string, Value> ApplyProfiles(const Document& document,
+                                           const Names& profiles,
+                                           Value& services) {
   const std::set<std::string> active(profiles.begin(), profiles.end());
   if (active.contains("*")) return {};
-  std::set<std::string> inactive, unused = active;
+  std::map<std::string, Value> inactive;
+  std::set<std::string> unused = active;
   for (const Value& service : services.items) {
     bool enabled = ItemsAt(service, "profiles").empty();
     for (const Value& profile : ItemsAt(service, "profiles")) {
@@ -156,9 +158,7 @@ std::set<std::string> ApplyProfiles(const Document& document,
                  (active.empty() && profile.text.empty());
       unused.erase(profile.text);
     }
-    if (enabled) continue;
-    inactive.insert(service.name);
-    removed.push_back(service);
+    if (!enabled) inactive.emplace(service.name, service);
   }
   for (const std::string& name : unused)
     document.Warn(0, "no service has the profile ", Quoted(name));
@@ -215,20 +215,17 @@ Project Completed(const Scope& scope, const ProjectOptions& options,
     for (const Value& profile : ItemsAt(*named, "profiles"))
       profiles.push_back(profile.text);
   }
-  std::vector<Value> removed;
-  const std::set<std::string> inactive =
-      ApplyProfiles(document, profiles, services, removed);
+  auto inactive = ApplyProfiles(document, profiles, services);
   CompleteServices(scope, options.needs_images, services);
   ResolveDependencies(document, inactive, project);
   Value unused = ResolveResources(document, project);
   RequireUtf8(document, unused);
   RequireUtf8(document, project);
   return {.root = std::move(project),
-          .inactive = inactive,
+          .inactive = std::move(inactive),
           .directory = AbsolutePath(document.reading(), scope.directory),
           .variables = scope.variables,
-          .unused_networks = std::move(unused),
-          .inactive_services = std::move(removed)};
+          .unused_networks = std::move(unused)};
 }
 
 }  // namespace

@@ -4,9 +4,8 @@
 #ifndef JACO_COMPOSE_LOADER_PROJECT_H_
 #define JACO_COMPOSE_LOADER_PROJECT_H_
 
-#include <set>
+#include <map>
 #include <string>
-#include <vector>
 
 #include "jaco/compose/loader/document.h"
 #include "jaco/compose/loader/options.h"
@@ -19,14 +18,13 @@ struct Project {
   // syntax, and paths are absolute. Variables, include, extends, env_file and
   // label_file are resolved.
   Value root;
-  // The services that no active profile enables.
-  std::set<std::string> inactive;
+  // The services that no active profile enables, by name. Their env_file and
+  // label_file are not read.
+  std::map<std::string, Value> inactive;
   std::string directory;  // An absolute path.
   Environment variables;
   Value unused_networks;  // A map of the networks that `root` omits.
   bool is_named = true;   // If false, the name is that of the directory.
-  // The definitions of `inactive`, whose env_file and label_file are not read.
-  std::vector<Value> inactive_services = {};
 };
 
 // Returns the directory in which to look for the project's default files.

@@ -137,7 +137,7 @@ void CompleteResource(const Document& document, const std::string& project,
 }  // namespace
 
 void ResolveDependencies(const Document& document,
-                         const std::set<std::string>& inactive,
+                         const std::map<std::string, Value>& inactive,
                          Value& project) {
   const auto services = ByName(ItemsAt(project, "services"));
   for (Value& service : ItemsAt(project, "services")) {

@@ -3,7 +3,7 @@
 #ifndef JACO_COMPOSE_LOADER_REFERENCES_H_
 #define JACO_COMPOSE_LOADER_REFERENCES_H_
 
-#include <set>
+#include <map>
 #include <string>
 
 #include "jaco/compose/loader/document.h"
@@ -14,7 +14,8 @@ namespace jaco::compose {
 // Reports cycles and missing services. `inactive` are the services that no
 // active profile enables.
 void ResolveDependencies(const Document& document,
-                         const std::set<std::string>& inactive, Value& project);
+                         const std::map<std::string, Value>& inactive,
+                         Value& project);
 
 // Adds the default network, gives networks, volumes, configs and secrets their
 // full names, and removes those that no service uses. Reports undefined ones.

@@ -237,7 +237,7 @@ class MountTranslation {
           given, "the Docker socket",
           "jaco runs containers without Docker; use the overlay's routes for a "
           "proxy, `jaco logs` for logs, or jaco's HTTP API" +
-              AdviceOnProxyGuards(service_.value));
+              AdviceOnProxyGuards(service_.stack, service_.value));
     }
     switch (source.kind) {
       case BindSource::kHostPath:

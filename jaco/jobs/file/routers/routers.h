@@ -4,6 +4,7 @@
 #define JACO_JACO_JOBS_FILE_ROUTERS_ROUTERS_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,7 @@ struct Router {
   bool may_guard = false;
   std::string error = {};                 // Why it cannot be served.
   std::vector<std::string> ignored = {};  // Middlewares that have no effect.
+  bool is_withheld = false;  // True if `error` is about a former proxy.
 };
 
 // traefik.cc
@@ -40,6 +42,45 @@ std::vector<Router> TraefikRoutersOf(
     const std::vector<LabeledService>& services);
 // Splits at commas, and drops white space and empty items.
 std::vector<std::string> SplitLabelList(const std::string& text);
+
+// A service or task that may be the proxy for which the routers were written.
+struct FormerProxy {
+  struct Mount {
+    std::string target;
+    bool is_volume = false;  // If true, the proxy itself usually fills it.
+  };
+  struct Listener {
+    std::string address;    // Empty means all addresses.
+    std::string port;       // The port inside the container.
+    std::string published;  // The port on the host.
+  };
+
+  std::string name;  // For messages, such as `service "traefik"`.
+  std::string image = {};
+  std::string command = {};  // With the entrypoint and the arguments.
+  std::map<std::string, std::string> variables = {};
+  std::string unread_variables = {};  // The setting that has more, if any.
+  std::vector<std::string> label_values = {};
+  std::vector<Mount> mounts = {};
+  std::vector<Listener> listeners = {};
+};
+
+enum class ProxyKind { kNone, kTraefik, kNginx };
+
+struct ProxyGuards {
+  ProxyKind kind = ProxyKind::kNone;
+  // A clause that names a setting which may guard any route. May be empty.
+  std::string clause = {};
+  bool needs_enable = false;  // True if Traefik needs traefik.enable.
+};
+
+// former_proxy.cc. Recognizes a proxy, and finds the guards in its settings.
+ProxyGuards GuardsOfProxy(const FormerProxy& proxy);
+// Sets the `error` of the routers that `proxy` may have kept from the public.
+// Does nothing unless it is of that `kind`.
+void WithholdRouters(const FormerProxy& proxy, ProxyKind kind,
+                     const std::vector<LabeledService>& services,
+                     std::vector<Router>& routers);
 
 // host_redirect.cc. Applies Traefik's redirectregex to a route. Returns false
 // unless it depends only on the domain, and keeps the path.

@@ -13,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
@@ -122,6 +123,32 @@ bool AimAtService(const TaggedService& place, IngressRoute& route) {
   return place.service->address().empty();
 }
 
+FormerProxy FormerProxyOfTask(const Group& group, const Task& task) {
+  FormerProxy proxy = {
+      "task " + Quoted(task.name()), task.image(),
+      absl::StrCat(absl::StrJoin(task.container().entrypoint(), " "), " ",
+                   task.command(), " ", absl::StrJoin(task.args(), " "))};
+  for (const Pair& one : task.env()) proxy.variables[one.key()] = one.value();
+  for (const Mount& mount : task.container().mounts())
+    proxy.mounts.push_back({mount.target(), mount.kind() != Mount::KIND_BIND});
+  for (const VolumeMount& mount : task.volume_mounts())
+    proxy.mounts.push_back({mount.destination(), true});
+  for (const Template& one : task.templates()) {
+    if (one.is_env()) {
+      if (absl::StrContains(one.text(), "TRAEFIK_"))
+        proxy.unread_variables = one.destination();
+    } else {
+      proxy.mounts.push_back({"/" + one.destination()});
+    }
+  }
+  for (const Port& port : group.ports()) {
+    proxy.listeners.push_back(
+        {port.host_network(),
+         absl::StrCat(port.to() != 0 ? port.to() : port.number()), ""});
+  }
+  return proxy;
+}
+
 class TagRoutes {
  public:
   explicit TagRoutes(Job& job) : job_(job) {}
@@ -131,7 +158,15 @@ class TagRoutes {
       if (!group.routes().empty()) continue;
       for (const Service& service : group.services()) Read({&group, &service});
     }
-    std::ranges::move(TraefikRoutersOf(labeled_), std::back_inserter(routers_));
+    std::vector<Router> traefik = TraefikRoutersOf(labeled_);
+    for (const Group& group : job_.groups()) {
+      for (const Task& task : group.tasks()) {
+        if (traefik.empty()) break;
+        WithholdRouters(FormerProxyOfTask(group, task), ProxyKind::kTraefik,
+                        labeled_, traefik);
+      }
+    }
+    std::ranges::move(traefik, std::back_inserter(routers_));
     for (Router& router : routers_) {
       for (IngressRoute& route : router.routes) {
         if (router.error.empty() &&

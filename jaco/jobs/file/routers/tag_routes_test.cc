@@ -77,6 +77,40 @@ TEST(TagRoutesTest, ALostGuardTakesTheRestOfItsDomainAlong) {
       "urlprefix-a.test/admin auth=basic guards");
 }
 
+TEST(TagRoutesTest, ServesNothingThatATraefikOfTheJobMayGuard) {
+  constexpr char kJob[] = R"hcl(
+job "shop" {
+  group "g" {
+    network {
+      port "http" {}
+    }
+    service {
+      name = "web"
+      port = "http"
+      tags = ["traefik.http.routers.a.rule=Host(`a.test`)"]
+    }
+    task "proxy" {
+      driver = "docker"
+      config {
+        image = "traefik:3"
+        args = ["OPTION"]
+      }
+    }
+  }
+})hcl";
+  const auto routes = [&](const std::string& option) {
+    Job job = JobOf(absl::StrReplaceAll(kJob, {{"OPTION", option}}));
+    const std::string warnings = absl::StrJoin(AddTagRoutes(job), "; ");
+    return absl::StrCat(job.groups(0).routes_size(), " ", warnings);
+  };
+  EXPECT_EQ(routes("--providers.nomad"), "1 ");
+  for (const char* option : {"--entrypoints.web.http.middlewares=auth",
+                             "--providers.nomad.exposedByDefault=false"}) {
+    EXPECT_THAT(routes(option), StartsWith("0 "));
+    EXPECT_THAT(routes(option), HasSubstr("task \"proxy\""));
+  }
+}
+
 TEST(TagRoutesTest, AServiceCannotAimTheIngressElsewhere) {
   EXPECT_THAT(
       RoutesOfTags({"urlprefix-a.test/"}, kBridge, "address = \"127.0.0.1\""),
