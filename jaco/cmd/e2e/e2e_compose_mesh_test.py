@@ -128,6 +128,32 @@ class ComposeMeshTest(ContainersTest):
     self.assertNotRegex(self.jaco('status'), r'web-0 .* healthy')
 
   @unittest.skipUnless(shutil.which('/usr/sbin/haproxy'), 'needs haproxy')
+  def test_a_former_proxy_does_not_drop_a_served_route(self) -> None:
+    def apply(other: str, host: str = 'VIRTUAL_HOST', code: int = 0) -> str:
+      (self.files / 'compose.yaml').write_text(
+          'name: shop\nservices:\n'
+          '  web: {image: "${REGISTRY}/busybox:1", scale: 0,\n'
+          f'    environment: [{host}=a.test]}}\n'
+          f'  z: {{{other}, volumes: ["./pin:/etc/nginx/htpasswd:ro"]}}')
+      return self.jaco('apply', '--project-directory', str(self.files),
+                       code=code)
+
+    def is_served() -> bool:
+      return any(group.get('Routes')
+                 for group in self.get('/v1/job/shop')['TaskGroups'])
+
+    (self.files / 'pin').write_text('1')
+    proxy = 'image: nginx-proxy, profiles: [old]'
+    self.assertIn('is not served', apply(proxy))
+    self.assertFalse(is_served())
+    apply('image: "${REGISTRY}/busybox:1", scale: 0')
+    self.assertTrue(is_served())
+    self.assertIn('would stop serving a.test', apply(proxy, code=1))
+    self.assertTrue(is_served())
+    apply(proxy, host='FORMER_HOST')
+    self.assertFalse(is_served())
+
+  @unittest.skipUnless(shutil.which('/usr/sbin/haproxy'), 'needs haproxy')
   def test_a_disabled_agent_removes_the_proxy_and_the_mesh(self) -> None:
     (self.files / 'compose.yaml').write_text(
         'name: shop\nservices: {web: {image: "${REGISTRY}/busybox:1", '

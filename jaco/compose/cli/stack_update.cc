@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -77,6 +79,36 @@ int PrintPlanOfStack(jobs::cli::JobClient& client, const jobs::Job& job,
       jobs::cli::WhyUnplaced(unplaced, wanted, *hosts)));
 }
 
+// Returns the domain and path of each route.
+std::set<std::pair<std::string, std::string>> RoutedPathsOf(
+    const cmd::Json& job) {
+  std::set<std::pair<std::string, std::string>> paths;
+  for (const cmd::Json& group : job["TaskGroups"].Items()) {
+    for (const cmd::Json& route : group["Routes"].Items())
+      paths.emplace(route["Domain"].Text(), route["Path"].Text());
+  }
+  return paths;
+}
+
+// Returns an error message if the project's own proxy would cost the stack a
+// route that is being served, and otherwise an empty string.
+std::string DescribeWithheldRoute(const ComposedJob& composed,
+                                  const cmd::Json& was,
+                                  const cmd::Json& wanted) {
+  if (was["Stop"].IsTrue()) return "";
+  const auto kept = RoutedPathsOf(wanted);
+  for (const auto& route : RoutedPathsOf(was)) {
+    const auto reason = composed.withheld_domains.find(route.first);
+    if (reason == composed.withheld_domains.end() || kept.contains(route))
+      continue;
+    return absl::StrCat("these files would stop serving ", route.first,
+                        route.second, ": ", reason->second,
+                        "; to keep the route, declare it in jaco.yaml; to drop "
+                        "it, remove its labels or VIRTUAL_HOST");
+  }
+  return "";
+}
+
 }  // namespace
 
 bool IsRefused(jobs::cli::JobClient& client, const jobs::Job& job) {
@@ -148,7 +180,11 @@ bool StackUpdate::CompareWithDeployed() {
           MarkRecreated(deployed(), options_.recreate, job);
       !status.ok())
     return Fail(CodeOf(status), status.message());
-  TellWarnings(client_, DescribeRemovals(deployed(), JsonOfStack(Finished())));
+  const cmd::Json wanted = JsonOfStack(Finished());
+  const std::string loss =
+      DescribeWithheldRoute(composed(), deployed(), wanted);
+  if (!loss.empty()) return Fail(ErrorCode::kConflict, loss);
+  TellWarnings(client_, DescribeRemovals(deployed(), wanted));
   return true;
 }
 
