@@ -101,19 +101,29 @@ class PageTest(BrowserTest):
     self.browser.get(self.jaco('ui').split()[-1].replace('/ui/', ''))
     self.see('Recently changed jobs')
 
-  def test_a_restart_stops_at_a_late_crash(self):
+  def restart_until_exit(self, code, group):
+    """Restarts two replicas, which exit with `code` soon afterwards."""
     self.begin()
-    script = ('[ -e local/ran ] && sleep 3 && exit 1; touch local/ran; '
+    script = (f'[ -e local/ran ] && sleep 3 && exit {code}; touch local/ran; '
               'exec sleep 600')
-    self.run_job(job('web', 'count = 2\nrestart {\nattempts = 0\n'
-                     'mode = "fail"\n}\n' + task(script)), '--detach')
+    self.run_job(job('web', f'count = 2\n{group}\n{task(script)}'), '--detach')
     self.open(self.node, self.operator, 'jobs/web@default')
     self.see('2 of 2', within='dl')
     self.click('Restart', 'main')
     self.click('Restart', 'dialog')
+
+  def expect_a_stopped_restart(self):
     self.see('no further replica was restarted', within='dialog')
     self.assertEqual([one['TaskStates']['t']['Restarts']
                       for one in self.running('web')], [0])
+
+  def test_a_restart_stops_at_a_late_crash(self):
+    self.restart_until_exit(1, 'restart {\nattempts = 0\nmode = "fail"\n}')
+    self.expect_a_stopped_restart()
+
+  def test_a_restart_stops_if_a_service_completes(self):
+    self.restart_until_exit(0, 'may_complete = true')
+    self.expect_a_stopped_restart()
 
   def test_actions(self):
     self.begin()

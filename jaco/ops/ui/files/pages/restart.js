@@ -36,13 +36,12 @@ async function restartAndWait(job, {ID, Name, TaskGroup}, closed) {
   const isHealthy = async () =>
       replicaOf(await readJobHealth(job.ID, namespace), ID)?.health ===
       'healthy';
-  const readTasks = async () =>
-      (await get(`allocation/${ID}`, {namespace})).TaskStates;
+  const readAlloc = () => get(`allocation/${ID}`, {namespace});
   const group =
       job.TaskGroups.find((/** @type {any} */ one) => one.Name === TaskGroup);
   const minHealthyMs = (group?.Update?.MinHealthyTime ?? 0) / 1e6;
   const wasHealthy = await isHealthy();
-  const before = Object.entries(await readTasks())
+  const before = Object.entries((await readAlloc()).TaskStates)
                      .filter(([, task]) => task.State === 'running');
   if (before.length === 0 || closed.aborted) return;
   await send('PUT', `client/allocation/${ID}/restart`, {}, {namespace});
@@ -52,7 +51,9 @@ async function restartAndWait(job, {ID, Name, TaskGroup}, closed) {
   let healthySince = 0;
   while (wasHealthy && !closed.aborted) {
     await sleep(1000);
-    const tasks = await readTasks();
+    const {TaskStates: tasks, ClientStatus} = await readAlloc();
+    const completed = ClientStatus === 'complete';
+    if (completed && job.Type.endsWith('batch')) return;
     const restarted = before.every(
         ([name, {StartedAt}]) => tasks[name].StartedAt !== StartedAt);
     const starts = restarted && await isHealthy() ?
@@ -61,7 +62,7 @@ async function restartAndWait(job, {ID, Name, TaskGroup}, closed) {
     if (!starts || starts !== healthyStarts) healthySince = performance.now();
     healthyStarts = starts;
     if (starts && performance.now() - healthySince >= minHealthyMs) return;
-    if (healthySince > deadline ||
+    if (completed || healthySince > deadline ||
         before.some(([name]) => tasks[name].Failed)) {
       throw new Error(
           `${Name} has not stayed healthy after its restart, ` +
