@@ -100,8 +100,12 @@ class ComposeCommandsTest(ContainersTest):
     expect(names, lambda: self.spawn(
         'exec', '-T', 'db', 'sh', '-c', f'cat {names}').communicate()[0], text)
 
-  def interrupt_at_first_revision(self, words: str) -> None:
-    """Relays a command's requests, and sends it SIGINT when it submits."""
+  def interrupt_at_first_revision(self, words: str,
+                                  stalls: bool = False) -> None:
+    """Relays a command's requests, and sends it SIGINT when it submits.
+
+    With `stalls`, drops that request and sends a second SIGINT.
+    """
     listener = self.enterContext(socket.socket(socket.AF_UNIX))
     path = str(self.files / f'{words.split()[0]}.sock')
     listener.bind(path)
@@ -122,6 +126,11 @@ class ComposeCommandsTest(ContainersTest):
           data = one.recv(1 << 20)
           if b'"EnforceIndex"' in data:
             client.send_signal(signal.SIGINT)
+            if stalls:
+              self.assertRaises(subprocess.TimeoutExpired, client.wait, 0.5)
+              client.send_signal(signal.SIGINT)
+              client.wait(5)
+              break
           peers[one].sendall(data)
           if not data:
             peers.pop(one).shutdown(socket.SHUT_WR)
@@ -134,6 +143,11 @@ class ComposeCommandsTest(ContainersTest):
       self.interrupt_at_first_revision(words)
       self.assertNotIn('jaco.stopped', json.dumps(self.get('/v1/job/shop')))
       self.expect_files('/data/ticks', ticks)
+
+  def test_a_second_interruption_does_not_wait_for_the_server(self) -> None:
+    self.compose('up -d tool')
+    expect('the exit', self.states, ['db running', 'tool exited'])
+    self.interrupt_at_first_revision('up -d tool', stalls=True)
 
   def test_the_edits_of_a_run_survive_a_restart(self) -> None:
     (self.files / 'compose.yaml').write_text(

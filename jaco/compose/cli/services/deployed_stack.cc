@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "jaco/cli/io/interruption.h"
 #include "jaco/compose/cli/compose_commands.h"
 #include "jaco/compose/cli/project_command.h"
 #include "jaco/compose/cli/revisions.h"
@@ -325,13 +326,20 @@ bool DeployedStack::Start(const GroupNames& groups, const GroupNames& exited) {
 bool DeployedStack::SubmitWithReruns(const GroupNames& exited,
                                      absl::FunctionRef<bool()> submit) {
   if (exited.empty()) return submit();
-  sigset_t interruptions, before;
-  sigemptyset(&interruptions);
+  std::map<int, struct sigaction> before;
   for (const int number : {SIGINT, SIGTERM, SIGHUP})
-    sigaddset(&interruptions, number);
-  pthread_sigmask(SIG_BLOCK, &interruptions, &before);
+    sigaction(number, nullptr, &before[number]);
+  cmd::RememberInterruption();
+  // The server may stall, so a second Ctrl-C ends the process however soon it
+  // follows the first.
+  struct sigaction once = {};
+  sigaction(SIGINT, nullptr, &once);
+  once.sa_flags |= static_cast<int>(SA_RESETHAND);
+  sigaction(SIGINT, &once, nullptr);
   const bool ok = ForgetRuns(exited) && submit();
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  for (const auto& [number, action] : before)
+    sigaction(number, &action, nullptr);
+  if (cmd::Interruption() != 0) raise(cmd::Interruption());
   return ok;
 }
 

@@ -57,8 +57,8 @@ class DeployedStack {
   // Starts the stopped ones of `groups`, and runs the `exited` groups again.
   bool Start(const GroupNames& groups, const GroupNames& exited);
   // Calls `submit` for a revision that starts the `exited` groups again in the
-  // same containers. That takes another revision before it, so an interruption
-  // waits until both are submitted.
+  // same containers. That takes another revision before it, so the first
+  // interruption waits until both are submitted.
   bool SubmitWithReruns(const GroupNames& exited,
                         absl::FunctionRef<bool()> submit);
 
