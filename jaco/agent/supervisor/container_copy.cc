@@ -29,6 +29,7 @@ struct TarRun {
   std::string directory;
   std::vector<std::string> command;
   std::string unpacked_name = {};  // Empty if tar packs.
+  bool keeps_owners = false;
 };
 
 env::Descriptor OpenNamespaceOf(pid_t pid, const char* kind) {
@@ -57,7 +58,7 @@ absl::StatusOr<TarRun> PlanTarRun(const jobs::ExecSpec& spec) {
   }
   TarRun run = {target->directory,
                 jobs::files::UnpackCommand(target->name, spec.keeps_owners),
-                target->name};
+                target->name, spec.keeps_owners};
   // Otherwise a service could lose access to its own directory.
   run.command.emplace_back("--no-overwrite-dir");
   return run;
@@ -78,7 +79,7 @@ absl::Status BecomeTar(const TarRun& run) {
 
 // Sets `result` to tar's wait status.
 absl::Status UnpackInStages(TarRun run, int& result) {
-  jobs::files::StagedArchive archive(run.unpacked_name);
+  jobs::files::StagedArchive archive(run.unpacked_name, run.keeps_owners);
   for (const std::string& option : archive.TarOptions())
     run.command.push_back(option);
   int ends[2];
@@ -93,7 +94,11 @@ absl::Status UnpackInStages(TarRun run, int& result) {
   absl::Status status = archive.Feed(STDIN_FILENO, ends[1]);
   close(ends[1]);
   while (waitpid(tar, &result, 0) < 0 && errno == EINTR) continue;
-  return status.ok() && result == 0 ? archive.Install() : status;
+  if (!status.ok() || result != 0) return status;
+  status = archive.Install();
+  if (status.ok() && archive.has_skipped_devices())
+    env::WriteAll(STDERR_FILENO, "device files were left out\n");
+  return status;
 }
 
 // Exits with tar's code, unless the archive is refused.

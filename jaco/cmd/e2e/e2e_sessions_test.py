@@ -208,6 +208,31 @@ class SessionsTest(ContainersTest):
     self.assertEqual(sorted(os.listdir()),
                      ['all', 'back', 'compose.yaml', 'tree'])
 
+  def test_copy_of_special_files(self):
+    self.deploy()
+
+    def copy(members, *options):
+      packed = io.BytesIO()
+      with tarfile.open(fileobj=packed, mode='w') as archive:
+        for name, kind, link in members:
+          member = tarfile.TarInfo(name)
+          member.type, member.linkname = kind, link
+          member.uid, member.mode, member.devmajor = 12, 0o4755, 1
+          archive.addfile(member)
+      return self.raw('compose', 'cp', *options, '--index', '1', '-',
+                      'web:/data', given=packed.getvalue())
+
+    done = copy([('null', tarfile.CHRTYPE, ''), ('a', tarfile.REGTYPE, ''),
+                 ('same', tarfile.LNKTYPE, 'null')])
+    self.assertEqual((done.returncode, done.stderr),
+                     (0, b'Warning: device files were left out\n'))
+    copy([('b', tarfile.REGTYPE, '')], '-a')
+    self.assertEqual(self.inside("cd /data; stat -c '%n %u %a' *", '--index',
+                                 '1'), 'a 0 755\nb 12 4755\n')
+    self.assertIn(b" hard: Cannot hard link to 'd/missing'",
+                  copy([('hard', tarfile.LNKTYPE, 'd/missing')]).stderr)
+    self.assertIn(b' ../up: ', copy([('../up', tarfile.REGTYPE, '')]).stderr)
+
   def test_an_interrupted_copy_keeps_the_old_files(self):
     self.deploy(read_only=True, volumes=['/data', '/data/inner'])
     copy = 'compose', 'cp', '--index', '1'

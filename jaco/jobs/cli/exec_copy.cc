@@ -19,6 +19,7 @@
 #include "jaco/jobs/exec/exec_spec.h"
 #include "jaco/jobs/files/copy_paths.h"
 #include "jaco/jobs/files/copy_stage.h"
+#include "jaco/jobs/files/staged_archive.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::jobs::cli {
@@ -86,8 +87,10 @@ int Transfer(JobClient& client, const RunningTask& task,
   if (!status.ok()) return client.Fail({"", std::string(status.message())});
   // The tar that fails first makes the other one complain about the archive.
   const bool remote_failed = remote.Failed(!sends);
-  if (remote_failed && !remote.Message().empty())
-    return client.Fail({"", "in the container: " + remote.Message()});
+  const std::string remote_message =
+      sends ? files::WithoutStageNames(remote.Message()) : remote.Message();
+  if (remote_failed && !remote_message.empty())
+    return client.Fail({"", "in the container: " + remote_message});
   if (remote_failed && remote.code != 128 + SIGPIPE)
     return client.Fail({"", "the copy was interrupted"});
   if (remote_failed || local.Failed(sends)) {
@@ -95,8 +98,7 @@ int Transfer(JobClient& client, const RunningTask& task,
     return client.Fail(
         {"", message.empty() ? "the copy was interrupted" : message});
   }
-  for (const TarEnd* end : {&local, &remote}) {
-    const std::string message = end->Message();
+  for (const std::string& message : {local.Message(), remote_message}) {
     if (!message.empty())
       client.session().Tell("Warning: " + cmd::ShowText(message) + "\n");
   }

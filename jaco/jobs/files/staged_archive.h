@@ -8,19 +8,22 @@
 #ifndef JACO_JOBS_FILES_STAGED_ARCHIVE_H_
 #define JACO_JOBS_FILES_STAGED_ARCHIVE_H_
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "jaco/jobs/files/tar_scanner.h"
 
 namespace jaco::jobs::files {
 
 class StagedArchive {
  public:
-  // `name` is as for UnpackCommand.
-  explicit StagedArchive(std::string name);
+  // The arguments are as for UnpackCommand. Files that do not keep their owners
+  // lose their setuid and setgid bits.
+  StagedArchive(std::string name, bool keeps_owners);
   // Deletes the files that were not installed. Tar must have exited.
   ~StagedArchive();
   StagedArchive(const StagedArchive&) = delete;
@@ -31,19 +34,36 @@ class StagedArchive {
   // Passes the archive from the descriptor `input` to `tar`, until a member
   // would destroy what is there.
   absl::Status Feed(int input, int tar);
-  // Moves the files into place after tar has succeeded. Goes on after an error,
-  // and returns the first.
+  // Moves the files into place after tar has succeeded. Moves none if one is
+  // missing. Otherwise goes on after an error, and returns the first.
   absl::Status Install();
+
+  bool has_skipped_devices() const { return !devices_.empty(); }
 
  private:
   // Appends what tar must get for one block of the archive.
   absl::Status Translate(absl::string_view block, std::string& output);
+  // Notes the scanner's last member, and appends the blocks that rename it.
+  absl::Status AddMember(const std::string& member, bool is_directory,
+                         std::string& output);
+  // Replaces the archive's own symlinks among the parents of `member`, because
+  // tar cannot follow them while they are staged.
+  absl::StatusOr<std::string> FollowSymlinks(const std::string& member) const;
 
   const std::string name_;
-  const std::string stage_;        // The name of the hidden directories.
-  std::set<std::string> parents_;  // Their parents, each with a final slash.
+  const bool keeps_owners_;
+  const std::string stage_;  // The name of the hidden directories.
+  // The names of the staged files by their parent, which has a final slash.
+  std::map<std::string, std::set<std::string>> files_;
+  // The archive's directories, in the same form as those parents.
+  std::set<std::string> directories_;
+  std::map<std::string, std::string> symlinks_;  // The targets by path.
+  std::set<std::string> devices_;
   TarScanner scanner_;
 };
+
+// Removes the hidden directories from the paths in a message of tar.
+std::string WithoutStageNames(std::string message);
 
 }  // namespace jaco::jobs::files
 

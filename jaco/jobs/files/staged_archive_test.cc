@@ -39,9 +39,11 @@ class StagedArchiveTest : public testing::Test {
     return output;
   }
 
-  // Unpacks ../archive. Returns true on success.
-  bool Unpack(const std::string& name) const {
-    StagedArchive archive(name);
+  // Unpacks ../archive. Runs the script `meanwhile` before the files are
+  // installed. Returns true on success.
+  bool Unpack(const std::string& name,
+              const std::string& meanwhile = "") const {
+    StagedArchive archive(name, /*keeps_owners=*/false);
     const env::Descriptor input =
         env::OpenRegularAt(AT_FDCWD, "../archive", O_RDONLY);
     const env::Descriptor fed =
@@ -55,6 +57,7 @@ class StagedArchiveTest : public testing::Test {
     int result = -1;
     waitpid(*env::Spawn(command[0], command, {}, {fed.get(), 1, 2}), &result,
             0);
+    Shell(meanwhile);
     return status.ok() && result == 0 && archive.Install().ok();
   }
 
@@ -107,6 +110,75 @@ TEST_F(StagedArchiveTest, ARefusedMemberChangesNoFile) {
       "tar -cf ../archive a b");
   EXPECT_FALSE(Unpack("."));
   EXPECT_EQ(Shell("ls -A; cat a b"), "a\nb\nold\nold\n");
+}
+
+TEST_F(StagedArchiveTest, ADeletedTemporaryFileChangesNoFile) {
+  Shell(
+      "echo old >a; cd ../from; echo new >a; touch b; tar -cf ../archive a b");
+  for (const char* script : {"rm -r .jaco-cp-*", "rm .jaco-cp-*/b"}) {
+    EXPECT_FALSE(Unpack(".", script)) << script;
+    EXPECT_EQ(Shell("ls -A; cat a"), "a\nold\n") << script;
+  }
+}
+
+TEST_F(StagedArchiveTest, DoesNotMissWhatTarIgnores) {
+  Shell(
+      "cd ../from; touch a b; (tar -V label -cf - a; tar -cf - b) >../archive");
+  EXPECT_TRUE(Unpack("."));
+  EXPECT_EQ(Shell("ls -A"), "a\n");
+}
+
+TEST_F(StagedArchiveTest, AcceptsTwoNamesForADirectory) {
+  Shell(
+      "mkdir v1; ln -s v1 now; cd ../from; cp -a ../to/. .; touch v1/a v1/b; "
+      "tar --hard-dereference -cf ../archive now/a v1/a v1/b");
+  EXPECT_TRUE(Unpack("."));
+  EXPECT_EQ(Shell("ls -A v1"), "a\nb\n");
+}
+
+TEST_F(StagedArchiveTest, FilesLoseSetIdWithTheirOwner) {
+  Shell(
+      "cd ../from; mkdir d; touch d/a; chmod 6750 d/a; chmod 2755 d; "
+      "tar -cf ../archive d");
+  EXPECT_TRUE(Unpack("."));
+  EXPECT_EQ(Shell("stat -c %a d d/a"), "2755\n750\n");
+}
+
+TEST_F(StagedArchiveTest, TheDestinationHasTheTimeOfTheInstallation) {
+  Shell("cd ../from; touch a; tar -cf ../archive a");
+  EXPECT_TRUE(Unpack(".", "touch -d 2020-01-01 ."));
+  EXPECT_NE(Shell("date -r . +%Y"), "2020\n");
+}
+
+TEST_F(StagedArchiveTest, FollowsTheSymlinksOfTheArchive) {
+  const std::string real(120, 'v');
+  for (const char* format : {"gnu", "posix"}) {
+    Shell(absl::StrCat(
+        "rm -rf ./* ../from/*; mkdir old; ln -s old now; cd ../from; v=", real,
+        "; mkdir -p $v/d; ln -s $v next; ln -s next now; echo new >now/d/a; "
+        "ln now/d/a hard; tar --no-recursion -cf ../archive -H ",
+        format, " $v next now now/d ./now/d/a hard"));
+    EXPECT_TRUE(Unpack(".")) << format;
+    EXPECT_EQ(
+        Shell("rmdir old; diff -r --no-dereference . ../from; stat -c %h hard"),
+        "2\n");
+  }
+}
+
+TEST_F(StagedArchiveTest, RefusesSymlinksThatMayLeadOutOrLoop) {
+  for (const char* target : {"../from", "$PWD", "link"}) {
+    Shell(absl::StrCat(
+        "cd ../from; touch a; ln -sfn ", target,
+        " link; tar -cf ../archive --transform=s,^a,link/a, link a"));
+    EXPECT_FALSE(Unpack(".")) << target;
+    EXPECT_EQ(Shell("ls -A"), "") << target;
+  }
+}
+
+TEST_F(StagedArchiveTest, SkipsDevices) {
+  Shell("cd ../from; touch a z; tar -cf ../archive a -C /dev null -C $PWD z");
+  EXPECT_TRUE(Unpack("."));
+  EXPECT_EQ(Shell("ls -A"), "a\nz\n");
 }
 
 }  // namespace

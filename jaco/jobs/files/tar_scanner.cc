@@ -1,5 +1,7 @@
 #include "jaco/jobs/files/tar_scanner.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -14,9 +16,11 @@
 namespace jaco::jobs::files {
 namespace {
 
+constexpr size_t kTarModeAt = 100;
 constexpr size_t kTarSizeAt = 124;
 constexpr size_t kTarChecksumAt = 148;
 constexpr size_t kTarTypeAt = 156;
+constexpr size_t kTarLinkAt = 157;
 constexpr size_t kTarMagicAt = 257;
 constexpr size_t kTarVersionAt = 263;
 constexpr size_t kTarPrefixAt = 345;
@@ -87,11 +91,24 @@ std::string PaxBlocks(const std::string& records) {
 }  // namespace
 
 // Tar uses only the last pax header of a member, and the last record of a key.
-std::string TarScanner::BlocksToRename(const std::string& name) const {
+std::string TarScanner::BlocksToRename(const std::string& name,
+                                       const std::string& link) const {
   std::string records = records_ + PaxRecord("path", name);
   if (absl::StrContains(records_, " GNU.sparse.name="))
     records += PaxRecord("GNU.sparse.name", name);
+  if (link != link_) records += PaxRecord("linkpath", link);
   return PaxBlocks(records);
+}
+
+std::string TarScanner::WithoutSetId(absl::string_view header) {
+  std::string result(header);
+  const auto put = [&result](size_t at, uint64_t number) {
+    result.replace(at, 8, absl::StrFormat("%07o", number) + '\0');
+  };
+  put(kTarModeAt,
+      TarNumber(header.substr(kTarModeAt, 8)) & (S_ISVTX | ACCESSPERMS));
+  put(kTarChecksumAt, TarChecksumOf(result));
+  return result;
 }
 
 absl::Status TarScanner::Scan(absl::string_view blocks, Visitor visit) {
@@ -105,6 +122,8 @@ absl::Status TarScanner::Scan(absl::string_view blocks, Visitor visit) {
       bytes_left_ -= size;
     } else if (block.find_first_not_of('\0') != absl::string_view::npos) {
       if (absl::Status read = ReadHeader(block, visit); !read.ok()) return read;
+    } else {
+      has_ended_ = true;
     }
   }
   return absl::OkStatus();
@@ -117,11 +136,12 @@ absl::Status TarScanner::ReadHeader(absl::string_view header, Visitor visit) {
                      "archive");
   }
   if (extension_type_ == 'L') name_ = std::string(UpToNull(extension_));
-  if (extension_type_ == 'x') ReadPaxRecords();
+  if (extension_type_ == 'K') next_link_ = std::string(UpToNull(extension_));
+  if (extension_type_ == 'x' || extension_type_ == 'X') ReadPaxRecords();
   extension_.clear();
   const char type = header[kTarTypeAt];
   bytes_left_ = TarNumber(header.substr(kTarSizeAt, 12));
-  extension_type_ = absl::StrContains("KLgx", type) ? type : '\0';
+  extension_type_ = absl::StrContains("KLXgx", type) ? type : '\0';
   if (extension_type_ != 0) {
     if (bytes_left_ <= kExtensionBytesMax) return absl::OkStatus();
     return MakeError(ErrorCode::kValidationFailed,
@@ -133,6 +153,9 @@ absl::Status TarScanner::ReadHeader(absl::string_view header, Visitor visit) {
   const std::string name =
       std::exchange(name_, std::nullopt).value_or(NameInTarHeader(header));
   records_ = std::exchange(next_records_, "");
+  type_ = type;
+  link_ = std::exchange(next_link_, std::nullopt)
+              .value_or(std::string(UpToNull(header.substr(kTarLinkAt, 100))));
   return visit(name, type == '5' || type == 'D' || name.ends_with('/'));
 }
 
@@ -153,6 +176,8 @@ void TarScanner::ReadPaxRecords() {
       is_sparse = true;
     } else if (absl::ConsumePrefix(&record, "path=")) {
       if (!is_sparse) name_ = std::string(record);
+    } else if (absl::ConsumePrefix(&record, "linkpath=")) {
+      next_link_ = std::string(record);
     } else if (absl::ConsumePrefix(&record, "size=") &&
                absl::SimpleAtoi(record, &size)) {
       size_ = size;

@@ -28,9 +28,18 @@ class TarScanner {
   // Reads the next whole blocks, and calls `visit` for each member that begins
   // in them. Returns its first error, or validation_failed for invalid data.
   absl::Status Scan(absl::string_view blocks, Visitor visit);
-  // Returns the blocks that give the last visited member another name, if they
-  // are inserted before the block for which `visit` was called.
-  std::string BlocksToRename(const std::string& name) const;
+  // Returns the blocks that give the last visited member another name and link
+  // target, if they are inserted before the block for which `visit` was called.
+  std::string BlocksToRename(const std::string& name,
+                             const std::string& link) const;
+  // Returns a member's header without the setuid and setgid bits.
+  static std::string WithoutSetId(absl::string_view header);
+
+  // Return the type flag and the link target of the last visited member.
+  char type() const { return type_; }
+  const std::string& link() const { return link_; }
+  // Returns true after the block at which tar stops reading.
+  bool has_ended() const { return has_ended_; }
 
  private:
   absl::Status ReadHeader(absl::string_view header, Visitor visit);
@@ -42,9 +51,13 @@ class TarScanner {
   std::string extension_;
   // These override the next header.
   std::optional<std::string> name_;
+  std::optional<std::string> next_link_;
   std::optional<uint64_t> size_;
   std::string next_records_;
   std::string records_;  // The pax records of the last visited member.
+  char type_ = 0;
+  std::string link_;
+  bool has_ended_ = false;
 };
 
 }  // namespace jaco::jobs::files
