@@ -322,13 +322,19 @@ class BatchedRestart {
     return options_.reschedule ? by_id_[same["NextAllocation"].Text()] : same;
   }
 
-  // Returns an allocation that was healthy before its restart and now fails, or
-  // a null value.
+  // Returns true if a replica of a service has exited with 0 by itself.
+  bool HasQuit(const cmd::Json& one) const {
+    return !job_["Type"].Text().ends_with("batch") && IsWanted(one) &&
+           one["ClientStatus"].Text() == "complete";
+  }
+
+  // Returns an allocation that was healthy before its restart and now fails or
+  // has quit, or a null value.
   cmd::Json FindNewlyFailing() {
     for (const Target& target : restarted_) {
       cmd::Json now = SuccessorOf(target);
       if (target.was_healthy &&
-          (now["ClientStatus"].Text() == "failed" ||
+          (now["ClientStatus"].Text() == "failed" || HasQuit(now) ||
            health_.OfAllocation(now)["health"].Text() == "failing"))
         return now;
     }
@@ -405,7 +411,8 @@ void AddRestartCommand(cmd::CommandLine& line) {
       .Option("--batch-size", &options->batch_size,
               "Number or percentage of allocations per batch (default: 1)")
       .Option("--batch-wait", &options->batch_wait,
-              "Time to wait between batches (default: 0s)")
+              "Time to watch each batch but the last, if longer than "
+              "min_healthy_time")
       .Option("--batch-timeout", &options->batch_timeout,
               "Time for a batch to run and be healthy again (default: 5m)")
       .Flag("--reschedule", &options->reschedule,

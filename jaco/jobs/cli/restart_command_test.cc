@@ -110,6 +110,19 @@ TEST_F(MinHealthyTimeTest, StopsIfABatchDoesNotStayHealthy) {
   EXPECT_THAT(Sent(kSecond), IsEmpty());
 }
 
+TEST_F(MinHealthyTimeTest, OnlyABatchJobMayComplete) {
+  const std::string exited =
+      List({Alloc("a1", 0, 1, "complete"), Alloc("a2", 1, 2, "complete")});
+  On(kAllocs, {Restarted(0), Restarted(0), Restarted(1), Restarted(1), exited});
+  EXPECT_EQ(Run({"job", "restart", "web"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("(a1) on node-1 is no longer running"));
+  EXPECT_THAT(Sent(kSecond), IsEmpty());
+
+  On("GET /v1/job/web", {"{'ID':'web','Type':'batch'}"});
+  On(kAllocs, {Restarted(0), Restarted(0), exited});
+  EXPECT_EQ(Run({"job", "restart", "web", "--batch-size", "2"}), 0);
+}
+
 TEST_F(RestartCommandTest, ATaskThatHasCrashedAgainIsNotBack) {
   const std::string before = List({Alloc("a1", 0, 1, "running")});
   const char* const crashed =
