@@ -231,12 +231,13 @@ absl::Status FollowTool(const Worker& worker, const Tool& tool, Child& child,
       log.erase(kToolErrorsBytesMax / 2, log.size() - kToolErrorsBytesMax);
     std::string text;
     ReadAvailable(streams[0], text);
+    if (!tool.on_line) text.clear();
     for (const char c : text) {
       if (c != '\n' && c != '\r') {
         line.push_back(c);
         continue;
       }
-      if (tool.on_line) tool.on_line(line);
+      tool.on_line(line);
       if (!line.empty() && line == tool.last_line) child.Signal(SIGKILL);
       line.clear();
     }

@@ -36,7 +36,7 @@ struct Tool {
   std::function<void(absl::string_view)> on_line = {};
   // Called about every 20 ms. An error stops the tool.
   std::function<absl::Status()> watch = {};
-  // If set, the tool is killed once it has printed this line.
+  // If set, the tool is killed once `on_line` has received this line.
   std::string last_line = {};
 };
 

@@ -147,12 +147,8 @@ absl::Status Repository::Open() {
   if (status.ok() && !directory_.empty() &&
       worker_.step().kind() == jobs::COPY_KIND_PRUNE)
     return CheckNoSnapshotIsEmpty(directory_);
-  if (status.ok() && jobs::AddsBackup(worker_.step().kind())) {
-    status = CheckFreeSpace();
-    const bool needs_repair = access(RepairMark().c_str(), F_OK) == 0;
-    return status.ok() && needs_repair ? RepairIndex(ReadOrEmpty(RepairMark()))
-                                       : status;
-  }
+  if (status.ok() && jobs::AddsBackup(worker_.step().kind()))
+    return CheckFreeSpace();
   if (worker_.step().kind() != jobs::COPY_KIND_OPEN ||
       jobs::StatusOf(row_.statuses(), jobs::COPY_KIND_OPEN).success_unix_ms() !=
           0) {
@@ -394,50 +390,59 @@ absl::Status Repository::CheckIndexedPacks() {
 }
 
 // restic stores no data that the index lists, even if its pack is gone. The
-// packs are checked first, because another node may repair the index meanwhile.
+// index is never rebuilt here, because that would drop a pack that is absent
+// only for a while or is still readable, and with it the data of other backups.
 absl::Status Repository::CheckComplete(const std::string& draft_id) {
   // On S3, restic does not notice that a pruning has removed its lock.
-  absl::Status status;
-  if (!is_on_peer_ && directory_.empty()) status = AwaitPruning();
-  if (status.ok()) status = CheckIndexedPacks();
-  if (!status.ok()) return status;
-  // This command looks up all of the draft's data in the index.
-  const auto exit =
-      RunWhenFree({{"stats", "--mode=raw-data", draft_id}}, kCommitAttemptsMax);
-  status = Explain(exit);
-  return absl::IsUnknown(status) && FailedWith(exit, " not found")
-             ? absl::DataLossError(status.message())
-             : status;
+  absl::Status packs;
+  if (!is_on_peer_ && directory_.empty()) packs = AwaitPruning();
+  if (packs.ok()) packs = CheckIndexedPacks();
+  // A pruning that starts during the check can cause a false error.
+  if (absl::IsDataLoss(packs) || absl::IsUnknown(packs)) {
+    packs = AwaitPruning();
+    if (packs.ok()) packs = CheckIndexedPacks();
+  }
+  if (!packs.ok() && !absl::IsDataLoss(packs)) return packs;
+  // This command reads the draft's trees, and looks up its data in the index.
+  Tool stats = {{"stats", "--mode=raw-data", draft_id}};
+  if (!packs.ok()) stats.arguments.emplace_back("--no-cache");
+  const auto exit = RunWhenFree(stats, kCommitAttemptsMax);
+  absl::Status status = Explain(exit);
+  if (packs.ok()) {
+    if (!absl::IsUnknown(status) || !FailedWith(exit, " not found"))
+      return status;
+    return Discard(draft_id,
+                   absl::StrCat(DescribeDamage(status), "; back up again"));
+  }
+  // Only reading the draft shows whether it needs a faulty pack.
+  if (status.ok())
+    status =
+        Explain(RunWhenFree({{"dump", draft_id, "/"}}, kCommitAttemptsMax));
+  if (status.ok())
+    worker_.Warn(
+        absl::StrCat("this backup is complete, but ", DescribeDamage(packs)));
+  if (!absl::IsUnknown(status)) return status;
+  return Discard(
+      draft_id,
+      absl::StrCat(DescribeDamage(packs),
+                   "; put the pack back as it was, or give up its data in all "
+                   "backups with `restic rebuild-index`, and back up again"));
 }
 
-// restic 0.14 carries on without its lock. If a pruning has removed its new
-// packs meanwhile, its index would make later backups refer to them too.
+// The doctor looks for these words in the results of backups.
+std::string Repository::DescribeDamage(const absl::Status& cause) const {
+  return absl::StrCat("repository ", row_.name(),
+                      " has missing or corrupt data (", cause.message(), ")");
+}
+
+// The draft may lack data, and would then fail every check.
 absl::Status Repository::Discard(const std::string& draft_id,
                                  const std::string& reason) {
-  ReplaceContents(RepairMark(), draft_id).IgnoreError();
-  const absl::Status status = RepairIndex(draft_id);
-  return absl::DataLossError(absl::StrCat("the backup was discarded, because ",
-                                          reason, status.ok() ? "" : "; ",
-                                          status.message()));
-}
-
-std::string Repository::RepairMark() const {
-  return absl::StrCat(worker_.order().root(), kCopierDirectory, "/repair-",
-                      row_.name());
-}
-
-absl::Status Repository::RepairIndex(const std::string& draft_id) {
-  absl::Status status = Run({{"rebuild-index"}});
-  // The draft may lack data, and would then fail every check.
-  if (status.ok() && !draft_id.empty()) status = Run({{"forget", draft_id}});
-  if (status.ok()) status = Sync();
-  if (status.ok()) {
-    unlink(RepairMark().c_str());
-    return status;
-  }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "cannot rebuild the repository's index, which may list missing data: ",
-      status.message()));
+  std::string error = "the backup was discarded, because " + reason;
+  if (!draft_id.empty() && !Run({{"forget", draft_id}}).ok())
+    absl::StrAppend(&error, "; remove its draft with `restic forget ", draft_id,
+                    "`");
+  return absl::DataLossError(error);
 }
 
 // The lock of `restic tag` would be exclusive, and so fail during any other
@@ -446,18 +451,7 @@ absl::Status Repository::RepairIndex(const std::string& draft_id) {
 absl::Status Repository::Commit(const std::string& draft_id,
                                 const std::string& tags) {
   absl::Status status = Sync();
-  if (!status.ok()) return status;
-  status = CheckComplete(draft_id);
-  // A pruning that starts during the check can cause a false error.
-  if (absl::IsDataLoss(status) || absl::IsUnknown(status)) {
-    status = AwaitPruning();
-    if (status.ok()) status = CheckComplete(draft_id);
-  }
-  if (absl::IsDataLoss(status))
-    return Discard(draft_id,
-                   absl::StrCat("repository ", row_.name(),
-                                " lacks data that it needs (", status.message(),
-                                "); back up again, and check the repository"));
+  if (status.ok()) status = CheckComplete(draft_id);
   if (status.ok()) {
     status = Explain(RunWhenFree(
         {{"tag", "--no-lock", "--set", tags, draft_id}}, kCommitAttemptsMax));

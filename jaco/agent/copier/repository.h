@@ -64,15 +64,13 @@ class Repository {
   absl::StatusOr<ToolExit> RunOnce(Tool tool);
   absl::StatusOr<ToolExit> RunWhenFree(const Tool& tool, int attempts_max);
   absl::Status AwaitPruning();
-  // These two fail with kDataLoss if data is missing. They read no file's data.
+  // Fails with kDataLoss if a pack is missing or has the wrong size.
   absl::Status CheckIndexedPacks();
+  // Discards the draft and fails with kDataLoss if it cannot be restored.
   absl::Status CheckComplete(const std::string& draft_id);
-  // Repairs the repository, and returns the backup's error.
+  std::string DescribeDamage(const absl::Status& cause) const;
+  // Removes the draft, and returns the backup's error.
   absl::Status Discard(const std::string& draft_id, const std::string& reason);
-  // While this file exists, this node repairs the index before each backup.
-  // It has the ID of the draft that was discarded, if any.
-  std::string RepairMark() const;
-  absl::Status RepairIndex(const std::string& draft_id);
   absl::Status Explain(const absl::StatusOr<ToolExit>& exit) const;
 
   Worker& worker_;

@@ -549,18 +549,22 @@ class VolumeCopiesTest(ContainersTest):
     (self.path() / 'text').write_text('kept')
     return repository
 
-  def test_a_failed_repair_of_the_index_is_repeated(self):
+  def test_a_faulty_pack_of_another_backup(self):
     repository = self.begin_with_repository()
-    backup = self.back_up_without_lock(repository)
-    (repository / 'keys').rename(self.files / 'keys')
-    self.assertIn('cannot rebuild', self.outcome(backup)['Error'])
-    self.assertIn('cannot rebuild', self.volume('backup', 'rows', code=1))
-    (self.files / 'keys').rename(repository / 'keys')
-    for is_rebuilt in True, False:
-      index = next(repository.glob('index/*'))
-      self.volume('backup', 'rows')
-      self.assertEqual(index.exists(), not is_rebuilt)
-    self.assertEqual(len(os.listdir(repository / 'snapshots')), 2)
+    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    first = self.outcome(self.operate('backup', 'rows'))['Backups'][0]['ID']
+    pack = max(repository.glob('data/*/*'), key=lambda one: one.stat().st_size)
+    contents = pack.read_bytes()
+    pack.write_bytes(contents + bytes(4096))
+    self.assertIn('unexpected file size', self.volume('backup', 'rows'))
+    pack.unlink()
+    for name in 'large', 'text':
+      (self.path() / name).unlink()
+    self.assertIn('this backup is complete', self.volume('backup', 'rows'))
+    pack.write_bytes(contents)
+    self.volume('restore', 'rows', '--backup', first, '--accept-loss')
+    self.volume('repository', 'check', 'main')
+    self.volume('repository', 'check', 'main')
 
   def test_lost_locks_and_backups(self):
     repository = self.begin_with_repository()
@@ -593,8 +597,10 @@ class VolumeCopiesTest(ContainersTest):
     (self.path() / 'large').write_bytes(os.urandom(1 << 20))
     self.restic(repository, 'backup', self.path() / 'large')
     remove_data()
-    self.assertIn('lacks data', self.volume('backup', 'rows', code=1))
+    self.assertIn('`restic rebuild-index`',
+                  self.outcome(self.operate('backup', 'rows'))['Error'])
     self.assertIn('No backups', self.volume('backups', 'rows'))
+    self.restic(repository, 'rebuild-index')
     check_next_backup()
 
     # On S3, restic does not notice that a pruning has removed its lock.
@@ -608,7 +614,7 @@ class VolumeCopiesTest(ContainersTest):
     remove_data()
     self.restic(repository, 'rebuild-index')
     os.kill(worker, signal.SIGCONT)
-    self.assertIn('lacks data', self.outcome(backup)['Error'])
+    self.assertIn('missing or corrupt', self.outcome(backup)['Error'])
     check_next_backup()
 
   def test_a_backup_names_the_restore_before_it(self):
