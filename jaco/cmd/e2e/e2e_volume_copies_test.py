@@ -563,8 +563,12 @@ class VolumeCopiesTest(ContainersTest):
     self.assertIn('this backup is complete', self.volume('backup', 'rows'))
     pack.write_bytes(contents)
     self.volume('restore', 'rows', '--backup', first, '--accept-loss')
+    self.volume('backup', 'rows')
+    wait('the warning',
+         lambda: 'may be lost' in self.node.jaco('doctor').stdout)
     self.volume('repository', 'check', 'main')
-    self.volume('repository', 'check', 'main')
+    wait('its end',
+         lambda: 'may be lost' not in self.node.jaco('doctor').stdout)
 
   def test_lost_locks_and_backups(self):
     repository = self.begin_with_repository()
