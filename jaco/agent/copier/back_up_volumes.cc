@@ -59,7 +59,13 @@ class VolumeBackup {
     const std::string parent_file = worker_.StatePath(
         names_[0], "parent-" + worker_.step().repository().name());
     parent_ = ReadOrEmpty(parent_file);
+    const bool has_parent = !parent_.empty();
     absl::Status status = LivePasses();
+    // restic reports a lost tree of the parent as an unreadable file.
+    if (absl::IsAborted(status) && has_parent) {
+      parent_.clear();
+      status = LivePasses();
+    }
     if (status.ok() && !is_quiet_) status = ConsistentPass();
     if (status.ok()) status = repository_.Commit(draft_, Tags());
     if (status.ok())

@@ -570,6 +570,17 @@ class VolumeCopiesTest(ContainersTest):
     wait('its end',
          lambda: 'may be lost' not in self.node.jaco('doctor').stdout)
 
+  def test_a_backup_does_without_a_lost_parent(self):
+    repository = self.begin_with_repository()
+    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    time.sleep(2.1)  # The volume looks idle from now on.
+    self.volume('backup', 'rows')
+    min(repository.glob('data/*/*'),
+        key=lambda pack: pack.stat().st_size).unlink()
+    self.restic(repository, 'rebuild-index')
+    self.volume('backup', 'rows')
+    self.volume('restore', 'rows', '--accept-loss')
+
   def test_lost_locks_and_backups(self):
     repository = self.begin_with_repository()
     backup = self.back_up_without_lock(repository)
