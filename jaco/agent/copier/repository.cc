@@ -42,6 +42,8 @@ constexpr Duration kLockRetryPause = Seconds(3);
 constexpr Duration kLockRetryPauseMax = Seconds(30);
 // restic renews its lock every 5 minutes, and others remove it after 30.
 constexpr absl::Duration kStallMax = absl::Minutes(20);
+// restic 0.17 and later retry even a permanent error for 15 minutes.
+constexpr Duration kFirstResponseTimeout = Seconds(60);
 constexpr uint64_t kCacheSpaceBytesMin = 256 << 20;
 // This leaves the connection open, because `restic init` runs it twice.
 constexpr char kSftpCommand[] =
@@ -154,8 +156,17 @@ absl::Status Repository::Open() {
           0) {
     return status;
   }
+  const env::PosixClock clock;
+  const Instant start = clock.Now();
+  const auto check_time = [&] {
+    if (clock.Now() - start < kFirstResponseTimeout) return absl::OkStatus();
+    return absl::DeadlineExceededError(absl::StrCat(
+        "cannot read repository ", row_.name(), " at ", row_.location(),
+        " within a minute; check the address, the bucket's name and the keys"));
+  };
   if (status.ok() && !is_on_peer_ && directory_.empty())
-    status = Run({{"cat", "config", "--no-lock"}});
+    status =
+        Run({.arguments = {"cat", "config", "--no-lock"}, .watch = check_time});
   if (!absl::IsNotFound(status)) return status;
   status = Run({{"init"}});
   return status.ok() ? Sync() : status;

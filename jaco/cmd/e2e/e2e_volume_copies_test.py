@@ -18,6 +18,7 @@ import subprocess
 import threading
 import time
 from pathlib import Path
+from unittest import mock
 
 from harness.commands import run, shell, succeeds
 from harness.containers import ContainersTest
@@ -580,6 +581,17 @@ class VolumeCopiesTest(ContainersTest):
     self.restic(repository, 'rebuild-index')
     self.volume('backup', 'rows')
     self.volume('restore', 'rows', '--accept-loss')
+
+  def test_a_store_that_does_not_respond(self):
+    self.begin()
+    store = self.enterContext(socket.create_server(('127.0.0.1', 0)))
+    self.enterContext(mock.patch.dict(
+        os.environ, AWS_ACCESS_KEY_ID='id', AWS_SECRET_ACCESS_KEY='secret'))
+    opening = self.operate(
+        'repository', 'add', 'main',
+        f's3:http://127.0.0.1:{store.getsockname()[1]}/bucket',
+        f'--passphrase-file={self.key}')
+    self.assertIn('within a minute', self.outcome(opening)['Error'])
 
   def test_lost_locks_and_backups(self):
     repository = self.begin_with_repository()
