@@ -175,6 +175,15 @@ absl::Status Repository::Open() {
 // A node closes the connection when its disk is almost full. restic removes a
 // lock at once if its process was on this node and has exited.
 absl::Status Repository::Close(const absl::Status& outcome) {
+  // A server is the first to open the repository of another node.
+  if (is_on_peer_ && worker_.step().kind() == jobs::COPY_KIND_OPEN &&
+      jobs::StatusOf(row_.statuses(), jobs::COPY_KIND_OPEN).success_unix_ms() ==
+          0 &&
+      absl::StrContains(outcome.message(), " is not installed on node "))
+    return {outcome.code(),
+            absl::StrCat(outcome.message(),
+                         ", or give --open-on-any-node if the repository has "
+                         "no backups of a cluster")};
   if (outcome.ok() || !has_lost_connection_) return outcome;
   const absl::Status space = CheckFreeSpace();
   const bool is_full = absl::IsResourceExhausted(space);

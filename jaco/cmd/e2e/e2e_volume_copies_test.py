@@ -593,6 +593,21 @@ class VolumeCopiesTest(ContainersTest):
         f'--passphrase-file={self.key}')
     self.assertIn('within a minute', self.outcome(opening)['Error'])
 
+  def test_a_server_without_restic_cannot_open_a_repository(self):
+    self.begin()
+    token = self.files / 'token'
+    token.touch(0o600)
+    token.write_text(self.node.token('store', '--agent'))
+    self.with_agent(
+        'store', agent_servers=f'[{self.node.api}]', agent_token_file=token,
+        agent_ca_file=f'{self.node.data}/node/ca.crt').launch('--agent')
+    wait('the node', lambda: len(self.get('/v1/nodes?prefix=')) == 2)
+    restic = shutil.which('restic')
+    run('mount', '--bind', '/dev/null', restic)
+    self.addCleanup(succeeds, 'umount', '-l', restic)
+    self.assertIn('--open-on-any-node',
+                  self.add_repository('node:store', code=1))
+
   def test_lost_locks_and_backups(self):
     repository = self.begin_with_repository()
     backup = self.back_up_without_lock(repository)
