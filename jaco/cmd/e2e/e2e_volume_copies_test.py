@@ -671,8 +671,10 @@ class VolumeCopiesTest(ContainersTest):
     self.volume('backup', 'rows')
     self.assertRegex(self.volume('backups', 'rows'),
                      rf'RESTORED FROM\n\w+ +rows .* {older} ')
-    self.assertIn(f'lacks the writes in backup {newer}',
-                  self.volume('restore', 'rows', code=1))
+    note = f'lacks the writes in backup {newer}'
+    self.assertIn(note, self.volume('restore', 'rows', '--accept-loss'))
+    self.volume('backup', 'rows')
+    self.assertIn(note, self.volume('restore', 'rows', code=1))
 
   def test_a_purge_that_fails_is_repeated(self):
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))

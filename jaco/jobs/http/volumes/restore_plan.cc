@@ -103,6 +103,20 @@ const VolumeSnapshot* SkippedByRestore(
              : newest;
 }
 
+// Returns the backup that was restored before `later` was made, or null.
+const VolumeSnapshot* RestoredBefore(
+    const std::vector<const VolumeSnapshot*>& backups,
+    const VolumeSnapshot& later) {
+  const auto source = RestoreSourceOf(later.volume());
+  if (!source.has_value()) return nullptr;
+  for (const VolumeSnapshot* one : backups) {
+    if (one->id().starts_with(source->backup_id) &&
+        one->unix_ms() < later.unix_ms())
+      return one;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 // The settings of a new volume come from the repository, never from the client.
@@ -370,9 +384,12 @@ absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
           "Some backups are dated in the future, and count as the oldest. "
           "Check the clocks and `jaco volume backups`.");
     const VolumeSnapshot& chosen = *backup;
-    if (const VolumeSnapshot* skipped = SkippedByRestore(backups_, chosen)) {
+    for (const VolumeSnapshot* step = backup; step != nullptr;
+         step = RestoredBefore(backups_, *step)) {
+      const VolumeSnapshot* skipped = SkippedByRestore(backups_, *step);
+      if (skipped == nullptr) continue;
       const RestoreSource source =
-          RestoreSourceOf(chosen.volume()).value_or(RestoreSource());
+          RestoreSourceOf(step->volume()).value_or(RestoreSource());
       Note(absl::StrCat("Backup ", chosen.id().substr(0, 8),
                         " was made after a restore of backup ",
                         source.backup_id, ", which is ", Dated(source.unix_ms),
@@ -380,6 +397,7 @@ absl::Status CopyPlanner::AddRestore(const std::vector<Restored>& set) {
                         skipped->id().substr(0, 8), ", which is ",
                         Dated(skipped->unix_ms()),
                         " and which --backup can select."));
+      break;
     }
     if (absl::c_any_of(backups_, [&](const VolumeSnapshot* other) {
           return other->volume().name() == chosen.volume().name() &&
