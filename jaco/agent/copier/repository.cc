@@ -449,10 +449,9 @@ absl::Status Repository::CheckComplete(const std::string& draft_id) {
                    "backups with `restic rebuild-index`, and back up again"));
 }
 
-// The doctor looks for these words in the results of backups.
 std::string Repository::DescribeDamage(const absl::Status& cause) const {
-  return absl::StrCat("repository ", row_.name(),
-                      " has missing or corrupt data (", cause.message(), ")");
+  return absl::StrCat("repository ", row_.name(), jobs::kRepositoryDamage,
+                      cause.message(), ")");
 }
 
 // The draft may lack data, and would then fail every check.

@@ -87,6 +87,9 @@ using CopyStatuses = google::protobuf::RepeatedPtrField<CopyStatus>;
 const CopyStatus& StatusOf(const CopyStatuses& statuses, CopyKind kind,
                            absl::string_view repository = "");
 
+// Marks the error or warning of a backup that has found its repository damaged.
+inline constexpr char kRepositoryDamage[] = " has missing or corrupt data (";
+
 // Returns the value of the first eight hexadecimal digits, which restic shows.
 uint32_t ShortBackupId(absl::string_view id);
 // Compares the backups that a step has `found`, newest first, with those that

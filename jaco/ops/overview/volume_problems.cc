@@ -6,7 +6,6 @@
 #include <string>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/health/health_sweep.h"
 #include "jaco/jobs/health/volume_health.h"
@@ -389,20 +388,6 @@ class VolumeAssessor {
          jobs::JobLink(key), "", std::string(jobs::NamespaceOf(key)), id});
   }
 
-  // Returns true if a backup has found damage since the last successful check.
-  bool HasUncheckedDamage(const jobs::BackupRepository& repository) const {
-    const int64_t checked_ms =
-        jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_PRUNE)
-            .success_unix_ms();
-    return absl::c_any_of(tables_.operations(), [&](const auto& entry) {
-      const jobs::VolumeOperation& one = entry.second;
-      return one.repository() == repository.name() &&
-             one.modify_unix_ms() > checked_ms &&
-             absl::StrContains(one.result().error() + one.result().warning(),
-                               " has missing or corrupt data (");
-    });
-  }
-
   void AssessRepository(const jobs::BackupRepository& repository) {
     const std::string subject = "repository " + repository.name();
     if (const auto why = jobs::WhyRepositoryIsOrphaned(tables_, repository);
@@ -412,14 +397,6 @@ class VolumeAssessor {
     const int64_t opened_ms =
         jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_OPEN)
             .success_unix_ms();
-    const std::string next =
-        absl::StrCat("`jaco volume repository check ",
-                     jobs::WordForShell(repository.name()), "`");
-    if (HasUncheckedDamage(repository))
-      Add({Level::kWarning, "backup_repository",
-           absl::StrCat("a backup has found missing or corrupt data in ",
-                        subject, ", so other backups may be lost"),
-           next, "/ui/volumes", subject});
     const auto judge = [&](jobs::CopyKind kind, const char* noun,
                            int64_t interval_ns) {
       const jobs::CopyStatus& status =
@@ -428,7 +405,8 @@ class VolumeAssessor {
       Judge({noun + subject, is_scheduled ? interval_ns : 0,
              status.success_unix_ms(), opened_ms, FailureOfCopy(status)},
             {.code = "backup_repository",
-             .next = next,
+             .next = absl::StrCat("`jaco volume repository check ",
+                                  jobs::WordForShell(repository.name()), "`"),
              .link = "/ui/volumes",
              .subject = subject});
     };

@@ -495,6 +495,23 @@ TEST_F(LostBackupsTest, AFailedBackupCountsIfItIsStored) {
   EXPECT_TRUE(Prunes("4321"));
 }
 
+TEST_F(LostBackupsTest, DamageThatABackupFindsStaysUntilACheckPasses) {
+  const auto check_error = [&] {
+    return StatusOf(tables.FindRepository("r")->statuses(), COPY_KIND_PRUNE)
+        .error();
+  };
+  BackUp("error: 'no space'");
+  EXPECT_EQ(check_error(), "");
+  for (const char* field : {"error", "warning"}) {
+    BackUp(absl::StrCat(field, ": 'r", kRepositoryDamage, "pack 1)'"));
+    for (size_t i = 0; i <= kActiveOperationsMax; ++i) BackUp("");
+    EXPECT_THAT(check_error(), HasSubstr("may be lost"));
+    EXPECT_TRUE(Prunes("321"));
+    FinishStep("is_final: true");
+    EXPECT_EQ(check_error(), "");
+  }
+}
+
 TEST_F(LostBackupsTest, AFailedPruningIsNoLoss) {
   EXPECT_TRUE(Prunes("321", "1"));
   FinishStep("is_final: true error: 'killed'");

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/state/copies/copy_change.h"
@@ -68,6 +69,28 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
   if (failed) return;
   status.set_success_unix_ms(operation.create_unix_ms());
   status.set_is_partial(operation.is_partial());
+}
+
+// Records damage that a backup has found as a failed check, which only a
+// successful one clears. An earlier failure stays, so that its retry is not
+// postponed.
+void NoteDamage(const VolumeOperation& backup, int64_t now_ms,
+                JobTables& tables) {
+  const BackupRepository* known = tables.FindRepository(backup.repository());
+  if (known == nullptr || !AddsBackup(backup.kind()) ||
+      !absl::StrContains(backup.result().error() + backup.result().warning(),
+                         kRepositoryDamage) ||
+      !StatusOf(known->statuses(), COPY_KIND_PRUNE).error().empty())
+    return;
+  VolumeOperation check;
+  check.set_kind(COPY_KIND_PRUNE);
+  check.set_phase(VolumeOperation::PHASE_FAILED);
+  check.mutable_result()->set_error(
+      "a backup has found missing or corrupt data, so other backups may be "
+      "lost");
+  BackupRepository repository = *known;
+  SetCopyStatus(check, now_ms, "", *repository.mutable_statuses());
+  tables.Put(std::move(repository));
 }
 
 // The status reserves the repository for servers; see WhyHostMayNotOpen.
@@ -372,6 +395,7 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
     }
   }
   NoteBackups(operation);
+  NoteDamage(operation, change_.now(), tables_);
   const BackupRepository* known =
       tables_.FindRepository(operation.repository());
   if (known == nullptr || operation.kind() < COPY_KIND_OPEN) return;
