@@ -150,6 +150,8 @@ class ComposeMeshTest(ContainersTest):
     self.assertTrue(is_served())
     self.assertIn('would stop serving a.test', apply(proxy, code=1))
     self.assertTrue(is_served())
+    self.jaco('job', 'stop', 'shop')
+    self.assertIn('would stop serving a.test', apply(proxy, code=1))
     apply(proxy, host='FORMER_HOST')
     self.assertFalse(is_served())
 

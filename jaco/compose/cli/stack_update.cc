@@ -91,11 +91,10 @@ std::set<std::pair<std::string, std::string>> RoutedPathsOf(
 }
 
 // Returns an error message if the project's own proxy would cost the stack a
-// route that is being served, and otherwise an empty string.
+// route, and otherwise an empty string. A stopped stack keeps its routes too.
 std::string DescribeWithheldRoute(const ComposedJob& composed,
                                   const cmd::Json& was,
                                   const cmd::Json& wanted) {
-  if (was["Stop"].IsTrue()) return "";
   const auto kept = RoutedPathsOf(wanted);
   for (const auto& route : RoutedPathsOf(was)) {
     const auto reason = composed.withheld_domains.find(route.first);
@@ -104,7 +103,7 @@ std::string DescribeWithheldRoute(const ComposedJob& composed,
     return absl::StrCat("these files would stop serving ", route.first,
                         route.second, ": ", reason->second,
                         "; to keep the route, declare it in jaco.yaml; to drop "
-                        "it, remove its labels or VIRTUAL_HOST");
+                        "it, set traefik.enable=false or remove VIRTUAL_HOST");
   }
   return "";
 }
