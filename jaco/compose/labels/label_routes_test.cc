@@ -213,6 +213,10 @@ TEST_F(LabelRoutesTest, ExaminesAllSettingsOfAnInactiveTraefik) {
         "traefik, command: [--providers.redis.endpoints=r]",
         "me/proxy, command: [--configFile=/conf/traefik.yml]",
         "me/proxy, ports: ['80:80'], command: [--configFile=/a.yml]",
+        "me/proxy, ports: ['80:80'], volumes: ['./t:/conf/traefik.yml']",
+        "me/proxy, ports: ['80:80'], volumes: ['./t:/etc/traefik/rules']",
+        "me/proxy, network_mode: host, env_file: guard.env",
+        "me/proxy, environment: [DOCKER_HOST=a], env_file: guard.env",
         "me/proxy, ports: ['80:80'], env_file: guard.env"}) {
     proxy_ = absl::StrCat("  z: {profiles: [old], image: ", keys, "}");
     EXPECT_THAT(Routes({kRule}), AllOf(IsRefusedFor("guards that service z"),
@@ -226,8 +230,11 @@ TEST_F(LabelRoutesTest, APlainTraefikGuardsOnlyWhatIsNotEnabled) {
     image: traefik:v3
     profiles: [old]
     env_file: dns.env
+    environment: {GCE_SERVICE_ACCOUNT_FILE: /gcp.json}
     secrets: [token]
     command:
+      - --providers.consulcatalog.prefix=traefik
+      - --entrypoints.web.allowACMEByPass=true
       - --api.dashboard=true
       - --log.level=INFO
       - --accesslog.filepath=/out/access.log
@@ -239,11 +246,12 @@ TEST_F(LabelRoutesTest, APlainTraefikGuardsOnlyWhatIsNotEnabled) {
       - --entrypoints.websecure.address=:443
       - --entrypoints.websecure.http.tls.certresolver=le
       - --entrypoints.metrics.address=127.0.0.1:8082
-      - --certificatesresolvers.le.acme.storage=/data/acme.json
+      - --certificatesresolvers.le.acme.storage=data/acme.json
     labels: [traefik.http.middlewares.a.basicauth.usersfile=/users]
     ports: ['80:80', '443:443', '127.0.0.1:8080:8080']
     volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro', './data:/data',
-              './out:/out', './users:/users', './le:/letsencrypt']
+              './out:/out', './users:/users', './le:/letsencrypt',
+              './aws:/root/.aws', './gcp:/gcp.json', './tls:/tls']
 )";
   EXPECT_EQ(Routes({kRule, "traefik.enable=true"}),
             "domain: a.test port: 80 tls: TLS_OFF; ");
@@ -262,12 +270,17 @@ TEST_F(LabelRoutesTest, APlainNginxProxyGuardsNothing) {
     profiles: [old]
     ports: ['80:80', '443:443']
     volumes: ['/var/run/docker.sock:/tmp/docker.sock:ro',
-              'certs:/etc/nginx/certs', 'vhost:/etc/nginx/vhost.d',
+              'certs:/etc/nginx/certs', './le:/etc/letsencrypt',
               './html:/usr/share/nginx/html']
 volumes: {certs: {}, vhost: {}}
 )";
   EXPECT_EQ(Routes({"a=b"}, "environment: {VIRTUAL_HOST: a.test}"),
             "domain: a.test port: 80 tls: TLS_OFF; ");
+  // People write `deny` and `auth_basic` into this volume.
+  absl::StrReplaceAll({{"./le:/etc/letsencrypt", "vhost:/etc/nginx/vhost.d"}},
+                      &proxy_);
+  EXPECT_THAT(Routes({"a=b"}, "environment: {VIRTUAL_HOST: a.test}"),
+              IsRefusedFor("guards that service z"));
 }
 
 TEST_F(LabelRoutesTest, AnApplicationIsNoProxy) {
@@ -276,6 +289,10 @@ TEST_F(LabelRoutesTest, AnApplicationIsNoProxy) {
   proxy_ =
       "  z: {image: prometheus, profiles: [metrics], volumes: "
       "['./x:/etc/prometheus/traefik.yml']}";
+  EXPECT_EQ(Routes({kRule}), kServed);
+  proxy_ =
+      "  z: {image: app, profiles: [dev], ports: ['80:3000'], volumes: "
+      "['./x:/app'], environment: [TRAEFIK_PROVIDERS_DOCKER=true]}";
   EXPECT_EQ(Routes({kRule}), kServed);
 }
 

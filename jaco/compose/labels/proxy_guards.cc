@@ -76,6 +76,8 @@ jobs::FormerProxy FormerProxyOf(const Stack& stack, Value service) {
     proxy.listeners.push_back({TextAt(port, "host_ip"), TextAt(port, "target"),
                                TextAt(port, "published")});
   }
+  if (TextAt(service, "network_mode") == "host")
+    proxy.listeners.push_back({"", "80", "80"});
   AddProxyMounts(stack, service, proxy);
   return proxy;
 }

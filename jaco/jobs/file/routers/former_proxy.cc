@@ -30,18 +30,19 @@ constexpr LazyRE2 kHarmlessTraefikOption = {
     R"(usebindportip|allowemptyservices|httpclienttimeout|refresh|stale|cache))"
     R"(.*)?)|entrypoints\.(web|websecure|https?)\.asdefault|)"
     R"(entrypoints\.[^.]+\.(address|reuseport|http\.tls|(http2|http3|udp|)"
-    R"(transport|forwardedheaders|proxyprotocol|observability|http\.(encode|)"
+    R"(allowacmebypass|transport|forwardedheaders|proxyprotocol|observability|)"
+    R"(http\.(encode|sanitizepath|)"
     R"(maxheaderbytes|redirections|tls\.certresolver|tls\.domains)).*))"};
 // Where Traefik looks without --configFile. Elsewhere, a traefik.yml may be
 // that of a program which monitors Traefik.
 constexpr LazyRE2 kTraefikConfigPath = {
     R"(/etc/traefik|(/etc/traefik|.*/\.config)?/traefik\.(yml|yaml|toml))"};
 constexpr LazyRE2 kHarmlessProxyPath = {
-    R"(.*\.sock|/etc/(localtime|timezone)|)"
-    R"((/var/log|/var/cache|/run/secrets|/usr/share/nginx/html|)"
-    R"(/etc/nginx/dhparam|/etc/acme\.sh)(/.*)?)"};
+    R"(.*\.sock|(/var)?/run|/etc/(localtime|timezone)|)"
+    R"((/var/(log|cache|www)|/run/secrets|/usr/share/(nginx/html|zoneinfo)|)"
+    R"(/etc/(nginx/dhparam|acme\.sh|letsencrypt)|/root/\.aws)(/.*)?)"};
 constexpr LazyRE2 kTraefikDataPath = {
-    R"(.*/(acme|letsencrypt|cert|ssl|log|plugins-).*)"};
+    R"(.*/(acme|letsencrypt|(ca-)?cert|ssl|tls|log|plugins-).*)"};
 
 struct TraefikOption {
   std::string name;  // As it was written.
@@ -87,9 +88,11 @@ class ProxyExamination {
   }
 
   ProxyGuards Run() && {
-    if (IsTraefik()) {
+    if (IsTraefik() || HasTraefikVariables()) {
       guards_.kind = ProxyKind::kTraefik;
-      ExamineTraefik();
+      ExamineTraefikOptions();
+      // An application may share Traefik's variables, but has its own files.
+      if (IsTraefik()) ExamineTraefikFiles();
     } else if (IsNginxProxy()) {
       guards_.kind = ProxyKind::kNginx;
       ExamineNginxProxy();
@@ -113,23 +116,29 @@ class ProxyExamination {
   // Returns true if the service is connected as a proxy is.
   bool IsInFront() const {
     static constexpr LazyRE2 kSocket = {R"(.*/(docker|podman)\.sock)"};
-    return Mounts(*kSocket) ||
+    return Mounts(*kSocket) || proxy_.variables.contains("DOCKER_HOST") ||
+           proxy_.variables.contains("TRAEFIK_PROVIDERS_DOCKER_ENDPOINT") ||
            absl::c_any_of(proxy_.listeners, [](const auto& one) {
              return one.published == "80" || one.published == "443";
            });
   }
 
-  // Other programs have --configfile too, and may share Traefik's variables.
+  // Other programs have --configfile too.
   bool IsTraefik() const {
+    static constexpr LazyRE2 kAnyConfig = {
+        R"(/etc/traefik/.*|.*/traefik\.(yml|yaml|toml))"};
     const bool is_in_front = IsInFront();
     return program_ == "traefik" || Mounts(*kTraefikConfigPath) ||
+           (is_in_front && Mounts(*kAnyConfig)) ||
            absl::c_any_of(options_, [&](const TraefikOption& option) {
-             if (!DecidesRoutes(option)) return false;
-             return is_in_front ||
-                    (option.name.starts_with("--") &&
-                     (option.key != "configfile" ||
-                      absl::StrContains(option.value, "traefik")));
+             return DecidesRoutes(option) && option.name.starts_with("--") &&
+                    (is_in_front || option.key != "configfile" ||
+                     absl::StrContains(option.value, "traefik"));
            });
+  }
+
+  bool HasTraefikVariables() const {
+    return IsInFront() && absl::c_any_of(options_, DecidesRoutes);
   }
 
   // An nginx behind the proxy keeps its own guards.
@@ -149,12 +158,14 @@ class ProxyExamination {
                      " may have in ", hcl::Quoted(setting));
   }
 
-  void ExamineTraefik() {
+  void ExamineTraefikOptions() {
     static constexpr LazyRE2 kWebEntry = {
         R"(entrypoints\.[^.]*(web|http|sec))"};
     std::vector<FormerProxy::Listener> entries;
     for (const TraefikOption& option : options_) {
-      if (!DecidesRoutes(option)) continue;
+      if (!DecidesRoutes(option) ||
+          (option.key.ends_with(".prefix") && option.value == "traefik"))
+        continue;
       if (!RE2::FullMatch(option.key, *kHarmlessTraefikOption)) {
         Found(option.name);
       } else if (option.key.ends_with(".exposedbydefault")) {
@@ -170,6 +181,9 @@ class ProxyExamination {
     }
     ExamineListeners(entries);
     Found(proxy_.unread_variables);
+  }
+
+  void ExamineTraefikFiles() {
     for (const FormerProxy::Mount& mount : proxy_.mounts) {
       if (RE2::FullMatch(mount.target, *kTraefikConfigPath) ||
           !IsTraefikData(mount))
@@ -187,21 +201,24 @@ class ProxyExamination {
            RE2::FullMatch(mount.target, *kTraefikDataPath) ||
            absl::c_any_of(proxy_.label_values, is_named) ||
            absl::c_any_of(options_, [&](const TraefikOption& option) {
-             return (option.name.starts_with("--") || !option.key.empty()) &&
+             // Traefik's working directory is the root.
+             if (option.key.ends_with(".storage") ||
+                 option.key.ends_with(".filepath")) {
+               if (is_named("/" + option.value)) return true;
+             }
+             return (!option.key.empty() || option.name.ends_with("_FILE")) &&
                     is_named(option.value);
            });
   }
 
   void ExamineNginxProxy() {
-    for (const auto& [target, is_volume] : proxy_.mounts) {
+    for (const FormerProxy::Mount& mount : proxy_.mounts) {
+      const std::string& target = mount.target;
       // A CA makes nginx-proxy require client certificates.
       const bool is_harmless =
           IsWithin(target, "/etc/nginx/certs")
               ? !target.ends_with("ca.crt")
-              : RE2::FullMatch(target, *kHarmlessProxyPath) ||
-                    (is_volume &&
-                     file::IsListed(target,
-                                    "/etc/nginx/vhost.d, /etc/nginx/conf.d"));
+              : RE2::FullMatch(target, *kHarmlessProxyPath);
       if (!is_harmless) Found(target);
     }
   }
