@@ -259,19 +259,19 @@ VoteResult IntegrityMonitor::CompareDigests(
   const std::optional<Hash128>& own = round.own.*digest;
   if (!own.has_value()) return VoteResult::kInconclusive;
   const bool doubts_copies =
-      digest == &MemberDigests::keys && !operator_decides_;
+      digest == &MemberDigests::keys && (!operator_decides_ || IsAlarmRaised());
   std::vector<Hash128> votes;
   std::vector<Hash128> independent;
   std::string listing = absl::StrFormat("this server %016x", own->low);
   for (const auto& [member, digests] : round.panel) {
     const std::optional<Hash128>& vote = digests.*digest;
     if (vote.has_value()) votes.push_back(*vote);
-    if (vote.has_value() && !(doubts_copies && digests.keys_copied)) {
-      independent.push_back(*vote);
-    }
+    const bool is_doubted = doubts_copies && digests.keys_copied;
+    if (vote.has_value() && !is_doubted) independent.push_back(*vote);
     if (member == node_->raft()->id()) continue;
     absl::StrAppend(&listing, ", ", node_->NameOf(member), " ",
-                    vote ? absl::StrFormat("%016x", vote->low) : "unknown");
+                    vote ? absl::StrFormat("%016x", vote->low) : "unknown",
+                    is_doubted ? " (downloaded)" : "");
   }
   VoteResult result = CountVotes(*own, votes, round.panel.size());
   // A majority that needs a recent download may be one wrong store and its

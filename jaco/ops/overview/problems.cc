@@ -216,7 +216,7 @@ void AddStores(const ClusterView& view, Problems& problems) {
          "after `jaco kv freeze` or a migration to another cluster, the data "
          "is intact and the alarm is intended. Otherwise "
          "copy all data directories, and follow \"If there is no majority\" in "
-         "the manual's integrity page"});
+         "the disaster recovery runbook"});
   }
   if (view.keys_following) {
     problems.push_back(

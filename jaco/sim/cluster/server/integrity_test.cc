@@ -429,6 +429,8 @@ TEST_F(IntegrityTest, ACopyFromBeforeTheAlarmDoesNotOutvoteTheRightKeys) {
   ASSERT_TRUE(All(3).contains("extra2"));
   EXPECT_EQ(All(1), expected_);
   EXPECT_EQ(Alarms(), 1u);
+  EXPECT_THAT(Monitor(1).Findings(), Contains(HasSubstr("no digest has")));
+  EXPECT_THAT(Monitor(1).Findings(), Contains(HasSubstr("(downloaded)")));
 }
 
 TEST_F(IntegrityTest, ADownloadCountsOnceAllMembersHaveAgreedWithIt) {
